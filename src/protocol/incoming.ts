@@ -374,6 +374,7 @@ export class Incoming {
     this.#expected(isAnswer)
     if (!memberRules.announced || departure !== undefined) return
     if (isAnswer && message.relayed === undefined) {
+      this.#parts.reach.acknowledged(message.unreached === true, now)
       this.#seenAt(message.seen, now, message.unreached)
       this.#heard(message.seen, now)
     }

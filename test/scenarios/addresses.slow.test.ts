@@ -68,6 +68,34 @@ describe('V4 A member advertises the one of its machine’s addresses that other
     expect(sim.converged()).toBe(true)
   })
 
+  /** m0 has two networks, and all that it sends to m1 seems to come from a balancer. */
+  const behindBalancer = (): Promise<Simulation> => cluster(2, (begun) => {
+    begun.addresses('m0', [apart, '10.7.0.1'])
+    begun.forward('10.96.0.7', ['m0'])
+  }, () => ({ seeds: ['10.96.0.7'] }))
+
+  it.each([25_000, 60_000, 120_000])('and keeps it though nobody has asked there during a partition of %i ms', async (apartMs) => {
+    const sim = await behindBalancer()
+    sim.partition(['m0'])
+    await sim.run(apartMs)
+    // The first that m0 hears is a greeting by way of the balancer.
+    let isGreeted = false
+    sim.on('packet', ({ from, kind }) => ((isGreeted ||= from === 'm1' && kind === 'hello') ? 'pass' : 'drop'))
+    sim.always('m0 keeps its address', () => sim.cluster('m0').self.host === '10.7.0.1')
+    sim.heal()
+    await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
+  })
+
+  it('and leaves one that does not work, though it is still asked at the one that it had before', async () => {
+    const sim = await behindBalancer()
+    let isAsked = false
+    sim.on('packet', ({ from, kind }) => (isAsked || from === 'm0' || kind === 'ack' ? 'pass' : 'drop'))
+    await sim.runUntil(() => sim.cluster('m0').self.host === apart.address, { withinMs: 60_000 })
+    isAsked = true
+    await sim.runUntil(() => sim.converged(), { withinMs: 20_000 })
+    expect(addressesOf(sim, 'm0')).toEqual(['10.7.0.1:7390', '10.7.0.1:7390'])
+  })
+
   it('with IPv6 alone, where only one of the others has it too: nobody sees it leave', async () => {
     const sim = await cluster(4, (begun) => {
       begun.addresses('m0', ['10.7.0.1', '2001:db8::1'])

@@ -1,6 +1,9 @@
 /**
  * Whether others reach this member at the address that it advertises. Only their pings and greetings tell: they go there. Its own pings and
  * their acks may arrive all the same, as from behind a router that translates addresses.
+ *
+ * A ping does not say where it was sent, and whoever does not reach a new address goes on asking at the former one. So pings count for
+ * nothing while all who answer say that they have asked in vain.
  */
 import type { Settings } from '../settings/settings.ts'
 import type { Instant } from '../types.ts'
@@ -25,6 +28,8 @@ export class Reach {
   /** How long the pause before `#heardSince` was. */
   #pausedMs = 0
   #wasAsked = false
+  /** Since when each ack has said that this member was asked in vain where it says it is. */
+  #unreachedSince: Instant | undefined
 
   constructor(settings: Settings) {
     this.#settings = settings
@@ -39,6 +44,12 @@ export class Reach {
   told(now: Instant): void {
     this.#toldSince = now
     this.#askedAt = undefined
+    this.#unreachedSince = undefined
+  }
+
+  /** An ack has come straight from whom this member asked. `unreached`: that one has asked in vain where this member says it is. */
+  acknowledged(unreached: boolean, now: Instant): void {
+    this.#unreachedSince = unreached ? this.#unreachedSince ?? now : undefined
   }
 
   /** A ping for this very life, or a greeting to this address, has come in. */
@@ -49,10 +60,9 @@ export class Reach {
 
   /** Somebody has answered a ping of this member. */
   heard(now: Instant): void {
-    const sinceMs = now - (this.#heardAt ?? now)
-    if (this.#heardAt === undefined || sinceMs > this.#askedWithinMs) {
+    if (this.#isPause(now)) {
       this.#heardSince = now
-      this.#pausedMs = sinceMs
+      this.#pausedMs = now - (this.#heardAt ?? now)
     }
     this.#heardAt = now
   }
@@ -60,8 +70,13 @@ export class Reach {
   /** For how long nobody has answered this member, or had until a moment ago; 0 if it was no pause. */
   silentMs(now: Instant): number {
     if (this.#heardAt === undefined || this.#heardSince === undefined) return 0
-    if (now - this.#heardAt > this.#askedWithinMs) return now - this.#heardAt
+    if (this.#isPause(now)) return now - this.#heardAt
     return now - this.#heardSince <= this.#askedWithinMs ? this.#pausedMs : 0
+  }
+
+  /** Nobody has answered lately. */
+  #isPause(now: Instant): boolean {
+    return this.#heardAt === undefined || now - this.#heardAt > this.#askedWithinMs
   }
 
   get #askedWithinMs(): number {
@@ -75,7 +90,8 @@ export class Reach {
 
   /** Whether most others reach this member at the present address, whatever one of them says. */
   worksForMost(now: Instant): boolean {
-    return this.#wasAskedWithin(WORKS_FOR_MOST_WITHIN, now)
+    const unreachedMs = now - (this.#unreachedSince ?? now)
+    return this.#wasAskedWithin(WORKS_FOR_MOST_WITHIN, now) && unreachedMs < WORKS_FOR_MOST_WITHIN * this.#settings.probeIntervalMs
   }
 
   #wasAskedWithin(intervals: number, now: Instant): boolean {
@@ -84,7 +100,7 @@ export class Reach {
 
   /** Whether others should have asked by now, and have not. While nobody was there, nobody could. */
   fails(now: Instant): boolean {
-    if (this.#toldSince === undefined || this.#heardSince === undefined || this.works(now)) return false
+    if (this.#toldSince === undefined || this.#heardSince === undefined || this.works(now) || this.#isPause(now)) return false
     return now - Math.max(this.#toldSince, this.#heardSince) >= this.#askedWithinMs
   }
 }

@@ -24,6 +24,7 @@ const FOUND: Readonly<Record<string, string>> = {
   'a-tombstone-above-a-clock-set-back': 'the tombstone of a life with a higher number outbids its successor until that raises',
   'a-list-from-somebody-made-up': 'only who was greeted gives the list, and nobody who has read the number of the greeting',
   'an-accusation-lost-in-bursts': 'a suspect hears by the questions put to it that it is accused',
+  'an-address-given-up-after-a-partition': 'that nobody asked during a partition says nothing against an address',
   'an-address-that-one-member-does-not-reach': 'an address at which most ask is kept, though one of them asks in vain and sees its member behind a balancer',
   'an-answer-to-a-life-that-has-ended': 'a stale claim that was under way when its sender crashed is owed no answer',
   'a-restart-in-the-moment-of-a-pause': 'the standstill of a process is not that of its successor, which begins in the same millisecond',
