@@ -5,7 +5,6 @@
  */
 import { printed } from '../src/checks.ts'
 import { Cluster } from '../src/cluster/cluster.ts'
-import type { ClusterEvents } from '../src/cluster/listeners.ts'
 import type { Member } from '../src/cluster/member.ts'
 import type { ClusterOptions } from '../src/cluster/options.ts'
 import { NameConflictError, type RollcallError } from '../src/errors.ts'
@@ -280,30 +279,31 @@ class SimulatedHost<M> implements HostView {
   /** `recorder` is undefined if the checks are off. */
   #listen({ cluster, process }: HostLife<M>, recorder: LifeRecorder | undefined): void {
     const emitted = (kind: MembershipKind, member: Member<M>, reason?: LeaveReason, accuser?: string): void => {
-      if (process.ended) return
       recorder?.emitted(kind, member, reason)
       this.#observations.emitted(this.machine, kind, member, reason, accuser)
     }
-    /**
-     * Every event of a cluster has its line here, or this does not compile: the trace, and with it the trace hash, is to cover all
-     * that members emit. Only the end comes by `closed`, which resolves once all handlers of the service have heard of it.
-     */
-    const events: Omit<ClusterEvents<M>, 'error' | 'close'> = {
-      join: (member) => emitted('join', member),
-      update: (member) => emitted('update', member),
-      suspect: (member, accuser) => emitted('suspect', member, undefined, accuser),
-      recover: (member) => emitted('recover', member),
-      leave: (member, reason) => emitted('leave', member, reason),
-      message: (message) => {
-        if (!process.ended) this.#observations.heard(this.machine, message)
-      },
-      warning: (warning) => {
-        if (!process.ended) this.#observations.warned(this.machine, warning)
-      },
-    }
-    const { message, ...others } = events
-    cluster.overhear(message)
-    for (const name of Object.keys(others) as (keyof typeof others)[]) cluster.on(name, others[name])
+    // The trace, and with it the trace hash, is to cover all that members emit.
+    cluster.overhear((notice) => {
+      if (process.ended) return
+      switch (notice.type) {
+        case 'join':
+        case 'update':
+        case 'recover':
+          return emitted(notice.type, notice.member)
+        case 'suspect':
+          return emitted('suspect', notice.member, undefined, notice.accuser)
+        case 'leave':
+          return emitted('leave', notice.member, notice.reason)
+        case 'message':
+          return this.#observations.heard(this.machine, notice.message)
+        case 'warning':
+          return this.#observations.warned(this.machine, notice.warning)
+        case 'close':
+          return // the end comes by `closed`, which resolves once all handlers of the service have heard of it
+        default:
+          notice satisfies never
+      }
+    })
   }
 
   #startCluster(life: HostLife<M>): void {

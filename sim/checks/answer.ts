@@ -98,7 +98,7 @@ function isWorthAnswering(heard: Claim, held: Claim): boolean {
 /** The names that a datagram mentions; undefined if it is sealed, and nobody can tell. */
 function namesIn({ datagram }: SentPacket, codec: WireCodec): ReadonlySet<string> | undefined {
   if (isSealed(datagram)) return undefined
-  const decoded = codec.decode(Uint8Array.from(datagram))
+  const decoded = codec.decode(datagram)
   return decoded.ok ? new Set(decoded.packet.updates.map(({ claim }) => claim.name)) : undefined
 }
 

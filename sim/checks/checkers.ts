@@ -92,6 +92,8 @@ export class Checkers implements CheckedWorld {
   readonly #senders: readonly Checker[] = this.#checkers.filter(({ sent }) => sent !== undefined)
   /** Key: host. The present life, or the last. */
   readonly #lives = new Map<string, LifeRecorder>()
+  /** The same, until a life begins. */
+  #livesListed: readonly WatchedLife[] | undefined
   /** Key: instance. Bound: the lives of the run, and those renewed. */
   readonly #byInstance = new Map<string, WatchedLife>()
   #failed = false
@@ -113,7 +115,7 @@ export class Checkers implements CheckedWorld {
   }
 
   get lives(): readonly WatchedLife[] {
-    return [...this.#lives.values()]
+    return (this.#livesListed ??= [...this.#lives.values()])
   }
 
   get everyLife(): Iterable<WatchedLife> {
@@ -143,6 +145,7 @@ export class Checkers implements CheckedWorld {
       told: (listener, instance, number) => this.#judge((checker) => checker.told?.(listener, instance, number, this), `${listener.host}: `),
     })
     this.#lives.set(member.host, life)
+    this.#livesListed = undefined
     // An answer counts for at least the timeout, and makes two trips.
     this.#network.lateAfterMs = Math.min(this.#network.lateAfterMs, life.settings.probeTimeoutMs / 2)
     return life

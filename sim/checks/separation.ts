@@ -11,7 +11,10 @@ export function separationChecker(): Checker {
   const parents = new Map<string, string>()
   const rootOf = (host: string): string => {
     const parent = parents.get(host) ?? host
-    return parent === host ? host : rootOf(parent)
+    if (parent === host) return host
+    const root = rootOf(parent)
+    if (root !== parent) parents.set(host, root)
+    return root
   }
   /** Seeds are names and addresses, and lead elsewhere from time to time, so they are followed anew. */
   const followSeeds = (world: CheckedWorld): void => {

@@ -53,7 +53,8 @@ export function turnChecker(): Checker {
       const [ownMs, length] = [life.now(), life.settings.probeIntervalMs * Math.max(stretch, own.stretch)]
       // Each round asks somebody, so at most one has passed between two pings; missed rounds are not made up for.
       own.intervals += Math.min(1, (ownMs - own.ownMs) / length)
-      Object.assign(own, { ownMs, stretch })
+      own.ownMs = ownMs
+      own.stretch = stretch
       if (to !== undefined && own.asked.has(to.cluster.self.instance)) own.asked.set(to.cluster.self.instance, own.intervals)
       // Not at each ping: looking at all members is too expensive for that.
       if (own.intervals - own.sweptAt < life.size) return undefined

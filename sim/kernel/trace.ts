@@ -187,18 +187,33 @@ export class Trace {
     const length = bytes.length
     const whole = length - (length % 4)
     this.#word(length)
+    // In variables, as a partition of 500 members sends 300 MB.
+    let first = this.#first
+    let second = this.#second
     for (let index = 0; index < whole; index += 4) {
-      this.#word(at(bytes, index) | (at(bytes, index + 1) << 8) | (at(bytes, index + 2) << 16) | (at(bytes, index + 3) << 24))
+      const word = at(bytes, index) | (at(bytes, index + 1) << 8) | (at(bytes, index + 2) << 16) | (at(bytes, index + 3) << 24)
+      first = firstLane(first, word)
+      second = secondLane(second, word)
     }
+    this.#first = first
+    this.#second = second
     for (let index = whole; index < length; index++) this.#word(at(bytes, index))
   }
 
   #word(word: number): void {
-    const first = Math.imul(this.#first ^ mixed(word, 0xcc9e2d51, 15, 0x1b873593), 5)
-    const second = Math.imul(this.#second ^ mixed(word, 0x239b961b, 16, 0x38b34ae5), 5)
-    this.#first = (((first << 13) | (first >>> 19)) + 0x561ccd1b) | 0
-    this.#second = (((second << 17) | (second >>> 15)) + 0x0bcaa747) | 0
+    this.#first = firstLane(this.#first, word)
+    this.#second = secondLane(this.#second, word)
   }
+}
+
+function firstLane(lane: number, word: number): number {
+  const product = Math.imul(lane ^ mixed(word, 0xcc9e2d51, 15, 0x1b873593), 5)
+  return (((product << 13) | (product >>> 19)) + 0x561ccd1b) | 0
+}
+
+function secondLane(lane: number, word: number): number {
+  const product = Math.imul(lane ^ mixed(word, 0x239b961b, 16, 0x38b34ae5), 5)
+  return (((product << 17) | (product >>> 15)) + 0x0bcaa747) | 0
 }
 
 /** Ports of TCP are counted from 65,536. */

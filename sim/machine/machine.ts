@@ -4,6 +4,7 @@
  */
 import { isIPv6 } from 'node:net'
 import { type Address, addressText } from '../../src/protocol/types.ts'
+import { interned } from '../../src/wire/interned.ts'
 import { SimulationError, systemError } from '../errors.ts'
 import { hears, isWildcard } from './bound.ts'
 import type { MachineClock } from './clock.ts'
@@ -74,7 +75,7 @@ export class Machine {
   readonly #listeners = new Map<number, { readonly host: string; readonly listener: PortListener }>()
 
   constructor(name: string, number: number, clock: MachineClock, address: string = firstAddress(number)) {
-    this.name = name
+    this.name = interned(name)
     this.clock = clock
     this.number = number
     this.#own = [{ host: address, network: SHARED_NETWORK }]
@@ -211,5 +212,5 @@ export function firstAddress(number: number): string {
 function addressAfter(number: number, moves: number): string {
   const block = FIRST_NETWORK + Math.floor(moves / MOVES_PER_NETWORK)
   const network = block < LOOPBACK_NETWORK ? block : block + 1
-  return `${network}.${moves % MOVES_PER_NETWORK}.${Math.floor(number / HOSTS_PER_BLOCK)}.${1 + (number % HOSTS_PER_BLOCK)}`
+  return interned(`${network}.${moves % MOVES_PER_NETWORK}.${Math.floor(number / HOSTS_PER_BLOCK)}.${1 + (number % HOSTS_PER_BLOCK)}`)
 }

@@ -14,6 +14,7 @@ import { hexDigits } from '../protocol/tools/random.ts'
 import { type Address, addressText, type Claim, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant } from '../protocol/types.ts'
 import { CONNECTED_SENDS_LIMIT, type Surroundings, type Timer, type Transport, type TransportHandlers } from '../surroundings.ts'
 import { WireCodec } from '../wire/codec.ts'
+import { interned } from '../wire/interned.ts'
 import { HmacCookies } from '../wire/cookies.ts'
 import { isHost } from '../wire/fields.ts'
 import type { KeyRing } from '../wire/key-ring.ts'
@@ -411,9 +412,9 @@ export class Cluster<M = unknown, D = unknown> implements AsyncDisposable {
     return `Cluster ${inspect({ name: this.self.name, state: this.#state, address: this.self.address, size: this.size }, options)}`
   }
 
-  /** @internal For the simulator: hears all messages, but is no handler, as then none would wait for those of the service. */
-  overhear(handler: ClusterEvents<M, D>['message']): void {
-    this.#listeners.handlers.overhear(handler)
+  /** @internal For the simulator: see {@link Listeners.overhears}. */
+  overhear(listener: Listeners<M, D>['overhears']): void {
+    this.#listeners.overhears = listener
   }
 
   /** Others take this member's word for as long as they list it. */
@@ -529,7 +530,7 @@ export class Cluster<M = unknown, D = unknown> implements AsyncDisposable {
     const { name, instance } = this.#view.self
     const wallClock = Math.floor(this.#surroundings.wallClock())
     const incarnation = Math.min(INCARNATION_LIMIT, Math.max(0, wallClock)) as Incarnation
-    return { name, instance: instance as Instance, incarnation, state: 'alive', address, metadata: this.#own.bytes, tail: undefined }
+    return { name: interned(name), instance: interned(instance) as Instance, incarnation, first: undefined, state: 'alive', address, metadata: this.#own.bytes, tail: undefined }
   }
 
   /** Acts on what the engine reports. */
@@ -635,7 +636,7 @@ export class Cluster<M = unknown, D = unknown> implements AsyncDisposable {
       if (own !== undefined) engine.move(own, now)
       for (const { kind, warning } of this.#seeds.troubles(engine.self.address, bound)) this.#warnings.warn({ kind }, () => warning)
       // Another service may have the address that a name stood for in the last round. Who has joined others need not greet it meanwhile.
-      const isNew = engine.joined && this.#view.peers().length > 0
+      const isNew = engine.joined && this.#view.hasPeers
       engine.greet(this.#seeds.addresses(bound, isNew), this.#seeds.complete(bound), now)
     })
   }

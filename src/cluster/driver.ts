@@ -161,7 +161,7 @@ export class Driver {
       this.#told++
       this.#parts.tell(event)
     }
-    this.#events.length = 0
+    if (this.#events.length > 0) this.#events.length = 0
     this.#told = 0
     return undefined
   }

@@ -59,6 +59,11 @@ export interface WaitOptions {
 export class Listeners<M, D = unknown> {
   readonly handlers: Handlers<M, D>
   readonly waits: Waits<M>
+  /**
+   * Is told everything before the handlers are. It does not count as one: messages still wait for the first handler, and a simulation need not
+   * let promises settle after it, which takes a turn of the real event loop.
+   */
+  overhears: ((notice: Notice<M, D>) => void) | undefined
   readonly #view: View<M>
   readonly #surroundings: Surroundings
   readonly #warnings: Pick<Warnings, 'warn'>
@@ -84,12 +89,10 @@ export class Listeners<M, D = unknown> {
     // Streams first: one that a handler opens now begins with the outcome of this event, and must not get the event as well.
     if ('member' in notice) for (const stream of this.#streams) stream.push(notice)
     publish(this.#view.self, notice)
-    if (notice.type === 'message') {
-      this.handlers.overhears(notice.message)
-      if (!this.handlers.hearMessages) {
-        this.#unheard.add(notice)
-        if (this.#streams.size === 0) this.#unread.add(notice)
-      }
+    this.overhears?.(notice)
+    if (notice.type === 'message' && !this.handlers.hearMessages) {
+      this.#unheard.add(notice)
+      if (this.#streams.size === 0) this.#unread.add(notice)
     }
     this.handlers.call(notice)
     if ('member' in notice && notice.type !== 'message') this.waits.changed()
@@ -151,16 +154,9 @@ class Handlers<M, D> {
   /** Key: the user's handler. The same handler always has the same guard, so that `off` finds it. */
   readonly #guards = new WeakMap<AnyHandler, Guarded>()
   readonly #surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>
-  /** Is told each message when it comes. */
-  overhears: (message: Message<M, D>) => void = () => {}
 
   constructor(surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>) {
     this.#surroundings = surroundings
-  }
-
-  /** This one is told each message when it comes, and does not count as a handler. */
-  overhear(handler: ClusterEvents<M, D>['message']): void {
-    this.overhears = this.#guard(handler) as (message: Message<M, D>) => void
   }
 
   get hearMessages(): boolean {

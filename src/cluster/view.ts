@@ -58,6 +58,10 @@ export class View<M> {
     return this.#peers.size + (this.#observes ? 0 : 1)
   }
 
+  get hasPeers(): boolean {
+    return this.#peers.size > 0
+  }
+
   get(name: string): Member<M> | undefined {
     return name === this.#self.name && !this.#observes ? this.#self : this.#peers.get(name)
   }

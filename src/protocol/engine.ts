@@ -460,8 +460,8 @@ export class Engine {
     const common = Math.min(now + LONGEST_SLEEP_MS, news ?? NEVER, broadcasts ?? NEVER, questions ?? NEVER, this.#parts.relays.earliest() ?? NEVER)
     if (this.#departure !== undefined) return Math.min(common, this.#departure.earliest() ?? NEVER) as Instant
     const greetings = this.#greeting.holds ? undefined : this.#parts.greetings.earliest()
-    const [probes, suspicions] = this.#detecting.holds ? [] : [this.#parts.detector.earliest(now), this.#parts.suspicions.earliest()]
-    return Math.min(common, greetings ?? NEVER, probes ?? NEVER, suspicions ?? NEVER, this.#parts.proofs.earliest() ?? NEVER) as Instant
+    const verdicts = this.#detecting.holds ? NEVER : Math.min(this.#parts.detector.earliest(now), this.#parts.suspicions.earliest() ?? NEVER)
+    return Math.min(common, greetings ?? NEVER, verdicts, this.#parts.proofs.earliest() ?? NEVER) as Instant
   }
 
   /** The packets to send since the last call. */

@@ -104,7 +104,7 @@ export class Incoming {
 
   /** Takes a packet of `size` bytes that came from an address, which its sender may have made up. */
   packet(packet: Packet, from: Address, size: number, now: Instant): void {
-    const { members, counters, greetings, proofs } = this.#parts
+    const { members, memberRules, counters, greetings, proofs } = this.#parts
     const { sender, message } = packet
     if (sender.instance === this.#self.instance) {
       counters.ignored.self++
@@ -124,6 +124,7 @@ export class Incoming {
     const heard = message.kind === 'page' || message.kind === 'compared' || this.#isMeantForAnother(message, isProven) ? [] : packet.updates
     const unproven: Update[] = []
     for (const update of heard) {
+      if (memberRules.isRepeated(update)) continue
       const { name } = update.claim
       if (gone !== undefined && name !== sender.name && name !== this.#self.name) continue
       if (!this.#accepts(update.claim, now)) continue

@@ -71,8 +71,8 @@ export type EngineEvent =
   /** Another process answers under this name, and it was there first. */
   | { readonly type: 'conflict'; readonly holder: { readonly name: string; readonly address: Address } }
 
-/** Most inputs cause no packets, or no events. */
-const NONE: readonly never[] = Object.freeze([])
+/** Most inputs cause no packets, or no events. Not frozen: V8 does not optimise a loop that has met a frozen array. */
+const NONE: readonly never[] = []
 
 export class Outbox {
   /**

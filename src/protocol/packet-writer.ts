@@ -7,7 +7,7 @@ import { updateSends } from './settings/formulas.ts'
 import type { Settings } from './settings/settings.ts'
 import type { Address, Codec, Instant, Message, Sequence } from './types.ts'
 
-const NO_UPDATES: readonly Uint8Array[] = Object.freeze([])
+const NO_UPDATES: readonly Uint8Array[] = []
 
 export interface PacketWriterParts {
   readonly settings: Settings

@@ -59,6 +59,8 @@ export interface Life {
 /**
  * What is said of a life. (incarnation, instance) determine `first`, `address`, `metadata` and `tail`: one number never has two
  * contents.
+ *
+ * Claims are written out with all their fields, in this order. A spread gives V8 another shape, and all rules that read claims are compiled anew.
  */
 export interface Claim extends Life {
   /** The first incarnation of this life, if it has had others since. */

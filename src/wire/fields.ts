@@ -2,7 +2,7 @@
 import { isIP, SocketAddress } from 'node:net'
 import { type Address, type Digest, type Incarnation, type Instance, type Life, QUIET_LIMIT_MS } from '../protocol/types.ts'
 import { writeId } from './bytes.ts'
-import { idAt, knownName } from './interned.ts'
+import { idAt, interned, knownName } from './interned.ts'
 import { ID_BYTES, INCARNATION_END, PORT_MAX, UINT32_MAX } from './limits.ts'
 import { isName } from './text.ts'
 
@@ -44,7 +44,7 @@ export function digestOf(sum: unknown, count: unknown, quietMs: unknown): Digest
 }
 
 export function addressOf(host: unknown, port: unknown): Address | undefined {
-  return isUint(port, PORT_MAX) && port > 0 && isHost(host) ? { host, port } : undefined
+  return isUint(port, PORT_MAX) && port > 0 && isHost(host) ? { host: interned(host), port } : undefined
 }
 
 export function lifeOf(name: unknown, instance: unknown, incarnation: unknown): Life | undefined {

@@ -29,6 +29,16 @@ interface Id {
 const ids: (Id | undefined)[] = empty()
 const lives: (Life | undefined)[] = empty()
 
+/**
+ * The one string that V8 keeps for this text, as it does for the name of each property. Two of those are told apart by their addresses, and all
+ * others letter by letter.
+ */
+export function interned(text: string): string {
+  const named: Record<string, true> = Object.create(null)
+  named[text] = true
+  return Object.keys(named)[0] as string
+}
+
 /** The same string for the same name, whoever read it. */
 export function knownName(name: string): string {
   let place = name.length
@@ -36,7 +46,7 @@ export function knownName(name: string): string {
   place &= PLACES - 1
   const held = names[place]
   if (held === name) return held
-  return (names[place] = name)
+  return (names[place] = interned(name))
 }
 
 /** The name of `length` bytes at `at`; undefined unless all of them are printable ASCII and make a valid name. */
@@ -51,7 +61,7 @@ export function nameAt(bytes: Uint8Array, at: number, length: number): string | 
   const held = names[place]
   if (held !== undefined && isWrittenAt(held, bytes, at, length)) return held
   const name = asciiAt(bytes, at, length)
-  return isName(name) ? (names[place] = name) : undefined
+  return isName(name) ? (names[place] = interned(name)) : undefined
 }
 
 function isWrittenAt(name: string, bytes: Uint8Array, at: number, length: number): boolean {
@@ -71,7 +81,7 @@ export function idAt(bytes: Uint8Array, at: number): Instance {
   const place = (first ^ second) & (PLACES - 1)
   const held = ids[place]
   if (held !== undefined && held.first === first && held.second === second) return held.digits
-  const digits = readId(bytes, at) as Instance
+  const digits = interned(readId(bytes, at)) as Instance
   ids[place] = { first, second, digits }
   return digits
 }

@@ -30,6 +30,8 @@ export function pack(value: unknown): Uint8Array {
  */
 export class Reader {
   readonly bytes: Uint8Array
+  /** The same memory. */
+  readonly view: DataView
   /** Where the next value begins. */
   at = 0
   /** Where the datagram ends. */
@@ -39,6 +41,7 @@ export class Reader {
   /** `capacity` is the length of the longest datagram that it reads. */
   constructor(capacity: number = DATAGRAM_LIMIT) {
     this.bytes = new Uint8Array(capacity)
+    this.view = new DataView(this.bytes.buffer)
   }
 
   /** Begins anew with `bytes`, at most as many as its capacity. */

@@ -1,5 +1,5 @@
 /**
- * Pings and acks, written and read by hand: they are all that a cluster at rest sends, two per member and second. The bytes
+ * Pings, acks and gossip, written and read by hand: they are all that a cluster at rest sends, and nine of ten packets otherwise. The bytes
  * written are exactly those that msgpack writes. Only this form is read, with names in plain ASCII; for anything else, malformed
  * bodies included, the result is undefined, and the general reader (body.ts) decides. Measured on one core: a ping is written in
  * 380 ns instead of 980, and read in 260 ns instead of 720 (names as long as `m123`).
@@ -12,10 +12,14 @@ import type { Reader } from './msgpack.ts'
 
 type Ping = Extract<Message, { readonly kind: 'ping' }>
 type Ack = Extract<Message, { readonly kind: 'ack' }>
+type Gossip = Extract<Message, { readonly kind: 'gossip' }>
 
 /** The kinds' numbers in the header, and the lead bytes of msgpack values. */
 const PING = 1
 const ACK = 2
+const GOSSIP = 5
+const ARRAY_OF_ONE = 0x91
+const ARRAY_OF_TWO = 0x92
 const ARRAY_OF_SIX = 0x96
 const ARRAY_OF_SEVEN = 0x97
 const NULL = 0xc0
@@ -38,9 +42,10 @@ let end = 0
 /** What {@link writeProbing} wrote: as many of its first bytes as that returned. To be copied at once. */
 export const written: Uint8Array = into
 
-/** Writes the body of a ping or an ack into {@link written}, and returns its length; 0 if it cannot be written here. */
+/** Writes the body into {@link written}, and returns its length; 0 if it cannot be written here. */
 export function writeProbing(sender: string, message: Message): number {
   if (message.kind === 'ping') return writePing(sender, message)
+  if (message.kind === 'gossip') return writeGossip(sender, message)
   return message.kind === 'ack' && message.relayed === undefined && message.seen === undefined ? writeAck(sender, message) : 0
 }
 
@@ -61,6 +66,12 @@ function writeAck(sender: string, { sequence, digest }: Ack): number {
   if (!putName(sender) || !putNumber(sequence)) return 0
   into[end++] = NULL
   return putDigest(digest) ? end : 0
+}
+
+function writeGossip(sender: string, { target }: Gossip): number {
+  into[0] = target === undefined ? ARRAY_OF_ONE : ARRAY_OF_TWO
+  end = 1
+  return putName(sender) && (target === undefined || putName(target)) ? end : 0
 }
 
 function putDigest({ sum, count, quietMs }: Digest): boolean {
@@ -101,10 +112,10 @@ function putNumber(value: number): boolean {
   return true
 }
 
-/** A ping or an ack, and its sender's name. */
+/** A message, and its sender's name. */
 interface Probing {
   readonly name: string
-  readonly message: Ping | Ack
+  readonly message: Ping | Ack | Gossip
 }
 
 /** Not a number of 32 bits. */
@@ -112,15 +123,12 @@ const NONE = -1
 
 /** Reads a body at the reader's position and moves past it; undefined, with nothing moved, if it does not have this form. */
 export function readProbing(reader: Reader, kind: number): Probing | undefined {
-  if (kind !== PING && kind !== ACK) return undefined
-  const { bytes } = reader
-  if (bytes[reader.at] !== (kind === PING ? ARRAY_OF_SEVEN : ARRAY_OF_SIX)) return undefined
-  from = bytes
+  if (kind !== PING && kind !== ACK && kind !== GOSSIP) return undefined
+  from = reader.bytes
   end = reader.at + 1
   const name = takeName()
-  const sequence = takeNumber()
-  if (name === undefined || sequence === NONE) return undefined
-  const message = kind === PING ? takePing(sequence as Sequence) : takeAck(sequence as Sequence)
+  if (name === undefined) return undefined
+  const message = takeMessage(kind, from[reader.at])
   // Bytes past the end are of an earlier datagram.
   if (message === undefined || end > reader.end) return undefined
   reader.at = end
@@ -129,23 +137,36 @@ export function readProbing(reader: Reader, kind: number): Probing | undefined {
 
 let from: Uint8Array = into
 
-function takePing(sequence: Sequence): Ping | undefined {
+/** `lead` is the first byte of the body, which says how many fields it has. */
+function takeMessage(kind: number, lead: number | undefined): Probing['message'] | undefined {
+  if (kind === PING) return lead === ARRAY_OF_SEVEN ? takePing() : undefined
+  if (kind === ACK) return lead === ARRAY_OF_SIX ? takeAck() : undefined
+  if (lead === ARRAY_OF_ONE) return { kind: 'gossip' }
+  const target = lead === ARRAY_OF_TWO ? takeName() : undefined
+  return target === undefined ? undefined : { kind: 'gossip', target }
+}
+
+function takePing(): Ping | undefined {
+  const sequence = takeNumber() as Sequence
   const target = takeName()
-  if (target === undefined || from[end] !== BYTES || from[end + 1] !== ID_BYTES) return undefined
+  if (sequence === NONE || target === undefined || from[end] !== BYTES || from[end + 1] !== ID_BYTES) return undefined
   const targetInstance = idAt(from, end + 2)
   end += 2 + ID_BYTES
   const digest = takeDigest()
   return digest && { kind: 'ping', sequence, target, targetInstance, digest }
 }
 
-function takeAck(sequence: Sequence): Ack | undefined {
-  if (from[end++] !== NULL) return undefined
+function takeAck(): Ack | undefined {
+  const sequence = takeNumber() as Sequence
+  if (sequence === NONE || from[end++] !== NULL) return undefined
   const digest = takeDigest()
   return digest && { kind: 'ack', sequence, relayed: undefined, digest }
 }
 
 function takeDigest(): Digest | undefined {
-  const [sum, count, quietMs] = [takeNumber(), takeNumber(), takeNumber()]
+  const sum = takeNumber()
+  const count = takeNumber()
+  const quietMs = takeNumber()
   return sum === NONE || count === NONE || quietMs === NONE || quietMs > QUIET_LIMIT_MS ? undefined : { sum, count, quietMs }
 }
 

@@ -25,7 +25,6 @@ const STATES: readonly ClaimState[] = ['alive', 'suspect', 'failed', 'left']
 const KNOWN_FIELDS = 8
 /** What an accusation may say in addition to the accuser's name. */
 const REFUSED = 1
-const NO_UPDATES: readonly Update[] = Object.freeze([])
 const NO_BYTES: Uint8Array = new Uint8Array(0)
 
 /** Reads back what was just written, before anybody else does. */
@@ -81,7 +80,6 @@ function isReadable(bytes: Uint8Array): boolean {
 
 /** All updates from the reader's position to its end; undefined if one is malformed. */
 export function readUpdates(reader: Reader): readonly Update[] | undefined {
-  if (reader.at === reader.end) return NO_UPDATES
   const updates: Update[] = []
   while (reader.at < reader.end) {
     const update = readUpdate(reader)
@@ -99,11 +97,11 @@ function readUpdate(reader: Reader): Update | undefined {
   const tailLength = uint16At(reader.bytes, start + 2)
   const end = tailAt + tailLength
   if (end > reader.end || tailLength > TAIL_LIMIT) return undefined
-  let update = knownUpdates.get(reader.bytes, start, end)
+  let update = knownUpdates.get(reader.view, start, end)
   if (update === undefined) {
     update = readAnew(reader, fieldsAt, tailAt, end)
     if (update === undefined) return undefined
-    knownUpdates.add(reader.bytes, start, end, update)
+    knownUpdates.add(reader.view, start, end, update)
   }
   reader.at = end
   return update
@@ -157,7 +155,9 @@ export interface SeenGeneration {
 }
 
 interface Known {
-  readonly bytes: Uint8Array
+  /** Its bytes, four at a time ({@link wordAt}), and how many they are. */
+  readonly words: Int32Array
+  readonly length: number
   readonly update: Update
 }
 
@@ -177,19 +177,21 @@ export class KnownUpdates {
   #generation = 0
 
   /** The update from `start` to `end`, if it was read lately. */
-  get(bytes: Uint8Array, start: number, end: number): Update | undefined {
+  get(bytes: DataView, start: number, end: number): Update | undefined {
     const hash = hashOf(bytes, start, end)
     const young = this.#young.get(hash)
-    if (young !== undefined && isAt(young.bytes, bytes, start, end)) return young.update
+    if (young !== undefined && isAt(young, bytes, start, end)) return young.update
     const old = this.#old.get(hash)
-    if (old === undefined || !isAt(old.bytes, bytes, start, end)) return undefined
+    if (old === undefined || !isAt(old, bytes, start, end)) return undefined
     this.#put(hash, old)
     return old.update
   }
 
-  /** Copies the bytes into memory of their own: a part of Node's pool would keep the whole pool alive. */
-  add(bytes: Uint8Array, start: number, end: number, update: Update): void {
-    this.#put(hashOf(bytes, start, end), { bytes: new Uint8Array(bytes.subarray(start, end)), update })
+  /** Copies the bytes, which are four at least. */
+  add(bytes: DataView, start: number, end: number, update: Update): void {
+    const words = new Int32Array(Math.ceil((end - start) / 4))
+    for (let index = 0; index < words.length; index++) words[index] = wordAt(bytes, start + 4 * index, end)
+    this.#put(hashOf(bytes, start, end), { words, length: end - start, update })
   }
 
   /**
@@ -221,25 +223,24 @@ export const knownUpdates: KnownUpdates = new KnownUpdates()
 const GOLDEN = 0x9e3779b1
 
 /** Over whole words, then over the bytes that are left. Signed, as larger numbers would each be an object on the heap. */
-function hashOf(bytes: Uint8Array, start: number, end: number): number {
+function hashOf(bytes: DataView, start: number, end: number): number {
   let hash = end - start
   let index = start
   for (; index + 4 <= end; index += 4) {
-    const word = byteAt(bytes, index) | (byteAt(bytes, index + 1) << 8) | (byteAt(bytes, index + 2) << 16) | (byteAt(bytes, index + 3) << 24)
-    hash = Math.imul(hash ^ word, GOLDEN)
+    hash = Math.imul(hash ^ bytes.getInt32(index, true), GOLDEN)
     hash ^= hash >>> 15
   }
-  for (; index < end; index++) hash = Math.imul(hash ^ byteAt(bytes, index), GOLDEN)
+  for (; index < end; index++) hash = Math.imul(hash ^ bytes.getUint8(index), GOLDEN)
   return hash ^ (hash >>> 15)
 }
 
-function isAt(known: Uint8Array, bytes: Uint8Array, start: number, end: number): boolean {
-  const { length } = known
+function isAt({ words, length }: Known, bytes: DataView, start: number, end: number): boolean {
   if (length !== end - start) return false
-  for (let index = 0; index < length; index++) if (known[index] !== bytes[start + index]) return false
+  for (let index = 0; index < words.length; index++) if (words[index] !== wordAt(bytes, start + 4 * index, end)) return false
   return true
 }
 
-function byteAt(bytes: Uint8Array, index: number): number {
-  return bytes[index] as number
+/** The four bytes at `at`, or the last four before `end` if fewer are left. */
+function wordAt(bytes: DataView, at: number, end: number): number {
+  return bytes.getInt32(Math.min(at, end - 4), true)
 }

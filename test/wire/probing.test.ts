@@ -7,13 +7,14 @@ import { readProbing, writeProbing, written } from '../../src/wire/probing.ts'
 import { isName } from '../../src/wire/text.ts'
 import { damages, messages, messagesByKind, names } from './arbitraries.ts'
 
-const probings = fc.oneof(messagesByKind.ping, messagesByKind.ack)
+const probings = fc.oneof(messagesByKind.ping, messagesByKind.ack, messagesByKind.gossip)
 const ascii = fc.string({ unit: fc.constantFrom(...'abcXYZ019-_. ~'), minLength: 1, maxLength: 96 }).filter(isName)
 
 /** The same to another target, not relayed, and with no address in it. */
 function plain(drawn: Message, target: string): Message {
   if (drawn.kind === 'ping') return { ...drawn, target }
   if (drawn.kind === 'ack') return { kind: 'ack', sequence: drawn.sequence, relayed: undefined, digest: drawn.digest }
+  if (drawn.kind === 'gossip') return drawn.target === undefined ? drawn : { ...drawn, target }
   throw new TypeError(drawn.kind)
 }
 
@@ -34,11 +35,11 @@ function generally(bytes: Uint8Array, kind: number): { readonly name: string; re
   return message && { name: (fields as [string])[0], message, end: reader.at }
 }
 
-describe('Pings and acks by hand', () => {
+describe('Pings, acks and gossip by hand', () => {
   it('are written byte for byte as msgpack writes them, or not at all', () => {
     fc.assert(fc.property(fc.oneof(names, ascii), messages, (sender, message) => {
       const length = writeProbing(sender, message)
-      const isTold = message.kind === 'ping' || (message.kind === 'ack' && message.relayed === undefined && message.seen === undefined)
+      const isTold = message.kind === 'ping' || message.kind === 'gossip' || (message.kind === 'ack' && message.relayed === undefined && message.seen === undefined)
       if (!isTold) expect(length).toBe(0)
       if (length > 0) expect(Buffer.from(written.subarray(0, length))).toEqual(Buffer.from(pack(bodyFields(sender, message.kind, message))))
     }))

@@ -19,9 +19,11 @@ function read(...updates: readonly Uint8Array[]): readonly Update[] | undefined 
 /** A cache that is given texts: each is somewhere within longer bytes. */
 function memory(): { get(text: string): Update | undefined; add(text: string, update: Update): void } {
   const known = new KnownUpdates()
-  const within = (text: string): [Uint8Array, number, number] => [Buffer.from(`before ${text} behind`), 7, 7 + text.length]
+  const within = (text: string): [DataView, number, number] => [viewOf(Buffer.from(`before ${text} behind`)), 7, 7 + text.length]
   return { get: (text) => known.get(...within(text)), add: (text, what) => known.add(...within(text), what) }
 }
+
+const viewOf = (bytes: Uint8Array): DataView => new DataView(bytes.buffer, bytes.byteOffset, bytes.length)
 
 const GOLDEN = 0x9e3779b1
 
@@ -71,7 +73,7 @@ describe('Known updates', () => {
 
   it('are told apart although their hashes are equal: the later one is kept', () => {
     const known = new KnownUpdates()
-    const [first, second] = [Uint8Array.of(1, 2, 3, 4, 5), twinOf(Uint8Array.of(1, 2, 3, 4, 5), 6)]
+    const [first, second] = [viewOf(Uint8Array.of(1, 2, 3, 4, 5)), viewOf(twinOf(Uint8Array.of(1, 2, 3, 4, 5), 6))]
     known.add(first, 0, 5, update('first'))
     expect(known.get(second, 0, 5)).toBeUndefined()
     known.add(second, 0, 5, update('second'))
@@ -94,7 +96,7 @@ describe('Known updates', () => {
 
   it('are forgotten when nobody asked for them for two minutes, by whichever clock says so first', () => {
     const known = new KnownUpdates()
-    const [bytes, clocks] = [Uint8Array.of(1, 2, 3, 4), [0, 5_000_000].map((beginsAtMs) => ({ beginsAtMs, seen: { number: -1, sinceMs: 0 } }))]
+    const [bytes, clocks] = [viewOf(Uint8Array.of(1, 2, 3, 4)), [0, 5_000_000].map((beginsAtMs) => ({ beginsAtMs, seen: { number: -1, sinceMs: 0 } }))]
     const pass = (fromMs: number, toMs: number): void => {
       for (let ms = fromMs; ms <= toMs; ms += 1000) for (const { beginsAtMs, seen } of clocks) known.forgetOld(seen, beginsAtMs + ms)
     }

@@ -17,7 +17,7 @@ import type { Entry, MemberTable } from '../members/table.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
-import { type Claim, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
+import { type Claim, type Digest, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
 import type { Sequences } from './probe.ts'
 
 /**
@@ -52,12 +52,13 @@ export interface Terms {
 
 /** A life that has not answered yet. */
 interface Unproven {
+  readonly key: string
   /** The highest claim heard about it. */
-  readonly update: Update
-  readonly terms: Terms
+  update: Update
+  terms: Terms
   /** What its latest packet says of others: that counts too once it has answered. Bound: what fits a packet. */
   others: readonly Update[]
-  readonly question: Extract<Message, { kind: 'ping' }>
+  readonly sequence: Sequence
   /** Bytes of the question. */
   readonly price: number
   /** Bytes heard that no question has used up. */
@@ -125,7 +126,9 @@ export class ProofOfLife {
     const isSame = held !== undefined && sameAddress(held.update.claim.address, update.claim.address)
     if (isSame && compareClaims(update.claim, held.update.claim) < 0) return
     // Where it is said to be elsewhere the last word counts, not the highest: anybody can make up a high one, at an address where nobody answers.
-    const unproven = isSame ? { ...held, update, terms } : this.#begin(update, terms, now)
+    const unproven = isSame ? held : this.#begin(key, update, terms, now)
+    unproven.update = update
+    unproven.terms = terms
     this.#unproven.set(key, unproven)
     if (terms.isItsWord) this.#rumoured.delete(key)
     else if (held === undefined) this.#rumoured.add(key)
@@ -150,8 +153,8 @@ export class ProofOfLife {
   /** What this ack proves; undefined if no question waits for it. */
   answered(sequence: Sequence, answerer: Life, now: Instant): Proof | undefined {
     const unproven = this.#find(answerer)
-    if (unproven?.question.sequence !== sequence) return undefined
-    this.#forget(keyOf(answerer))
+    if (unproven?.sequence !== sequence) return undefined
+    this.#forget(unproven.key)
     const { update, terms: { isAhead, isKnownToOthers = false }, others, asked, askedAt } = unproven
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
     return { updates: [update, ...others], isKnownToOthers, tookMs: asked === 1 ? now - askedAt : undefined }
@@ -182,27 +185,27 @@ export class ProofOfLife {
     return this.#unproven.size === 0 ? undefined : this.#unproven.get(keyOf(life))
   }
 
-  #begin(update: Update, terms: Terms, now: Instant): Unproven {
+  #begin(key: string, update: Update, terms: Terms, now: Instant): Unproven {
     const { sequences, settings, writer, members } = this.#parts
-    const { name: target, instance: targetInstance } = update.claim
-    const question = { kind: 'ping', sequence: sequences.next(), target, targetInstance, digest: members.digest(now) } as const
+    const sequence = sequences.next()
+    const price = writer.weigh(questionTo(update.claim, sequence, members.digest(now)))
     const until = later(now, settings.updateLifetimeMs)
     const waitMs = FIRST_WAIT * settings.requestTimeoutMs
-    return { update, terms, others: [], question, price: writer.weigh(question), credit: 0, asked: 0, askedAt: now, askAt: now, waitMs, until }
+    return { key, update, terms, others: [], sequence, price, credit: 0, asked: 0, askedAt: now, askAt: now, waitMs, until }
   }
 
   /** Asks if it is time and paid for. */
   #goOn(unproven: Unproven, now: Instant): void {
-    const { update: { claim }, question, price } = unproven
+    const { update: { claim }, sequence, price } = unproven
     if (now >= unproven.askAt && unproven.credit >= price) {
       const { settings, members, writer } = this.#parts
       unproven.credit -= price
       if (unproven.asked++ === 0) unproven.askedAt = now
       unproven.askAt = later(now, unproven.waitMs)
       unproven.waitMs = Math.min(2 * unproven.waitMs, PATIENCE * settings.requestTimeoutMs)
-      writer.bare(claim.address, { ...question, digest: members.digest(now) })
+      writer.bare(claim.address, questionTo(claim, sequence, members.digest(now)))
     }
-    this.#wakes.set(keyOf(claim), unproven.credit >= price ? unproven.askAt : unproven.until)
+    this.#wakes.set(unproven.key, unproven.credit >= price ? unproven.askAt : unproven.until)
   }
 
   #forget(key: string): void {
@@ -210,6 +213,10 @@ export class ProofOfLife {
     this.#rumoured.delete(key)
     this.#wakes.delete(key)
   }
+}
+
+function questionTo({ name, instance }: Life, sequence: Sequence, digest: Digest): Message {
+  return { kind: 'ping', sequence, target: name, targetInstance: instance, digest }
 }
 
 function keyOf({ name, instance }: Life): string {

@@ -192,8 +192,10 @@ export class Greetings {
     const before = this.#greetings
     this.#greetings = new Map([...before].filter(([, { ofSeed }]) => !ofSeed))
     this.#seedAddresses = new Set(addresses.map(addressText))
-    this.#watchSeeds()
-    this.#announce(addresses, now)
+    const hosts = new Set(addresses.map(({ host }) => host))
+    const atSeeds = this.#parts.members.at(hosts)
+    this.#watchSeeds(atSeeds)
+    this.#announce(addresses, atSeeds, now)
     for (const address of addresses) {
       const key = addressText(address)
       const held = before.get(key)
@@ -210,30 +212,23 @@ export class Greetings {
   }
 
   /** Not to where a member is, or was before it went: that address leads to nobody else. */
-  #announce(addresses: readonly Address[], now: Instant): void {
-    const { members, announce } = this.#parts
-    const hosts = new Set(addresses.map(({ host }) => host))
-    const own = members.get(members.self)?.claim
-    const held = new Set(own && [addressText(own.address)])
-    const hold = ({ shown }: Entry): void => void (shown !== undefined && hosts.has(shown.address.host) && held.add(addressText(shown.address)))
-    members.peers.forEach(hold)
-    members.failed.forEach(hold)
-    members.left.forEach(hold)
+  #announce(addresses: readonly Address[], atSeeds: readonly Entry[], now: Instant): void {
+    const held = new Set(atSeeds.map(({ shown, claim }) => addressText((shown ?? claim).address)))
     for (const address of addresses) {
       const key = addressText(address)
       if (held.has(key) || this.#announcedTo.has(key) || this.#announcedTo.size >= ANNOUNCED_TO_LIMIT) continue
       this.#announcedTo.add(key)
       // Where all did the same in each round, a balancer that takes its members in turn would lead each to the same one for ever.
-      announce(address, 2 + below(this.#parts.nonces, 2), now)
+      this.#parts.announce(address, 2 + below(this.#parts.nonces, 2), now)
     }
   }
 
-  #watchSeeds(): void {
+  #watchSeeds(atSeeds: readonly Entry[]): void {
     for (const key of this.#atSeeds.keys()) if (!this.#seedAddresses.has(key)) this.#atSeeds.delete(key)
     if (this.#seedAddresses.size > WATCHED_LIMIT) return this.#atSeeds.clear()
-    for (const { name, shown } of this.#parts.members.peers) {
+    for (const { name, shown, verdict } of atSeeds) {
       const key = shown && addressText(shown.address)
-      if (key !== undefined && this.#seedAddresses.has(key)) this.#atSeeds.set(key, name)
+      if (key !== undefined && verdict !== 'gone' && this.#seedAddresses.has(key)) this.#atSeeds.set(key, name)
     }
   }
 

@@ -156,6 +156,14 @@ export class MemberRules {
     return this.#parts.members.size >= MOST_MEMBERS
   }
 
+  /** Whether it says of another member just what was taken in before. Nine of ten updates do, and no rule need look at those. */
+  isRepeated({ claim, accuser, refused }: Update): boolean {
+    const { members } = this.#parts
+    const held = members.get(claim.name)
+    if (held === undefined || refused || claim.name === members.self || compareClaims(claim, held.claim) !== 0) return false
+    return accuser === held.accuser || accuser === undefined || held.suspicion?.accusers.includes(accuser) === true
+  }
+
   /** Takes in a claim. With `passOn` false news is kept but not gossiped: it came from a list that others have too. */
   take(update: Update, now: Instant, passOn: boolean): Reception {
     const { claim } = update
@@ -209,7 +217,7 @@ export class MemberRules {
     const own: Accusation = { accuser: this.#self.name, refused }
     let confirms = false
     if (begins) {
-      if (entry.claim.state === 'alive' && isTold) this.#announce({ claim: inState(entry.claim, 'suspect'), ...own }, now)
+      if (entry.claim.state === 'alive' && isTold) this.#announce({ claim: inState(entry.claim, 'suspect'), accuser: own.accuser, refused }, now)
       this.#beginSuspicion(entry, own, now)
       // Others have declared it failed already: nobody is left to confirm the suspicion.
       if (!saysLiving(entry.claim)) this.#parts.suspicions.hurry(entry)
@@ -217,7 +225,7 @@ export class MemberRules {
       const confirmed = this.#parts.suspicions.confirm(entry, own)
       confirms = confirmed !== undefined && !this.#parts.observes
       if (confirms) this.#parts.members.accuse(entry, own)
-      if (confirmed === 'to all') this.#pass({ claim: entry.claim, ...own }, now)
+      if (confirmed === 'to all') this.#pass({ claim: entry.claim, accuser: own.accuser, refused }, now)
     }
     if (entry.suspicion !== undefined) entry.suspicion.ownProbeFailed = true
     // Refusals can be forged, and a port may refuse for just a moment.
@@ -304,7 +312,8 @@ export class MemberRules {
   raise(change: Partial<Pick<Claim, 'address' | 'metadata' | 'instance'>>, overruled: Incarnation, now: Instant): boolean {
     const incarnation = (Math.max(this.#self.incarnation, overruled) + 1) as Incarnation
     if (incarnation > INCARNATION_LIMIT) return false
-    this.#speak({ ...this.#self, ...change, first: startOf(this.#self) as Incarnation, incarnation }, now)
+    const { name, instance, state, address, metadata, tail } = { ...this.#self, ...change }
+    this.#speak({ name, instance, incarnation, first: startOf(this.#self) as Incarnation, state, address, metadata, tail }, now)
     return true
   }
 
@@ -500,6 +509,7 @@ function firstHand(claim: Claim): Update {
 }
 
 /** The same life in another state, without metadata if it has ended. */
-function inState(claim: Claim, state: ClaimState): Claim {
-  return state === 'suspect' ? { ...claim, state } : { ...claim, state, first: undefined, metadata: undefined, tail: undefined }
+function inState({ name, instance, incarnation, first, address, metadata, tail }: Claim, state: ClaimState): Claim {
+  if (state === 'suspect') return { name, instance, incarnation, first, state, address, metadata, tail }
+  return { name, instance, incarnation, first: undefined, state, address, metadata: undefined, tail: undefined }
 }

@@ -59,6 +59,16 @@ export class MemberTable {
     return entry !== undefined && entry.verdict !== 'gone' && entry.shown?.instance === instance ? entry : undefined
   }
 
+  /** Those that are at one of these hosts, self included, or were there before they went. */
+  at(hosts: ReadonlySet<string>): readonly Entry[] {
+    const found: Entry[] = []
+    for (const entry of this.#entries.values()) {
+      const claim = entry.name === this.self ? entry.claim : entry.shown
+      if (claim !== undefined && hosts.has(claim.address.host)) found.push(entry)
+    }
+    return found
+  }
+
   /** All that are not gone, self excluded. Do not change. */
   get peers(): readonly Entry[] {
     return this.#peers
@@ -123,7 +133,7 @@ export class MemberTable {
     entry.verdict = verdict
     this.#watch?.judged(entry, before)
     if (entry.name === this.self) return
-    this.#gone.delete(entry.name)
+    if (before === 'gone') this.#gone.delete(entry.name)
     if (verdict !== 'gone') {
       if (entry.peerIndex === -1) entry.peerIndex = this.#peers.push(entry) - 1
       this.#peak = Math.max(this.#peak, this.size)
@@ -598,7 +608,8 @@ export class Gone {
 
   /** Takes out one that left more than {@link LEFT_REMEMBERED_MS} ago, or failed more than {@link FAILED_REMEMBERED_MS} ago. */
   takeOutdated(now: Instant): Entry | undefined {
-    const [left, failed]: (Entry | undefined)[] = [this.#left.values().next().value, this.#failed.values().next().value]
+    const left: Entry | undefined = this.#left.values().next().value
+    const failed: Entry | undefined = this.#failed.values().next().value
     if (left !== undefined && now - left.heldSince >= LEFT_REMEMBERED_MS) return this.#takeFirst(this.#left)
     return failed !== undefined && now - failed.heldSince >= FAILED_REMEMBERED_MS ? this.#takeFirst(this.#failed) : undefined
   }

@@ -12,7 +12,7 @@ export class TokenBucket {
   readonly #msPerToken: number
   /** Milliseconds from the first token to a full bucket. */
   readonly #firstTokenMs: number
-  #fullAt: Instant
+  #fullAt = 0 as Instant
 
   constructor(perSecond: number, burst: number, now: Instant) {
     this.#msPerToken = 1000 / perSecond
@@ -29,8 +29,8 @@ export class TokenBucket {
 
   /** How many tokens are available now, `most` at the most. */
   count(most: number, now: Instant): number {
-    let [there, fullAt] = [0, this.#fullAt]
-    for (; there < most && fullAt - this.#firstTokenMs <= now; there++) fullAt = this.#without(fullAt, now)
+    let there = 0
+    for (let fullAt = this.#fullAt; there < most && fullAt - this.#firstTokenMs <= now; there++) fullAt = this.#without(fullAt, now)
     return there
   }
 

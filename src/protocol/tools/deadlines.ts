@@ -11,6 +11,7 @@ interface Node<Key> {
   readonly key: Key
   readonly at: Instant
   readonly order: number
+  isSuperseded: boolean
 }
 
 export class Deadlines<Key> {
@@ -19,49 +20,49 @@ export class Deadlines<Key> {
   /** Bound: twice as many, plus `SPARE`. */
   #heap: Node<Key>[] = []
   #order = 0
+  /** That of the top, which is never a superseded node. The engine asks for it after each input. */
+  #earliest: Instant | undefined
 
   get size(): number {
     return this.#current.size
   }
 
   set(key: Key, at: Instant): void {
-    const node: Node<Key> = { key, at, order: this.#order++ }
+    const node: Node<Key> = { key, at, order: this.#order++, isSuperseded: false }
+    const before = this.#current.get(key)
+    if (before !== undefined) before.isSuperseded = true
     this.#current.set(key, node)
     this.#push(node)
     this.#tidy()
   }
 
   delete(key: Key): void {
-    if (this.#current.delete(key)) this.#tidy()
+    const node = this.#current.get(key)
+    if (node === undefined) return
+    node.isSuperseded = true
+    this.#current.delete(key)
+    this.#tidy()
   }
 
   /** The earliest instant; undefined if there is none. */
   earliest(): Instant | undefined {
-    return this.#top()?.at
+    return this.#earliest
   }
 
   /**
    * Removes and returns the key with the earliest instant, if that is due; equal instants in the order in which they were set.
    */
   takeDue(now: Instant): Key | undefined {
-    const top = this.#top()
-    if (top === undefined || top.at > now) return undefined
-    this.#pop()
-    this.#current.delete(top.key)
-    return top.key
-  }
-
-  #top(): Node<Key> | undefined {
-    for (;;) {
-      const top = this.#heap[0]
-      if (top === undefined || this.#current.get(top.key) === top) return top
-      this.#pop()
-    }
+    if (this.#earliest === undefined || this.#earliest > now) return undefined
+    const { key } = this.#heap[0] as Node<Key>
+    this.delete(key)
+    return key
   }
 
   #tidy(): void {
-    if (this.#heap.length <= 2 * this.#current.size + SPARE) return
-    this.#heap = [...this.#current.values()].sort((a, b) => (earlier(a, b) ? -1 : 1))
+    if (this.#heap.length > 2 * this.#current.size + SPARE) this.#heap = [...this.#current.values()].sort((a, b) => (earlier(a, b) ? -1 : 1))
+    while (this.#heap[0]?.isSuperseded === true) this.#pop()
+    this.#earliest = this.#heap[0]?.at
   }
 
   #push(node: Node<Key>): void {
