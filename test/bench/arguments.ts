@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util'
 export type Wish =
   | { readonly kind: 'overview' }
   | { readonly kind: 'phases'; readonly sizes: readonly number[] }
-  | { readonly kind: 'datagrams'; readonly members: number }
+  | { readonly kind: 'datagrams' | 'agreement'; readonly members: number }
   | { readonly kind: 'deaths'; readonly deaths: number; readonly talking: boolean }
   | { readonly kind: 'broadcasts'; readonly broadcasts: number }
   | { readonly kind: 'large'; readonly members: number; readonly mostResidentBytes: number }
@@ -16,18 +16,21 @@ const GIB = 20
  * Nothing: an overview. `--members 100,1000`: only simulated clusters, of these sizes. `--large 5000`: one large run, which gives up above `--gib 20` of memory.
  * `--datagrams 50000`: what each costs a member that knows so many others. `--deaths 200`: how long it takes until all know of one,
  * over so many of each kind; with `--talking`, while services say more than the cluster can carry. `--broadcasts 2000`: who hears so many.
+ * `--agreement 150`: how soon so many agree where packets are lost.
  */
 export function wishOf(words: readonly string[]): Wish {
   try {
-    const { values } = parseArgs({ args: [...words], options: { members: { type: 'string' }, large: { type: 'string' }, datagrams: { type: 'string' }, deaths: { type: 'string' }, talking: { type: 'boolean' }, broadcasts: { type: 'string' }, gib: { type: 'string' } } })
+    const { values } = parseArgs({ args: [...words], options: { members: { type: 'string' }, large: { type: 'string' }, datagrams: { type: 'string' }, agreement: { type: 'string' }, deaths: { type: 'string' }, talking: { type: 'boolean' }, broadcasts: { type: 'string' }, gib: { type: 'string' } } })
     if (values.large !== undefined) {
       const [members, gib] = [count(values.large), Number(values.gib ?? GIB)]
       if (!(gib > 0)) return { kind: 'wrong', problem: `--gib ${values.gib}: must be a number of GiB above 0` }
       return members === undefined ? wrong('large', values.large) : { kind: 'large', members, mostResidentBytes: gib * 2 ** 30 }
     }
-    if (values.datagrams !== undefined) {
-      const members = count(values.datagrams)
-      return members === undefined ? wrong('datagrams', values.datagrams) : { kind: 'datagrams', members }
+    for (const kind of ['datagrams', 'agreement'] as const) {
+      const given = values[kind]
+      if (given === undefined) continue
+      const members = count(given)
+      return members === undefined ? wrong(kind, given) : { kind, members }
     }
     if (values.deaths !== undefined) {
       const deaths = count(values.deaths)

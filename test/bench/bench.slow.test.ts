@@ -1,4 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
+import { measureAgreement } from './agreement.ts'
 import { wishOf } from './arguments.ts'
 import { measureDatagrams } from './datagrams.ts'
 import { deathsCases, measureDeaths } from './deaths.ts'
@@ -8,7 +9,7 @@ import { measureBroadcasts } from './messages.ts'
 import { machineMeter } from './meter.ts'
 import { measurePhases, type Progress } from './phases.ts'
 import { measureSockets } from './sockets.ts'
-import { broadcastsLine, datagramTable, deathsLine, phasesLine, progressLine, socketsLine } from './text.ts'
+import { agreementLine, broadcastsLine, datagramTable, deathsLine, phasesLine, progressLine, socketsLine } from './text.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
@@ -74,6 +75,16 @@ describe('A simulated cluster', () => {
   })
 })
 
+describe('The time until all agree', () => {
+  it('is measured for each change, and is seconds where members must be suspected first', async () => {
+    const row = await measureAgreement({ members: 7, loss: 0.05, seeds: 2 })
+    const { start, update, vanished, halves, healed } = row.medianMs
+    expect(Math.min(start, update, healed)).toBeGreaterThan(0)
+    expect(Math.min(vanished, halves)).toBeGreaterThan(2000)
+    expect(agreementLine({ ...row, medianMs: { start: 1, update: 2, vanished: 3, halves: 4000.4, healed: 5 } })).toBe('| 5 % | 1 | 2 | 3 | 4,000 | 5 | 0 |')
+  })
+})
+
 describe('What is said to all', () => {
   it('is heard by all, once, and soon', async () => {
     const row = await measureBroadcasts({ members: 5, loss: 0.1, broadcasts: 5 })
@@ -88,6 +99,7 @@ describe('The words of the bench', () => {
     expect(wishOf([])).toEqual({ kind: 'overview' })
     expect(wishOf(['--members', '50,200'])).toEqual({ kind: 'phases', sizes: [50, 200] })
     expect(wishOf(['--datagrams', '5000'])).toEqual({ kind: 'datagrams', members: 5000 })
+    expect(wishOf(['--agreement', '150'])).toEqual({ kind: 'agreement', members: 150 })
     expect(wishOf(['--deaths', '50'])).toEqual({ kind: 'deaths', deaths: 50, talking: false })
     expect(wishOf(['--deaths', '50', '--talking'])).toEqual({ kind: 'deaths', deaths: 50, talking: true })
     expect(wishOf(['--broadcasts', '100'])).toEqual({ kind: 'broadcasts', broadcasts: 100 })

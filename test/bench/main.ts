@@ -1,4 +1,5 @@
 /** Measures what members cost on this machine: `npm run bench`. */
+import { LOSSES, measureAgreement } from './agreement.ts'
 import { wishOf } from './arguments.ts'
 import { measureDatagrams } from './datagrams.ts'
 import { deathsCases, measureDeaths } from './deaths.ts'
@@ -6,7 +7,7 @@ import { BROADCASTS, measureBroadcasts, measureRealBroadcasts } from './messages
 import { machineMeter } from './meter.ts'
 import { measurePhases } from './phases.ts'
 import { measureSockets } from './sockets.ts'
-import { BROADCASTS_HEAD, broadcastsLine, datagramTable, DEATHS_HEAD, deathsLine, PHASES_HEAD, phasesLine, progressLine, SOCKETS_HEAD, socketsLine } from './text.ts'
+import { AGREEMENT_HEAD, agreementLine, BROADCASTS_HEAD, broadcastsLine, datagramTable, DEATHS_HEAD, deathsLine, PHASES_HEAD, phasesLine, progressLine, SOCKETS_HEAD, socketsLine } from './text.ts'
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`)
 
@@ -36,6 +37,10 @@ switch (wish.kind) {
     break
   case 'datagrams':
     datagrams(wish.members)
+    break
+  case 'agreement':
+    say(`Milliseconds until all of ${wish.members} members agree, in the median:\n\n${AGREEMENT_HEAD}`)
+    for (const loss of LOSSES) say(agreementLine(await measureAgreement({ members: wish.members, loss, seeds: 9 })))
     break
   case 'deaths':
     say(DEATHS_HEAD)

@@ -1,4 +1,5 @@
 /** The measurements as text. */
+import { type AgreementRow, CHANGES } from './agreement.ts'
 import type { DatagramRow } from './datagrams.ts'
 import type { DeathsRow } from './deaths.ts'
 import type { BroadcastsRow } from './messages.ts'
@@ -10,6 +11,12 @@ export const PHASES_HEAD = '| members | start | the minute after | a minute in h
 
 export function phasesLine({ members, cpuSeconds, bytesPerPair }: PhasesRow): string {
   return `| ${grouped(members)} | ${PHASES.map((phase) => short(cpuSeconds[phase])).join(' | ')} | ${grouped(bytesPerPair)} |`
+}
+
+export const AGREEMENT_HEAD = '| loss | start | one update | one vanishes | halves | healed | living ones removed |\n| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
+
+export function agreementLine({ loss, medianMs, removedAlive }: AgreementRow): string {
+  return `| ${100 * loss} % | ${CHANGES.map((change) => grouped(medianMs[change])).join(' | ')} | ${removedAlive} |`
 }
 
 export const SOCKETS_HEAD = '| members | start, CPU s | a second of one, CPU µs | of a bare socket |\n| ---: | ---: | ---: | ---: |'
