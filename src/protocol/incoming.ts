@@ -8,7 +8,8 @@
  * | a life held as gone                    | about itself and this member | that it is held as gone, so that it can refute            |
  * | this member                            | none                         | nothing                                                   |
  *
- * A new life counts once it has answered (proof-of-life.ts), unless it is on a list that this member has asked for.
+ * A new life counts once it has answered (proof-of-life.ts), unless it is on a list that this member has asked for, or is back
+ * from a partition on a member's word.
  */
 import type { Counters } from './counters.ts'
 import type { Detector } from './detection/detector.ts'
@@ -130,12 +131,13 @@ export class Incoming {
       if (!this.#accepts(update.claim, now)) continue
       const held = this.#heldFor(update.claim, now)
       const isAhead = this.#isAhead(update.claim, now)
-      if (!proofs.isWanted(update.claim, held, isAhead)) this.#hear(update, from, allowance, now)
+      const isBelieved = isProven && !isAhead && proofs.isBelieved(update.claim, held, now)
+      if (isBelieved || !proofs.isWanted(update.claim, held, isAhead)) this.#hear(update, from, allowance, now)
       else if (name === sender.name) {
         // Before it is asked again where it has not answered: what it has sent pays for only one of the two.
         this.#greetWhereSeen(update.claim, from, allowance, now)
         proofs.ask(update, allowance, now, { isAhead, isItsWord: true })
-      } else if (isProven) proofs.ask(update, this.#worthOf(update), now, { isAhead })
+      } else if (isProven) proofs.ask(update, this.#worthOf(update), now, { isAhead, isPaidAlone: true })
       else if (!isAhead) unproven.push(update)
     }
     // Whom a stranger speaks of need not be asked if the stranger itself is: once it has answered, it is a member.
@@ -153,7 +155,7 @@ export class Incoming {
     allowance.bytes -= greetings.greetOnce({ host: from.host, port: claim.address.port }, allowance.bytes, now)
   }
 
-  /** What a member's word about another pays for: one question in most cases. */
+  /** What a member's word about another pays for: one question or two. */
   #worthOf(update: Update): Allowance {
     const bytes = AMPLIFICATION * this.#parts.codec.encodeUpdate(update).length
     return { bytes, questions: bytes }
@@ -493,11 +495,12 @@ export class Incoming {
         continue
       }
       const isAhead = this.#isAhead(claim, now)
-      const isAsked = (isAhead || options.passOn) && proofs.isWanted(claim, held, isAhead)
+      const isBelieved = !options.passOn || (claim.name !== source.name && proofs.isBelieved(claim, held, now))
+      const isAsked = (isAhead || !isBelieved) && proofs.isWanted(claim, held, isAhead)
       const isUnreached = isAsked && !isAhead && proofs.isSilent(claim, now) && this.#unreached.take(now)
       const isKnownToOthers = isUnreached || !options.passOn || updates.length > PASSED_ON_LIMIT
       if (isAsked && !isUnreached) {
-        proofs.ask(update, this.#worthOf(update), now, { isAhead, isKnownToOthers })
+        proofs.ask(update, this.#worthOf(update), now, { isAhead, isKnownToOthers, isPaidAlone: true })
         continue
       }
       const reception = memberRules.take(update, now, !isKnownToOthers)

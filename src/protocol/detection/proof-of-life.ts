@@ -1,7 +1,7 @@
 /**
  * Proof of life: a life of which this member hears is believed once it has answered at its address, whoever speaks of it. Until then
  * it is neither shown nor passed on. So news of a made-up life goes no further than to whom it was told. Only lists count without a
- * question.
+ * question, and what members say of those that come back from a partition.
  *
  * ```
  *   claim ──► asked ─── ack ───► taken in, and passed on
@@ -29,7 +29,13 @@ export const UNPROVEN_LIMIT = 1024
 /** The first wait for an answer is this part of `requestTimeoutMs`, as a lost question should hold up a newcomer for a moment only. */
 const FIRST_WAIT = 0.1
 
-/** Each wait is twice the last one, up to this many times `requestTimeoutMs`. */
+/**
+ * Each wait is so many times the last one. Where a fifth of the packets is lost, some of the 10,000 pairs of 100 members need nine questions, and
+ * doubled waits would be six seconds.
+ */
+const LONGER_BY = 1.5
+
+/** But it is no more than this many times `requestTimeoutMs`. */
 const PATIENCE = 10
 
 /** What one packet pays for. */
@@ -48,6 +54,8 @@ export interface Terms {
   readonly isKnownToOthers?: boolean
   /** The life itself says so. Default: false, others do. */
   readonly isItsWord?: boolean
+  /** The allowance is for this claim alone, and pays for a second question in case the first is lost. Default: false, a packet's claims share it. */
+  readonly isPaidAlone?: boolean
 }
 
 /** A life that has not answered yet. */
@@ -97,6 +105,8 @@ export class ProofOfLife {
   readonly #rumoured = new Set<string>()
   /** When each is to be asked again or forgotten. Key and bound: the same. */
   readonly #wakes = new Deadlines<string>()
+  /** Until when a partition is taken to be healing: a life that was found failed has answered again. */
+  #healsUntil = -Infinity
 
   constructor(parts: ProofOfLifeParts) {
     this.#parts = parts
@@ -119,6 +129,15 @@ export class ProofOfLife {
     return isAhead || verdict === 'gone' || shown?.instance !== claim.instance || !sameAddress(shown.address, claim.address)
   }
 
+  /**
+   * Whether a member's word for this claim is enough. While a partition heals it is for the others that were found failed, as they are
+   * not made up, nor are their addresses. But only once, unless they have answered here since: the dead must not come back again and again.
+   */
+  isBelieved(claim: Claim, held: Entry | undefined, now: Instant): boolean {
+    if (now >= this.#healsUntil || claim.state !== 'alive' || held === undefined || !isBack(claim, held)) return false
+    return held.returns === 0 || held.roundTrip !== undefined
+  }
+
   /** Asks the life that the claim is about, as soon as what was heard of it pays for that. */
   ask(update: Update, allowance: Allowance, now: Instant, terms: Terms = {}): void {
     const key = keyOf(update.claim)
@@ -132,7 +151,7 @@ export class ProofOfLife {
     this.#unproven.set(key, unproven)
     if (terms.isItsWord) this.#rumoured.delete(key)
     else if (held === undefined) this.#rumoured.add(key)
-    pay(unproven, allowance, unproven.price)
+    pay(unproven, allowance, (terms.isPaidAlone ? 2 : 1) * unproven.price)
     this.#goOn(unproven, now)
     if (this.#unproven.size > UNPROVEN_LIMIT) this.#forget((this.#rumoured.keys().next().value ?? this.#unproven.keys().next().value) as string)
   }
@@ -157,6 +176,8 @@ export class ProofOfLife {
     this.#forget(unproven.key)
     const { update, terms: { isAhead, isKnownToOthers = false }, others, asked, askedAt } = unproven
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
+    const held = this.#parts.members.get(answerer.name)
+    if (held !== undefined && isBack(update.claim, held)) this.#healsUntil = now + this.#parts.settings.updateLifetimeMs
     return { updates: [update, ...others], isKnownToOthers, tookMs: asked === 1 ? now - askedAt : undefined }
   }
 
@@ -202,7 +223,7 @@ export class ProofOfLife {
       unproven.credit -= price
       if (unproven.asked++ === 0) unproven.askedAt = now
       unproven.askAt = later(now, unproven.waitMs)
-      unproven.waitMs = Math.min(2 * unproven.waitMs, PATIENCE * settings.requestTimeoutMs)
+      unproven.waitMs = Math.min(LONGER_BY * unproven.waitMs, PATIENCE * settings.requestTimeoutMs)
       writer.bare(claim.address, questionTo(claim, sequence, members.digest(now)))
     }
     this.#wakes.set(unproven.key, unproven.credit >= price ? unproven.askAt : unproven.until)
@@ -213,6 +234,11 @@ export class ProofOfLife {
     this.#rumoured.delete(key)
     this.#wakes.delete(key)
   }
+}
+
+/** Whether the claim is about the very life that was found failed here, at the address that it had. */
+function isBack({ instance, address }: Claim, { verdict, claim, shown }: Entry): boolean {
+  return verdict === 'gone' && claim.state === 'failed' && shown?.instance === instance && sameAddress(shown.address, address)
 }
 
 function questionTo({ name, instance }: Life, sequence: Sequence, digest: Digest): Message {

@@ -160,7 +160,14 @@ export class Gossip {
       this.#isFilling = queue.hasMore
       if (!this.#isFilling) this.#unfilled.take(now)
     }
-    this.#nextRound = queue.size === 0 ? undefined : later(now, settings.gossipSpacingMs)
+    this.#nextRound = queue.size === 0 ? undefined : later(now, this.#spacingMs(now))
+  }
+
+  /** While full packets wait for tokens, a round waits for all of its own: as many packets leave, for a third of the wake-ups. */
+  #spacingMs(now: Instant): number {
+    const { gossipSpacingMs, gossipFanOut, gossipPerSecond, gossipBurst } = this.#parts.settings
+    const isHeldUp = this.#isFilling && this.#answers.size === 0 && this.#tokens.readyAt(now) > now
+    return isHeldUp ? Math.max(gossipSpacingMs, 1000 * Math.min(gossipFanOut, gossipBurst - 1) / gossipPerSecond) : gossipSpacingMs
   }
 
   /** Returns whether there was one to send, and a token for it. */

@@ -29,6 +29,9 @@ const NONE: readonly Item[] = Object.freeze([])
 /** A packet counts as full once this many updates did not fit: a long queue is not searched for one that fills the last bytes. */
 const MISFITS = 8
 
+/** More updates than fit two packets: gossip takes seconds for those, where it takes a tenth of one for a few. */
+export const BACKLOG = 48
+
 export class GossipQueue {
   readonly #codec: Codec
   readonly #lifetimeMs: number
@@ -55,6 +58,11 @@ export class GossipQueue {
   /** The latest packet was full, and something was left for the next. */
   get hasMore(): boolean {
     return this.#hasMore
+  }
+
+  /** Whether more than {@link BACKLOG} updates wait that users should hear of soon. */
+  get hasBacklog(): boolean {
+    return this.#size - this.#patient > BACKLOG
   }
 
   /** Whether all that waits can wait for more: see {@link GossipQueue.add}. */

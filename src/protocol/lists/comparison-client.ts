@@ -57,7 +57,7 @@ export class ComparisonClient implements Session {
     this.partner = partner
     this.startedAt = now
     this.#members = members
-    this.#pace = new Pace(settings, now)
+    this.#pace = new Pace(settings, this.partner, now)
     this.#bits = bitsFor(records)
     this.#stage = this.#bits === 0 ? 'prints' : 'sums'
     this.#pending = new Set(Array.from({ length: bucketCount(this.#bits) }, (_, bucket) => bucket))

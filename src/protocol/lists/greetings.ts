@@ -15,12 +15,13 @@
  * two sides meet.
  */
 import type { Counters } from '../counters.ts'
+import type { GossipQueue } from '../gossip/queue.ts'
 import { type Entry, MANY_CHANGES, type MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { quietBeforeRepairMs } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
-import { below, fraction, hexDigits, type Random } from '../tools/random.ts'
+import { below, fraction, hexDigits, type Random, sample } from '../tools/random.ts'
 import {
   type Address, addressText, type Claim, type Digest, type Instant, later, type Message, type Nonce, type Purpose, sameAddress, type Update,
 } from '../types.ts'
@@ -79,6 +80,15 @@ export const ATTEMPTS_ONCE_JOINED = 3
 /** Milliseconds that a member back from an absence waits for a list: where all were absent together, nobody has a better one. */
 export const RETURN_MS = 10_000
 
+/**
+ * Milliseconds between two comparisons while gossip has a backlog, at least. Two halves of 75 agree after 0.6 s instead of 1.2, and after 1.7 s
+ * instead of 3.3 where a fifth of the packets is lost.
+ */
+export const BACKLOG_REPAIR_GAP_MS = 300
+
+/** So many more follow when the backlog is over, for what gossip has missed. */
+const REPAIRS_AFTER_BACKLOG = 3
+
 interface Greeting {
   readonly address: Address
   readonly purpose: Purpose
@@ -92,7 +102,7 @@ interface Greeting {
   answerer: string | undefined
   /** Who is asked, if it must be that member. */
   readonly member: string | undefined
-  /** The list is wanted whatever the digest in the answer says. */
+  /** The list is wanted whether or not a repair is due. */
   readonly wanted: boolean
   /** An address that a seed stood for when it was looked up last; otherwise that of a member. */
   readonly ofSeed: boolean
@@ -105,6 +115,7 @@ interface Greeting {
 export interface GreetingParts {
   readonly settings: Settings
   readonly members: MemberTable
+  readonly queue: GossipQueue
   readonly writer: PacketWriter
   readonly outbox: Outbox
   readonly counters: Counters
@@ -138,6 +149,8 @@ export class Greetings {
    * apart.
    */
   #repaired = { own: 0, other: 0, inVain: 0, apart: 0 }
+  /** When lists are next compared because of a backlog, and how many more times. */
+  #backlog: { at: Instant; left: number } | undefined
   #seekAt: Instant | undefined
   /** When the seeds are greeted again unless one of them answers, and since when none has. */
   #silent: { readonly since: Instant; readonly seekAt: Instant } | undefined
@@ -323,7 +336,8 @@ export class Greetings {
       greeting.answerer = sender
       greeting.records = message.digest.count
       greeting.sum = message.digest.sum
-      const wanted = !this.joined || greeting.wanted || this.#repairIsDue(message.digest, now)
+      const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
+      const wanted = !this.joined || (greeting.wanted && !isMended) || this.#repairIsDue(message.digest, now)
       if (wanted && this.#session === undefined) this.#converse(greeting, now)
       else if (this.joined && !this.isBack(now)) this.#forget(greeting.address)
       return true
@@ -372,6 +386,7 @@ export class Greetings {
 
   duties(now: Instant): void {
     this.#missSeeds(now)
+    this.#repairBacklog(now)
     if (now >= this.#nextRoundAt) {
       this.#countAlone()
       this.#soughtAt = now
@@ -390,6 +405,24 @@ export class Greetings {
     const request = session.next(now)
     if (request === 'given-up' || this.#isOutpaced(session, now)) this.#giveUp(session, now)
     else if (request !== undefined) this.#parts.writer.bare(session.partner.address, request)
+  }
+
+  /** One comparison brings what gossip has yet to tell in dozens of packets. Acks, which begin the others, come only once in an interval. */
+  #repairBacklog(now: Instant): void {
+    const { queue, members, nonces, settings } = this.#parts
+    const hasBacklog = queue.hasBacklog && this.joined
+    if (!hasBacklog && this.#backlog === undefined) return
+    const nextAt = later(now, Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs))
+    const backlog = this.#backlog ??= { at: nextAt, left: 0 }
+    if (hasBacklog) backlog.left = REPAIRS_AFTER_BACKLOG
+    if (now < backlog.at) return
+    backlog.at = nextAt
+    if (--backlog.left === 0) this.#backlog = undefined
+    if (this.#session !== undefined) return
+    for (const { name, shown } of sample(nonces, members.peers, 1, ({ verdict }) => verdict === 'alive')) {
+      const { address } = shown as Claim
+      if (!this.#greetings.has(addressText(address))) this.#begin(address, 'repair', now, { wanted: true, ofSeed: false, member: name, attempts: ATTEMPTS_ONCE_JOINED - 1 })
+    }
   }
 
   /** Anybody can say that a seed has left. One that is still there has refuted it before it is greeted, and then it is not. */
@@ -449,7 +482,7 @@ export class Greetings {
   }
 
   earliest(): Instant | undefined {
-    let earliest = this.#nextRoundAt
+    let earliest = Math.min(this.#nextRoundAt, this.#backlog?.at ?? Infinity)
     for (const greeting of this.#greetings.values()) if (greeting.state === 'asked') earliest = Math.min(earliest, greeting.askAgainAt)
     if (this.#session !== undefined) earliest = Math.min(earliest, this.#session.wakesAt)
     return earliest === Infinity ? undefined : (earliest as Instant)
@@ -502,11 +535,11 @@ export class Greetings {
   }
 
   /** A newcomer takes the whole list; a member that has one compares the two. */
-  #converse({ address, purpose, nonce, cookie, answerer, records, sum }: Greeting, now: Instant): void {
+  #converse({ address, purpose, nonce, cookie, answerer, records, sum, begunAt }: Greeting, now: Instant): void {
     if (cookie === undefined) return
     this.#partnerName = answerer
     const { settings, members } = this.#parts
-    const partner = { address, nonce, cookie }
+    const partner = { address, nonce, cookie, answeredWithinMs: now - begunAt }
     this.#partnerList = { sum, records }
     if (purpose === 'join') this.#session = new ListClient({ partner, settings, now })
     else this.#session = new ComparisonClient({ partner, settings, members, records: Math.max(records, members.digest(now).count), now })

@@ -32,7 +32,7 @@ export class ListClient implements Session {
   constructor(options: { readonly partner: Partner; readonly settings: Settings; readonly now: Instant }) {
     this.partner = options.partner
     this.startedAt = options.now
-    this.#pace = new Pace(options.settings, options.now)
+    this.#pace = new Pace(options.settings, this.partner, options.now)
   }
 
   get done(): boolean {

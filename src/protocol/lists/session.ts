@@ -17,6 +17,8 @@ export interface Partner {
   readonly address: Address
   readonly nonce: Nonce
   readonly cookie: Uint8Array
+  /** It has answered the greeting within so many milliseconds. Default: not known. */
+  readonly answeredWithinMs?: number
 }
 
 /** A list with more records than this cannot be that of a cluster: its source is lying, and another is tried. */
@@ -55,25 +57,34 @@ export interface Session {
 /** Requests without any progress before another source is tried. */
 export const REQUEST_ATTEMPTS = 5
 
+/** A page is first missed after so many times what the greeting took: it has four times the bytes of a greeting and its answer. */
+const MISSED_AFTER_GREETINGS = 8
+
+/** But not before this part of `requestTimeoutMs`, and not after the whole. */
+const SOONEST_MISSED = 0.2
+
 /**
  * When to ask again, and for how many pages: the same for lists and for comparisons.
  *
  * ```
  *   asked ── as many pages as were asked for, or all that was wanted ──► asked for what comes next, at once
  *     │ ▲
- *     └─┘ no progress within the request timeout: half as many pages; too often in a row: given up
+ *     └─┘ no progress in time: half as many pages; too often in a row: given up
  * ```
  */
 export class Pace {
   readonly #requestTimeoutMs: number
+  /** For what is asked for the first time. */
+  readonly #firstWaitMs: number
   #credit = CREDIT_LIMIT
   /** Pages of the last request that may still come. */
   #expected = 0
   #failures = 0
   #asksAt: Instant
 
-  constructor(settings: Settings, now: Instant) {
-    this.#requestTimeoutMs = settings.requestTimeoutMs
+  constructor({ requestTimeoutMs }: Settings, { answeredWithinMs = Infinity }: Partner, now: Instant) {
+    this.#requestTimeoutMs = requestTimeoutMs
+    this.#firstWaitMs = Math.min(requestTimeoutMs, Math.max(SOONEST_MISSED * requestTimeoutMs, MISSED_AFTER_GREETINGS * answeredWithinMs))
     this.#asksAt = now
   }
 
@@ -85,7 +96,7 @@ export class Pace {
   progressed(now: Instant): void {
     this.#expected--
     this.#failures = 0
-    this.#asksAt = this.#expected > 0 ? later(now, this.#requestTimeoutMs) : now
+    this.#asksAt = this.#expected > 0 ? later(now, this.#firstWaitMs) : now
   }
 
   /** Everything that the last request asked for is in. */
@@ -103,7 +114,7 @@ export class Pace {
       this.#credit = Math.max(1, this.#credit >> 1)
     }
     this.#expected = this.#credit
-    this.#asksAt = later(now, this.#requestTimeoutMs)
+    this.#asksAt = later(now, this.#failures === 0 ? this.#firstWaitMs : this.#requestTimeoutMs)
     return this.#credit
   }
 }

@@ -28,6 +28,7 @@ import { refusedMs, suspicionMs, type SuspicionSpan, suspicionSpan } from '../se
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
 import { type Instant, later, type Update } from '../types.ts'
+import { saysLiving } from './precedence.ts'
 import type { Entry, MemberTable, Suspicion } from './table.ts'
 
 /** Who accuses, and what of. */
@@ -180,7 +181,7 @@ export class Suspicions {
 
   #setDeadline(entry: Entry, suspicion: Suspicion, deadline: Instant): void {
     suspicion.deadline = deadline
-    const early = this.#settings.rules.lastQuestion && !suspicion.asked ? this.#settings.probeTimeoutMs : 0
+    const early = this.#settings.rules.lastQuestion && !suspicion.asked && saysLiving(entry.claim) ? this.#settings.probeTimeoutMs : 0
     this.#deadlines.set(entry.name, later(deadline, -early))
   }
 }

@@ -99,6 +99,57 @@ describe('V2 What is said of others', () => {
   })
 })
 
+describe('V6 One that was found failed, and does not answer,', () => {
+  /** c and d were found failed. */
+  function parted(): Member {
+    const a = new Member(LAN, 'b', 'c', 'd')
+    for (const name of ['c', 'd']) a.answering.delete(name)
+    a.run(40_000)
+    a.log.length = 0
+    return a
+  }
+
+  /** And c is back. */
+  function healing(): Member {
+    const a = parted()
+    a.answering.add('c')
+    a.gossip('c', update('c', { incarnation: 9 }))
+    return a
+  }
+
+  const BACK = update('d', { incarnation: 9 })
+
+  it('is back on a member’s word while a partition heals, but only once', () => {
+    const a = healing()
+    a.gossip('b', BACK)
+    a.run(30_000)
+    a.gossip('b', update('d', { incarnation: 10 }))
+    expect(a.storyOf('d')).toEqual(['join d', 'suspect d', 'leave d (failed)'])
+  })
+
+  it('stays gone while nobody else has come back', () => {
+    const a = parted()
+    a.gossip('b', BACK)
+    expect(a.storyOf('d')).toEqual([])
+  })
+
+  it.each<[string, (a: Member) => void]>([
+    ['on its own word', (a) => a.gossip('d', BACK)],
+    ['on a stranger’s word', (a) => a.hear(packet(claim('b'), GOSSIP, BACK), STRANGE)],
+    ['at another address', (a) => a.gossip('b', update('d', { incarnation: 9, address: AT_VICTIM }))],
+    ['as another life', (a) => a.gossip('b', update('d', { incarnation: 9, life: 0x77 }))],
+    ['if the member suspects it', (a) => a.gossip('b', update('d', { incarnation: 9, state: 'suspect' }))],
+    ['when the partition has healed long ago', (a) => {
+      a.run(LAN.updateLifetimeMs)
+      a.gossip('b', BACK)
+    }],
+  ])('is not back %s', (_, tell) => {
+    const a = healing()
+    tell(a)
+    expect([a.storyOf('c'), a.storyOf('d')]).toEqual([['join c'], []])
+  })
+})
+
 describe('V3 A stranger that makes up lives', () => {
   const madeUp = (from: number, count: number): Packet =>
     packet(claim('z'), GOSSIP, ...Array.from({ length: count }, (_, index) => update(`x${from + index}`, { address: AT_VICTIM })))

@@ -48,6 +48,13 @@ describe('Gossip', () => {
     expect([table.gossip.earliest(at(0)), pass(table, 0, 10_000)]).toEqual([undefined, []])
   })
 
+  it('G5 sends a backlog in whole rounds, and at its full rate', () => {
+    const table = rig({ peers: 20 })
+    for (let number = 0; number < 1000; number++) news(table, `n${number}`)
+    const times = pass(table, 0, 2000).map(({ atMs }) => atMs).filter((atMs) => atMs > 1000)
+    expect([times.length, new Set(times).size]).toEqual([LAN.gossipPerSecond, LAN.gossipPerSecond / LAN.gossipFanOut])
+  })
+
   it('G3 begins within 5 ms of fresh news, each member at a time of its own', () => {
     const begins = [0, 0x8000_0000, 0xffff_ffff].map((drawn) => {
       const table = rig({ peers: 5, random: drawing(drawn, 1, 2, 3) })

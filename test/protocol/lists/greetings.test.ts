@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { ATTEMPTS_ONCE_JOINED, Greetings } from '../../../src/protocol/lists/greetings.ts'
+import { BACKLOG } from '../../../src/protocol/gossip/queue.ts'
+import { ATTEMPTS_ONCE_JOINED, BACKLOG_REPAIR_GAP_MS, Greetings } from '../../../src/protocol/lists/greetings.ts'
 import type { Findings, Source } from '../../../src/protocol/lists/session.ts'
 import type { Address, Digest, Nonce } from '../../../src/protocol/types.ts'
 import { addressOf, at, NO_DIGEST, ofKind, seeded, type Tables, tables, type TransmitOf, update } from '../support.ts'
@@ -27,7 +28,7 @@ function rig(): Rig {
   const listed = ({ updates }: Findings, { address: from }: Source, purpose: string): void =>
     void lists.push({ names: updates.map(({ claim }) => claim.name), from, purpose })
   const { settings, members, writer, outbox, counters } = table
-  const greetings = new Greetings({ settings, members, writer, outbox, counters, observes: false, nonces: seeded(4), listed, announce: () => {} }, at(0))
+  const greetings = new Greetings({ settings, members, writer, outbox, counters, queue: table.queue, observes: false, nonces: seeded(4), listed, announce: () => {} }, at(0))
   return {
     ...table, greetings, lists,
     hellos(nowMs) {
@@ -295,6 +296,15 @@ describe('What came of a seed', () => {
   })
 })
 
+describe('R2 A list that does not come', () => {
+  it.each([[1, 50], [10, 80], [100, 250]])('from a seed that answered within %i ms is asked for again after %i, and then after the whole timeout', (tookMs, againMs) => {
+    const table = rig()
+    challenge(table, greet(table, 0, B)[0], tookMs)
+    const askedAfter = Array.from({ length: againMs + 300 }, (_, ms) => ms).filter((ms) => table.wants(tookMs + ms).length > 0)
+    expect(askedAfter).toEqual([0, againMs, againMs + table.settings.requestTimeoutMs])
+  })
+})
+
 describe('Once joined', () => {
   const OTHER: Digest = { sum: 99, count: 3, quietMs: 60_000 }
 
@@ -341,13 +351,35 @@ describe('Once joined', () => {
     expect([giveList(table, want, 20_002), table.lists[0]?.purpose, table.counters.repairs]).toEqual([true, 'repair', 1])
   })
 
-  it('R4 a member that sent another digest is greeted, and lists are compared whatever its digest is by then', () => {
+  it.each([
+    ['though its list has just changed', { ...OTHER, quietMs: 0 }, [C]],
+    ['unless they are the same by then', undefined, []],
+  ])('R4 a member that sent another digest is greeted, and lists are compared %s', (_, digest, compared) => {
     const table = joined()
     table.greetings.compare(OTHER, C, at(20_000))
     const [hello] = table.hellos()
     expect([hello?.to, hello?.message.purpose]).toEqual([C, 'repair'])
-    challenge(table, hello, 20_001, table.members.digest(at(20_001)))
-    expect(table.wants(20_001).map(({ to }) => to)).toEqual([C])
+    challenge(table, hello, 20_001, digest ?? table.members.digest(at(20_001)))
+    expect(table.wants(20_001).map(({ to }) => to)).toEqual(compared)
+  })
+
+  it.each([
+    ['a backlog: a member is greeted at each gap, and three times after it', BACKLOG + 1, false, [1, 2, 3, 4, 5, 6]],
+    ['less: nobody is', BACKLOG, false, []],
+    ['only what can wait: nobody is', BACKLOG + 1, true, []],
+  ])('R8 gossip has %s', (_, updates, isPatient, gaps) => {
+    const table = joined()
+    table.know('x')
+    for (let number = 0; number < updates; number++) table.queue.add(update(`n${number}`), at(0), isPatient)
+    const greetedAt: number[] = []
+    for (let nowMs = 0; nowMs < 10_000; nowMs += 10) {
+      if (nowMs === 3.5 * BACKLOG_REPAIR_GAP_MS) table.queue.flush()
+      for (const hello of table.hellos(nowMs)) {
+        greetedAt.push(nowMs / BACKLOG_REPAIR_GAP_MS)
+        challenge(table, hello, nowMs, table.members.digest(at(nowMs)))
+      }
+    }
+    expect(greetedAt).toEqual(gaps)
   })
 
   it('R4 a member whose digest differs in the count alone is greeted: sums may be equal by chance', () => {
