@@ -181,7 +181,7 @@ export class SeedLookUps {
     })
     if (this.#sourceFailure !== undefined) lines.unshift(`the function seeds failed: ${this.#sourceFailure}`)
     else if (lines.length === 0) lines.push('the function seeds has not given any')
-    return isSilent ? [...lines, silenceHint(shared)] : lines
+    return isSilent ? [...lines, silenceHint(shared), ...boundHint(bound, this.#lookUps)] : lines
   }
 
   /** Never rejects. */
@@ -256,6 +256,13 @@ export class SilentSeeds {
 /** A member drops what does not belong to its cluster without an answer, so only the seed can say why. */
 function silenceHint(shared: string): string {
   return `where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): then the seed's own warnings say why`
+}
+
+/** Not where all is on one machine. */
+function boundHint(bound: Address | undefined, lookUps: readonly LookUp[]): readonly string[] {
+  if (bound === undefined || bound.host === '0.0.0.0' || bound.host === '::') return []
+  const isAbroad = lookUps.some(({ addresses }) => addresses?.some(({ host }) => host !== bound.host && !isLoopback(host)))
+  return isAbroad ? [`this member is bound to ${bound.host} alone: if the seeds cannot answer there, leave out the option host`] : []
 }
 
 /** True if this member advertises a loopback address while a seed is on another machine, which would find itself at it. */

@@ -95,6 +95,7 @@ const SEND_FAILURES: Readonly<Record<string, string>> = {
   EACCES: ': a firewall of this machine forbids it, or it is a broadcast address',
   ENETUNREACH: ': this machine has no route there',
   EHOSTUNREACH: ': this machine has no route there',
+  EINVAL: ': not from the address that this member is bound to; leave out the option host if that is a loopback address, or may change',
   EMSGSIZE: ': the network interface takes only smaller ones',
   ENOBUFS: ': more waits to be sent than the system takes',
 }

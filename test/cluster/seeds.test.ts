@@ -239,6 +239,13 @@ describe('The report on seeds', () => {
     ])
   })
 
+  it.each([['10.0.0.1', true], ['127.0.0.2', false]])('names the option host of a member that is bound to one address, where %s is silent: %s', async (seed, isNamed) => {
+    const { lookUps, asked } = rig('a')
+    lookUps.lookUpAll()
+    await answer(asked[0], seed)
+    expect(lookUps.report(() => 'no answer', { host: '127.0.0.1', port: 1 }, SHARED).join().includes('option host')).toBe(isNamed)
+  })
+
   it('says why a look-up failed until it works again', async () => {
     const { lookUps, asked } = rig('a')
     lookUps.lookUpAll()
