@@ -21,7 +21,7 @@ export interface MemberChoices<M> {
    * have to find them, as always. Default: false.
    */
   readonly warm?: boolean | undefined
-  /** Options of a member, on top of the defaults: its name, the default port, and the first three members as seeds. */
+  /** A function from the name of a host to the options of its member, on top of the defaults: its name, the default port, and the first three members as seeds. */
   readonly options?: ((name: string) => Partial<ClusterOptions<M>>) | undefined
   /** How the clocks of a host differ from virtual time. Default: not at all. */
   readonly clocks?: ((name: string) => ClockOptions | undefined) | undefined

@@ -268,12 +268,18 @@ class SimulatedHost<M> implements HostView {
     const life: HostLife<M> = { process, service, cluster, tag, observes, started: false, ending: undefined }
     const recorder = this.#world.checks?.watch({
       host: this.name, cluster, options: { ...options, seeds }, now: () => process.now(), running: () => isRunning(life),
-      reachable: () => cluster.self.host === this.machine.router || this.machine.listenerAt(cluster.self.port, cluster.self.host) !== undefined,
+      reachable: () => this.#isReachableAt(cluster.self),
     })
     process.watch = recorder
     this.#listen(life, recorder)
     void cluster.closed.then((reason) => this.#closed(life, reason))
     return life
+  }
+
+  /** Not at the address of a balancer in front of several, which leads here only by chance. */
+  #isReachableAt({ host, port }: Member<M>): boolean {
+    const { machine } = this
+    return host === machine.router || (machine.listenerAt(port, host) !== undefined && this.#world.network.at(machine, host).length <= 1)
   }
 
   /** `recorder` is undefined if the checks are off. */

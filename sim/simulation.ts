@@ -357,8 +357,8 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
 
   /**
    * Puts a host behind a router with this address, as with Docker or at home; without one, behind none. Others see what the host
-   * sends come from the router, and reach it only with answers, and at the `ports` of the router that lead to ports of the host:
-   * `{ 7390: 7390 }`. Hosts behind one router reach one another directly.
+   * sends come from the router, and reach it only for 30 s after they last spoke with it, and at the `ports` of the router that lead to
+   * ports of the host: `{ 7390: 7390 }`. Hosts behind one router reach one another directly.
    */
   translate(name: string, router?: string, ports: Readonly<Record<string, number>> = {}): void {
     const host = this.#hosts.named(name)

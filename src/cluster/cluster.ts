@@ -582,7 +582,7 @@ export class Cluster<M = unknown, D = unknown> implements AsyncDisposable {
       }
       case 'unreached':
         this.#seenAt = event.seen ?? this.#seenAt
-        return this.#warnings.warn({ kind: event.type }, () => unreachedError(this.#ownAddress, this.#seenAt))
+        return this.#warnings.warn({ kind: event.type }, () => this.#unreachedError())
       case 'alone':
         return this.#warnings.warn({ kind: 'seeds' }, () => aloneWarning(this.#seeds.texts))
       case 'limit':
@@ -596,6 +596,11 @@ export class Cluster<M = unknown, D = unknown> implements AsyncDisposable {
       default:
         event satisfies never
     }
+  }
+
+  #unreachedError(): RollcallError {
+    const seen = this.#seenAt
+    return unreachedError(this.#ownAddress, seen, this.#hasFixedAddress && seen !== undefined && this.#surroundings.owns(seen.host))
   }
 
   get #hasSeeds(): boolean {
@@ -707,7 +712,7 @@ export class Cluster<M = unknown, D = unknown> implements AsyncDisposable {
 
   /** It has a list and is on nobody's, or has none. */
   #notJoined(problem: string): RollcallError {
-    return this.#isUnreached ? unreachedError(this.#ownAddress, this.#seenAt) : this.#noSeed(problem)
+    return this.#isUnreached ? this.#unreachedError() : this.#noSeed(problem)
   }
 
   /** With what came of each seed. */

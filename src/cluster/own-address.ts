@@ -12,6 +12,7 @@ import type { Surroundings } from '../surroundings.ts'
 interface Seen {
   readonly address: Address
   readonly works: boolean | 'for most' | undefined
+  readonly unreachedFrom?: Address | undefined
 }
 
 /**
@@ -29,21 +30,23 @@ interface Seen {
  * long as it works for most. Otherwise a single member with IPv6 alone made all others advertise the one and the other each second, for ever.
  *
  * Where they see it at an address of something between them, which says nothing about this machine's own, the next one of that
- * family takes the place of what cannot work: one that is no longer the machine's, does not work for most, or is an IPv6 one.
+ * family takes the place of what cannot work: one that is no longer the machine's, does not work for most, or is an IPv6 one. In place of one
+ * that works for most, it takes the one that looks most like the address of who has asked in vain.
  *
  * Whoever says where it sees this member may lie, or be the only one who reaches it there: so no address is the last.
  */
 export function betterAddress(
-  own: Address, { address: seen, works }: Seen, askedInVain: ReadonlySet<Family>, surroundings: Pick<Surroundings, 'owns' | 'advertisable'>,
+  own: Address, { address: seen, works, unreachedFrom }: Seen, askedInVain: ReadonlySet<Family>, surroundings: Pick<Surroundings, 'owns' | 'advertisable'>,
 ): Address | undefined {
   const isSeenThere = surroundings.owns(seen.host)
-  const host = isSeenThere ? seen.host : after(own.host, surroundings.advertisable(isIPv4(seen.host) ? '0.0.0.0' : '::'))
+  const asker = works === 'for most' ? unreachedFrom?.host : undefined
+  const host = isSeenThere ? seen.host : guess(own.host, surroundings.advertisable(isIPv4(seen.host) ? '0.0.0.0' : '::'), asker)
   if (host === own.host || !surroundings.owns(host)) return undefined
   const isOfOther = familyOf(host) !== familyOf(own.host)
   const reachesMore = isOfOther && isIPv4(host) && !askedInVain.has('IPv4')
   const reachesFewer = isOfOther && !isIPv4(host) && askedInVain.has('IPv6')
   const stays = surroundings.owns(own.host) && !reachesMore &&
-    (works === true || (works !== false && !isSeenThere) || (works === undefined && isOfOther) || (works === 'for most' && reachesFewer))
+    (works === true || (works !== false && !isSeenThere && asker === undefined) || (works === undefined && isOfOther) || (works === 'for most' && reachesFewer))
   return stays ? undefined : { host, port: own.port }
 }
 
@@ -83,16 +86,26 @@ export function presentAddress(own: Address, bound: Address, surroundings: Pick<
   return surroundings.owns(host) ? { host, port: own.port } : undefined
 }
 
-/** The next one in turn: the first after the last, or after one that is not among them. */
-function after(host: string, hosts: readonly string[]): string {
-  return hosts[(hosts.indexOf(host) + 1) % hosts.length] as string
+/** Of those that begin most like the asker's address, the next in turn: the first after the last, or after one that is not among them. */
+function guess(present: string, hosts: readonly string[], asker = ''): string {
+  const parts = asker.split(/[.:]/)
+  const likeness = (host: string): number => [...host.split(/[.:]/), 'end'].findIndex((part, index) => part !== parts[index])
+  const most = Math.max(...hosts.map(likeness))
+  const nearest = hosts.filter((host) => likeness(host) === most)
+  return nearest[(nearest.indexOf(present) + 1) % nearest.length] as string
 }
 
-/** Others answer this member, but none of them has reached it where it says it is. */
-export function unreachedError(own: Address, seen: Address | undefined): RollcallError {
-  const where = seen === undefined || seen.host === own.host ? '' : `; they see it at ${addressText(seen)}`
-  const message = `no other member has reached this one at ${addressText(own)}, which it advertises${where}: set advertise.host and advertise.port to where they can reach it, and let UDP datagrams in there`
-  return new RollcallError('ROLLCALL_ADDRESS', message)
+/**
+ * Others answer this member, but none of them has reached it where it says it is. `isHeldBack`: they see it at an address of its machine, which
+ * its options do not let it take.
+ */
+export function unreachedError(own: Address, seen: Address | undefined, isHeldBack: boolean): RollcallError {
+  const isElsewhere = seen !== undefined && seen.host !== own.host
+  const where = isElsewhere ? `; they see it at ${isHeldBack ? seen.host : addressText(seen)}` : ''
+  const todo = isElsewhere && isHeldBack
+    ? 'set advertise.host and host to that address, or leave out the options, so that it finds its address by itself'
+    : 'set advertise.host and advertise.port to where they can reach it, and let UDP datagrams in there'
+  return new RollcallError('ROLLCALL_ADDRESS', `no other member has reached this one at ${addressText(own)}, which it advertises${where}: ${todo}`)
 }
 
 /** IPv4 that is not routed on the Internet: private and shared networks, this machine, links, examples, multicast (RFC 6890). */

@@ -25,7 +25,7 @@ import type { Greetings } from './lists/greetings.ts'
 import type { ListServer, Service } from './lists/list-server.ts'
 import type { Findings, Source } from './lists/session.ts'
 import { saysLiving } from './members/precedence.ts'
-import type { MemberRules, Reception } from './members/rules.ts'
+import { lacksOnlyAnswer, type MemberRules, type Reception } from './members/rules.ts'
 import type { Entry, MemberTable, StateWatch } from './members/table.ts'
 import type { Broadcasts } from './messages/broadcasts.ts'
 import type { Direct } from './messages/direct.ts'
@@ -119,7 +119,8 @@ export class Incoming {
     const answered = message.kind === 'ping' || message.kind === 'hello' ? 1 : 0
     const allowance: Allowance = { bytes: isProven ? Infinity : (AMPLIFICATION - answered) * size, questions: size }
     const gone = entry !== undefined && holdsAsGone(entry, sender) ? entry : undefined
-    if (gone !== undefined) this.#answer(gone, from, allowance, now)
+    if (gone !== undefined && lacksOnlyAnswer(gone)) this.#askBack(gone, message, allowance, now)
+    else if (gone !== undefined) this.#answer(gone, from, allowance, now)
     // The claims of a page wait until the list is whole. Those of a sender held as gone count only about itself and about this
     // member: otherwise two that hold each other as gone would accuse each other for ever, and neither would refute.
     const heard = message.kind === 'page' || message.kind === 'compared' || this.#isMeantForAnother(message, isProven) ? [] : packet.updates
@@ -131,8 +132,8 @@ export class Incoming {
       if (!this.#accepts(update.claim, now)) continue
       const held = this.#heldFor(update.claim, now)
       const isAhead = this.#isAhead(update.claim, now)
-      const isBelieved = isProven && !isAhead && proofs.isBelieved(update.claim, held, now)
-      if (isBelieved || !proofs.isWanted(update.claim, held, isAhead)) this.#hear(update, from, allowance, now)
+      const isAsked = proofs.isWanted(update.claim, held, isAhead) && !(isProven && this.#takesWord(update.claim, held, member, now))
+      if (!isAsked) this.#hear(update, from, allowance, now)
       else if (name === sender.name) {
         // Before it is asked again where it has not answered: what it has sent pays for only one of the two.
         this.#greetWhereSeen(update.claim, from, allowance, now)
@@ -150,9 +151,14 @@ export class Incoming {
    * could ever tell the other where it sees it.
    */
   #greetWhereSeen(claim: Claim, from: Address, allowance: Allowance, now: Instant): void {
-    const { members, proofs, greetings } = this.#parts
-    if (members.peers.length > 0 || from.host === claim.address.host || !proofs.isSilent(claim, now)) return
+    const { members, memberRules, proofs, greetings } = this.#parts
+    if (!memberRules.announced || members.peers.length > 0 || from.host === claim.address.host || !proofs.isSilent(claim, now)) return
     allowance.bytes -= greetings.greetOnce({ host: from.host, port: claim.address.port }, allowance.bytes, now)
+  }
+
+  /** It has nothing to refute. But where its ping comes through, one to it may again. */
+  #askBack({ claim }: Entry, { kind }: Message, allowance: Allowance, now: Instant): void {
+    if (kind === 'ping') this.#parts.proofs.ask({ claim, accuser: undefined, refused: false }, allowance, now, { isItsWord: true })
   }
 
   /** What a member's word about another pays for: one question or two. */
@@ -311,14 +317,14 @@ export class Incoming {
     if (!memberRules.observes && reach.fails(now) && detector.hasName) outbox.tell({ type: 'unreached', seen })
   }
 
-  /** Somebody sees this member there, or has reached it there. `unreached`: and has asked in vain where it says it is. */
-  #seenAt(address: Address | undefined, now: Instant, unreached = false): void {
+  /** Somebody sees this member there, or has reached it there. `unreachedFrom`: where that one is, if it has asked in vain where this member says it is. */
+  #seenAt(address: Address | undefined, now: Instant, unreachedFrom?: Address): void {
     if (address === undefined || address.host === this.#self.address.host || this.#parts.memberRules.observes) return
     const { outbox, reach, detector } = this.#parts
     // Nobody asks a member whose name an older process has. Where it looked for a better address, it would take the name back.
     if (!detector.hasName) return
-    const works = unreached || reach.fails(now) ? reach.worksForMost(now) && 'for most' : reach.works(now) || undefined
-    outbox.tell({ type: 'seen', address, works })
+    const works = unreachedFrom !== undefined || reach.fails(now) ? reach.worksForMost(now) && 'for most' : reach.works(now) || undefined
+    outbox.tell({ type: 'seen', address, works, unreachedFrom })
   }
 
   #expected(expected: boolean): void {
@@ -347,7 +353,7 @@ export class Incoming {
     const isSilent = this.#parts.proofs.isSilent(sender, now)
     if (standing.isProven && !isSilent) return this.#parts.writer.withGossip(from, ack, now, accused)
     // Its address has changed, or was never right: this is how it learns where others see it.
-    const unreached = isSilent || this.#parts.detector.isSilentNamesake(sender) || (held?.silentAt !== undefined && sameAddress(held.silentAt, (held.shown as Claim).address))
+    const unreached = isSilent || this.#parts.detector.isSilentNamesake(sender) || hasNeverAnswered(this.#parts.members.get(sender.name), sender)
     const longer = { ...ack, seen: from, ...(unreached && { unreached }) }
     const bytes = this.#parts.writer.weigh(longer) - this.#parts.writer.weigh(ack)
     const answer = spend(standing.allowance, bytes) ? longer : ack
@@ -378,7 +384,7 @@ export class Incoming {
     if (!memberRules.announced || departure !== undefined) return
     if (isAnswer && message.relayed === undefined) {
       this.#parts.reach.acknowledged(message.unreached === true, now)
-      this.#seenAt(message.seen, now, message.unreached)
+      this.#seenAt(message.seen, now, message.unreached ? members.member(packet.sender)?.shown?.address ?? from : undefined)
       this.#heard(message.seen, now)
     }
     // Behind address translation, or with several addresses, a member sends from another than its own. Its ack proves who it is.
@@ -440,6 +446,18 @@ export class Incoming {
     if (update.refused && claim.state === 'suspect') this.#parts.detector.refusedElsewhere(claim.name, now)
   }
 
+  /**
+   * Whether a life is back on that member's word. If so, this member may reach it only by that one's help; and more are likely to be back, of
+   * whom gossip does not tell where links are missing.
+   */
+  #takesWord(claim: Claim, held: Entry | undefined, teller: Entry | undefined, now: Instant): boolean {
+    const { proofs, detector, greetings } = this.#parts
+    if (teller === undefined || this.#isAhead(claim, now) || !proofs.isBelieved(claim, held, teller)) return false
+    detector.noteHelper(claim.name, teller.name)
+    greetings.repairEagerly(now)
+    return true
+  }
+
   /** Whom this member asks because of a claim. */
   #follow(reception: Reception, claim: Claim, now: Instant): void {
     if (reception === 'ask') this.#parts.detector.doubt(claim.name)
@@ -482,6 +500,8 @@ export class Incoming {
   list({ updates, lacking }: Findings, source: Source, options: { readonly passOn: boolean; readonly teaches: boolean }, now: Instant): void {
     const { memberRules, gossip, proofs, codec } = this.#parts
     const from = source.address
+    const named = this.#parts.members.get(source.name)
+    const teller = named?.shown !== undefined && named.verdict !== 'gone' && sameAddress(named.shown.address, from) ? named : undefined
     for (const update of updates) {
       const { claim } = update
       if (!this.#accepts(claim, now)) continue
@@ -495,8 +515,7 @@ export class Incoming {
         continue
       }
       const isAhead = this.#isAhead(claim, now)
-      const isBelieved = !options.passOn || (claim.name !== source.name && proofs.isBelieved(claim, held, now))
-      const isAsked = (isAhead || !isBelieved) && proofs.isWanted(claim, held, isAhead)
+      const isAsked = (isAhead || options.passOn) && proofs.isWanted(claim, held, isAhead) && !this.#takesWord(claim, held, teller, now)
       const isUnreached = isAsked && !isAhead && proofs.isSilent(claim, now) && this.#unreached.take(now)
       const isKnownToOthers = isUnreached || !options.passOn || updates.length > PASSED_ON_LIMIT
       if (isAsked && !isUnreached) {
@@ -526,6 +545,12 @@ function spend(allowance: Allowance, bytes: number): boolean {
   if (bytes > allowance.bytes) return false
   allowance.bytes -= bytes
   return true
+}
+
+/** Whether that life was asked in vain where it says it is, though it is not said to have failed: that would explain it. */
+function hasNeverAnswered(entry: Entry | undefined, { instance }: Life): boolean {
+  if (entry?.silentAt === undefined || entry.shown?.instance !== instance) return false
+  return (entry.verdict !== 'gone' || lacksOnlyAnswer(entry)) && sameAddress(entry.silentAt, entry.shown.address)
 }
 
 function holdsAsGone(entry: Entry, life: Life): boolean {

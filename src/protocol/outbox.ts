@@ -42,9 +42,9 @@ export type EngineEvent =
   /**
    * Others see this member, or reach it, at another address than it advertises. `works` is about the latter: true if it was lately asked
    * there, false if somebody has asked there in vain or nobody has in time, `for most` if somebody has, but others reach it, undefined if it
-   * is too early to tell.
+   * is too early to tell. `unreachedFrom` is the address of who has asked in vain.
    */
-  | { readonly type: 'seen'; readonly address: Address; readonly works: boolean | 'for most' | undefined }
+  | { readonly type: 'seen'; readonly address: Address; readonly works: boolean | 'for most' | undefined; readonly unreachedFrom: Address | undefined }
   /** Nobody has answered this member for so long. */
   | { readonly type: 'cut-off'; readonly silentMs: number }
   /**

@@ -44,3 +44,13 @@ describe('An address that works for most, but not for somebody', () => {
     expect(changes).toEqual([0, 10_000, 30_000, 70_000])
   })
 })
+
+it.each([
+  ['192.168.0.1', '10.0.0.3', '10.0.0.1'],
+  ['10.0.0.1', '10.0.0.3', undefined],
+  ['192.168.0.1', '100.64.0.3', '172.17.0.1'],
+])('V4 Behind a balancer, a member at %s that most reach, but not the one at %s, moves to %s', (own, asker, better) => {
+  const hosts = ['192.168.0.1', '172.17.0.1', '10.0.0.1']
+  const seen = { address: { host: '198.51.100.1', port: 1 }, works: 'for most', unreachedFrom: { host: asker, port: 1 } } as const
+  expect(betterAddress({ host: own, port: 1 }, seen, new Set(), { owns: (host) => hosts.includes(host), advertisable: () => hosts })?.host).toBe(better)
+})

@@ -68,6 +68,30 @@ describe('V4 A member advertises the one of its machine’s addresses that other
     expect(sim.converged()).toBe(true)
   })
 
+  it('also where the balancer leads the greetings of each to itself, and another seed is dead', async () => {
+    const sim = await cluster(2, (begun) => {
+      begun.addresses('m0', [{ address: '192.168.8.1', network: 'third' }, '10.7.0.1'])
+      begun.addresses('m1', [apart, '10.7.0.4'])
+      begun.forward('10.96.0.7', ['m0', 'm1'])
+    }, () => ({ seeds: ['10.96.0.7', '10.7.0.99'] }))
+    await sim.runUntil(() => sim.converged(), { withinMs: 20_000 })
+  })
+
+  it.each([{ host: '10.0.0.2' }, { advertise: { host: '10.0.0.2' } }])('unless %j holds it back: then it says to leave that out', async (fixed) => {
+    const sim = await cluster(3, () => {}, (name) => (name === 'm1' ? fixed : {}))
+    const warnings: string[] = []
+    sim.cluster('m1').on('warning', ({ message }) => void warnings.push(message))
+    sim.addresses('m1', ['10.7.0.44'])
+    await sim.run(60_000)
+    expect(warnings).toContainEqual(expect.stringContaining('leave out the option'))
+  })
+
+  it('or all advertise one balancer, and remove each other without having broken a rule', async () => {
+    const sim = await cluster(4, (begun) => begun.forward('10.96.0.7', ['m0', 'm1', 'm2', 'm3']), () => ({ seeds: ['m0', 'm1', 'm2'], advertise: { host: '10.96.0.7' } }))
+    await sim.run(120_000)
+    expect(sim.stats().membership.leaves.failed).toBeGreaterThan(0)
+  })
+
   /** m0 has two networks, and all that it sends to m1 seems to come from a balancer. */
   const behindBalancer = (): Promise<Simulation> => cluster(2, (begun) => {
     begun.addresses('m0', [apart, '10.7.0.1'])

@@ -63,6 +63,18 @@ describe('H2 Groups that meet one after the other', () => {
   })
 })
 
+describe('H2 Two sides between which a single link has worked for minutes', () => {
+  it.each(seeds(3))('are one within 20 s of when all do (seed %i)', async (seed) => {
+    await using sim = (await settled({ seed, members: 16 })).sim
+    sim.partition(names(0, 8))
+    await sim.run(60_000)
+    sim.heal(['m0'], ['m8'])
+    await sim.run(200_000)
+    sim.heal()
+    await sim.runUntil(() => sim.converged(), { withinMs: 20_000 })
+  })
+})
+
 // It doubts itself first, and so asks ever more rarely: it takes longer to give up the others than they take to give it up.
 describe.each([
   ['60 s', 60_000, 19],

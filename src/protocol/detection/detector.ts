@@ -298,7 +298,7 @@ export class Detector {
     this.#close(probe)
     this.#answeredAt = now
     if (helper === undefined) this.#reachedVia.delete(probe.target)
-    else this.#noteHelper(probe.target, helper)
+    else this.noteHelper(probe.target, helper)
     this.#parts.health.probeAnswered()
     const entry = this.#parts.members.get(probe.target)
     if (entry?.shown?.instance === answerer.instance) {
@@ -348,7 +348,8 @@ export class Detector {
     this.#namesakeRestMs *= 2
   }
 
-  #noteHelper(target: string, helper: string): void {
+  /** That member reaches the target, and is among the helpers when it is asked next. */
+  noteHelper(target: string, helper: string): void {
     if (this.#reachedVia.size >= this.#parts.members.size) this.#reachedVia.delete(this.#reachedVia.keys().next().value as string)
     this.#reachedVia.set(target, helper)
   }

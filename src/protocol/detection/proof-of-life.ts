@@ -1,7 +1,7 @@
 /**
  * Proof of life: a life of which this member hears is believed once it has answered at its address, whoever speaks of it. Until then
  * it is neither shown nor passed on. So news of a made-up life goes no further than to whom it was told. Only lists count without a
- * question, and what members say of those that come back from a partition.
+ * question, and what a member that is back from a partition says of the others behind it.
  *
  * ```
  *   claim ──► asked ─── ack ───► taken in, and passed on
@@ -37,6 +37,9 @@ const LONGER_BY = 1.5
 
 /** But it is no more than this many times `requestTimeoutMs`. */
 const PATIENCE = 10
+
+/** Probe intervals within which all that a partition hides are found failed, from the first to the last. */
+const LOST_TOGETHER_WITHIN = 30
 
 /** What one packet pays for. */
 export interface Allowance {
@@ -105,8 +108,6 @@ export class ProofOfLife {
   readonly #rumoured = new Set<string>()
   /** When each is to be asked again or forgotten. Key and bound: the same. */
   readonly #wakes = new Deadlines<string>()
-  /** Until when a partition is taken to be healing: a life that was found failed has answered again. */
-  #healsUntil = -Infinity
 
   constructor(parts: ProofOfLifeParts) {
     this.#parts = parts
@@ -130,12 +131,15 @@ export class ProofOfLife {
   }
 
   /**
-   * Whether a member's word for this claim is enough. While a partition heals it is for the others that were found failed, as they are
-   * not made up, nor are their addresses. But only once, unless they have answered here since: the dead must not come back again and again.
+   * Whether that member's word is enough to bring a life back to where it was: the two were found failed at about the same time, so one
+   * partition may have hidden both. But only once, unless the life has answered here since.
    */
-  isBelieved(claim: Claim, held: Entry | undefined, now: Instant): boolean {
-    if (now >= this.#healsUntil || claim.state !== 'alive' || held === undefined || !isBack(claim, held)) return false
-    return held.returns === 0 || held.roundTrip !== undefined
+  isBelieved({ state, instance, address }: Claim, held: Entry | undefined, teller: Entry): boolean {
+    if (held?.lostAt === undefined || teller.lostAt === undefined) return false
+    const { verdict, claim, shown, lostAt, returns, roundTrip } = held
+    const isBack = state === 'alive' && verdict === 'gone' && claim.state === 'failed' && shown?.instance === instance && sameAddress(shown.address, address)
+    const isLostTogether = Math.abs(lostAt - teller.lostAt) <= LOST_TOGETHER_WITHIN * this.#parts.settings.probeIntervalMs
+    return isBack && isLostTogether && (returns === 0 || roundTrip !== undefined)
   }
 
   /** Asks the life that the claim is about, as soon as what was heard of it pays for that. */
@@ -176,8 +180,6 @@ export class ProofOfLife {
     this.#forget(unproven.key)
     const { update, terms: { isAhead, isKnownToOthers = false }, others, asked, askedAt } = unproven
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
-    const held = this.#parts.members.get(answerer.name)
-    if (held !== undefined && isBack(update.claim, held)) this.#healsUntil = now + this.#parts.settings.updateLifetimeMs
     return { updates: [update, ...others], isKnownToOthers, tookMs: asked === 1 ? now - askedAt : undefined }
   }
 
@@ -234,11 +236,6 @@ export class ProofOfLife {
     this.#rumoured.delete(key)
     this.#wakes.delete(key)
   }
-}
-
-/** Whether the claim is about the very life that was found failed here, at the address that it had. */
-function isBack({ instance, address }: Claim, { verdict, claim, shown }: Entry): boolean {
-  return verdict === 'gone' && claim.state === 'failed' && shown?.instance === instance && sameAddress(shown.address, address)
 }
 
 function questionTo({ name, instance }: Life, sequence: Sequence, digest: Digest): Message {

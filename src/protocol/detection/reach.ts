@@ -11,8 +11,8 @@ import type { Instant } from '../types.ts'
 /** Probe intervals within which those that are told of an address have asked there. */
 const ASKED_WITHIN = 3
 
-/** An address at which a member was asked within so many works for most: the neighbours in the ring alone ask each second one. */
-const WORKS_FOR_MOST_WITHIN = 5
+/** Within so many a member mostly asks several others, and is asked: its neighbour in the ring alone does each second one. */
+const LATELY = 5
 
 /** On average a member is asked once in an interval: it is silent for so many by chance once in 2^28 times. */
 const SILENT_FOR = 20
@@ -91,7 +91,11 @@ export class Reach {
   /** Whether most others reach this member at the present address, whatever one of them says. */
   worksForMost(now: Instant): boolean {
     const unreachedMs = now - (this.#unreachedSince ?? now)
-    return this.#wasAskedWithin(WORKS_FOR_MOST_WITHIN, now) && unreachedMs < WORKS_FOR_MOST_WITHIN * this.#settings.probeIntervalMs
+    return this.works(now) && unreachedMs < LATELY * this.#settings.probeIntervalMs
+  }
+
+  wasAskedLately(now: Instant): boolean {
+    return this.#wasAskedWithin(LATELY, now)
   }
 
   #wasAskedWithin(intervals: number, now: Instant): boolean {

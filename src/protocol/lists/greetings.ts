@@ -287,7 +287,7 @@ export class Greetings {
   /** Greets whoever is there, once, and at most with so many bytes: each then learns where the other sees it. Returns how many it took. */
   greetOnce(address: Address, mostBytes: number, now: Instant): number {
     const bytes = this.#parts.writer.weigh({ kind: 'hello', nonce: '0'.repeat(16) as Nonce, purpose: 'repair', to: address })
-    if (!this.joined || bytes > mostBytes) return 0
+    if (bytes > mostBytes) return 0
     this.#begin(address, 'repair', now, { wanted: false, ofSeed: false, attempts: ATTEMPTS_ONCE_JOINED - 1 })
     return bytes
   }
@@ -371,9 +371,14 @@ export class Greetings {
     this.#repaired = { own, other, inVain: isSame ? this.#repaired.inVain + 1 : 0, apart: Math.abs(count - records) }
   }
 
-  /** From now on it repairs and greets seeds as eagerly as a newcomer, and may begin at once. */
-  repairSoon(now: Instant): void {
+  /** From now on it repairs and greets seeds as eagerly as a newcomer. */
+  repairEagerly(now: Instant): void {
     if (this.#eagerSince !== undefined) this.#eagerSince = now
+  }
+
+  /** The same, and it may begin at once. */
+  repairSoon(now: Instant): void {
+    this.repairEagerly(now)
     this.#repairedAt = later(now, -REPAIR_GAP_MS)
   }
 

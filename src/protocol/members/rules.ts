@@ -255,7 +255,11 @@ export class MemberRules {
   answered(entry: Entry): void {
     entry.unanswered = 0
     const isUnsaid = entry.claim.state === 'alive'
-    if (entry.verdict === 'gone' && isUnsaid && !this.#isFull) this.#showAgain(entry, 'join')
+    if (lacksOnlyAnswer(entry) && !this.#isFull) {
+      this.#showAgain(entry, 'join')
+      // The way to others whose answer alone is missing may be open too.
+      for (const other of this.#parts.members.failed.values()) if (lacksOnlyAnswer(other)) other.askedGoneAt = undefined
+    }
     if (entry.suspicion === undefined) return
     if (isUnsaid) return this.#showAgain(entry, 'recover')
     entry.suspicion.ownProbeFailed = false
@@ -366,7 +370,7 @@ export class MemberRules {
     const [longestGone]: Iterable<Entry> = members.failed.values()
     const isApartForLong = longestGone !== undefined && now - longestGone.heldSince >= KEPT_MS
     const isOutnumbered = members.failed.size >= members.size
-    if (silentMs > 0 || isApartForLong || isOutnumbered || !reach.worksForMost(now)) outbox.tell({ type: 'removed', silentMs })
+    if (silentMs > 0 || isApartForLong || isOutnumbered || !reach.wasAskedLately(now)) outbox.tell({ type: 'removed', silentMs })
   }
 
   /** Two processes speak as one life: from now on a question reaches only the one it is for. */
@@ -409,6 +413,8 @@ export class MemberRules {
     if (isElsewhere) entry.roundTrip = undefined
     if (isElsewhere || replaces) entry.unanswered = 0
     if (isElsewhere && previous !== undefined) entry.wasAt = previous.address
+    // Anybody can join under the name of one that has failed.
+    if (entry.shown?.instance !== claim.instance || !sameAddress(entry.shown.address, claim.address)) entry.lostAt = undefined
     entry.shown = claim
     if (wasSuspect && entry.unanswered >= BELIEVED_UNHEARD) return this.#goOnSuspecting(entry, update, previous as Claim)
     if (returns) entry.returns++
@@ -470,6 +476,7 @@ export class MemberRules {
     const wasMember = entry.verdict !== 'gone'
     // An observer that finds out by itself holds no claim about it.
     entry.heldSince = now
+    if (wasMember) entry.lostAt = entry.claim.state === 'left' ? undefined : now
     suspicions.end(entry)
     members.setVerdict(entry, 'gone')
     rotation.remove(entry)
@@ -501,6 +508,11 @@ function isSameProcess(previous: Claim, claim: Claim): boolean {
 function isSilentAt({ shown, unanswered, returns, silentAt }: Entry, address: Address): boolean {
   if (unanswered >= BELIEVED_UNHEARD && shown !== undefined && sameAddress(shown.address, address)) return true
   return returns > 0 && silentAt !== undefined && sameAddress(silentAt, address)
+}
+
+/** Whether it is gone here although nobody says so. */
+export function lacksOnlyAnswer({ verdict, claim }: Entry): boolean {
+  return verdict === 'gone' && claim.state === 'alive'
 }
 
 /** A claim that accuses nobody. */

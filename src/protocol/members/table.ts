@@ -312,6 +312,8 @@ export class Entry {
   silentAt: Address | undefined
   /** Where it was before it moved, or another life took its name. */
   wasAt: Address | undefined
+  /** When it was last taken off the list, if that was for its silence. */
+  lostAt: Instant | undefined
   /** When it was last asked whether it is back. */
   askedGoneAt: Instant | undefined
   /** Index in `MemberTable.peers`, -1 outside it. */
@@ -330,6 +332,7 @@ export class Entry {
     this.roundTrip = undefined
     this.silentAt = undefined
     this.wasAt = undefined
+    this.lostAt = undefined
     this.askedGoneAt = undefined
   }
 

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { UNPROVEN_LIMIT } from '../../../src/protocol/detection/proof-of-life.ts'
 import type { Address, Packet } from '../../../src/protocol/types.ts'
 import { GOSSIP, Member } from '../member.ts'
-import { claim, CODEC, LAN, ofKind, packet, sizeOf, STRANGE, update } from '../support.ts'
+import { claim, type ClaimParts, CODEC, LAN, ofKind, packet, sizeOf, STRANGE, update } from '../support.ts'
 
 const AT_VICTIM: Address = { host: '198.51.100.9', port: 7390 }
 
@@ -99,54 +99,60 @@ describe('V2 What is said of others', () => {
   })
 })
 
-describe('V6 One that was found failed, and does not answer,', () => {
-  /** c and d were found failed. */
-  function parted(): Member {
+describe('V6 One that is gone, and does not answer,', () => {
+  /** d falls silent, then something happens, then c falls silent too. Only c comes back, as this life of it. */
+  function healing(between: (a: Member) => void = () => {}, life: ClaimParts = {}): Member {
     const a = new Member(LAN, 'b', 'c', 'd')
-    for (const name of ['c', 'd']) a.answering.delete(name)
+    a.answering.delete('d')
+    between(a)
+    a.answering.delete('c')
     a.run(40_000)
     a.log.length = 0
-    return a
-  }
-
-  /** And c is back. */
-  function healing(): Member {
-    const a = parted()
     a.answering.add('c')
-    a.gossip('c', update('c', { incarnation: 9 }))
+    a.gossip('c', update('c', { incarnation: 9, ...life }))
+    expect(a.storyOf('c')).toEqual(['join c'])
     return a
   }
 
   const BACK = update('d', { incarnation: 9 })
 
-  it('is back on a member’s word while a partition heals, but only once', () => {
+  it('is back on the word of a member that was found failed with it, but only once', () => {
     const a = healing()
-    a.gossip('b', BACK)
-    a.run(30_000)
-    a.gossip('b', update('d', { incarnation: 10 }))
-    expect(a.storyOf('d')).toEqual(['join d', 'suspect d', 'leave d (failed)'])
-  })
-
-  it('stays gone while nobody else has come back', () => {
-    const a = parted()
-    a.gossip('b', BACK)
-    expect(a.storyOf('d')).toEqual([])
+    a.gossip('c', BACK)
+    a.answering.delete('c')
+    a.run(40_000)
+    a.answering.add('c')
+    a.gossip('c', update('c', { incarnation: 10 }))
+    a.gossip('c', update('d', { incarnation: 10 }))
+    expect([a.storyOf('c').at(-1), a.storyOf('d')]).toEqual(['join c', ['join d', 'suspect d', 'leave d (failed)']])
   })
 
   it.each<[string, (a: Member) => void]>([
     ['on its own word', (a) => a.gossip('d', BACK)],
-    ['on a stranger’s word', (a) => a.hear(packet(claim('b'), GOSSIP, BACK), STRANGE)],
-    ['at another address', (a) => a.gossip('b', update('d', { incarnation: 9, address: AT_VICTIM }))],
-    ['as another life', (a) => a.gossip('b', update('d', { incarnation: 9, life: 0x77 }))],
-    ['if the member suspects it', (a) => a.gossip('b', update('d', { incarnation: 9, state: 'suspect' }))],
-    ['when the partition has healed long ago', (a) => {
-      a.run(LAN.updateLifetimeMs)
-      a.gossip('b', BACK)
-    }],
+    ['on the word of a member that was never away', (a) => a.gossip('b', BACK)],
+    ['on a stranger’s word', (a) => a.hear(packet(claim('c'), GOSSIP, BACK), STRANGE)],
+    ['at another address', (a) => a.gossip('c', update('d', { incarnation: 9, address: AT_VICTIM }))],
+    ['as another life', (a) => a.gossip('c', update('d', { incarnation: 9, life: 0x77 }))],
+    ['if the member suspects it', (a) => a.gossip('c', update('d', { incarnation: 9, state: 'suspect' }))],
   ])('is not back %s', (_, tell) => {
     const a = healing()
     tell(a)
-    expect([a.storyOf('c'), a.storyOf('d')]).toEqual([['join c'], []])
+    expect(a.storyOf('d')).toEqual([])
+  })
+
+  it.each<[string, (a: Member) => void]>([
+    ['it failed long before that member', (a) => a.run(60_000)],
+    ['it left, whatever was said of it since', (a) => a.gossip('b', update('d', { state: 'left' }), update('d', { incarnation: 8, state: 'failed' }))],
+  ])('is not back if %s', (_, between) => {
+    const a = healing(between)
+    a.gossip('c', BACK)
+    expect(a.storyOf('d')).toEqual([])
+  })
+
+  it('is not back on the word of somebody who answers for that member elsewhere', () => {
+    const a = healing(undefined, { address: STRANGE })
+    a.hear(packet(claim('c'), GOSSIP, BACK), STRANGE)
+    expect(a.storyOf('d')).toEqual([])
   })
 })
 

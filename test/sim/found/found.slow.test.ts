@@ -21,6 +21,7 @@ const FOUND: Readonly<Record<string, string>> = {
   'a-full-bucket-after-a-blockage': 'what waited at the send leaves in one second with what the bucket lets go',
   'a-name-taken-while-nobody-is-asked': 'a process whose name another has taken asks that one after its rest, though nobody speaks to it any more',
   'a-namesake-that-is-not-reached': 'a process hears from another that has its name where that one can reach it, and goes there',
+  'a-storage-network-and-a-balancer': 'a member leaves a network that only some share, though who is not on it sees it only behind a balancer',
   'a-tombstone-above-a-clock-set-back': 'the tombstone of a life with a higher number outbids its successor until that raises',
   'a-list-from-somebody-made-up': 'only who was greeted gives the list, and nobody who has read the number of the greeting',
   'an-accusation-lost-in-bursts': 'a suspect hears by the questions put to it that it is accused',
