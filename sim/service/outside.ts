@@ -25,8 +25,8 @@ export interface CodeOwner {
   readonly node: object | undefined
   /** It used something that the simulator does not control. */
   outside(what: string, cause: Error): void
-  /** It threw something that nobody caught. */
-  uncaught(cause: unknown): void
+  /** It threw something that nobody caught, or `promise` rejected without a handler. `origin` defaults to `uncaughtException`. */
+  uncaught(cause: unknown, origin?: NodeJS.UncaughtExceptionOrigin, promise?: Promise<unknown>): void
   /** It made `made` promises and the like without pause, so that nothing else can run. Must call {@link endProgram}. */
   endless(made: number, cause: Error): never
 }
@@ -232,7 +232,7 @@ function guarded(then: () => unknown): () => unknown {
     try {
       then()
     } catch (cause) {
-      owner.uncaught(cause)
+      owner.uncaught(cause, 'uncaughtException')
     }
   }
 }
@@ -405,8 +405,8 @@ function thrown(cause: unknown, origin: unknown): void {
   pass('uncaughtException', presentOwner(), cause, origin)
 }
 
-function pass(event: string, owner: CodeOwner | undefined, reason: unknown, detail: unknown): void {
-  if (owner !== undefined) return owner.uncaught(reason)
+function pass(event: NodeJS.UncaughtExceptionOrigin, owner: CodeOwner | undefined, reason: unknown, detail: unknown): void {
+  if (owner !== undefined) return owner.uncaught(reason, event, event === 'unhandledRejection' ? detail as Promise<unknown> : undefined)
   if (strays.size > 0) {
     for (const { report } of strays) report(reason)
     return
