@@ -12,8 +12,11 @@ import type { Machine } from '../machine/machine.ts'
 import type { Scenario, Step } from '../scenario/scenario.ts'
 import { BusyPeriods } from './busy-periods.ts'
 
-/** What an event says about a member; `start` and `end` are about the observer's own process. The page uses the same numbers. */
-export const KINDS = ['join', 'suspect', 'recover', 'left', 'failed', 'replaced', 'start', 'end'] as const
+/**
+ * What an event says about a member. The last three are about the observer's own process: it runs a member, has ended, or runs
+ * without a member. The page uses the same numbers.
+ */
+export const KINDS = ['join', 'suspect', 'recover', 'left', 'failed', 'replaced', 'start', 'end', 'memberless'] as const
 type Kind = (typeof KINDS)[number]
 
 /** Why somebody had an event, where it was not a packet: then it is the number of the host that sent that. */
@@ -78,6 +81,8 @@ export class History {
   readonly requests: Said[] = []
   /** What their disks have lost when their power was cut: at most `MOST_SAID`. */
   readonly losses: Said[] = []
+  /** The signals that programs were sent: at most `MOST_STEPS`. */
+  readonly signals: Said[] = []
   readonly busy: BusyPeriods = new BusyPeriods()
   /** How processes have ended, in the order of those events. */
   readonly endings: string[] = []
@@ -127,6 +132,17 @@ export class History {
     this.#byAddress.set(address, number)
     this.#byName.set(name, number)
     this.#add('start', number, number)
+  }
+
+  /** A program runs without a member: it has not started one yet, or has outlived it. */
+  memberless({ number, name }: Machine): void {
+    this.hosts[number] ??= { name, cluster: '', observes: true }
+    this.#byName.set(name, number)
+    this.#add('memberless', number, number)
+  }
+
+  signalled({ number }: Machine, signal: string): void {
+    if (this.signals.length < MOST_STEPS) this.signals.push({ atMs: this.nowMs, host: number, words: signal })
   }
 
   /** `how` as a verb, such as `crashed`. */
