@@ -3,6 +3,7 @@ import { bounds, type Bounds } from '../../src/cluster/bounds.ts'
 import { toldOf } from './deprecated/json-output.ts'
 import { shortened } from '../report/words.ts'
 import type { PlayFailure, PlayReport } from '../play/report.ts'
+import { needsFinalHeal } from '../scenario/final-heal.ts'
 import { hostsOf, type Scenario } from '../scenario/scenario.ts'
 import { describeScenario, enumerated, linkFaultNouns, onlyBeginsQuiet } from '../scenario/sentences.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -152,9 +153,10 @@ function phaseRows(scenario: Scenario, { quietFromMs, convergedAfterMs = Infinit
   const { network = {}, steps } = scenario
   // Nothing else says which faults of links end then.
   const ended = linkFaultNouns(steps.findLast((step) => step.do === 'network')?.options ?? network)
+  const heal = needsFinalHeal(scenario) ? 'the network heals; ' : ''
   const agreedAtMs = quietFromMs + convergedAfterMs
   return [
-    ...(endedAtMs >= quietFromMs ? [row(quietFromMs, `quiet: no more ${ended.length === 0 ? 'faults' : `${ended.join(', ')} or other faults`}`)] : []),
+    ...(endedAtMs >= quietFromMs ? [row(quietFromMs, `quiet: ${heal}no more ${ended.length === 0 ? 'faults' : `${ended.join(', ')} or other faults`}`)] : []),
     ...(agreedAtMs < Infinity && !isAlone(scenario) ? [row(agreedAtMs, `converged, ${duration(convergedAfterMs)} later`)] : []),
     // The run goes on for a while: agreement that does not last is none.
     ...(outcome.ok ? [row(endedAtMs, isAlone(scenario) ? 'the end' : 'still converged')] : [row(outcome.atMs, `failed: ${outcome.kind}`)]),

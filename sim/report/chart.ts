@@ -27,32 +27,35 @@ export function runChart(history: History, width: number): readonly string[] {
   const room = width - MOST_LABEL - 1
   const { seen: [all = []] } = sampled(picture, [hosts.map((_, host) => host)], room)
   all.forEach((seen, host) => {
-    const line = lineOf(seen)
+    const line = picture.memberless.includes(host) ? '(no member)' : lineOf(seen)
     const key = hosts.length > FEW ? line : String(host)
     const names = members.get(key)?.names ?? []
     names.push(hosts[host]?.name ?? '')
     members.set(key, { line, names })
   })
   const rows = [...members.values()].map(({ line, names }) => `${label(names)} ${line}`.trimEnd())
-  const { bands } = picture
+  const bands = picture.bands.filter(({ kind }, index) => index < MOST_BANDS || kind === 'quiet' || kind === 'failure')
+  const omitted = picture.bands.length - bands.length
   const legend = hosts.length === 1 ? LEGEND_ALONE : LEGEND
   const indent = ' '.repeat(MOST_LABEL + 1)
   return [
     indent + axis(picture, room),
-    ...bands.slice(0, MOST_BANDS).map((band) => indent + bandLine(band, picture, room)),
-    ...(bands.length > MOST_BANDS ? [`${indent}and ${bands.length - MOST_BANDS} more`] : []),
+    ...bands.map((band) => indent + bandLine(band, picture, room)),
+    ...(omitted > 0 ? [`${indent}and ${omitted} more`] : []),
     ...rows.slice(0, MOST_LINES),
     ...(rows.length > MOST_LINES ? [`and ${rows.length - MOST_LINES} more lines: the report as HTML has room for them`] : []),
     ...(width >= legend.length ? [legend] : legend.split('  ')),
   ]
 }
 
-function lineOf({ alive, suspect, doubted }: Seen): string {
-  return [...alive].map((share, step) => {
+function lineOf({ alive, suspect, doubted, removed }: Seen): string {
+  const signs = [...alive].map((share, step) => {
     if (Number.isNaN(share)) return NOBODY
     if ((suspect[step] as number) > 0 || doubted[step] === 1) return SUSPECTED
     return share === 1 ? BY_ALL : share === 0 ? BY_NONE : BY_SOME
-  }).join('')
+  })
+  const showsRemoval = (step: number): boolean => signs.slice(step, step + 2).some((sign) => sign === BY_SOME || sign === BY_NONE)
+  return signs.map((sign, step) => (removed[step] === 1 && !showsRemoval(step) ? BY_SOME : sign)).join('')
 }
 
 function label(names: readonly string[]): string {

@@ -25,6 +25,8 @@ export interface Drawing {
   /** Where time begins; it ends at the right edge. */
   readonly left: number
   readonly rows: readonly Row[]
+  /** Whether it marks a removal that is too short to show as an area. */
+  readonly marksRemovals: boolean
 }
 
 /** Steps of time in a drawing: about one for each pixel of the wide one. */
@@ -53,10 +55,13 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   // Areas.
   const areas = { gone: '', alive: '', suspect: '' }
   let busyArea = ''
+  let removals = ''
   for (const row of rows) {
     const shown = row.height > 4 ? row.height - 1 : row.height
     const seen = row.members.map((member) => samples.seen[row.panel]?.[member]).filter((one) => one !== undefined)
-    for (const { from, to, alive, suspect, busy } of runsOf(seen, Math.max(1, shown))) {
+    const runs = runsOf(seen, Math.max(1, shown))
+    for (const step of briefRemovals(seen, runs, shown)) removals += `M${short(Math.min(across(step / STEPS), width - 5))} ${row.y}h3v${shown}h-3z`
+    for (const { from, to, alive, suspect, busy } of runs) {
       const [x0, x1] = [across(from / STEPS), across(to / STEPS)]
       const box = (y: number, high: number, least = 0): string => (high <= 0 ? '' : `M${short(x0)} ${short(y)}H${short(Math.max(x1, x0 + least))}v${short(high)}H${short(x0)}z`)
       areas.gone += box(row.y, shown - alive - suspect)
@@ -67,6 +72,8 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   }
   for (const [name, path] of Object.entries(areas)) out.push(`<path class="${name}" d="${path}"/>`)
   if (busyArea !== '') out.push(`<path class="busy" d="${busyArea}"/>`)
+  const marksRemovals = removals !== ''
+  if (marksRemovals) out.push(`<path class="removed" d="${removals}"/>`)
 
   // What was done, and when: its words above its band, and a thin line through everything where it begins and ends.
   for (const { band, y, textX, hidden } of marks) {
@@ -95,7 +102,7 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
     out.push(`<path class="cut" d="M${short(across(from))} ${top}H${short(across(to))}V${foot}H${short(across(from))}z"/>`)
   }
   out.push(words.svg, axis(picture, across, width, bottom + 2))
-  if (isAlone) return { svg: out.join(''), width, height: foot + 4, left, rows }
+  if (isAlone) return { svg: out.join(''), width, height: foot + 4, left, rows, marksRemovals }
 
   /** A line in steps, from 0 at the bottom to 1 at the top. */
   const curve = (values: readonly number[], y: number, high: number): string => {
@@ -115,7 +122,7 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   out.push(text(left, trafficY - 7, 'Traffic', 'head'), text(left + 58, trafficY - 7, 'sent by a member, in kB/s', 'soft'))
   out.push(`<path class="traffic" d="${curve(rates.map((rate) => rate / most), trafficY, 26)}V${trafficY + 26}H${left}z"/><path class="under" d="M${left} ${trafficY + 26}H${width}"/>`)
   out.push(text(left - 7, trafficY + 4, most.toFixed(1), 'soft', 'end'))
-  return { svg: out.join(''), width, height: foot + 4, left, rows }
+  return { svg: out.join(''), width, height: foot + 4, left, rows, marksRemovals }
 }
 
 interface Mark {
@@ -134,9 +141,9 @@ function lanesOf(bands: readonly Band[], x: (ms: number) => number, width: numbe
     const textX = Math.max(0, Math.min(x(band.fromMs), width - wide))
     const free = lanes.findIndex((end) => end <= textX)
     const lane = free === -1 ? lanes.length : free
-    const hidden = lane >= MOST_LANES
+    const hidden = lane >= MOST_LANES && band.kind !== 'quiet' && band.kind !== 'failure'
     if (!hidden) lanes[lane] = Math.max(x(band.toMs), textX + wide) + 10
-    return { band, y: Math.min(lane, MOST_LANES) * LANE, textX, hidden }
+    return { band, y: (hidden ? MOST_LANES : lane) * LANE, textX, hidden }
   })
   return { marks, height: lanes.length * LANE + (marks.some(({ hidden }) => hidden) ? 18 : 0) + 10 }
 }
@@ -151,7 +158,7 @@ interface Label {
  * In each panel a block for each group of members. Members that something was done to have high rows of their own; those that no observer
  * ever doubted share one. If the others are too many to be named, they are sorted by when they were first doubted: then noise becomes a curve.
  */
-function rowsOf({ hosts, bands, events, panels }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
+function rowsOf({ hosts, bands, events, panels, headings, memberless }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
   const special = new Set(bands.flatMap((band) => band.hosts))
   if (special.size * panels.length > 24) special.clear()
   const doubtedMs = panels.map((panel) => {
@@ -162,7 +169,8 @@ function rowsOf({ hosts, bands, events, panels }: Picture, top: number): { reado
     }
     return first
   })
-  const blocks = panels.flatMap((_, panel) => panels.map((side, index) => {
+  const blocks = panels.flatMap((_, panel) => panels.map((all, index) => {
+    const side = all.filter((host) => !memberless.includes(host))
     const others = side.filter((member) => !special.has(member))
     const calm = others.filter((member) => doubtedMs[panel]?.has(member) !== true)
     const own = side.filter((member) => special.has(member))
@@ -183,8 +191,7 @@ function rowsOf({ hosts, bands, events, panels }: Picture, top: number): { reado
   const nameOf = (host: number | undefined): string => hosts[host ?? 0]?.name ?? ''
   for (const { panel, index, side, own, calm, rest } of blocks) {
     if (index === 0) {
-      const observers = panels[panel] ?? []
-      texts.push({ y: y + 13, words: hosts.length === 1 ? 'The process' : panels.length === 1 ? 'What the members see of one another' : `What ${hostsText(observers.map(nameOf), 4)} ${observers.length === 1 ? 'sees' : 'see'}`, kind: 'head' })
+      texts.push({ y: y + 13, words: headings[panel] ?? '', kind: 'head' })
       y += 20
     }
     const groupText = (members: readonly number[]): string => {
@@ -203,6 +210,10 @@ function rowsOf({ hosts, bands, events, panels }: Picture, top: number): { reado
     }
     y += index === panels.length - 1 ? 16 : isSelf ? 0 : 5
   }
+  if (memberless.length > 0) {
+    texts.push({ y: y + 8, words: `No member on ${hostsText(memberless.map(nameOf), 4)}`, kind: 'head' })
+    y += 20
+  }
   return { rows, texts, height: y - 6 }
 }
 
@@ -214,6 +225,16 @@ interface Run {
   readonly suspect: number
   /** Drawn over part of `alive`. */
   readonly busy: number
+}
+
+/** A narrower gap in a row is easily overlooked. */
+const VISIBLE_STEPS = 6
+
+/** The steps with a removal that leaves no visible gap in the row, because it is soon undone or few observers share it. */
+function briefRemovals(seen: readonly Seen[], runs: readonly Run[], height: number): readonly number[] {
+  const gaps = new Uint8Array(STEPS)
+  for (const { from, to, alive, suspect } of runs) if (alive + suspect < height) gaps.fill(1, from, to)
+  return [...gaps.keys()].filter((step) => gaps[step + VISIBLE_STEPS] !== 1 && seen.some(({ removed }) => removed[step] === 1))
 }
 
 /** Steps that look the same, as one. */

@@ -4,7 +4,7 @@ import { deflateRawSync } from 'node:zlib'
 import { SimulationError } from '../kernel/errors.ts'
 import { replayCommand, scenarioText, serviceArgument } from '../scenario/parse.ts'
 import type { Step } from '../scenario/scenario.ts'
-import { counted, describeScenario, enumerated, sentence } from '../scenario/sentences.ts'
+import { counted, describeScenario, enumerated, momentText, sentence } from '../scenario/sentences.ts'
 import { drawn, escaped, STEPS, textWidth } from './drawing.ts'
 import type { Event, History } from './history.ts'
 import { page, type PageData } from './page.ts'
@@ -26,12 +26,13 @@ function lookedAt(history: History): { readonly picture: Picture; readonly sampl
 /** The drawing, for pages that have no room for more. Throws as {@link reportHtml}. */
 export function reportSvg(history: History): string {
   const { picture, samples } = lookedAt(history)
-  const { svg, width, height } = drawn(picture, samples, history.traffic, WIDTHS.wide)
-  let end = 66
-  const legend = legendOf(history).map(([name, words]) => {
+  const { svg, width, height, marksRemovals } = drawn(picture, samples, history.traffic, WIDTHS.wide)
+  let end = marksRemovals ? -24 : 66
+  const legend = legendOf(history, marksRemovals).map(([name, words]) => {
     const x = end + 24
     end = x + 24 + textWidth(words)
-    const sign = name === 'down' || name === 'still' ? `<path class="truth ${name}" d="M${x} ${height + 17}h18"/>` : `<path class="${name}" d="M${x} ${height + 12}h18v10h-18z"/>`
+    const wide = name === 'removed' ? 3 : 18
+    const sign = name === 'down' || name === 'still' ? `<path class="truth ${name}" d="M${x} ${height + 17}h18"/>` : `<path class="${name}" d="M${x + 18 - wide} ${height + 12}h${wide}v10h-${wide}z"/>`
     return `${sign}<text class="soft" x="${x + 24}" y="${height + 21}">${words}</text>`
   }).join('')
   return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="-12 -12 ${width + 24} ${height + 46}"><title>${escaped(titleOf(history))}</title>
@@ -39,15 +40,15 @@ export function reportSvg(history: History): string {
 `
 }
 
-const LEGEND = [['alive', 'listed'], ['busy', 'listed as busy'], ['suspect', 'suspected'], ['gone', 'not listed'], ['down', 'its process does not run'], ['still', 'it is stalled']] as const
+const LEGEND = [['alive', 'listed'], ['busy', 'listed as busy'], ['suspect', 'suspected'], ['gone', 'not listed'], ['removed', 'removed'], ['down', 'its process does not run'], ['still', 'it is stalled']] as const
 /** Nobody lists a member that is alone. */
 const LEGEND_ALONE = [['alive', 'runs'], ['gone', 'does not run'], ['still', 'stalled']] as const
 
 /** Key: class of a drawing. The style shows the one whose text is then about as large as the rest of the page. */
 const WIDTHS = { wide: 900, medium: 620, narrow: 380 } as const
 
-function legendOf({ hosts, busy }: History): readonly (readonly [name: string, words: string])[] {
-  return hosts.length === 1 ? LEGEND_ALONE : LEGEND.filter(([name]) => name !== 'busy' || busy.all.length > 0)
+function legendOf({ hosts, busy }: History, marksRemovals: boolean): readonly (readonly [name: string, words: string])[] {
+  return hosts.length === 1 ? LEGEND_ALONE : LEGEND.filter(([name]) => (name !== 'busy' || busy.all.length > 0) && (name !== 'removed' || marksRemovals))
 }
 
 /** Throws `SIMULATION_STATE` if nothing has run yet. */
@@ -65,7 +66,7 @@ export function reportHtml(history: History): string {
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${escaped(`${title}${result === '' ? '' : `: ${result}`}`)}</title>
 <style>${PAGE_STYLE}</style>
 <header><h1>${escaped(title)}</h1>${result === '' ? '' : `<p class="result">${escaped(result)}</p>`}${failureHtml(history)}${storyHtml(history)}</header>
-<main><section><p class="legend">${legendOf(history).map(([name, words]) => `<span><i class="${name}"></i>${words}</span> `).join('')}</p>
+<main><section><p class="legend">${legendOf(history, drawings.some((one) => one.marksRemovals)).map(([name, words]) => `<span><i class="${name}"></i>${words}</span> `).join('')}</p>
 ${drawings.map(({ name, svg, width, height }) => `<div class="plot ${name}" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0">
 <svg viewBox="0 0 ${width} ${height}" aria-hidden="true">${svg}</svg><div class="cursor"><b></b></div><div class="tip" hidden></div></div>`).join('\n')}</section>
 <aside><h2></h2><canvas id="matrix"></canvas><p id="now"></p><div id="changes"></div><div id="said"></div><div id="asked" class="soft"></div><div id="why" aria-live="polite"></div>
@@ -144,8 +145,12 @@ function failureHtml({ failure }: History): string {
 }
 
 /** What was done, in sentences, and how to do it again. */
-function storyHtml({ seed, hosts, steps, scenario, service, fullMs }: History): string {
-  const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(hosts.length, 'member')}.`, ...steps.map(sentence)] : describeScenario(scenario).split('\n')
+function storyHtml({ seed, hosts, steps, signals, scenario, service, fullMs }: History): string {
+  const done = [
+    ...steps.map((step) => ({ atMs: step.atMs, text: sentence(step) })),
+    ...signals.map(({ atMs, host, words }) => ({ atMs, text: `At ${momentText(atMs)}, ${hosts[host]?.name} gets ${words}.` })),
+  ].sort((one, other) => one.atMs - other.atMs)
+  const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(hosts.length, 'member')}.`, ...done.map(({ text }) => text)] : describeScenario(scenario).split('\n')
   const list = lines.map((line) => `<li>${escaped(shortened(line))}</li>`).join('')
   const how = service === '' ? 'play this with the same options: <code>play(parseScenario(text), options)</code>'
     : `save this as a file and run <code>${escaped(scenario === undefined ? '' : replayCommand(scenario) + serviceArgument(service))}</code>`

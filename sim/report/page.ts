@@ -91,7 +91,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
   const events: Event[] = data.events.atMs.map((sinceLast, index) => {
     const at = (part: keyof Event): number => data.events[part][index] as number
     lastMs += sinceLast
-    return { atMs: lastMs, kind: at('kind'), observer: at('observer'), subject: at('subject'), by: at('by'), sinceMs: lastMs - at('sinceMs') }
+    return { atMs: Math.min(lastMs, endMs), kind: at('kind'), observer: at('observer'), subject: at('subject'), by: at('by'), sinceMs: lastMs - at('sinceMs') }
   })
 
   /** Such as `m0–m2, m7 and 12 others`. */

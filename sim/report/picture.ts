@@ -3,16 +3,19 @@
  * long that lasted, and at each step of time how many see whom.
  */
 import { Barriers } from '../network/barriers.ts'
+import { needsFinalHeal } from '../scenario/final-heal.ts'
 import type { Step } from '../scenario/scenario.ts'
 import { linkText } from '../scenario/sentences.ts'
 import type { BusyPeriod } from './busy-periods.ts'
 import { type Event, type History, KINDS, type RecordedHost, type Said } from './history.ts'
+import { type Panels, panelsOf } from './panels.ts'
+import { Uptime } from './uptime.ts'
 import { type Fact, type Stretch, TimeScale, Views } from './views.ts'
 import { hostsText } from './words.ts'
 
 /** Something that was done to the cluster, with what undid it. */
 export interface Band {
-  readonly kind: 'down' | 'still' | 'split' | 'link' | 'point' | 'failure'
+  readonly kind: 'down' | 'still' | 'split' | 'link' | 'point' | 'quiet' | 'failure'
   readonly fromMs: number
   /** The same for what has no length. */
   readonly toMs: number
@@ -23,7 +26,7 @@ export interface Band {
   readonly hosts: readonly number[]
 }
 
-export interface Picture {
+export interface Picture extends Panels {
   readonly hosts: readonly RecordedHost[]
   readonly endMs: number
   readonly events: readonly Event[]
@@ -35,12 +38,9 @@ export interface Picture {
   readonly losses: readonly Said[]
   readonly requests: readonly Said[]
   readonly scale: TimeScale
-  /** Observers that were never parted for long: what they see is drawn together. Each host is in one. */
-  readonly panels: readonly (readonly number[])[]
+  /** The hosts whose programs never started a member. */
+  readonly memberless: readonly number[]
 }
-
-/** More would leave no room for any. */
-const MOST_PANELS = 4
 
 export function pictureOf(history: History): Picture {
   const { hosts } = history
@@ -48,7 +48,13 @@ export function pictureOf(history: History): Picture {
   const facts = factsOf(history, endMs)
   const bands = bandsOf(history, events, endMs)
   const { words: said, losses, requests } = history
-  return { hosts, endMs, events, facts, bands, busy: history.busy.all, said, losses, requests, panels: panelsOf(facts, hosts.length, endMs), scale: scaleOf(history, events, bands, endMs) }
+  const uptime = new Uptime(events)
+  return {
+    hosts, endMs, events, facts, bands, busy: history.busy.all, said, losses, requests,
+    ...panelsOf(facts, hosts, uptime, endMs),
+    memberless: [...hosts.keys()].filter((host) => !uptime.hadMember(host)),
+    scale: scaleOf(history, events, bands, endMs),
+  }
 }
 
 /** A time without changes is drawn short if it is this much of all that would be drawn with it. */
@@ -137,28 +143,12 @@ function sidesOf(size: number, linked: (one: number, other: number) => boolean):
   return sides
 }
 
-/** The partitions that last longest decide, as long as there are not too many panels. */
-function panelsOf(facts: readonly Fact[], size: number, endMs: number): readonly (readonly number[])[] {
-  const lasted = new Map<string, { readonly sides: readonly number[]; ms: number }>()
-  facts.forEach(({ fromMs, sides }, index) => {
-    const known = lasted.get(sides.join()) ?? { sides, ms: 0 }
-    known.ms += (facts[index + 1]?.fromMs ?? endMs) - fromMs
-    lasted.set(sides.join(), known)
-  })
-  let keys = Array.from({ length: size }, () => '')
-  for (const { sides } of [...lasted.values()].sort((one, other) => other.ms - one.ms)) {
-    const finer = keys.map((key, host) => `${key} ${sides[host]}`)
-    if (new Set(finer).size <= MOST_PANELS) keys = finer
-  }
-  return [...new Set(keys)].map((key) => keys.flatMap((one, host) => (one === key ? [host] : [])))
-}
-
 /** Characters in the label of a band. */
 const MOST_LABEL = 40
 /** And in the name of each side of a split. */
 const MOST_SIDE = 18
 
-function bandsOf({ steps, hosts, endings, quietMs = Infinity, failure }: History, events: readonly Event[], endMs: number): readonly Band[] {
+function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity, failure }: History, events: readonly Event[], endMs: number): readonly Band[] {
   const numberOf = (name: string): number => hosts.findIndex((host) => host.name === name)
   const bands = [...downs(endings, events, endMs)]
   for (const [index, step] of steps.entries()) {
@@ -223,7 +213,11 @@ function bandsOf({ steps, hosts, endings, quietMs = Infinity, failure }: History
       default: // What ends and begins processes is told by their ends and beginnings.
     }
   }
-  if (quietMs <= endMs) bands.push({ kind: 'point', label: 'no more faults', what: 'no more faults', fromMs: quietMs, toMs: quietMs, hosts: [] })
+  for (const { atMs, host, words } of signals) {
+    bands.push({ kind: 'point', label: `got ${words}`, what: words, fromMs: atMs, toMs: atMs, hosts: [host] })
+  }
+  const quiet = scenario !== undefined && needsFinalHeal(scenario) ? 'healed, no more faults' : 'no more faults'
+  if (quietMs <= endMs) bands.push({ kind: 'quiet', label: quiet, what: quiet, fromMs: quietMs, toMs: quietMs, hosts: [] })
   if (failure !== undefined) bands.push({ kind: 'failure', label: 'FAILED', what: 'FAILED', fromMs: endMs, toMs: endMs, hosts: [] })
   return joined(bands, hosts)
 }
@@ -275,7 +269,11 @@ export interface Seen {
   readonly busy: Float32Array
   /** Not 0 if any observer suspected it within the step, however short. */
   readonly doubted: Uint8Array
+  /** Not 0 if any observer removed it within the step, however soon it was listed again. */
+  readonly removed: Uint8Array
 }
+
+const REMOVALS: readonly number[] = [KINDS.indexOf('left'), KINDS.indexOf('failed'), KINDS.indexOf('replaced')]
 
 export interface Samples {
   /** By panel, then by member. */
@@ -287,7 +285,10 @@ export interface Samples {
 /** Looks at the end of each of `count` steps, which are as wide in the drawing. A member that is alone is seen by nobody, so there its process counts. */
 export function sampled({ hosts, events, facts, scale, busy: periods }: Picture, panels: Picture['panels'], count: number): Samples {
   const size = hosts.length
-  const seen = panels.map(() => hosts.map((): Seen => ({ alive: new Float32Array(count), suspect: new Float32Array(count), busy: new Float32Array(count), doubted: new Uint8Array(count) })))
+  const seen = panels.map(() => hosts.map((): Seen => ({
+    alive: new Float32Array(count), suspect: new Float32Array(count), busy: new Float32Array(count),
+    doubted: new Uint8Array(count), removed: new Uint8Array(count),
+  })))
   const right = new Float32Array(count)
   const panelOf = hosts.map((_, host) => panels.findIndex((panel) => panel.includes(host)))
   const views = new Views(events, hosts)
@@ -299,7 +300,8 @@ export function sampled({ hosts, events, facts, scale, busy: periods }: Picture,
   }
   let fact: Fact | undefined
   for (let step = 0; step < count; step++) {
-    const untilMs = scale.ms((step + 1) / count)
+    // Rounding must not drop the last event, which is often the one that failed the run.
+    const untilMs = step === count - 1 ? Infinity : scale.ms((step + 1) / count)
     const [first, before] = [views.next, fact]
     views.advance(untilMs)
     fact = facts.findLast(({ fromMs }) => fromMs <= untilMs)
@@ -308,6 +310,7 @@ export function sampled({ hosts, events, facts, scale, busy: periods }: Picture,
     for (const { kind, observer, subject } of events.slice(first, views.next)) {
       const about = seen[panelOf[observer] ?? 0]?.[subject]
       if (kind === KINDS.indexOf('suspect') && about !== undefined) about.doubted[step] = 1
+      if (REMOVALS.includes(kind) && about !== undefined) about.removed[step] = 1
     }
     panels.forEach((panel, index) => {
       const observers = panel.filter((host) => views.up[host] === 1)

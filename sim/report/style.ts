@@ -9,7 +9,7 @@ svg text{fill:var(--ink);font-size:11.5px;font-family:system-ui,'Segoe UI',Robot
 svg .soft{fill:var(--soft)} svg .head{font-weight:600;font-size:12.5px} svg .alarm{fill:var(--alarm);font-weight:700}
 svg .label,svg .soft,svg .head{paint-order:stroke;stroke:var(--paper);stroke-width:3px;stroke-linejoin:round}
 svg .delay{fill:var(--soft);font-size:11px} svg .loss{fill:var(--alarm)} .paper,.cut{fill:var(--paper)} .cut{opacity:.8}
-path.alive{fill:var(--alive)} path.busy{fill:var(--busy)} path.suspect{fill:var(--suspect)} path.gone{fill:var(--gone)}
+path.alive{fill:var(--alive)} path.busy{fill:var(--busy)} path.suspect{fill:var(--suspect)} path.gone{fill:var(--gone)} path.removed{fill:var(--ink)}
 path.alive,path.busy,path.suspect,path.gone{shape-rendering:crispEdges}
 .guide,.band,.truth,.curve,.under{fill:none;stroke:var(--ink)}
 .guide{opacity:.22} .guide.split{stroke:var(--split);opacity:.75} .guide.failure{stroke:var(--alarm);stroke-width:2;opacity:1} .guide.link{stroke:var(--link)}
@@ -46,7 +46,7 @@ aside{position:sticky;top:14px;min-width:0;overflow-wrap:anywhere}
 .legend{font-size:12.5px;color:var(--soft);margin:0 0 10px} .legend span{white-space:nowrap;margin-right:14px}
 .legend i{display:inline-block;width:18px;height:10px;margin-right:6px}
 .legend .alive{background:var(--alive)} .legend .busy{background:var(--busy)} .legend .suspect{background:var(--suspect)} .legend .gone{background:var(--gone);outline:1px solid var(--line)}
-.legend .down,.legend .still{height:0;border-top:2px solid var(--ink);vertical-align:4px} .legend .still{border-top-style:dotted}
+.legend .removed{background:var(--ink);width:3px} .legend .down,.legend .still{height:0;border-top:2px solid var(--ink);vertical-align:4px} .legend .still{border-top-style:dotted}
 .plot{position:relative;cursor:crosshair;touch-action:pan-y;outline-offset:6px;user-select:none} .plot svg{display:block;width:100%;height:auto}
 .plot.medium,.plot.narrow{display:none}
 :focus-visible{outline:2px solid var(--split)}

@@ -5,12 +5,14 @@ import type { ClockOptions } from '../machine/clock.ts'
 import type { LatencyOptions } from '../kernel/latency.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
-import { aimOf, type Scenario, type Step, type TrafficStep } from './scenario.ts'
+import { needsFinalHeal } from './final-heal.ts'
+import { aimOf, endMs, type Scenario, type Step, type TrafficStep } from './scenario.ts'
 
-/** The whole of a scenario: a sentence about the world, and one for each step. */
+/** The whole of a scenario: a sentence about the world, one for each step, and one for the final heal if it ends a partition. */
 export function describeScenario(scenario: Scenario): string {
   const lines = scenario.steps.map((step, index) =>
     (onlyBeginsQuiet(scenario, index) ? `At ${momentText(step.atMs)}, all faults end.` : sentence(step)))
+  if (needsFinalHeal(scenario)) lines.push(`At ${momentText(endMs(scenario))}, all faults end and the network heals.`)
   return [opening(scenario), ...lines].join('\n')
 }
 
