@@ -69,29 +69,47 @@ export class Loop {
     this.#running = true
     const unwatch = this.#settling.watch()
     try {
-      await this.#settling.takeTurn()
-      this.#settling.markSettled()
-      for (;;) {
-        if (this.#settling.mayNeedTurn) {
-          await this.#settling.settleIfNeeded()
-          this.#settling.markSettled()
-        }
-        this.#checkInvariants()
-        this.#stopIfFailed()
-        if (done !== undefined && this.#isDone(done)) return true
-        // What these tests set off also settles before the next event.
-        if (this.#settling.mayNeedTurn) {
-          await this.#settling.settleIfNeeded()
-          this.#settling.markSettled()
-        }
-        this.#stopIfFailed()
-        if (this.#scheduler.nextMs <= untilMs) this.#runEvent()
-        else if (this.#scheduler.nowMs < untilMs) this.#scheduler.advanceTo(untilMs)
-        else return false
-      }
+      const isDone = await this.#drive(this.#steps(untilMs, done))
+      if (this.#failure === undefined) return isDone
+      // Events run in callbacks, whose stacks do not lead to the test that awaits the run.
+      Error.captureStackTrace(this.#failure)
+      throw this.#failure
     } finally {
       unwatch()
       this.#running = false
+    }
+  }
+
+  /** Resumes `steps` from callbacks instead of awaits, so that an event's ticks run before its promises, as in Node. */
+  #drive(steps: Generator<void, boolean>): Promise<boolean> {
+    return new Promise((resolve, reject) => {
+      const resume = (): void => {
+        try {
+          const step = steps.next()
+          if (step.done === true) resolve(step.value)
+          else this.#settling.settleIfNeeded(resume)
+        } catch (error) {
+          reject(error)
+        }
+      }
+      this.#settling.touch()
+      this.#settling.settleIfNeeded(resume)
+    })
+  }
+
+  /** Runs events, and yields wherever promises must settle. Returns whether `done` holds. */
+  *#steps(untilMs: number, done: (() => boolean) | undefined): Generator<void, boolean> {
+    for (;;) {
+      if (this.#settling.mayNeedTurn) yield
+      this.#checkInvariants()
+      if (this.#failure !== undefined) return false
+      if (done !== undefined && this.#isDone(done)) return true
+      // What these tests set off also settles before the next event.
+      if (this.#settling.mayNeedTurn) yield
+      if (this.#failure !== undefined) return false
+      if (this.#scheduler.nextMs <= untilMs) this.#runEvent()
+      else if (this.#scheduler.nowMs < untilMs) this.#scheduler.advanceTo(untilMs)
+      else return false
     }
   }
 
@@ -150,10 +168,6 @@ export class Loop {
     const got = types.isPromise(answer) ? 'a Promise' : printed(answer)
     this.fail('SIMULATION_OPTIONS', `${what}: the test must answer true or false at once; got ${got}`)
     return true
-  }
-
-  #stopIfFailed(): void {
-    if (this.#failure !== undefined) throw this.#failure
   }
 }
 

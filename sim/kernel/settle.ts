@@ -18,6 +18,10 @@
 import { type AsyncHook, createHook } from 'node:async_hooks'
 import { setImmediate } from 'node:timers'
 
+const RESOLVED = Promise.resolve()
+/** Captured before a test runner's fake timers can replace it. */
+const nextTick = process.nextTick.bind(process)
+
 export class Settling {
   #touched = true
   #userCodeCalled = false
@@ -56,12 +60,21 @@ export class Settling {
   }
 
   /**
-   * Takes a turn if something is waiting to run. The caller must call {@link Settling.markSettled} as soon as it goes on, because
-   * its own await is promise activity too.
+   * Calls back when everything has settled, after a turn if something is waiting to run. The callback never runs in a microtask, where the
+   * promises of an event would run before its ticks.
    */
-  settleIfNeeded(): Promise<void> {
-    // needsTurn is read before this method makes a promise of its own, which would count as activity.
-    return this.needsTurn ? this.takeTurn() : this.#findOut()
+  settleIfNeeded(then: () => void): void {
+    const settled = (): void => {
+      this.markSettled()
+      then()
+    }
+    if (this.needsTurn) return this.#afterTurn(settled)
+    const before = ran
+    void RESOLVED.then(() => {
+      const anotherRan = ran - before > 1
+      if (anotherRan) this.#afterTurn(settled)
+      else nextTick(settled)
+    })
   }
 
   /** Everything has run as far as it can: only what happens from now on makes another turn due. */
@@ -71,17 +84,15 @@ export class Settling {
     this.#settledActivity = activity
   }
 
-  /** Takes a turn of the real event loop. For the caller the same holds as for {@link Settling.settleIfNeeded}. */
+  /** Takes a turn of the real event loop. */
   async takeTurn(): Promise<void> {
-    this.#turns++
-    await new Promise<void>((resolve) => {
-      setImmediate(resolve)
-    })
+    await new Promise<void>((resolve) => this.#afterTurn(resolve))
     this.markSettled()
   }
 
-  async #findOut(): Promise<void> {
-    if (await anotherRuns()) await this.takeTurn()
+  #afterTurn(then: () => void): void {
+    this.#turns++
+    setImmediate(then)
   }
 }
 
@@ -122,11 +133,4 @@ export function entersContext(): void {
   if (watches === 0) return
   activity--
   ran--
-}
-
-/** Awaits one microtask, behind all that are queued, and resolves with whether another one ran. */
-async function anotherRuns(): Promise<boolean> {
-  const before = ran
-  await undefined
-  return ran - before > 1
 }
