@@ -92,8 +92,21 @@ export class Settling {
 
   #afterTurn(then: () => void): void {
     this.#turns++
-    setImmediate(then)
+    setImmediate(() => {
+      if (realWork.size === 0) then()
+      else void Promise.allSettled(realWork).then(() => this.#afterTurn(then))
+    })
   }
+}
+
+/** Real work that must finish before the next event. Bound: what services start in one turn. */
+const realWork = new Set<Promise<unknown>>()
+
+/** Holds back the next virtual event until `work` has settled, so that its real duration cannot affect the run. */
+export function waitForRealWork(work: Promise<unknown>): void {
+  const forget = (): void => void realWork.delete(work)
+  realWork.add(work)
+  work.then(forget, forget)
 }
 
 /**
