@@ -88,6 +88,8 @@ export class History {
   readonly endings: string[] = []
   /** By bin: the bytes that all members sent. At most `MOST_BINS`. */
   readonly traffic: number[] = []
+  /** Whether the run belongs to a property test, which alone has the conditions to replay it with. */
+  isProperty: boolean = false
   /** What ended the run, or what it last rejected with. */
   failure: { readonly message: string; readonly checker?: string | undefined } | undefined
   /** The scenario that is played, if one is. */
