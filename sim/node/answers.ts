@@ -23,6 +23,8 @@ export class SimulatedNode {
   readonly host: NodeHost
   /** Another for each process: it tells apart what their code has in common, such as an `http.Agent`. */
   readonly life: number = ++lives
+  /** The machine's monotonic and wall clocks when the process started. */
+  readonly started: { readonly monotonicMs: number; readonly wallMs: number }
 
   /** Sockets that it has not closed. Bound: the connections that its code opens and takes. */
   readonly sockets: Set<object> = new Set()
@@ -33,6 +35,7 @@ export class SimulatedNode {
 
   constructor(host: NodeHost) {
     this.host = host
+    this.started = { monotonicMs: host.process.now(), wallMs: host.process.wallClock() }
   }
 
   get name(): string {
@@ -57,11 +60,31 @@ export class SimulatedNode {
     return this.host.process.wallClock()
   }
 
+  /** Keeps a program alive, as a ref'd handle or a pending operation does, until the returned function is first called. */
+  hold(): () => void {
+    return this.host.process.hold()
+  }
+
+  /** Appends to the standard output (1) or standard error (2) of the process. */
+  write(fd: 1 | 2, text: string): void {
+    this.host.write(fd, text)
+  }
+
   /** Calls back at the present time, after everything that is already due then. */
   soon(then: () => void): Timer {
     this.#count()
     if (++this.#immediates > MOST_IMMEDIATES) this.host.stuck(`has asked ${MOST_IMMEDIATES} times at one time to be called back at once`)
-    return this.host.after(0, inThisContext(then))
+    const release = this.hold()
+    const timer = this.host.after(0, inThisContext(() => {
+      release()
+      then()
+    }))
+    return {
+      cancel: () => {
+        release()
+        this.host.clear(timer)
+      },
+    }
   }
 
   /** A loop that waits for the clock would never end: time passes only between events. */

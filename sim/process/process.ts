@@ -61,6 +61,8 @@ export class VirtualProcess implements Surroundings, TcpUser {
   watch: ClusterWatch | undefined
   /** Present once the protocol thread has started. */
   link: ThreadLink | undefined
+  /** Called when the last {@link VirtualProcess.hold} is released. */
+  onIdle: (() => void) | undefined
   /** The protocol thread's event loop, with timers, sockets and stalls of its own. */
   #thread: VirtualProcess | undefined
   readonly #life: number
@@ -74,6 +76,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
   /** Called when it ends, in order. Bound: one for the service of the process. */
   readonly #endHandlers: (() => void)[] = []
   #ended = false
+  #holds = 0
 
   /** `life` counts the processes of this machine: each draws from random streams of its own. */
   constructor(world: World, machine: Machine, life: number, randomness: Randomness = streamsOf(world.streams, machine.name, life)) {
@@ -113,6 +116,27 @@ export class VirtualProcess implements Surroundings, TcpUser {
    */
   moment(moment: Moment, file?: string): void {
     if (!this.#ended) this.#world.moment(this.machine.name, moment, file)
+  }
+
+  /** Adds a line about this process to the trace. */
+  did(words: string): void {
+    if (!this.#ended) this.#world.did(this.machine, words)
+  }
+
+  /** Whether nothing keeps the event loop alive. */
+  get idle(): boolean {
+    return this.#holds === 0
+  }
+
+  /** Keeps the event loop alive until the returned function is called. Further calls of it do nothing. */
+  hold(): () => void {
+    let isHeld = true
+    this.#holds++
+    return () => {
+      if (!isHeld) return
+      isHeld = false
+      if (--this.#holds === 0) this.onIdle?.()
+    }
   }
 
   /** Ends the process at once, as SIGKILL does. */

@@ -13,6 +13,8 @@ export interface NodeHost {
   readonly random: Random
   /** Runs a callback of the service, after which promises settle. */
   call(then: () => unknown): void
+  /** Appends to the standard output (1) or standard error (2) of the process. */
+  write(fd: 1 | 2, text: string): void
   /** Runs code as the service's own. */
   run<Answer>(then: () => Answer): Answer
   /** Calls back after `ms`, as a timer of the service; after 0 at the present time, behind everything that is already due then. */

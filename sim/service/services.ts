@@ -150,6 +150,7 @@ export class HostedService<M, S> implements CodeOwner {
       process,
       random,
       call: (then) => this.#call(then),
+      write: (_, text) => this.#say(text.trimEnd()),
       run: (then) => runAs(this, then),
       after: (ms, then) => this.#after(ms, then),
       clear: (timer) => this.#clear(timer),

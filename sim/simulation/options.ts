@@ -14,6 +14,7 @@ import { linkCheck, type LinkOptions } from '../network/link-options.ts'
 import { firstHosts, SEEDS } from '../scenario/scenario.ts'
 import type { DeprecatedHostCalls } from '../service/deprecated/host-types.ts'
 import type { Host } from '../service/host.ts'
+import type { ProgramFactory } from '../service/program.ts'
 
 /** Which members there are, the options of each, and how they start. */
 export interface MemberChoices<M> {
@@ -41,6 +42,11 @@ export interface SimulationOptions<M = unknown, S = undefined> extends MemberCho
    * fulfilled, or at once when the service calls `cluster.start()` itself. If it rejects, the run fails.
    */
   readonly service?: ((host: Host<M> & DeprecatedHostCalls) => S | Promise<S>) | undefined
+  /**
+   * The entry file that a host runs, with fresh modules in each process. The `Cluster` that it creates is the host's member, with the
+   * program's own options. A host without a program runs `service`, or a plain member. Needs `rollcall/sim/node`.
+   */
+  readonly program?: ProgramFactory | undefined
   /**
    * How many bytes of unread datagrams one socket holds, the member's or the service's. A datagram takes its length rounded up
    * to a power of two, and some overhead. Default: 2,097,152, which is what Linux grants for the 1 MiB that the library asks
@@ -75,6 +81,7 @@ const FIELDS: Readonly<Record<keyof SimulationOptions, Field>> = {
   clocks: optional(callable),
   network: optional(linkCheck),
   service: optional(callable),
+  program: optional(callable),
   receiveBufferBytes: optional(number({ whole: true, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })),
   silentPorts: optional(flag),
   checks: optional(flag),

@@ -1,0 +1,12 @@
+/** What a simulated host runs in place of `node entry ...argv`. */
+export interface Program {
+  /** An ES module or CommonJS file: a `file:` URL, or a path relative to the working directory. */
+  readonly entry: URL | string
+  /** The whole of `process.env`: nothing is inherited from the real process. Undefined values are left out. */
+  readonly env?: Readonly<Record<string, string | undefined>> | undefined
+  /** The arguments, from `process.argv[2]` on. */
+  readonly argv?: readonly string[] | undefined
+}
+
+/** Chooses the program of a host, for each of its processes. Undefined gives the host no program. */
+export type ProgramFactory = (name: string) => Program | undefined
