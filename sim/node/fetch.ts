@@ -2,12 +2,13 @@
  * `fetch`, and all else that comes with the undici in Node. Its pool of connections belongs to the whole program, so each process gets one
  * of its own. Its limits are the usual ones, on the clock of the host: 10 s to connect, 300 s without an answer or a part of one.
  */
-import http from 'node:http'
-import net, { type AddressInfo } from 'node:net'
-import { once } from 'node:events'
+import net from 'node:net'
+import { Duplex } from 'node:stream'
 import { answer, presentNode, type SimulatedNode } from './answers.ts'
+import { patchBodies, withEncodedForm } from './fetch-bodies.ts'
 import { toldFetch } from './requests.ts'
 import { hasReadLast } from './sockets.ts'
+import { patchMaskPool, remaskFrames } from './websocket-masks.ts'
 
 const CONNECT_MS = 10_000
 const SILENCE_MS = 300_000
@@ -19,14 +20,14 @@ interface Target {
   readonly port?: string | undefined
 }
 
-type Connected = (error: Error | null, socket?: net.Socket) => void
+type Connected = (error: Error | null, socket?: Duplex) => void
 
 interface Dispatcher {
   readonly constructor: new (options: object) => Dispatcher
 }
 
 /** Undici finds its pool here, whichever copy of it asks; newer ones under another number. */
-const PLACES: readonly symbol[] = ['undici.globalDispatcher.1', 'undici.globalDispatcher.2'].map((name) => Symbol.for(name))
+const PLACES: readonly symbol[] = ['undici.globalDispatcher.2', 'undici.globalDispatcher.1'].map((name) => Symbol.for(name))
 
 export async function answerFetch(): Promise<void> {
   // Node keeps timings of 250 requests, and tells on a real timer when there are more. A copy of undici hands them in here.
@@ -34,24 +35,41 @@ export async function answerFetch(): Promise<void> {
   let requests = 0
   answer<unknown, unknown[]>(globalThis, 'fetch', (node, given, _, original) => {
     if (++requests % 100 === 0) performance.clearResourceTimings()
-    return toldFetch(node, given, () => original(...given))
+    return toldFetch(node, given, () => original(...withEncodedForm(given)))
   })
   // What the garbage collector finds has no place in a run: undici would end responses that nobody has read.
   answer(FinalizationRegistry.prototype, 'register', () => {})
-  await loadUndici()
+  patchMaskPool()
+  // This also loads undici, which creates the shared pool.
+  patchBodies()
+  let pool: Dispatcher | undefined
   for (const place of PLACES) {
-    const shared: unknown = Reflect.get(globalThis, place)
-    if (typeof shared === 'object' && shared !== null) Reflect.set(globalThis, place, poolOfEach(shared as Dispatcher))
+    const shared = Reflect.get(globalThis, place) as Dispatcher | undefined
+    if (shared === undefined) continue
+    // Since undici 8, the older place holds an adapter around the pool in the newer one.
+    if (pool !== undefined && shared.constructor.name.endsWith('Dispatcher1Wrapper')) Reflect.set(globalThis, place, new shared.constructor(pool))
+    else Reflect.set(globalThis, place, (pool = poolOfEach(shared)))
   }
+  if (pool !== undefined) await compileParser(pool)
 }
 
 /** Node 20 and 22 compile its parser on another thread, at the first request: that of a simulated host must not wait for real time. */
-async function loadUndici(): Promise<void> {
-  const server = http.createServer((_, response) => response.end()).listen(0, '127.0.0.1')
-  await once(server, 'listening')
-  await (await fetch(`http://127.0.0.1:${(server.address() as AddressInfo).port}/`, { headers: { connection: 'close' } })).arrayBuffer()
-  server.close()
-  await once(server, 'close')
+async function compileParser(pool: Dispatcher): Promise<void> {
+  const socket = new Duplex({
+    read(): void {},
+    write(_request, _encoding, done): void {
+      done()
+      setImmediate(() => this.push('HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n'))
+    },
+  })
+  const dispatcher = createPool(pool, (_, connected) => queueMicrotask(() => connected(null, socket)))
+  const options: object = { dispatcher }
+  await fetch('http://localhost/', options)
+}
+
+/** `noProxy` is for `NODE_USE_ENV_PROXY`, with which the pool would connect to the real machine's proxy. */
+function createPool(like: Dispatcher, connector: (target: Target, connected: Connected) => void): Dispatcher {
+  return new like.constructor({ connect: connector, headersTimeout: 0, bodyTimeout: 0, noProxy: '*' })
 }
 
 function poolOfEach(shared: Dispatcher): Dispatcher {
@@ -61,7 +79,7 @@ function poolOfEach(shared: Dispatcher): Dispatcher {
     if (node === undefined) return shared
     let pool = pools.get(node)
     if (pool === undefined) {
-      pool = new shared.constructor({ connect: (target: Target, connected: Connected) => connect(node, target, connected), headersTimeout: 0, bodyTimeout: 0 })
+      pool = createPool(shared, (target, connected) => connect(node, target, connected))
       pools.set(node, pool)
     }
     return pool
@@ -80,6 +98,7 @@ function connect(node: SimulatedNode, { hostname, protocol, port }: Target, conn
   node.host.run(() => {
     if (protocol === 'https:') return node.host.refuse('TLS')
     const socket = net.connect({ host: hostname, port: Number(port ?? 80) || 80, noDelay: true })
+    remaskFrames(socket)
     const timer = setTimeout(() => {
       socket.destroy(failure('ConnectTimeoutError', 'UND_ERR_CONNECT_TIMEOUT', `Connect Timeout Error (attempted address: ${hostname}:${port ?? 80}, timeout: ${CONNECT_MS}ms)`))
     }, CONNECT_MS)
@@ -92,6 +111,8 @@ function connect(node: SimulatedNode, { hostname, protocol, port }: Target, conn
     const opened = (): void => settled(null)
     socket.once('connect', opened).once('error', settled)
     socket.setTimeout(SILENCE_MS, () => {
+      // The HTTP parser uses `read()`, so a `data` listener means an upgraded connection, which may be idle for ever.
+      if (socket.listenerCount('data') > 0) return
       const what = hasReadLast(socket) ? 'Body' : 'Headers'
       socket.destroy(failure(`${what}TimeoutError`, `UND_ERR_${what.toUpperCase()}_TIMEOUT`, `${what} Timeout Error`))
     })

@@ -1,27 +1,24 @@
 /**
  * HTTP of simulated hosts is Node's own. Only what it shares between all that runs in one program is kept apart, and what it measures on
- * real clocks is left out: the limits for slow requests, `headersTimeout` and `requestTimeout`.
+ * real clocks is measured on those of the host.
  */
 import http from 'node:http'
 import http2 from 'node:http2'
 import https from 'node:https'
 import tls from 'node:tls'
-import { runHandler } from '../service/outside.ts'
 import { answer, type SimulatedNode } from './answers.ts'
-import { SLOW_REQUESTS } from './private-parts.ts'
-
-type Listener = (this: object) => void
+import { trackConnections } from './http-connections.ts'
+import { privateState } from './private-state.ts'
 
 export function answerHttp(): void {
   // An agent keeps connections under a name: a process must not find those of another.
   answer(http.Agent.prototype, 'getName', (node, given, _, original) => `${String(original(...given))}${suffixOf(node)}`)
-  // Node writes this header from the real clock.
-  answer<http.ServerResponse, unknown[]>(http.ServerResponse.prototype, 'writeHead', (node, given, response, original) => {
-    if (response.sendDate && !response.headersSent && !response.hasHeader('date')) response.setHeader('Date', new Date(node.wallClock()).toUTCString())
-    return original(...given)
+  // Node would add the Date header here, from the real clock. `setHeader` is no substitute: it changes how `writeHead` treats lists.
+  answer<http.OutgoingMessage, unknown[]>(http.OutgoingMessage.prototype, '_storeHeader', (node, [firstLine, headers, ...others], message, original) => {
+    return original(firstLine, message.sendDate ? withDate(node, flatHeaders(message, headers)) : headers, ...others)
   })
-  answer<http.Server, unknown[]>(http.Server.prototype, 'listen', (_, given, server, original) => {
-    withoutClock(server)
+  answer<http.Server, unknown[]>(http.Server.prototype, 'listen', (node, given, server, original) => {
+    trackConnections(node, server)
     return original(...given)
   })
   for (const [holder, names, what] of REFUSED) for (const name of names) answer(holder, name, ({ host }) => host.refuse(what))
@@ -52,14 +49,14 @@ export function forgetConnections(node: SimulatedNode): void {
   }
 }
 
-/** The server needs its list of connections to close them, but not the real timer that goes through it. */
-function withoutClock(server: http.Server): void {
-  const listener = server.listeners('listening').find(({ name }) => name === SLOW_REQUESTS) as Listener | undefined
-  if (listener === undefined) return
-  server.removeListener('listening', listener)
-  runHandler(() => {
-    listener.call(server)
-    const timer = Object.getOwnPropertySymbols(server).find(({ description }) => description === 'http.server.connectionsCheckingInterval')
-    if (timer !== undefined) clearInterval(Reflect.get(server, timer) as NodeJS.Timeout)
-  })
+/** Names and values in turn, from any of the forms in which Node passes headers. */
+function flatHeaders(message: http.OutgoingMessage, headers: unknown): readonly unknown[] {
+  if (Array.isArray(headers)) return Array.isArray(headers[0]) ? headers.flatMap(([name, value]: unknown[]) => [name, value]) : headers
+  const fields = Object(headers) as Record<string, unknown>
+  return headers === privateState(message, 'kOutHeaders') ? Object.values(fields).flat() : Object.entries(fields).flat()
+}
+
+function withDate(node: SimulatedNode, headers: readonly unknown[]): readonly unknown[] {
+  const hasDate = headers.some((name, index) => index % 2 === 0 && String(name).toLowerCase() === 'date')
+  return hasDate ? headers : [...headers, 'Date', new Date(node.wallClock()).toUTCString()]
 }
