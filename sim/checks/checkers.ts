@@ -117,7 +117,9 @@ export class Checkers implements CheckedWorld {
     this.#loop = loop
     this.faults = faults
     this.#network = network
-    network.watch((from, to, bytes) => this.#sent(from.name, to?.name, bytes))
+    network.watch((from, to, bytes, isApplication) => {
+      if (!isApplication) this.#sent(from.name, to?.name, bytes)
+    })
   }
 
   get nowMs(): number {

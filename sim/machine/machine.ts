@@ -16,6 +16,16 @@ import { TCP_PORTS, type TcpStack } from './tcp.ts'
 /** Is called with each datagram that arrives at a port. */
 export interface PortListener {
   receive(from: Address, bytes: Uint8Array): void
+  /** The socket is the application's own, not a member's. */
+  readonly isApplication?: boolean
+  /** Other sockets that set this too may bind the same address and port. */
+  readonly sharesPort?: boolean
+  readonly ipv6Only?: boolean
+}
+
+interface Binding {
+  readonly host: string
+  readonly listener: PortListener
 }
 
 /**
@@ -72,8 +82,8 @@ export class Machine {
   /** How many disconnections last. */
   #disconnected = 0
   #nextPort = FIRST_EPHEMERAL_PORT
-  /** By port; at most one socket each. */
-  readonly #listeners = new Map<number, { readonly host: string; readonly listener: PortListener }>()
+  /** By port, in order of precedence: specific addresses before wildcards, then the newest first. Bound: the open sockets. */
+  readonly #listeners = new Map<number, readonly Binding[]>()
 
   constructor(name: string, number: number, clock: MachineClock, address: string = firstAddress(number)) {
     this.name = interned(name)
@@ -154,23 +164,25 @@ export class Machine {
     const about = addressText({ host, port })
     if (!isWildcard(host) && !this.has(host)) throw systemError('EADDRNOTAVAIL', 'bind', about)
     const claimed = port === 0 ? this.#freePort() : port
-    if (claimed === undefined || this.#listeners.has(claimed)) throw systemError('EADDRINUSE', 'bind', about)
-    this.#listeners.set(claimed, { host, listener })
+    const binding = { host, listener }
+    const others = this.#listeners.get(port) ?? []
+    if (claimed === undefined || others.some((other) => conflicts(binding, other))) throw systemError('EADDRINUSE', 'bind', about)
+    this.#listeners.set(claimed, [binding, ...others].sort((one, other) => Number(isWildcard(one.host)) - Number(isWildcard(other.host))))
     return claimed
   }
 
   /** Frees the port if it belongs to this listener. */
   release(port: number, listener: PortListener): void {
-    if (this.#listeners.get(port)?.listener === listener) this.#listeners.delete(port)
+    const others = this.#listeners.get(port)?.filter((binding) => binding.listener !== listener) ?? []
+    if (others.length === 0) this.#listeners.delete(port)
+    else this.#listeners.set(port, others)
   }
 
   /** Who hears what arrives for this address and port: a socket bound to it, or to the wildcard of its family. */
   listenerAt(port: number, host: string): PortListener | undefined {
     const { tcp } = this
     if (port >= TCP_PORTS) return tcp && { receive: (from, bytes) => tcp.receive(from, { host, port }, bytes) }
-    const found = this.#listeners.get(port)
-    if (found === undefined) return undefined
-    return hears(found.host, host) ? found.listener : undefined
+    return this.#listeners.get(port)?.find((binding) => covers(binding, host))?.listener
   }
 
   #freePort(): number | undefined {
@@ -195,6 +207,15 @@ export class StrangerMachine extends Machine {
   override listenerAt(port: number, host: string): PortListener | undefined {
     return port >= TCP_PORTS ? undefined : { receive: (from, bytes) => this.#hear(from, { host, port }, bytes) }
   }
+}
+
+function covers(binding: Binding, host: string): boolean {
+  return hears(binding.host, host) && (binding.listener.ipv6Only !== true || isIPv6(host))
+}
+
+function conflicts(one: Binding, other: Binding): boolean {
+  if (one.listener.sharesPort === true && other.listener.sharesPort === true) return false
+  return covers(one, other.host) || covers(other, one.host)
 }
 
 export function isLoopback(host: string): boolean {

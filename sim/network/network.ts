@@ -25,8 +25,8 @@ import { HeldPackets, type PacketVerdict, simulatedPacket, type SimulatedPacket 
  */
 export type NetworkCounters = Readonly<Record<'sent' | 'sentBytes' | 'duplicated' | Fate, number>>
 
-/** Called with each datagram that is sent, before its fate is decided. `to` is undefined if nobody has the address. */
-type Watcher = (from: Machine, to: Machine | undefined, bytes: Uint8Array) => void
+/** Called with each datagram that is sent, before its fate is decided. `to` is undefined if nobody has the address. For `isApplication`, see {@link Network.send}. */
+type Watcher = (from: Machine, to: Machine | undefined, bytes: Uint8Array, isApplication: boolean) => void
 
 /** The same for datagrams of hosts alone, with the addresses between which they travel, and without the packets of connections. */
 type Tap = (from: Machine, to: Machine | undefined, source: Address, destination: Address, bytes: Uint8Array) => void
@@ -196,10 +196,12 @@ export class Network {
    * Sends a datagram from a socket that is bound to `bound`. The bytes are copied, so the sender may reuse its memory at once.
    * `refused` is called when nothing listens at the destination and the refusal has come back. Returns the system's code if the
    * host cannot send there at all; then nothing was sent.
+   *
+   * `isApplication` marks a datagram from the application's own socket, which is no member's packet whatever its bytes look like.
    */
-  send(from: Machine, bound: Address, destination: Address, bytes: Uint8Array, refused?: () => void): SendFailure | undefined {
+  send(from: Machine, bound: Address, destination: Address, bytes: Uint8Array, refused?: () => void, isApplication: boolean = false): SendFailure | undefined {
     const failure = this.#routes.failure(from, bound.host, destination.host)
-    if (failure === undefined) this.#send(from, bound, destination, bytes, refused)
+    if (failure === undefined) this.#send(from, bound, destination, bytes, refused, isApplication)
     else this.#notReached(from, destination.host)
     return failure
   }
@@ -214,29 +216,31 @@ export class Network {
     this.#deliverSoon(stranger, route, number, bytes)
   }
 
-  #begin(from: Machine, port: number, to: Machine | undefined, toPort: number, bytes: Uint8Array): number {
+  #begin(from: Machine, port: number, to: Machine | undefined, toPort: number, bytes: Uint8Array, isApplication: boolean = false): number {
     const number = ++this.#counters.sent
     this.#counters.sentBytes += bytes.length
     this.#trace.sent(this.#scheduler.nowMs, number, from.number, port, to?.number ?? NOBODY, toPort, bytes)
-    for (const watch of this.#watchers) watch(from, to, bytes)
+    for (const watch of this.#watchers) watch(from, to, bytes, isApplication)
     return number
   }
 
-  #deliverSoon(from: Machine, { to, source, destination }: Route, number: number, bytes: Uint8Array, refused?: () => void): void {
+  #deliverSoon(from: Machine, { to, source, destination }: Route, number: number, bytes: Uint8Array, refused?: () => void, isApplication: boolean = false): void {
     const { nowMs } = this.#scheduler
-    this.#scheduler.schedule(new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused), nowMs + STRANGER_MS)
+    this.#scheduler.schedule(new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused, isApplication), nowMs + STRANGER_MS)
   }
 
-  #send(from: Machine, bound: Address, address: Address, bytes: Uint8Array, refused: (() => void) | undefined): void {
+  #send(from: Machine, bound: Address, address: Address, bytes: Uint8Array, refused: (() => void) | undefined, isApplication: boolean): void {
     const route = this.#routes.find(from, bound, address, this.#scheduler.nowMs)
     const to = route?.to
-    const number = this.#begin(from, bound.port, to, address.port, bytes)
+    const number = this.#begin(from, bound.port, to, address.port, bytes, isApplication)
     if (this.#taps.size > 0 && bound.port < TCP_PORTS) for (const tap of this.#taps) tap(from, to, route?.source ?? { host: from.address, port: bound.port }, address, bytes)
     if (route !== undefined && route.to.number < 0) return this.#deliverSoon(from, route, number, bytes, refused)
     if (route === undefined || to === undefined) {
       this.#notReached(from, address.host)
       return this.#end('unanswered', number)
     }
+    // Traffic within a machine crosses no link.
+    if (isApplication && to === from) return this.#deliverSoon(from, route, number, bytes, refused, isApplication)
     const { source, destination } = route
     // Called before the link draws, because a handler may send too.
     const verdict = this.#inspectors.length === 0 ? undefined : this.#verdict(simulatedPacket(number, from.name, to.name, bytes))
@@ -245,7 +249,7 @@ export class Network {
     const fate = this.#fate(passage, from, to, verdict)
     if (fate !== undefined) return this.#end(fate, number)
     // A Buffer, as from a real socket. Small ones come from a pool, which is several times faster than a new array.
-    const delivery = new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused)
+    const delivery = new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused, isApplication)
     if (passage.more !== undefined || verdict !== undefined) return this.#divert(delivery, passage, verdict)
     this.#schedule(delivery, passage.latencyMs)
   }
@@ -261,6 +265,8 @@ export class Network {
       this.#faults.note('refused', this.#scheduler.nowMs)
       if (delivery.refused !== undefined) this.#sendBack(delivery, delivery.refused)
     }
+    // A member that cannot decode what an application sent to its port has found no bug in another member.
+    if (delivery.isApplication && listener !== undefined && listener.isApplication !== true) this.#faults.noteStranger(this.#scheduler.nowMs, to.name)
     listener?.receive(source, bytes)
   }
 
@@ -345,10 +351,10 @@ export class Network {
     this.#scheduler.schedule(delivery, nowMs + takesMs)
   }
 
-  #sendBack({ from, to }: Delivery, refused: () => void): void {
+  #sendBack({ from, to, isApplication }: Delivery, refused: () => void): void {
     const { nowMs } = this.#scheduler
     const hear = (latencyMs: number): void => this.#scheduler.schedule(new HostCall(from.name, refused), nowMs + latencyMs)
-    if (to.number < 0) return hear(STRANGER_MS)
+    if (to.number < 0 || (isApplication && to === from)) return hear(STRANGER_MS)
     const passage = this.#links.draw(to.number, from.number, REFUSAL_BYTES, nowMs)
     if (!passage.lost && !this.#barriers.blocked(to.number, from.number)) hear(passage.latencyMs)
   }
@@ -371,12 +377,13 @@ class Delivery extends Task {
   readonly destination: Address
   readonly bytes: Uint8Array
   readonly refused: (() => void) | undefined
+  readonly isApplication: boolean
   /** The bytes differ from those sent. */
   changed = false
 
   constructor(
     network: Network, sentMs: number, number: number, from: Machine, source: Address, to: Machine, destination: Address,
-    bytes: Uint8Array, refused: (() => void) | undefined,
+    bytes: Uint8Array, refused: (() => void) | undefined, isApplication: boolean,
   ) {
     super()
     this.#network = network
@@ -388,12 +395,13 @@ class Delivery extends Task {
     this.destination = destination
     this.bytes = bytes
     this.refused = refused
+    this.isApplication = isApplication
   }
 
   /** A second copy, in memory of its own. A refusal is reported for the first one only. */
   copy(): Delivery {
     const { from, source, to, destination } = this
-    const copy = new Delivery(this.#network, this.#sentMs, this.number, from, source, to, destination, Buffer.from(this.bytes), undefined)
+    const copy = new Delivery(this.#network, this.#sentMs, this.number, from, source, to, destination, Buffer.from(this.bytes), undefined, this.isApplication)
     copy.changed = this.changed
     return copy
   }

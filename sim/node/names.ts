@@ -1,73 +1,88 @@
 /** Look-ups find the other hosts by their names, as in a cluster with DNS. `localhost` is the host itself. */
 import dns from 'node:dns'
-import { isIP, isIPv6 } from 'node:net'
+import { isIP } from 'node:net'
 import os from 'node:os'
 import { constants } from './private-parts.ts'
 import { answer, type SimulatedNode } from './answers.ts'
+import { addressesOf, completeSoon, patchResolvers } from './resolvers.ts'
+import { patchUdp } from './udp.ts'
 
-interface LookupOptions {
-  readonly family?: number | string | undefined
-  readonly all?: boolean | undefined
-}
+type Done = (error: Error | null, address?: string | readonly dns.LookupAddress[], family?: number) => void
 
-interface Found {
-  readonly address: string
-  readonly family: number
-}
+const LOOPBACK = '127.0.0.1'
+const FAMILIES: Readonly<Record<string, number>> = { 4: 4, IPv4: 4, ipv4first: 4, 6: 6, IPv6: 6, ipv6first: 6 }
 
-type Done = (error: Error | null, address?: string | readonly Found[], family?: number) => void
+/** What each process has passed to `setDefaultResultOrder`. */
+const defaultOrders = new WeakMap<SimulatedNode, string>()
 
 export function answerNames(): void {
   answer(os, 'hostname', ({ name }) => name)
-  answer<unknown, [name: string, options: LookupOptions | number | Done, done?: Done]>(dns, 'lookup', (node, [name, options, last]) => {
-    const done = last ?? (options as Done)
-    const { family, all } = optionsOf(options)
-    node.soon(() => {
-      let found: readonly [Found, ...Found[]]
-      try {
-        found = lookUp(node, name, family)
-      } catch (error) {
-        return done(error as Error)
-      }
-      if (all === true) done(null, found)
-      else done(null, found[0].address, found[0].family)
+  // Node resolves a literal address without asking the system, so a call with one only validates the other arguments.
+  answer<unknown, unknown[]>(dns, 'lookup', (node, [name, ...others], _, original) => {
+    if (!isHostName(name)) return original(name, ...others)
+    original(LOOPBACK, ...others.map((each) => (typeof each === 'function' ? (): void => {} : each)))
+    const done = others.find((each) => typeof each === 'function') as Done
+    const options = optionsOf(others[0])
+    completeSoon(node, () => {
+      const found = lookUp(node, name, options)
+      if (found instanceof Error) done(found)
+      else if (options.all === true) done(null, [found])
+      else done(null, found.address, found.family)
     })
     return {}
   })
-  answer<unknown, [name: string, options?: LookupOptions | number]>(dns.promises, 'lookup', async (node, [name, options]) => {
-    const { family, all } = optionsOf(options)
-    const found = lookUp(node, name, family)
-    return all === true ? found : found[0]
+  answer<unknown, unknown[]>(dns.promises, 'lookup', (node, [name, given], _, original) => {
+    if (!isHostName(name)) return original(name, given)
+    original(LOOPBACK, given)
+    const options = optionsOf(given)
+    return new Promise((resolve, reject) => completeSoon(node, () => {
+      const found = lookUp(node, name, options)
+      if (found instanceof Error) reject(found)
+      else resolve(options.all === true ? [found] : found)
+    }))
   })
+  const realOrder = dns.getDefaultResultOrder
+  for (const holder of [dns, dns.promises]) {
+    answer(holder, 'lookupService', ({ host }) => host.refuse('dns.lookupService', 'use dns.reverse'))
+    answer(holder, 'getDefaultResultOrder', defaultOrder)
+    answer<unknown, [order: string]>(holder, 'setDefaultResultOrder', (node, [order], _, original) => {
+      // Node validates the value, but the real process keeps its own.
+      const before = realOrder()
+      original(order)
+      original(before)
+      defaultOrders.set(node, order)
+    })
+  }
+  patchResolvers()
+  patchUdp()
 }
 
-function optionsOf(options: unknown): LookupOptions {
+function isHostName(name: unknown): name is string {
+  return typeof name === 'string' && name !== '' && isIP(name) === 0
+}
+
+function defaultOrder(node: SimulatedNode): string {
+  return defaultOrders.get(node) ?? 'verbatim'
+}
+
+function optionsOf(options: unknown): dns.LookupOptions {
   if (typeof options === 'number') return { family: options }
   return typeof options === 'object' && options !== null ? options : {}
 }
 
 /** One address, so that Node has no choice to make: the first of that family. */
-function lookUp({ host }: SimulatedNode, name: string, family: LookupOptions['family']): readonly [Found, ...Found[]] {
-  const wanted = family === 6 || family === 'IPv6' ? 6 : family === 4 || family === 'IPv4' ? 4 : 0
-  const own = wanted === 6 ? '::1' : '127.0.0.1'
-  const addresses = name === 'localhost' || name === '' ? [own] : found(host.process, name)
-  const address = addresses.find((each) => wanted === 0 || isIP(each) === wanted)
-  if (address === undefined) throw notFound('ENOTFOUND', name)
-  return [{ address, family: isIPv6(address) ? 6 : 4 }]
-}
-
-/** The address that leads there comes first: Node would try one after the other. */
-function found(process: SimulatedNode['host']['process'], name: string): readonly string[] {
-  try {
-    const addresses = process.lookUp(name)
-    const named = process.network.named(name)
-    const first = named && process.network.addressFor(process.machine, named)
-    return first !== undefined && addresses.includes(first) ? [first, ...addresses] : addresses
-  } catch (error) {
-    throw notFound((error as NodeJS.ErrnoException).code ?? 'ENOTFOUND', name)
-  }
+function lookUp(node: SimulatedNode, name: string, { family = 0, order, verbatim }: dns.LookupOptions): dns.LookupAddress | Error {
+  const addresses = addressesOf(node, name)
+  if (addresses === undefined) return notFound('EAI_AGAIN', name)
+  const wanted = FAMILIES[family]
+  const impliedOrder = verbatim === true ? 'verbatim' : 'ipv4first'
+  const preferred = FAMILIES[order ?? (verbatim === undefined ? defaultOrder(node) : impliedOrder)]
+  const candidates = addresses.filter((each) => wanted === undefined || isIP(each) === wanted)
+  const address = candidates.find((each) => isIP(each) === preferred) ?? candidates[0]
+  return address === undefined ? notFound('ENOTFOUND', name) : { address, family: isIP(address) }
 }
 
 function notFound(code: string, hostname: string): Error {
-  return Object.assign(new Error(`getaddrinfo ${code} ${hostname}`), { errno: constants.get(code), code, syscall: 'getaddrinfo', hostname })
+  const errno = constants.get(code === 'ENOTFOUND' ? 'EAI_NONAME' : code)
+  return Object.assign(new Error(`getaddrinfo ${code} ${hostname}`), { errno, code, syscall: 'getaddrinfo', hostname })
 }
