@@ -12,7 +12,7 @@ answersNode()
 async function run<Result>(server: () => http.Server, client: () => Promise<Result>) {
   const sim = hosts({ a: () => void server().listen(80), b: () => {} })
   await sim.run(10)
-  return { result: await sim.call('b', client, 400_000), hash: sim.traceHash }
+  return { result: await sim.call('b', client, { withinMs: 400_000 }), hash: sim.traceHash }
 }
 
 it.each([['headers', '', 2], ['body', 'Content-Length: 1\r\n\r\n', 4]])('A server times out missing %s from the start of that request', async (_, rest, seconds) => {

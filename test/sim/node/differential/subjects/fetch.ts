@@ -8,7 +8,7 @@ function upload(send: (url: string) => Promise<Response>): Promise<string> {
   const server = http.createServer(async (request, response) => {
     const body = await buffer(request)
     const { 'content-type': type, 'content-length': length } = request.headers
-    response.end(`${type} ${Number(length) === body.length} ${body}`)
+    response.end(`${type} ${Number(length) === body.length} ${String(body)}`)
   })
   // Only newer versions of Node end a form with a line break.
   return serving(server, async (url) => (await (await send(url)).text()).replace(/undici-\d{12}/g, 'boundary').trimEnd())

@@ -65,7 +65,7 @@ export const programs = {
   'an upgrade outlives the request timeout'() {
     const server = http.createServer({ ...IMPATIENT, headersTimeout: 200, requestTimeout: 200 }).on('upgrade', async (_, socket, head) => {
       await sleep(250)
-      socket.end(`HTTP/1.1 101 Switching Protocols\r\n\r\n${head}`)
+      socket.end(`HTTP/1.1 101 Switching Protocols\r\n\r\n${String(head)}`)
     })
     return exchange(server, `${GET}Connection: upgrade\r\nUpgrade: echo\r\n\r\nearly`)
   },
