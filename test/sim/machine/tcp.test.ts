@@ -188,7 +188,7 @@ describe('a process', () => {
     const world = new VirtualWorld(1, { latencyMs: 1, loss: 1 })
     const [a, b] = [world.process('a'), world.process('b')]
     const [server, client, stranger] = [new Side(a), new Side(a), new Side(b)]
-    const port = a.tcp.listen(a, '127.0.0.1', 0, (connection) => server.take(connection))
+    const { port } = a.tcp.listen(a, '127.0.0.1', 0, (connection) => server.take(connection)).address
     world.network.linkAll({ latencyMs: 1 })
     const events = { opened: () => {}, readable: () => {}, failed: () => {} }
     client.take(a.tcp.connect(a, { host: '127.0.0.1', port }, events))

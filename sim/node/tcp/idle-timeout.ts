@@ -1,0 +1,40 @@
+/** `socket.setTimeout()` on the host's clock. */
+import net from 'node:net'
+import { answer, type SimulatedNode } from '../answers.ts'
+import type { PrivateParts, PrivateSocket } from '../private-parts.ts'
+import { SimulatedTimeout } from '../timers.ts'
+
+const MAX_TIMEOUT_MS = 2_147_483_647
+
+/** Wraps the timer, since Node passes whatever a socket holds to its real `clearTimeout`. */
+class IdleTimeout {
+  readonly timer: SimulatedTimeout
+
+  constructor(node: SimulatedNode, socket: PrivateSocket, ms: number) {
+    const expire = (): void => {
+      if (!socket.destroyed) socket._onTimeout()
+    }
+    this.timer = new SimulatedTimeout(node, expire, Math.min(Math.max(1, Math.trunc(ms)), MAX_TIMEOUT_MS)).unref()
+  }
+
+  /** Called by Node on any activity. */
+  refresh(): void {
+    this.timer.refresh()
+  }
+}
+
+export function patchIdleTimeout(parts: PrivateParts): void {
+  answer<PrivateSocket, [ms: number, listener?: (() => void) | undefined]>(net.Socket.prototype, 'setTimeout', (node, [ms, listener], socket, original) => {
+    // Node rejects bad arguments, and handles 0, without starting a timer.
+    if (socket.destroyed || !Number.isFinite(ms) || ms < 0) return original(ms, listener)
+    clearIdleTimeout(socket, parts)
+    if (ms === 0 || (listener !== undefined && typeof listener !== 'function')) return original(0, listener)
+    Object.assign(socket, { timeout: ms, [parts.timeout]: new IdleTimeout(node, socket, ms) })
+    return listener === undefined ? socket : socket.once('timeout', listener)
+  })
+}
+
+export function clearIdleTimeout(socket: PrivateSocket, parts: PrivateParts): void {
+  const timeout: unknown = Reflect.get(socket, parts.timeout)
+  if (timeout instanceof IdleTimeout) timeout.timer.close()
+}
