@@ -31,6 +31,9 @@ export type WriteCallback = (error?: Error | null) => void
 /** Linux's defaults, which apply until a delay is given. */
 const SYSTEM_KEEP_ALIVE: KeepAliveOptions = { idleMs: 7_200_000, intervalMs: 75_000, probes: 9 }
 
+/** Node 20 reports success for a write that `destroy()` has cut short. */
+const CANCELED_WRITE = process.versions.node.startsWith('20.') ? undefined : 'ECANCELED'
+
 export class SocketHandle extends Handle {
   /** Node's own record of whether it has called `readStart`. It stays true at the end of the stream. */
   reading = false
@@ -279,11 +282,11 @@ export class SocketHandle extends Handle {
     if (this.isOwned) {
       const error: NodeJS.ErrnoException | null = this.socket.errored
       // Errors that are not the system's come from callers that give up.
-      this.requests?.closed(error?.syscall !== undefined || error instanceof AggregateError ? error.code : undefined)
+      this.requests?.closed(error?.syscall !== undefined || error?.name === 'AggregateError' ? error.code : undefined)
       this.node.sockets.delete(this.socket)
       clearIdleTimeout(this.socket, this.parts)
     }
-    if (this.#pendingWrite !== undefined) this.defer(() => this.#finishWrite('ECANCELED'))
+    if (this.#pendingWrite !== undefined) this.defer(() => this.#finishWrite(CANCELED_WRITE))
     if (then !== undefined) this.defer(then)
   }
 }
