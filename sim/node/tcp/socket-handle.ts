@@ -287,6 +287,7 @@ export class SocketHandle extends Handle {
       clearIdleTimeout(this.socket, this.parts)
     }
     if (this.#pendingWrite !== undefined) this.defer(() => this.#finishWrite(CANCELED_WRITE))
-    if (then !== undefined) this.defer(then)
+    // Close callbacks come last in a loop iteration, after the immediates that the caller may yet set.
+    if (then !== undefined) this.defer(() => this.defer(then))
   }
 }
