@@ -1,0 +1,120 @@
+/**
+ * Compiles a module to a function that each simulated process calls for an instance of its own. Line numbers are preserved.
+ *
+ * An ES module becomes a generator: its first step hands out getters for the exports, so that functions are hoisted across cycles, and
+ * its second runs the body. Imports are getters on the object of a `with` statement, which makes them live and read-only.
+ */
+import { Script } from 'node:vm'
+import { DeclarationParser, type Declarations, type Edit } from './declarations.ts'
+import { END, type Token, tokenize } from './tokens.ts'
+
+export type Getter = () => unknown
+export type DynamicImport = (specifier: unknown, options?: ImportCallOptions) => Promise<object>
+
+export interface CommonJsCode {
+  readonly format: 'commonjs'
+  readonly source: string
+  readonly instantiate: (global: object, dynamicImport: DynamicImport) => (...wrapperArguments: unknown[]) => unknown
+}
+
+export interface ModuleCode extends Declarations {
+  readonly format: 'module'
+  /** Whether it has a top-level `await`. */
+  readonly isAsync: boolean
+  readonly instantiate: (global: object, dynamicImport: DynamicImport, meta: object, imports: object) =>
+    (onLocals: (locals: [string, Getter][]) => void) => Generator | AsyncGenerator
+}
+
+const PROCESS_GLOBALS = 'var global = globalThis, Reflect = globalThis.Reflect;'
+
+/** A lookup through `with` is slow, so the most common globals are bound inside it. */
+const FREQUENT_GLOBALS: readonly string[] = ['undefined', 'Array', 'Map', 'Math', 'Number', 'Object', 'Set', 'String', 'Symbol', 'Uint8Array']
+
+export function compileCommonJs(source: string, filename: string): CommonJsCode {
+  const text = withoutHashbang(source)
+  const body = /\bimport\s*\(/.test(text) ? applyEdits(text, dynamicImports(tokenize(text))) : text
+  const head = `(function (globalThis, $$load) { ${PROCESS_GLOBALS} return function (exports, require, module, __filename, __dirname) {`
+  return { format: 'commonjs', source, instantiate: compile(head, body, '} })', filename) as CommonJsCode['instantiate'] }
+}
+
+export function compileModule(source: string, url: string): ModuleCode {
+  const text = withoutHashbang(source)
+  const tokens = tokenize(text)
+  const parser = new DeclarationParser(tokens, (message, position) => {
+    throw new SyntaxError(`${message} (${url}:${text.slice(0, position).split('\n').length})`)
+  })
+  parser.parse()
+  const { imports, exports } = parser.declarations
+  const body = applyEdits(text, [...parser.edits, ...dynamicImports(tokens), ...importMetas(tokens), ...importedCalls(tokens, imports)])
+  const isAsync = tokens.some((token) => token.text === 'await') && hasTopLevelAwait(body)
+  const locals = [...exports.values()].filter((local) => typeof local === 'string').map((local) => `['${local}', () => ${local}]`)
+  const head = [
+    `(function (globalThis, $$load, $$meta, $$imports) { ${PROCESS_GLOBALS} with ($$imports) {`,
+    `const $$value = (value) => value, { ${FREQUENT_GLOBALS.filter((name) => !imports.has(name)).join()} } = arguments[0];`,
+    `return ${isAsync ? 'async ' : ''}function* ($$onLocals) { 'use strict'; $$onLocals([${locals.join()}]); yield;`,
+  ].join(' ')
+  return { format: 'module', ...parser.declarations, isAsync, instantiate: compile(head, body, '} } })', url) as ModuleCode['instantiate'] }
+}
+
+function compile(head: string, body: string, tail: string, filename: string): unknown {
+  try {
+    return new Script(`${head}\n${body}\n${tail}`, { filename, lineOffset: -1 }).runInThisContext()
+  } catch (error) {
+    // Node names the file and line only in the first line of the stack, and a failed run shows the message.
+    if (error instanceof SyntaxError) error.message += ` (${error.stack?.split('\n', 1)[0]})`
+    throw error
+  }
+}
+
+/** A static block allows `await` only within async functions. Any other syntax error recurs when the module is compiled. */
+function hasTopLevelAwait(body: string): boolean {
+  try {
+    void new Script(`(class { static { ${body}\n} })`)
+    return false
+  } catch {
+    return true
+  }
+}
+
+function withoutHashbang(source: string): string {
+  return source.replace(/^#!/, '//')
+}
+
+/** Whether the word at `index` is called, as opposed to being the name in a function or method definition. */
+function isCall(tokens: readonly Token[], index: number): boolean {
+  const { text, partner } = tokens[index + 1] ?? END
+  return tokens[index]?.kind === 'word' && text === '(' && partner !== undefined && tokens[partner + 1]?.text !== '{'
+}
+
+function dynamicImports(tokens: readonly Token[]): Edit[] {
+  return tokens.filter(({ text }, index) => text === 'import' && isCall(tokens, index)).map((token) => ({ ...token, text: '$$load' }))
+}
+
+function importMetas(tokens: readonly Token[]): Edit[] {
+  const edits: Edit[] = []
+  for (const [index, { kind, text, start }] of tokens.entries()) {
+    if (kind !== 'word' || text !== 'import') continue
+    const property = tokens[index + 2] ?? END
+    if (property.kind === 'property' && property.text === 'meta') edits.push({ start, end: property.end, text: '$$meta' })
+  }
+  return edits
+}
+
+/** A function found through `with` would be called with that object as `this`. */
+function importedCalls(tokens: readonly Token[], imports: Declarations['imports']): Edit[] {
+  return tokens
+    .filter(({ text }, index) => imports.has(text) && text !== 'async' && isCall(tokens, index) && tokens[index - 1]?.text !== 'new')
+    .map((token) => ({ ...token, text: `$$value(${token.text})` }))
+}
+
+/** Pads each replacement with the blanks and line breaks of what it replaces. */
+function applyEdits(source: string, edits: readonly Edit[]): string {
+  let result = ''
+  let position = 0
+  for (const { start, end, text } of edits.toSorted((one, other) => one.start - other.start)) {
+    const [first = '', ...lines] = source.slice(start, end).replace(/./g, ' ').split('\n')
+    result += source.slice(position, start) + [text.padEnd(first.length), ...lines].join('\n')
+    position = end
+  }
+  return result + source.slice(position)
+}

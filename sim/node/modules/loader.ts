@@ -1,0 +1,154 @@
+/** The module registry of one simulated process. */
+import { dirname, extname } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import type { SimulatedNode } from '../answers.ts'
+import { type CommonJsHost, type CommonJsLoader, createCommonJsLoader, parseJson } from './commonjs.ts'
+import type { DynamicImport } from './compile.ts'
+import type { ModuleRequest } from './declarations.ts'
+import { loaderError } from './errors.ts'
+import { createGlobal, overlay } from './overlays.ts'
+import { type ModuleRecord, SourceRecord, SyntheticRecord } from './records.ts'
+import { resolveImport } from './resolve.ts'
+import { codeOfDataUrl, codeOfFile, requireShared } from './sources.ts'
+
+export class Loader implements CommonJsHost {
+  readonly global: object
+  readonly #node: SimulatedNode
+  readonly #mainUrl: string
+  readonly #commonJs: CommonJsLoader = createCommonJsLoader(this)
+  /** By URL. Bound: the modules that the process imports. */
+  readonly #records = new Map<string, ModuleRecord>()
+  readonly #builtins = new Map<string, object>([['node:module', this.#commonJs]])
+
+  constructor(node: SimulatedNode, mainPath: string) {
+    this.#node = node
+    this.#mainUrl = pathToFileURL(mainPath).href
+    this.global = createGlobal(node)
+  }
+
+  async runMain(): Promise<Record<string, unknown>> {
+    const record = this.#record(this.#mainUrl)
+    if (record instanceof SourceRecord) return this.#import(record)
+    await record.evaluate()
+    return record.namespace()
+  }
+
+  builtin(name: string): object {
+    const id = name.startsWith('node:') ? name : `node:${name}`
+    let exports = this.#builtins.get(id)
+    if (exports === undefined) {
+      const shared = requireShared(id)
+      // Classes, `process` and `console` are also reached in other ways, and must keep their identity.
+      const isPlain = Object.getPrototypeOf(shared) === Object.prototype
+      exports = isPlain ? overlay(shared) : shared
+      this.#builtins.set(id, exports)
+    }
+    return exports
+  }
+
+  importerFor(parentUrl: string): DynamicImport {
+    return async (specifier, options) => {
+      const type = (options?.with ?? options?.assert)?.['type']
+      return this.#import(this.#request({ specifier: String(specifier), type }, parentUrl))
+    }
+  }
+
+  /** `require()` of an ES module. */
+  requireModule(url: string): unknown {
+    const record = this.#record(url)
+    if (this.#link(record).some((linked) => linked instanceof SourceRecord && linked.code.isAsync)) {
+      throw loaderError('ERR_REQUIRE_ASYNC_MODULE', `require() cannot be used on an ESM graph with top-level await. Use import() instead (${url})`)
+    }
+    void record.evaluate()
+    if (!record.isEvaluated) throw loaderError('ERR_REQUIRE_CYCLE_MODULE', `Cannot require() ES Module ${url} in a cycle`)
+    const namespace = record.namespace()
+    if ('module.exports' in namespace) return namespace['module.exports']
+    if (!('default' in namespace)) return namespace
+    return Object.create(null, { __esModule: { value: true, enumerable: true }, ...Object.getOwnPropertyDescriptors(namespace) })
+  }
+
+  refuseHooks(): never {
+    return this.#node.host.refuse('module customization hooks', 'compile the program first, and simulate the result')
+  }
+
+  async #import(record: ModuleRecord): Promise<Record<string, unknown>> {
+    this.#link(record)
+    // The importer runs to its end first, and the generators of async modules reach their first `yield`.
+    await undefined
+    await record.evaluate()
+    return record.namespace()
+  }
+
+  /** Loads the whole graph, so that a missing file or a syntax error is found before any of it runs. */
+  #link(root: ModuleRecord): ModuleRecord[] {
+    const graph = new Set([root])
+    for (const record of graph) {
+      if (record instanceof SourceRecord) record.link((request) => this.#request(request, record.url))
+      for (const dependency of record.dependencies.values()) graph.add(dependency)
+    }
+    return [...graph]
+  }
+
+  #request({ specifier, type }: ModuleRequest, parentUrl: string): ModuleRecord {
+    const url = resolveImport(specifier, parentUrl)
+    const isJson = /^data:application\/json|^file:[^?#]*\.json(?:$|[?#])/.test(url)
+    if (type === (isJson ? 'json' : undefined)) return this.#record(url)
+    if (type === undefined) throw loaderError('ERR_IMPORT_ATTRIBUTE_MISSING', `Module "${url}" needs an import attribute of "type: json"`, TypeError)
+    throw loaderError('ERR_IMPORT_ATTRIBUTE_TYPE_INCOMPATIBLE', `Module "${url}" is not of type "${type}"`, TypeError)
+  }
+
+  #record(url: string): ModuleRecord {
+    const record = this.#records.get(url) ?? this.#createRecord(url)
+    this.#records.set(url, record)
+    return record
+  }
+
+  #createRecord(url: string): ModuleRecord {
+    if (url.startsWith('node:')) {
+      const exports = this.builtin(url)
+      const record = new SyntheticRecord(() => overlay(exports, { default: exports }))
+      void record.evaluate()
+      return record
+    }
+    const path = url.startsWith('data:') ? undefined : importablePath(url)
+    const code = path === undefined ? codeOfDataUrl(url) : codeOfFile(path)
+    if (code.format === 'module') return new SourceRecord(url, code, this.global, this.importerFor(url), this.#importMeta(url, path))
+    if (code.format === 'shared') return new SyntheticRecord(() => code.exports)
+    if (path === undefined) return new SyntheticRecord(() => ({ default: parseJson(code.source, url) }))
+    const isMain = url === this.#mainUrl
+    const load = (): unknown => this.#commonJs._load(path, isMain ? null : undefined, isMain)
+    if (code.format === 'json') return new SyntheticRecord(() => ({ default: load() }))
+    // Node finds names in the source, so it also exports those that are assigned later or never.
+    return new SyntheticRecord(() => namedExports(load()), (name) => code.source.includes(`exports.${name} =`))
+  }
+
+  #importMeta(url: string, filename: string | undefined): object {
+    const resolve = (specifier: string): string => {
+      try {
+        return resolveImport(specifier, url)
+      } catch (error) {
+        if (error instanceof Error && 'url' in error) return String(error.url)
+        throw error
+      }
+    }
+    const file = filename === undefined ? {} : { dirname: dirname(filename), filename }
+    return { __proto__: null, ...file, main: url === this.#mainUrl, resolve, url }
+  }
+}
+
+function importablePath(url: string): string {
+  if (!url.startsWith('file:')) throw loaderError('ERR_UNSUPPORTED_ESM_URL_SCHEME', `Only file, data and node URLs can be imported. Received ${url}`)
+  const path = fileURLToPath(url)
+  if (/^(?:\.[cm]?[jt]s|\.json)?$/.test(extname(path))) return path
+  throw loaderError('ERR_UNKNOWN_FILE_EXTENSION', `Unknown file extension "${extname(path)}" for ${path}`, TypeError)
+}
+
+/** A snapshot of what a CommonJS module exports. Getters are called only on use, since many load further modules or warn. */
+function namedExports(exports: unknown): object {
+  const source = Object(exports) as object
+  const descriptors: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(source)
+  for (const [name, descriptor] of Object.entries(descriptors)) {
+    if (descriptor.get !== undefined) descriptor.get = (): unknown => Reflect.get(source, name)
+  }
+  return Object.create(null, { ...descriptors, default: { value: exports, enumerable: true } })
+}

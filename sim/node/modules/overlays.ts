@@ -1,0 +1,82 @@
+/**
+ * Copy-on-write views of `globalThis`, `Reflect` and the built-in modules. Packages keep registries there and patch functions, and
+ * neither may reach another host, the next run or the test.
+ */
+import { presentNode, type SimulatedNode } from '../answers.ts'
+
+/** Registries that Node or the test runner may have created already. A new process starts without them. */
+const FOREIGN_REGISTRY = /^(?:undici\.|opentelemetry\.|signal-exit|graceful-fs\.|@reflect-metadata)/
+
+/** The simulator redefines these for each run, so they must remain data properties. */
+const REDEFINED: ReadonlySet<string> = new Set(['Date', 'queueMicrotask'])
+
+/** By process: the globals that it has written. */
+const ownGlobals = new WeakMap<SimulatedNode, object>()
+/** By name: the getter installed on the real global object. Bound: the names of the globals that programs write. */
+const forwarders = new Map<string, () => unknown>()
+
+/** Whether a property exists only because of another process. */
+function isForeign(shared: object, key: string | symbol): boolean {
+  if (typeof key === 'symbol') return FOREIGN_REGISTRY.test(key.description ?? '')
+  return shared === globalThis && forwarders.has(key) && Reflect.get(shared, key) === undefined
+}
+
+/** Reads fall through to `shared`, and writes go to `own`. */
+export function overlay(shared: object, own: object = {}, onDefine?: (key: string | symbol) => void): object {
+  const deleted = new Set<string | symbol>()
+  const isHidden = (key: string | symbol): boolean => deleted.has(key) || isForeign(shared, key)
+  const holderOf = (key: string | symbol): object => (Object.hasOwn(own, key) || isHidden(key) ? own : shared)
+  const describe = (key: string | symbol): PropertyDescriptor | undefined => {
+    const descriptor = Reflect.getOwnPropertyDescriptor(holderOf(key), key)
+    if (descriptor === undefined || holderOf(key) === own) return descriptor
+    const isForwarded = shared === globalThis && typeof key === 'string' && forwarders.has(key)
+    if (!isForwarded) return { ...descriptor, configurable: true }
+    return { value: Reflect.get(shared, key), writable: true, enumerable: descriptor.enumerable === true, configurable: true }
+  }
+  const view: object = new Proxy(own, {
+    get: (_, key) => Reflect.get(holderOf(key), key),
+    has: (_, key) => Reflect.has(holderOf(key), key),
+    ownKeys: () => [...new Set([...Reflect.ownKeys(shared).filter((key) => !isHidden(key)), ...Reflect.ownKeys(own)])],
+    getOwnPropertyDescriptor: (_, key) => describe(key),
+    set: (_, key, value, receiver) => {
+      if (receiver !== view || Object.hasOwn(own, key)) return Reflect.set(own, key, value, receiver)
+      return Reflect.defineProperty(view, key, { value, writable: true, enumerable: true, configurable: true })
+    },
+    defineProperty: (_, key, descriptor) => {
+      const previous = describe(key)
+      onDefine?.(key)
+      if (previous !== undefined) Reflect.defineProperty(own, key, previous)
+      return Reflect.defineProperty(own, key, descriptor)
+    },
+    deleteProperty: (_, key) => {
+      deleted.add(key)
+      return Reflect.deleteProperty(own, key)
+    },
+  })
+  return view
+}
+
+/** The `globalThis` of a process. */
+export function createGlobal(node: SimulatedNode): object {
+  const own = {}
+  const view = overlay(globalThis, own, forwardGlobal)
+  Object.assign(own, { globalThis: view, global: view, Reflect: overlay(Reflect) })
+  ownGlobals.set(node, own)
+  return view
+}
+
+/** A bare identifier is looked up on the real global object, which must therefore find the value of the process that is running. */
+function forwardGlobal(key: string | symbol): void {
+  if (typeof key === 'symbol' || REDEFINED.has(key)) return
+  const installed = Object.getOwnPropertyDescriptor(globalThis, key)?.get
+  if (installed !== undefined && installed === forwarders.get(key)) return
+  const outside = { [key]: Reflect.get(globalThis, key) as unknown }
+  const holder = (): object => {
+    const node = presentNode()
+    const own = node && ownGlobals.get(node)
+    return own !== undefined && Object.hasOwn(own, key) ? own : outside
+  }
+  const get = (): unknown => Reflect.get(holder(), key)
+  forwarders.set(key, get)
+  Reflect.defineProperty(globalThis, key, { configurable: true, get, set: (value) => Reflect.set(holder(), key, value) })
+}
