@@ -1,18 +1,47 @@
-/** `Date`, `performance` and `process.hrtime` tell the clocks of the host: the wall clock may be wrong, and no two hosts agree. */
+/** Every way to read a clock gives that of the host: the wall clock may be wrong, and no two hosts agree. */
+import os from 'node:os'
 import { answer, presentNode, type SimulatedNode } from './answers.ts'
+import { patchCalendars } from './time/calendar.ts'
+import { patchConsoleTimers } from './time/console.ts'
+import { patchLoopMetrics } from './time/loop-metrics.ts'
+import { patchTimeline } from './time/timeline.ts'
+import { patchUptime } from './time/uptime.ts'
+import { patchUserTiming } from './time/user-timing.ts'
 
 export function answerClocks(): void {
   answerDate()
-  const { performance, process } = globalThis
-  const prototype = Object.getPrototypeOf(performance) as object
-  answer(prototype, 'now', monotonic)
-  answerOrigin(prototype)
-  answer(process, 'uptime', (node) => monotonic(node) / 1000)
+  patchCalendars()
+  patchMachineClock()
+  patchUptime()
+  patchTimeline()
+  patchUserTiming()
+  patchLoopMetrics()
+  patchConsoleTimers()
+  refuseAtomicWaits()
+}
+
+function patchMachineClock(): void {
+  answer(os, 'uptime', (node) => monotonic(node) / 1000)
   answer(process.hrtime, 'bigint', nanoseconds)
-  answer<unknown, [since?: readonly [seconds: number, nanoseconds: number]]>(process, 'hrtime', (node, [since = [0, 0]]) => {
-    const passed = nanoseconds(node) - (BigInt(since[0]) * SECOND + BigInt(since[1]))
-    return [Number(passed / SECOND), Number(passed % SECOND)]
+  answer<unknown, [since?: readonly [seconds: number, nanoseconds: number]]>(process, 'hrtime', (node, [since = [0, 0]], _, validate) => {
+    validate(since)
+    const now = nanoseconds(node)
+    const seconds = Number(now / SECOND) - since[0]
+    const rest = Number(now % SECOND) - since[1]
+    return rest < 0 ? [seconds - 1, rest + Number(SECOND)] : [seconds, rest]
   })
+}
+
+/** These wait in real time. Calls that return at once are allowed. */
+function refuseAtomicWaits(): void {
+  for (const name of ['wait', 'waitAsync']) {
+    answer<unknown, unknown[]>(Atomics, name, (node, [array, index, value, timeoutMs], _, original) => {
+      const result = original(array, index, value, 0) as string | { readonly value: string }
+      const outcome = typeof result === 'string' ? result : result.value
+      if (outcome === 'not-equal' || Number(timeoutMs) <= 0) return result
+      return node.host.refuse(`Atomics.${name}`, 'await a timer, or stall the process from the test with sim.pause()')
+    })
+  }
 }
 
 const SECOND = 1_000_000_000n
@@ -38,18 +67,4 @@ function answerDate(): void {
   answer(real, 'now', (node) => node.wallClock())
   real.prototype.constructor = replacement
   globalThis.Date = replacement
-}
-
-/** `performance.timeOrigin + performance.now()` is the wall clock, too. */
-function answerOrigin(prototype: object): void {
-  const property = Object.getOwnPropertyDescriptor(prototype, 'timeOrigin')
-  const { get } = property ?? {}
-  if (get === undefined) return
-  Object.defineProperty(prototype, 'timeOrigin', {
-    ...property,
-    get(this: typeof globalThis.performance): unknown {
-      const node = presentNode()
-      return node === undefined ? get.call(this) : node.wallClock() - node.now()
-    },
-  })
 }
