@@ -1,4 +1,5 @@
 import { spawnSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { ROOT } from '../../repository.ts'
@@ -7,7 +8,7 @@ import { answersNode, hosts } from './hosts.ts'
 answersNode()
 
 it('A service that calls itself back without end is named', { timeout: 60_000 }, async () => {
-  const again = (): void => void setImmediate(again)
+  const again = (): void => randomBytes(1, again)
   await expect(hosts({ a: () => {}, b: again }).run(1000)).rejects.toMatchObject({
     code: 'SIMULATION_STUCK', message: expect.stringContaining('b has asked 100000 times at one time to be called back at once'),
   })

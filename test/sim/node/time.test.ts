@@ -1,0 +1,90 @@
+import { Console } from 'node:console'
+import os from 'node:os'
+import { monitorEventLoopDelay } from 'node:perf_hooks'
+import { PassThrough } from 'node:stream'
+import { setImmediate as immediate, setTimeout as sleep } from 'node:timers/promises'
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../../sim/index.ts'
+import { answersNode, hosts } from './hosts.ts'
+
+answersNode()
+
+async function twoHosts() {
+  const sim = hosts({ a: () => ({}), b: () => ({}) })
+  await sim.run(1000)
+  return sim
+}
+
+describe('The event loop of a simulated host', () => {
+  it.each([false, true])('runs ticks before promises in cluster events (thread: %s)', async (thread) => {
+    const order = []
+    await using sim = new Simulation({ seed: 1, members: 2, options: { thread }, service: ({ cluster }) => cluster })
+    await sim.run(2000)
+    await sim.call('m0', (cluster) => void cluster.on('message', () => {
+      void Promise.resolve().then(() => order.push('promise'))
+      process.nextTick(() => order.push('tick'))
+    }))
+    await sim.call('m1', (cluster) => cluster.send('m0', 'hello'))
+    await sim.run(100)
+    expect(order).toEqual(['tick', 'promise'])
+  })
+
+  it('advances time in a loop of immediates, but not in a short chain', async () => {
+    await using sim = await twoHosts()
+    const { chainMs, iterations } = await sim.call('a', async () => {
+      const start = performance.now()
+      for (let step = 0; step < 100; step++) await immediate()
+      const result = { chainMs: performance.now() - start, iterations: 0 }
+      for (; performance.now() < start + 100; result.iterations++) await immediate()
+      return result
+    })
+    expect(chainMs).toBe(0)
+    expect(iterations).toBeLessThan(5000)
+  })
+
+  it('shows a pause as event-loop delay', async () => {
+    await using sim = await twoHosts()
+    const monitor = await sim.call('a', () => monitorEventLoopDelay())
+    monitor.enable()
+    await sim.run(100)
+    sim.pause('a', 500)
+    await sim.run(1000)
+    expect([monitor.min, monitor.max].map((ns) => Math.round(ns / 1e6))).toEqual([10, 500])
+  })
+
+  it.each(['wait', 'waitAsync'])('refuses to block in Atomics.%s', async (name) => {
+    const sim = hosts({ a: () => Atomics[name](new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50) })
+    await expect(sim.run(1)).rejects.toMatchObject({ code: 'SIMULATION_OUTSIDE', message: expect.stringContaining(`a used Atomics.${name},`) })
+  })
+})
+
+describe('A simulated process', () => {
+  it('has its own timer ids and performance entries', async () => {
+    await using sim = await twoHosts()
+    const observe = () => [Number(setTimeout(() => {}, 10)), performance.mark('own').startTime, performance.getEntries().length]
+    expect([await sim.call('a', observe), await sim.call('b', observe)]).toEqual([[1, 1000, 1], [1, 1000, 1]])
+    expect(performance.getEntriesByName('own')).toEqual([])
+  })
+
+  it('counts its uptime from its own start', async () => {
+    await using sim = await twoHosts()
+    sim.restart('a')
+    await sim.run(2000)
+    expect(await sim.call('a', () => [process.uptime(), os.uptime()])).toEqual([2, 3])
+  })
+
+  it('measures durations in virtual time', async () => {
+    await using sim = await twoHosts()
+    const seen = await sim.call('a', async () => {
+      const output = new PassThrough()
+      const logger = new Console(output)
+      const event = new Event('start')
+      const before = performance.eventLoopUtilization()
+      logger.time('nap')
+      await sleep(1500)
+      logger.timeEnd('nap')
+      return [String(output.read()), event.timeStamp, performance.eventLoopUtilization(before)]
+    })
+    expect(seen).toEqual(['nap: 1.500s\n', 1000, { idle: 1500, active: 0, utilization: 0 }])
+  })
+})
