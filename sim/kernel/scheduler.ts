@@ -131,12 +131,21 @@ export class Scheduler {
 
   /** Throws for a task that waits already. It may be scheduled again after it ran or was cancelled. */
   schedule(task: Task, dueMs: number): void {
+    this.#insert(task, dueMs, this.#scheduled++)
+  }
+
+  /** Makes `task` the very next to run, so that the running task can continue in it after promises have settled. */
+  continueWith(task: Task): void {
+    this.#insert(task, this.#nowMs, -1)
+  }
+
+  #insert(task: Task, dueMs: number, order: number): void {
     if (!(dueMs >= this.#nowMs && dueMs < Infinity)) {
       throw new RangeError(`cannot schedule for ${dueMs} ms at ${this.#nowMs} ms: virtual time only goes forward`)
     }
     if (task.place !== -1) throw new RangeError(`the task is already due at ${task.dueMs} ms`)
     task.dueMs = dueMs
-    task.order = this.#scheduled++
+    task.order = order
     const place = this.#heap.push(task) - 1
     if (place === this.#dueMs.length) this.#enlarge()
     this.#rise(task, dueMs, task.order, place)

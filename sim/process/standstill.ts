@@ -18,7 +18,7 @@
  */
 import type { Address } from '../../src/protocol/types.ts'
 import type { Faults } from '../kernel/faults.ts'
-import { type Scheduler, Task } from '../kernel/scheduler.ts'
+import { HostCall, type Scheduler, Task } from '../kernel/scheduler.ts'
 import type { Machine } from '../machine/machine.ts'
 
 /** Node reads at most this many datagrams of a socket in one turn of its loop. */
@@ -43,6 +43,8 @@ export class Standstill {
   /** Called when a stall begins or, if it is not new, is extended. */
   onStall: ((untilMs: number, isNew: boolean) => void) | undefined
   #hasRun = true
+  /** Whether ticks and promises run between the callbacks that catch up, as in Node. Only application code needs the extra events. */
+  settlesBetweenCallbacks = false
 
   constructor(scheduler: Scheduler, faults: Faults, machine: Pick<Machine, 'name' | 'load'>, bufferBytes: number) {
     this.#scheduler = scheduler
@@ -78,6 +80,13 @@ export class Standstill {
     this.#scheduler.schedule(this.#wakeUp, untilMs)
   }
 
+  /** Ends the present stall now, as SIGCONT does. */
+  resume(): void {
+    if (this.#wakeUp.place === -1) return
+    this.#scheduler.cancel(this.#wakeUp)
+    this.#scheduler.schedule(this.#wakeUp, this.#scheduler.nowMs)
+  }
+
   /** The process ends: nothing that waits is done any more. */
   end(): void {
     this.#active = false
@@ -109,18 +118,39 @@ export class Standstill {
 
   /** One turn of the loop. Whatever the callbacks ask for comes in its own phase, or in the next turn. */
   turn(): void {
+    this.#continue(this.#callbacks())
+  }
+
+  #continue(turn: Generator<void, void>): void {
+    if (turn.next().done === true) return
+    this.#scheduler.continueWith(new HostCall(this.#machine.name, () => {
+      if (this.#active) this.#continue(turn)
+    }))
+  }
+
+  /** Runs the callbacks of one turn, and yields where promises must settle. */
+  *#callbacks(): Generator<void, void> {
     this.#hasRun = true
-    for (const fire of this.#timers.splice(0)) fire()
+    for (const fire of this.#timers.splice(0)) {
+      fire()
+      if (this.settlesBetweenCallbacks) yield
+    }
     const isBlocked = this.blockage.active
     if (!isBlocked) {
       this.blockage.release()
-      for (const tell of this.#news.splice(0)) tell()
+      for (const tell of this.#news.splice(0)) {
+        tell()
+        if (this.settlesBetweenCallbacks) yield
+      }
     }
     // A blocked process reads nothing, so its sockets count as empty: what waits in the buffers must not hold up the callbacks.
-    const read = [...this.#queues].map((queue) => {
-      const count = isBlocked ? 0 : queue.read(READS_PER_TURN)
-      return { queue, count, isEmpty: count < READS_PER_TURN }
-    })
+    const most = isBlocked ? 0 : READS_PER_TURN
+    const read = []
+    for (const queue of [...this.#queues]) {
+      let count = 0
+      for (; count < most && queue.readOne(); count++) if (this.settlesBetweenCallbacks) yield
+      read.push({ queue, count, isEmpty: count < READS_PER_TURN })
+    }
     for (const { queue, isEmpty } of read) {
       // The socket may have been closed meanwhile.
       if (isEmpty && this.#queues.has(queue)) queue.callBack()
@@ -130,7 +160,8 @@ export class Standstill {
     const isFull = read.some(({ queue, isEmpty }) => !isEmpty && this.#queues.has(queue))
     const { load } = this.#machine
     const tookMs = (load?.lasts === true ? load.datagramMs : 0) * read.reduce((sum, { count }) => sum + count, 0)
-    this.#active = isFull || tookMs > 0 || [...this.#queues].some((queue) => queue.isAwaited)
+    const hasBacklog = this.#timers.length > 0 || (!isBlocked && this.#news.length > 0)
+    this.#active = isFull || hasBacklog || tookMs > 0 || [...this.#queues].some((queue) => queue.isAwaited)
     if (this.#active) this.#scheduler.schedule(this.#wakeUp, this.#scheduler.nowMs + tookMs)
   }
 
@@ -212,14 +243,13 @@ export class SocketQueue {
     this.#handlers.closed()
   }
 
-  /** Hands over the oldest datagrams, at most `most`, and returns how many. */
-  read(most: number): number {
-    const read = this.#unread.splice(0, most)
-    for (const { from, bytes, receive } of read) {
-      this.#bytes -= bufferedBytes(bytes.length)
-      receive(from, bytes)
-    }
-    return read.length
+  /** Hands over the oldest datagram. Returns false if there is none. */
+  readOne(): boolean {
+    const datagram = this.#unread.shift()
+    if (datagram === undefined) return false
+    this.#bytes -= bufferedBytes(datagram.bytes.length)
+    datagram.receive(datagram.from, datagram.bytes)
+    return true
   }
 
   /** Calls all who have asked for the socket to be empty. */

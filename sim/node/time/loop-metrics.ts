@@ -2,7 +2,7 @@
 import perfHooks, { type EventLoopUtilization, type RecordableHistogram } from 'node:perf_hooks'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { Timeout } from './timeout.ts'
-import { PERFORMANCE_PROTOTYPE, uptimeMs } from './uptime.ts'
+import { PERFORMANCE_PROTOTYPE, performanceNow } from './uptime.ts'
 
 export function patchLoopMetrics(): void {
   for (const holder of [PERFORMANCE_PROTOTYPE, perfHooks]) answer(holder, 'eventLoopUtilization', utilization)
@@ -26,7 +26,7 @@ export function recordDuration(histogram: RecordableHistogram, ms: number): void
 }
 
 function utilization(node: SimulatedNode, [first, second]: readonly (EventLoopUtilization | undefined)[]): EventLoopUtilization {
-  const idle = first && second ? first.idle - second.idle : uptimeMs(node) - (first?.idle ?? 0)
+  const idle = first && second ? first.idle - second.idle : performanceNow(node) - (first?.idle ?? 0)
   return { idle, active: 0, utilization: 0 }
 }
 

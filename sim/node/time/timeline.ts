@@ -119,14 +119,14 @@ export function patchTimeline(): void {
       return listOf(timelineOf(node).entries)[method](...args)
     })
   }
-  answer(PERFORMANCE_PROTOTYPE, 'clearMarks', (node, [name]) => clear(timelineOf(node), 'mark', name))
-  answer(PERFORMANCE_PROTOTYPE, 'clearMeasures', (node, [name]) => clear(timelineOf(node), 'measure', name))
+  answer<unknown, string[]>(PERFORMANCE_PROTOTYPE, 'clearMarks', (node, [name]) => clear(timelineOf(node), 'mark', name))
+  answer<unknown, string[]>(PERFORMANCE_PROTOTYPE, 'clearMeasures', (node, [name]) => clear(timelineOf(node), 'measure', name))
   // Otherwise simulated requests would fill the buffer of the real process.
   for (const method of ['markResourceTiming', 'clearResourceTimings', 'setResourceTimingBufferSize']) answer(PERFORMANCE_PROTOTYPE, method, () => undefined)
   patchObservers()
 }
 
-function clear(timeline: Timeline, type: Entry['entryType'], name: unknown): void {
+function clear(timeline: Timeline, type: Entry['entryType'], name: string | undefined): void {
   timeline.entries = timeline.entries.filter((entry) => entry.entryType !== type || (name !== undefined && entry.name !== String(name)))
   if (type !== 'mark') return
   if (name === undefined) timeline.marks.clear()

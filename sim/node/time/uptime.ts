@@ -1,4 +1,4 @@
-/** The clocks that count from the start of the process: `performance.now`, `process.uptime` and the time stamps of events. */
+/** `process.uptime`, `performance.now` with its origin, and the time stamps of events. */
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { patchConstructor, replaceGetter } from './patching.ts'
 
@@ -9,18 +9,26 @@ export const MILESTONES: ReadonlyMap<string, number> = new Map(Object.entries({
   nodeStart: 0, v8Start: 0, environment: 0, bootstrapComplete: 0, loopStart: 0, loopExit: -1,
 }))
 
-export function uptimeMs(node: SimulatedNode): number {
-  return node.now() - node.started.monotonicMs
+/** The machine's monotonic clock when `performance.now()` was 0. */
+function originMs(_node: SimulatedNode): number {
+  return 0
+}
+
+export function performanceNow(node: SimulatedNode): number {
+  return node.now() - originMs(node)
 }
 
 export function patchUptime(): void {
-  answer(process, 'uptime', (node) => uptimeMs(node) / 1000)
-  answer(PERFORMANCE_PROTOTYPE, 'now', uptimeMs)
-  replaceGetter(PERFORMANCE_PROTOTYPE, 'timeOrigin', (_, read) => presentNode()?.started.wallMs ?? read())
+  answer(process, 'uptime', (node) => (node.now() - node.started.monotonicMs) / 1000)
+  answer(PERFORMANCE_PROTOTYPE, 'now', performanceNow)
+  replaceGetter(PERFORMANCE_PROTOTYPE, 'timeOrigin', (_, read) => {
+    const node = presentNode()
+    return node === undefined ? read() : node.started.wallMs - node.started.monotonicMs + originMs(node)
+  })
   replaceGetter(PERFORMANCE_PROTOTYPE, 'nodeTiming', (_, read) => {
     const node = presentNode()
     if (node === undefined) return read()
-    const duration = uptimeMs(node)
+    const duration = performanceNow(node)
     const timing = { name: 'node', entryType: 'node', startTime: 0, duration, ...Object.fromEntries(MILESTONES), idleTime: duration }
     return { ...timing, toJSON: () => timing }
   })
@@ -33,13 +41,13 @@ function patchEvents(): void {
   for (const name of ['Event', 'CustomEvent']) {
     patchConstructor(name, (node, args, construct) => {
       const event = construct(...args)
-      stamps.set(event, uptimeMs(node))
+      stamps.set(event, performanceNow(node))
       return event
     })
   }
   replaceGetter(Event.prototype, 'timeStamp', (event, read) => {
     const node = presentNode()
-    if (node !== undefined && !stamps.has(event)) stamps.set(event, uptimeMs(node))
+    if (node !== undefined && !stamps.has(event)) stamps.set(event, performanceNow(node))
     return stamps.get(event) ?? read()
   })
 }

@@ -4,12 +4,12 @@ import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import { recordDuration } from './loop-metrics.ts'
 import { patchConstructor } from './patching.ts'
 import { createEntry, type Entry, publish, timelineOf } from './timeline.ts'
-import { MILESTONES, PERFORMANCE_PROTOTYPE, uptimeMs } from './uptime.ts'
+import { MILESTONES, PERFORMANCE_PROTOTYPE, performanceNow } from './uptime.ts'
 
 interface MeasureOptions {
-  readonly start?: unknown
-  readonly end?: unknown
-  readonly duration?: unknown
+  readonly start?: string | number
+  readonly end?: string | number
+  readonly duration?: number
   readonly detail?: unknown
 }
 
@@ -39,7 +39,7 @@ function patchRecorder<Args extends unknown[]>(method: string, create: (node: Si
 function createMark(node: SimulatedNode, args: MarkArgs): Entry | undefined {
   const name = String(args[0])
   const options = args[1] ?? {}
-  const startTime = options.startTime ?? uptimeMs(node)
+  const startTime = options.startTime ?? performanceNow(node)
   if (args.length === 0 || MILESTONES.has(name) || typeof options !== 'object' || typeof startTime !== 'number' || startTime < 0) return undefined
   timelineOf(node).marks.set(name, startTime)
   return createEntry({ name, entryType: 'mark', startTime, duration: 0, detail: structuredClone(options.detail ?? null) })
@@ -52,12 +52,12 @@ function createMeasure(node: SimulatedNode, [name, startOrOptions, endMark]: Mea
   const isOverspecified = hasRange && (endMark !== undefined || !range.includes(undefined))
   if (typeof name !== 'string' || isOverspecified || range.some((time) => typeof time === 'number' && time < 0)) return undefined
   const [start, end, duration] = range.map((point) => timeOf(node, point))
-  const endTime = end ?? (start === undefined || duration === undefined ? uptimeMs(node) : start + duration)
+  const endTime = end ?? (start === undefined || duration === undefined ? performanceNow(node) : start + duration)
   const startTime = start ?? (duration === undefined ? 0 : endTime - duration)
   return createEntry({ name, entryType: 'measure', startTime, duration: endTime - startTime, detail: structuredClone(options.detail ?? null) })
 }
 
-function timeOf(node: SimulatedNode, point: unknown): number | undefined {
+function timeOf(node: SimulatedNode, point: string | number | undefined): number | undefined {
   if (point === undefined || typeof point === 'number') return point
   const name = String(point)
   const time = MILESTONES.get(name) ?? timelineOf(node).marks.get(name)
@@ -70,9 +70,9 @@ function timerify(real: Callable, fn: Callable, { histogram }: TimerifyOptions =
   const timed = (args: unknown[], invoke: (target: Callable) => unknown): unknown => {
     const node = presentNode()
     if (node === undefined) return invoke(real)
-    const startTime = uptimeMs(node)
+    const startTime = performanceNow(node)
     const finish = (): void => {
-      const duration = uptimeMs(node) - startTime
+      const duration = performanceNow(node) - startTime
       if (histogram !== undefined) recordDuration(histogram, duration)
       publish(node, Object.assign(createEntry({ name: fn.name, entryType: 'function', startTime, duration, detail: args }), args))
     }

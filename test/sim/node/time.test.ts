@@ -42,6 +42,25 @@ describe('The event loop of a simulated host', () => {
     expect(iterations).toBeLessThan(5000)
   })
 
+  it('settles promises between the callbacks that catch up after a pause', async () => {
+    const order = []
+    const note = (name) => {
+      order.push(name)
+      void Promise.resolve().then(() => order.push('promise'))
+    }
+    await using sim = new Simulation({ seed: 1, members: 2, service: ({ cluster }) => cluster })
+    await sim.run(2000)
+    await sim.call('m0', (cluster) => {
+      cluster.on('message', () => note('message'))
+      setTimeout(() => setImmediate(() => order.push('immediate')), 10)
+      for (const ms of [20, 30]) setTimeout(note, ms, 'timer')
+    })
+    sim.pause('m0', 100)
+    await sim.call('m1', (cluster) => cluster.send('m0', 'hello'))
+    await sim.run(200)
+    expect(order).toEqual(['timer', 'promise', 'timer', 'promise', 'message', 'promise', 'immediate'])
+  })
+
   it('shows a pause as event-loop delay', async () => {
     await using sim = await twoHosts()
     const monitor = await sim.call('a', () => monitorEventLoopDelay())

@@ -40,7 +40,7 @@ export const programs = {
     const fired = []
     clearInterval(setTimeout(() => fired.push('object'), 1))
     clearTimeout(+setInterval(() => fired.push('number'), 1))
-    clearTimeout(`${setTimeout(() => fired.push('string'), 1)}`)
+    clearTimeout(String(+setTimeout(() => fired.push('string'), 1)))
     clearTimeout(setImmediate(() => fired.push('clearTimeout ignores an immediate')))
     for (const other of [undefined, null, {}, 'x', -1]) clearTimeout(other)
     await sleep(1)
@@ -62,7 +62,8 @@ export const programs = {
 
   'invalid arguments throw'() {
     return failuresOf(
-      () => setTimeout('code', 1), () => setInterval(null), () => setImmediate({}), () => setTimeout(() => {}, 1n),
+      ...[setTimeout, setInterval, setImmediate].map((set) => () => set('code')),
+      () => setTimeout(() => {}, 1n),
       ...[-1, 1.5, '1', 2 ** 32, undefined].map((ms) => () => AbortSignal.timeout(ms)),
     )
   },
