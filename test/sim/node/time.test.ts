@@ -18,7 +18,7 @@ async function twoHosts() {
 describe('The event loop of a simulated host', () => {
   it.each([false, true])('runs ticks before promises in cluster events (thread: %s)', async (thread) => {
     const order = []
-    await using sim = new Simulation({ seed: 1, members: 2, options: { thread }, service: ({ cluster }) => cluster })
+    await using sim = new Simulation({ seed: 1, members: 2, options: () => ({ thread }), service: ({ cluster }) => cluster })
     await sim.run(2000)
     await sim.call('m0', (cluster) => void cluster.on('message', () => {
       void Promise.resolve().then(() => order.push('promise'))
