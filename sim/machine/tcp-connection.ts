@@ -22,6 +22,8 @@ const UNSENT_BYTES = 131_072
 /** On the machine itself nothing is lost. */
 export const LOOPBACK_MS = 0.02
 const LOOPBACK_SEGMENT_BYTES = 65_536
+/** Linux sizes the send buffer by the segment. */
+const LOOPBACK_UNSENT_BYTES = 40 * LOOPBACK_SEGMENT_BYTES
 
 /** A process that has connections. */
 export interface TcpUser {
@@ -304,8 +306,9 @@ export class TcpConnection {
   /** Copies into the send buffer what it has room for, and returns the rest. */
   #buffer(bytes: Uint8Array): Uint8Array {
     const segmentBytes = this.#isLoopback ? LOOPBACK_SEGMENT_BYTES : SEGMENT_BYTES
+    const capacity = this.#isLoopback ? LOOPBACK_UNSENT_BYTES : UNSENT_BYTES
     let rest = bytes
-    while (rest.length > 0 && this.#unsentBytes < UNSENT_BYTES && !this.#isOver) {
+    while (rest.length > 0 && this.#unsentBytes < capacity && !this.#isOver) {
       const last = this.#unsent.at(-1)
       const room = last === undefined ? 0 : segmentBytes - last.bytes.length
       const part = rest.subarray(0, room > 0 ? room : segmentBytes)
@@ -341,6 +344,11 @@ export class TcpConnection {
     return this.#unsent.length === 1 && this.#unsent.every(isPartial) && this.#sent.some(isPartial)
   }
 
+  /** Loopback segments are so large that a full window would overrun the receive buffer. */
+  #fillsReceiver(): boolean {
+    return this.#isLoopback && this.#sent.reduce((sum, { bytes }) => sum + bytes.length, 0) >= UNREAD_BYTES
+  }
+
   #push(flags: number, bytes: Uint8Array): string | undefined {
     if (this.#isOver) return undefined
     this.#unsent.push({ number: this.#next++, flags, bytes, sentMs: 0, isAgain: false })
@@ -352,7 +360,7 @@ export class TcpConnection {
   #fill(): string | undefined {
     let code: string | undefined
     while (this.#unsent.length > 0 && this.#sent.length < (this.#isOpen || this.#next === 1 ? this.#window : 0)) {
-      if (this.#waitsForMore()) break
+      if (this.#waitsForMore() || this.#fillsReceiver()) break
       const segment = this.#unsent.shift() as Segment
       this.#sent.push(segment)
       if (this.#sent.length === 1) this.#wait()

@@ -113,6 +113,30 @@ export const programs = {
     return Promise.all([events(client), events(peer.resetAndDestroy()), events(new net.Socket().resetAndDestroy())])
   },
 
+  async 'data and a reset that arrive together'() {
+    const { client, peer } = await pair({ pauseOnConnect: true })
+    client.write('last')
+    client.resetAndDestroy()
+    await sleep(20)
+    const log: unknown[] = []
+    return events(peer.on('data', (chunk) => log.push(String(chunk))).resume(), log)
+  },
+
+  async 'resetAndDestroy while connecting'() {
+    const { server, port } = await listen({ pauseOnConnect: true })
+    const [log, [peer]] = await Promise.all([events(net.connect(port, host).resetAndDestroy()), once(server, 'connection')])
+    server.close()
+    return [log, await events(peer.resume())]
+  },
+
+  async 'many writes in one tick are one chunk'() {
+    const { client, peer } = await pair({}, { noDelay: true })
+    for (let count = 0; count < 8; count++) client.write('a')
+    const [chunk] = await once(peer, 'data')
+    await destroy(client, peer)
+    return String(chunk)
+  },
+
   async 'a socket that does not read learns of a reset by writing'() {
     const { client, peer } = await pair({ pauseOnConnect: true })
     const closed = events(peer)
