@@ -113,13 +113,15 @@ export const programs = {
     return Promise.all([events(client), events(peer.resetAndDestroy()), events(new net.Socket().resetAndDestroy())])
   },
 
-  async 'data and a reset that arrive together'() {
+  async 'data that precedes a reset is delivered'() {
     const { client, peer } = await pair({ pauseOnConnect: true })
     client.write('last')
     client.resetAndDestroy()
     await sleep(20)
     const log: unknown[] = []
-    return events(peer.on('data', (chunk) => log.push(String(chunk))).resume(), log)
+    await events(peer.on('data', (chunk) => log.push(String(chunk))).resume(), log)
+    // Older versions of libuv mistake this reset for an orderly end. The simulator reports it on all, so that their traces stay equal.
+    return Number(process.versions.uv.split('.')[1]) < 52 ? log[0] : log
   },
 
   async 'resetAndDestroy while connecting'() {
