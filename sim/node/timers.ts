@@ -67,7 +67,7 @@ export function answerTimers(): void {
   }
   patchTimerPromises()
   answer<unknown, [ms: number]>(AbortSignal, 'timeout', (node, [ms], _, original) => {
-    if (!Number.isInteger(ms) || ms < 0 || ms >= 2 ** 32) return original(ms)
+    if (!Number.isInteger(ms) || ms < 0 || ms > 0xffff_ffff) return original(ms)
     const controller = new AbortController()
     new Timeout(node, () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')), delayOf(node, ms)).unref()
     return controller.signal

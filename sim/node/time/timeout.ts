@@ -72,7 +72,7 @@ export class Timeout extends TimerHandle {
   }
 }
 
-const MAX_DELAY_MS = 2 ** 31 - 1
+const MAX_DELAY_MS = 0x7fff_ffff
 const WARNS_OF_INVALID_DELAYS = Number.parseInt(process.versions.node, 10) >= 23
 
 /** Warnings that Node emits only once in a process. */

@@ -1,4 +1,5 @@
 /** `process.uptime`, `performance.now` with its origin, and the time stamps of events. */
+import { inspect, type InspectOptions } from 'node:util'
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { patchConstructor, replaceGetter } from './patching.ts'
 
@@ -49,5 +50,12 @@ function patchEvents(): void {
     const node = presentNode()
     if (node !== undefined && !stamps.has(event)) stamps.set(event, performanceNow(node))
     return stamps.get(event) ?? read()
+  })
+  // Node prints its private time stamp, which is real.
+  const print = Reflect.get(Event.prototype, inspect.custom) as (depth: number, options: InspectOptions) => string
+  Reflect.set(Event.prototype, inspect.custom, function (this: Event, depth: number, options: InspectOptions): string {
+    if (depth < 0 || presentNode() === undefined) return print.call(this, depth, options)
+    const { type, defaultPrevented, cancelable, timeStamp } = this
+    return `${this.constructor.name} ${inspect({ type, defaultPrevented, cancelable, timeStamp }, options)}`
   })
 }

@@ -3,6 +3,7 @@ import os from 'node:os'
 import { monitorEventLoopDelay } from 'node:perf_hooks'
 import { PassThrough } from 'node:stream'
 import { setImmediate as immediate, setTimeout as sleep } from 'node:timers/promises'
+import { inspect } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { answersNode, hosts } from './hosts.ts'
@@ -102,8 +103,8 @@ describe('A simulated process', () => {
       logger.time('nap')
       await sleep(1500)
       logger.timeEnd('nap')
-      return [String(output.read()), event.timeStamp, performance.eventLoopUtilization(before)]
+      return [String(output.read()), event.timeStamp, inspect(event), performance.eventLoopUtilization(before)]
     })
-    expect(seen).toEqual(['nap: 1.500s\n', 1000, { idle: 1500, active: 0, utilization: 0 }])
+    expect(seen).toEqual(['nap: 1.500s\n', 1000, expect.stringMatching(/timeStamp: 1000\s/), { idle: 1500, active: 0, utilization: 0 }])
   })
 })
