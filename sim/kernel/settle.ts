@@ -92,8 +92,11 @@ export class Settling {
 
   #afterTurn(then: () => void): void {
     this.#turns++
+    const before = uncaught
     setImmediate(() => {
-      if (realWork.size === 0) then()
+      // A tick that throws makes Node postpone the remaining ticks and promises.
+      if (uncaught !== before) this.#afterTurn(then)
+      else if (realWork.size === 0) then()
       else void Promise.allSettled(realWork).then(() => this.#afterTurn(then))
     })
   }
@@ -117,6 +120,11 @@ export function waitForRealWork(work: Promise<unknown>): void {
 let activity = 0
 /** Only the continuations, microtasks and ticks that ran. */
 let ran = 0
+let uncaught = 0
+
+function countUncaught(): void {
+  uncaught++
+}
 
 /** Runs in progress in this process. */
 let watches = 0
@@ -132,9 +140,14 @@ function watchActivity(): () => void {
       ran++
     },
   })
-  if (watches++ === 0) hook.enable()
+  if (watches++ === 0) {
+    hook.enable()
+    process.on('uncaughtExceptionMonitor', countUncaught)
+  }
   return () => {
-    if (--watches === 0) hook?.disable()
+    if (--watches > 0) return
+    hook?.disable()
+    process.off('uncaughtExceptionMonitor', countUncaught)
   }
 }
 

@@ -62,6 +62,23 @@ describe('The event loop of a simulated host', () => {
     expect(order).toEqual(['timer', 'promise', 'timer', 'promise', 'message', 'promise', 'immediate'])
   })
 
+  it('finishes the ticks and promises of an event whose ticks throw', async () => {
+    let settled = false
+    const sim = hosts({
+      a: () => void setTimeout(() => {
+        for (let count = 0; count < 8; count++) process.nextTick(() => JSON.parse('{'))
+        void Promise.resolve().then(() => (settled = true))
+      }, 10),
+    })
+    let settledAtCheck = false
+    sim.always('observed', () => {
+      settledAtCheck = settled
+      return true
+    })
+    await expect(sim.run(20)).rejects.toMatchObject({ code: 'SIMULATION_UNCAUGHT' })
+    expect(settledAtCheck).toBe(true)
+  })
+
   it('shows a pause as event-loop delay', async () => {
     await using sim = await twoHosts()
     const monitor = await sim.call('a', () => monitorEventLoopDelay())
