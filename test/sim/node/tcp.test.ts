@@ -4,6 +4,7 @@ import net from 'node:net'
 import { text } from 'node:stream/consumers'
 import tls from 'node:tls'
 import { describe, expect, it } from 'vitest'
+import { presentNode } from '../../../sim/node/answers.ts'
 import { answersNode, hosts } from './hosts.ts'
 
 answersNode()
@@ -133,4 +134,32 @@ it.each([
 ])('refuses %s', async (what, use) => {
   const sim = hosts({ a: () => void setTimeout(use, 10) })
   await expect(sim.run(100)).rejects.toThrow(what)
+})
+
+/** Whether anything keeps the calling process alive. */
+function isHeld() {
+  const { process } = presentNode()!.host
+  let held = true
+  process.onIdle = () => (held = false)
+  process.hold()()
+  return held
+}
+
+it('referenced servers, reading sockets and pending connects keep a process alive', async () => {
+  const { sim, connect } = await serving()
+  const heldAfter = async (step) => {
+    await sim.call('b', step)
+    await sim.run(10)
+    return sim.call('b', isHeld)
+  }
+  const client = await connect({ timeout: 60_000 })
+  const server = net.createServer()
+  expect(await heldAfter(() => client.unref())).toBe(false)
+  expect(await heldAfter(() => client.ref())).toBe(true)
+  expect(await heldAfter(() => client.end())).toBe(false)
+  expect(await heldAfter(() => server.unref().listen(7))).toBe(false)
+  expect(await heldAfter(() => server.ref())).toBe(true)
+  expect(await heldAfter(() => server.close())).toBe(false)
+  expect(await heldAfter(() => client.connect(7, '10.0.0.99').unref())).toBe(true)
+  expect(await heldAfter(() => client.destroy())).toBe(false)
 })
