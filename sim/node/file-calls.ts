@@ -1,6 +1,6 @@
 /**
- * The functions of `node:fs`, on simulated hosts. Below `/data` they do what {@link Files} says; all other files are the real ones, which are
- * read at once.
+ * The functions of `node:fs`, on simulated hosts. Below `/data` they do what {@link Files} says; for all other files, see
+ * {@link OutsideFiles}.
  *
  * The `Sync` form of a function makes its calls to the system at once. For the others each takes some time, in which others go on and the
  * process may end.
@@ -9,19 +9,20 @@ import fs from 'node:fs'
 import { pipeline } from 'node:stream/promises'
 import { answer, type SimulatedNode } from './answers.ts'
 import { FileHandle } from './file-handle.ts'
-import { flagsOf, optionsOf, transferOf, type WriteOptions } from './file-values.ts'
-import { type FileCall, Files, isSimulated, OPENED, type Operation, READING, refuseReal, type SystemCall, WRITING } from './files.ts'
+import { OutsideFiles } from './file-outside.ts'
+import { optionsOf, transferOf, type WriteOptions } from './file-values.ts'
+import { type FileCall, Files, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
 import { SimulatedTimeout } from './timers.ts'
 
 type Done = (error: unknown, ...results: readonly unknown[]) => void
 
 /** They write, or would need another disk than the simulated one. */
-const REFUSED = ['cp', 'lchmod', 'link', 'mkdtempDisposable', 'symlink']
+const REFUSED = ['cp', 'lchmod', 'link', 'mkdtempDisposable', 'mkstemp', 'symlink', 'watch', 'watchFile']
 /** The same, but real files are none of our business. */
-const REFUSED_HERE = ['glob', 'openAsBlob', 'opendir', 'statfs', 'watch', 'watchFile']
+const REFUSED_HERE = ['glob', 'openAsBlob', 'opendir', 'statfs']
 
 /** Those of a process, from its first call on. */
-const known = new WeakMap<SimulatedNode, Files>()
+const known = new WeakMap<SimulatedNode, { readonly disk: Files; readonly outside: OutsideFiles }>()
 
 /** Key: function. What reads real files. */
 const real = new Map<FileCall, (...given: readonly unknown[]) => unknown>()
@@ -70,17 +71,15 @@ function writePieces(path: unknown, pieces: Iterable<unknown>, { flag, ...option
 }
 
 function operationOf(node: SimulatedNode, name: FileCall, given: readonly unknown[]): Operation<unknown> {
-  const [subject, flags] = given
   let files = known.get(node)
-  if (files === undefined) known.set(node, (files = new Files(node)))
-  const isWritten = typeof subject !== 'number' && (WRITING as readonly string[]).includes(name)
-  if (isWritten || isSimulated(subject)) return (files[name] as (...given: readonly unknown[]) => Operation<unknown>)(...given)
-  if (name === 'open' && flagsOf(flags as string) !== fs.constants.O_RDONLY) return refuseReal(node)
-  return realOperation(name, given)
+  if (files === undefined) known.set(node, (files = { disk: new Files(node), outside: new OutsideFiles(node) }))
+  // A real file can be copied to the simulated disk.
+  if (name === 'copyFile' || isSimulated(given[0])) return (files.disk[name] as (...given: readonly unknown[]) => Operation<unknown>)(...given)
+  return outsideOperation(files.outside, name, given)
 }
 
-function* realOperation(name: FileCall, given: readonly unknown[]): Operation<unknown> {
-  return yield { takes: 'nothing', make: () => real.get(name)?.(...given) }
+function* outsideOperation(files: OutsideFiles, name: FileCall, given: readonly unknown[]): Operation<unknown> {
+  return yield { takes: 'nothing', make: files.prepare(name, given, (...passed) => real.get(name)?.(...passed)) }
 }
 
 function callingBack(node: SimulatedNode, name: FileCall, given: readonly unknown[]): void {

@@ -137,11 +137,20 @@ export function fileError(code: string, syscall: string, ...[path, dest]: readon
 /** Node makes them of real files only, so these are given the methods of such ones. */
 const [STATS, BIG_STATS] = [false, true].map((bigint) => Object.getPrototypeOf(fs.statSync('.', { bigint })) as object) as [object, object]
 
-export function statsOf(entry: DiskEntry, { bigint = false }: StatOptions = {}): object {
+export function statsOf(entry: DiskEntry, options?: StatOptions): object {
   const size = entry instanceof DiskFile ? entry.contents.bytes.length : 4096
   const type = entry instanceof DiskDirectory ? fs.constants.S_IFDIR : fs.constants.S_IFREG
-  const numbers = { dev: 1, mode: type | entry.mode, nlink: 1, uid: 0, gid: 0, rdev: 0, blksize: 4096, ino: entry.number, size, blocks: Math.ceil(size / 512) }
   const times = { atime: entry.readMs, mtime: entry.modifiedMs, ctime: entry.changedMs, birthtime: entry.createdMs }
+  return makeStats(type | entry.mode, entry.number, size, times, options)
+}
+
+/** The standard streams of a host look like pipes. */
+export function pipeStats(options?: StatOptions): object {
+  return makeStats(fs.constants.S_IFIFO | 0o600, 0, 0, { atime: 0, mtime: 0, ctime: 0, birthtime: 0 }, options)
+}
+
+function makeStats(mode: number, ino: number, size: number, times: Readonly<Record<string, number>>, { bigint = false }: StatOptions = {}): object {
+  const numbers = { dev: 1, mode, nlink: 1, uid: 0, gid: 0, rdev: 0, blksize: 4096, ino, size, blocks: Math.ceil(size / 512) }
   const all = [
     ...Object.entries(numbers), ...Object.entries(times).map(([name, ms]) => [`${name}Ms`, ms] as const),
   ].map(([name, value]) => [name, bigint ? BigInt(Math.floor(value)) : value])

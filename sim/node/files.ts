@@ -31,7 +31,7 @@ interface OpenFile {
 /** Real ones are below: Linux allows no more. */
 const FIRST_DESCRIPTOR = 1_048_576
 /** Each host has numbers of its own, so that none can use those of another. */
-const MOST_OPEN = 10_000
+export const MOST_OPEN = 10_000
 
 const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = fs.constants
 const O_ACCMODE = O_RDONLY | O_WRONLY | O_RDWR
@@ -40,7 +40,7 @@ const O_ACCMODE = O_RDONLY | O_WRONLY | O_RDWR
 const MOST_NAME_BYTES = 255
 
 /** What is left of the permissions that somebody asks for. */
-const UMASK = 0o022
+export const UMASK = 0o022
 
 /** So much is written by one call to the system, as in Node. */
 const CHUNK_BYTES = 524_288

@@ -1,58 +1,74 @@
 /** `Math.random` and the random bytes of `node:crypto` come from the seed of the run. Each life of each host has a stream of its own. */
 import crypto from 'node:crypto'
 import { fraction53 } from '../kernel/random.ts'
+import { runHandler } from '../service/outside.ts'
 import { answer, type SimulatedNode } from './answers.ts'
+import type { Callback } from './thread-pool.ts'
 
-type Done<Value> = (error: null, value: Value) => void
+type Fillable = NodeJS.ArrayBufferView | ArrayBuffer
 
 export function answerRandomness(): void {
+  const webCrypto = Object.getPrototypeOf(globalThis.crypto) as object
   answer(globalThis.Math, 'random', fraction)
-  for (const holder of [crypto, Object.getPrototypeOf(globalThis.crypto) as object]) answer(holder, 'randomUUID', uuid)
-  answer<unknown, [view: NodeJS.ArrayBufferView]>(Object.getPrototypeOf(globalThis.crypto) as object, 'getRandomValues', (node, [view]) => fill(node, view))
-  answer<unknown, [size: number, done?: Done<Buffer>]>(crypto, 'randomBytes', (node, [size, done]) => {
-    return answered(node, fill(node, Buffer.alloc(size)), done)
+  for (const holder of [crypto, webCrypto]) seed(holder, 'randomUUID', (node) => uuid(fill(node, Buffer.alloc(16)), 4))
+  seed(crypto, 'randomUUIDv7', (node) => {
+    const bytes = fill(node, Buffer.alloc(16))
+    bytes.writeUIntBE(Math.floor(node.wallClock()), 0, 6)
+    return uuid(bytes, 7)
   })
-  answer<unknown, [view: NodeJS.ArrayBufferView | ArrayBuffer, offset?: number, size?: number]>(crypto, 'randomFillSync', (node, [view, ...part]) => {
-    fill(node, partOf(view, ...part))
+  seed(webCrypto, 'getRandomValues', (node, _, view) => fill(node, view as NodeJS.ArrayBufferView))
+  for (const name of ['randomBytes', 'pseudoRandomBytes', 'prng', 'rng']) {
+    seed(crypto, name, (node, _, bytes) => fill(node, bytes as Buffer))
+    acceptCallback(name, name, null)
+  }
+  seed<[view: Fillable, offset?: number, size?: number]>(crypto, 'randomFillSync', (node, [view, offset, size]) => {
+    fill(node, partOf(view, offset, size))
     return view
   })
-  answer<unknown, [view: NodeJS.ArrayBufferView | ArrayBuffer, ...unknown[]]>(crypto, 'randomFill', (node, [view, ...given]) => {
-    fill(node, partOf(view, ...given.filter((each) => typeof each === 'number')))
-    return answered(node, view, given.at(-1) as Done<typeof view>)
+  acceptCallback('randomFill', 'randomFillSync', null)
+  seed<[number, number?]>(crypto, 'randomInt', (node, [first, second]) => {
+    const [least, most] = second === undefined ? [0, first] : [first, second]
+    return least + Math.floor(fraction(node) * (most - least))
   })
-  answer<unknown, [number, (number | Done<number>)?, Done<number>?]>(crypto, 'randomInt', (node, [first, second, third]) => {
-    const [least, most, done] = typeof second === 'number' ? [first, second, third] : [0, first, second]
-    return answered(node, least + Math.floor(fraction(node) * (most - least)), done)
-  })
-  // OpenSSL draws these keys.
-  for (const name of ['generateKeySync', 'generateKeyPairSync']) answer(crypto, name, ({ host }) => host.refuse('real random bytes'))
+  acceptCallback('randomInt', 'randomInt', undefined)
 }
 
-/** At once, or later to whom asked for that. */
-function answered<Value>(node: SimulatedNode, value: Value, done: Done<Value> | undefined): Value | undefined {
-  if (done === undefined) return value
-  node.soon(() => done(null, value))
-  return undefined
+/** The real function runs first, so that invalid arguments get Node's own errors. Then `draw` replaces its result. */
+function seed<Given extends readonly unknown[]>(holder: object, name: string, draw: (node: SimulatedNode, given: Given, real: unknown) => unknown): void {
+  answer<unknown, Given>(holder, name, (node, given, _, original) => draw(node, given, runHandler(() => original(...given))))
+}
+
+/** Builds the callback form of a function on its synchronous form. `noError` is what Node passes to the callback on success. */
+function acceptCallback(name: string, synchronousName: string, noError: null | undefined): void {
+  const synchronous = Reflect.get(crypto, synchronousName) as (...given: readonly unknown[]) => unknown
+  answer(crypto, name, (node, given, _, original) => {
+    const at = given.findIndex((each) => typeof each === 'function')
+    if (at < 1) return original(...given)
+    const value = synchronous(...given.slice(0, at))
+    return void node.soon(() => (given[at] as Callback)(noError, value))
+  })
 }
 
 function fraction({ host }: SimulatedNode): number {
   return fraction53(host.random)
 }
 
-function partOf(view: NodeJS.ArrayBufferView | ArrayBuffer, offset = 0, size: number = view.byteLength - offset): Uint8Array {
-  return !ArrayBuffer.isView(view) ? new Uint8Array(view, offset, size) : new Uint8Array(view.buffer, view.byteOffset + offset, size)
+/** In a typed array, Node counts `offset` and `size` in elements. */
+function partOf(view: Fillable, offset: number = 0, size?: number): Uint8Array {
+  const unit = 'BYTES_PER_ELEMENT' in view ? view.BYTES_PER_ELEMENT : 1
+  const bytes = ArrayBuffer.isView(view) ? new Uint8Array(view.buffer, view.byteOffset, view.byteLength) : new Uint8Array(view)
+  return bytes.subarray(offset * unit).subarray(0, size === undefined ? undefined : size * unit)
 }
 
-function fill<View extends NodeJS.ArrayBufferView>({ host }: SimulatedNode, view: View): View {
+export function fill<View extends NodeJS.ArrayBufferView>({ host }: SimulatedNode, view: View): View {
   const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
   for (let at = 0; at < bytes.length; at++) bytes[at] = host.random.uint32() >>> 24
   return view
 }
 
-/** Version 4: all bits random but those that say so. */
-function uuid(node: SimulatedNode): string {
-  const bytes = fill(node, Buffer.alloc(16))
-  bytes[6] = ((bytes[6] as number) & 0x0f) | 0x40
+/** Sets the bits that state the version and the variant. */
+function uuid(bytes: Buffer, version: number): string {
+  bytes[6] = ((bytes[6] as number) & 0x0f) | (version << 4)
   bytes[8] = ((bytes[8] as number) & 0x3f) | 0x80
   return bytes.toString('hex').replace(/(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')
 }

@@ -15,7 +15,9 @@ import { type AsyncHook, AsyncLocalStorage, AsyncResource, createHook } from 'no
 import crypto from 'node:crypto'
 import { writeSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import workerThreads from 'node:worker_threads'
 import { entersContext } from '../kernel/settle.ts'
+import { checked, type Escape, PROCESSES_AND_THREADS, WEB_CRYPTO } from './escapes.ts'
 
 /** To whom code is attributed: a service in one life of its process. */
 export interface CodeOwner {
@@ -163,8 +165,8 @@ const OUTSIDE: ReadonlyMap<string, string> = new Map(Object.entries({
     'CIPHERREQUEST', 'KEYGENREQUEST', 'KEYPAIRGENREQUEST', 'SECRETKEYGENREQUEST', 'KEYEXPORTREQUEST', 'RANDOMPRIMEREQUEST', 'CHECKPRIMEREQUEST'],
 } satisfies Record<string, readonly string[]>).flatMap(([what, types]) => types.map((type) => [type, what] as const)))
 
-/** Of these, what belongs to connections that are simulated, if Node's functions are answered. */
-const ANSWERED: ReadonlySet<string> = new Set(['HTTPCLIENTREQUEST', 'HTTPINCOMINGMESSAGE', 'TCPCONNECTWRAP'])
+/** Of these, what belongs to connections and streams that are simulated, if Node's functions are answered. */
+const ANSWERED: ReadonlySet<string> = new Set(['HTTPCLIENTREQUEST', 'HTTPINCOMINGMESSAGE', 'TCPCONNECTWRAP', 'ZLIB'])
 
 /**
  * Frames of Node under which a resource is harmless: Node prints, copies or computes, and is done before it returns; or it goes
@@ -172,6 +174,9 @@ const ANSWERED: ReadonlySet<string> = new Set(['HTTPCLIENTREQUEST', 'HTTPINCOMIN
  * `syncBufferWrapper [as gzipSync]`.
  */
 const HARMLESS = /node:internal\/(?:console\/|structured_clone)|(?<!a)[sS]ync\w*\]? \(node:(?:zlib|internal\/crypto)|at process\.\S+ \(node:internal\/process\/execution/
+
+/** Node's own WebSocket fills a pool of masks with real random bytes. They are replaced on the wire, so they never reach the run. */
+const WEBSOCKET_MASKS = /generateMask \(node:internal\/deps\/undici/
 
 /** How many frames are searched: under a test runner, printing may be many frames deep. */
 const FRAMES = 60
@@ -242,7 +247,7 @@ function used(what: string, message: string): boolean {
   const owner = presentOwner()
   if (owner === undefined) return false
   const cause = errorHere(message)
-  const fails = what === RANDOM_BYTES || !HARMLESS.test(cause.stack ?? '')
+  const fails = !(what === RANDOM_BYTES ? WEBSOCKET_MASKS : HARMLESS).test(cause.stack ?? '')
   if (fails) owner.outside(what, cause)
   return fails
 }
@@ -293,12 +298,27 @@ const PLACES: readonly Place[] = [
  */
 function watchReadings(onReading: OnReading, replaceMicrotask: ReplaceMicrotask): () => void {
   const undo = [...PLACES.map((place) => replace(place, onReading)), ...replaceDate(onReading), replaceMicrotasks(replaceMicrotask)]
+  undo.push(...[...PROCESSES_AND_THREADS, WEB_CRYPTO].flatMap(refuseEscape))
+  // Hosts are main threads even in a swarm's worker. A named import has one value for all code, so this cannot depend on the caller.
+  undo.push(put(workerThreads, 'isMainThread', true), put(workerThreads, 'threadId', 0))
   // Named imports of Node's modules are copies, which this brings up to date.
   syncBuiltinESMExports()
   return () => {
     for (const putBack of undo.reverse()) putBack()
     syncBuiltinESMExports()
   }
+}
+
+/** For services without `rollcall/sim/node`, which has patches of its own. Returns the functions that undo it. */
+function refuseEscape([holder, names, what]: Escape): (() => void)[] {
+  const check = (): void => {
+    const owner = presentOwner()
+    if (owner === undefined || owner.node !== undefined) return
+    const cause = errorHere(what)
+    owner.outside(what, cause)
+    throw cause
+  }
+  return names.filter((name) => name in holder).map((name) => put(holder, name, checked(Reflect.get(holder, name) as object, check)))
 }
 
 type Callable = (...given: readonly unknown[]) => unknown
@@ -425,7 +445,7 @@ const STDERR = 2
  */
 export function endProgram(why: string): never {
   try {
-    writeSync(STDERR, `${why}\n`)
+    runHandler(() => writeSync(STDERR, `${why}\n`))
     // Not as the service's own code, for which `rollcall/sim/node` refuses it.
     return runHandler(() => process.exit(1))
   } finally {

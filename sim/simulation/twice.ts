@@ -44,16 +44,25 @@ async function played<S, M>(make: () => Simulation<S, M>, play: (sim: Simulation
 /** The most lines of the first run that are kept for the comparison. The rest of a longer run is compared by its hash only. */
 const MOST_LINES = 500_000
 
+/** In a line of the trace, this stands between a host and an operation whose result the seed does not determine. */
+export const UNSEEDED = "drew OpenSSL's own randomness for"
+
+const MOST_CAUSES = 5
+
 /** Finds where two runs differ: in the first line of their traces that differs, otherwise in the random numbers they drew. */
 export class TwoTraces {
   /** Lines of the first run, in order. Bound: `MOST_LINES`. */
   readonly #lines: string[] = []
+  /** By unseeded operation: the first line that names it. Bound: `MOST_CAUSES`. */
+  readonly #causes = new Map<string, string>()
   #count = 0
   #difference: string | undefined
 
   /** The next line of the first run, which must be over before the second begins. */
   first(line: string): void {
     if (this.#lines.length < MOST_LINES) this.#lines.push(line)
+    const [, operation] = line.split(UNSEEDED)
+    if (operation !== undefined && !this.#causes.has(operation) && this.#causes.size < MOST_CAUSES) this.#causes.set(operation, line)
   }
 
   second(line: string): void {
@@ -65,7 +74,18 @@ export class TwoTraces {
   /** For two runs with different hashes: where they differ, to follow "they differ". The arguments come from `drawLines`. */
   where(firstDraws: readonly string[], secondDraws: readonly string[]): string {
     const missing = this.#count < this.#lines.length ? differing(this.#count, this.#lines[this.#count], undefined) : undefined
-    return this.#difference ?? missing ?? differingDraw(firstDraws, secondDraws) ?? `only after line ${this.#lines.length}`
+    const place = this.#difference ?? missing ?? differingDraw(firstDraws, secondDraws) ?? `only after line ${this.#lines.length}`
+    return place + this.causes
+  }
+
+  /** Lines that name the unseeded cryptography of the first run, to append to a message. Empty if it used none. */
+  get causes(): string {
+    if (this.#causes.size === 0) return ''
+    return [
+      '\nThe likely cause is cryptography that cannot be seeded:',
+      ...Array.from(this.#causes.values(), (line) => `  ${line}`),
+      'In simulations, use fixed key pairs and deterministic algorithms such as HMAC, Ed25519 or RSA PKCS #1 signatures.',
+    ].join('\n')
   }
 }
 

@@ -1,5 +1,4 @@
 import childProcess from 'node:child_process'
-import crypto from 'node:crypto'
 import { type FileHandle, open } from 'node:fs/promises'
 import http from 'node:http'
 import http2 from 'node:http2'
@@ -22,7 +21,6 @@ describe('What cannot be simulated ends the run, with the line that used it', ()
     ['a pipe', () => http.createServer().listen('/tmp/none')],
     ['process.exit', () => process.exit()],
     ['process.chdir', () => process.chdir('..')],
-    ['real random bytes', () => crypto.generateKeyPairSync('ed25519')],
     ['a real process', () => childProcess.spawn(process.execPath, ['--version'])],
   ])('%s', async (what, use) => {
     const sim = hosts({ a: () => void setTimeout(() => void use(), 10), b: () => {} })

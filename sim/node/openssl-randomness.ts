@@ -1,0 +1,75 @@
+/**
+ * OpenSSL has a random generator of its own, which cannot be seeded. Operations that draw from it work, and a run still repeats as long
+ * as their results do not affect it. Each leaves a line in the trace, so that a comparison of two runs can name it as the cause.
+ */
+import crypto, { type KeyObject } from 'node:crypto'
+import { SUBTLE } from '../service/escapes.ts'
+import { UNSEEDED } from '../simulation/twice.ts'
+import { answer } from './answers.ts'
+
+/** Names the operation if a call with these arguments draws from OpenSSL's generator. */
+type Classify = (given: readonly unknown[]) => string | undefined
+
+const RANDOMIZED_ALGORITHMS = /^(?:ECDSA|RSA-PSS|RSA-OAEP|ML-DSA)/
+const SECRET_KEY_ALGORITHMS = /^(?:AES|HMAC|KMAC|CHACHA)/
+
+const OPERATIONS: readonly (readonly [holder: object, names: readonly string[], classify: Classify])[] = [
+  [crypto, ['generateKeyPair', 'generateKeyPairSync'], () => 'key pair generation'],
+  [crypto, ['generatePrime', 'generatePrimeSync'], () => 'prime generation'],
+  [crypto, ['createDiffieHellman'], ([size]) => (typeof size === 'number' ? 'prime generation' : undefined)],
+  [crypto, ['encapsulate'], () => 'key encapsulation'],
+  [crypto, ['publicEncrypt'], ([key]) => encryptionWith(key)],
+  [crypto, ['sign'], ([, , key]) => signatureWith(key)],
+  [crypto.Sign.prototype, ['sign'], ([key]) => signatureWith(key)],
+  [crypto.ECDH.prototype, ['generateKeys'], () => 'ECDH key pair generation'],
+  [crypto.DiffieHellman.prototype, ['generateKeys'], () => 'DH key pair generation'],
+  [crypto.DiffieHellmanGroup.prototype, ['generateKeys'], () => 'DH key pair generation'],
+  [SUBTLE, ['generateKey'], ([algorithm]) => (SECRET_KEY_ALGORITHMS.test(nameOf(algorithm)) ? undefined : 'key pair generation')],
+  [SUBTLE, ['sign', 'encrypt'], ([algorithm]) => RANDOMIZED_ALGORITHMS.exec(nameOf(algorithm))?.[0]],
+  [SUBTLE, ['wrapKey'], ([, , , algorithm]) => RANDOMIZED_ALGORITHMS.exec(nameOf(algorithm))?.[0]],
+  [SUBTLE, ['encapsulateBits', 'encapsulateKey'], () => 'key encapsulation'],
+]
+
+export function traceOpenSslRandomness(): void {
+  for (const [holder, names, classify] of OPERATIONS) {
+    for (const name of names) {
+      answer(holder, name, ({ host }, given, _, original) => {
+        const result = original(...given)
+        const operation = classify(given)
+        if (operation !== undefined) host.process.did(`${UNSEEDED} ${operation}`)
+        return result
+      })
+    }
+  }
+}
+
+function nameOf(algorithm: unknown): string {
+  return String(typeof algorithm === 'string' ? algorithm : Object(algorithm).name).toUpperCase()
+}
+
+function encryptionWith(key: unknown): string | undefined {
+  const { padding } = Object(key) as crypto.SigningOptions
+  if (padding === crypto.constants.RSA_NO_PADDING) return undefined
+  return padding === crypto.constants.RSA_PKCS1_PADDING ? 'RSA PKCS #1 encryption' : 'RSA-OAEP'
+}
+
+function signatureWith(key: unknown): string | undefined {
+  const { padding } = Object(key) as crypto.SigningOptions
+  const type = keyTypeOf(key)
+  if (type === 'RSA') return padding === crypto.constants.RSA_PKCS1_PSS_PADDING ? 'RSA-PSS' : undefined
+  if (type === 'ED25519' || type === 'ED448') return undefined
+  return type === 'EC' ? 'ECDSA' : type
+}
+
+function keyTypeOf(input: unknown): string | undefined {
+  const { key = input } = Object(input) as { readonly key?: unknown }
+  const { algorithm } = Object(key) as { readonly algorithm?: object }
+  if (algorithm !== undefined) return nameOf(algorithm).replace(/^RSA.*/, 'RSA')
+  try {
+    const parsed: KeyObject = key instanceof crypto.KeyObject ? key : crypto.createPrivateKey(input as crypto.PrivateKeyInput)
+    return parsed.asymmetricKeyType?.toUpperCase()
+  } catch {
+    // The signing call reports an invalid key to its own callback.
+    return undefined
+  }
+}
