@@ -6,6 +6,7 @@ import inspector from 'node:inspector'
 import module, { createRequire } from 'node:module'
 import os from 'node:os'
 import tls from 'node:tls'
+import tty from 'node:tty'
 import v8 from 'node:v8'
 import { checked, type Escape, PROCESSES_AND_THREADS } from '../service/escapes.ts'
 import { answer, presentNode } from './answers.ts'
@@ -32,6 +33,8 @@ export function patchRefusals(): void {
     ...named('wasi', builtin('node:wasi'), ['WASI']),
   ]
   for (const escape of escapes) refuse(escape)
+  // Node itself opens the standard streams this way, for whoever uses them first.
+  refuse([tty, ['ReadStream', 'WriteStream'], 'a real terminal'], ([descriptor]) => Number(descriptor) > 2)
   answer(process, 'umask', ({ host }, [mask]) => (mask === undefined ? UMASK : host.refuse('process.umask')))
   refuseReportSettings()
   refuseDatabaseFiles()

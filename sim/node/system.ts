@@ -29,6 +29,10 @@ function patchMachine(): void {
   answer(os, 'getPriority', () => 0)
   answer(os, 'uptime', (node) => node.now() / 1000)
   answer(os, 'cpus', (node) => [{ model: 'Simulated CPU', speed: 3000, times: { user: 0, nice: 0, sys: 0, idle: Math.floor(node.now()), irq: 0 } }])
+  // Node lets these functions stand for their results in a template string.
+  for (const name of ['availableParallelism', 'freemem', 'hostname', 'totalmem', 'uptime'] as const) {
+    Reflect.set(os[name], Symbol.toPrimitive, () => os[name]())
+  }
 }
 
 function networkInterfaces({ host }: SimulatedNode): Record<string, object[]> {

@@ -89,7 +89,7 @@ describe('With rollcall/sim/node', () => {
       await sim.run(10)
       return await sim.call('b', () => ({
         address: os.networkInterfaces()['eth0']?.[0]?.address,
-        machine: [os.freemem(), os.loadavg(), os.cpus(), os.uptime()],
+        machine: [os.freemem(), Number(os.freemem), os.loadavg(), os.cpus(), os.uptime()],
         usage: [process.memoryUsage(), process.memoryUsage.rss(), process.cpuUsage(), process.resourceUsage()],
         heap: [v8.getHeapStatistics(), v8.getHeapSpaceStatistics()],
         status: fs.readFileSync('/proc/self/status', 'utf8'),

@@ -40,7 +40,7 @@ export const programs = {
   async 'generated secret keys have the properties asked for'() {
     const keys = [await subtle.generateKey(HMAC, false, ['sign']), await subtle.generateKey({ name: 'AES-KW', length: 192 }, true, ['wrapKey'])]
     return [
-      keys.map(({ algorithm, extractable, usages }) => [Object.entries(algorithm).sort(), extractable, usages]),
+      keys.map(({ algorithm, extractable, usages }) => [JSON.stringify(algorithm, ['name', 'length', 'hash']), extractable, usages]),
       await subtle.generateKey({ name: 'AES-GCM', length: 1 }, true, ['encrypt']).catch(String),
       crypto.generateKeySync('hmac', { length: 123 }).symmetricKeySize,
       (await promisify(crypto.generateKey)('aes', { length: 256 })).symmetricKeySize,
