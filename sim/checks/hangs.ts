@@ -23,7 +23,9 @@ export class Hangs {
   block(nowMs: number, untilMs: number, clockRate: number, isNew: boolean): void {
     if (isNew) this.#latest = { blockedMs: nowMs, fromMs: nowMs + this.#hungAfterMs / clockRate, untilMs }
     const latest = this.#latest
-    latest.untilMs = Math.max(latest.untilMs, untilMs)
+    latest.untilMs = untilMs
+    // SIGCONT moves the end forward.
+    if (latest.fromMs > untilMs && this.all.at(-1) === latest) this.all.pop()
     if (latest.fromMs <= latest.untilMs && this.all.at(-1) !== latest) this.all.push(latest)
   }
 }

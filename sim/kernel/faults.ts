@@ -109,6 +109,17 @@ export class Faults {
     else known.push({ kind, fromMs: atMs, untilMs })
   }
 
+  /** Notes a fault of a host whose end is not known yet. The returned function sets it. */
+  begin(kind: FaultKind, atMs: number, host: string): (untilMs: number) => void {
+    const index = this.of(host).length
+    this.note(kind, atMs, host, Infinity)
+    return (untilMs) => {
+      this.#ofHosts.get(host)?.splice(index, 1, { kind, fromMs: atMs, untilMs })
+      const alike = [...this.#ofHosts.values()].flat().filter((fault) => fault.kind === kind)
+      this.#lastMs.set(kind, alike.reduce((lastMs, fault) => Math.max(lastMs, fault.untilMs), untilMs))
+    }
+  }
+
   /** Notes a fault of a datagram between two hosts, which ends at `untilMs`. Effects are not counted, because their causes are. */
   noteDatagram(kind: DatagramFault, untilMs: number, from: string, to: string): void {
     if (kind !== 'late' && kind !== 'unreachable') this.note(kind, untilMs)

@@ -35,6 +35,7 @@ export class SimulatedNode {
 
   constructor(host: NodeHost) {
     this.host = host
+    host.process.standstill.settlesBetweenCallbacks = true
     this.started = { monotonicMs: host.process.now(), wallMs: host.process.wallClock() }
   }
 

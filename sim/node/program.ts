@@ -15,11 +15,4 @@ export function answerFolder(): void {
   answer(process, 'chdir', ({ host }) => host.refuse('process.chdir'))
 }
 
-/** A simulated process is sent none: it crashes, or its member leaves. */
-export function answerSignals(): void {
-  for (const name of ['on', 'once', 'addListener', 'prependListener', 'prependOnceListener']) {
-    answer<NodeJS.Process, [event: string | symbol, ...unknown[]]>(process, name, (_, given, self, original) => {
-      return typeof given[0] === 'string' && given[0].startsWith('SIG') ? self : original(...given)
-    })
-  }
-}
+export { patchProcess as answerSignals } from './process/index.ts'

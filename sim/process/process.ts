@@ -61,6 +61,8 @@ export class VirtualProcess implements Surroundings, TcpUser {
   watch: ClusterWatch | undefined
   /** Present once the protocol thread has started. */
   link: ThreadLink | undefined
+  /** The signals at which its member leaves. A program has listeners instead. */
+  leaveOn: readonly string[] = []
   /** Called when the last {@link VirtualProcess.hold} is released. */
   onIdle: (() => void) | undefined
   /** The protocol thread's event loop, with timers, sockets and stalls of its own. */
@@ -96,6 +98,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
 
   /** Called ahead of `startThread`, so that a fault that comes first affects the thread too. */
   reserveThread(): VirtualProcess {
+    if (this.#thread?.ended === true && !this.#ended) this.#thread = undefined
     return (this.#thread ??= new VirtualProcess(this.#world, this.machine, this.#life, this.randomness))
   }
 
@@ -152,8 +155,25 @@ export class VirtualProcess implements Surroundings, TcpUser {
 
   /** Ends the process as it ends by itself. While it stands still it cannot do so: then it is killed. */
   exit(): void {
-    if (!this.#ended && !(this.#thread ?? this).standstill.active) for (const last of this.#lasts) last()
+    if (!this.#ended && !(this.#thread ?? this).standstill.active) this.runExitHooks()
     this.end()
+  }
+
+  /** Stalls all event loops until the returned function is called, as from SIGSTOP to SIGCONT. */
+  suspend(): () => void {
+    const { loops, scheduler } = this
+    const endFault = this.#world.faults.begin('pause', scheduler.nowMs, this.machine.name)
+    for (const { standstill } of loops) standstill.begin(Number.MAX_SAFE_INTEGER)
+    return () => {
+      endFault(scheduler.nowMs)
+      this.standstill.onStall?.(scheduler.nowMs, false)
+      for (const { standstill } of loops) standstill.resume()
+    }
+  }
+
+  /** Lets its clusters tell their peers that the process is exiting. */
+  runExitHooks(): void {
+    for (const last of this.#lasts) last()
   }
 
   atExit(last: () => void): () => void {
@@ -161,8 +181,9 @@ export class VirtualProcess implements Surroundings, TcpUser {
     return () => void this.#lasts.delete(last)
   }
 
-  onSignal(): () => void {
-    return () => {}
+  onSignal(signals: readonly string[] = []): () => void {
+    this.leaveOn = signals
+    return () => void (this.leaveOn = [])
   }
 
   /** Calls back once, when the process ends. */

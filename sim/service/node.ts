@@ -2,13 +2,16 @@
  * Where `rollcall/sim/node` comes in: once it is loaded, each service has what answers Node's own functions for its code. Nothing of it
  * is loaded here, so who does not import it pays nothing.
  */
+import type { Placement } from '../../src/cluster/simulated.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
 import type { Timer } from '../../src/surroundings.ts'
+import { SimulationError } from '../kernel/errors.ts'
 import type { VirtualProcess } from '../process/process.ts'
 
 /** What a service's host has, for those who answer in the place of Node. */
 export interface NodeHost {
   readonly process: VirtualProcess
+  readonly control: ProcessControl
   /** The service's own stream. */
   readonly random: Random
   /** Runs a callback of the service, after which promises settle. */
@@ -33,6 +36,60 @@ export interface NodeHost {
    * returned function is to be called with what came of it.
    */
   ask(what: string): (outcome: string) => void
+}
+
+export interface ResolvedProgram {
+  readonly entry: URL
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly argv: readonly string[]
+}
+
+/** What the operating system does for a process. */
+export interface ProcessControl {
+  readonly pid: number
+  /** Undefined for a service. */
+  readonly program: ResolvedProgram | undefined
+  write(fd: 1 | 2, text: string): void
+  signal(signal: string): void
+  /** Ends the process, whose exit listeners have run. */
+  exited(code: number): void
+  /** Ends the process, whatever it listens to. */
+  killed(signal: string): void
+  /** Whether a program's start() rejects so because of a name conflict or a leave. That ends the process, not the run. */
+  isInterruptedStart(error: unknown): boolean
+  /** Called by `new Cluster(options)`. Undefined for a service. */
+  place(options: unknown): Placement | undefined
+}
+
+/** What Node does for a process. */
+export interface NodeProcess {
+  /** Runs an entry file and resolves with its exports. From now on the process exits when it has nothing left to do. */
+  load(entry: URL): Promise<unknown>
+  listensTo(signal: string): boolean
+  /** Calls the signal's listeners in a later event. */
+  deliver(signal: string): void
+  /** Offers an uncaught error to the listeners. Returns whether one took it, and throws what they throw. */
+  handle(cause: unknown, origin: string, promise: Promise<unknown> | undefined): boolean
+  /** Runs the exit listeners and ends the process. */
+  exit(code?: number): void
+}
+
+type Processes = (node: object) => NodeProcess
+
+let processes: Processes | undefined
+
+export function provideProcesses(provided: Processes): void {
+  processes = provided
+}
+
+export function processOf(node: object | undefined): NodeProcess | undefined {
+  return node && processes?.(node)
+}
+
+/** Throws `SIMULATION_NODE` with the remedy unless programs can run. */
+export function requirePrograms(): void {
+  if (make !== undefined) return
+  throw new SimulationError('SIMULATION_NODE', "the program option needs Node's functions simulated: add import 'rollcall/sim/node' as the first import of the test")
 }
 
 let make: ((host: NodeHost) => object) | undefined

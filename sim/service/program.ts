@@ -10,3 +10,18 @@ export interface Program {
 
 /** Chooses the program of a host, for each of its processes. Undefined gives the host no program. */
 export type ProgramFactory = (name: string) => Program | undefined
+
+/** A snapshot of a host's current process, or of its last one. */
+export interface ProcessStatus {
+  readonly pid: number
+  /** It has started and not ended. */
+  readonly running: boolean
+  /** Undefined unless it has exited. */
+  readonly exitCode: number | undefined
+  /** The signal that ended it, if one did. A crash counts as `SIGKILL`. */
+  readonly signal: string | undefined
+  /** The last 1,048,576 characters of a program's standard output. */
+  readonly stdout: string
+  /** The same of its standard error. */
+  readonly stderr: string
+}

@@ -6,14 +6,14 @@
  * - {@link HostedService}: one, with the `Host` that it is given. What its code does is attributed to it (outside.ts).
  * - {@link sharedSurroundings}: what the cluster beside it is given, so that its handlers there are attributed to it too.
  */
+import { setMaxListeners } from 'node:events'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
-import type { Surroundings, Timer, Transport, TransportHandlers } from '../../src/surroundings.ts'
-import type { Threads } from '../../src/thread/link.ts'
+import type { Surroundings, Timer } from '../../src/surroundings.ts'
 import { deprecatedHostCalls } from './deprecated/host.ts'
 import type { DeprecatedHostCalls } from './deprecated/host-types.ts'
 import { Mailboxes } from './deprecated/mailboxes.ts'
-import { SimulationError, userStack } from '../kernel/errors.ts'
+import { SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { causeText, NameConflictError, type RollcallError } from '../../src/errors.ts'
 import type { Journal } from '../kernel/journal.ts'
 import type { Loop } from '../kernel/loop.ts'
@@ -21,8 +21,9 @@ import type { Streams } from '../kernel/random.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { VirtualProcess } from '../process/process.ts'
 import type { Host } from './host.ts'
-import { type NodeHost, nodeOf } from './node.ts'
-import { attributed, type CodeOwner, endProgram, errorHere, runAs, runnerHere, runWatchedAs, watchOutside, watchUncaught } from './outside.ts'
+import { type NodeHost, nodeOf, type NodeProcess, type ProcessControl, processOf } from './node.ts'
+import { attributed, type CodeOwner, endProgram, errorHere, runAs, runWatchedAs, watchOutside, watchUncaught } from './outside.ts'
+import { sharedSurroundings } from './surroundings.ts'
 
 type ServiceFactory<M, S> = (host: Host<M> & DeprecatedHostCalls) => S | Promise<S>
 
@@ -38,12 +39,14 @@ export class Services<M, S> {
   readonly #loop: Loop
   readonly #journal: Journal
   readonly #factory: ServiceFactory<M, S> | undefined
+  readonly #hasUserCode: boolean
   readonly told: Told
   readonly mailboxes: Mailboxes
   /** By host name: the service of the present life, or of the last one. */
   readonly #services = new Map<string, HostedService<M, S>>()
 
-  constructor(streams: Streams, loop: Loop, journal: Journal, factory: ServiceFactory<M, S> | undefined, told: Told) {
+  constructor(streams: Streams, loop: Loop, journal: Journal, factory: ServiceFactory<M, S> | undefined, told: Told, hasPrograms: boolean) {
+    this.#hasUserCode = hasPrograms || factory !== undefined
     this.#streams = streams
     this.#loop = loop
     this.#journal = journal
@@ -52,11 +55,11 @@ export class Services<M, S> {
     this.mailboxes = new Mailboxes(journal)
   }
 
-  /** Makes the service of this process; undefined without a factory. `life` counts the processes of its host. */
-  open(process: VirtualProcess, life: number): HostedService<M, S> | undefined {
-    if (this.#factory === undefined) return undefined
+  /** Makes the service of this process; undefined without a factory or a program. `life` counts the processes of its host. */
+  open(process: VirtualProcess, life: number, control: ProcessControl): HostedService<M, S> | undefined {
+    if (this.#factory === undefined && control.program === undefined) return undefined
     const { name } = process.machine
-    const service = new HostedService(process, this.#factory, this.#streams.open('service', name, life), this.#loop, this)
+    const service = new HostedService(process, control, this.#factory, this.#streams.open('service', name, life), this.#loop, this)
     this.#services.set(name, service)
     return service
   }
@@ -73,7 +76,7 @@ export class Services<M, S> {
 
   #hosted(name: string): HostedService<M, S> {
     const hosted = this.#services.get(name)
-    if (hosted === undefined) throw new SimulationError('SIMULATION_STATE', 'the simulation was given no service')
+    if (hosted === undefined) throw new SimulationError('SIMULATION_STATE', `the simulation was given no service or program for ${name}`)
     return hosted
   }
 
@@ -109,7 +112,7 @@ export class Services<M, S> {
   }
 
   async #watched<Result>(run: () => Promise<Result>, stray: ((cause: unknown) => void) | undefined): Promise<Result> {
-    if (this.#factory === undefined) return run()
+    if (!this.#hasUserCode) return run()
     const stops = [watchOutside(), watchUncaught(stray)]
     try {
       return await run()
@@ -120,7 +123,7 @@ export class Services<M, S> {
 }
 
 type ServiceState<S> =
-  | { readonly type: 'not started' | 'starting' | 'failed' }
+  | { readonly type: 'not started' | 'starting' | 'loading' | 'failed' }
   /** `seen` is what the test gets: the service, with what it does attributed to it. */
   | { readonly type: 'ready'; readonly service: S; readonly seen: S }
 
@@ -131,7 +134,7 @@ export class HostedService<M, S> implements CodeOwner {
   readonly node: object | undefined
   readonly #nodeHost: NodeHost
   readonly #process: VirtualProcess
-  readonly #factory: ServiceFactory<M, S>
+  readonly #factory: ServiceFactory<M, S> | undefined
   readonly #loop: Loop
   readonly #services: Services<M, S>
   /** Those that will still fire. Bound: those that the service sets. */
@@ -140,7 +143,7 @@ export class HostedService<M, S> implements CodeOwner {
   #state: ServiceState<S> = { type: 'not started' }
   #cluster: Cluster<M> | undefined
 
-  constructor(process: VirtualProcess, factory: ServiceFactory<M, S>, random: Random, loop: Loop, services: Services<M, S>) {
+  constructor(process: VirtualProcess, control: ProcessControl, factory: ServiceFactory<M, S> | undefined, random: Random, loop: Loop, services: Services<M, S>) {
     this.#services = services
     this.#process = process
     this.#factory = factory
@@ -148,23 +151,31 @@ export class HostedService<M, S> implements CodeOwner {
     this.surroundings = sharedSurroundings(process, this)
     this.#nodeHost = {
       process,
+      control,
       random,
       call: (then) => this.#call(then),
-      write: (_, text) => this.#say(text.trimEnd()),
+      write: (fd, text) => control.write(fd, text),
       run: (then) => runAs(this, then),
       after: (ms, then) => this.#after(ms, then),
       clear: (timer) => this.#clear(timer),
-      refuse: (what, instead) => this.#refuse(what, instead),
+      refuse: (what, instead) => this.refuse(what, instead),
       stuck: (how) => this.#stuck(how),
       ask: (what) => services.told.asked(process.machine, what),
     }
     this.node = nodeOf(this.#nodeHost)
+    // Each pending call listens.
+    setMaxListeners(0, this.#ending.signal)
     process.whenEnded(() => this.#tellEnd())
   }
 
   /** The name of its host, as used in commands. */
   get name(): string {
     return this.#process.machine.name
+  }
+
+  /** Undefined without `rollcall/sim/node`. */
+  get nodeProcess(): NodeProcess | undefined {
+    return processOf(this.node)
   }
 
   /** Whether the factory has resolved and the process runs. */
@@ -182,13 +193,15 @@ export class HostedService<M, S> implements CodeOwner {
    * `SIMULATION_STATE` unless the service is {@link HostedService.present}.
    */
   perform<Value>(then: (service: S) => Value | Promise<Value>): Promise<Value> {
-    const { service } = this.#ready()
+    const service = this.#state.type === 'loading' && !this.ended ? pendingExports(this.name) as S : this.#ready().service
+    const release = this.#process.hold()
     const { signal } = this.#ending
     return new Promise((resolve, reject) => {
       const ended = (): void => reject(new SimulationError('SIMULATION_STATE', `the process of ${this.name} has ended before the call had settled`))
       signal.addEventListener('abort', ended, { once: true })
       this.#process.told(() => {
         const performed = runWatchedAs(this, async () => then(service))
+        performed.then(release, release)
         performed.then(resolve, reject).finally(() => signal.removeEventListener('abort', ended))
       })
     })
@@ -230,10 +243,33 @@ export class HostedService<M, S> implements CodeOwner {
     })
   }
 
-  /** Fails the run for an error that nobody caught, unless the process has ended: its errors mean nothing. */
-  uncaught(cause: unknown): void {
-    if (this.#process.ended) return
-    this.#loop.fail('SIMULATION_UNCAUGHT', `uncaught in ${this.name}: ${causeText(cause)}`, { cause })
+  /** Runs a program in place of the factory. Its exports are the service. */
+  load(entry: URL): void {
+    this.#state = { type: 'loading' }
+    // In an event, because a restart may come between two runs, when nothing watches the program.
+    this.#after(0, () => void this.nodeProcess?.load(entry).then(
+      (exports) => void (this.#state = { type: 'ready', service: exports as S, seen: attributed(exports as S, this) }),
+      (cause: unknown) => this.#escalate('SIMULATION_START', `the program of ${this.name} failed`, cause, 'unhandledRejection'),
+    ))
+  }
+
+  /** Fails the run for an error that nobody caught, unless the process listens for it, or has ended: then its errors mean nothing. */
+  uncaught(cause: unknown, origin: string = 'uncaughtException', promise?: Promise<unknown>): void {
+    this.#escalate('SIMULATION_UNCAUGHT', `uncaught in ${this.name}`, cause, origin, promise)
+  }
+
+  #escalate(code: SimulationErrorCode, headline: string, error: unknown, origin: string, promise?: Promise<unknown>): void {
+    let cause = error
+    try {
+      if (this.ended || runAs(this, () => this.nodeProcess?.handle(error, origin, promise)) === true) return
+    } catch (thrown) {
+      cause = thrown
+    }
+    if (this.ended) return
+    const { control } = this.#nodeHost
+    if (!control.isInterruptedStart(cause)) return this.#loop.fail(code, `${headline}: ${causeText(cause)}`, { cause })
+    control.write(2, `${causeText(cause)}\n`)
+    this.nodeProcess?.exit(1)
   }
 
   outside(what: string, cause: Error): void {
@@ -242,7 +278,7 @@ export class HostedService<M, S> implements CodeOwner {
       : "cannot be simulated, or which a module took from Node before 'rollcall/sim/node' was imported")
   }
 
-  #refuse(what: string, instead?: string): never {
+  refuse(what: string, instead?: string): never {
     const cause = errorHere(`${what} cannot be simulated`)
     this.#usedOutside(what, cause, `cannot be simulated${instead === undefined ? '' : `; ${instead}`}`)
     throw cause
@@ -275,11 +311,11 @@ export class HostedService<M, S> implements CodeOwner {
       if (!this.#process.ended && cluster.state === 'idle') startCluster()
     }
     const deprecated = deprecatedHostCalls(this.#nodeHost, name, this.#services.mailboxes, start)
-    const made = this.#factory(Object.freeze({ ...deprecated, name, cluster, log: (said: string) => this.#say(String(said)), signal: this.#ending.signal }))
+    const made = this.#factory?.(Object.freeze({ ...deprecated, name, cluster, log: (said: string) => this.#say(String(said)), signal: this.#ending.signal }))
     // Without an await where there is no promise, as each lets others go first.
     if (typeof (Object(made) as Partial<Promise<S>>).then === 'function') await made
     start()
-    return made
+    return made as S
   }
 
   #failedToStart({ state }: Cluster<M>, cause: unknown): void {
@@ -310,7 +346,7 @@ export class HostedService<M, S> implements CodeOwner {
     runAs(this, () => {
       try {
         const result = then()
-        if (result instanceof Promise) result.catch((cause: unknown) => this.uncaught(cause))
+        if (result instanceof Promise) result.catch((cause: unknown) => this.uncaught(cause, 'unhandledRejection', result))
       } catch (cause) {
         this.uncaught(cause)
       }
@@ -330,6 +366,7 @@ export class HostedService<M, S> implements CodeOwner {
 
   #absence(state: ServiceState<S>['type']): string {
     if (state === 'ready') return 'its process has ended'
+    if (state === 'loading') return this.ended ? 'its process has ended' : 'its entry file has not run to its end'
     if (state === 'not started') return 'its process has not started'
     if (state === 'failed') return 'its factory failed'
     if (this.#process.ended) return 'its process ended before its factory settled'
@@ -339,70 +376,11 @@ export class HostedService<M, S> implements CodeOwner {
   }
 }
 
-/** Calls what the cluster of a service has to do, as code of that service. */
-type Call = (then: () => void) => void
-
-/**
- * The surroundings of a cluster that shares its process with a service. The service's handlers on that cluster are called from
- * the cluster's timers and socket, so those calls are attributed to the service: if a handler throws or uses something outside
- * the virtual world, the host is known. An `AsyncLocalStorage` holds there what it held where the cluster was started, as with a real
- * socket, and not what it holds where the test lets time pass.
- */
-function sharedSurroundings(process: VirtualProcess, service: CodeOwner): Required<Surroundings & Threads> {
-  let call: Call = (then) => runAs(service, then)
-  return {
-    get watch() {
-      return process.watch
+/** Stands in for the exports of an entry file that is still at a top-level await, as some are for as long as they run. */
+function pendingExports(host: string): object {
+  return new Proxy({}, {
+    get() {
+      throw new SimulationError('SIMULATION_STATE', `the exports of ${host} are not available: its entry file has not run to its end`)
     },
-    get acquaint() {
-      return process.acquaint
-    },
-    now: () => process.now(),
-    wallClock: () => process.wallClock(),
-    timer: (afterMs, then) => process.timer(afterMs, () => call(then)),
-    randomness: process.randomness,
-    bind: async (options, handlers) => {
-      call = runnerHere(service)
-      return sharedTransport(await process.bind(options, sharedHandlers(handlers, call)), call)
-    },
-    startThread: (setup, handlers) => {
-      call = runnerHere(service)
-      return process.startThread(setup, { ...handlers, receive: (batch) => call(() => handlers.receive(batch)) })
-    },
-    resolve: (host) => process.resolve(host),
-    advertisable: (host) => process.advertisable(host),
-    owns: (host) => process.owns(host),
-    hostName: () => process.hostName(),
-    atExit: (last) => process.atExit(() => call(last)),
-    onSignal: () => process.onSignal(),
-    handedOver: () => process.handedOver(),
-    afterMicrotasks: undefined,
-    uncaught: (error) => service.uncaught(error),
-  }
-}
-
-function sharedHandlers(handlers: TransportHandlers, call: Call): TransportHandlers {
-  return {
-    datagram: (from, bytes) => call(() => handlers.datagram(from, bytes)),
-    trouble: (trouble) => call(() => handlers.trouble(trouble)),
-  }
-}
-
-/** `Required`, so that no optional method of a transport is missing: with one missing, a service would change the run. */
-function sharedTransport(transport: Transport, call: Call): Required<Transport> {
-  /** By callback: its wrapper, always the same, as a callback that waits twice is called once. Bound: the driver's callbacks. */
-  const waiting = new Map<() => void, () => void>()
-  const shared = (then: () => void): (() => void) => {
-    const known = waiting.get(then) ?? (() => call(then))
-    waiting.set(then, known)
-    return known
-  }
-  return {
-    bound: transport.bound,
-    send: (to, bytes, message) => transport.send(to, bytes, message),
-    waits: (then) => transport.waits?.(shared(then)) ?? false,
-    sendConnected: (to, bytes, refused) => transport.sendConnected(to, bytes, () => call(refused)),
-    whenDrained: (then) => transport.whenDrained(() => call(then)),
-    close: () => transport.close(),
-  }
+  })
 }

@@ -35,7 +35,7 @@ export class Agreement {
   #observer = 0
   #subject = 0
 
-  /** `hosts` is kept, not copied: its owner adds to it. */
+  /** `hosts` is kept, not copied: its owner changes it. */
   constructor(hosts: readonly HostView[]) {
     this.#hosts = hosts
   }

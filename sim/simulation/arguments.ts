@@ -10,6 +10,7 @@ import { refuseIf } from '../kernel/errors.ts'
 import { LOAD_FIELDS } from '../machine/load.ts'
 import { isLoop } from '../network/links.ts'
 import { addressCheck, addressesCheck, portsCheck } from '../network/routes.ts'
+import { SIGNALS } from '../process/signals.ts'
 
 /** The events of {@link Simulation.on}. */
 const EVENTS: readonly string[] = ['join', 'update', 'suspect', 'recover', 'leave', 'datagram', 'packet', 'trace', 'moment']
@@ -54,7 +55,7 @@ const bytes: Check = single((value) => {
 export type Call =
   | 'run' | 'runUntil' | 'settle' | 'call' | 'always' | 'at' | 'on' | 'release' | 'partition' | 'cut' | 'heal' | 'link' | 'network' | 'add' | 'restart'
   | 'pause' | 'block' | 'blockService' | 'busy' | 'fillDisk' | 'slowDisk' | 'setWallClock' | 'addresses' | 'disconnect' | 'translate' | 'forward' | 'report' | 'chart'
-  | 'stranger' | 'send' | 'record' | 'onDatagram'
+  | 'signal' | 'stranger' | 'send' | 'record' | 'onDatagram'
 
 /** Key: call, then argument. */
 const CALLS: Readonly<Record<Call, Fields>> = {
@@ -73,6 +74,7 @@ const CALLS: Readonly<Record<Call, Fields>> = {
   network: { options: linkOptions },
   add: { name: required(newName) },
   restart: { options: required(objectOf({ newAddress: optional(flag) })) },
+  signal: { signal: required(oneOf(SIGNALS)) },
   pause: { forMs: ms },
   block: { forMs: ms },
   blockService: { forMs: ms },

@@ -124,6 +124,17 @@ export class Observations<M> {
     this.#history.started(observer, cluster, observes)
   }
 
+  /** A program runs without a member. */
+  memberless(host: Machine): void {
+    this.#history.memberless(host)
+  }
+
+  /** A line of a program's output. It is not traced, because stacks and paths in it differ between machines. */
+  printed(host: Machine, line: string): void {
+    this.#journal.note(host.name, 'prints', line)
+    this.#history.said(host, line)
+  }
+
   /** `how` as a verb, such as `crashed`. */
   ended(observer: Machine, how: string): void {
     this.#history.ended(observer, how)

@@ -39,6 +39,8 @@ import { writeReport } from '../report/html.ts'
 import { runChart } from '../report/chart.ts'
 import type { Step } from '../scenario/scenario.ts'
 import { isInHandler } from '../service/outside.ts'
+import type { ProcessStatus } from '../service/program.ts'
+import type { HostMember } from './host-member.ts'
 import { Services } from '../service/services.ts'
 import { SimulatedHosts } from './simulated-hosts.ts'
 import { Stranger } from './stranger.ts'
@@ -108,9 +110,9 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
       did: (host: Machine, words: string, bytes?: Uint8Array) => this.#observations.did(host, words, bytes),
       checks: this.checks,
     }
-    this.#services = new Services(this.#streams, this.#loop, this.#journal, options.service, this.#observations)
+    this.#services = new Services(this.#streams, this.#loop, this.#journal, options.service, this.#observations, options.program !== undefined)
     this.#hosts = new SimulatedHosts<M>(world, this.#observations, this.#services, options)
-    this.#agreement = new Agreement(this.#hosts.all)
+    this.#agreement = new Agreement(this.#hosts.members)
   }
 
   /** Virtual milliseconds since the members started. */
@@ -123,7 +125,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     return this.#hosts.all.map((host) => host.name)
   }
 
-  /** The names of the hosts whose process runs: started, and neither leaving nor ended. */
+  /** The names of the hosts whose process runs: started, and neither leaving nor ended. A program runs until it ends, member or not. */
   get running(): readonly string[] {
     return this.#hosts.all.filter((host) => host.running).map((host) => host.name)
   }
@@ -147,13 +149,23 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     return { network, membership, faults: this.#faults.counts, events: this.#loop.events }
   }
 
-  /** The cluster of a host's present process, or of its last one. Handlers added to it hear that life only. */
+  /** The cluster of a host's present process, or of its last one. Handlers added to it hear that life only. Throws if a program has created none. */
   cluster(name: string): Cluster<M> {
     return this.#hosts.named(name).cluster
   }
 
+  /** @internal The member of a host's current or last process. Undefined if its program has started none. */
+  memberOf(name: string): HostMember<M> | undefined {
+    return this.#hosts.named(name).current.member
+  }
+
+  /** The output of a host's current or last process, and how it ended. */
+  process(name: string): ProcessStatus {
+    return this.#hosts.named(name).current.status
+  }
+
   /**
-   * The service of a host. Throws before its factory has resolved, and after its process has ended. What its methods do is held against
+   * The service of a host, or the exports of its program. Throws before its factory has resolved, and after its process has ended. What its methods do is held against
    * the service, as when it calls them itself.
    */
   service(name: string): S {
@@ -534,11 +546,23 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     host.disk.slow(forMs, byMs)
   }
 
-  /** The member leaves, then its process ends. Does nothing if no process runs. */
+  /**
+   * Sends the process a signal. Its listeners and `leaveOn` act once time passes. Without them Node's default applies at once: most signals
+   * end the process. `SIGSTOP` suspends it until `SIGCONT`. Does nothing if no process runs.
+   */
+  signal(name: string, signal: `SIG${string}`): void {
+    const host = this.#hosts.named(name)
+    checkArguments('signal', { signal })
+    this.#command('signal', `${name} ${signal}`)
+    this.history.signalled(host.machine, signal)
+    host.current.signal(signal)
+  }
+
+  /** The member leaves, then its process ends. A program that listens to `SIGTERM` is sent that instead. Does nothing if no process runs. */
   leave(name: string): void {
     const host = this.#hosts.named(name)
     this.#command('leave', name, { do: 'leave', host: name })
-    host.leave()
+    host.current.leave()
   }
 
   /** Adds a host with a member on it, which starts at once, or with the others. In a partition the host belongs to the rest. */
@@ -553,13 +577,16 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   /**
    * Whether every running host sees exactly the running hosts: all alive, in their present lives, with their present addresses
    * and metadata. Hosts that only observe must see the others so too, and nobody sees them. False before the first run.
+   * Programs without a member are ignored, except for their first 5 s if they are likely to start one.
    */
   converged(): boolean {
-    return this.#begun && this.#agreement.holds()
+    return this.#begun && this.#agreement.holds() && this.#hosts.starting().length === 0
   }
 
   /** In words, why {@link Simulation.converged} is false: who lacks, suspects or still holds whom. */
   why(): string {
+    const starting = this.#hosts.starting()
+    if (starting.length > 0) return `no member has been started yet on ${starting.join(', ')}`
     return this.#begun ? this.#agreement.why() : 'the members start with the first run'
   }
 
@@ -625,7 +652,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
 /** The commands that may spoil what services are doing. One that restarts a process that runs is another. */
 const DISTURBING: ReadonlySet<string> = new Set([
   'partition', 'cut', 'disconnect', 'crash', 'exit', 'vanish', 'leave', 'pause', 'block', 'busy', 'fill the disk of', 'slow down the disk of',
-  'block the service of',
+  'block the service of', 'signal',
 ])
 
 /** A step that is carried out now. */

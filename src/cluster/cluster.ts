@@ -45,6 +45,7 @@ import { checkArguments, type ClusterOptionsInput, type ResolvedOptions, resolve
 import { PendingProbes } from './probes.ts'
 import type { SettledOptions, SettledView } from './settled/types.ts'
 import { SettledViews } from './settled/views.ts'
+import { type Placement, simulatedPlacement } from './simulated.ts'
 import { cutShort, PendingStart, type Started, type StartOptions } from './start.ts'
 import { type ClusterStats, ViewCounters } from './stats.ts'
 import { Admission, View } from './view.ts'
@@ -92,6 +93,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   readonly presence: Presence<P, M>
   readonly #options: ResolvedOptions<M, D>
   readonly #surroundings: Surroundings
+  readonly #placement: Placement | undefined
   readonly #port: Port
   readonly #counters = new ViewCounters()
   readonly #warnings: Warnings
@@ -125,8 +127,10 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   constructor(...args: undefined extends M ? [options?: ClusterOptionsInput<M, D, P>] : [options: ClusterOptionsInput<M, D, P>])
   /** @internal The further arguments are for the simulator and for tests. */
   constructor(options: unknown, surroundings: Surroundings, openPort?: OpenPort)
-  constructor(options: unknown = {}, surroundings: Surroundings = realSurroundings(), openPort?: OpenPort) {
-    this.#options = resolveOptions<M, D>(options)
+  constructor(options: unknown = {}, given?: Surroundings, openPort?: OpenPort) {
+    this.#placement = given === undefined ? simulatedPlacement(options) : undefined
+    const surroundings = given ?? this.#placement?.surroundings ?? realSurroundings()
+    this.#options = resolveOptions<M, D>(this.#placement?.options ?? options)
     this.#surroundings = surroundings
     this.#own = ownMetadata(this.#options.metadata, this.#options.readMetadata)
     this.#warnings = new Warnings(surroundings, (warning) => this.#listeners.tell({ type: 'warning', warning }))
@@ -169,6 +173,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       () => this.#port.post({ type: 'set-keys', keys: ring.state }),
     )
     this.closed = new Promise((resolve) => (this.#resolveClosed = resolve))
+    this.#placement?.onCreate(this)
   }
 
   /** How far it has come in its life: see {@link ClusterState}. */
@@ -293,6 +298,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   async start(options: StartOptions = {}): Promise<Started> {
     if (this.#state !== 'idle') throw this.#wrongState('only an idle one can be started; make a new Cluster')
     const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false } = checkArguments('start', options)
+    this.#placement?.onStart(this)
     const close = (): void => this.#port.post({ type: 'close' })
     const start = (this.#start = new PendingStart(this.#surroundings, signal, close))
     this.#state = 'starting'

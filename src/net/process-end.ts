@@ -38,6 +38,7 @@ type Leave = (ends: boolean) => Promise<unknown>
 /** One signal, and what comes before it takes effect. */
 class HeardSignal {
   readonly #signal: LeaveSignal
+  readonly #beforeRaise: () => void
   /** Bound: the clusters that run in this process. */
   readonly #leaves = new Set<Leave>()
   #stopListening: (() => void) | undefined
@@ -45,7 +46,8 @@ class HeardSignal {
   #ending = false
   readonly #heard = marked(() => void this.#end())
 
-  constructor(signal: LeaveSignal) {
+  constructor(signal: LeaveSignal, beforeRaise: () => void) {
+    this.#beforeRaise = beforeRaise
     this.#signal = signal
   }
 
@@ -87,7 +89,7 @@ class HeardSignal {
     stopIntercepting?.()
     this.#ending = false
     this.#listen()
-    if (ends) endBy(this.#signal)
+    if (ends) endBy(this.#signal, this.#beforeRaise)
   }
 }
 
@@ -98,26 +100,33 @@ const FIRST_PROCESS = 1
 const ENDED_BY_SIGNAL = 128
 
 /** On Windows a process cannot send itself most of them. */
-function endBy(signal: LeaveSignal): void {
+function endBy(signal: LeaveSignal, beforeRaise: () => void): void {
   const cannotRaise = process.platform === 'win32' || (process.pid === FIRST_PROCESS && process.listenerCount(signal) === 0)
   if (cannotRaise) process.exit(ENDED_BY_SIGNAL + constants.signals[signal])
   // Node emits no `exit` then. What is left are clusters that did not ask for the signal.
-  exiting()
+  beforeRaise()
   process.kill(process.pid, signal)
   // A remaining listener gets the signal only if the event loop polls once more.
   setImmediate(() => setImmediate(() => {}))
 }
 
-/** Key: the signal. Bound: the signals that there are. */
-const signals = new Map<LeaveSignal, HeardSignal>()
+/** The signal handling of one process, real or simulated. */
+export interface SignalState {
+  /** Key: the signal. Bound: the signals that there are. */
+  readonly signals: Map<LeaveSignal, HeardSignal>
+  /** Runs the exit hooks. */
+  readonly beforeRaise: () => void
+}
+
+const realState: SignalState = { signals: new Map(), beforeRaise: exiting }
 
 /**
  * Calls `leave` at the first of these signals. When all clusters have left, the process ends by that signal, as it would have
  * without them; if somebody else listened to it, that is theirs to decide. Returns how to take it back.
  */
-export function onSignal(named: readonly LeaveSignal[], leave: Leave): () => void {
+export function onSignal(named: readonly LeaveSignal[], leave: Leave, { signals, beforeRaise }: SignalState = realState): () => void {
   const heard = [...new Set(named)].map((signal) => {
-    const known = signals.get(signal) ?? new HeardSignal(signal)
+    const known = signals.get(signal) ?? new HeardSignal(signal, beforeRaise)
     signals.set(signal, known)
     known.add(leave)
     return known

@@ -1,0 +1,94 @@
+/**
+ * Gives each simulated process its own `process`, and each program its own `console`. The methods of the real process are patched
+ * too, for modules that all hosts share and that hold a reference to it.
+ */
+import { EventEmitter } from 'node:events'
+import { readFileSync } from 'node:fs'
+import realProcess from 'node:process'
+import { parseEnv } from 'node:util'
+import { PLACE_CLUSTER } from '../../../src/cluster/simulated.ts'
+import { isUncatchable } from '../../process/signals.ts'
+import { provideProcesses } from '../../service/node.ts'
+import { answer, presentNode, type SimulatedNode } from '../answers.ts'
+import { createConsole } from './console.ts'
+import { perProcessGlobal } from './globals.ts'
+import { Lifecycle } from './lifecycle.ts'
+import { define } from './object.ts'
+
+const ADDING = ['on', 'once', 'addListener', 'prependListener', 'prependOnceListener']
+const EMITTER_METHODS = [
+  ...ADDING, 'off', 'removeListener', 'removeAllListeners', 'listeners', 'rawListeners', 'listenerCount', 'eventNames',
+  'setMaxListeners', 'getMaxListeners',
+]
+
+/** Node may emit these in a host's async context, and the listeners of the real process must get them. */
+const REAL_EVENTS: ReadonlySet<unknown> = new Set(['uncaughtException', 'uncaughtExceptionMonitor', 'unhandledRejection', 'exit', 'beforeExit'])
+
+const lifecycles = new WeakMap<SimulatedNode, Lifecycle>()
+
+export function patchProcess(): void {
+  provideProcesses((node) => lifecycleOf(node as SimulatedNode))
+  perProcessGlobal('process', (node) => lifecycleOf(node).object)
+  perProcessGlobal('console', (node) => (isProgram(node) ? createConsole(lifecycleOf(node).object) : undefined))
+  Reflect.set(globalThis, PLACE_CLUSTER, (options: unknown) => presentNode()?.host.control.place(options))
+  patchEvents()
+  answer(realProcess, 'kill', (node, [pid, signal]) => lifecycleOf(node).kill(pid, signal))
+  answer(realProcess, 'hasUncaughtExceptionCaptureCallback', (node) => lifecycleOf(node).capture !== undefined)
+  answer(realProcess, 'setUncaughtExceptionCaptureCallback', (node, [callback]: [Lifecycle['capture'] | null]) => {
+    lifecycleOf(node).capture = callback ?? undefined
+  })
+}
+
+function isProgram({ host }: SimulatedNode): boolean {
+  return host.control.program !== undefined
+}
+
+function lifecycleOf(node: SimulatedNode): Lifecycle {
+  const known = lifecycles.get(node)
+  if (known !== undefined) return known
+  const lifecycle = new Lifecycle(node)
+  lifecycles.set(node, lifecycle)
+  if (isProgram(node)) define(lifecycle.object, programMethods(node, lifecycle))
+  return lifecycle
+}
+
+function programMethods({ host, name }: SimulatedNode, lifecycle: Lifecycle): object {
+  // Only an exception keeps the caller from going on. Errors of an ended process are ignored.
+  const unwinding = (end: (code?: number) => void) => (code?: number): never => {
+    end(code)
+    throw new Error(`the process of ${name} has ended`)
+  }
+  return {
+    exit: unwinding((code) => lifecycle.exit(code)),
+    reallyExit: unwinding((code) => host.control.exited(code ?? 0)),
+    abort: unwinding(() => host.control.killed('SIGABRT')),
+    getBuiltinModule: (id: string): unknown => {
+      const global = /^(?:node:)?(process|console)$/.exec(id)?.[1]
+      return global === undefined ? realProcess.getBuiltinModule(id) : Reflect.get(globalThis, global)
+    },
+    loadEnvFile: (path = '.env'): void => {
+      for (const [key, value] of Object.entries(parseEnv(readFileSync(path, 'utf8')))) lifecycle.object.env[key] ??= value
+    },
+  }
+}
+
+function patchEvents(): void {
+  for (const name of EMITTER_METHODS) {
+    answer(realProcess, name, (node, given) => {
+      if (ADDING.includes(name) && isUncatchable(given[0])) {
+        throw Object.assign(new Error('uv_signal_start EINVAL'), { code: 'EINVAL', errno: -22, syscall: 'uv_signal_start' })
+      }
+      return Reflect.apply(Reflect.get(EventEmitter.prototype, name), lifecycleOf(node).object, given)
+    })
+  }
+  answer(realProcess, 'emit', (node, given: [string, ...unknown[]], _, original) => {
+    const [event, detail] = given
+    if (REAL_EVENTS.has(event)) return original(...given)
+    if (event === 'warning') {
+      if (isProgram(node)) node.write(2, `(node:${node.host.control.pid}) ${String(detail)}\n`)
+      else original(...given)
+    }
+    const events: EventEmitter = lifecycleOf(node).object
+    return events.emit(...given)
+  })
+}

@@ -1,0 +1,112 @@
+/** Node's rules for the lifetime of a process: signals, uncaught errors, an empty event loop and exit. */
+import type { EventEmitter } from 'node:events'
+import { inspect, types } from 'node:util'
+import { SIGNALS } from '../../process/signals.ts'
+import type { NodeProcess } from '../../service/node.ts'
+import type { SimulatedNode } from '../answers.ts'
+import { loadProgram } from '../modules/index.ts'
+import { createProcessObject } from './object.ts'
+
+const UNSETTLED_TOP_LEVEL_AWAIT = 13
+const EXIT_CODE_MASK = 0xff
+
+export class Lifecycle implements NodeProcess {
+  readonly object: NodeJS.Process
+  /** Set by `process.setUncaughtExceptionCaptureCallback`. */
+  capture: ((error: unknown) => void) | undefined
+  readonly #node: SimulatedNode
+  readonly #events: EventEmitter
+  #isLoading = false
+  #isExiting = false
+  #isCheckDue = false
+  #hasWorked = false
+
+  constructor(node: SimulatedNode) {
+    this.#node = node
+    this.#events = this.object = createProcessObject(node)
+  }
+
+  async load(entry: URL): Promise<unknown> {
+    this.#node.host.process.onIdle = () => this.#onIdle()
+    this.#isLoading = true
+    this.#onIdle()
+    try {
+      return await loadProgram(this.#node, entry)
+    } finally {
+      this.#isLoading = false
+    }
+  }
+
+  listensTo(signal: string): boolean {
+    return this.#node.host.run(() => this.#events.listenerCount(signal) > 0)
+  }
+
+  deliver(signal: string): void {
+    this.#node.host.run(() => this.#node.soon(() => this.#events.emit(signal, signal, SIGNALS.indexOf(signal) + 1)))
+  }
+
+  handle(cause: unknown, origin: string, promise: Promise<unknown> | undefined): boolean {
+    if (promise !== undefined && this.#events.emit('unhandledRejection', cause, promise)) return true
+    const error = promise === undefined ? cause : rejectionError(cause)
+    this.#events.emit('uncaughtExceptionMonitor', error, origin)
+    if (this.capture === undefined) return this.#events.emit('uncaughtException', error, origin)
+    this.capture(error)
+    return true
+  }
+
+  exit(code?: unknown): void {
+    const { host } = this.#node
+    if (host.process.ended) return
+    if (code !== undefined) Reflect.set(this.object, 'exitCode', code)
+    if (!this.#isExiting) {
+      this.#isExiting = true
+      host.process.runExitHooks()
+      host.call(() => this.#events.emit('exit', this.#exitCode))
+    }
+    host.control.exited(this.#exitCode & EXIT_CODE_MASK)
+  }
+
+  /** `process.kill`: a host has no other process to send a signal to. */
+  kill(pid: unknown, signal: unknown = 'SIGTERM'): true {
+    const { control } = this.#node.host
+    if (!Number.isInteger(Number(pid))) throw Object.assign(new TypeError('The "pid" argument must be of type number'), { code: 'ERR_INVALID_ARG_TYPE' })
+    const name = SIGNALS.find((each, index) => signal === each || signal === index + 1)
+    if (name === undefined && signal !== 0) throw Object.assign(new TypeError(`Unknown signal: ${String(signal)}`), { code: 'ERR_UNKNOWN_SIGNAL' })
+    // The parent exists, and ignores signals as init does.
+    if (Number(pid) === this.object.ppid) return true
+    const isOwn = [control.pid, -control.pid, 0].includes(Number(pid))
+    if (!isOwn) throw Object.assign(new Error('kill ESRCH'), { code: 'ESRCH', errno: -3, syscall: 'kill' })
+    if (name !== undefined) control.signal(name)
+    return true
+  }
+
+  get #exitCode(): number {
+    return Number(this.object.exitCode ?? 0)
+  }
+
+  #onIdle(): void {
+    this.#hasWorked = true
+    this.#checkSoon()
+  }
+
+  /** In an event of its own, because pending promises may still start more work. */
+  #checkSoon(): void {
+    if (this.#isCheckDue) return
+    this.#isCheckDue = true
+    this.#node.host.after(0, () => this.#check())
+  }
+
+  #check(): void {
+    this.#isCheckDue = false
+    if (!this.#node.host.process.idle) return
+    if (!this.#hasWorked) return this.exit(this.object.exitCode ?? (this.#isLoading ? UNSETTLED_TOP_LEVEL_AWAIT : undefined))
+    this.#hasWorked = false
+    this.#checkSoon()
+    this.#events.emit('beforeExit', this.#exitCode)
+  }
+}
+
+function rejectionError(reason: unknown): unknown {
+  if (types.isNativeError(reason) || reason instanceof Error) return reason
+  return Object.assign(new Error(`A promise was rejected with ${inspect(reason)}, and nothing handled it`), { code: 'ERR_UNHANDLED_REJECTION' })
+}

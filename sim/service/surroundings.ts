@@ -1,0 +1,103 @@
+/** The surroundings of a cluster that shares its process with the user's code. */
+import type { Surroundings, Transport, TransportHandlers } from '../../src/surroundings.ts'
+import type { Threads } from '../../src/thread/link.ts'
+import type { VirtualProcess } from '../process/process.ts'
+import { type CodeOwner, runAs, runnerHere } from './outside.ts'
+
+type Complete = Required<Surroundings> & { readonly startThread: NonNullable<Threads['startThread']> }
+
+/** Calls what the cluster of a service has to do, as code of that service. */
+type Call = (then: () => void) => void
+
+/**
+ * The surroundings of a cluster that shares its process with a service. The service's handlers on that cluster are called from
+ * the cluster's timers and socket, so those calls are attributed to the service: if a handler throws or uses something outside
+ * the virtual world, the host is known. An `AsyncLocalStorage` holds there what it held where the cluster was started, as with a real
+ * socket, and not what it holds where the test lets time pass.
+ */
+export function sharedSurroundings(process: VirtualProcess, service: CodeOwner): Complete {
+  let call: Call = (then) => runAs(service, then)
+  return {
+    get watch() {
+      return process.watch
+    },
+    get acquaint() {
+      return process.acquaint
+    },
+    now: () => process.now(),
+    wallClock: () => process.wallClock(),
+    timer: (afterMs, then) => process.timer(afterMs, () => call(then)),
+    randomness: process.randomness,
+    bind: async (options, handlers) => {
+      call = runnerHere(service)
+      return sharedTransport(await process.bind(options, sharedHandlers(handlers, call)), call)
+    },
+    startThread: (setup, handlers) => {
+      call = runnerHere(service)
+      return process.startThread(setup, { ...handlers, receive: (batch) => call(() => handlers.receive(batch)) })
+    },
+    resolve: (host) => process.resolve(host),
+    advertisable: (host) => process.advertisable(host),
+    owns: (host) => process.owns(host),
+    hostName: () => process.hostName(),
+    atExit: (last) => process.atExit(() => call(last)),
+    onSignal: (signals) => process.onSignal(signals),
+    handedOver: () => process.handedOver(),
+    afterMicrotasks: undefined,
+    uncaught: (error) => service.uncaught(error),
+  }
+}
+
+function sharedHandlers(handlers: TransportHandlers, call: Call): TransportHandlers {
+  return {
+    datagram: (from, bytes) => call(() => handlers.datagram(from, bytes)),
+    trouble: (trouble) => call(() => handlers.trouble(trouble)),
+  }
+}
+
+/** `Required`, so that no optional method of a transport is missing: with one missing, a service would change the run. */
+function sharedTransport(transport: Transport, call: Call): Required<Transport> {
+  /** By callback: its wrapper, always the same, as a callback that waits twice is called once. Bound: the driver's callbacks. */
+  const waiting = new Map<() => void, () => void>()
+  const shared = (then: () => void): (() => void) => {
+    const known = waiting.get(then) ?? (() => call(then))
+    waiting.set(then, known)
+    return known
+  }
+  return {
+    bound: transport.bound,
+    send: (to, bytes, message) => transport.send(to, bytes, message),
+    waits: (then) => transport.waits?.(shared(then)) ?? false,
+    sendConnected: (to, bytes, refused) => transport.sendConnected(to, bytes, () => call(refused)),
+    whenDrained: (then) => transport.whenDrained(() => call(then)),
+    close: () => transport.close(),
+  }
+}
+
+/** The same surroundings, whose timers, socket and thread keep the process alive unless they are unref'd. */
+export function keepingAlive(inner: Complete, process: VirtualProcess): Complete {
+  const hold = ({ unref }: { readonly unref: boolean }): (() => void) => (unref ? () => {} : process.hold())
+  return {
+    ...inner,
+    timer(afterMs, callback, options) {
+      const release = hold(options)
+      const timer = inner.timer(afterMs, releasing(release, callback), options)
+      return { cancel: releasing(release, () => timer.cancel()) }
+    },
+    async bind(options, handlers) {
+      const transport = await inner.bind(options, handlers)
+      return { ...transport, close: releasing(hold(options), () => transport.close()) }
+    },
+    startThread(setup, handlers) {
+      process.reserveThread().whenEnded(hold(setup.options))
+      return inner.startThread(setup, handlers)
+    },
+  }
+}
+
+function releasing<Result>(release: () => void, callback: () => Result): () => Result {
+  return () => {
+    release()
+    return callback()
+  }
+}

@@ -1,0 +1,157 @@
+/** One process of a host, from its start to its end: what plain members, services and programs have in common. */
+import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { Placement } from '../../src/cluster/simulated.ts'
+import type { FaultKind } from '../kernel/faults.ts'
+import type { Machine } from '../machine/machine.ts'
+import { VirtualProcess, type World } from '../process/process.ts'
+import { defaultAction } from '../process/signals.ts'
+import type { ProcessControl, ResolvedProgram } from '../service/node.ts'
+import { runWatchedAs } from '../service/outside.ts'
+import type { ProcessStatus } from '../service/program.ts'
+import type { HostedService, Services } from '../service/services.ts'
+import type { HostMember } from './host-member.ts'
+import type { Observations } from './observations.ts'
+
+/** How a process ended, or that it is about to. */
+export type Ending = 'crashed' | 'exited' | 'vanished' | 'restarted' | 'left' | 'closed'
+
+/** Key: how a command can end a process at once. A run that is over closes what still runs. */
+const FAULT_OF_ENDING: Readonly<Record<Exclude<Ending, 'left'>, FaultKind | undefined>> = {
+  crashed: 'crash', exited: 'exit', vanished: 'vanish', restarted: 'crash', closed: undefined,
+}
+
+/** Above the highest pid of Linux, so that none is that of a real process. */
+const FIRST_PID = 5_000_000
+const PIDS_PER_HOST = 1000
+
+/** Shared by all processes of a simulation. */
+export interface HostContext<M> {
+  readonly world: World
+  readonly observations: Observations<M>
+  readonly services: Services<M, unknown>
+  /** Called when a process has gained a member, or has been replaced. */
+  onMembersChanged(): void
+}
+
+export abstract class HostProcess<M> implements ProcessControl {
+  readonly process: VirtualProcess
+  readonly pid: number
+  readonly program: ResolvedProgram | undefined
+  /** The host's member, then any others that must agree with it. */
+  members: readonly HostMember<M>[] = []
+  startedMs: number | undefined
+  ending: Ending | undefined
+  protected readonly context: HostContext<M>
+  protected readonly machine: Machine
+  /** Undefined for a plain member. */
+  protected readonly service: HostedService<M, unknown> | undefined
+  #exitCode: number | undefined
+  #signal: string | undefined
+  /** Present while a signal has stopped the process. */
+  #resume: (() => void) | undefined
+
+  /** `count` numbers the processes of the machine. */
+  constructor(context: HostContext<M>, machine: Machine, count: number, program?: ResolvedProgram) {
+    this.context = context
+    this.machine = machine
+    this.program = program
+    this.pid = FIRST_PID + PIDS_PER_HOST * machine.number + count
+    this.process = new VirtualProcess(context.world, machine, count)
+    this.service = context.services.open(this.process, count, this)
+  }
+
+  abstract get cluster(): Cluster<M>
+  abstract get running(): boolean
+  /** Shuts the process down gracefully. */
+  abstract leave(): void
+  abstract write(fd: 1 | 2, text: string): void
+  abstract place(options: unknown): Placement | undefined
+  abstract isInterruptedStart(error: unknown): boolean
+  protected abstract run(): void
+
+  get member(): HostMember<M> | undefined {
+    return this.members[0]
+  }
+
+  get started(): boolean {
+    return this.startedMs !== undefined
+  }
+
+  get status(): ProcessStatus {
+    const running = this.started && !this.process.ended
+    return { pid: this.pid, running, exitCode: this.#exitCode, signal: this.#signal, stdout: '', stderr: '' }
+  }
+
+  start(): void {
+    if (this.started || this.ending !== undefined) return
+    this.startedMs = this.process.scheduler.nowMs
+    this.run()
+  }
+
+  /** Ends the process at once. Only one that exits tells others. Does nothing if it has ended. */
+  end(ending: Exclude<Ending, 'left'>): void {
+    const { process, service } = this
+    if (process.ended) return
+    this.#noteEnding(ending)
+    if (ending === 'exited') {
+      // A stalled event loop runs no exit listeners.
+      if (service?.nodeProcess !== undefined && !process.standstill.active) return runWatchedAs(service, () => service.nodeProcess?.exit())
+      this.#exitCode = 0
+      process.exit()
+    } else if (ending !== 'closed') {
+      this.#signal = 'SIGKILL'
+    }
+    // A simulation that is over ends the processes that still run, and that is not part of the run.
+    if (ending === 'closed') process.end()
+    else this.#finish(ending)
+  }
+
+  exited(code: number): void {
+    if (this.process.ended) return
+    this.#noteEnding('exited')
+    this.#exitCode = code
+    if (this.program !== undefined) this.process.did(`exits with code ${code}`)
+    this.#finish(code === 0 ? 'exited' : `exited with code ${code}`)
+  }
+
+  killed(signal: string): void {
+    if (this.process.ended) return
+    this.#noteEnding('crashed')
+    this.#signal = signal
+    this.process.did(`ends by ${signal}`)
+    this.#finish(`ended by ${signal}`)
+  }
+
+  signal(signal: string): void {
+    if (this.process.ended) return
+    if (signal === 'SIGCONT') this.#continue()
+    const nodeProcess = this.service?.nodeProcess
+    const isHandled = nodeProcess?.listensTo(signal) === true
+    if (isHandled) nodeProcess.deliver(signal)
+    if (this.process.leaveOn.includes(signal)) return this.leave()
+    const action = isHandled ? 'ignore' : defaultAction(signal)
+    if (action === 'terminate') this.killed(signal)
+    if (action === 'stop') this.#resume ??= this.process.suspend()
+  }
+
+  #continue(): void {
+    this.#resume?.()
+    this.#resume = undefined
+  }
+
+  #noteEnding(ending: Exclude<Ending, 'left'>): void {
+    if (this.ending === ending) return
+    this.ending = ending
+    const fault = FAULT_OF_ENDING[ending]
+    // A program that finishes without a member is no fault, and must not excuse one to the checkers.
+    const isOrderly = this.program !== undefined && ending === 'exited' && this.members.every(({ cluster }) => cluster.state === 'closed')
+    const { faults, scheduler: { nowMs } } = this.context.world
+    if (fault !== undefined && !isOrderly) faults.note(fault, nowMs, this.machine.name, nowMs)
+  }
+
+  #finish(how: string): void {
+    this.process.end()
+    this.#continue()
+    this.context.observations.ended(this.machine, how)
+  }
+}

@@ -1,0 +1,113 @@
+/** A process that runs the user's entry file. It creates its own clusters, if any, and outlives them. */
+import { isObject } from '../../src/checks.ts'
+import type { Cluster } from '../../src/cluster/cluster.ts'
+import { type ClusterOptions, normalizeOptions } from '../../src/cluster/options.ts'
+import type { Placement } from '../../src/cluster/simulated.ts'
+import { cutShort } from '../../src/cluster/start.ts'
+import type { RollcallError } from '../../src/errors.ts'
+import { onSignal, type SignalState } from '../../src/net/process-end.ts'
+import { SimulationError } from '../kernel/errors.ts'
+import type { ResolvedProgram } from '../service/node.ts'
+import { Output } from '../service/output.ts'
+import { runAs } from '../service/outside.ts'
+import type { ProcessStatus } from '../service/program.ts'
+import type { HostedService } from '../service/services.ts'
+import { keepingAlive, sharedSurroundings } from '../service/surroundings.ts'
+import { HostMember } from './host-member.ts'
+import { HostProcess } from './host-process.ts'
+import { notingSeeds } from './options.ts'
+
+export class ProgramProcess<M> extends HostProcess<M> {
+  declare readonly program: ResolvedProgram
+  declare protected readonly service: HostedService<M, unknown>
+  readonly #stdout = new Output((line) => this.context.observations.printed(this.machine, line))
+  readonly #stderr = new Output((line) => this.context.observations.printed(this.machine, line))
+  readonly #signals: SignalState = { signals: new Map(), beforeRaise: () => this.process.runExitHooks() }
+  #lastCreated: Cluster<M> | undefined
+
+  get cluster(): Cluster<M> {
+    const cluster = this.member?.cluster ?? this.#lastCreated
+    if (cluster === undefined) throw new SimulationError('SIMULATION_STATE', `the program of ${this.machine.name} has not created a Cluster`)
+    return cluster
+  }
+
+  get running(): boolean {
+    return this.started && !this.process.ended
+  }
+
+  override get status(): ProcessStatus {
+    return { ...super.status, stdout: this.#stdout.text, stderr: this.#stderr.text }
+  }
+
+  /** A program that does not listen to SIGTERM is treated as if it had `leaveOn`. */
+  leave(): void {
+    if (this.member === undefined || this.service.nodeProcess?.listensTo('SIGTERM') === true) return this.signal('SIGTERM')
+    this.process.hold()
+    this.process.timer(0, () => runAs(this.service, () => {
+      void Promise.all(this.members.map(({ cluster }) => cluster.leave())).then(() => this.killed('SIGTERM'))
+    }))
+  }
+
+  write(fd: 1 | 2, text: string): void {
+    const output = fd === 1 ? this.#stdout : this.#stderr
+    if (!this.process.ended) output.write(text)
+  }
+
+  /** By code and message, because the program may have its own copy of the error classes. */
+  isInterruptedStart(error: unknown): boolean {
+    const { code, message } = Object(error) as Partial<RollcallError>
+    return code === 'ROLLCALL_NAME_TAKEN' || message === cutShort('leave').message
+  }
+
+  place(given: unknown): Placement {
+    const { world, observations } = this.context
+    const seeds: string[] = []
+    const options = isObject(given) ? notingSeeds(given as ClusterOptions<M>, seeds) : given
+    const surroundings = { ...keepingAlive(sharedSurroundings(this.process, this.service), this.process) }
+    surroundings.onSignal = (signals, leave) => {
+      // The test may start or close the cluster, and the listeners belong to the program all the same.
+      const remove = runAs(this.service, () => onSignal(signals, leave, this.#signals))
+      return () => runAs(this.service, remove)
+    }
+    return {
+      options,
+      surroundings,
+      onCreate: (cluster: Cluster<M>) => void (this.#lastCreated = cluster),
+      onStart: (cluster: Cluster<M>) => {
+        const member = new HostMember(world, observations, this, cluster, normalizeOptions(options as ClusterOptions<M>) as ClusterOptions<M>)
+        if (!this.process.ended) this.#add(member, seeds)
+        surroundings.watch = member === this.member ? this.process.watch : undefined
+      },
+    }
+  }
+
+  protected run(): void {
+    this.context.observations.memberless(this.machine)
+    this.process.whenEnded(() => {
+      this.#stdout.flush()
+      this.#stderr.flush()
+    })
+    this.service.load(this.program.entry)
+  }
+
+  #add(member: HostMember<M>, seeds: readonly string[]): void {
+    const open = this.members.filter(({ cluster }) => cluster.state !== 'closed')
+    if (this.member === undefined || !open.includes(this.member)) {
+      this.members = [member, ...open]
+      member.watch(seeds)
+      this.context.observations.started(this.machine, member.tag, member.observes)
+      void member.cluster.closed.then((reason) => this.#closed(member, reason))
+    } else if (member.hasThread) {
+      this.service.refuse('thread: true for a second Cluster that runs beside the first', 'run the second one inline, or on a host of its own')
+    } else if (member.tag === this.member.tag) {
+      this.members = [...open, member]
+    }
+    this.context.onMembersChanged()
+  }
+
+  #closed(member: HostMember<M>, reason: RollcallError | undefined): void {
+    if (this.process.ended) return
+    this.context.observations.closed(this.machine, reason)
+    if (member === this.member) this.context.observations.memberless(this.machine)
+  }
+}
