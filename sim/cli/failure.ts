@@ -3,18 +3,14 @@ import { mkdtempSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { causeText } from '../../src/errors.ts'
-import { drawLines } from '../kernel/random.ts'
-import { reportHtml } from '../report/html.ts'
-import { replayCommand, scenarioFile, scenarioText, serviceArgument } from '../scenario/parse.ts'
-import { play, type PlayOptions } from '../play/play.ts'
+import { replayCommand, scenarioFile, scenarioText } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
-import { failsLike, isLike, shrink } from '../play/shrink.ts'
-import type { Simulation } from '../simulation/simulation.ts'
-import { TwoTraces } from '../simulation/twice.ts'
+import { isLike, shrink } from '../play/shrink.ts'
 import { DETERMINISM } from './campaign.ts'
-import { failureLines, sentencesOf } from './report.ts'
-import { shownTo } from './service.ts'
+import { localReplayer, type Replayer } from './replayer.ts'
+import { failureLines, hintLines, sentencesOf } from './report.ts'
 import { counted, wrapped } from '../../src/cli/text.ts'
+import { replayArguments } from './user-code.ts'
 import { type Examined, worldOf, type Worlds } from './worlds.ts'
 
 /** A failure that was investigated. */
@@ -33,21 +29,21 @@ export interface Finding {
 }
 
 /**
- * Plays a failed world again in this thread, makes it smaller while it still fails, and writes it to a file in the folder: by default a
- * new one. An interruption ends the search, with what it has found by then. `options` are those of the worlds' service.
+ * Plays a failed world again, makes it smaller while it still fails, and writes it to a file in the folder: by default a
+ * new one. An interruption ends the search, with what it has found by then.
  */
 export async function investigated(
-  examined: Examined, worlds: Worlds, folder?: string, signal?: AbortSignal, options: PlayOptions<unknown> = {},
+  examined: Examined, worlds: Worlds, folder?: string, signal?: AbortSignal, replayer: Replayer = localReplayer(),
 ): Promise<Finding> {
   const whole = worldOf(worlds, examined)
-  const { scenario, note } = await smaller(examined, whole, signal, options)
+  const { scenario, note } = await smaller(examined, whole, signal, replayer)
   try {
     const file = join(folder ?? mkdtempSync(join(tmpdir(), 'rollcall-')), scenarioFile(scenario))
     writeFileSync(file, scenarioText(scenario))
     const drawn = scenario === whole ? null : file.replace(/\.json$/, '-drawn.json')
     if (drawn !== null) writeFileSync(drawn, scenarioText(whole))
     const html = examined.traceHash === '' ? null : file.replace(/\.json$/, '.html')
-    if (html !== null) writeFileSync(html, await reportOf(scenario, options, worlds.service))
+    if (html !== null) writeFileSync(html, await replayer.report(scenario))
     return { examined, scenario, note, file, drawn, html }
   } catch (error) {
     // The finding of a night must not be lost because a disk is full.
@@ -55,54 +51,34 @@ export async function investigated(
   }
 }
 
-/** Plays it once more. */
-async function reportOf(scenario: Scenario, options: PlayOptions<unknown>, service: string | undefined): Promise<string> {
-  let played: Simulation<unknown> | undefined
-  await play(scenario, shownTo((sim) => (played = sim), options))
-  return played === undefined ? '' : reportHtml(Object.assign(played.history, { service }))
-}
-
 async function smaller(
-  { outcome, traceHash }: Examined, scenario: Scenario, signal: AbortSignal | undefined, options: PlayOptions<unknown>,
+  { outcome, traceHash }: Examined, scenario: Scenario, signal: AbortSignal | undefined, replayer: Replayer,
 ): Promise<Pick<Finding, 'scenario' | 'note'>> {
   // What ended its worker would end this thread too.
   if (outcome.ok || traceHash === '') return { scenario, note: 'Not replayed, as it killed its worker.' }
-  const report = outcome.checker === DETERMINISM ? undefined : await play(scenario, options)
+  const report = outcome.checker === DETERMINISM ? undefined : await replayer.play(scenario)
   if (report?.traceHash !== traceHash || !isLike(report.outcome, outcome)) {
-    return { scenario, note: `NOT DETERMINISTIC: the same seed gives different runs. ${await comparedTwice(scenario, options)}` }
+    return { scenario, note: `NOT DETERMINISTIC: the same seed gives different runs. ${await replayer.compare(scenario)}` }
   }
   if (signal?.aborted === true) return { scenario, note: 'Not shrunk, as the swarm was interrupted.' }
-  const fails = failsLike(outcome, options)
-  const shrunk = await shrink(scenario, (one) => signal?.aborted !== true && fails(one))
+  const fails = async (candidate: Scenario): Promise<boolean> => isLike((await replayer.play(candidate)).outcome, outcome)
+  const shrunk = await shrink(scenario, (one) => one === scenario || (signal?.aborted !== true && fails(one)))
   const [before, after] = [scenario, shrunk.scenario].map(({ members, steps }) => `${counted(members, 'member')} and ${counted(steps.length, 'step')}`)
   return { scenario: shrunk.scenario, note: `Shrunk from ${before} to ${after}; it still fails.` }
 }
 
-/** Plays a scenario twice with its trace, and says in which line the two traces first differ. */
-export async function comparedTwice(scenario: Scenario, options: PlayOptions<unknown> = {}): Promise<string> {
-  const traces = new TwoTraces()
-  const traced = async (listen: (line: string) => void): Promise<{ readonly hash: string; readonly draws: readonly string[] }> => {
-    let played: Simulation<unknown> | undefined
-    const { traceHash: hash } = await play(scenario, shownTo((sim) => (played = sim.on('trace', listen)), options))
-    return { hash, draws: drawLines(played?.draws ?? []) }
-  }
-  const first = await traced((line) => traces.first(line))
-  const second = await traced((line) => traces.second(line))
-  if (first.hash === second.hash) return `Two more runs, in one thread, are identical: ${first.hash}.`
-  return `Two more runs (${first.hash}, then ${second.hash}) differ ${traces.where(first.draws, second.draws)}`
-}
-
-/** `program`: how the program is called. `service`: the file of the user's, if it was one that failed. */
+/** `program`: how the program is called. */
 export function findingLines(
-  { examined: { outcome, seed, without }, scenario, note, file, drawn, html }: Finding, program: string, width: number, service?: string,
+  { examined: { outcome, seed, without }, scenario, note, file, drawn, html }: Finding, program: string, width: number, worlds: Worlds = {},
 ): readonly string[] {
   if (outcome.ok) return []
-  const command = (played: string | null): string => replayCommand(scenario, played ?? undefined, program) + serviceArgument(service)
+  const command = (played: string | null): string => replayCommand(scenario, played ?? undefined, program) + replayArguments(worlds)
   return [
     ...failureLines(`seed ${seed}${without === undefined ? '' : ` without ${without}`}, `, outcome, width),
+    ...hintLines(outcome, worlds, width),
     '',
     ...wrapped(note, width, 2),
-    ...sentencesOf(scenario).flatMap((sentence) => wrapped(`  ${sentence}`, width, 2)),
+    ...sentencesOf(scenario, worlds.runsPrograms).flatMap((sentence) => wrapped(`  ${sentence}`, width, 2)),
     '',
     // Not wrapped, as both are meant to be copied.
     ...(file === null ? [`Write this to ${scenarioFile(scenario)}, and replay it with the command below:`, '', scenarioText(scenario)] : ['To replay it:']),

@@ -1,21 +1,28 @@
 /** What is told of a run: a timeline of what was done to the cluster and what its members saw, then measurements, then the verdict. */
+import { escapedLines } from '../../src/characters.ts'
 import { bounds, type Bounds } from '../../src/cluster/bounds.ts'
 import { toldOf } from './deprecated/json-output.ts'
+import { DISCOVERY_HINT } from './entry-file.ts'
+import type { UserCode } from './user-code.ts'
+import { DISCOVERY } from '../play/checks/program-convergence.ts'
+import type { History } from '../report/history.ts'
 import { shortened } from '../report/words.ts'
 import type { PlayFailure, PlayReport } from '../play/report.ts'
 import { needsFinalHeal } from '../scenario/final-heal.ts'
 import { hostsOf, type Scenario } from '../scenario/scenario.ts'
-import { describeScenario, enumerated, linkFaultNouns, onlyBeginsQuiet } from '../scenario/sentences.ts'
+import { enumerated, linkFaultNouns, onlyBeginsQuiet, scenarioLines } from '../scenario/sentences.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import { columns, counted, duration, grouped, wrapped } from '../../src/cli/text.ts'
 
 /** Everything about one run. */
-export interface Run {
+export interface Run extends UserCode {
   readonly scenario: Scenario
   readonly report: PlayReport
   readonly timeline: Timeline
   /** Real time. */
   readonly tookMs: number
+  /** What programs printed. Present only if hosts ran programs, whose settings the scenario does not know. */
+  readonly output?: Pick<History, 'hosts' | 'words'> | undefined
 }
 
 /**
@@ -82,7 +89,7 @@ export class Timeline {
 /** `chart` is the picture of the run. */
 export function runLines(run: Run, chart: readonly string[], width: number): readonly string[] {
   const { scenario, report: { outcome, faults, convergedAfterMs, ratio = 0, boundMs, endedAtMs, traceHash }, tookMs } = run
-  const [opening = ''] = sentencesOf(scenario)
+  const [opening = ''] = sentencesOf(scenario, run.output !== undefined)
   const counts = Object.entries(faults).map(([kind, times]) => `${kind} ${grouped(times)}`)
   const convergence = convergedAfterMs === undefined ? `not within the bound of ${duration(boundMs)}`
     : `${duration(convergedAfterMs)} after the last fault, ${Number((100 * ratio).toPrecision(2))}% of the bound of ${duration(boundMs)}`
@@ -90,10 +97,11 @@ export function runLines(run: Run, chart: readonly string[], width: number): rea
     wrapped(opening, width, 2),
     chart,
     timelineLines(run, width),
+    outputLines(run, width),
     detectionLines(run, width),
     trafficLines(run),
     wrapped(`Faults: ${counts.join(', ') || 'none'}.${isAlone(scenario) ? '' : `\nConvergence: ${convergence}.`}`, width, 2),
-    outcome.ok ? [] : failureLines('', outcome, width),
+    outcome.ok ? [] : [...failureLines('', outcome, width), ...hintLines(outcome, run, width)],
     wrapped(`${outcome.ok ? 'Passed: all checks held. ' : ''}Played ${duration(endedAtMs)} in ${duration(tookMs)}.\ntrace hash ${traceHash}`, width),
   ]
   return paragraphs.filter((lines) => lines.length > 0).flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]))
@@ -105,8 +113,8 @@ function isAlone(scenario: Scenario): boolean {
 }
 
 /** The sentences of a scenario, with ranges in place of long lists of hosts. */
-export function sentencesOf(scenario: Scenario): readonly string[] {
-  return describeScenario(scenario).split('\n').map(shortened)
+export function sentencesOf(scenario: Scenario, runsPrograms = false): readonly string[] {
+  return scenarioLines(scenario, runsPrograms).map(shortened)
 }
 
 /** What failed, with the whole message and the stack of a crash. `where` may name the world. */
@@ -115,22 +123,39 @@ export function failureLines(where: string, { kind, message, stack }: PlayFailur
   return [`FAILED: ${where}${kind}`, ...wrapped(text.replaceAll(/^(?=.)/gm, '  '), width, 4)]
 }
 
+/** The flags that may fix a failure. */
+export function hintLines({ checker }: PlayFailure, { program }: UserCode, width: number): readonly string[] {
+  return checker === DISCOVERY && program !== undefined ? ['', ...wrapped(DISCOVERY_HINT, width)] : []
+}
+
+const MOST_OUTPUT_LINES = 20
+
+function outputLines({ output }: Run, width: number): readonly string[] {
+  if (output === undefined || output.words.length === 0) return []
+  const { hosts, words: all } = output
+  const shown = all.slice(-MOST_OUTPUT_LINES)
+  return [
+    shown.length === all.length ? 'Output:' : `Output, the last ${shown.length} of ${grouped(all.length)} recorded lines (--html has all):`,
+    ...shown.flatMap(({ atMs, host, words }) => wrapped(`${seconds(atMs).padStart(9)}  ${hosts[host]?.name}: ${escapedLines(words)}`, width, 4)),
+  ]
+}
+
 interface Row {
   readonly atMs: number
   readonly time: string
   readonly text: string
 }
 
-function timelineLines({ scenario, report, timeline }: Run, width: number): readonly string[] {
-  const rows = [...stepRows(scenario, report), ...timeline.groups.map(groupRow), ...phaseRows(scenario, report)].toSorted((one, other) => one.atMs - other.atMs)
+function timelineLines({ scenario, report, timeline, output }: Run, width: number): readonly string[] {
+  const rows = [...stepRows(scenario, report, output !== undefined), ...timeline.groups.map(groupRow), ...phaseRows(scenario, report)].toSorted((one, other) => one.atMs - other.atMs)
   const timeWidth = Math.max(...rows.map(({ time }) => time.length))
   const more = timeline.dropped === 0 ? [] : [`${counted(timeline.dropped, 'later group')} of events not shown`]
   return [...rows.flatMap(({ time, text }) => wrapped(`${time.padStart(timeWidth)}  ${text}`, width, time.length + 2)), ...more]
 }
 
 /** What was done to the cluster. What a failure forestalled is left out, and the beginning of the quiet has a line of its own. */
-function stepRows(scenario: Scenario, { endedAtMs }: PlayReport): readonly Row[] {
-  const [, ...sentences] = sentencesOf(scenario)
+function stepRows(scenario: Scenario, { endedAtMs }: PlayReport, runsPrograms: boolean): readonly Row[] {
+  const [, ...sentences] = sentencesOf(scenario, runsPrograms)
   return scenario.steps.flatMap(({ atMs }, index) => {
     if (atMs > endedAtMs || onlyBeginsQuiet(scenario, index)) return []
     return [{ atMs, time: seconds(atMs), text: `> ${sentences[index]?.replace(/^(?:At|From) [^,]+, /, '').replace(/\.$/, '')}` }]
@@ -170,7 +195,7 @@ function seconds(ms: number): string {
 /** Only the slowest are shown if there are more detections than this. */
 const MOST_DETECTIONS = 5
 
-function detectionLines({ scenario, report: { detections } }: Run, width: number): readonly string[] {
+function detectionLines({ scenario, output, report: { detections } }: Run, width: number): readonly string[] {
   if (detections.length === 0) return []
   const told = (ms: number | undefined): string => (ms === undefined ? 'never' : duration(ms))
   const slowest = detections.toSorted((one, other) => (other.allMs ?? Infinity) - (one.allMs ?? Infinity)).slice(0, MOST_DETECTIONS)
@@ -178,11 +203,11 @@ function detectionLines({ scenario, report: { detections } }: Run, width: number
   const { detectionMeanMs, detectionMostMs } = boundsOf(scenario)
   return [
     ...columns([[title, 'noticed after', 'by all'], ...slowest.map(({ host, atMs, firstMs, allMs }) => [`${host}, at ${seconds(atMs)}`, told(firstMs), told(allMs)])]),
-    ...wrapped(`Without loss, all notice after ${duration(detectionMeanMs)} on average, and ${duration(detectionMostMs)} at most.`, width),
+    ...(output !== undefined ? [] : wrapped(`Without loss, all notice after ${duration(detectionMeanMs)} on average, and ${duration(detectionMostMs)} at most.`, width)),
   ]
 }
 
-function trafficLines({ scenario, report: { sent, endedAtMs } }: Run): readonly string[] {
+function trafficLines({ scenario, output, report: { sent, endedAtMs } }: Run): readonly string[] {
   const hosts = Object.entries(sent).toSorted(([, one], [, other]) => other.bytes - one.bytes)
   const [busiest] = hosts
   if (endedAtMs === 0 || busiest === undefined || isAlone(scenario)) return []
@@ -194,7 +219,7 @@ function trafficLines({ scenario, report: { sent, endedAtMs } }: Run): readonly 
     ['per member and second', 'packets', 'bytes'],
     row('mean', mean('packets') * perSecond, mean('bytes') * perSecond),
     row(`most: ${busiest[0]}`, busiest[1].packets * perSecond, busiest[1].bytes * perSecond),
-    row('idle, at most', probePacketsPerSecond, probeBytesPerSecond),
+    ...(output !== undefined ? [] : [row('idle, at most', probePacketsPerSecond, probeBytesPerSecond)]),
   ])
 }
 

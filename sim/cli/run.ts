@@ -7,13 +7,15 @@ import { reportHtml } from '../report/html.ts'
 import { normalizeScenario } from '../scenario/normalize.ts'
 import { parseScenario, scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import { play } from '../play/play.ts'
+import { programScenario } from '../play/programs.ts'
 import { endMs, type Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import { blaming, type Command, command, data, time, UsageError, type Values } from '../../src/cli/command.ts'
 import { FAULTS, placed } from './faults.ts'
 import { runLines, Timeline } from './report.ts'
 import { readScenarioFile } from './scenario-file.ts'
-import { loaded, SERVICE, shownTo } from './service.ts'
+import { shownTo } from './service.ts'
+import { loadUserCode, replayArguments, USER_CODE, userCodeOf } from './user-code.ts'
 import { counted, duration, print, shownWhile, widthOf } from '../../src/cli/text.ts'
 
 /** Reads `name=value`, or the value alone where the argument stands for one option. */
@@ -30,9 +32,12 @@ type Option = ReturnType<ReturnType<typeof option>>
 /** How long what links do lasts if no fault has a time: without any time, a run would not show it. */
 const LASTING_MS = 60_000
 
+/** Each host loads all modules of its program. */
+const PROGRAM_HOSTS = 5
+
 /** What a scenario file decides, if one is given. */
 const WORLD = {
-  members: { form: '<number>', what: 'the number of members, m0 and so on; 20 by default', example: '200', read: data },
+  members: { form: '<number>', what: 'the number of members, m0 and so on; 20 by default, 5 with a program', example: '200', read: data },
   profile: { form: '<name>', what: 'the settings to start from: lan, wan, local or fast', example: 'wan', read: option('profile', 'profile') },
   set: { form: '<name>=<value>', what: 'one setting', example: 'probeIntervalMs=500', repeats: true, read: option('set') },
   loss: { form: '<share>', what: 'the rate of independent packet loss', example: '5%', read: option('loss', 'loss') },
@@ -49,7 +54,7 @@ const ARGUMENTS = {
   for: { form: '<time>', what: 'when the faults end; if not given, with the last one, or after 60s if none has a time', example: '120s', read: time },
   ...WORLD,
   scenario: { form: '<file>', what: 'plays the scenario in a file; only --seed and --for can change it', example: 'scenario.json' },
-  service: SERVICE,
+  ...USER_CODE,
   save: { form: '<file>', what: 'writes the scenario to a file', example: 'scenario.json' },
   trace: { form: '<file>', what: 'writes the full trace to a file, so that diff shows where two runs differ', example: 'trace.txt' },
   'trace-hash': { form: '<hash>', what: 'the trace hash that the run must have', example: '0123456789abcdef' },
@@ -65,9 +70,14 @@ export const run: Command = command({
   table: ARGUMENTS,
 }, async (values, console) => {
   const { save, html, trace: traceFile, 'trace-hash': expected } = values
-  const scenario = lengthened(values.scenario === undefined ? described(values) : fromFile(values.scenario, values), values.for)
+  const code = userCodeOf(values)
+  const service = await loadUserCode(code)
+  const runsPrograms = service?.options.program !== undefined
+  if (runsPrograms) refuseMemberOptions(values)
+  const members = values.members ?? (runsPrograms ? PROGRAM_HOSTS : values.members)
+  const written = values.scenario === undefined ? described({ ...values, members }) : fromFile(values.scenario, values)
+  const scenario = lengthened(runsPrograms ? programScenario(written) : written, values.for)
   if (save !== undefined) blaming(`--save ${save}`, () => writeFileSync(save, scenarioText(scenario)))
-  const service = values.service === undefined ? undefined : await loaded(values.service)
   if (service?.options.call === undefined && scenario.steps.some((step) => step.do === 'call')) {
     throw new UsageError(`--scenario ${values.scenario}: it calls a service. Give the module of that, which must have call, with --service`)
   }
@@ -78,7 +88,7 @@ export const run: Command = command({
   const progress = (): string => `${duration(sim?.now ?? 0)} of virtual time, faults until ${duration(endMs(scenario))}, ${counted(sim?.stats().events ?? 0, 'event')}`
   const report = await shownWhile(console.errors, progress, play(scenario, shownTo((made) => {
     sim = made
-    made.history.service = values.service
+    made.history.replayArguments = replayArguments(code)
     timeline.listen(made)
     trace?.listen(made)
   }, service?.options)))
@@ -89,12 +99,22 @@ export const run: Command = command({
   const played = { scenario, report, timeline, tookMs: Math.round(console.now() - begunAt) }
   const width = widthOf(console.output)
   const chart = values.json || sim === undefined ? [] : runChart(sim.history, width)
-  print(console.output, values.json ? [JSON.stringify(played)] : runLines(played, chart, width))
+  const output = runsPrograms ? sim?.history : undefined
+  print(console.output, values.json ? [JSON.stringify(played)] : runLines({ ...played, ...code, output }, chart, width))
   if (!report.outcome.ok) return report.outcome.kind
   if (expected === undefined || expected.toLowerCase() === report.traceHash) return 'passed'
   print(console.errors, [`--trace-hash ${expected}: the trace hash of the run is ${report.traceHash}`])
   return 'hash'
 })
+
+function isGiven(values: RunValues, name: string): boolean {
+  return ![undefined, false].includes([values[name as keyof RunValues]].flat()[0] as undefined)
+}
+
+function refuseMemberOptions(values: RunValues): void {
+  const given = ['profile', 'set', 'warm', 'thread', 'hung-after'].find((name) => isGiven(values, name))
+  if (given !== undefined) throw new UsageError(`--${given}: a program creates its own member; configure it with --env or --arg`)
+}
 
 /** The quiet begins with the last step; to begin it later, a `heal` that finds nothing to heal is added. */
 function lengthened(scenario: Scenario, forMs: number | undefined): Scenario {
@@ -105,7 +125,7 @@ function lengthened(scenario: Scenario, forMs: number | undefined): Scenario {
 }
 
 function fromFile(file: string, values: RunValues): Scenario {
-  const other = Object.keys(WORLD).find((name) => ![undefined, false].includes([values[name as keyof typeof WORLD]].flat()[0] as undefined))
+  const other = Object.keys(WORLD).find((name) => isGiven(values, name))
   if (other !== undefined) throw new UsageError(`--${other}: cannot be combined with --scenario, whose file decides that`)
   const scenario = blaming(`--scenario ${file}`, () => readScenarioFile(file))
   return values.seed === undefined ? scenario : checked({ ...scenario, seed: values.seed }, new Map([['seed', '--seed']]))

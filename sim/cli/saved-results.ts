@@ -81,7 +81,7 @@ export function readResults(files: readonly string[], seeds: Campaign['seeds'], 
   return files.map((file) => blaming(`--add ${file}`, () => {
     const result = readResult(file)
     if (result.subject !== subject) {
-      throw new UsageError(`was run ${subject === 'service' ? 'without' : 'with'} --service; run all ranges the same way`)
+      throw new UsageError(`was run ${subject === 'service' ? 'without' : 'with'} --service or --program; run all ranges the same way`)
     }
     for (const { first, last } of rangesOf(result)) {
       const other = covered.find((range) => first <= range.last && range.first <= last)

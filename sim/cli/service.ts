@@ -26,7 +26,7 @@ export interface Loaded {
 }
 
 /** Loads the module, and before it what answers Node's functions for services. Throws a `UsageError` that says what is wrong with it. */
-export async function loaded(file: string): Promise<Loaded> {
+export async function loaded(file: string, program?: PlayOptions['program']): Promise<Loaded> {
   const refused = (why: string): UsageError => new UsageError(`--service ${file}: ${why}`)
   const path = resolve(file)
   if (!fs.existsSync(path)) throw refused('there is no such file')
@@ -38,8 +38,12 @@ export async function loaded(file: string): Promise<Loaded> {
     throw refused(`it cannot be loaded:\n${why}${error instanceof SyntaxError ? `\n\`node ${file}\` says in which line` : ''}`)
   })
   // As compilers write a default export for CommonJS.
-  const service = isObject(exported) && exported['__esModule'] === true ? exported['default'] : exported
-  if (service === undefined) throw refused('it has no default export. That must be an object with service, and what else play() takes')
+  const own = isObject(exported) && exported['__esModule'] === true ? exported['default'] : exported
+  if (own === undefined) throw refused('it has no default export. That must be an object with service, and what else play() takes')
+  if (program !== undefined && isObject(own) && (own['service'] ?? own['program']) !== undefined) {
+    throw refused('it has its own service or program, so it cannot be combined with --program')
+  }
+  const service = program !== undefined && isObject(own) ? { ...own, program } : own
   const problems = problemsOf(service, serviceModuleCheck)
   if (problems.length > 0) throw refused(problemList('its default export has', problems))
   const { worlds: constraints = {}, ...options } = service as ServiceModule

@@ -5,13 +5,16 @@ import { availableParallelism } from 'node:os'
 import { type Again, againOf } from './deprecated/json-output.ts'
 import type { FaultKind } from '../kernel/faults.ts'
 import { type KindTally, LEAST_WORLDS, runCampaign, Tally } from './campaign.ts'
+import { programConstraints } from '../play/programs.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import { blaming, type Command, command, range, time, UsageError, whole } from '../../src/cli/command.ts'
 import { type Finding, findingLines, investigated } from './failure.ts'
+import { localReplayer, workerReplayer } from './replayer.ts'
 import { rangesOf, readResults } from './saved-results.ts'
-import { type Loaded, loaded, SERVICE, silence } from './service.ts'
+import { type Loaded, silence } from './service.ts'
 import { columns, counted, duration, grouped, print, shownWhile, widthOf, wrapped } from '../../src/cli/text.ts'
 import { WorkerThread } from './thread.ts'
+import { loadUserCode, replayArguments, USER_CODE, type UserCode, userCodeOf } from './user-code.ts'
 import { hasFault, worldOf, type Worlds } from './worlds.ts'
 
 /** Drawing a world checks what worlds are drawn from. */
@@ -20,10 +23,15 @@ function drawable<Part extends Worlds>(worlds: Part): Part {
   return worlds
 }
 
+/** A program's modules can outlive its run, so a worker that runs programs is replaced when its heap reaches this size. */
+const RECYCLE_AT_BYTES = 256 * 2 ** 20
+/** Keeps a swarm of programs under 2 GiB by default, however many cores there are. */
+const PROGRAM_WORKERS = 4
+
 const ARGUMENTS = {
   seeds: { form: '<first>..<last>', what: 'the seeds; each generates one scenario; 1..1000 by default', example: '1..10000', read: range },
   members: {
-    form: '<least>..<most>', what: 'the initial number of members; 3..64 by default', example: '3..16',
+    form: '<least>..<most>', what: 'the initial number of members; 3..64 by default, 3..5 with a program', example: '3..16',
     read: (text: string) => drawable({ members: range(text) }).members,
   },
   length: {
@@ -38,14 +46,14 @@ const ARGUMENTS = {
     form: '<kind>,<kind>...', what: 'runs only the scenarios that have all of these kinds of faults', example: 'stranger',
     read: (text: string) => drawable({ kinds: text.split(',') as FaultKind[] }).kinds,
   },
-  service: SERVICE,
-  workers: { form: '<number>', what: 'how many scenarios run in parallel; one per core by default', example: '4', read: whole(1, 1024) },
+  ...USER_CODE,
+  workers: { form: '<number>', what: 'how many scenarios run in parallel; one per core by default, at most 4 with a program', example: '4', read: whole(1, 1024) },
   'stop-after': { form: '<number>', what: 'stops after this many failures; 1 by default', example: '5', read: whole(1, 1_000_000) },
   replays: {
     form: '<number>', example: '20', read: whole(0, 10_000),
-    what: 'the maximum number of reruns without each kind of fault, to show that it changes an outcome; 40 by default, 10 with --service',
+    what: 'the maximum number of reruns without each kind of fault, to show that it changes an outcome; 40 by default, 10 with your code',
   },
-  patience: { form: '<time>', what: 'the real time after which a scenario counts as crashed; 10m by default, 2m with --service', example: '2m', read: time },
+  patience: { form: '<time>', what: 'the real time after which a scenario counts as crashed; 10m by default, 2m with your code', example: '2m', read: time },
   out: { form: '<folder>', what: 'where the scenarios of failures are written; a new temporary folder by default', example: 'failures' },
   add: { form: '<file>', what: 'the saved --json output of another range of seeds, to judge all ranges as one', example: 'first.json', repeats: true },
   json: { what: 'prints one JSON object instead of text' },
@@ -66,21 +74,25 @@ export function swarmOver(script: URL): Command {
       + 'hundred runs twice, to check determinism. Ranges of seeds are independent, so several machines can share the work.',
     example: '--seeds 1..10000',
     table: ARGUMENTS,
-  }, async ({ seeds = [1, 1000] as const, 'stop-after': stopAfter = 1, service, out, json, ...values }, console) => {
-    const { options, constraints: own } = service === undefined ? {} : await serviceIn(service)
+  }, async ({ seeds = [1, 1000] as const, 'stop-after': stopAfter = 1, out, json, ...values }, console) => {
+    const code = userCodeOf(values)
+    const { options, constraints: own } = await prepared(code)
+    const runsPrograms = options?.program !== undefined
     const constraints = values.length === undefined ? own : { ...own, lengthAtMostMs: values.length }
     const { replays = options === undefined ? 40 : 10, patience = options === undefined ? 600_000 : 120_000 } = values
-    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, service, constraints }
+    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, ...code, runsPrograms, constraints }
     const total = seeds[1] - seeds[0] + 1
-    const subject = service === undefined ? 'protocol' : 'service'
+    const subject = options === undefined ? 'protocol' : 'service'
     const { version } = createRequire(import.meta.url)('rollcall/package.json') as { readonly version: string }
     const saved = readResults(values.add, seeds, subject)
     for (const other of saved.filter((result) => result.version !== version)) {
       print(console.errors, [`--add: seeds ${other.seeds.join('..')} were run by rollcall ${other.version}, so they did not test ${version}`])
     }
     if (out !== undefined) blaming(`--out ${out}`, () => mkdirSync(out, { recursive: true }))
-    const workers = Math.min(values.workers ?? availableParallelism(), total)
-    const threads = Array.from({ length: workers }, () => new WorkerThread({ script, workerData: worlds, patienceMs: patience }))
+    const workers = Math.min(values.workers ?? Math.min(availableParallelism(), runsPrograms ? PROGRAM_WORKERS : Infinity), total)
+    const recycleAtBytes = runsPrograms ? RECYCLE_AT_BYTES : Infinity
+    const newThread = (): WorkerThread => new WorkerThread({ script, workerData: worlds, patienceMs: patience, recycleAtBytes })
+    const threads = Array.from({ length: workers }, newThread)
     const tally = new Tally(worlds.kinds, replays, subject, values.length !== undefined)
     let leftOut = 0
     const isWanted = (seed: number): boolean => {
@@ -106,9 +118,11 @@ export function swarmOver(script: URL): Command {
     for (const examined of tally.failures) {
       const searchedAt = console.now()
       const search = (): string => `seed ${examined.seed} failed; looking for a smaller scenario that fails too, for ${duration(console.now() - searchedAt)} so far`
-      const finding = await shownWhile(console.errors, search, investigated(examined, worlds, out, signal, options))
+      const thread = runsPrograms ? newThread() : undefined
+      const replayer = thread === undefined ? localReplayer(options, replayArguments(code)) : workerReplayer(thread)
+      const finding = await shownWhile(console.errors, search, investigated(examined, worlds, out, signal, replayer)).finally(() => thread?.end())
       findings.push({ ...finding, again: againOf(finding) })
-      if (!json) print(console.output, ['', ...findingLines(finding, console.program, width, service)])
+      if (!json) print(console.output, ['', ...findingLines(finding, console.program, width, worlds)])
     }
     const wholeMs = elapsedMs()
     if (!json && findings.length > 0) print(console.output, ['', `In all this took ${duration(wholeMs)}, of which ${duration(wholeMs - course.tookMs)} to find smaller scenarios.`])
@@ -122,11 +136,14 @@ export function swarmOver(script: URL): Command {
 export const swarm: Command = swarmOver(new URL('worker.js', import.meta.url))
 
 /** Of a module that can be played in worlds that are drawn. */
-async function serviceIn(file: string): Promise<Loaded> {
-  const service = await loaded(file)
-  const { options: { call }, constraints } = service
+async function prepared(code: UserCode): Promise<Partial<Loaded>> {
+  const service = await loadUserCode(code)
+  if (service === undefined) return {}
+  const { options: { call, program }, constraints } = service
+  const file = code.service
   blaming(`--service ${file}`, () => drawable({ constraints }))
   if (call !== undefined && constraints.calls === undefined) throw new UsageError(`--service ${file}: it has call, so worlds.calls must say what clients may ask for`)
+  if (program !== undefined) return { ...service, constraints: programConstraints(constraints) }
   await silence()
   return service
 }

@@ -12,38 +12,64 @@ export interface ThreadOptions {
   readonly workerData: unknown
   /** How long a job may take, in real milliseconds. */
   readonly patienceMs: number
+  /** The thread is replaced after a reply that reports a larger heap. Default: never. */
+  readonly recycleAtBytes?: number | undefined
 }
+
+interface Reply {
+  readonly heapBytes?: number
+}
+
+const OVER = 'the swarm is over'
 
 export class WorkerThread {
   readonly #options: ThreadOptions
   #worker: Worker | undefined
+  #isOver = false
   /** Called with the result of the current job, or with why there is none. */
-  #done: (result: Examined | string) => void = () => {}
+  #done: (result: Reply | string) => void = () => {}
 
   constructor(options: ThreadOptions) {
     this.#options = options
   }
 
   async play(job: Job): Promise<Examined> {
-    // Node's longest timer has 24 days; a longer one would end at once.
-    const patienceMs = Math.min(this.#options.patienceMs, 2_147_483_647)
-    let timer: NodeJS.Timeout | undefined
-    const result = await new Promise<Examined | string>((resolve) => {
-      this.#done = resolve
-      timer = setTimeout(() => resolve(`the worker was silent for ${patienceMs / 1000} s of real time`), patienceMs)
-      this.#worker ??= this.#started()
-      this.#worker.postMessage(job)
-    })
-    clearTimeout(timer)
+    const result = await this.request<Examined>(job)
     if (typeof result !== 'string') return result
-    await this.end()
     return { ...job, outcome: { ok: false, kind: 'crash', message: result, atMs: 0 }, faults: {}, ratio: undefined, outcomeHash: '', traceHash: '', members: 0, virtualMs: 0 }
   }
 
+  /** Resolves with the thread's reply, or with the reason why there is none. */
+  async request<Result extends object>(message: object): Promise<Result | string> {
+    if (this.#isOver) return OVER
+    // Node's longest timer has 24 days; a longer one would end at once.
+    const patienceMs = Math.min(this.#options.patienceMs, 2_147_483_647)
+    let timer: NodeJS.Timeout | undefined
+    const result = await new Promise<Reply | string>((resolve) => {
+      this.#done = resolve
+      timer = setTimeout(() => resolve(`the worker was silent for ${patienceMs / 1000} s of real time`), patienceMs)
+      this.#worker ??= this.#started()
+      this.#worker.postMessage(message)
+    })
+    clearTimeout(timer)
+    if (typeof result === 'string') {
+      await this.#terminate()
+      return result
+    }
+    const { heapBytes = 0, ...reply } = result
+    if (heapBytes > (this.#options.recycleAtBytes ?? Infinity)) await this.#terminate()
+    return reply as Result
+  }
+
   async end(): Promise<void> {
+    this.#isOver = true
+    this.#done(OVER)
+    await this.#terminate()
+  }
+
+  async #terminate(): Promise<void> {
     const worker = this.#worker
     this.#worker = undefined
-    this.#done('the swarm is over')
     await worker?.terminate()
   }
 
@@ -55,7 +81,7 @@ export class WorkerThread {
       this.#worker = undefined
       this.#done(reason)
     }
-    worker.on('message', (examined: Examined) => this.#done(examined))
+    worker.on('message', (reply: Reply) => this.#done(reply))
     worker.on('error', (error) => died(`the worker died: ${thrownText(error)}`))
     worker.on('exit', (code) => died(`the worker ended with status ${code}`))
     return worker

@@ -2,18 +2,27 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import type { PlayOptions } from '../play/play.ts'
 import { tellCalls } from '../service/outside.ts'
-import { loaded, silence } from './service.ts'
+import { localReplayer, type ReplayRequest } from './replayer.ts'
+import { silence } from './service.ts'
+import { loadUserCode, replayArguments } from './user-code.ts'
 import { type Job, playerOf, type Worlds } from './worlds.ts'
 
-async function serviceIn(file: string): Promise<PlayOptions<unknown>> {
-  await silence()
-  const { options } = await loaded(file)
+async function optionsOf(code: Worlds): Promise<PlayOptions<unknown> | undefined> {
+  // What programs print goes to their report.
+  if (code.service !== undefined && code.runsPrograms !== true) await silence()
+  const loaded = await loadUserCode(code)
   // The swarm ends a thread that stands still, and goes on: nobody here is to end the whole program for that.
   tellCalls(() => {})
-  return options
+  return loaded?.options
 }
 
 const worlds = workerData as Worlds
-const play = playerOf(worlds, worlds.service === undefined ? undefined : await serviceIn(worlds.service))
+const options = await optionsOf(worlds)
+const play = playerOf(worlds, options)
+const replayer = localReplayer(options, replayArguments(worlds))
 
-parentPort?.on('message', async (job: Job) => parentPort?.postMessage(await play(job)))
+parentPort?.on('message', async (request: Job | ReplayRequest) => {
+  const reply = 'method' in request ? { value: await replayer[request.method](request.scenario) } : await play(request)
+  const { heapTotal, external } = process.memoryUsage()
+  parentPort?.postMessage({ ...reply, heapBytes: heapTotal + external })
+})

@@ -6,20 +6,22 @@ import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
 import type { Called } from '../play/calls.ts'
 import { type DrawConstraints, drawScenario } from '../scenario/draw.ts'
 import { play, type PlayOptions } from '../play/play.ts'
+import { programScenario } from '../play/programs.ts'
 import type { PlayReport } from '../play/report.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import { serviceHash, shownTo } from './service.ts'
+import type { UserCode } from './user-code.ts'
 
 /** What worlds are drawn from, and whose service is played: the same for all seeds of a swarm. Plain data, as it goes to other threads. */
-export interface Worlds {
+export interface Worlds extends UserCode {
   /** The fewest and the most members at the start. Default: those of `drawScenario`. */
   readonly members?: readonly [least: number, most: number] | undefined
   /** The kinds of faults that worlds may have. Default: all that any cluster can have. */
   readonly kinds?: readonly FaultKind[] | undefined
-  /** The file of a user's service. Default: none, as the protocol is tried. */
-  readonly service?: string | undefined
-  /** What that says about its worlds. */
+  /** Whether hosts run programs, by `--program` or by the service module. */
+  readonly runsPrograms?: boolean | undefined
+  /** What the service module says about its worlds. */
   readonly constraints?: DrawConstraints | undefined
 }
 
@@ -42,13 +44,14 @@ export interface Examined extends Job, Pick<PlayReport, 'outcome' | 'faults' | '
 /** Does one job after the other. */
 export type Player = (job: Job) => Promise<Examined>
 
-export function worldOf({ members, kinds = COMMON_FAULTS, service, constraints = {} }: Worlds, { seed, without }: Job): Scenario {
+export function worldOf({ members, kinds = COMMON_FAULTS, service, runsPrograms, constraints = {} }: Worlds, { seed, without }: Job): Scenario {
   const [membersAtLeast, membersAtMost] = members ?? [constraints.membersAtLeast, constraints.membersAtMost]
   const drawn = (faults: readonly FaultKind[], sealed = constraints.sealed): Scenario =>
     drawScenario(seed, { ...constraints, ...(service === undefined ? {} : { calls: constraints.calls ?? [] }), faults, sealed, membersAtLeast, membersAtMost })
   const whole = drawn(kinds)
   // Members go on sealing without the stranger, so that nothing but the fault is missing.
-  return without === undefined ? whole : drawn(kinds.filter((kind) => kind !== without), whole.sealed === true)
+  const scenario = without === undefined ? whole : drawn(kinds.filter((kind) => kind !== without), whole.sealed === true)
+  return runsPrograms === true ? programScenario(scenario) : scenario
 }
 
 /** Whether the world of this seed would be another one without that kind of fault. */
@@ -73,7 +76,8 @@ export function playerOf(worlds: Worlds, service?: PlayOptions<unknown>): Player
     const report = await play(worldOf(worlds, { seed, without }), shownTo((sim) => (played = sim), options))
     const { outcome, faults, ratio, traceHash, endedAtMs } = report
     const done = service === undefined || played === undefined ? undefined : serviceHash(played.history, calls)
-    const outcomeHash = done ?? (service?.call === undefined ? report.outcomeHash : '')
+    // Most programs print a line at startup and nothing about faults, so what their members saw counts too.
+    const outcomeHash = service?.program === undefined ? done ?? (service?.call === undefined ? report.outcomeHash : '') : `${done} ${report.outcomeHash}`
     const members = Object.keys(report.sent).length
     const { tally: chance, waivers } = played?.checks ?? {}
     return { seed, without, outcome, faults, ratio, outcomeHash, traceHash, members, virtualMs: Math.round(endedAtMs), chance, waivers }

@@ -18,15 +18,22 @@ import type { SimulationOptions } from '../simulation/options.ts'
 import { Simulation } from '../simulation/simulation.ts'
 import { type Call, Calls, type Final, PATIENCE_MS } from './calls.ts'
 import { parseScenario } from '../scenario/parse.ts'
+import { programScenario } from './programs.ts'
 import { Replays } from './replays.ts'
 import { type FailureKind, Measurement, type PlayFailure, type PlayReport } from './report.ts'
 import { type Aim, aimOf, latestMs, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
+import { Supervisor } from './supervisor.ts'
 import { Traffic } from './traffic.ts'
 
 /** What a scenario cannot hold: the user's own code. `S` is the type of the service, `M` that of the members' metadata. */
 export interface PlayOptions<S = undefined, M = unknown> {
   /** Runs on each host, as in {@link SimulationOptions.service}. */
   readonly service?: SimulationOptions<M, S>['service']
+  /**
+   * The entry file of each host, as in {@link SimulationOptions.program}. The scenario's settings, member options, metadata and messages
+   * are then ignored, a `leave` step sends SIGTERM, and a nonzero exit code fails the run unless a signal preceded it.
+   */
+  readonly program?: SimulationOptions<M, S>['program']
   /** The options of each member, which override the scenario's settings, as in {@link SimulationOptions.options}. */
   readonly options?: SimulationOptions<M, S>['options']
   /** As {@link SimulationOptions.checks}. Default: true. */
@@ -55,7 +62,7 @@ const invariants: Check = (value, path, problems) => {
 
 export const PLAY_FIELDS: Readonly<Record<keyof PlayOptions, Field>> = {
   service: optional(callable), options: optional(callable), checks: optional(flag), invariants: optional(invariants), call: optional(callable), finally: optional(invariants),
-  onSimulation: optional(callable),
+  onSimulation: optional(callable), program: optional(callable),
 }
 
 /**
@@ -69,7 +76,8 @@ export const PLAY_FIELDS: Readonly<Record<keyof PlayOptions, Field>> = {
  */
 export async function play<S = undefined, M = unknown>(written: Scenario, options: PlayOptions<S, M> = {}): Promise<PlayReport> {
   refuseIf(problemsOf(options, objectOf(PLAY_FIELDS)), 'the options of play have')
-  const scenario = parseScenario(written)
+  const { program } = options
+  const scenario = program === undefined ? parseScenario(written) : programScenario(parseScenario(written))
   const { seed, members, warm, settings, thread, hungAfterMs, network, clocks, receiveBufferBytes, silentPorts } = scenario
   const namesakes = namesakesIn(scenario)
   /** Those of each life of a member. */
@@ -84,17 +92,19 @@ export async function play<S = undefined, M = unknown>(written: Scenario, option
     return made
   }
   await using sim = new Simulation<S, M>({
-    seed, members, warm, network, receiveBufferBytes, silentPorts, service: options.service, options: own, checks: options.checks,
+    seed, members, warm, network, receiveBufferBytes, silentPorts, service: options.service, program, options: own, checks: options.checks,
     clocks: (name) => clocks?.[name],
   })
   sim.history.scenario = scenario
-  if (options.service !== undefined) sim.history.service = ''
+  sim.history.runsPrograms = program !== undefined
+  if ((options.service ?? program) !== undefined) sim.history.replayArguments = undefined
   const measured = new Measurement(sim, scenario, given)
   for (const [name, test] of Object.entries(options.invariants ?? {})) sim.always(name, test)
   options.onSimulation?.(sim)
   try {
     const calls = new Calls(sim, options.call)
-    await playThrough(sim, scenario, measured, calls, new Traffic(sim, options.service === undefined ? scenario.steps : []))
+    const supervisor = program === undefined ? undefined : new Supervisor(sim, program, measured)
+    await playThrough(sim, scenario, measured, calls, new Traffic(sim, options.service === undefined ? scenario.steps : []), supervisor)
     await calls.check(options.finally ?? {})
   } catch (error) {
     const failure = failureOf(error, sim.now)
@@ -113,12 +123,14 @@ const LAYOUT: ReadonlySet<Step['do']> = new Set(['addresses', 'disconnect', 'tra
 /** Rejects with what ended it. */
 async function playThrough<S, M>(
   sim: Simulation<S, M>, scenario: Scenario, measured: Measurement<S, M>, calls: Calls<S, M>, traffic: Traffic<S, M>,
+  supervisor: Supervisor<S, M> | undefined,
 ): Promise<void> {
-  const endings = new Endings(sim, scenario)
+  const endings = supervisor ?? new Endings(sim, scenario)
   const [holds, replays] = [new Holds(sim, scenario), new Replays(sim, scenario)]
   const carryOut = (step: Step): void => {
     measured.detections.before(step)
-    perform(sim, { calls, holds, replays, traffic }, step)
+    if (step.do === 'leave' && supervisor?.manages(step.host) === true) sim.signal(step.host, 'SIGTERM')
+    else perform(sim, { calls, holds, replays, traffic }, step)
     if (step.do === 'add' || step.do === 'restart') traffic.listen(step.host)
     endings.after(step)
     measured.detections.after()
@@ -133,17 +145,22 @@ async function playThrough<S, M>(
   await runTo(sim, measured.quietFromMs)
   sim.history.quietMs = sim.now
   endFaults(sim, scenario)
-  // No setting promises how long services take before their members start.
-  await sim.runUntil(() => sim.running.every((host) => sim.cluster(host).state !== 'idle'), { withinMs: PATIENCE_MS })
-  const { tookMs } = await converge(sim, measured.boundMs)
-  await endings.check()
-  measured.convergedAfterMs = tookMs
-  sim.history.agreedMs = sim.now
-  await stayConverged(sim, measured.calmMs)
-  await endings.check()
+  await (supervisor?.finish() ?? finish(sim, measured, () => endings.check()))
   replays.check()
   sim.checks?.end(measured.quietFromMs)
   await sim.run(0)
+}
+
+/** The fault-free phase of a run without programs. */
+async function finish<S, M>(sim: Simulation<S, M>, measured: Measurement<S, M>, checkEndings: () => Promise<void> | void): Promise<void> {
+  // No setting promises how long services take before their members start.
+  await sim.runUntil(() => sim.running.every((host) => sim.cluster(host).state !== 'idle'), { withinMs: PATIENCE_MS })
+  const { tookMs } = await converge(sim, measured.boundMs)
+  await checkEndings()
+  measured.convergedAfterMs = tookMs
+  sim.history.agreedMs = sim.now
+  await stayConverged(sim, measured.calmMs)
+  await checkEndings()
 }
 
 /** Rounding may have put the present a last bit beyond the intended moment. */

@@ -111,7 +111,9 @@ export class Measurement<S, M> {
 
   /** The slowest member determines how long all take. */
   #slowest(lastsMs: (settings: Settings) => number): number {
-    return this.#options.reduce((longest, options) => Math.max(longest, lastsMs(resolveSettings(normalizeOptions(options)))), 0)
+    // Programs choose their own options, and may have no member at all.
+    const all = [...this.#options, ...this.#sim.hosts.flatMap((host) => this.#sim.memberOf(host)?.options ?? [])]
+    return (all.length === 0 ? [{}] : all).reduce<number>((longest, options) => Math.max(longest, lastsMs(resolveSettings(normalizeOptions(options)))), 0)
   }
 
   get nowMs(): number {
@@ -177,8 +179,9 @@ class Detections<S, M> {
   before(step: Step): void {
     if (!endsProcess(step) || step.do === 'leave') return
     const { running } = this.#sim
-    if (!running.includes(step.host) || running.length === 1) return
-    const { name, instance } = this.#sim.cluster(step.host).self
+    const member = this.#sim.memberOf(step.host)
+    if (member === undefined || !running.includes(step.host) || running.length === 1) return
+    const { name, instance } = member.cluster.self
     this.#ended.push({ host: step.host, name, instance, atMs: step.atMs, firstMs: undefined, allMs: undefined })
   }
 
@@ -194,7 +197,7 @@ class Detections<S, M> {
   /** Looks whether any running member still lists it. */
   #look(ended: EndedProcess): void {
     if (ended.firstMs === undefined || ended.allMs !== undefined) return
-    const isListed = this.#sim.running.some((host) => this.#sim.cluster(host).member(ended.name)?.instance === ended.instance)
+    const isListed = this.#sim.running.some((host) => this.#sim.memberOf(host)?.cluster.member(ended.name)?.instance === ended.instance)
     if (!isListed) ended.allMs = this.#sim.now - ended.atMs
   }
 }

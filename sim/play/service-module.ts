@@ -1,5 +1,5 @@
 /** A service with all that it takes to play and to judge it, as one value: what `rollcall-sim --service` reads from a file. */
-import { callable, type Check, objectOf, optional, required } from '../../src/checks.ts'
+import { callable, type Check, isObject, objectOf, optional, required } from '../../src/checks.ts'
 import { constraintsCheck, type DrawConstraints } from '../scenario/draw.ts'
 import { PLAY_FIELDS, type PlayOptions } from './play.ts'
 
@@ -16,5 +16,8 @@ export interface ServiceModule<S = unknown, M = unknown> extends PlayOptions<S, 
   readonly worlds?: DrawConstraints | undefined
 }
 
-/** Without a service, there would be nothing of the user's to try. */
-export const serviceModuleCheck: Check = objectOf({ ...PLAY_FIELDS, service: required(callable), worlds: optional(constraintsCheck) })
+/** Without a service or a program, there would be nothing of the user's to try. */
+export const serviceModuleCheck: Check = (value, path, problems) => {
+  const service = isObject(value) && value['program'] !== undefined ? optional(callable) : required(callable)
+  objectOf({ ...PLAY_FIELDS, service, worlds: optional(constraintsCheck) })(value, path, problems)
+}

@@ -94,8 +94,10 @@ export class History {
   failure: { readonly message: string; readonly checker?: string | undefined } | undefined
   /** The scenario that is played, if one is. */
   scenario: Scenario | undefined
-  /** The module with the service that is played; empty if that is in the user's own program, and undefined without a service. */
-  service: string | undefined
+  /** What the replay command needs after the scenario; undefined if the run has code that only the user's own test can supply. */
+  replayArguments: string | undefined = ''
+  /** Whether the scenario is played with programs. */
+  runsPrograms: boolean = false
   /** When its last fault was over. */
   quietMs: number | undefined
   /** When all agreed after that. */

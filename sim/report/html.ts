@@ -2,9 +2,9 @@
 import { writeFile } from 'node:fs/promises'
 import { deflateRawSync } from 'node:zlib'
 import { SimulationError } from '../kernel/errors.ts'
-import { replayCommand, scenarioText, serviceArgument } from '../scenario/parse.ts'
+import { replayCommand, scenarioText } from '../scenario/parse.ts'
 import type { Step } from '../scenario/scenario.ts'
-import { counted, describeScenario, enumerated, momentText, sentence } from '../scenario/sentences.ts'
+import { counted, enumerated, momentText, scenarioLines, sentence } from '../scenario/sentences.ts'
 import { drawn, escaped, STEPS, textWidth } from './drawing.ts'
 import type { Event, History } from './history.ts'
 import { page, type PageData } from './page.ts'
@@ -145,15 +145,16 @@ function failureHtml({ failure }: History): string {
 }
 
 /** What was done, in sentences, and how to do it again. */
-function storyHtml({ seed, hosts, steps, signals, scenario, service, fullMs }: History): string {
+function storyHtml({ seed, hosts, steps, signals, scenario, replayArguments, runsPrograms, isProperty, fullMs }: History): string {
   const done = [
     ...steps.map((step) => ({ atMs: step.atMs, text: sentence(step) })),
     ...signals.map(({ atMs, host, words }) => ({ atMs, text: `At ${momentText(atMs)}, ${hosts[host]?.name} gets ${words}.` })),
   ].sort((one, other) => one.atMs - other.atMs)
-  const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(hosts.length, 'member')}.`, ...done.map(({ text }) => text)] : describeScenario(scenario).split('\n')
+  const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(hosts.length, 'member')}.`, ...done.map(({ text }) => text)] : scenarioLines(scenario, runsPrograms)
   const list = lines.map((line) => `<li>${escaped(shortened(line))}</li>`).join('')
-  const how = service === '' ? 'play this with the same options: <code>play(parseScenario(text), options)</code>'
-    : `save this as a file and run <code>${escaped(scenario === undefined ? '' : replayCommand(scenario) + serviceArgument(service))}</code>`
+  const how = isProperty ? 'pass this as the <code>replay</code> option of the same <code>checkProperty</code> call'
+    : replayArguments === undefined ? 'play this with the same options: <code>play(parseScenario(text), options)</code>'
+    : `save this as a file and run <code>${escaped(scenario === undefined ? '' : replayCommand(scenario) + replayArguments)}</code>`
   const again = scenario === undefined ? `<p class="soft">To replay it, run the same code: seed ${seed} gives the same run each time.</p>`
     : `<details><summary>To replay it, ${how}</summary><pre><code>${escaped(scenarioText(scenario))}</code></pre></details>`
   const missing = fullMs === Infinity ? '' : `<p><b>From ${(fullMs / 1000).toFixed(1)} s on, changes are missing:</b> there were more than a report holds.</p>`

@@ -147,7 +147,10 @@ export function serviceArgument(service: string | undefined): string {
 }
 
 /** As one shell word, in single quotes where needed. A leading dash would make it an option, so `./` goes in front. */
-function quoted(file: string): string {
-  const path = file.startsWith('-') ? `./${file}` : file
-  return /^[\w./@:-]+$/.test(path) ? path : `'${path.replaceAll("'", String.raw`'\''`)}'`
+export function quoted(file: string): string {
+  return shellWord(file.startsWith('-') ? `./${file}` : file)
+}
+
+export function shellWord(text: string): string {
+  return /^[\w./@:-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
 }

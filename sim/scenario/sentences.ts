@@ -10,10 +10,17 @@ import { aimOf, endMs, type Scenario, type Step, type TrafficStep } from './scen
 
 /** The whole of a scenario: a sentence about the world, one for each step, and one for the final heal if it ends a partition. */
 export function describeScenario(scenario: Scenario): string {
-  const lines = scenario.steps.map((step, index) =>
-    (onlyBeginsQuiet(scenario, index) ? `At ${momentText(step.atMs)}, all faults end.` : sentence(step)))
+  return scenarioLines(scenario).join('\n')
+}
+
+/** Programs choose their own settings, and a `leave` step sends them SIGTERM. */
+export function scenarioLines(scenario: Scenario, runsPrograms = false): readonly string[] {
+  const lines = scenario.steps.map((step, index) => {
+    if (onlyBeginsQuiet(scenario, index)) return `At ${momentText(step.atMs)}, all faults end.`
+    return runsPrograms && step.do === 'leave' ? timed(step, `${step.host} gets SIGTERM`) : sentence(step)
+  })
   if (needsFinalHeal(scenario)) lines.push(`At ${momentText(endMs(scenario))}, all faults end and the network heals.`)
-  return [opening(scenario), ...lines].join('\n')
+  return [opening(scenario, runsPrograms), ...lines]
 }
 
 /** Whether a step heals nothing, and only marks when the faults that exist from the start end. */
@@ -30,9 +37,13 @@ function mendsAll(step: Step): boolean {
 
 /** What happens when, as in `At 20 s, m3 crashes.` */
 export function sentence(step: Step): string {
+  return timed(step, clause(step))
+}
+
+function timed(step: Step, what: string): string {
   const aim = aimOf(step)
-  if (aim === undefined) return `At ${momentText(step.atMs)}, ${clause(step)}.`
-  return `From ${momentText(step.atMs)} on, ${clause(step)} right after its ${ordinal(aim.count)} ${aim.moment}, if that comes within ${lengthText(aim.withinMs)}.`
+  if (aim === undefined) return `At ${momentText(step.atMs)}, ${what}.`
+  return `From ${momentText(step.atMs)} on, ${what} right after its ${ordinal(aim.count)} ${aim.moment}, if that comes within ${lengthText(aim.withinMs)}.`
 }
 
 /** `1st`, `2nd`, `11th`. */
@@ -41,12 +52,12 @@ function ordinal(count: number): string {
   return `${count}${['th', 'st', 'nd', 'rd'][last] ?? 'th'}`
 }
 
-function opening({ seed, members, warm, settings, thread, hungAfterMs, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts }: Scenario): string {
+function opening({ seed, members, warm, settings, thread, hungAfterMs, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts }: Scenario, runsPrograms: boolean): string {
   const { profile = 'lan', expert: _, ...single } = settings ?? {}
   const changes = Object.entries(single).filter(([, value]) => value !== undefined)
   const but = changes.length === 0 ? '' : `, but ${changes.map(([name, value]) => `${name} ${value}`).join(', ')}`
   const parts = [
-    `${counted(members, 'member')} with the ${profile} settings${but}`,
+    runsPrograms ? `a program on ${counted(members, 'host')}` : `${counted(members, 'member')} with the ${profile} settings${but}`,
     ...(thread === undefined ? [] : [`the protocol runs ${thread ? 'on a thread' : 'inline'}`]),
     ...(hungAfterMs === undefined ? [] : [`a service counts as hung after ${lengthText(hungAfterMs)}`]),
     ...(warm === true ? ['all know one another from the beginning'] : []),

@@ -42,6 +42,8 @@ export interface Argument {
   /** A valid value. */
   readonly example?: string
   readonly repeats?: true
+  /** Its value may begin with dashes, because it is passed on to another program. */
+  readonly verbatim?: true
   /** Turns the text into data; whatever it throws is reported with the argument. Without it, the value is the text. */
   readonly read?: (text: string) => unknown
 }
@@ -123,14 +125,14 @@ export function parse<const T extends Table>(table: T, words: readonly string[],
 }
 
 /** `given`: all texts of the argument, in their order; true stands for one without a text. */
-function valueOf(name: string, { form, example, repeats, read = String }: Argument, given: readonly (string | boolean)[]): unknown {
+function valueOf(name: string, { form, example, repeats, verbatim, read = String }: Argument, given: readonly (string | boolean)[]): unknown {
   if (given.length > 1 && repeats !== true) throw new UsageError(`--${name}: is given twice`)
   if (form === undefined) {
     if (typeof given[0] === 'string') throw new UsageError(`--${name}=${given[0]}: --${name} takes no value`)
     return given.length > 0
   }
   const values = given.map((text) => {
-    if (typeof text !== 'string' || text.startsWith('--')) throw new UsageError(`--${name}: needs a value, such as --${name} ${example}`)
+    if (typeof text !== 'string' || (text.startsWith('--') && verbatim !== true)) throw new UsageError(`--${name}: needs a value, such as --${name} ${example}`)
     return blaming(`--${name} ${text}`, () => read(text))
   })
   return repeats === true ? values : values[0]
