@@ -25,15 +25,21 @@ export interface ModuleCode extends Declarations {
     (onLocals: (locals: [string, Getter][]) => void) => Generator | AsyncGenerator
 }
 
-const PROCESS_GLOBALS = 'var global = globalThis, Reflect = globalThis.Reflect;'
+/** In the scope of every module. `$$Function` is the `Function` constructor with the module's `import()` in scope. */
+const PRELUDE = [
+  'var global = globalThis, Reflect = globalThis.Reflect;',
+  'function $$Function(...parts) { return Function("$$load", "return " + Function(...parts))($$load) }',
+].join(' ')
+
+const IMPORT_CALL = /(?<![\w$.])import(?=\s*\()/g
 
 /** A lookup through `with` is slow, so the most common globals are bound inside it. */
 const FREQUENT_GLOBALS: readonly string[] = ['undefined', 'Array', 'Map', 'Math', 'Number', 'Object', 'Set', 'String', 'Symbol', 'Uint8Array']
 
 export function compileCommonJs(source: string, filename: string): CommonJsCode {
   const text = withoutHashbang(source)
-  const body = /\bimport\s*\(/.test(text) ? applyEdits(text, dynamicImports(tokenize(text))) : text
-  const head = `(function (globalThis, $$load) { ${PROCESS_GLOBALS} return function (exports, require, module, __filename, __dirname) {`
+  const body = /\bimport\s*[(/]/.test(text) ? applyEdits(text, dynamicImports(tokenize(text))) : text
+  const head = `(function (globalThis, $$load) { ${PRELUDE} return function (exports, require, module, __filename, __dirname) {`
   return { format: 'commonjs', source, instantiate: compile(head, body, '} })', filename) as CommonJsCode['instantiate'] }
 }
 
@@ -49,7 +55,7 @@ export function compileModule(source: string, url: string): ModuleCode {
   const isAsync = tokens.some((token) => token.text === 'await') && hasTopLevelAwait(body)
   const locals = [...exports.values()].filter((local) => typeof local === 'string').map((local) => `['${local}', () => ${local}]`)
   const head = [
-    `(function (globalThis, $$load, $$meta, $$imports) { ${PROCESS_GLOBALS} with ($$imports) {`,
+    `(function (globalThis, $$load, $$meta, $$imports) { ${PRELUDE} with ($$imports) {`,
     `const $$value = (value) => value, { ${FREQUENT_GLOBALS.filter((name) => !imports.has(name)).join()} } = arguments[0];`,
     `return ${isAsync ? 'async ' : ''}function* ($$onLocals) { 'use strict'; $$onLocals([${locals.join()}]); yield;`,
   ].join(' ')
@@ -83,11 +89,24 @@ function withoutHashbang(source: string): string {
 /** Whether the word at `index` is called, as opposed to being the name in a function or method definition. */
 function isCall(tokens: readonly Token[], index: number): boolean {
   const { text, partner } = tokens[index + 1] ?? END
-  return tokens[index]?.kind === 'word' && text === '(' && partner !== undefined && tokens[partner + 1]?.text !== '{'
+  if (tokens[index]?.kind !== 'word' || text !== '(' || partner === undefined) return false
+  return tokens[partner + 1]?.text !== '{' || ['await', '='].includes(tokens[index - 1]?.text ?? '')
 }
 
 function dynamicImports(tokens: readonly Token[]): Edit[] {
-  return tokens.filter(({ text }, index) => text === 'import' && isCall(tokens, index)).map((token) => ({ ...token, text: '$$load' }))
+  const edits: Edit[] = []
+  for (const [index, token] of tokens.entries()) {
+    if (!isCall(tokens, index)) continue
+    if (token.text === 'import') edits.push({ ...token, text: '$$load' })
+    if (token.text !== 'Function' && token.text !== 'eval') continue
+    // Packages hide import() in a string, so that TypeScript does not turn it into require().
+    const code = tokens[(tokens[index + 1]?.partner ?? 0) - 1] ?? END
+    const text = code.text.replace(IMPORT_CALL, () => '$$load')
+    if (text === code.text) continue
+    edits.push({ ...code, text })
+    if (token.text === 'Function') edits.push({ ...token, text: '$$Function' })
+  }
+  return edits
 }
 
 function importMetas(tokens: readonly Token[]): Edit[] {

@@ -1,4 +1,5 @@
 /** The module registry of one simulated process. */
+import { isBuiltin } from 'node:module'
 import { dirname, extname } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { SimulatedNode } from '../answers.ts'
@@ -18,12 +19,14 @@ export class Loader implements CommonJsHost {
   readonly #commonJs: CommonJsLoader = createCommonJsLoader(this)
   /** By URL. Bound: the modules that the process imports. */
   readonly #records = new Map<string, ModuleRecord>()
-  readonly #builtins = new Map<string, object>([['node:module', this.#commonJs]])
+  readonly #builtins = new Map<string, object>([['node:module', this.#commonJs], ['node:process', process], ['node:console', console]])
 
+  /** Must be called as the simulated process, where the globals `process` and `console` are its own. */
   constructor(node: SimulatedNode, mainPath: string) {
     this.#node = node
     this.#mainUrl = pathToFileURL(mainPath).href
     this.global = createGlobal(node)
+    Reflect.set(process, 'getBuiltinModule', (id: string) => (isBuiltin(id) ? this.builtin(id) : undefined))
   }
 
   async runMain(): Promise<Record<string, unknown>> {
@@ -38,7 +41,7 @@ export class Loader implements CommonJsHost {
     let exports = this.#builtins.get(id)
     if (exports === undefined) {
       const shared = requireShared(id)
-      // Classes, `process` and `console` are also reached in other ways, and must keep their identity.
+      // A module that is a class, such as `events`, must keep its identity.
       const isPlain = Object.getPrototypeOf(shared) === Object.prototype
       exports = isPlain ? overlay(shared) : shared
       this.#builtins.set(id, exports)
@@ -64,6 +67,7 @@ export class Loader implements CommonJsHost {
     const namespace = record.namespace()
     if ('module.exports' in namespace) return namespace['module.exports']
     if (!('default' in namespace)) return namespace
+    // Transpiled importers look for this mark before they use the default export.
     return Object.create(null, { __esModule: { value: true, enumerable: true }, ...Object.getOwnPropertyDescriptors(namespace) })
   }
 
@@ -106,7 +110,7 @@ export class Loader implements CommonJsHost {
   #createRecord(url: string): ModuleRecord {
     if (url.startsWith('node:')) {
       const exports = this.builtin(url)
-      const record = new SyntheticRecord(() => overlay(exports, { default: exports }))
+      const record = new SyntheticRecord(() => builtinExports(Object.keys(requireShared(url)), exports))
       void record.evaluate()
       return record
     }
@@ -141,6 +145,13 @@ function importablePath(url: string): string {
   const path = fileURLToPath(url)
   if (/^(?:\.[cm]?[jt]s|\.json)?$/.test(extname(path))) return path
   throw loaderError('ERR_UNKNOWN_FILE_EXTENSION', `Unknown file extension "${extname(path)}" for ${path}`, TypeError)
+}
+
+/** Read on use, because some are loaded lazily or warn that they are deprecated. */
+function builtinExports(names: readonly string[], exports: object): object {
+  const values = { default: exports }
+  for (const name of names) Object.defineProperty(values, name, { enumerable: true, get: () => Reflect.get(exports, name) })
+  return values
 }
 
 /** A snapshot of what a CommonJS module exports. Getters are called only on use, since many load further modules or warn. */

@@ -40,6 +40,8 @@ export function overlay(shared: object, own: object = {}, onDefine?: (key: strin
     getOwnPropertyDescriptor: (_, key) => describe(key),
     set: (_, key, value, receiver) => {
       if (receiver !== view || Object.hasOwn(own, key)) return Reflect.set(own, key, value, receiver)
+      // A setter of a built-in module is a setting of Node, such as `http.globalAgent`.
+      if (shared !== globalThis && describe(key)?.set !== undefined) return Reflect.set(shared, key, value)
       return Reflect.defineProperty(view, key, { value, writable: true, enumerable: true, configurable: true })
     },
     defineProperty: (_, key, descriptor) => {
@@ -71,6 +73,11 @@ function forwardGlobal(key: string | symbol): void {
   const installed = Object.getOwnPropertyDescriptor(globalThis, key)?.get
   if (installed !== undefined && installed === forwarders.get(key)) return
   const outside = { [key]: Reflect.get(globalThis, key) as unknown }
+  // Reading it has replaced a lazy getter of Node. One that remains may answer differently for each host.
+  const { get: getOutside, set: setOutside } = Object.getOwnPropertyDescriptor(globalThis, key) ?? {}
+  if (getOutside !== undefined) {
+    Object.defineProperty(outside, key, { get: () => getOutside.call(globalThis), set: (value) => setOutside?.call(globalThis, value) })
+  }
   const holder = (): object => {
     const node = presentNode()
     const own = node && ownGlobals.get(node)
