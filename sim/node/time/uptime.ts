@@ -10,9 +10,12 @@ export const MILESTONES: ReadonlyMap<string, number> = new Map(Object.entries({
   nodeStart: 0, v8Start: 0, environment: 0, bootstrapComplete: 0, loopStart: 0, loopExit: -1,
 }))
 
-/** The machine's monotonic clock when `performance.now()` was 0. */
-function originMs(_node: SimulatedNode): number {
-  return 0
+/**
+ * The machine's monotonic clock when `performance.now()` was 0. A program counts from its start, as in Node. A service counts on across
+ * restarts, because stored trace hashes depend on that.
+ */
+function originMs(node: SimulatedNode): number {
+  return node.host.control.program === undefined ? 0 : node.started.monotonicMs
 }
 
 export function performanceNow(node: SimulatedNode): number {
