@@ -1,0 +1,64 @@
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { Simulation } from '../../../../sim/index.ts'
+import { output, Project } from '../../../package/packed.ts'
+import { ROOT } from '../../../repository.ts'
+import { answersNode } from '../hosts.ts'
+import { CASES } from './cases.ts'
+
+answersNode()
+
+/** Writes the files, runs the first on two hosts, and returns what each printed. */
+async function simulate(project: Project, files: Record<string, string>, main = Object.keys(files)[0] ?? '') {
+  for (const [path, text] of Object.entries(files)) project.write(path, text)
+  const entry = join(project.folder, main)
+  await using sim = new Simulation({ seed: 1, members: 2, program: (name) => ({ entry, env: { NAME: name }, argv: [name] }) })
+  await sim.run(2000)
+  return ['m0', 'm1'].map((name) => sim.process(name).stdout)
+}
+
+it.each(Object.entries(CASES))('each host prints what Node prints: %s', async (_, files) => {
+  using project = new Project()
+  const simulated = await simulate(project, files)
+  const real = await output(project.folder, process.execPath, ...Object.keys(files).slice(0, 1))
+  expect(real).not.toBe('')
+  expect(simulated).toEqual([real, real])
+})
+
+it('named imports of node:process belong to the host', async () => {
+  using project = new Project()
+  const main = `import { env, argv, pid, exit } from 'node:process'
+    console.log(env.NAME, argv[2], pid === process.pid, import.meta.main); exit(0); console.log('unreachable')`
+  expect(await simulate(project, { 'main.mjs': main })).toEqual(['m0 m0 true true\n', 'm1 m1 true true\n'])
+})
+
+it('rollcall is the running copy, however it is reached', async () => {
+  using project = new Project()
+  const files = {
+    'main.cjs': `console.log(require('rollcall').Cluster === require(${JSON.stringify(join(ROOT, 'src/index.ts'))}).Cluster)`,
+    'node_modules/rollcall/package.json': '{ "name": "rollcall", "exports": "./dist/src/index.js" }',
+    'node_modules/rollcall/dist/src/index.js': 'throw new Error()',
+  }
+  expect(await simulate(project, files)).toEqual(['true\n', 'true\n'])
+})
+
+it('a rewritten file is read again', async () => {
+  using project = new Project()
+  for (const value of [1, 22]) expect(await simulate(project, { 'main.mjs': `console.log(${value})` })).toContain(`${value}\n`)
+})
+
+it('TypeScript runs where Node strips types, and is refused elsewhere', async () => {
+  using project = new Project()
+  const printed = await simulate(project, { 'main.mts': 'export const n: number = 1; console.log(n)' }).then(String, String)
+  expect(printed).toMatch(Reflect.get(process.features, 'typescript') ? '1\n,1\n' : 'compile it to JavaScript')
+})
+
+it.each([
+  ['a missing entry', {}, /main\.mjs/],
+  ['a syntax error', { 'main.mjs': `import {\n} from 'node:fs'\nlet = = 1` }, /main\.mjs:3/],
+  ['a malformed import', { 'main.mjs': `\nimport { a b } from 'node:fs'` }, /Unexpected token 'b'.*main\.mjs:2/],
+  ['a missing package', { 'main.mjs': `import 'absent'` }, /Cannot find package 'absent' imported from .*main\.mjs/],
+])('%s fails the run and names the file', async (_, files, message) => {
+  using project = new Project()
+  await expect(simulate(project, files, 'main.mjs')).rejects.toThrow(message)
+})

@@ -1,0 +1,11 @@
+import assert from 'node:assert/strict'
+import { createServer } from 'node:http'
+import { Agent, fetch, getGlobalDispatcher, request } from 'undici'
+import { exercise, NAME, PEER, PEER_URL, PORT } from './exercise.mjs'
+
+createServer((_, response) => response.end(NAME)).listen(PORT)
+await exercise(async () => {
+  assert.ok(getGlobalDispatcher() instanceof Agent)
+  assert.equal(await (await request(PEER_URL)).body.text(), PEER)
+  assert.equal(await (await fetch(PEER_URL)).text(), PEER)
+})
