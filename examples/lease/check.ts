@@ -8,7 +8,7 @@ import type { Ownership, OwnershipService } from './service.ts'
  */
 export const WORLDS: DrawConstraints = { membersAtMost: 5, profiles: ['local'], lengthAtMostMs: 8_000, namesakes: false }
 
-/** How many worlds `simulate.ts` searches. About one in five brings out the bug. */
+/** How many worlds `simulate.ts` searches. */
 export const SEEDS = 20
 
 /** The hosts that can own the ledger; other members of the cluster come and go. */

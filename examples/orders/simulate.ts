@@ -1,26 +1,20 @@
 /**
- * Searches drawn worlds for one in which a customer has bought something twice, and prints it in its smallest form. Then the mended shop
- * goes through as many. Run it with `node dist/examples/orders/simulate.js`, or with another number of worlds behind it.
+ * Finds a scenario in which a customer buys something twice, and prints it shrunk. The fixed version then passes.
+ * Run it with `node dist/examples/orders/simulate.js [runs]`.
  */
 // #region simulate
-import 'rollcall/sim/node' // first, so that the shop has its answers
-import { describeScenario, drawScenario, failsLike, play, shrink } from 'rollcall/sim'
+import 'rollcall/sim/node' // before the service
+import { checkProperty, describeScenario, PropertyError } from 'rollcall/sim'
 import { checked, WORLDS } from './check.ts'
-import { type Keep, keepEach, keepOnce } from './shop.ts'
+import { keepEach, keepOnce } from './shop.ts'
 
-const worlds = Number(process.argv[2] ?? 50)
-
-async function search(name: string, keep: Keep): Promise<void> {
-  for (let seed = 1; seed <= worlds; seed++) {
-    const scenario = drawScenario(seed, WORLDS)
-    const { outcome } = await play(scenario, checked(keep))
-    if (outcome.ok) continue
-    const { scenario: smallest } = await shrink(scenario, failsLike(outcome, checked(keep)))
-    return console.log(`${name}: seed ${seed} fails, and so does\n${describeScenario(smallest)}`)
+for (const keep of [keepEach, keepOnce]) {
+  try {
+    const { runs } = await checkProperty({ ...WORLDS, ...checked(keep), runs: Number(process.argv[2] ?? 50) })
+    console.log(`${keep.name} passes ${runs} runs`)
+  } catch (error) {
+    if (!(error instanceof PropertyError) || error.counterexample === undefined) throw error
+    console.log(`${keep.name} fails:\n${describeScenario(error.counterexample.scenario)}`)
   }
-  console.log(`${name}: ${worlds} worlds pass`)
 }
-
-await search('keepEach', keepEach)
-await search('keepOnce', keepOnce)
 // #endregion

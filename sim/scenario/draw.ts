@@ -22,7 +22,7 @@ import type { HostAddress } from '../network/routes.ts'
 import { isSpan, LINK_FAULTS, type LinkRange, type Ranges, SETTING_RANGES, type Span } from './ranges.ts'
 import { normalizeFields } from './normalize.ts'
 import { aimOf, endsProcess, firstHosts, hostsOf, type JsonData, latestMs, type Scenario, type Step } from './scenario.ts'
-import { arrayOf, type Check, flag, number, objectOf, oneOf, optional } from '../../src/checks.ts'
+import { arrayOf, type Check, type Field, flag, number, objectOf, oneOf, optional } from '../../src/checks.ts'
 import { json, LONGEST_MS } from './table.ts'
 
 /** Adding a profile here would change the scenario that each stored seed generates. */
@@ -63,7 +63,7 @@ const seedCheck = number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost
 
 const members = number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })
 
-export const constraintsCheck: Check = objectOf({
+export const CONSTRAINT_FIELDS: Readonly<Record<keyof DrawConstraints, Field>> = {
   membersAtLeast: optional(members),
   membersAtMost: optional(members),
   lengthAtMostMs: optional(number({ whole: false, atLeast: 0, atMost: LONGEST_MS })),
@@ -73,7 +73,9 @@ export const constraintsCheck: Check = objectOf({
   calls: optional(arrayOf(json, 'JSON data')),
   moments: optional(arrayOf(oneOf(MOMENTS), 'moments')),
   sealed: optional(flag),
-})
+}
+
+export const constraintsCheck: Check = objectOf(CONSTRAINT_FIELDS)
 
 /** Throws a {@link SimulationError} that lists all problems, each with its path and the value. */
 function refuseWrong(seed: unknown, constraints: unknown): void {
@@ -155,7 +157,7 @@ function drawBlockedServices(plan: Plan, isOnlyKind: boolean): Pick<Scenario, 't
 /** The most steps `call` in a drawn scenario. */
 const MOST_CALLS = 20
 
-function drawCalls(plan: Plan, calls: readonly JsonData[]): readonly Step[] {
+export function drawCalls(plan: Plan, calls: readonly JsonData[]): readonly Step[] {
   const dice = new Dice(plan.seed, 'calls')
   if (calls.length === 0) return []
   return Array.from({ length: dice.whole(1, MOST_CALLS) }, () => ({ atMs: momentIn(dice, plan), do: 'call', host: dice.one(firstHosts(plan)), with: dice.one(calls) }))
@@ -193,7 +195,7 @@ function drawKinds(seed: number, allowed: readonly FaultKind[] = COMMON_FAULTS, 
 }
 
 /** What all parts of a draw share. */
-interface Plan {
+export interface Plan {
   readonly seed: number
   readonly members: number
   /** Faults happen up to this time. */
@@ -208,6 +210,8 @@ interface Plan {
   readonly moments: readonly Moment[]
   /** Whether members belong to a service, which alone says what they tell others. */
   readonly hasService: boolean
+  /** Whether every network layout in `kinds` must occur, instead of being left to chance. */
+  readonly forcesLayout?: boolean
 }
 
 /** The share of scenarios in which a setting keeps the profile's value. */
@@ -257,7 +261,7 @@ function drawClocks({ seed, members, kinds }: Plan): Readonly<Record<string, Clo
   return kinds.has('clock-offset') ? Object.fromEntries(wrong.map((host) => [host, drawClock(dice)])) : {}
 }
 
-function drawClock(dice: Dice): ClockOptions {
+export function drawClock(dice: Dice): ClockOptions {
   const aheadMs = dice.one([-1, 1]) * Math.round(dice.scaled(100, 48 * HOUR_MS))
   return dice.chance(0.5) ? { aheadMs } : { aheadMs, upForMs: Math.round(dice.scaled(HOUR_MS, 200 * HOUR_MS)) }
 }
@@ -314,7 +318,7 @@ function drawLinks(plan: Plan): readonly Step[] {
 }
 
 /** Each kind draws from its own stream. */
-function linkFaults({ seed, kinds }: Plan, what: string, chance: number): LinkOptions {
+export function linkFaults({ seed, kinds }: Plan, what: string, chance: number): LinkOptions {
   const drawn = LINK_FAULTS.filter(({ kind }) => kinds.has(kind)).flatMap(({ kind, options }) => {
     const dice = new Dice(seed, what, kind)
     return dice.chance(chance) ? Object.entries(options).map(([name, range]) => [name, drawnFrom(dice, range)]) : []
@@ -340,11 +344,12 @@ const APART = 0.4
 function connectedBy(kind: FaultKind, plan: Plan): ReadonlySet<string> {
   const dice = new Dice(plan.seed, 'layout', kind)
   const chosen = dice.chance(0.5) ? firstHosts(plan).filter(() => dice.chance(APART)) : []
+  if (plan.forcesLayout === true) chosen.push(dice.one(firstHosts(plan)))
   return new Set(plan.kinds.has(kind) ? chosen : [])
 }
 
 /** How the hosts are connected from the start: with two addresses or two families, behind routers, with seeds behind one address. */
-function drawLayout(plan: Plan, steps: readonly Step[]): Pick<Scenario, 'steps'> & { readonly options: Pick<Scenario, 'options'> } {
+export function drawLayout(plan: Plan, steps: readonly Step[]): Pick<Scenario, 'steps'> & { readonly options: Pick<Scenario, 'options'> } {
   const { seed, members } = plan
   const [apart, both, translated] = [connectedBy('own-network', plan), connectedBy('ipv6', plan), connectedBy('translation', plan)]
   const layout = firstHosts(plan).flatMap((host, index): readonly Step[] => {
@@ -384,7 +389,7 @@ function addressIn(network: string, host: number): string {
 function drawForwards(plan: Plan): readonly Step[] {
   const dice = new Dice(plan.seed, 'layout', 'forwarding')
   const hosts = firstHosts(plan)
-  const times = dice.chance(0.3) ? [0, ...Array.from({ length: dice.whole(0, 2) }, () => momentIn(dice, plan))] : []
+  const times = dice.chance(0.3) || plan.forcesLayout === true ? [0, ...Array.from({ length: dice.whole(0, 2) }, () => momentIn(dice, plan))] : []
   const steps = times.map((atMs): Step => ({ atMs, do: 'forward', address: SEEDS_ADDRESS, hosts: dice.some(hosts, dice.whole(1, Math.min(3, hosts.length))) }))
   return plan.kinds.has('forwarding') ? steps : []
 }
@@ -413,7 +418,7 @@ interface Incident {
 }
 
 /** Key: what is drawn. */
-const INCIDENTS: Readonly<Record<string, Incident>> = {
+export const INCIDENTS: Readonly<Record<string, Incident>> = {
   partition: { kind: 'cut', atMost: 2, draw: amongSome(partition) },
   cut: { kind: 'cut', atMost: 2, draw: amongSome(cut) },
   hold: { kind: 'held', atMost: 2, draw: amongSome(hold) },
@@ -485,7 +490,7 @@ const MOST_AIMED = 4
 /** The most times that a host must do something first. Half of the faults come after the first: much that services do, they do once. */
 const MOST_COUNT = 20
 
-function drawAimed(plan: Plan): readonly Step[] {
+export function drawAimed(plan: Plan): readonly Step[] {
   const { seed, moments, kinds } = plan
   if (moments.length === 0) return []
   return AIMED.filter((what) => kinds.has(what)).flatMap((what) => {
@@ -524,13 +529,18 @@ function amongSome(draw: Draw): Draw {
   return (dice, host, atMs, plan) => (plan.members === 1 ? [] : draw(dice, host, atMs, plan))
 }
 
-function partition(dice: Dice, host: string, atMs: number, plan: Plan): readonly Step[] {
+/** One or two groups, the first with `host`, that split a cluster of two or more. */
+export function drawGroups(dice: Dice, host: string, plan: Plan): readonly (readonly string[])[] {
   const others = firstHosts(plan).filter((other) => other !== host)
   const beside = dice.some(others, dice.whole(0, others.length - 1))
   const first = firstHosts(plan).filter((one) => one === host || beside.includes(one))
   const rest = others.filter((other) => !first.includes(other))
   const second = dice.some(rest, dice.whole(0, rest.length))
-  const groups = dice.chance(0.3) && second.length > 0 ? [first, second] : [first]
+  return dice.chance(0.3) && second.length > 0 ? [first, second] : [first]
+}
+
+function partition(dice: Dice, host: string, atMs: number, plan: Plan): readonly Step[] {
+  const groups = drawGroups(dice, host, plan)
   const untilMs = later(dice, atMs, plan)
   const lasts = dice.chance(0.5)
   // All partitions are over when the faults are: only where convergence is what is tried, that has to be a step.
@@ -631,7 +641,7 @@ function newcomers(plan: Plan): readonly Step[] {
 }
 
 /** Never under the name of the first host: that runs in the end as a seed, so it must keep its name. */
-function namesake(plan: Plan, newcomers: number): readonly Step[] {
+export function namesake(plan: Plan, newcomers: number): readonly Step[] {
   const dice = new Dice(plan.seed, 'namesake')
   const [, ...names] = firstHosts(plan)
   if (!dice.chance(NAMESAKE) || names.length === 0 || !plan.namesakes) return []
@@ -639,7 +649,7 @@ function namesake(plan: Plan, newcomers: number): readonly Step[] {
 }
 
 /** A process that starts anew finds the others via a seed, so one seed must run in the end. */
-function seedThatRuns(plan: Plan, steps: readonly Step[]): readonly Step[] {
+export function seedThatRuns(plan: Plan, steps: readonly Step[]): readonly Step[] {
   const [host = 'm0'] = firstHosts({ members: 1 })
   const isAbout = (step: Step): boolean => 'host' in step && step.host === host
   const last = steps.filter(isAbout).toSorted((one, other) => latestMs(one) - latestMs(other))

@@ -46,10 +46,10 @@ encode done by b
 resize done by b`,
   'flush': `
 api-2 has heard api-1, and keeps 0 entries`,
-  'lease/property': `
-one owner at most, in 10 worlds`,
+  'lease/property': /^20 runs, [^]*always "one owner": 20 runs\n.*failover": [1-9]/,
+  'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
   'stranger': /^[1-9]\d* old datagrams .* m3 is still gone$/,
-  'ledger/simulate': /^openFile: seed \d+ fails[^]*vanishes[^]*openFileAndSyncFolder: 100 worlds pass$/,
+  'ledger/simulate': /^openFile fails:[^]*vanishes[^]*openFileAndSyncFolder passes 100 runs$/,
 }
 
 it.each(Object.entries(OUTPUTS))('examples/%s.ts prints its result', { timeout: 240_000, retry: 1 }, async (name, expected) => {

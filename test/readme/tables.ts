@@ -139,6 +139,8 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   faults: () => FAULT_KINDS.map((kind) => [kind]),
   scenario: () => options('Scenario'),
   'play-options': () => options('PlayOptions'),
+  'property-options': () => options('PropertyOptions'),
+  'property-coverage': () => calls('PropertyCoverage'),
   'draw-constraints': () => options('DrawConstraints'),
   'arbitrary-constraints': () => options('ScenarioConstraints', 'StepConstraints'),
   'exit-statuses': () => statuses(SIMULATOR),

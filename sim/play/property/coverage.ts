@@ -1,0 +1,80 @@
+/** Counts what the runs of a property exercised. */
+import { counted } from '../../scenario/sentences.ts'
+import { PROPERTY_FAULTS, type PropertyFault } from '../../scenario/targeted.ts'
+import type { Property } from './options.ts'
+import type { Run } from './run.ts'
+
+/** What a property test exercised. Runs for shrinking are not counted. */
+export interface PropertyCoverage {
+  /** The number of scenarios that were run. */
+  readonly runs: number
+  /** For each requested fault, the runs in which it occurred. For a replay, every fault that occurred. */
+  readonly faults: Readonly<Partial<Record<PropertyFault, number>>>
+  /** The runs in which a member removed another as failed. */
+  readonly runsWithRemoval: number
+  /** How often `call` was invoked, and how often it returned or resolved, over all runs. */
+  readonly calls: { readonly made: number; readonly succeeded: number }
+  /** For each invariant, the runs in which it held to the end. */
+  readonly invariants: Readonly<Record<string, number>>
+  /** For each final condition, the passing runs that checked it. */
+  readonly finally: Readonly<Record<string, number>>
+  /** For each `sometimes` condition, the runs in which it was true at least once. */
+  readonly sometimes: Readonly<Record<string, number>>
+  /** The same as a few lines of text. */
+  toString(): string
+}
+
+export class Coverage<S, M> implements PropertyCoverage {
+  runs: number = 0
+  readonly faults: Partial<Record<PropertyFault, number>>
+  runsWithRemoval: number = 0
+  readonly calls: Run<S, M>['calls'] = { made: 0, succeeded: 0 }
+  readonly invariants: Record<string, number>
+  readonly finally: Record<string, number>
+  readonly sometimes: Record<string, number>
+  readonly #countedFaults: ReadonlySet<PropertyFault>
+
+  constructor(property: Property<S, M>) {
+    const isReplay = property.replay !== undefined
+    this.#countedFaults = new Set(isReplay ? PROPERTY_FAULTS : property.faults)
+    this.faults = zeros(isReplay ? [] : property.faults)
+    this.invariants = zeros(Object.keys(property.invariants ?? {}))
+    this.finally = zeros(Object.keys(property.finally ?? {}))
+    this.sometimes = zeros(Object.keys(property.sometimes ?? {}))
+  }
+
+  add(run: Run<S, M>): void {
+    this.runs++
+    if (run.stats.membership.leaves.failed > 0) this.runsWithRemoval++
+    this.calls.made += run.calls.made
+    this.calls.succeeded += run.calls.succeeded
+    increment(this.faults, [...this.#countedFaults].filter((fault) => occurred(fault, run)))
+    increment(this.sometimes, run.conditions.occurred)
+    if (!run.outcome.ok) return
+    increment(this.invariants, Object.keys(this.invariants))
+    increment(this.finally, Object.keys(this.finally))
+  }
+
+  toString(): string {
+    const lines = [`${counted(this.runs, 'run')}, ${this.runsWithRemoval} with a member removed`]
+    const groups = { fault: this.faults, always: this.invariants, finally: this.finally, sometimes: this.sometimes }
+    for (const [label, counts] of Object.entries(groups)) {
+      for (const [name, runs] of Object.entries(counts)) lines.push(`  ${label} ${JSON.stringify(name)}: ${counted(runs, 'run')}`)
+    }
+    if (this.calls.made > 0) lines.push(`  ${counted(this.calls.made, 'call')}, ${this.calls.succeeded} succeeded`)
+    return lines.join('\n')
+  }
+}
+
+function occurred<S, M>(fault: PropertyFault, { sim, stats }: Run<S, M>): boolean {
+  if (fault === 'partition' || fault === 'leave' || fault === 'add') return sim.history.steps.some((step) => step.do === fault)
+  return stats.faults[fault] > 0
+}
+
+function zeros(names: readonly string[]): Record<string, number> {
+  return Object.fromEntries(names.map((name) => [name, 0]))
+}
+
+function increment(counts: Partial<Record<string, number>>, names: Iterable<string>): void {
+  for (const name of names) counts[name] = (counts[name] ?? 0) + 1
+}

@@ -1,0 +1,57 @@
+/** The text of a failed property test. */
+import { parseScenario } from '../../scenario/parse.ts'
+import type { Scenario } from '../../scenario/scenario.ts'
+import { counted, describeScenario } from '../../scenario/sentences.ts'
+import type { PropertyCoverage } from './coverage.ts'
+import type { SavedFiles } from './files.ts'
+import type { Minimized } from './minimize.ts'
+
+/** A scenario of up to this many characters is printed in full, so that the log of a CI job is enough to replay it. */
+const MAX_INLINE_LENGTH = 2000
+
+export function failureMessage<S, M>(minimized: Minimized<S, M>, files: SavedFiles, runs: number): string {
+  const { scenario, outcome } = minimized.run
+  // The failure itself may take several lines; the long log after it goes last.
+  const [headline = '', ...details] = outcome.message.split(/\n(?=Seed -?\d+, at )/)
+  const paragraphs = [
+    [`Property failed in run ${runs}: ${headline.trimEnd()}`],
+    flakyLines(minimized.difference),
+    [scenarioHeading(minimized), describeScenario(scenario).replaceAll(/^/gm, '  ')],
+    fileLines(files),
+    ['To replay it, add this option to the same checkProperty call:', `  replay: ${replayValue(scenario, files)},`],
+    details,
+    outcome.stack === undefined ? [] : [outcome.stack],
+  ]
+  return paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n')).join('\n\n')
+}
+
+function flakyLines(difference: string | undefined): readonly string[] {
+  if (difference === undefined) return []
+  return [
+    `This run does not repeat, so a replay may differ: ${difference}`,
+    'Look for state that outlives a run, and reset it in onSimulation; or for real time or randomness in a condition.',
+  ]
+}
+
+function scenarioHeading<S, M>({ shrinkRuns, hitLimit }: Minimized<S, M>): string {
+  if (shrinkRuns === 0) return 'The scenario:'
+  return `The scenario, shrunk in ${counted(shrinkRuns, 'run')}${hitLimit ? ' (raise shrinkRuns to go further)' : ''}:`
+}
+
+function fileLines({ reportFile, scenarioFile, problem }: SavedFiles): readonly string[] {
+  const report = reportFile === undefined ? `The report could not be written: ${problem}` : `Report: ${reportFile}`
+  return scenarioFile === undefined ? [report, 'Set reportDirectory to a writable folder.'] : [report, `Scenario: ${scenarioFile}`]
+}
+
+function replayValue(scenario: Scenario, { scenarioFile }: SavedFiles): string {
+  const inline = JSON.stringify(parseScenario(scenario))
+  return scenarioFile === undefined || inline.length <= MAX_INLINE_LENGTH ? inline : JSON.stringify(scenarioFile)
+}
+
+export function notCoveredMessage(missing: readonly string[], hints: ReadonlyMap<string, string>, coverage: PropertyCoverage): string {
+  const lines = missing.map((name) => {
+    const hint = hints.has(name) ? `; ${hints.get(name)}` : ''
+    return `The sometimes condition ${JSON.stringify(name)} was never true in ${counted(coverage.runs, 'run')}${hint}`
+  })
+  return [...lines, 'Add the faults or calls that lead there, or raise runs.', '', coverage.toString()].join('\n')
+}

@@ -1,0 +1,71 @@
+/** Shrinks a failed run, and checks that the result can be replayed. */
+import { isError } from '../../../src/input/realm.ts'
+import { drawLines } from '../../kernel/random.ts'
+import type { Scenario } from '../../scenario/scenario.ts'
+import { TwoTraces } from '../../simulation/twice.ts'
+import { isLike, shrink } from '../shrink.ts'
+import type { Property } from './options.ts'
+import { causeOf, type FailedRun, hasFailed, type Run, runScenario } from './run.ts'
+import { isInRange } from './scenarios.ts'
+
+export interface Minimized<S, M> {
+  readonly run: FailedRun<S, M>
+  readonly shrinkRuns: number
+  /** Whether `shrinkRuns` ran out with candidates left to try. */
+  readonly hitLimit: boolean
+  /** How a second run of the scenario differed, if it did. */
+  readonly difference?: string | undefined
+}
+
+export async function minimize<S, M>(property: Property<S, M>, original: FailedRun<S, M>): Promise<Minimized<S, M>> {
+  const result = { run: original, shrinkRuns: 0, hitLimit: false, difference: await differenceOnRepeat(property, original) }
+  if (result.difference !== undefined) return result
+
+  // The limit is applied here because candidates that are out of range cost no run.
+  const fails = async (candidate: Scenario): Promise<boolean> => {
+    if (candidate === original.scenario) return true
+    if (!isInRange(property, candidate)) return false
+    result.hitLimit = result.shrinkRuns === property.shrinkRuns
+    if (result.hitLimit) return false
+    result.shrinkRuns++
+    const run = await tryScenario(property, candidate)
+    if (run === undefined || !hasFailed(run) || !isSameFailure(run, original)) return false
+    result.run = run
+    return true
+  }
+  await shrink(original.scenario, fails, { playsAtMost: Number.MAX_SAFE_INTEGER })
+  if (result.run !== original) result.difference = await differenceOnRepeat(property, result.run)
+  return result
+}
+
+/** Undefined if the user's setup throws, which must not hide the failure that was already found. */
+function tryScenario<S, M>(property: Property<S, M>, scenario: Scenario, onTrace?: (line: string) => void): Promise<Run<S, M> | undefined> {
+  return runScenario(property, scenario, onTrace).catch(() => undefined)
+}
+
+/** A condition that trips over a host or call that shrinking removed throws another type of error than its assertion does. */
+function isSameFailure<S, M>(run: FailedRun<S, M>, original: FailedRun<S, M>): boolean {
+  const typeOf = (cause: unknown): string => (isError(cause) ? cause.name : typeof cause)
+  return isLike(run.outcome, original.outcome) && typeOf(causeOf(run)) === typeOf(causeOf(original))
+}
+
+async function differenceOnRepeat<S, M>(property: Property<S, M>, failed: FailedRun<S, M>): Promise<string | undefined> {
+  const difference = differenceBetween(failed, await tryScenario(property, failed.scenario))
+  return difference === undefined ? undefined : difference + await divergence(property, failed.scenario)
+}
+
+function differenceBetween<S, M>(failed: FailedRun<S, M>, again: Run<S, M> | undefined): string | undefined {
+  if (again === undefined) return 'a second run could not be set up.'
+  if (!hasFailed(again)) return 'a second run passed.'
+  if (!isSameFailure(again, failed)) return `a second run failed with "${again.outcome.message.split('\n', 1)[0]}".`
+  return again.traceHash === failed.traceHash ? undefined : 'a second run failed too, but with another trace.'
+}
+
+/** Tracing is slow, so it takes two more runs to locate a difference. */
+async function divergence<S, M>(property: Property<S, M>, scenario: Scenario): Promise<string> {
+  const traces = new TwoTraces()
+  const first = await tryScenario(property, scenario, (line) => traces.first(line))
+  const second = await tryScenario(property, scenario, (line) => traces.second(line))
+  if (first === undefined || second === undefined || first.traceHash === second.traceHash) return ''
+  return ` Runs differ ${traces.where(drawLines(first.sim.draws), drawLines(second.sim.draws))}`
+}

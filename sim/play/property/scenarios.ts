@@ -1,0 +1,45 @@
+/** The scenarios that a property ranges over. */
+import { normalizeOptions, resolveSettings, settingProblems } from '../../../src/cluster/options.ts'
+import { type Profile, profileSettings, SETTING_NAMES, type Settings } from '../../../src/protocol/settings/settings.ts'
+import { Dice } from '../../scenario/draw.ts'
+import { parseScenario } from '../../scenario/parse.ts'
+import { firstHosts, type Scenario } from '../../scenario/scenario.ts'
+import { targetedScenario } from '../../scenario/targeted.ts'
+import { DEFAULTS, type Property } from './options.ts'
+
+/** `programSettings` are those that programs chose in an earlier run: they cannot be known before one has run. */
+export function generateScenario<S, M>(property: Property<S, M>, seed: number, programSettings: readonly Settings[]): Scenario {
+  const dice = new Dice(seed, 'property')
+  const members = dice.whole(property.membersAtLeast, property.membersAtMost)
+  const profile = dice.one(property.profiles)
+  const settings = programSettings.length > 0 ? programSettings : firstHosts({ members }).map((host) => settingsOf(property, profile, host))
+  const isEncrypted = requiredEncryption(property) ?? (property.program === undefined && seed % DEFAULTS.encryptEvery === 0)
+  return parseScenario({
+    ...targetedScenario(seed, { ...property, members, settings }),
+    settings: profile === 'lan' ? undefined : { profile },
+    sealed: isEncrypted ? true : undefined,
+  })
+}
+
+/** Falls back to the profile if `options` throws or is not valid, which the run then reports. */
+function settingsOf<S, M>({ options }: Property<S, M>, profile: Profile, host: string): Settings {
+  try {
+    const settings = resolveSettings(normalizeOptions({ profile, ...options?.(host) }))
+    const problems = settingProblems(Object.fromEntries(SETTING_NAMES.map((name) => [name, settings[name]])))
+    return problems.length === 0 ? settings : profileSettings(profile)
+  } catch {
+    return profileSettings(profile)
+  }
+}
+
+/** Undefined if scenarios may differ. Without keys, an attacker can forge any member. */
+function requiredEncryption<S, M>({ sealed, faults }: Property<S, M>): boolean | undefined {
+  return sealed ?? (faults.includes('stranger') ? true : undefined)
+}
+
+/** Conditions may rely on the size and settings that were asked for, so a failure outside them is no counterexample. */
+export function isInRange<S, M>(property: Property<S, M>, { members, settings, sealed = false }: Scenario): boolean {
+  return members >= property.membersAtLeast
+    && property.profiles.includes(settings?.profile ?? 'lan')
+    && sealed === (requiredEncryption(property) ?? sealed)
+}

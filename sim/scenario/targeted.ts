@@ -1,0 +1,186 @@
+/**
+ * Generates the scenarios of property tests. A swarm has thousands of runs, so `drawScenario` can leave each fault to chance. A test has
+ * a few dozen, so here most scenarios contain every requested fault, and outages last until the failure detector reacts.
+ */
+import { suspicionSpan } from '../../src/protocol/settings/formulas.ts'
+import type { Settings } from '../../src/protocol/settings/settings.ts'
+import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
+import type { Moment } from '../kernel/moments.ts'
+import type { LinkOptions } from '../network/link-options.ts'
+import { Dice, drawAimed, drawCalls, drawClock, drawGroups, drawLayout, INCIDENTS, linkFaults, namesake, type Plan, seedThatRuns } from './draw.ts'
+import { endMs, firstHosts, type JsonData, type Scenario, type Step } from './scenario.ts'
+
+/** A {@link FaultKind}, or: `partition`, which is `cut` without one-way cuts; `leave`, a graceful leave; `add`, a new host. */
+export type PropertyFault = FaultKind | 'partition' | 'leave' | 'add'
+
+export const PROPERTY_FAULTS: readonly PropertyFault[] = ['partition', 'leave', 'add', ...FAULT_KINDS]
+
+export interface Target {
+  readonly members: number
+  /** Those of the members, at least one. The slowest determine how long outages last. */
+  readonly settings: readonly Settings[]
+  readonly faults: readonly PropertyFault[]
+  readonly lengthAtMostMs?: number | undefined
+  readonly calls?: readonly JsonData[] | undefined
+  readonly moments?: readonly Moment[] | undefined
+  readonly namesakes?: boolean | undefined
+}
+
+interface TargetedPlan extends Plan {
+  readonly faults: readonly PropertyFault[]
+  /** An outage of this length gets a member removed. */
+  readonly removalMs: number
+}
+
+/** The share of scenarios with a given fault. The rest show bugs that this fault would hide. */
+const INCLUDED = 0.9
+/** The chance of a further incident of the same kind, of any length. */
+const REPEATED = 0.5
+/** The chance that a stopped host is restarted. */
+const RESTARTED = 0.8
+/** Probe intervals to allow for an unreachable member to become suspected. */
+const PROBES_TO_SUSPECT = 5
+/** Some incidents do not apply to every host or time, and are generated again up to this often. */
+const ATTEMPTS = 10
+
+/** Faults that only show as the consequence of another. */
+const PREREQUISITES: Readonly<Partial<Record<PropertyFault, PropertyFault>>> = { cut: 'partition', buffer: 'pause', refused: 'crash' }
+
+export function targetedScenario(seed: number, target: Target): Scenario {
+  const plan = planFor(seed, target)
+  const incidents = [...outages(plan), ...randomIncidents(plan), ...addedHosts(plan), ...drawAimed(plan)]
+  // Calls and link faults go on through the recovery from the last outage.
+  const whole = { ...plan, lengthMs: Math.max(plan.lengthMs, endMs({ steps: incidents })) + 2000 * plan.scale }
+  const layout = drawLayout(plan, incidents)
+  const network = faultyLinks(plan)
+  const steps = [...layout.steps, ...incidents, ...seedThatRuns(whole, incidents), ...drawCalls(whole, target.calls ?? [])]
+  if (network !== undefined) steps.push({ atMs: whole.lengthMs, do: 'heal' })
+  steps.sort((one, other) => one.atMs - other.atMs)
+  return { seed, members: plan.members, ...layout.options, network, ...faultyMachines(plan), steps }
+}
+
+function planFor(seed: number, target: Target): TargetedPlan {
+  const { members, settings, moments = [], namesakes = false } = target
+  const faults = chosenFaults(seed, target.faults)
+  const probeIntervalMs = Math.max(...settings.map((one) => one.probeIntervalMs))
+  const suspicionMs = Math.max(...settings.map((one) => suspicionSpan(one, members).mostMs))
+  const removalMs = Math.ceil(PROBES_TO_SUSPECT * probeIntervalMs + suspicionMs)
+  const outageCount = faults.filter((fault) => fault in OUTAGES).length
+  return {
+    seed, members, moments, namesakes, faults, removalMs,
+    lengthMs: target.lengthAtMostMs ?? removalMs * Math.max(1, outageCount),
+    scale: probeIntervalMs / 1000,
+    kinds: new Set(FAULT_KINDS.filter((kind) => faults.includes(kind))),
+    hasService: true,
+    forcesLayout: true,
+  }
+}
+
+function chosenFaults(seed: number, requested: readonly PropertyFault[]): readonly PropertyFault[] {
+  const included = requested.filter((fault) => new Dice(seed, 'include', fault).chance(INCLUDED))
+  const chosen = (included.length === 0 ? requested : included).flatMap((fault) => [fault, PREREQUISITES[fault]])
+  return PROPERTY_FAULTS.filter((fault) => chosen.includes(fault))
+}
+
+/** Leaves the cluster time to form, since only a member that has joined can be removed. */
+function startTime(dice: Dice, { lengthMs, scale }: Plan): number {
+  const earliestMs = Math.min(3000 * scale, lengthMs / 2)
+  return Math.min(lengthMs, dice.round(earliestMs, lengthMs, 100 * scale))
+}
+
+interface Period {
+  readonly host: string
+  readonly atMs: number
+  readonly forMs: number
+}
+
+type Outage = (period: Period, dice: Dice, plan: Plan) => readonly Step[]
+
+const OUTAGES: Readonly<Partial<Record<PropertyFault, Outage>>> = {
+  partition: partitions,
+  crash: stop('crash'),
+  exit: stop('exit'),
+  vanish: stop('vanish'),
+  leave: stop('leave'),
+  pause: (period) => [{ ...period, do: 'pause' }],
+  blocked: (period) => [{ ...period, do: 'block' }],
+  'blocked-service': (period) => [{ ...period, do: 'block-service' }],
+  disconnected: (period) => [{ ...period, do: 'disconnect' }],
+  held: ({ host, ...times }, _dice, plan) => {
+    const to = firstHosts(plan).filter((other) => other !== host)
+    return to.length === 0 ? [] : [{ ...times, do: 'hold', from: [host], to }]
+  },
+  'full-disk': (period, _dice, plan) => firstHosts(plan).map((host) => ({ ...period, host, do: 'full-disk' })),
+  'slow-disk': (period, dice, plan) => firstHosts(plan).map((host) => ({ ...period, host, do: 'slow-disk', byMs: dice.scaled(10, 3000) })),
+  'new-address': ({ host, atMs }) => [{ atMs, do: 'restart', host, newAddress: true }],
+}
+
+/** One long outage of each kind. Hosts take turns, because a fault does nothing to a host that is already down. */
+function outages(plan: TargetedPlan): readonly Step[] {
+  const dice = new Dice(plan.seed, 'outages')
+  const first = dice.whole(0, plan.members - 1)
+  return plan.faults.flatMap((fault) => OUTAGES[fault] ?? []).flatMap((outage, index) => {
+    const host = `m${(first + index) % plan.members}`
+    const forMs = dice.round(plan.removalMs, 1.5 * plan.removalMs, 100 * plan.scale)
+    return outage({ host, atMs: startTime(dice, plan), forMs }, dice, plan)
+  })
+}
+
+function stop(how: 'crash' | 'exit' | 'vanish' | 'leave'): Outage {
+  return ({ host, atMs, forMs }, dice) => {
+    const stopped: Step = { atMs, do: how, host }
+    return dice.chance(RESTARTED) ? [stopped, { atMs: atMs + forMs, do: 'restart', host }] : [stopped]
+  }
+}
+
+/** The long partition, and sometimes another before it. They do not overlap, because a partition replaces the previous one. */
+function partitions({ host, atMs, forMs }: Period, dice: Dice, plan: Plan): readonly Step[] {
+  if (plan.members === 1) return []
+  const split = (fromMs: number, untilMs: number): readonly Step[] => [
+    { atMs: fromMs, do: 'partition', groups: drawGroups(dice, host, plan) },
+    { atMs: untilMs, do: 'heal' },
+  ]
+  const long = split(atMs, atMs + forMs)
+  const healedMs = dice.round(0, atMs - 2000 * plan.scale, 100 * plan.scale)
+  if (healedMs === 0 || !dice.chance(REPEATED)) return long
+  return [...split(dice.round(0, healedMs - 1, 100 * plan.scale), healedMs), ...long]
+}
+
+/** The incidents of `drawScenario`, which are often brief: at least one of each kind that has no outage. */
+function randomIncidents(plan: TargetedPlan): readonly Step[] {
+  // An address is only reused after a crash.
+  const withCrashes = { ...plan, kinds: new Set<FaultKind>([...plan.kinds, 'crash']) }
+  return Object.entries(INCIDENTS).flatMap(([name, { kind, draw }]) => {
+    if (kind === undefined || name === 'partition' || !plan.kinds.has(kind)) return []
+    const dice = new Dice(plan.seed, name)
+    const count = (kind in OUTAGES ? 0 : 1) + (dice.chance(REPEATED) ? 1 : 0)
+    const attempts = Array.from({ length: ATTEMPTS }, () => draw(dice, dice.one(firstHosts(plan)), startTime(dice, plan), withCrashes))
+    const steps = attempts.filter((attempt) => attempt.length > 0).slice(0, count).flat()
+    // Healing a one-way cut would also open the partition, so cuts last until the next full heal.
+    return steps.filter((step) => step.do !== 'heal')
+  })
+}
+
+function addedHosts(plan: TargetedPlan): readonly Step[] {
+  if (!plan.faults.includes('add')) return namesake(plan, 0)
+  const atMs = startTime(new Dice(plan.seed, 'add'), plan)
+  return [{ atMs, do: 'add', host: `m${plan.members}` }, ...namesake(plan, 1)]
+}
+
+/** A small cluster has few links and sends little, so the milder limits of `drawScenario` would never be reached. */
+function faultyLinks(plan: Plan): LinkOptions | undefined {
+  const dice = new Dice(plan.seed, 'limits')
+  const links = { ...linkFaults(plan, 'network', 1) }
+  if (links.mtu !== undefined) links.mtu = dice.round(100, 160, 10)
+  if (links.slowPairs !== undefined) links.slowPairs = { ...links.slowPairs, share: 0.5 }
+  return Object.keys(links).length === 0 ? undefined : links
+}
+
+function faultyMachines(plan: Plan): Pick<Scenario, 'clocks' | 'receiveBufferBytes'> {
+  const dice = new Dice(plan.seed, 'machines')
+  const skewed = dice.some(firstHosts(plan), dice.whole(1, plan.members))
+  return {
+    clocks: plan.kinds.has('clock-offset') ? Object.fromEntries(skewed.map((host) => [host, drawClock(dice)])) : undefined,
+    receiveBufferBytes: plan.kinds.has('buffer') ? dice.round(2000, 8000, 1000) : undefined,
+  }
+}
