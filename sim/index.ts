@@ -34,3 +34,4 @@ export { type Counterexample, PropertyError, type PropertyErrorCode } from './pl
 export type { PropertyOptions } from './play/property/options.ts'
 export type { PropertyCoverage } from './play/property/coverage.ts'
 export type { PropertyFault } from './scenario/targeted.ts'
+export type { ProcessStatus, Program, ProgramFactory } from './service/program.ts'

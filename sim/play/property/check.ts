@@ -8,7 +8,7 @@ import { failureMessage, notCoveredMessage } from './messages.ts'
 import { minimize, type Minimized } from './minimize.ts'
 import { type Property, type PropertyOptions, resolveProperty } from './options.ts'
 import { causeOf, hasFailed, runScenario } from './run.ts'
-import { generateScenario } from './scenarios.ts'
+import { generateScenario, memberSettings } from './scenarios.ts'
 
 /**
  * Runs generated scenarios and resolves with what they exercised. In each, your conditions and the protocol's checkers must hold, and
@@ -39,7 +39,7 @@ async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage>
     coverage.add(run)
     if (hasFailed(run)) throw await reportFailure(property, await minimize(property, run), coverage)
     for (const [name, hint] of run.conditions.hints) hints.set(name, hint)
-    if (property.program !== undefined) programSettings = run.sim.settings
+    if (property.program !== undefined) programSettings = memberSettings(run.sim)
   }
   const missing = Object.keys(coverage.sometimes).filter((name) => coverage.sometimes[name] === 0)
   if (missing.length > 0) throw new PropertyError('PROPERTY_NOT_COVERED', notCoveredMessage(missing, hints, coverage), coverage)

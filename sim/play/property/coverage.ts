@@ -66,8 +66,10 @@ export class Coverage<S, M> implements PropertyCoverage {
   }
 }
 
-function occurred<S, M>(fault: PropertyFault, { sim, stats }: Run<S, M>): boolean {
-  if (fault === 'partition' || fault === 'leave' || fault === 'add') return sim.history.steps.some((step) => step.do === fault)
+function occurred<S, M>(fault: PropertyFault, { scenario, endedAtMs, stats }: Run<S, M>): boolean {
+  if (fault === 'partition' || fault === 'leave' || fault === 'add') {
+    return scenario.steps.some((step) => step.do === fault && step.atMs <= endedAtMs)
+  }
   return stats.faults[fault] > 0
 }
 

@@ -1,7 +1,7 @@
 /** The text of a failed property test. */
 import { parseScenario } from '../../scenario/parse.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
-import { counted, describeScenario } from '../../scenario/sentences.ts'
+import { counted, scenarioLines } from '../../scenario/sentences.ts'
 import type { PropertyCoverage } from './coverage.ts'
 import type { SavedFiles } from './files.ts'
 import type { Minimized } from './minimize.ts'
@@ -10,13 +10,13 @@ import type { Minimized } from './minimize.ts'
 const MAX_INLINE_LENGTH = 2000
 
 export function failureMessage<S, M>(minimized: Minimized<S, M>, files: SavedFiles, runs: number): string {
-  const { scenario, outcome } = minimized.run
+  const { scenario, outcome, sim } = minimized.run
   // The failure itself may take several lines; the long log after it goes last.
   const [headline = '', ...details] = outcome.message.split(/\n(?=Seed -?\d+, at )/)
   const paragraphs = [
     [`Property failed in run ${runs}: ${headline.trimEnd()}`],
     flakyLines(minimized.difference),
-    [scenarioHeading(minimized), describeScenario(scenario).replaceAll(/^/gm, '  ')],
+    [scenarioHeading(minimized), ...scenarioLines(scenario, sim.history.runsPrograms).map((line) => `  ${line}`)],
     fileLines(files),
     ['To replay it, add this option to the same checkProperty call:', `  replay: ${replayValue(scenario, files)},`],
     details,

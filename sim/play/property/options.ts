@@ -134,6 +134,9 @@ function conflicts<S, M>(options: PropertyOptions<S, M>): readonly string[] {
   if ((members ?? membersAtMost) === 1 && (faults.includes('partition') || faults.includes('cut'))) {
     problems.push('a partition needs at least 2 members')
   }
+  if (options.program !== undefined && (options.sealed === true || options.namesakes === true)) {
+    problems.push('sealed and namesakes cannot be combined with program, which chooses its own keys and name')
+  }
   if (call !== undefined && calls.length === 0 && replay === undefined) problems.push('call needs calls, the payloads to call it with')
   if (call === undefined && calls.length > 0) problems.push('calls needs call, the function that performs them')
   return problems

@@ -5,6 +5,8 @@ import { Dice } from '../../scenario/draw.ts'
 import { parseScenario } from '../../scenario/parse.ts'
 import { firstHosts, type Scenario } from '../../scenario/scenario.ts'
 import { targetedScenario } from '../../scenario/targeted.ts'
+import type { Simulation } from '../../simulation/simulation.ts'
+import { programScenario } from '../programs.ts'
 import { DEFAULTS, type Property } from './options.ts'
 
 /** `programSettings` are those that programs chose in an earlier run: they cannot be known before one has run. */
@@ -13,12 +15,17 @@ export function generateScenario<S, M>(property: Property<S, M>, seed: number, p
   const members = dice.whole(property.membersAtLeast, property.membersAtMost)
   const profile = dice.one(property.profiles)
   const settings = programSettings.length > 0 ? programSettings : firstHosts({ members }).map((host) => settingsOf(property, profile, host))
-  const isEncrypted = requiredEncryption(property) ?? (property.program === undefined && seed % DEFAULTS.encryptEvery === 0)
-  return parseScenario({
+  const isEncrypted = requiredEncryption(property) ?? seed % DEFAULTS.encryptEvery === 0
+  const scenario = parseScenario({
     ...targetedScenario(seed, { ...property, members, settings }),
     settings: profile === 'lan' ? undefined : { profile },
     sealed: isEncrypted ? true : undefined,
   })
+  return property.program === undefined ? scenario : programScenario(scenario)
+}
+
+export function memberSettings<S, M>(sim: Simulation<S, M>): readonly Settings[] {
+  return sim.hosts.flatMap((host) => sim.memberOf(host) ?? []).map(({ options }) => resolveSettings(normalizeOptions(options)))
 }
 
 /** Falls back to the profile if `options` throws or is not valid, which the run then reports. */
@@ -39,7 +46,7 @@ function requiredEncryption<S, M>({ sealed, faults }: Property<S, M>): boolean |
 
 /** Conditions may rely on the size and settings that were asked for, so a failure outside them is no counterexample. */
 export function isInRange<S, M>(property: Property<S, M>, { members, settings, sealed = false }: Scenario): boolean {
-  return members >= property.membersAtLeast
-    && property.profiles.includes(settings?.profile ?? 'lan')
-    && sealed === (requiredEncryption(property) ?? sealed)
+  if (members < property.membersAtLeast) return false
+  if (property.program !== undefined) return true
+  return property.profiles.includes(settings?.profile ?? 'lan') && sealed === (requiredEncryption(property) ?? sealed)
 }
