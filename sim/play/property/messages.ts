@@ -1,10 +1,12 @@
 /** The text of a failed property test. */
+import { SimulationError } from '../../kernel/errors.ts'
 import { parseScenario } from '../../scenario/parse.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
 import { counted, scenarioLines } from '../../scenario/sentences.ts'
 import type { PropertyCoverage } from './coverage.ts'
 import type { SavedFiles } from './files.ts'
 import type { Minimized } from './minimize.ts'
+import { causeOf } from './run.ts'
 
 /** A scenario of up to this many characters is printed in full, so that the log of a CI job is enough to replay it. */
 const MAX_INLINE_LENGTH = 2000
@@ -14,7 +16,7 @@ export function failureMessage<S, M>(minimized: Minimized<S, M>, files: SavedFil
   // The failure itself may take several lines; the long log after it goes last.
   const [headline = '', ...details] = outcome.message.split(/\n(?=Seed -?\d+, at )/)
   const paragraphs = [
-    [`Property failed in run ${runs}: ${headline.trimEnd()}`],
+    [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(causeOf(minimized.run))],
     flakyLines(minimized.difference),
     [scenarioHeading(minimized), ...scenarioLines(scenario, sim.history.runsPrograms).map((line) => `  ${line}`)],
     fileLines(files),
@@ -23,6 +25,11 @@ export function failureMessage<S, M>(minimized: Minimized<S, M>, files: SavedFil
     outcome.stack === undefined ? [] : [outcome.stack],
   ]
   return paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n')).join('\n\n')
+}
+
+function absentHostLines(cause: unknown): readonly string[] {
+  if (!(cause instanceof SimulationError) || cause.code !== 'SIMULATION_STATE') return []
+  return ['Conditions also run while a host is starting or down. Test sim.services.has(name) first, or iterate over sim.services.']
 }
 
 function flakyLines(difference: string | undefined): readonly string[] {

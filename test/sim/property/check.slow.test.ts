@@ -86,6 +86,11 @@ describe('A failing property', () => {
     expect(error.counterexample.scenario.steps).toMatchObject([{ do: 'call' }])
   })
 
+  it('says how to skip a host whose service is not there', async () => {
+    const error = await failure({ faults: ['crash'], service: () => ({ ok: true }), invariants: { ok: (sim) => sim.hosts.every((name) => sim.service(name).ok) } })
+    expect(error.message).toContain('sim.services.has(name)')
+  })
+
   it('still fails, and replays, if its files cannot be written', async () => {
     const file = join(reportDirectory, 'not-a-folder')
     writeFileSync(file, '')
