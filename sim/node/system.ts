@@ -106,7 +106,9 @@ function patchThreadIdentity(): void {
     let real: unknown = Reflect.get(workerThreads, name)
     Object.defineProperty(workerThreads, name, {
       get: () => (presentNode() === undefined ? real : simulated),
-      set: (value: unknown) => void (real = value),
+      set: (value: unknown) => {
+        real = value
+      },
     })
   }
 }

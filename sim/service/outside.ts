@@ -221,6 +221,12 @@ function noticed(type: string, resource: object): void {
     const fails = used(what, message)
     // The run has failed, and a test runner would wait for an interval for ever.
     if (fails && type === 'Timeout') void Promise.resolve().then(() => clearTimeout(resource as NodeJS.Timeout))
+    // A hook must not throw, so `new net.Socket({ fd })` is stopped at its next step, before it takes over a real descriptor.
+    if (fails && 'open' in resource) {
+      resource.open = (): never => {
+        throw errorHere(message)
+      }
+    }
     return
   }
   const cause = errorHere(message)
@@ -450,6 +456,6 @@ export function endProgram(why: string): never {
     return runHandler(() => process.exit(1))
   } finally {
     // Still running: test runners replace process.exit.
-    process.kill(process.pid, 'SIGKILL')
+    runHandler(() => process.kill(process.pid, 'SIGKILL'))
   }
 }

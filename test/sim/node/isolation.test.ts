@@ -83,6 +83,12 @@ describe('With rollcall/sim/node', () => {
     expect([String(refusal), fs.existsSync(fresh)]).toEqual(['Error: a real file cannot be simulated', false])
   })
 
+  it('a program prints through its descriptors, and lives until its pending operations are done', async () => {
+    await using sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry: new URL('./printing-program.mjs', import.meta.url) }) })
+    await sim.run(1000)
+    expect(sim.process('m0')).toMatchObject({ running: false, exitCode: 0, stdout: 'thé 32 67108864', stderr: 'warn' })
+  })
+
   it('a host sees its own machine, the same in every run', async () => {
     const observe = async () => {
       await using sim = hosts({ a: () => {}, b: () => {} })
