@@ -61,10 +61,10 @@ export class SimulatedHosts<M> {
   /** Hosts whose young program has no member yet, although its entry file has started one before or no host has any. */
   starting(): string[] {
     const isStarting = ({ program, member, running, startedMs = 0 }: HostProcess<M>): boolean => {
-      if (program === undefined || member !== undefined || !running) return false
+      if (program === undefined || member?.running === true || !running) return false
       const isLikely = this.members.length === 0 || this.#memberEntries.has(program.entry.href)
       const ageMs = this.#world.scheduler.nowMs - startedMs
-      return ageMs === 0 || (isLikely && ageMs < STARTUP_MS)
+      return ageMs === 0 || (member === undefined && isLikely && ageMs < STARTUP_MS)
     }
     return this.all.filter(({ current }) => isStarting(current)).map(({ name }) => name)
   }

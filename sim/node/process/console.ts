@@ -1,7 +1,7 @@
 import realConsole, { Console } from 'node:console'
 
-/** Inherited from the real console: the timers are simulated there, and the others exist only there. */
-const SHARED = ['time', 'timeLog', 'timeEnd', 'timeStamp', 'profile', 'profileEnd', 'Console'] as const
+/** Only the global console has these. */
+const SHARED = ['timeStamp', 'profile', 'profileEnd', 'Console'] as const
 
 export function createConsole({ stdout, stderr }: NodeJS.Process): Console {
   const own = new Console({ stdout, stderr, colorMode: false })

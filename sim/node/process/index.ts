@@ -62,10 +62,6 @@ function programMethods({ host, name }: SimulatedNode, lifecycle: Lifecycle): ob
     exit: unwinding((code) => lifecycle.exit(code)),
     reallyExit: unwinding((code) => host.control.exited(code ?? 0)),
     abort: unwinding(() => host.control.killed('SIGABRT')),
-    getBuiltinModule: (id: string): unknown => {
-      const global = /^(?:node:)?(process|console)$/.exec(id)?.[1]
-      return global === undefined ? realProcess.getBuiltinModule(id) : Reflect.get(globalThis, global)
-    },
     loadEnvFile: (path = '.env'): void => {
       for (const [key, value] of Object.entries(parseEnv(readFileSync(path, 'utf8')))) lifecycle.object.env[key] ??= value
     },

@@ -1,0 +1,17 @@
+/** The deployment example on simulated hosts. Run it with `node dist/examples/deploy-test.js`. */
+// #region program
+import 'rollcall/sim/node'
+import { Simulation } from 'rollcall/sim'
+
+const entry = new URL('./deploy/service.js', import.meta.url)
+const env = { SEEDS: 'm0,m1', ROLLCALL_KEY: Buffer.alloc(32, 7).toString('base64') }
+const sim = new Simulation({ seed: 1, members: 3, program: (name) => ({ entry, env: { ...env, NAME: name } }) })
+await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
+
+sim.signal('m2', 'SIGTERM')
+const response = await sim.call('m0', () => fetch('http://m2:8080/ready'))
+console.log('while draining:', response.status)
+
+await sim.run(10_000)
+console.log('exit code:', sim.process('m2').exitCode)
+// #endregion
