@@ -7,7 +7,9 @@
  * ```
  */
 import net from 'node:net'
+import { PassThrough } from 'node:stream'
 import tls from 'node:tls'
+import { runHandler } from '../service/outside.ts'
 import { answer, presentNode, replace, type SimulatedNode } from './answers.ts'
 import type { PrivateParts, PrivateServer, PrivateSocket } from './private-parts.ts'
 import { withAutoSelect } from './tcp/auto-select.ts'
@@ -99,7 +101,11 @@ function patchReset(): void {
 
 /** Constructors that would make a real handle. Only recent versions of Node have `BoundSocket`. */
 function refuseRealHandles(): void {
-  answer(tls.TLSSocket.prototype, '_wrapHandle', ({ host }) => host.refuse('TLS'))
+  answer<{ _tlsOptions: tls.TLSSocketOptions }, unknown[]>(tls.TLSSocket.prototype, '_wrapHandle', ({ host }, given, socket, original) => {
+    // Loading `got` wraps a PassThrough, only to obtain an internal class of Node. That socket never reaches a peer.
+    const isProbe = Reflect.get(Object(given[0]), 'stream') instanceof PassThrough && socket._tlsOptions.isServer !== true
+    return isProbe ? runHandler(() => original(...given)) : host.refuse('TLS')
+  })
   const BoundSocket: unknown = Reflect.get(net, 'BoundSocket')
   if (typeof BoundSocket !== 'function') return
   Reflect.set(net, 'BoundSocket', new Proxy(BoundSocket, {
