@@ -14,6 +14,17 @@ export function patchBodies(): void {
     const { type, endings, lastModified = node.wallClock() } = Object(options) as Record<string, unknown>
     return original(parts, name, { type, endings, lastModified })
   })
+  // The undici of Node 22 keeps the original File class, so the files that it creates would carry the real time.
+  for (const method of ['append', 'set']) {
+    answer<unknown, unknown[]>(FormData.prototype, method, (_, args, __, original) => {
+      const [name, value, ...others] = args
+      const isUnnamed = value instanceof Blob && !(value instanceof File)
+      return isUnnamed ? original(name, new File([value], 'blob', { type: value.type }), ...others) : original(...args)
+    })
+  }
+  for (const { prototype } of [Request, Response]) {
+    answer<unknown, []>(prototype, 'formData', async (_, __, ___, original) => withNewFiles(await original() as FormData))
+  }
   patchConstructor([globalThis], 'Request', (_, args, original) => original(...withEncodedForm(args)))
   patchConstructor([globalThis], 'Response', (_, [body, init], original) => original(body instanceof FormData ? encodeForm(body) : body, init))
 }
@@ -42,6 +53,12 @@ function encodeForm(form: FormData): Blob {
     parts.push(`\r\nContent-Type: ${value.type || 'application/octet-stream'}\r\n\r\n`, value, '\r\n')
   }
   return new Blob([...parts, `--${boundary}--\r\n`], { type: `multipart/form-data; boundary=${boundary}` })
+}
+
+function withNewFiles(form: FormData): FormData {
+  const copy = new FormData()
+  for (const [name, value] of form) copy.append(name, typeof value === 'string' ? value : new File([value], value.name, { type: value.type }))
+  return copy
 }
 
 function isNativeBlob(value: unknown): boolean {

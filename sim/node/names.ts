@@ -2,11 +2,13 @@
 import dns from 'node:dns'
 import { isIP } from 'node:net'
 import os from 'node:os'
+import { isLoopback } from '../machine/machine.ts'
 import { constants } from './private-parts.ts'
 import { answer, type SimulatedNode } from './answers.ts'
-import { addressesOf, completeSoon, patchResolvers } from './resolvers.ts'
+import { addressesOf, patchResolvers } from './resolvers.ts'
 import { patchUdp } from './udp.ts'
 
+type Found = readonly [dns.LookupAddress, ...dns.LookupAddress[]]
 type Done = (error: Error | null, address?: string | readonly dns.LookupAddress[], family?: number) => void
 
 const LOOPBACK = '127.0.0.1'
@@ -23,11 +25,11 @@ export function answerNames(): void {
     original(LOOPBACK, ...others.map((each) => (typeof each === 'function' ? (): void => {} : each)))
     const done = others.find((each) => typeof each === 'function') as Done
     const options = optionsOf(others[0])
-    completeSoon(node, () => {
+    node.soon(() => {
       const found = lookUp(node, name, options)
       if (found instanceof Error) done(found)
-      else if (options.all === true) done(null, [found])
-      else done(null, found.address, found.family)
+      else if (options.all === true) done(null, found)
+      else done(null, found[0].address, found[0].family)
     })
     return {}
   })
@@ -35,10 +37,10 @@ export function answerNames(): void {
     if (!isHostName(name)) return original(name, given)
     original(LOOPBACK, given)
     const options = optionsOf(given)
-    return new Promise((resolve, reject) => completeSoon(node, () => {
+    return new Promise((resolve, reject) => node.soon(() => {
       const found = lookUp(node, name, options)
       if (found instanceof Error) reject(found)
-      else resolve(options.all === true ? [found] : found)
+      else resolve(options.all === true ? found : found[0])
     }))
   })
   const realOrder = dns.getDefaultResultOrder
@@ -70,16 +72,19 @@ function optionsOf(options: unknown): dns.LookupOptions {
   return typeof options === 'object' && options !== null ? options : {}
 }
 
-/** One address, so that Node has no choice to make: the first of that family. */
-function lookUp(node: SimulatedNode, name: string, { family = 0, order, verbatim }: dns.LookupOptions): dns.LookupAddress | Error {
+function lookUp(node: SimulatedNode, name: string, { family = 0, order, verbatim }: dns.LookupOptions): Found | Error {
   const addresses = addressesOf(node, name)
   if (addresses === undefined) return notFound('EAI_AGAIN', name)
   const wanted = FAMILIES[family]
   const impliedOrder = verbatim === true ? 'verbatim' : 'ipv4first'
   const preferred = FAMILIES[order ?? (verbatim === undefined ? defaultOrder(node) : impliedOrder)]
-  const candidates = addresses.filter((each) => wanted === undefined || isIP(each) === wanted)
-  const address = candidates.find((each) => isIP(each) === preferred) ?? candidates[0]
-  return address === undefined ? notFound('ENOTFOUND', name) : { address, family: isIP(address) }
+  const [first, ...others] = addresses
+    .map((address) => ({ address, family: isIP(address) }))
+    .filter((each) => wanted === undefined || each.family === wanted)
+    .sort((one, other) => Number(other.family === preferred) - Number(one.family === preferred))
+  if (first === undefined) return notFound('ENOTFOUND', name)
+  // As in a hosts file with one line for it, `localhost` has one address, so a refused connection gives no AggregateError.
+  return isLoopback(first.address) ? [first] : [first, ...others]
 }
 
 function notFound(code: string, hostname: string): Error {

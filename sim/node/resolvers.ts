@@ -39,15 +39,6 @@ export function patchResolvers(): void {
   for (const holder of [dns, dns.promises]) patchConstructor([holder], 'Resolver', (_, args, original) => runHandler(() => original(...args)))
 }
 
-/** Calls back at the present virtual time, and keeps the process alive until then. */
-export function completeSoon(node: SimulatedNode, complete: () => void): void {
-  const release = node.hold()
-  node.soon(() => {
-    release()
-    complete()
-  })
-}
-
 /** The addresses of a name, a reachable one first. Empty if the name is unknown; undefined if the asking host has no network. */
 export function addressesOf({ host: { process } }: SimulatedNode, name: string): readonly string[] | undefined {
   const { machine, network } = process
@@ -64,7 +55,7 @@ export function addressesOf({ host: { process } }: SimulatedNode, name: string):
 /** `result` is the records or an error code. */
 function start(node: SimulatedNode, channel: object, query: Query, result: readonly unknown[] | string): number {
   pending.set(channel, (pending.get(channel) ?? new WeakSet<Query>()).add(query))
-  completeSoon(node, () => {
+  node.soon(() => {
     if (pending.get(channel)?.delete(query) !== true) query.oncomplete('ECANCELLED')
     else if (typeof result === 'string') query.oncomplete(result)
     else query.oncomplete(0, result, result.map(() => TTL_SECONDS))

@@ -1,13 +1,14 @@
 /** Replaces libuv's UDP handle, and behaves as it does on Linux. Methods return 0 or a negative error number. */
 import { AsyncResource } from 'node:async_hooks'
 import type dgram from 'node:dgram'
-import { isIP, isIPv6, SocketAddress } from 'node:net'
+import { isIP, isIPv6 } from 'node:net'
 import type { Address } from '../../src/protocol/types.ts'
 import { isWildcard } from '../machine/bound.ts'
 import { isLoopback, type PortListener } from '../machine/machine.ts'
 import { LARGEST_PAYLOAD_BYTES } from '../process/process.ts'
 import type { SimulatedNode } from './answers.ts'
-import { constants } from './private-parts.ts'
+import { addressInfo, destinationHost, networkHost, sourceHost } from './tcp/addresses.ts'
+import { errno, statusOf } from './tcp/errors.ts'
 
 const DEFAULT_BUFFER_BYTES = 212_992
 const MIN_BUFFER_BYTES = { receive: 2304, send: 4608 } as const
@@ -57,14 +58,11 @@ export class UdpHandle implements PortListener {
     if (host === undefined) return errno('EINVAL')
     // Ticks that were queued before a crash still run, and must not take a port from the next process.
     if (ended) return errno('EBADF')
-    try {
+    return statusOf(() => {
       this.#local = { host, port: machine.listen(host, port & 0xffff, this) }
-    } catch (error) {
-      return errno((error as NodeJS.ErrnoException).code)
-    }
-    handlesOf(this.node).add(this)
-    this.#updateHold()
-    return 0
+      handlesOf(this.node).add(this)
+      this.#updateHold()
+    })
   }
 
   connect(address: string, port: number): number {
@@ -110,8 +108,8 @@ export class UdpHandle implements PortListener {
   getsockname(into: object): number {
     if (this.#local === undefined) return errno('EBADF')
     const { host, port } = this.#local
-    const source = this.#peer !== undefined && isWildcard(host) ? this.#sourceFor(this.#peer.host) : undefined
-    Object.assign(into, this.#describe({ host: source ?? host, port }))
+    const source = this.#peer !== undefined && isWildcard(host) ? sourceHost(this.node.host.process, this.#peer.host) : host
+    Object.assign(into, this.#describe({ host: source, port }))
     return 0
   }
 
@@ -228,27 +226,24 @@ export class UdpHandle implements PortListener {
     const parsed = this.#parse(address)
     if (parsed === undefined) return 'EINVAL'
     if (parsed === BROADCAST) return 'EACCES'
-    const host = isWildcard(parsed) ? loopbackLike(parsed) : parsed
-    if (this.#sourceFor(host) === undefined || (this.ipv6Only && !isIPv6(host))) return 'ENETUNREACH'
-    if (isLoopback(this.#local?.host ?? '') && !this.node.host.process.machine.has(host)) return 'EINVAL'
+    const host = destinationHost(parsed)
+    const { machine } = this.node.host.process
+    const hasRoute = isLoopback(host) || machine.addresses.some((own) => isIP(own.host) === isIP(host))
+    if (!hasRoute || (this.ipv6Only && !isIPv6(host))) return 'ENETUNREACH'
+    if (isLoopback(this.#local?.host ?? '') && !machine.has(host)) return 'EINVAL'
     return { host, port }
-  }
-
-  #sourceFor(destination: string): string | undefined {
-    if (isLoopback(destination)) return loopbackLike(destination)
-    return this.node.host.process.machine.addresses.find(({ host }) => isIP(host) === isIP(destination))?.host
   }
 
   /** The address as the simulated network spells it; undefined if it is not of the socket's family. */
   #parse(address: string): string | undefined {
     if (isIP(address) !== this.#family) return undefined
-    const host = this.#family === 4 ? address : new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/, '')
+    const host = networkHost(address)
     if (MULTICAST.test(host)) this.node.host.refuse('UDP multicast', 'send to each host')
     return host
   }
 
-  #describe({ host, port }: Address): object {
-    return { address: isIP(host) === this.#family ? host : `::ffff:${host}`, family: `IPv${this.#family}`, port }
+  #describe(address: Address): object {
+    return addressInfo(address, this.#family === 6)
   }
 }
 
@@ -261,12 +256,4 @@ function handlesOf(node: SimulatedNode): Set<UdpHandle> {
     for (const handle of handles) handle.close()
   })
   return handles
-}
-
-function loopbackLike(host: string): string {
-  return isIPv6(host) ? '::1' : '127.0.0.1'
-}
-
-function errno(code: string | undefined): number {
-  return constants.get(code ?? '') ?? -1
 }

@@ -24,6 +24,14 @@ describe('DNS on a simulated host', () => {
     expect(await sim.call('a', () => query().catch(({ message }) => message))).toEqual(expected)
   })
 
+  it('looks up all addresses of a host', async () => {
+    const sim = hosts({ a: () => {}, b: () => {} })
+    sim.addresses('b', ['10.0.0.2', 'fd00::2'])
+    await sim.run(10)
+    const found = await sim.call('a', () => dns.promises.lookup('b', { all: true, order: 'ipv6first' }))
+    expect(found).toEqual([{ address: 'fd00::2', family: 6 }, { address: '10.0.0.2', family: 4 }])
+  })
+
   it('keeps the result order to the process that sets it', async () => {
     const sim = hosts({ a: () => dns.setDefaultResultOrder('ipv6first'), b: () => {} })
     await sim.run(10)

@@ -26,7 +26,7 @@ it('fetch reaches simulated hosts, with a pool of connections for each process',
     answers.push(await sim.call(name, async () => (await fetch('http://a/')).text()))
     await sim.run(100)
   }
-  expect(answers).toEqual(['hello 10.0.0.2 32768', 'hello 10.0.0.2 32768', 'hello 10.0.0.3 32768'])
+  expect(answers).toEqual(['hello ::ffff:10.0.0.2 32768', 'hello ::ffff:10.0.0.2 32768', 'hello ::ffff:10.0.0.3 32768'])
 })
 
 it('fetch fails as in reality, at its time', LIMIT, async () => {
