@@ -101,6 +101,11 @@ export class Loop {
   *#steps(untilMs: number, done: (() => boolean) | undefined): Generator<void, boolean> {
     for (;;) {
       if (this.#settling.mayNeedTurn) yield
+      // A continuation is part of the same event: it is not counted, and the run does not stop before it.
+      if (this.#scheduler.continues) {
+        this.#runTask()
+        continue
+      }
       this.#checkInvariants()
       if (this.#failure !== undefined) return false
       if (done !== undefined && this.#isDone(done)) return true
@@ -113,9 +118,7 @@ export class Loop {
     }
   }
 
-  #runEvent(): void {
-    const before = this.#scheduler.nowMs
-    this.#events++
+  #runTask(): void {
     try {
       this.#scheduler.runNext()
     } catch (cause) {
@@ -123,6 +126,12 @@ export class Loop {
       const where = doing.host === undefined ? '' : ` in ${doing.host}, ${causeWords(doing.cause())}`
       this.fail('SIMULATION_UNCAUGHT', `uncaught${where}: ${causeText(cause)}`, { cause })
     }
+  }
+
+  #runEvent(): void {
+    const before = this.#scheduler.nowMs
+    this.#events++
+    this.#runTask()
     if (this.#events % EVENTS_PER_TURN === 0) this.#settling.touch()
     this.#atOneTime = this.#scheduler.nowMs === before ? this.#atOneTime + 1 : 0
     if (this.#atOneTime > this.#mostAtOneTime - LOOKED_AT) this.#lookWhose()

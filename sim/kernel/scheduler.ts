@@ -104,6 +104,9 @@ export class HostCall extends Task {
   }
 }
 
+/** An order below that of every scheduled task. */
+const CONTINUATION = -1
+
 export class Scheduler {
   /** Heap of tasks. Bound: the timers of the hosts and the datagrams in flight. */
   readonly #heap: Task[] = []
@@ -136,7 +139,12 @@ export class Scheduler {
 
   /** Makes `task` the very next to run, so that the running task can continue in it after promises have settled. */
   continueWith(task: Task): void {
-    this.#insert(task, this.#nowMs, -1)
+    this.#insert(task, this.#nowMs, CONTINUATION)
+  }
+
+  /** Whether the next task continues the last one. */
+  get continues(): boolean {
+    return this.#order[0] === CONTINUATION && this.#heap.length > 0
   }
 
   #insert(task: Task, dueMs: number, order: number): void {
