@@ -13,8 +13,8 @@ function labelsOf(node: SimulatedNode, target: Console): Map<string, number> {
 }
 
 export function patchConsoleTimers(): void {
-  // Test runners replace the global console. Existing consoles have bound methods; later ones bind those of the prototype.
-  for (const existing of new Set([globalThis.console, nodeConsole])) patch(existing, () => existing)
+  // Test runners and programs have their own global console. Existing consoles have bound methods; later ones bind those of the prototype.
+  for (const existing of new Set([globalThis.console, nodeConsole])) patch(existing, () => globalThis.console)
   patch(nodeConsole.Console.prototype, (self) => self)
 }
 
