@@ -119,6 +119,7 @@ export class Tally {
   readonly subject: 'protocol' | 'service'
   /** Worlds that were made shorter converge sooner, which says nothing about the bound. */
   readonly #areShort: boolean
+  readonly #isProgram: boolean
   readonly #mostReplays: number
   /** By kind: the worlds with the lowest seeds in which it happened, in order. At most `#mostReplays` each. */
   readonly #candidates = new Map<KindTally, readonly Examined[]>()
@@ -127,9 +128,10 @@ export class Tally {
    * `mostReplays`: how many worlds are played again without a kind of fault before it counts as one that changes nothing. `subject` is what
    * the swarm is to judge.
    */
-  constructor(kinds: readonly FaultKind[] = COMMON_FAULTS, mostReplays = 0, subject: 'protocol' | 'service' = 'protocol', areShort = false) {
+  constructor(kinds: readonly FaultKind[] = COMMON_FAULTS, mostReplays = 0, subject: 'protocol' | 'service' | 'program' = 'protocol', areShort = false) {
     this.#areShort = areShort
-    this.subject = subject
+    this.#isProgram = subject === 'program'
+    this.subject = subject === 'program' ? 'service' : subject
     this.kinds = kinds.map((kind) => ({ kind, worlds: 0, times: 0, replayed: 0, changed: 0 }))
     this.#mostReplays = mostReplays
   }
@@ -198,6 +200,8 @@ export class Tally {
   /** What the worlds do not prove, if there were enough of them to prove it. Each entry fails the swarm. */
   get unproven(): readonly string[] {
     if (this.worlds === 0) return ['no scenario ran, as none of these seeds has all the required faults']
+    // A plain client or server may rightly behave the same under every fault.
+    if (this.#isProgram) return []
     if (this.subject === 'service') {
       // Most services are right not to care about some faults. One that cares about none was hardly used.
       const isIdle = this.worlds >= LEAST_WORLDS && this.#mostReplays > 0 && this.kinds.every(({ changed }) => changed === 0)

@@ -93,7 +93,7 @@ export function swarmOver(script: URL): Command {
     const recycleAtBytes = runsPrograms ? RECYCLE_AT_BYTES : Infinity
     const newThread = (): WorkerThread => new WorkerThread({ script, workerData: worlds, patienceMs: patience, recycleAtBytes })
     const threads = Array.from({ length: workers }, newThread)
-    const tally = new Tally(worlds.kinds, replays, subject, values.length !== undefined)
+    const tally = new Tally(worlds.kinds, replays, runsPrograms ? 'program' : subject, values.length !== undefined)
     let leftOut = 0
     const isWanted = (seed: number): boolean => {
       const isPlayed = (values.with ?? []).every((kind) => hasFault(worlds, seed, kind))

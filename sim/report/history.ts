@@ -77,6 +77,8 @@ export class History {
   readonly steps: Step[] = []
   /** What services said, in their order: at most `MOST_SAID`. */
   readonly words: Said[] = []
+  /** How many lines came after those. */
+  unrecordedLines: number = 0
   /** What they asked one another for: at most `MOST_REQUESTS`. */
   readonly requests: Said[] = []
   /** What their disks have lost when their power was cut: at most `MOST_SAID`. */
@@ -165,6 +167,7 @@ export class History {
 
   said({ number }: Machine, words: string): void {
     if (this.words.length < MOST_SAID) this.words.push({ atMs: this.nowMs, host: number, words: words.slice(0, MOST_WORDS) })
+    else this.unrecordedLines++
   }
 
   /** Its words may still change. */

@@ -35,7 +35,7 @@ export function reportSvg(history: History): string {
     const sign = name === 'down' || name === 'still' ? `<path class="truth ${name}" d="M${x} ${height + 17}h18"/>` : `<path class="${name}" d="M${x + 18 - wide} ${height + 12}h${wide}v10h-${wide}z"/>`
     return `${sign}<text class="soft" x="${x + 24}" y="${height + 21}">${words}</text>`
   }).join('')
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="-12 -12 ${width + 24} ${height + 46}"><title>${escaped(titleOf(history))}</title>
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="-12 -12 ${width + 24} ${height + 46}"><title>${escaped(titleOf(history, picture))}</title>
 <style>${DRAWING_STYLE}</style><path class="paper" d="M-12-12H${width + 12}V${height + 34}H-12z"/>${svg}${legend}</svg>
 `
 }
@@ -61,7 +61,7 @@ export function reportHtml(history: History): string {
     drawings: Object.fromEntries(drawings.map(({ name, svg: _, ...drawing }) => [name, drawing])),
   }
   const packed = deflateRawSync(JSON.stringify(data)).toString('base64')
-  const [title, result] = [titleOf(history), resultOf(history)]
+  const [title, result] = [titleOf(history, picture), resultOf(history)]
   return `<!doctype html>
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${escaped(`${title}${result === '' ? '' : `: ${result}`}`)}</title>
 <style>${PAGE_STYLE}</style>
@@ -70,7 +70,7 @@ export function reportHtml(history: History): string {
 ${drawings.map(({ name, svg, width, height }) => `<div class="plot ${name}" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0">
 <svg viewBox="0 0 ${width} ${height}" aria-hidden="true">${svg}</svg><div class="cursor"><b></b></div><div class="tip" hidden></div></div>`).join('\n')}</section>
 <aside><h2></h2><canvas id="matrix"></canvas><p id="now"></p><div id="changes"></div><div id="said"></div><div id="asked" class="soft"></div><div id="why" aria-live="polite"></div>
-<p class="help">Move over the picture to move through time. A click on a change tells why it happened. By keyboard: ← → go from change to change, Esc deselects.${history.hosts.length === 1 ? '' : ' In the square, each row is what one member sees; a dot marks a view that is wrong.'}</p></aside></main>
+<p class="help">Move over the picture to move through time. A click on a change tells why it happened. By keyboard: ← → go from change to change, Esc deselects.${history.hosts.length === 1 ? '' : ' In the square, each row is what one member sees; a dot marks a view that is wrong.'}</p></aside></main>${logHtml(history)}
 <script>
 ${Views}
 ${TimeScale}
@@ -113,14 +113,15 @@ const NOUNS: Readonly<Partial<Record<Step['do'], readonly [one: string, many: st
   'block-service': ['a blocked service', 'blocked services'],
 }
 
-function titleOf({ hosts, steps }: History): string {
+function titleOf({ hosts, steps, signals }: History, { memberless }: Picture): string {
   const added = steps.filter((step) => step.do === 'add').length
   const kinds = [...new Set(steps.map((step) => step.do))].flatMap((kind) => {
     const [one, many] = NOUNS[kind] ?? []
     const count = steps.filter((step) => step.do === kind).length
     return one === undefined ? [] : [count === 1 ? one : `${count} ${many}`]
   })
-  return `${counted(hosts.length - added, 'member')}${kinds.length === 0 ? '' : `, ${enumerated(kinds)}`}`
+  if (signals.length > 0) kinds.push(signals.length === 1 ? 'a signal' : `${signals.length} signals`)
+  return `${counted(hosts.length - added, memberless.length > 0 ? 'host' : 'member')}${kinds.length === 0 ? '' : `, ${enumerated(kinds)}`}`
 }
 
 /** Empty if nothing says whether the run went well. */
@@ -142,6 +143,14 @@ function failureHtml({ failure }: History): string {
     return part.startsWith('What ') ? `<pre class="loss">${escaped(part)}</pre>` : details(head.replace(/:$/, ''), lines)
   })
   return `<div class="failure"><b>${escaped(headline)}</b><pre>${escaped(more.slice(0, 8).join('\n'))}</pre>${details('More', more.slice(8))}${parts.join('')}</div>`
+}
+
+/** The drawing has no room for most lines, and the side bar shows only the latest. */
+function logHtml({ words: all, unrecordedLines, hosts }: History): string {
+  if (all.length === 0) return ''
+  const lines = all.map(({ atMs, host, words }) => `${(atMs / 1000).toFixed(3).padStart(9)} s  ${hosts[host]?.name}: ${words}`)
+  const rest = unrecordedLines === 0 ? '' : `; ${unrecordedLines} more were not recorded`
+  return `<details class="log"><summary>Output: ${counted(all.length, 'line')}${rest}</summary><pre>${escaped(lines.join('\n'))}</pre></details>`
 }
 
 /** What was done, in sentences, and how to do it again. */

@@ -81,7 +81,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
   const { document } = browser
   const size = hosts.length
   const scale = new Scale(data.stretches)
-  const [JOIN, SUSPECT, RECOVER, LEFT, FAILED, REPLACED, START] = [0, 1, 2, 3, 4, 5, 6]
+  const [JOIN, SUSPECT, RECOVER, LEFT, FAILED, REPLACED, START, MEMBERLESS] = [0, 1, 2, 3, 4, 5, 6, 8]
   const VERBS = ['listed', 'suspected', 'marked alive', 'marked as left', 'declared failed', 'marked as replaced']
   const find = (selector: string): Part => document.querySelector(selector)
   const nameOf = (host: number): string => hosts[host]?.name ?? '?'
@@ -145,6 +145,8 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     const fact = facts.findLast(({ fromMs }) => fromMs <= ms)
     if (own?.kind === 'down') return `In fact, ${name} had ${own.what} at ${seconds(own.fromMs)}.`
     if (own !== undefined) return `In fact, ${name} ran, but was ${own.what} since ${seconds(own.fromMs)}.`
+    const state = events.findLast((one) => one.observer === subject && one.kind >= START && one.atMs <= ms)
+    if (state?.kind === MEMBERLESS) return `In fact, the program of ${name} ran without a member.`
     if (fact !== undefined && fact.sides[observer] !== fact.sides[subject]) return `In fact, ${name} ran, but the network was split between the two.`
     return `In fact, ${name} ran and could be reached.`
   }

@@ -40,7 +40,7 @@ h1{font-size:23px;line-height:1.25;margin:0 0 4px;text-wrap:pretty} .result{font
 p{margin:6px 0} header{margin-bottom:18px;max-width:78em} .soft{color:var(--soft)}
 summary{cursor:pointer;color:var(--soft)} ol{margin:2px 0 0;padding:0 0 0 16px;list-style:none;color:var(--soft)}
 code{font-size:12.5px;overflow-wrap:anywhere;user-select:all} pre{white-space:pre-wrap;overflow-wrap:anywhere;font-size:12px;margin:6px 0}
-.failure{border-left:4px solid var(--alarm);padding-left:12px;margin:10px 0} pre.loss{color:var(--alarm)}
+.log{margin-top:32px} .failure{border-left:4px solid var(--alarm);padding-left:12px;margin:10px 0} pre.loss{color:var(--alarm)}
 main{display:grid;grid-template-columns:minmax(0,1fr) 300px;gap:28px;align-items:start}
 aside{position:sticky;top:14px;min-width:0;overflow-wrap:anywhere}
 .legend{font-size:12.5px;color:var(--soft);margin:0 0 10px} .legend span{white-space:nowrap;margin-right:14px}

@@ -30,6 +30,14 @@ describe('A report', () => {
     expect(reportSvg(sim.history).match(/What [^<]+/g)).toEqual(headings)
   })
 
+  it('lists the output of services and counts the lines that it has no room for', async () => {
+    await using sim = new Simulation({ seed: 1, members: 1, service: (host) => {
+      for (let line = 1; line <= 2005; line++) host.log(`<${line}>`)
+    } })
+    await sim.run(1000)
+    expect(reportHtml(sim.history)).toMatch(/5 more were not recorded[^]*m0: &#60;2000&#62;/)
+  })
+
   it('mentions the final heal, however many faults precede it', async () => {
     const pauses = Array.from({ length: 12 }, (_, index) => ({ atMs: 2000 + index, do: 'pause', host: 'm1', forMs: 7000 - index }) as const)
     const scenario: Scenario = { seed: 1, members: 3, steps: [{ atMs: 1000, do: 'partition', groups: [['m0']] }, ...pauses] }
