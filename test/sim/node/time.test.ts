@@ -110,6 +110,14 @@ describe('A simulated process', () => {
     expect(await sim.call('a', () => [process.uptime(), os.uptime()])).toEqual([2, 3])
   })
 
+  it('exits after its last referenced timer, with clocks that began at its restart', async () => {
+    await using sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry: new URL('time/sleeper.mjs', import.meta.url) }) })
+    await sim.run(1000)
+    sim.restart('m0')
+    await sim.run(1000)
+    expect(sim.process('m0')).toMatchObject({ exitCode: 0, stdout: 'slept: 100ms\n100 100\n' })
+  })
+
   it('measures durations in virtual time', async () => {
     await using sim = await twoHosts()
     const seen = await sim.call('a', async () => {
