@@ -1,10 +1,12 @@
 /** `Blob`, `File` and `FormData` use timers, a clock and randomness that Node captured before they could be patched. */
 import buffer from 'node:buffer'
+import crypto from 'node:crypto'
 import { answer, presentNode } from './answers.ts'
 import { patchConstructor } from './constructors.ts'
 
 const CHUNK_BYTES = 65_536
 const BOUNDARY_DIGITS = 12
+const BOUNDARIES = 1e11
 
 export function patchBodies(): void {
   answer<Blob, []>(Blob.prototype, 'stream', (_, __, blob) => streamOf(blob))
@@ -38,7 +40,7 @@ export function withEncodedForm(args: unknown[]): unknown[] {
 
 /** The HTML standard's multipart/form-data encoding. The blob's type becomes the `Content-Type` header. */
 function encodeForm(form: FormData): Blob {
-  const digits = String(Math.floor(Math.random() * 10 ** BOUNDARY_DIGITS))
+  const digits = String(crypto.randomInt(BOUNDARIES))
   const boundary = `----formdata-undici-${digits.padStart(BOUNDARY_DIGITS, '0')}`
   const parts: (string | Blob)[] = []
   for (const [name, value] of form) {

@@ -4,6 +4,7 @@
  */
 import net from 'node:net'
 import { Duplex } from 'node:stream'
+import { runHandler } from '../service/outside.ts'
 import { answer, presentNode, type SimulatedNode } from './answers.ts'
 import { patchBodies, withEncodedForm } from './fetch-bodies.ts'
 import { toldFetch } from './requests.ts'
@@ -12,6 +13,8 @@ import { patchMaskPool, remaskFrames } from './websocket-masks.ts'
 
 const CONNECT_MS = 10_000
 const SILENCE_MS = 300_000
+/** Enough for all requests in flight to finish between two clearings. */
+const MAX_TIMINGS = 1_000_000
 
 /** What undici asks for a connection to. */
 interface Target {
@@ -32,9 +35,10 @@ const PLACES: readonly symbol[] = ['undici.globalDispatcher.2', 'undici.globalDi
 export async function answerFetch(): Promise<void> {
   // Node keeps timings of 250 requests, and tells on a real timer when there are more. A copy of undici hands them in here.
   answer(Object.getPrototypeOf(performance) as object, 'markResourceTiming', () => {})
+  performance.setResourceTimingBufferSize(MAX_TIMINGS)
   let requests = 0
   answer<unknown, unknown[]>(globalThis, 'fetch', (node, given, _, original) => {
-    if (++requests % 100 === 0) performance.clearResourceTimings()
+    if (++requests % 100 === 0) runHandler(() => performance.clearResourceTimings())
     return toldFetch(node, given, () => original(...withEncodedForm(given)))
   })
   // What the garbage collector finds has no place in a run: undici would end responses that nobody has read.

@@ -16,6 +16,7 @@ const MAX_BUFFER_BYTES = 8_388_608
 /** Roughly what the kernel charges to the receive buffer for a datagram, beyond its payload. */
 const DATAGRAM_OVERHEAD_BYTES = 768
 const MAX_IPV6_PAYLOAD_BYTES = 65_527
+const MAX_INT32 = 0x7fff_ffff
 const MAX_TTL = 255
 const MULTICAST = /^(?:22[4-9]\.|23\d\.|ff[\da-f]{2}:)/
 const BROADCAST = '255.255.255.255'
@@ -121,7 +122,7 @@ export class UdpHandle implements PortListener {
 
   /** Gets the size if `size` is 0. On failure, fills in `error` and returns undefined. */
   bufferSize(size: number, isReceive: boolean, error: object): number | undefined {
-    if (this.#local === undefined || size >= 2 ** 31) {
+    if (this.#local === undefined || size > MAX_INT32) {
       const [code, message] = this.#local === undefined ? ['EBADF', 'bad file descriptor'] : ['EINVAL', 'invalid argument']
       Object.assign(error, { errno: errno(code), code, message, syscall: `uv_${isReceive ? 'recv' : 'send'}_buffer_size` })
       return undefined

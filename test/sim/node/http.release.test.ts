@@ -44,6 +44,13 @@ it('A server closes idle connections in the order of their arrival', async () =>
   expect(result).toBe('0123456789')
 })
 
+it('More fetches than Node keeps timings for start no real timer', async () => {
+  const { result } = await run(() => http.createServer((_, response) => response.end('x')), () => {
+    return Promise.all(Array.from({ length: 260 }, async () => (await fetch('http://a')).text()))
+  })
+  expect(result.join('')).toHaveLength(260)
+})
+
 it('A FormData upload repeats', async () => {
   const upload = () => run(() => http.createServer((request, response) => request.pipe(response)), async () => {
     const body = new FormData()
