@@ -4,7 +4,7 @@
  * An ES module becomes a generator: its first step hands out getters for the exports, so that functions are hoisted across cycles, and
  * its second runs the body. Imports are getters on the object of a `with` statement, which makes them live and read-only.
  */
-import { Script } from 'node:vm'
+import { compileFunction, Script } from 'node:vm'
 import { DeclarationParser, type Declarations, type Edit } from './declarations.ts'
 import { END, type Token, tokenize } from './tokens.ts'
 
@@ -75,7 +75,7 @@ function compile(head: string, body: string, tail: string, filename: string): un
 /** A static block allows `await` only within async functions. Any other syntax error recurs when the module is compiled. */
 function hasTopLevelAwait(body: string): boolean {
   try {
-    void new Script(`(class { static { ${body}\n} })`)
+    compileFunction(`(class { static { ${body}\n} })`)
     return false
   } catch {
     return true

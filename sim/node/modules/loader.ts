@@ -12,6 +12,9 @@ import { type ModuleRecord, SourceRecord, SyntheticRecord } from './records.ts'
 import { resolveImport } from './resolve.ts'
 import { codeOfDataUrl, codeOfFile, requireShared } from './sources.ts'
 
+/** Whether the namespace of a CommonJS module has an export named `module.exports`. */
+const EXPORTS_MODULE_EXPORTS = Number.parseInt(process.versions.node, 10) >= 23
+
 export class Loader implements CommonJsHost {
   readonly global: object
   readonly #node: SimulatedNode
@@ -78,7 +81,7 @@ export class Loader implements CommonJsHost {
   async #import(record: ModuleRecord): Promise<Record<string, unknown>> {
     this.#link(record)
     // The importer runs to its end first, and the generators of async modules reach their first `yield`.
-    await undefined
+    await Promise.resolve()
     await record.evaluate()
     return record.namespace()
   }
@@ -161,5 +164,6 @@ function namedExports(exports: unknown): object {
   for (const [name, descriptor] of Object.entries(descriptors)) {
     if (descriptor.get !== undefined) descriptor.get = (): unknown => Reflect.get(source, name)
   }
+  if (EXPORTS_MODULE_EXPORTS) descriptors['module.exports'] = { value: exports, enumerable: true }
   return Object.create(null, { ...descriptors, default: { value: exports, enumerable: true } })
 }

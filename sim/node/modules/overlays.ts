@@ -76,7 +76,7 @@ function forwardGlobal(key: string | symbol): void {
   // Reading it has replaced a lazy getter of Node. One that remains may answer differently for each host.
   const { get: getOutside, set: setOutside } = Object.getOwnPropertyDescriptor(globalThis, key) ?? {}
   if (getOutside !== undefined) {
-    Object.defineProperty(outside, key, { get: () => getOutside.call(globalThis), set: (value) => setOutside?.call(globalThis, value) })
+    Object.defineProperty(outside, key, { get: getOutside.bind(globalThis), set: setOutside?.bind(globalThis) ?? (() => {}) })
   }
   const holder = (): object => {
     const node = presentNode()
@@ -84,6 +84,7 @@ function forwardGlobal(key: string | symbol): void {
     return own !== undefined && Object.hasOwn(own, key) ? own : outside
   }
   const get = (): unknown => Reflect.get(holder(), key)
+  const set = (value: unknown): boolean => Reflect.set(holder(), key, value)
   forwarders.set(key, get)
-  Reflect.defineProperty(globalThis, key, { configurable: true, get, set: (value) => Reflect.set(holder(), key, value) })
+  Reflect.defineProperty(globalThis, key, { configurable: true, get, set })
 }

@@ -38,7 +38,7 @@ await sim[Symbol.asyncDispose]()
 for (const [index, name] of names.entries()) {
   const real = await import(name)
   const simulated = lines[index].split(',')
-  const missing = Object.keys(real).filter((key) => !simulated.includes(key) && real[key] !== undefined && !['__esModule', 'module.exports'].includes(key))
+  const missing = Object.keys(real).filter((key) => !simulated.includes(key) && real[key] !== undefined && key !== '__esModule')
   const extra = simulated.filter((key) => !(key in real) && !(key in Object(real.default)))
   assert.deepEqual({ name, missing, extra }, { name, missing: [], extra: [] })
 }
