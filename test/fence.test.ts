@@ -55,8 +55,13 @@ const BANS: readonly Ban[] = [
   },
   {
     what: 'timers: time passes only where the surroundings say so',
-    pattern: new RegExp(`${GLOBAL}(?:setTimeout|setInterval|queueMicrotask)\\b(?!\\(\\w+\\??: |\\(\\w+(?:, \\w+)*\\) \\{|:)|process\\.nextTick|AbortSignal\\.timeout`),
+    pattern: new RegExp(`${GLOBAL}(?:setTimeout|setInterval|queueMicrotask)\\b(?!\\(\\w+\\??: |\\(\\w+(?:, \\w+)*\\) \\{|:)|AbortSignal\\.timeout`),
     example: 'setTimeout(then, 5)', within: SHIPPED, except: [...REAL, ANSWERS, ADAPTERS],
+  },
+  {
+    what: 'ticks: the simulator runs its events in one, so that ticks precede promises as in Node',
+    pattern: /process\.nextTick/,
+    example: 'process.nextTick(then)', within: SHIPPED, except: [...REAL, ANSWERS, ADAPTERS, 'sim/kernel/settle.ts'],
   },
   {
     what: 'turns of the real event loop: only one file takes them, to let promises settle between two simulated events',
@@ -66,7 +71,7 @@ const BANS: readonly Ban[] = [
   {
     what: 'back doors to the above; one file replaces clocks there, to notice what a simulated service uses of them',
     pattern: new RegExp(`${GLOBAL}(?:globalThis\\b|global[.[]|process\\.getBuiltinModule)`),
-    example: 'globalThis.setTimeout(then)', within: SHIPPED, except: [...REAL, ANSWERS, 'sim/service/outside.ts'],
+    example: 'globalThis.setTimeout(then)', within: SHIPPED, except: [...REAL, ANSWERS, 'sim/service/outside.ts', 'src/cluster/simulated.ts'],
   },
   {
     what: 'randomness of the machine: random numbers are handed in by purpose',
@@ -88,9 +93,10 @@ const BANS: readonly Ban[] = [
     pattern: new RegExp(`${GLOBAL}(?:setTimeout|setInterval|setImmediate|performance|Date\\.now)\\b|new Date\\(\\)|vi\\.waitFor|expect\\.poll|AbortSignal\\.timeout`),
     example: 'await vi.waitFor(test)', within: ['test/'],
     except: [
-      'test/adapters/', 'test/compatibility/hung.release.test.ts', 'test/udp/', 'test/examples/alerts.release.test.ts', 'test/examples/gateway.slow.test.ts', 'test/hosts/', 'test/soak/', 'test/others/', 'test/bench/sockets.ts', 'test/bench/topics/', 'test/bench/presence.ts', 'test/fence.test.ts',
+      'test/adapters/', 'test/compatibility/hung.release.test.ts', 'test/udp/', 'test/examples/alerts.release.test.ts', 'test/examples/gateway.slow.test.ts', 'test/hosts/', 'test/soak/', 'test/others/', 'test/bench/sockets.ts', 'test/bench/topics/', 'test/bench/presence.ts', 'test/sim/cli/swarm-memory.ts', 'test/fence.test.ts',
       // Their simulated services have these functions answered in virtual time.
       'test/sim/node/', 'test/sim/service/', 'test/sim/pinned/cases.ts', 'test/sim/scenario/calls.test.ts', 'test/package/',
+      'test/sim/cli/program.release.test.ts',
     ],
   },
   {
@@ -140,7 +146,9 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'sim/cli/': ['sim/', 'src/', 'node:'],
   'sim/arbitraries.ts': ['sim/', 'src/', 'fast-check'],
   'sim/kernel/settle.ts': ['sim/', 'node:timers', 'node:async_hooks'],
-  'sim/service/': ['sim/', 'src/', 'node:async_hooks', 'node:crypto', 'node:module', 'node:fs', 'node:zlib'],
+  'sim/service/': ['sim/', 'src/', 'node:async_hooks', 'node:crypto', 'node:module', 'node:fs', 'node:zlib', 'node:child_process', 'node:events', 'node:util', 'node:worker_threads'],
+  'sim/play/property/files.ts': ['sim/', 'src/', 'node:fs', 'node:os', 'node:path', 'node:url'],
+  'sim/simulation/programs.ts': ['sim/', 'src/', 'node:fs', 'node:url'],
   // It stands for Node, and passes on what comes from no simulated host.
   'sim/node/': ['sim/', 'src/', 'node:'],
   // A test writes the report of its run.
@@ -156,6 +164,11 @@ const SIM_ORDER = [
   'checks', 'network', 'machine', 'kernel',
 ]
 
+/** Simulated programs run the real code of `leaveOn`, on their own `process`. */
+function isRealWorld(path: string): boolean {
+  return path.startsWith('src/net/') && path !== 'src/net/process-end.ts'
+}
+
 function importsOf(path: string): readonly string[] {
   const statements = read(path).matchAll(/^(?:import|export)\b[^'"=()]*?\bfrom '([^']+)'|^import '([^']+)'/gm)
   const specifiers = [...statements].map((match) => match[1] ?? (match[2] as string))
@@ -168,7 +181,7 @@ describe('Imports', () => {
       const place = Object.keys(MAY_IMPORT).find((key) => path.startsWith(key))
       if (place === undefined) return path.startsWith('test/') ? [] : [`${path} has no line in the table`]
       const may = [...(place.endsWith('/') ? [place] : [`${dirname(place)}/`]), ...(MAY_IMPORT[place] ?? [])]
-      const bad = importsOf(path).filter((to) => !may.some((allowed) => to.startsWith(allowed)) || (path.startsWith('sim/') && to.startsWith('src/net/')))
+      const bad = importsOf(path).filter((to) => !may.some((allowed) => to.startsWith(allowed)) || (path.startsWith('sim/') && isRealWorld(to)))
       return bad.map((to) => `${path} imports ${to}`)
     })
     expect(wrong).toEqual([])
