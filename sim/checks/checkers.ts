@@ -111,6 +111,7 @@ export class Checkers implements CheckedWorld {
   readonly #byInstance = new Map<string, WatchedLife>()
   readonly #byCluster = new WeakMap<WatchedCluster, WatchedLife>()
   #failed = false
+  #isUnwatchedSend = false
 
   constructor(scheduler: Scheduler, loop: Loop, faults: Faults, network: Network) {
     this.#scheduler = scheduler
@@ -118,7 +119,7 @@ export class Checkers implements CheckedWorld {
     this.faults = faults
     this.#network = network
     network.watch((from, to, bytes, isApplication) => {
-      if (!isApplication) this.#sent(from.name, to?.name, bytes)
+      if (!isApplication && !this.#isUnwatchedSend) this.#sent(from.name, to?.name, bytes)
     })
   }
 
@@ -170,6 +171,16 @@ export class Checkers implements CheckedWorld {
     // An answer counts for at least the timeout, and makes two trips.
     this.#network.lateAfterMs = Math.min(this.#network.lateAfterMs, life.settings.probeTimeoutMs / 2)
     return life
+  }
+
+  /** Runs a send of a host's second cluster, which must not count as one of the watched member. */
+  sendUnwatched(send: () => void): void {
+    this.#isUnwatchedSend = true
+    try {
+      send()
+    } finally {
+      this.#isUnwatchedSend = false
+    }
   }
 
   /** Reports what the user of a cluster saw. */
