@@ -63,7 +63,7 @@ async function compileParser(pool: Dispatcher): Promise<void> {
     read(): void {},
     write(_request, _encoding, done): void {
       done()
-      setImmediate(() => this.push('HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n'))
+      queueMicrotask(() => this.push('HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n'))
     },
   })
   const dispatcher = createPool(pool, (_, connected) => queueMicrotask(() => connected(null, socket)))
