@@ -5,7 +5,6 @@ import http2 from 'node:http2'
 import inspector from 'node:inspector'
 import module, { createRequire } from 'node:module'
 import os from 'node:os'
-import tls from 'node:tls'
 import tty from 'node:tty'
 import v8 from 'node:v8'
 import { checked, type Escape, PROCESSES_AND_THREADS } from '../service/escapes.ts'
@@ -16,7 +15,6 @@ export function patchRefusals(): void {
   const escapes: readonly Escape[] = [
     ...PROCESSES_AND_THREADS,
     [cluster, ['fork', 'setupPrimary', 'setupMaster'], 'a real process'],
-    [tls.TLSSocket.prototype, ['_wrapHandle'], 'TLS'],
     [http2, ['performServerHandshake'], 'HTTP/2'],
     [inspector.Session.prototype, ['connect', 'connectToMainThread'], 'the inspector'],
     ...[inspector, builtin('node:inspector/promises')].map((holder): Escape => [holder, ['open', 'close', 'waitForDebugger'], 'the inspector']),
