@@ -47,6 +47,8 @@ export abstract class HostProcess<M> implements ProcessControl {
   protected readonly service: HostedService<M, unknown> | undefined
   #exitCode: number | undefined
   #signal: string | undefined
+  /** Set by {@link HostProcess.complete}. */
+  #completion: string | undefined
   /** Present while a signal has stopped the process. */
   #resume: (() => void) | undefined
 
@@ -95,7 +97,7 @@ export abstract class HostProcess<M> implements ProcessControl {
     this.#noteEnding(ending)
     if (ending === 'exited') {
       // A stalled event loop runs no exit listeners.
-      if (service?.nodeProcess !== undefined && !process.standstill.active) return runWatchedAs(service, () => service.nodeProcess?.exit())
+      if (service?.nodeProcess !== undefined && !process.standstill.active) return this.#exit()
       this.#exitCode = 0
       process.exit()
     } else if (ending !== 'closed') {
@@ -108,10 +110,10 @@ export abstract class HostProcess<M> implements ProcessControl {
 
   exited(code: number): void {
     if (this.process.ended) return
-    this.#noteEnding('exited')
+    if (this.#completion === undefined) this.#noteEnding('exited')
     this.#exitCode = code
     if (this.program !== undefined) this.process.did(`exits with code ${code}`)
-    this.#finish(code === 0 ? 'exited' : `exited with code ${code}`)
+    this.#finish(this.#completion ?? (code === 0 ? 'exited' : `exited with code ${code}`))
   }
 
   killed(signal: string): void {
@@ -132,6 +134,18 @@ export abstract class HostProcess<M> implements ProcessControl {
     const action = isHandled ? 'ignore' : defaultAction(signal)
     if (action === 'terminate') this.killed(signal)
     if (action === 'stop') this.#resume ??= this.process.suspend()
+  }
+
+  /** Exits because its work is done, which is no fault. `how` is the verb for the report. */
+  protected complete(how: string): void {
+    this.#completion = how
+    this.#exit()
+  }
+
+  #exit(): void {
+    const { service } = this
+    if (service?.nodeProcess === undefined) this.exited(0)
+    else runWatchedAs(service, () => service.nodeProcess?.exit())
   }
 
   #continue(): void {

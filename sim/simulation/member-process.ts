@@ -64,7 +64,6 @@ export class MemberProcess<M> extends HostProcess<M> {
     if (this.process.ended) return
     this.ending ??= 'closed'
     this.context.observations.closed(this.machine, reason)
-    this.context.observations.ended(this.machine, this.ending === 'closed' ? 'ended' : this.ending)
-    this.process.end()
+    this.complete(this.ending === 'closed' ? 'ended' : this.ending)
   }
 }

@@ -214,7 +214,9 @@ describe('a run with a service', () => {
       // These steps would reach the service's handlers, so a run with a service skips them.
       const scenario = { ...generated, steps: generated.steps.filter((step) => !['send', 'ask', 'publish', 'broadcasts'].includes(step.do)) }
       const watching = await play(scenario, { service: (host) => void host.cluster.on('join', () => {}) })
-      expect(watching).toEqual(await play(scenario))
+      const plain = await play(scenario)
+      // After a stall, each callback of a service gets a simulator event of its own.
+      expect(watching).toEqual({ ...plain, stats: { ...plain.stats, events: expect.any(Number) } })
     }
   })
 

@@ -145,6 +145,21 @@ describe('A program', () => {
   })
 })
 
+it.each(['exit', 'leave'] as const)('A service has its own process listeners, up to its %s', async (command) => {
+  const heard: unknown[] = []
+  const service = () => {
+    for (const event of ['unhandledRejection', 'SIGHUP', 'exit']) process.on(event, (value) => heard.push(value))
+    void Promise.reject('reason')
+  }
+  await using sim = new Simulation({ seed: 1, members: 1, service })
+  await sim.run(100)
+  sim.signal('m0', 'SIGHUP')
+  await sim.run(100)
+  sim[command]('m0')
+  await sim.run(2000)
+  expect(heard).toEqual(['reason', 'SIGHUP', 0])
+})
+
 describe.each([undefined, () => ({})])('Signals without a program (service: %s)', (service) => {
   it.each([false, true])('stop, continue, leave and kill (thread: %s)', async (thread) => {
     await using sim = new Simulation({ seed: 1, service, options: () => ({ thread, leaveOn: ['SIGINT'] }) })
