@@ -57,7 +57,7 @@ export const DEFAULTS = {
   /** Encryption slows a run down and rarely matters to a service. */
   encryptEvery: 10,
   effort: { runs: 20, shrinkRuns: 60 },
-  /** Every run loads a program's modules again, and Node never frees them. */
+  /** Every process loads its program's modules again, which makes runs slow. */
   programEffort: { runs: 10, shrinkRuns: 25 },
 } as const
 

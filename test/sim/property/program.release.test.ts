@@ -1,4 +1,4 @@
-/** In a process of its own, because older versions of Node need a flag to run programs. */
+/** Runs the built package in a process of its own, as a user's test script would. */
 import { execFile } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
@@ -36,7 +36,7 @@ it('partitions programs until a removal under their own profile, and replays the
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   writeFileSync(join(cwd, 'member.mjs'), MEMBER)
   writeFileSync(join(cwd, 'test.mjs'), TEST)
-  const { stdout } = await promisify(execFile)(process.execPath, ['--experimental-vm-modules', 'test.mjs'], { cwd })
+  const { stdout } = await promisify(execFile)(process.execPath, ['test.mjs'], { cwd })
   const { lan, wan, code, found, again } = JSON.parse(stdout)
   expect(lan.runsWithRemoval).toBe(4)
   expect(wan.runsWithRemoval).toBeGreaterThanOrEqual(3)
