@@ -158,7 +158,7 @@ describe('A failure', () => {
   const scenario: Scenario = { seed: 7, members: 3, steps: [{ atMs: 2000, do: 'restart', host: 'm1' }] }
 
   it('is told with its seed, what it takes, and the command that plays it again', () => {
-    const lines = findingLines({ examined: failed({ seed: 6, without: 'loss' }), scenario, note: 'Made smaller.', file: 'a.json', drawn: 'b.json', html: 'a.html' }, 'npm run sim --', 80, 'shop.js')
+    const lines = findingLines({ examined: failed({ seed: 6, without: 'loss' }), scenario, note: 'Made smaller.', file: 'a.json', drawn: 'b.json', html: 'a.html' }, 'npm run sim --', 80, { service: 'shop.js' })
     expect(lines).toEqual([
       'FAILED: seed 6 without loss, safety', '  planted', '', 'Made smaller.', '  Seed 7: 3 members with the lan settings; every link has the defaults.',
       '  At 2 s, m1 restarts.', '', 'To replay it:', 'npm run sim -- run --scenario a.json --service shop.js',
