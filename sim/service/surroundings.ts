@@ -1,6 +1,7 @@
 /** The surroundings of a cluster that shares its process with the user's code. */
 import type { Surroundings, Transport, TransportHandlers } from '../../src/surroundings.ts'
 import type { Threads } from '../../src/thread/link.ts'
+import type { Checkers } from '../checks/checkers.ts'
 import type { VirtualProcess } from '../process/process.ts'
 import { type CodeOwner, runAs, runnerHere } from './outside.ts'
 
@@ -91,6 +92,21 @@ export function keepingAlive(inner: Complete, process: VirtualProcess): Complete
     startThread(setup, handlers) {
       process.reserveThread().whenEnded(hold(setup.options))
       return inner.startThread(setup, handlers)
+    },
+  }
+}
+
+/** Overrides for a second cluster in a process, because the checkers know one member per host. */
+export function unwatched(inner: Surroundings, checks: Checkers): Pick<Surroundings, 'watch' | 'bind'> {
+  return {
+    watch: undefined,
+    async bind(options, handlers) {
+      const transport = await inner.bind(options, handlers)
+      return {
+        ...transport,
+        send: (...given) => checks.sendUnwatched(() => transport.send(...given)),
+        sendConnected: (...given) => checks.sendUnwatched(() => transport.sendConnected(...given)),
+      }
     },
   }
 }

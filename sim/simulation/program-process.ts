@@ -12,7 +12,7 @@ import { Output } from '../service/output.ts'
 import { runAs } from '../service/outside.ts'
 import type { ProcessStatus } from '../service/program.ts'
 import type { HostedService } from '../service/services.ts'
-import { keepingAlive, sharedSurroundings } from '../service/surroundings.ts'
+import { keepingAlive, sharedSurroundings, unwatched } from '../service/surroundings.ts'
 import { HostMember } from './host-member.ts'
 import { HostProcess } from './host-process.ts'
 import { notingSeeds } from './options.ts'
@@ -63,7 +63,8 @@ export class ProgramProcess<M> extends HostProcess<M> {
     const { world, observations } = this.context
     const seeds: string[] = []
     const options = isObject(given) ? notingSeeds(given as ClusterOptions<M>, seeds) : given
-    const surroundings = { ...keepingAlive(sharedSurroundings(this.process, this.service), this.process) }
+    const base = keepingAlive(sharedSurroundings(this.process, this.service), this.process)
+    const surroundings = { ...base }
     surroundings.onSignal = (signals, leave) => {
       // The test may start or close the cluster, and the listeners belong to the program all the same.
       const remove = runAs(this.service, () => onSignal(signals, leave, this.#signals))
@@ -76,7 +77,8 @@ export class ProgramProcess<M> extends HostProcess<M> {
       onStart: (cluster: Cluster<M>) => {
         const member = new HostMember(world, observations, this, cluster, normalizeOptions(options as ClusterOptions<M>) as ClusterOptions<M>)
         if (!this.process.ended) this.#add(member, seeds)
-        surroundings.watch = member === this.member ? this.process.watch : undefined
+        if (member === this.member) surroundings.watch = this.process.watch
+        else if (world.checks !== undefined) Object.assign(surroundings, unwatched(base, world.checks))
       },
     }
   }

@@ -74,7 +74,7 @@ describe("A program's cluster is the host's member", () => {
     'late, on its own port': `setTimeout(() => new Cluster({ port: '9000', seeds: () => ['m0:9000', 'm1:9000'] }).start(), 2000 * Math.random())`,
     'on a thread, after another': `const first = new Cluster({ thread: true }); await first.start(); await first.close()
       await new Cluster({ seeds, thread: true }).start()`,
-    'beside a second member': `await Promise.all([7390, 7391].map((port) => new Cluster({ seeds, port }).start()))`,
+    'beside further members': `await Promise.all([7390, 7391, 7392].map((port) => new Cluster({ seeds, port }).start()))`,
     'beside another cluster': `await new Cluster({ seeds }).start(); await new Cluster({ cluster: 'b', port: 1, seeds: ['m0:1'] }).start()`,
   }))('%s', async (_, source) => {
     await using sim = running(source)
