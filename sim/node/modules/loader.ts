@@ -125,8 +125,8 @@ export class Loader implements CommonJsHost {
     const isMain = url === this.#mainUrl
     const load = (): unknown => this.#commonJs._load(path, isMain ? null : undefined, isMain)
     if (code.format === 'json') return new SyntheticRecord(() => ({ default: load() }))
-    // Node finds names in the source, so it also exports those that are assigned later or never.
-    return new SyntheticRecord(() => namedExports(load()), (name) => code.source.includes(`exports.${name} =`))
+    const declares = (name: string): boolean => declaresExport(code.source, name)
+    return new SyntheticRecord(() => namedExports(load(), declares), declares)
   }
 
   #importMeta(url: string, filename: string | undefined): object {
@@ -157,11 +157,17 @@ function builtinExports(names: readonly string[], exports: object): object {
   return values
 }
 
+/** Node finds names in the source, so it also exports those that are not enumerable, or are assigned later or never. */
+function declaresExport(source: string, name: string): boolean {
+  return [`exports.${name} =`, `(exports, '${name}',`, `(exports, "${name}",`].some((declaration) => source.includes(declaration))
+}
+
 /** A snapshot of what a CommonJS module exports. Getters are called only on use, since many load further modules or warn. */
-function namedExports(exports: unknown): object {
+function namedExports(exports: unknown, declares: (name: string) => boolean): object {
   const source = Object(exports) as object
   const descriptors: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(source)
   for (const [name, descriptor] of Object.entries(descriptors)) {
+    descriptor.enumerable ||= declares(name)
     if (descriptor.get !== undefined) descriptor.get = (): unknown => Reflect.get(source, name)
   }
   if (EXPORTS_MODULE_EXPORTS) descriptors['module.exports'] = { value: exports, enumerable: true }
