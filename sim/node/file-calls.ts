@@ -12,7 +12,7 @@ import { FileHandle } from './file-handle.ts'
 import { OutsideFiles } from './file-outside.ts'
 import { optionsOf, transferOf, type WriteOptions } from './file-values.ts'
 import { type FileCall, Files, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
-import { SimulatedTimeout } from './timers.ts'
+import { Timeout } from './time/timeout.ts'
 
 type Done = (error: unknown, ...results: readonly unknown[]) => void
 
@@ -129,7 +129,7 @@ function inTime(node: SimulatedNode, operation: Operation<unknown>, done: Done):
     if (call.takes === 'nothing') return void node.soon(() => goOn(made(node, operation, call)))
     const { tookMs, isDoneFirst } = node.host.process.disk.drawCall(call.takes === 'a sync')
     const early = isDoneFirst ? made(node, operation, call) : undefined
-    new SimulatedTimeout(node, () => goOn(early ?? made(node, operation, call)), tookMs)
+    new Timeout(node, () => goOn(early ?? made(node, operation, call)), tookMs)
   }
   goOn(() => operation.next())
   isNow = false

@@ -11,7 +11,7 @@ import {
   bytesOf, decoded, direntOf, fileError, flagsOf, type Mode, modeOf, named, O_SYNC, type Options, optionsOf, type Path, pathTo, placeOf, type ReadOptions, setTimes, type StatOptions, statsOf,
   textOfPath, type Time, transferOf, type WriteOptions, writtenBy,
 } from './file-values.ts'
-import { abortError } from './timers.ts'
+import { abortError } from './time/promises.ts'
 
 /** One call to the system. It `takes` nothing if it is about a real file. */
 export interface SystemCall {

@@ -7,7 +7,7 @@ import http2 from 'node:http2'
 import https from 'node:https'
 import tls from 'node:tls'
 import { answer, type SimulatedNode } from './answers.ts'
-import { trackConnections } from './http-connections.ts'
+import { trackConnections } from './web/http-connections.ts'
 import { privateState } from './private-state.ts'
 
 export function answerHttp(): void {

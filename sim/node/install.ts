@@ -3,16 +3,22 @@ import { syncBuiltinESMExports } from 'node:module'
 import { answerNode } from '../service/node.ts'
 import { SimulatedNode } from './answers.ts'
 import { answerClocks } from './clocks.ts'
+import { patchCompression } from './compression.ts'
+import { patchCryptography } from './crypto/index.ts'
 import { answerFetch } from './fetch.ts'
 import { answerFiles } from './file-calls.ts'
 import { answerHttp, forgetConnections } from './http.ts'
 import { answerNames } from './names.ts'
 import { privateParts } from './private-parts.ts'
-import { answerExit, answerFolder, answerSignals } from './program.ts'
+import { patchProcess } from './process/index.ts'
+import { answerExit, answerFolder } from './program.ts'
 import { answerRandomness } from './randomness.ts'
+import { patchRefusals } from './refusals.ts'
+import { patchResolvers } from './resolvers.ts'
 import { answerSockets } from './sockets.ts'
-import { answerThreads } from './threads.ts'
+import { patchSystem } from './system.ts'
 import { answerTimers } from './timers.ts'
+import { patchUdp } from './udp/index.ts'
 import { watchLoops } from './watch.ts'
 
 let installed: Promise<void> | undefined
@@ -40,12 +46,17 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   answerTimers()
   answerRandomness()
   answerNames()
+  patchResolvers()
+  patchUdp()
   answerSockets(parts)
   answerHttp()
-  answerThreads()
+  patchCompression()
+  patchCryptography()
+  patchSystem()
+  patchRefusals()
   answerFiles()
   answerFolder()
-  answerSignals()
+  patchProcess()
   // Named imports of Node's modules are copies, which this brings up to date. Modules beside this one do not wait for what follows.
   syncBuiltinESMExports()
   await answerFetch()

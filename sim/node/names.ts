@@ -5,8 +5,7 @@ import os from 'node:os'
 import { isLoopback } from '../machine/machine.ts'
 import { constants } from './private-parts.ts'
 import { answer, type SimulatedNode } from './answers.ts'
-import { addressesOf, patchResolvers } from './resolvers.ts'
-import { patchUdp } from './udp.ts'
+import { addressesOf } from './resolvers.ts'
 
 type Found = readonly [dns.LookupAddress, ...dns.LookupAddress[]]
 type Done = (error: Error | null, address?: string | readonly dns.LookupAddress[], family?: number) => void
@@ -55,8 +54,6 @@ export function answerNames(): void {
       defaultOrders.set(node, order)
     })
   }
-  patchResolvers()
-  patchUdp()
 }
 
 function isHostName(name: unknown): name is string {

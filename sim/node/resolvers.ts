@@ -8,7 +8,7 @@ import { isLoopback } from '../machine/machine.ts'
 import { addressesFor } from '../process/process.ts'
 import { runHandler } from '../service/outside.ts'
 import { answer, type SimulatedNode } from './answers.ts'
-import { patchConstructor } from './constructors.ts'
+import { patchConstructor } from './patching.ts'
 import { constants } from './private-parts.ts'
 
 /** Addresses can change at any moment, so records must not be cached. */

@@ -5,9 +5,6 @@ import { Immediate } from './time/immediate.ts'
 import { patchTimerPromises } from './time/promises.ts'
 import { delayOf, Timeout, timeoutWithId } from './time/timeout.ts'
 
-export { abortError } from './time/promises.ts'
-export { Timeout as SimulatedTimeout } from './time/timeout.ts'
-
 type Callback = (...given: readonly unknown[]) => void
 
 /** How undici calls the function behind all its timeouts of more than a second, and how often. */

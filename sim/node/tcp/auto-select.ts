@@ -4,7 +4,7 @@
  */
 import dns, { type LookupAddress } from 'node:dns'
 import net from 'node:net'
-import { SimulatedTimeout } from '../timers.ts'
+import { Timeout } from '../time/timeout.ts'
 import { addressError, errno } from './errors.ts'
 import type { SocketHandle } from './socket-handle.ts'
 
@@ -43,7 +43,7 @@ class Attempts {
   readonly #timeoutMs: number
   readonly #remaining: LookupAddress[]
   readonly #errors: NodeJS.ErrnoException[] = []
-  #timer: SimulatedTimeout | undefined
+  #timer: Timeout | undefined
 
   constructor(handle: SocketHandle, options: net.TcpSocketConnectOpts, addresses: LookupAddress[]) {
     this.#handle = handle
@@ -87,7 +87,7 @@ class Attempts {
     socket.autoSelectFamilyAttemptedAddresses.push(`${address}:${this.#port}`)
     const status = this.#handle.connect({ oncomplete: (result) => this.#complete(target, result) }, address, this.#port)
     if (status !== 0) this.#complete(target, status)
-    else if (this.#remaining.length > 0) this.#timer = new SimulatedTimeout(node, () => this.#timeOut(target), this.#timeoutMs).unref()
+    else if (this.#remaining.length > 0) this.#timer = new Timeout(node, () => this.#timeOut(target), this.#timeoutMs).unref()
   }
 
   #bind(family: number): Error | undefined {

@@ -2,19 +2,19 @@
 import net from 'node:net'
 import { answer, type SimulatedNode } from '../answers.ts'
 import type { PrivateParts, PrivateSocket } from '../private-parts.ts'
-import { SimulatedTimeout } from '../timers.ts'
+import { Timeout } from '../time/timeout.ts'
 
 const MAX_TIMEOUT_MS = 2_147_483_647
 
 /** Wraps the timer, since Node passes whatever a socket holds to its real `clearTimeout`. */
 class IdleTimeout {
-  readonly timer: SimulatedTimeout
+  readonly timer: Timeout
 
   constructor(node: SimulatedNode, socket: PrivateSocket, ms: number) {
     const expire = (): void => {
       if (!socket.destroyed) socket._onTimeout()
     }
-    this.timer = new SimulatedTimeout(node, expire, Math.min(Math.max(1, Math.trunc(ms)), MAX_TIMEOUT_MS)).unref()
+    this.timer = new Timeout(node, expire, Math.min(Math.max(1, Math.trunc(ms)), MAX_TIMEOUT_MS)).unref()
   }
 
   /** Called by Node on any activity. */

@@ -1,18 +1,18 @@
 /** Readers of the wall clock other than `Date`: `Intl.DateTimeFormat`, `Temporal.Now` and `File`. */
 import buffer from 'node:buffer'
 import { answer, presentNode } from '../answers.ts'
-import { patchConstructor, replaceGetter } from './patching.ts'
+import { patchConstructor, replaceGetter } from '../patching.ts'
 
 export function patchCalendars(): void {
   patchIntl()
   patchTemporal()
-  patchConstructor<[parts: unknown, name: string, options?: { lastModified?: number }]>('File', (node, args, construct) => {
+  patchConstructor<[parts: unknown, name: string, options?: { lastModified?: number }]>([globalThis, buffer], 'File', (node, args, construct) => {
     const [parts, name, options] = args
     if (args.length < 2 || typeof (options ?? {}) !== 'object' || options?.lastModified !== undefined) return construct(...args)
     // Options may be inherited getters, as when a Blob is passed for its type.
     const { type, endings } = Object(options) as Record<string, unknown>
     return construct(parts, name, { type, endings, lastModified: node.wallClock() })
-  }, buffer)
+  })
 }
 
 function patchIntl(): void {

@@ -1,7 +1,7 @@
 /** `console.time`, `timeLog` and `timeEnd`, with labels per process and durations in virtual time. */
 import nodeConsole from 'node:console'
 import { answer, type SimulatedNode } from '../answers.ts'
-import { perProcess } from './patching.ts'
+import { perProcess } from '../patching.ts'
 
 /** Start times by console and label. Bound: the labels that the process has not ended. */
 const consolesOf = perProcess(() => new WeakMap<Console, Map<string, number>>())

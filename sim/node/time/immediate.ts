@@ -6,7 +6,7 @@
 import { inThisContext } from '../../service/outside.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { TimerHandle } from './handle.ts'
-import { perProcess } from './patching.ts'
+import { perProcess } from '../patching.ts'
 
 const FREE_ITERATIONS = 100
 /** Each further iteration takes this much longer than the one before. */

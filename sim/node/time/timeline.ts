@@ -3,7 +3,7 @@ import perfHooks from 'node:perf_hooks'
 import { inspect } from 'node:util'
 import { answer, replace, type SimulatedNode } from '../answers.ts'
 import { Immediate } from './immediate.ts'
-import { patchConstructor, perProcess } from './patching.ts'
+import { patchConstructor, perProcess } from '../patching.ts'
 import { PERFORMANCE_PROTOTYPE } from './uptime.ts'
 
 export interface Entry {
@@ -135,11 +135,11 @@ function clear(timeline: Timeline, type: Entry['entryType'], name: string | unde
 
 function patchObservers(): void {
   const observers = new WeakMap<object, Observer>()
-  patchConstructor<[callback: (list: EntryList, observer: object) => void]>('PerformanceObserver', (node, [callback], construct) => {
+  patchConstructor<[callback: (list: EntryList, observer: object) => void]>([globalThis, perfHooks], 'PerformanceObserver', (node, [callback], construct) => {
     const real = construct(callback)
     observers.set(real, new Observer(node, (list) => callback.call(real, list, real)))
     return real
-  }, perfHooks)
+  })
   const { prototype } = perfHooks.PerformanceObserver
   replace(prototype, 'observe', (original, self, [options]) => {
     const observer = observers.get(self as object)

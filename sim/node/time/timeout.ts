@@ -3,7 +3,7 @@ import type { Timer } from '../../../src/surroundings.ts'
 import { inThisContext } from '../../service/outside.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { TimerHandle } from './handle.ts'
-import { perProcess } from './patching.ts'
+import { perProcess } from '../patching.ts'
 
 /** Timers that were converted to a number. Bound: those that are pending. */
 const registryOf = perProcess(() => ({ lastId: 0, timers: new Map<string, Timeout>() }))

@@ -1,7 +1,7 @@
 /** `process.uptime`, `performance.now` with its origin, and the time stamps of events. */
 import { inspect, type InspectOptions } from 'node:util'
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
-import { patchConstructor, replaceGetter } from './patching.ts'
+import { patchConstructor, replaceGetter } from '../patching.ts'
 
 export const PERFORMANCE_PROTOTYPE = Object.getPrototypeOf(performance) as object
 
@@ -43,7 +43,7 @@ export function patchUptime(): void {
 function patchEvents(): void {
   const stamps = new WeakMap<object, number>()
   for (const name of ['Event', 'CustomEvent']) {
-    patchConstructor(name, (node, args, construct) => {
+    patchConstructor([globalThis], name, (node, args, construct) => {
       const event = construct(...args)
       stamps.set(event, performanceNow(node))
       return event

@@ -2,7 +2,7 @@
 import perfHooks, { type TimerifyOptions } from 'node:perf_hooks'
 import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import { recordDuration } from './loop-metrics.ts'
-import { patchConstructor } from './patching.ts'
+import { patchConstructor } from '../patching.ts'
 import { createEntry, type Entry, publish, timelineOf } from './timeline.ts'
 import { MILESTONES, PERFORMANCE_PROTOTYPE, performanceNow } from './uptime.ts'
 
@@ -18,7 +18,7 @@ type MeasureArgs = [name: string, startOrOptions?: string | MeasureOptions, endM
 type Callable = (...args: unknown[]) => unknown
 
 export function patchUserTiming(): void {
-  patchConstructor<MarkArgs>('PerformanceMark', (node, args, construct) => createMark(node, args) ?? construct(...args), perfHooks)
+  patchConstructor<MarkArgs>([globalThis, perfHooks], 'PerformanceMark', (node, args, construct) => createMark(node, args) ?? construct(...args))
   patchRecorder('mark', createMark)
   patchRecorder('measure', createMeasure)
   for (const holder of [PERFORMANCE_PROTOTYPE, perfHooks]) {

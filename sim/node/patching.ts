@@ -1,5 +1,5 @@
 /** Patches for getters and constructors, and state that is kept per simulated process. */
-import { presentNode, type SimulatedNode } from '../answers.ts'
+import { presentNode, type SimulatedNode } from './answers.ts'
 
 /** Returns a function that gives each process its own value, created on first use. */
 export function perProcess<State>(create: (node: SimulatedNode) => State): (node: SimulatedNode) => State {
@@ -22,22 +22,18 @@ export function replaceGetter<Self extends object>(holder: Self, name: string, b
 }
 
 type Constructor = new (...args: unknown[]) => object
+type Construct<Args> = (node: SimulatedNode, args: Args, original: (...args: unknown[]) => object) => object
 
-/** On simulated hosts `virtual` makes the instances of a global class and of its subclasses. `exporter` is a module that also has the class. */
-export function patchConstructor<Args extends unknown[]>(
-  name: string,
-  virtual: (node: SimulatedNode, args: Args, construct: (...args: unknown[]) => object) => object,
-  exporter?: object,
-): void {
-  const original = Reflect.get(globalThis, name) as Constructor
-  const replacement: Constructor = new Proxy(original, {
-    construct: (_, args, target) => {
-      const construct = (...actual: unknown[]): object => Reflect.construct(original, actual, target === replacement ? original : target) as object
+/** On simulated hosts, `new` calls `construct`. The holders all export the same class; subclasses and `instanceof` keep working. */
+export function patchConstructor<Args extends unknown[]>(holders: readonly [object, ...object[]], name: string, construct: Construct<Args>): void {
+  const real = Reflect.get(holders[0], name) as Constructor
+  const patched: Constructor = new Proxy(real, {
+    construct: (_, args: unknown[], newTarget) => {
+      const original = (...others: unknown[]): object => Reflect.construct(real, others, newTarget === patched ? real : newTarget) as object
       const node = presentNode()
-      return node === undefined ? construct(...args) : virtual(node, args as Args, construct)
+      return node === undefined ? original(...args) : construct(node, args as Args, original)
     },
   })
-  Reflect.set(original.prototype as object, 'constructor', replacement)
-  Reflect.set(globalThis, name, replacement)
-  if (exporter !== undefined) Reflect.set(exporter, name, replacement)
+  Reflect.set(real.prototype as object, 'constructor', patched)
+  for (const holder of holders) Reflect.set(holder, name, patched)
 }

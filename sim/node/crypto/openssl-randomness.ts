@@ -3,9 +3,9 @@
  * as their results do not affect it. Each leaves a line in the trace, so that a comparison of two runs can name it as the cause.
  */
 import crypto, { type KeyObject } from 'node:crypto'
-import { SUBTLE } from '../service/escapes.ts'
-import { UNSEEDED } from '../simulation/twice.ts'
-import { answer } from './answers.ts'
+import { SUBTLE } from '../../service/escapes.ts'
+import { UNSEEDED } from '../../simulation/twice.ts'
+import { answer } from '../answers.ts'
 
 /** Names the operation if a call with these arguments draws from OpenSSL's generator. */
 type Classify = (given: readonly unknown[]) => string | undefined

@@ -1,8 +1,7 @@
 /** `Blob`, `File` and `FormData` use timers, a clock and randomness that Node captured before they could be patched. */
-import buffer from 'node:buffer'
 import crypto from 'node:crypto'
-import { answer, presentNode } from './answers.ts'
-import { patchConstructor } from './constructors.ts'
+import { answer, presentNode } from '../answers.ts'
+import { patchConstructor } from '../patching.ts'
 
 const CHUNK_BYTES = 65_536
 const BOUNDARY_DIGITS = 12
@@ -10,12 +9,6 @@ const BOUNDARIES = 1e11
 
 export function patchBodies(): void {
   answer<Blob, []>(Blob.prototype, 'stream', (_, __, blob) => streamOf(blob))
-  patchConstructor([buffer, globalThis], 'File', (node, args, original) => {
-    if (args.length < 2) return original(...args)
-    const [parts, name, options] = args
-    const { type, endings, lastModified = node.wallClock() } = Object(options) as Record<string, unknown>
-    return original(parts, name, { type, endings, lastModified })
-  })
   // The undici of Node 22 keeps the original File class, so the files that it creates would carry the real time.
   for (const method of ['append', 'set']) {
     answer<unknown, unknown[]>(FormData.prototype, method, (_, args, __, original) => {

@@ -1,10 +1,10 @@
 /** `node:dgram` on simulated hosts. Sockets are Node's own, with their argument checks, events and errors; only the handle is replaced. */
 import dgram from 'node:dgram'
-import { runHandler } from '../service/outside.ts'
-import { answer, type SimulatedNode } from './answers.ts'
-import { patchConstructor } from './constructors.ts'
-import { privateState } from './private-state.ts'
-import { UdpHandle } from './udp-handle.ts'
+import { runHandler } from '../../service/outside.ts'
+import { answer, type SimulatedNode } from '../answers.ts'
+import { patchConstructor } from '../patching.ts'
+import { privateState } from '../private-state.ts'
+import { UdpHandle } from './handle.ts'
 
 interface SocketState {
   /** Null once the socket is closed. */

@@ -2,13 +2,13 @@
 import { AsyncResource } from 'node:async_hooks'
 import type dgram from 'node:dgram'
 import { isIP, isIPv6 } from 'node:net'
-import type { Address } from '../../src/protocol/types.ts'
-import { isWildcard } from '../machine/bound.ts'
-import { isLoopback, type PortListener } from '../machine/machine.ts'
-import { LARGEST_PAYLOAD_BYTES } from '../process/process.ts'
-import type { SimulatedNode } from './answers.ts'
-import { addressInfo, destinationHost, networkHost, sourceHost } from './tcp/addresses.ts'
-import { errno, statusOf } from './tcp/errors.ts'
+import type { Address } from '../../../src/protocol/types.ts'
+import { isWildcard } from '../../machine/bound.ts'
+import { isLoopback, type PortListener } from '../../machine/machine.ts'
+import { LARGEST_PAYLOAD_BYTES } from '../../process/process.ts'
+import type { SimulatedNode } from '../answers.ts'
+import { addressInfo, destinationHost, networkHost, sourceHost } from '../tcp/addresses.ts'
+import { errno, statusOf } from '../tcp/errors.ts'
 
 const DEFAULT_BUFFER_BYTES = 212_992
 const MIN_BUFFER_BYTES = { receive: 2304, send: 4608 } as const

@@ -1,11 +1,11 @@
 /** `node:crypto` and Web Crypto on simulated hosts. Node does the computing; secret keys come from the seed. */
 import crypto, { type KeyObject, type webcrypto } from 'node:crypto'
-import { runHandler } from '../service/outside.ts'
-import { SUBTLE, SUBTLE_METHODS } from '../service/escapes.ts'
-import { answer, type SimulatedNode } from './answers.ts'
+import { runHandler } from '../../service/outside.ts'
+import { SUBTLE, SUBTLE_METHODS } from '../../service/escapes.ts'
+import { answer, type SimulatedNode } from '../answers.ts'
 import { traceOpenSslRandomness } from './openssl-randomness.ts'
-import { fill } from './randomness.ts'
-import { type Callback, computeCallingBack, computePromised } from './thread-pool.ts'
+import { fill } from '../randomness.ts'
+import { type Callback, computeCallingBack, computePromised } from '../thread-pool.ts'
 
 /** These use the thread pool when they are given a callback. */
 const JOBS = [

@@ -4,8 +4,8 @@
  */
 import crypto from 'node:crypto'
 import type net from 'node:net'
-import { errorHere, runHandler } from '../service/outside.ts'
-import { answer, replace } from './answers.ts'
+import { errorHere, runHandler } from '../../service/outside.ts'
+import { answer, replace } from '../answers.ts'
 
 const KEY: Buffer = Buffer.from('mask')
 const SMALLEST_POOL_BYTES = 8192
