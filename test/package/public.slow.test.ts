@@ -190,7 +190,7 @@ describe('What users import', () => {
     expect(Object.fromEntries(Object.entries(ENTRIES).map(([entry, { names }]) => [entry, Object.keys(names).sort()]))).toEqual({
       'rollcall': ['Cluster', 'NameConflictError', 'RollcallError', 'bounds', 'oldestOf', 'ownersOf', 'prometheusText', 'suspectsLast'],
       'rollcall/sim': [
-        'DatagramCodec', 'FAULT_KINDS', 'MOMENTS', 'Simulation', 'SimulationError', 'describeScenario', 'drawScenario', 'failsLike', 'parseScenario', 'play',
+        'DatagramCodec', 'FAULT_KINDS', 'MOMENTS', 'PropertyError', 'Simulation', 'SimulationError', 'checkProperty', 'describeScenario', 'drawScenario', 'failsLike', 'parseScenario', 'play',
         'playTwice', 'replayCommand', 'scenarioFile', 'scenarioText', 'shrink',
       ],
       'rollcall/sim/arbitraries': ['linkOptions', 'scenario', 'settings', 'step'],
