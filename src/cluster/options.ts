@@ -20,6 +20,8 @@ import { type KeyInput, type Sealing, SEALINGS } from '../wire/key-ring.ts'
 import { encodeMetadata, type Metadata } from '../wire/metadata.ts'
 import { labelFault, nameFault } from '../wire/text.ts'
 import { type AddressBlock, parseBlock } from '../runtime/allow-list.ts'
+import { DISCOVER_SCOPES, type DiscoverScope } from '../runtime/port.ts'
+import { DISCOVERY_FIELDS, discoveryConflicts, type DiscoveryOptions, fileLocation, MACHINE_HOST } from './discovery-options.ts'
 import { type KeyOptions, keyOptionsOf, type ResolvedKeyOptions } from './keys.ts'
 import type { Member } from './member.ts'
 import { DEFAULT_PORT, parseSeed, type Seed, seedFault, type SeedSource } from '../runtime/seeds.ts'
@@ -31,20 +33,20 @@ export interface ProtocolOptions extends Partial<{ readonly [Name in keyof Profi
 }
 
 /** Options that do not depend on the type of the metadata. All are optional; `undefined` counts as left out. */
-export interface BaseOptions extends ProtocolOptions, KeyOptions {
+export interface BaseOptions extends ProtocolOptions, KeyOptions, DiscoveryOptions {
   /** Unique in the cluster: 1 to 96 bytes of text without invisible characters. Default: the host name and a random suffix. */
   readonly name?: string | undefined
   /** Where to bind, exclusively: an IP address or a host name of this machine. Default: `'0.0.0.0'`, all its IPv4 addresses. */
   readonly host?: string | undefined
-  /** The UDP port to bind; 0 takes any free one. Default: 7390. */
+  /** The UDP port to bind; 0 takes any free one. Default: 7390, but 0 with `discover`. */
   readonly port?: number | undefined
   /** What others are told, if it differs (containers, NAT). Default: the bound address; for a wildcard, one of the machine. */
   readonly advertise?: { readonly host?: string | undefined; readonly port?: number | undefined } | undefined
   /** The cluster's name, 1 to 256 characters: clusters of different names never mix. Default: `'default'`. */
   readonly cluster?: string | undefined
   /**
-   * `host[:port]`; a name stands for all its A and AAAA records, looked up anew each time. Or a function that gives them in each
-   * round: a saved list, SRV records, a cloud's API. Default: none, others must find it.
+   * `host[:port]`; a name stands for all its A and AAAA records, and `srv:name` for its SRV records, looked up anew each time. Or a
+   * function that gives them in each round, for example from a cloud's API. Default: none, others must find it.
    */
   readonly seeds?: readonly string[] | SeedSource | undefined
   /**
@@ -109,6 +111,7 @@ interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs
   readonly advertise: { readonly host?: string | undefined; readonly port?: number | string | undefined }
   readonly seeds: string | (() => string | readonly string[] | Promise<string | readonly string[]>)
   readonly keys: KeyInput
+  readonly discover: Uppercase<DiscoverScope>
   readonly profile: Uppercase<Profile>
   readonly sealing: Uppercase<Sealing>
   readonly unref: `${boolean}`
@@ -138,6 +141,8 @@ export interface ResolvedOptions<M, D = unknown> extends ResolvedKeyOptions {
   readonly advertise: { readonly host: string | undefined; readonly port: number | undefined }
   readonly cluster: string
   readonly seeds: readonly Seed[] | SeedSource
+  readonly discover: DiscoverScope | undefined
+  readonly seedsFile: string | undefined
   /** Undefined: all. */
   readonly allow: readonly AddressBlock[] | undefined
   readonly settings: Settings
@@ -205,6 +210,7 @@ const FIELDS: Readonly<Record<keyof ClusterOptions<unknown>, Field>> = {
   readMessage: optional(callable),
   readPresence: optional(callable),
   admit: optional(callable),
+  ...DISCOVERY_FIELDS,
   ...ADDRESS_FIELDS,
   seeds: optional((value, path, found) => (typeof value === 'function' ? undefined : seeds(value, path, found))),
   ...PROTOCOL_FIELDS,
@@ -215,6 +221,8 @@ const normalizeFields = fieldsOf({
   port: numeric,
   advertise: fieldsOf({ host: bareHost, port: numeric }),
   seeds: seedList,
+  discover: wordOf(DISCOVER_SCOPES),
+  seedsFile: fileLocation,
   allow: listOf(),
   keys: keyList,
   sealing: wordOf(SEALINGS),
@@ -250,7 +258,7 @@ export function settingProblems(options: ProtocolOptions, others: Fields = {}): 
 export function resolveOptions<M, D = unknown>(written: unknown): ResolvedOptions<M, D> {
   if (!isObject(written)) throw new RollcallError('ROLLCALL_OPTIONS', `the options must be an object, such as { name: "api-1" }; got ${printed(written)}`)
   const options = normalizeOptions(written) as BaseOptions & Partial<Pick<ResolvedOptions<M, D>, 'metadata' | 'readMetadata' | 'readMessage' | 'readPresence' | 'admit'>>
-  const problems = settingProblems(options, FIELDS)
+  const problems = [...settingProblems(options, FIELDS), ...discoveryConflicts(options)]
   const sealed = keyOptionsOf(options, problems)
   const metadata = options.metadata ?? null
   if (problems.length > 0) {
@@ -259,13 +267,16 @@ export function resolveOptions<M, D = unknown>(written: unknown): ResolvedOption
     if (!encoded.ok) problems.push(`${encoded.path} ${encoded.problem}`)
     throw refused(problems)
   }
+  const isMachineOnly = options.discover === 'machine'
   return {
     name: options.name,
-    host: options.host ?? '0.0.0.0',
-    port: options.port ?? DEFAULT_PORT,
-    advertise: { host: options.advertise?.host, port: options.advertise?.port },
+    host: isMachineOnly ? MACHINE_HOST : (options.host ?? '0.0.0.0'),
+    port: options.port ?? (options.discover === undefined ? DEFAULT_PORT : 0),
+    advertise: { host: isMachineOnly ? undefined : options.advertise?.host, port: options.advertise?.port },
     cluster: options.cluster ?? 'default',
     seeds: typeof options.seeds === 'function' ? options.seeds : (options.seeds ?? []).map((seed) => parseSeed(seed) as Seed),
+    discover: options.discover,
+    seedsFile: options.seedsFile?.toString(),
     allow: options.allow?.map((text) => parseBlock(text) as AddressBlock),
     ...sealed,
     settings: resolveSettings(options),

@@ -13,6 +13,11 @@ import type { PlainError } from './plain-error.ts'
 import type { Seed } from './seeds.ts'
 import type { RuntimeStats } from './traffic.ts'
 
+export const DISCOVER_SCOPES = ['machine', 'lan'] as const
+
+/** How far multicast discovery reaches. */
+export type DiscoverScope = (typeof DISCOVER_SCOPES)[number]
+
 export interface RuntimeOptions {
   readonly name: string
   readonly instance: string
@@ -24,6 +29,9 @@ export interface RuntimeOptions {
   readonly keys: RingState
   /** `dynamic`: they come from the user's function, in reply to each `seeds-wanted`. */
   readonly seeds: readonly Seed[] | 'dynamic'
+  readonly discover?: DiscoverScope | undefined
+  /** A path, or the text of a file URL. */
+  readonly seedsFile?: string | undefined
   readonly allow: readonly AddressBlock[] | undefined
   readonly settings: Settings
   readonly unref: boolean
