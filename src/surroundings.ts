@@ -66,6 +66,28 @@ export interface BindOptions {
   readonly unref: boolean
 }
 
+export interface MulticastOptions {
+  readonly group: Address
+  /** `machine` uses the loopback interface alone. */
+  readonly scope: 'machine' | 'lan'
+  /** The member's bound address; unless it is a wildcard, only its interface is used. */
+  readonly host: string
+}
+
+export interface MulticastHandlers {
+  datagram(from: Address, bytes: Uint8Array): void
+  failed(cause: unknown): void
+}
+
+/** Membership of a multicast group. It never throws, and never keeps the process alive. */
+export interface Multicast {
+  /** Follows the machine's interfaces and retries what failed. True if it has gained one. */
+  refresh(): boolean
+  /** Sends on every interface the datagram for that source address. */
+  send(datagramFrom: (source: string) => Uint8Array): void
+  close(): void
+}
+
 export interface Timer {
   /** Safe to call twice, and after the timer has fired. */
   cancel(): void
@@ -86,6 +108,7 @@ export interface Surroundings {
   readonly randomness: Randomness
   /** Rejects with the system's error, for example if the port is taken or the address is not this machine's. */
   bind(options: BindOptions, handlers: TransportHandlers): Promise<Transport>
+  readonly multicast?: ((options: MulticastOptions, handlers: MulticastHandlers) => Multicast) | undefined
   /**
    * All addresses of a host name, as canonical text; an IP address resolves to itself. Rejects with the system's error. `signal` tells
    * that the answer is no longer needed.

@@ -58,7 +58,10 @@ function* machineConflicts({ host, port, advertise }: RelatedOptions): Generator
   }
 }
 
-function* lanConflicts({ cluster, keys, sealing }: RelatedOptions): Generator<string> {
+function* lanConflicts({ cluster, host, keys, sealing }: RelatedOptions): Generator<string> {
+  if (typeof host === 'string' && host.includes(':') && host !== '::') {
+    yield `host (${printed(host)}) contradicts discover "lan", which uses IPv4: leave it out, or use seeds`
+  }
   if (cluster === undefined) yield 'discover "lan" needs the option cluster, to keep the clusters of one network apart'
   if (keys === undefined || (Array.isArray(keys) && keys.length === 0)) {
     yield 'discover "lan" needs keys, or anyone on the network could join'
