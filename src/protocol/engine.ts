@@ -308,6 +308,12 @@ export class Engine {
     }
   }
 
+  /** Publishes which keys this member holds. Peers emit no event for it. */
+  setKeyReport(keyReport: string | undefined, now: Instant): void {
+    if (this.#departure !== undefined || keyReport === this.self.keyReport) return
+    this.#parts.memberRules.raise({ keyReport }, this.self.incarnation, now)
+  }
+
   /**
    * While the service is hung the engine is suspended: it sends its notice, ignores packets and judges nobody. Afterwards it
    * catches up as it does after a stall.

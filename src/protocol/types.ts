@@ -57,8 +57,8 @@ export interface Life {
 }
 
 /**
- * What is said of a life. (incarnation, instance) determine `first`, `address`, `metadata`, `tail` and `features`: one number never has two
- * contents.
+ * What is said of a life. (incarnation, instance) determine `first`, `address`, `metadata`, `tail`, `features` and `keyReport`: one number
+ * never has two contents.
  *
  * Claims are written out with all their fields, in this order. A spread gives V8 another shape, and all rules that read claims are compiled anew.
  */
@@ -73,6 +73,8 @@ export interface Claim extends Life {
   readonly tail: Uint8Array | undefined
   /** The feature bits of the layers that this instance runs; undefined for none, as in 0.2. */
   readonly features?: number | undefined
+  /** The fingerprints of a living member's keys, opaque to the protocol; undefined without keys, and in 0.2. */
+  readonly keyReport?: string | undefined
 }
 
 /** Whether that instance understands the messages of the layer with this feature bit. */

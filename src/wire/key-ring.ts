@@ -58,7 +58,7 @@ export class KeyRing {
   readonly #lives = new OpenedLives()
   #sealer: Sealer | undefined
 
-  /** The keys must differ, at most {@link KEY_LIMIT} of them; without any, `sealing` must be `accept`. */
+  /** The keys must differ, at most {@link KEY_LIMIT} of them; without any, it cannot encrypt. */
   constructor(options: KeyRingOptions) {
     this.#cluster = options.cluster
     this.#keys = options.keys
@@ -77,6 +77,10 @@ export class KeyRing {
     this.#keys = keys
     this.#sealing = sealing
     this.#sealer = undefined
+  }
+
+  get keys(): readonly RingKey[] {
+    return this.#keys
   }
 
   get sealing(): Sealing {
@@ -207,7 +211,7 @@ const NO_SALT = new Uint8Array(KEY_BYTES)
 /** HKDF numbers the blocks it gives; a sub-key is the first. */
 const FIRST_BLOCK = Uint8Array.of(1)
 const NOTHING = new Uint8Array(0)
-const FINGERPRINT_DIGITS = 8
+export const FINGERPRINT_DIGITS = 8
 
 /**
  * One key that all members of a cluster share, and what is derived from it. The key itself never seals. Each life of a member in

@@ -6,7 +6,7 @@
  * known length  2
  * tail length   2
  * known         one msgpack array: state, name, instance, incarnation, host, port, metadata, accuser
- * tail          one msgpack array: of a living member, how far its incarnation has risen, and its feature bits; what newer versions added
+ * tail          one msgpack array: of a living member, how far its incarnation has risen, its feature bits and its key report; what newer versions added
  * ```
  *
  * Each update is sent and received many times over, so both directions remember: a claim its bytes, and {@link KnownUpdates} what
@@ -16,6 +16,7 @@ import { isBytes } from '../input/realm.ts'
 import { type Claim, type ClaimState, type Incarnation, startOf, type Update } from '../protocol/types.ts'
 import { putUint16, uint16At } from './bytes.ts'
 import { addressOf, type Fields, idBytes, isIncarnation, isUint32, lifeOf } from './fields.ts'
+import { decodeKeyReport, encodeKeyReport } from './key-report.ts'
 import { METADATA_LIMIT, TAIL_LIMIT, UPDATE_FRAME_BYTES, UPDATE_LIMIT } from './limits.ts'
 import { pack, Reader } from './msgpack.ts'
 import { isName } from './text.ts'
@@ -70,6 +71,7 @@ function newlyWritten(claim: Claim, { accuser, refused }: Accusation): Uint8Arra
 /** Of a claim that this process makes. Others pass the tail on as it came. */
 function tailOf(claim: Claim): Uint8Array {
   const risen = claim.incarnation - startOf(claim)
+  if (claim.keyReport !== undefined) return pack([risen, claim.features ?? 0, encodeKeyReport(claim.keyReport)])
   if (claim.features !== undefined) return pack([risen, claim.features])
   return risen === 0 ? NO_BYTES : pack([risen])
 }
@@ -115,12 +117,13 @@ function readAnew(reader: Reader, fieldsAt: number, tailAt: number, end: number)
   if (reader.at !== tailAt || !Array.isArray(fields) || fields.length !== KNOWN_FIELDS) return undefined
   if (end === tailAt) return updateOf(fields, undefined, 0)
   const tail = reader.take(end)
-  const [risen, features]: Fields = Array.isArray(tail) ? tail : []
-  return updateOf(fields, reader.bytes.slice(tailAt, end), isIncarnation(risen) ? risen : 0, isUint32(features) ? features : undefined)
+  const [risen, features, keys]: Fields = Array.isArray(tail) ? tail : []
+  const bytes = reader.bytes.slice(tailAt, end)
+  return updateOf(fields, bytes, isIncarnation(risen) ? risen : 0, isUint32(features) ? features : undefined, decodeKeyReport(keys))
 }
 
 /** `risen` is what the first element of the tail says of a living member. */
-function updateOf(fields: Fields, tail: Uint8Array | undefined, risen: number, features?: number): Update | undefined {
+function updateOf(fields: Fields, tail: Uint8Array | undefined, risen: number, features?: number, keyReport?: string): Update | undefined {
   const [stateNumber, name, instance, incarnation, host, port, metadataBytes, accusation] = fields
   const [accuser, testimony]: Fields = Array.isArray(accusation) && isUint32(accusation[1]) ? accusation : [accusation]
   const state = isUint32(stateNumber) ? STATES[stateNumber] : undefined
@@ -132,7 +135,7 @@ function updateOf(fields: Fields, tail: Uint8Array | undefined, risen: number, f
   if (!(state === 'suspect' ? isName(accuser) : accusation === null)) return undefined
   const metadata = isMetadata(metadataBytes) ? metadataBytes.slice() : undefined // copied: it outlives the datagram
   const first = isShown && risen > 0 && risen <= life.incarnation ? (life.incarnation - risen) as Incarnation : undefined
-  const claim = { name: life.name, instance: life.instance, incarnation: life.incarnation, first, state, address, metadata, tail, features }
+  const claim = { name: life.name, instance: life.instance, incarnation: life.incarnation, first, state, address, metadata, tail, features, keyReport }
   return { claim, accuser: isName(accuser) ? accuser : undefined, refused: testimony === REFUSED }
 }
 

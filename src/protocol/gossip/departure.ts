@@ -127,7 +127,7 @@ export function tellHung(parts: EndParts, self: Claim, recipients: number): void
 function sendNotice(
   { members, outbox, random, codec }: EndParts, self: Claim, recipients: number, tail: Claim['tail'], features: Claim['features'],
 ): void {
-  const claim: Claim = { ...self, state: 'left', first: undefined, metadata: undefined, tail, features }
+  const claim: Claim = { ...self, state: 'left', first: undefined, metadata: undefined, tail, features, keyReport: undefined }
   const updates = [codec.encodeUpdate({ claim, accuser: undefined, refused: false })]
   for (const peer of sample(random, members.peers, recipients, () => true)) {
     outbox.send((peer.shown as Claim).address, { sender: self, message: { kind: 'gossip' }, updates })

@@ -316,11 +316,11 @@ export class MemberRules {
    * Claims this member anew, with an incarnation above its own and above `overruled`. False if there is no higher incarnation,
    * which only a forged claim can cause: repeating the same one would convince nobody, and give it two contents.
    */
-  raise(change: Partial<Pick<Claim, 'address' | 'metadata' | 'instance' | 'features'>>, overruled: Incarnation, now: Instant): boolean {
+  raise(change: Partial<Pick<Claim, 'address' | 'metadata' | 'instance' | 'features' | 'keyReport'>>, overruled: Incarnation, now: Instant): boolean {
     const incarnation = (Math.max(this.#self.incarnation, overruled) + 1) as Incarnation
     if (incarnation > INCARNATION_LIMIT) return false
-    const { name, instance, state, address, metadata, tail, features } = { ...this.#self, ...change }
-    this.#speak({ name, instance, incarnation, first: startOf(this.#self) as Incarnation, state, address, metadata, tail, features }, now)
+    const { name, instance, state, address, metadata, tail, features, keyReport } = { ...this.#self, ...change }
+    this.#speak({ name, instance, incarnation, first: startOf(this.#self) as Incarnation, state, address, metadata, tail, features, keyReport }, now)
     return true
   }
 
@@ -532,7 +532,7 @@ function firstHand(claim: Claim): Update {
 }
 
 /** The same life in another state, without metadata if it has ended. */
-function inState({ name, instance, incarnation, first, address, metadata, tail, features }: Claim, state: ClaimState): Claim {
-  if (state === 'suspect') return { name, instance, incarnation, first, state, address, metadata, tail, features }
-  return { name, instance, incarnation, first: undefined, state, address, metadata: undefined, tail: undefined, features: undefined }
+function inState({ name, instance, incarnation, first, address, metadata, tail, features, keyReport }: Claim, state: ClaimState): Claim {
+  if (state === 'suspect') return { name, instance, incarnation, first, state, address, metadata, tail, features, keyReport }
+  return { name, instance, incarnation, first: undefined, state, address, metadata: undefined, tail: undefined, features: undefined, keyReport: undefined }
 }
