@@ -2,6 +2,10 @@
 import { syncBuiltinESMExports } from 'node:module'
 import { answerNode } from '../service/node.ts'
 import { SimulatedNode } from './answers.ts'
+import { patchDiagnostics } from './builtins/diagnostics.ts'
+import { patchEnvironment } from './builtins/environment.ts'
+import { patchSettings, restoreSettingsAfter } from './builtins/settings.ts'
+import { patchWebAssembly } from './builtins/webassembly.ts'
 import { answerClocks } from './clocks.ts'
 import { patchCompression } from './compression.ts'
 import { patchCryptography } from './crypto/index.ts'
@@ -32,6 +36,7 @@ export async function install({ patienceMs }: { readonly patienceMs?: number } =
   answerNode((host) => {
     const node = new SimulatedNode(host)
     answerExit()
+    restoreSettingsAfter(node)
     // After all who are told of the end.
     host.process.whenEnded(() => queueMicrotask(() => forgetConnections(node)))
     return node
@@ -57,6 +62,10 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   answerFiles()
   answerFolder()
   patchProcess()
+  patchEnvironment()
+  patchSettings()
+  patchDiagnostics()
+  patchWebAssembly()
   // Named imports of Node's modules are copies, which this brings up to date. Modules beside this one do not wait for what follows.
   syncBuiltinESMExports()
   await answerFetch()

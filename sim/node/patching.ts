@@ -1,6 +1,12 @@
 /** Patches for getters and constructors, and state that is kept per simulated process. */
 import { presentNode, type SimulatedNode } from './answers.ts'
 
+/** The process whose code is running, if it runs an entry file. */
+export function presentProgram(): SimulatedNode | undefined {
+  const node = presentNode()
+  return node?.host.control.program === undefined ? undefined : node
+}
+
 /** Returns a function that gives each process its own value, created on first use. */
 export function perProcess<State>(create: (node: SimulatedNode) => State): (node: SimulatedNode) => State {
   const states = new WeakMap<SimulatedNode, State>()

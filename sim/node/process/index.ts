@@ -24,6 +24,9 @@ const EMITTER_METHODS = [
 /** Node may emit these in a host's async context, and the listeners of the real process must get them. */
 const REAL_EVENTS: ReadonlySet<unknown> = new Set(['uncaughtException', 'uncaughtExceptionMonitor', 'unhandledRejection', 'exit', 'beforeExit'])
 
+/** A retry loop would catch the exception of `process.exit()` for ever. After this many, the loop goes on to an `await` that never ends. */
+const MAX_EXIT_THROWS = 100
+
 const lifecycles = new WeakMap<SimulatedNode, Lifecycle>()
 
 export function patchProcess(): void {
@@ -54,9 +57,10 @@ function lifecycleOf(node: SimulatedNode): Lifecycle {
 
 function programMethods({ host, name }: SimulatedNode, lifecycle: Lifecycle): object {
   // Only an exception keeps the caller from going on. Errors of an ended process are ignored.
-  const unwinding = (end: (code?: number) => void) => (code?: number): never => {
+  let throws = 0
+  const unwinding = (end: (code?: number) => void) => (code?: number): void => {
     end(code)
-    throw new Error(`the process of ${name} has ended`)
+    if (++throws <= MAX_EXIT_THROWS) throw new Error(`the process of ${name} has ended`)
   }
   return {
     exit: unwinding((code) => lifecycle.exit(code)),
