@@ -56,7 +56,7 @@ export interface WatchedLife {
   readonly seeds: readonly string[]
   /** The text of the cluster tag, which tells its datagrams from those of other clusters. */
   readonly clusterText: string
-  /** The keys that it started with. */
+  /** Its current keys: the same array until they change. */
   readonly keys: readonly RingKey[]
   /** Its user may hide members from the list, by `admit` or `readMetadata`. */
   readonly hides: boolean
@@ -107,6 +107,7 @@ export interface WatchedCluster {
   member(name: string): Member | undefined
   members(): readonly Member[]
   stats(): WatchedStats
+  heldKeys?(): readonly RingKey[]
 }
 
 export interface WatchedStats {

@@ -2,9 +2,8 @@
  * Records one life of a member for the checkers: what it holds of each name, built from the changes that its table reports. Sizes,
  * suspicions and their durations are computed here, so that checkers need not trust the engine.
  */
-import { keyOptionsOf } from '../../src/cluster/keys.ts'
 import type { Member } from '../../src/cluster/member.ts'
-import { normalizeOptions, type ProtocolOptions, resolveSettings } from '../../src/cluster/options.ts'
+import { type ProtocolOptions, resolveSettings } from '../../src/cluster/options.ts'
 import { parseSeed } from '../../src/runtime/seeds.ts'
 import type { Entry, Verdict } from '../../src/protocol/members/table.ts'
 import type { LeaveReason } from '../../src/protocol/outbox.ts'
@@ -20,6 +19,8 @@ import type { Hang } from './hangs.ts'
 /** How many transitions about one name are kept, for the message of a failure. */
 const PAST = 12
 
+const NO_KEYS: readonly RingKey[] = []
+
 /**
  * Drops that do not show an unreadable peer: corruption counts as a failed datagram, the original of a duplicate has
  * arrived, and failure detection must not depend on a message kind that the receiver does not know.
@@ -31,7 +32,7 @@ export interface RecordedMember {
   readonly host: string
   readonly cluster: WatchedCluster
   /** `seeds` grows where a function gives them. */
-  readonly options: ProtocolOptions & { readonly host?: string | undefined; readonly cluster?: string | undefined; readonly seeds?: readonly string[] | undefined; readonly observe?: boolean | undefined; readonly keys?: unknown; readonly admit?: unknown; readonly readMetadata?: unknown; readonly readMessage?: unknown }
+  readonly options: ProtocolOptions & { readonly host?: string | undefined; readonly cluster?: string | undefined; readonly seeds?: readonly string[] | undefined; readonly observe?: boolean | undefined; readonly admit?: unknown; readonly readMetadata?: unknown; readonly readMessage?: unknown }
   /** Present if it has the protocol thread. */
   readonly hangs?: readonly Hang[] | undefined
   stats?(): WatchedStats | undefined
@@ -66,7 +67,6 @@ export class LifeRecorder implements WatchedLife, ClusterWatch {
   readonly readsMessages: boolean
   readonly sendsIpv6: boolean
   readonly clusterText: string
-  readonly keys: readonly RingKey[]
   readonly bornMs: number
   readonly entries: WatchedEntries = new WatchedEntries()
   /** Bound: the members that it has known from the beginning. */
@@ -103,13 +103,16 @@ export class LifeRecorder implements WatchedLife, ClusterWatch {
     this.observes = options.observe === true
     this.sendsIpv6 = options.host?.includes(':') === true
     this.clusterText = options.cluster ?? 'default'
-    this.keys = keyOptionsOf(normalizeOptions(options), []).keys
     this.readsMessages = options.readMessage !== undefined
     this.hides = options.admit !== undefined || options.readMetadata !== undefined
   }
 
   get name(): string {
     return this.cluster.self.name
+  }
+
+  get keys(): readonly RingKey[] {
+    return this.cluster.heldKeys?.() ?? NO_KEYS
   }
 
   get seeds(): readonly string[] {

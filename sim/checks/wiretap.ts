@@ -1,13 +1,20 @@
-/** Reads the datagrams that members send, decrypting them with the keys that the sender started with. */
+/** Reads the datagrams that members send, decrypting them with the sender's current keys. */
 import { KINDS } from '../../src/layers/index.ts'
 import type { Claim } from '../../src/protocol/types.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
-import { KeyRing } from '../../src/wire/key-ring.ts'
+import { KeyRing, type RingKey } from '../../src/wire/key-ring.ts'
 import type { WatchedLife } from './checker.ts'
+
+interface Tap {
+  readonly ring: KeyRing
+  readonly codec: WireCodec
+  /** The sender's keys when the ring last adopted them. */
+  keys?: readonly RingKey[]
+}
 
 export class Wiretap {
   /** Separate from the members' own codecs, whose replay windows a checker must not change. */
-  readonly #codecs = new WeakMap<WatchedLife, WireCodec>()
+  readonly #taps = new WeakMap<WatchedLife, Tap>()
 
   /** The members that a datagram has updates about, or undefined if it cannot be read. A duplicate has none. */
   namesIn(sender: WatchedLife, datagram: Uint8Array): ReadonlySet<string> | undefined {
@@ -16,16 +23,20 @@ export class Wiretap {
   }
 
   claimsIn(sender: WatchedLife, datagram: Uint8Array): readonly Claim[] | undefined {
-    const codec = this.#codecs.get(sender) ?? codecFor(sender)
-    this.#codecs.set(sender, codec)
-    const decoded = codec.decode(datagram)
+    const tap = this.#taps.get(sender) ?? tapFor(sender)
+    this.#taps.set(sender, tap)
+    if (tap.keys !== sender.keys) {
+      tap.keys = sender.keys
+      tap.ring.adopt({ secrets: tap.keys.map(({ secret }) => secret), sealing: 'accept' })
+    }
+    const decoded = tap.codec.decode(datagram)
     if (decoded.ok) return decoded.packet.updates.map(({ claim }) => claim)
     return decoded.reason === 'replayed' ? [] : undefined
   }
 }
 
-function codecFor({ clusterText: cluster, keys }: WatchedLife): WireCodec {
+function tapFor({ clusterText: cluster }: WatchedLife): Tap {
   // Only encryption needs randomness, and this ring never encrypts.
-  const ring = new KeyRing({ cluster, keys, sealing: 'accept', random: { uint32: () => 0 } })
-  return new WireCodec({ kinds: KINDS, cluster, ring })
+  const ring = new KeyRing({ cluster, keys: [], sealing: 'accept', random: { uint32: () => 0 } })
+  return { ring, codec: new WireCodec({ kinds: KINDS, cluster, ring }) }
 }

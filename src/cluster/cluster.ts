@@ -35,9 +35,11 @@ import { seedsOf, type SeedSource } from '../runtime/seeds.ts'
 import { Warnings } from '../runtime/warnings.ts'
 import type { Surroundings } from '../surroundings.ts'
 import { type ThreadEvent, ThreadPort } from '../thread/port.ts'
+import type { KeyRing, RingKey } from '../wire/key-ring.ts'
 import type { Client, ClientContext } from './client.ts'
 import type { ClusterEvent } from './diagnostics.ts'
 import { initialSelf, type OwnMetadata, ownMetadata } from './identity.ts'
+import { KeyReloader } from './key-reloader.ts'
 import { Keys, newRing } from './keys.ts'
 import { type Announcement, Announcements, type ClusterEvents, Listeners, type MembersTest, type WaitOptions } from './listeners.ts'
 import { changed, type DepartedMember, departedMembers, type Member, memberOf } from './member.ts'
@@ -95,6 +97,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   readonly #surroundings: Surroundings
   readonly #placement: Placement | undefined
   readonly #port: Port
+  readonly #ring: KeyRing
+  readonly #keyReloader: KeyReloader | undefined
   readonly #counters = new ViewCounters()
   readonly #warnings: Warnings
   readonly #view: View<M>
@@ -138,8 +142,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#view = new View<M>(initialSelf(this.#options, surroundings, this.#own.value), admission, { observes: this.#options.observe })
     this.#listeners = new Listeners<M, D>(this.#view, surroundings, this.#warnings, { unref: this.#options.unref })
     this.#settled = new SettledViews<M>({ view: this.#view, surroundings, unref: this.#options.unref })
-    const ring = newRing(this.#options, surroundings)
-    const { host, port, advertise, cluster, seeds, discover, seedsFile, allow, settings, unref, observe, thread, readMessage } = this.#options
+    const ring = (this.#ring = newRing(this.#options, surroundings))
+    const { host, port, advertise, cluster, seeds, discover, seedsFile, allow, settings, unref, observe, thread, readMessage, keySource } = this.#options
     const runtimeOptions: RuntimeOptions = {
       host, port, advertise, cluster, discover, seedsFile, allow, settings, unref, observe, thread,
       name: this.self.name, instance: this.self.instance, metadata: this.#own.bytes, keys: ring.state,
@@ -167,11 +171,10 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#announcements = new Announcements(surroundings)
     const patienceMs = PROBE_INTERVALS * settings.probeIntervalMs
     this.#probes = new PendingProbes(this.#view, surroundings, patienceMs, (name) => this.#port.post({ type: 'probe', name }))
-    this.keys = new Keys(
-      ring,
-      () => (this.#state === 'closed' ? this.#wrongState('its keys can no longer be changed') : undefined),
-      () => this.#port.post({ type: 'set-keys', keys: ring.state }),
-    )
+    const onChange = (): void => this.#port.post({ type: 'set-keys', keys: ring.state })
+    const ended = (): RollcallError | undefined => (this.#state === 'closed' ? this.#wrongState('its keys can no longer be changed') : undefined)
+    this.keys = new Keys(ring, this.#options, ended, onChange)
+    this.#keyReloader = keySource && new KeyReloader({ source: keySource, ring, surroundings, unref, onChange, warnings: this.#warnings })
     this.closed = new Promise((resolve) => (this.#resolveClosed = resolve))
     this.#placement?.onCreate(this)
   }
@@ -290,7 +293,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * member; or with `joined: false` and a warning: after `joinTimeoutMs`, or as soon as all seeds have refused twice, because nothing
    * listens at their ports.
    *
-   * Rejects with `ROLLCALL_ADDRESS`, `ROLLCALL_NAME_TAKEN`, `ROLLCALL_NO_SEED` (only if `required`), the signal's reason, or
+   * Rejects with `ROLLCALL_ADDRESS`, `ROLLCALL_NAME_TAKEN`, `ROLLCALL_NO_SEED` (only if `required`),
+   * `ROLLCALL_KEY` if the first call of a `keys` function fails, the signal's reason, or
    * `ROLLCALL_STATE` if leave() or close() came first: the cluster is then closed. It never settles if a signal of `leaveOn`
    * comes first and ends the process. A second call rejects with `ROLLCALL_STATE`, wrong arguments with `ROLLCALL_OPTIONS`: neither
    * changes anything.
@@ -302,10 +306,14 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     const close = (): void => this.#port.post({ type: 'close' })
     const start = (this.#start = new PendingStart(this.#surroundings, signal, close))
     this.#state = 'starting'
+    const open = (): void => {
+      this.#port.post({ type: 'start', joinTimeoutMs, required })
+      // A thread joins without waiting for this event loop to see `bound`.
+      if (this.#options.thread && this.#canSpeak) this.#prepareToJoin()
+    }
     if (signal?.aborted) close()
-    else this.#port.post({ type: 'start', joinTimeoutMs, required })
-    // A thread joins without waiting for this event loop to see `bound`.
-    if (this.#options.thread && this.#canSpeak) this.#prepareToJoin()
+    else if (this.#keyReloader === undefined) open()
+    else this.#keyReloader.start({ onLoad: open, onError: (error) => this.#port.post({ type: 'close', reason: toPlain(error) }) })
     return this.#awaited(start.promise)
   }
 
@@ -473,8 +481,13 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#listeners.overhears = listener
   }
 
+  /** @internal For the simulator's checkers, which decrypt datagrams. The same array until the keys change. */
+  heldKeys(): readonly RingKey[] {
+    return this.#ring.keys
+  }
+
   /** @internal Connects a client to its layer. */
-  attach<Created extends Client<M>>({ name: layer }: LayerDefinition, create: (context: ClientContext<M, unknown>) => Created): Created {
+  attach<Created extends Client<M>>({ name: layer }: Pick<LayerDefinition, 'name'>, create: (context: ClientContext<M, unknown>) => Created): Created {
     const client = create({
       view: this.#view, surroundings: this.#surroundings, unref: this.#options.unref, refused: this.#counters.refused, warnings: this.#warnings,
       post: (command, afterDrain) => this.#port.post({ type: 'layer', layer, command, afterDrain }),
@@ -665,6 +678,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#endReason = reason
     this.#spread = spread
     this.#unhookProcess()
+    this.#keyReloader?.stop()
     this.#takeStart()?.reject(reason ?? cutShort('close'))
     this.#announcements.end()
     this.#probes.end()

@@ -7,19 +7,35 @@ import { type KeyInput, KeyRing, readKey, type RingKey, type Sealing, SEALINGS }
 import { KEY_LIMIT } from '../wire/limits.ts'
 
 /**
+ * The option `keys` as a function, which start() calls and which is called again every ten seconds. It returns a key, an array
+ * of keys or a key file's contents. If the first call fails, start() rejects; after that the member keeps its keys and warns.
+ */
+export type KeySource = () => KeyInput | readonly KeyInput[] | PromiseLike<KeyInput | readonly KeyInput[]>
+
+/** The options that rule out some changes. */
+interface Restrictions {
+  readonly keySource?: KeySource | undefined
+  readonly discover?: string | undefined
+}
+
+/**
  * The keys of this member. A key is 32 random bytes, as bytes, base64 or hex. The first one seals, all of them open.
  *
  * Every change that is not possible throws `ROLLCALL_KEY` and leaves everything as it was; after the end it throws
  * `ROLLCALL_STATE`. Errors never contain a key: they name it by its fingerprint.
+ *
+ * If the option `keys` is a function, only that function changes the keys: add(), use() and remove() throw.
  */
 export class Keys {
   readonly #ring: KeyRing
+  readonly #restrictions: Restrictions
   readonly #ended: () => RollcallError | undefined
   readonly #changed: () => void
 
   /** @internal `ended` gives the error to throw after the end. */
-  constructor(ring: KeyRing, ended: () => RollcallError | undefined, changed: () => void) {
+  constructor(ring: KeyRing, restrictions: Restrictions, ended: () => RollcallError | undefined, changed: () => void) {
     this.#ring = ring
+    this.#restrictions = restrictions
     this.#ended = ended
     this.#changed = changed
   }
@@ -36,17 +52,17 @@ export class Keys {
 
   /** From now on this member can read what others seal with it. At most four keys; adding one twice does nothing. */
   add(key: KeyInput): void {
-    this.#change((ring) => ring.add(checkedKey(key)))
+    this.#changeKeys((ring) => ring.add(checkedKey(key)))
   }
 
   /** From now on this member seals with this key. Add it first, here and at all members that are to understand this one. */
   use(key: KeyInput): void {
-    this.#change((ring) => ring.use(checkedKey(key)))
+    this.#changeKeys((ring) => ring.use(checkedKey(key)))
   }
 
   /** From now on this member refuses what is sealed with it. The key in use cannot be removed. */
   remove(key: KeyInput): void {
-    this.#change((ring) => ring.remove(checkedKey(key)))
+    this.#changeKeys((ring) => ring.remove(checkedKey(key)))
   }
 
   /**
@@ -59,7 +75,13 @@ export class Keys {
     if (!SEALINGS.includes(word)) {
       throw new RollcallError('ROLLCALL_OPTIONS', `sealing must be one of ${SEALINGS.map(printed).join(', ')}; got ${printed(sealing)}`)
     }
-    this.#change((ring) => ring.setSealing(word))
+    const isRefused = this.#restrictions.discover === 'lan' && word !== 'require'
+    this.#change((ring) => (isRefused ? 'discover "lan" needs sealing "require": use seeds to accept plaintext' : ring.setSealing(word)))
+  }
+
+  #changeKeys(change: (ring: KeyRing) => string | undefined): void {
+    if (this.#restrictions.keySource === undefined) this.#change(change)
+    else this.#change(() => 'the keys come from a function, whose next call would undo this: change what it returns instead')
   }
 
   #change(change: (ring: KeyRing) => string | undefined): void {
@@ -86,7 +108,10 @@ function checkedKey(written: KeyInput): RingKey {
 
 /** The options that encrypt and authenticate datagrams. */
 export interface KeyOptions {
-  /** At most four keys of 32 random bytes, as bytes, base64 or hex. The first seals, all open. Default: none, nothing is sealed. */
+  /**
+   * At most four keys of 32 random bytes, as bytes, base64 or hex. The first seals, all open. `new Cluster()` also takes a
+   * {@link KeySource}. Default: none, nothing is sealed.
+   */
   readonly keys?: readonly KeyInput[] | undefined
   /**
    * How far sealing is turned on. `accept` sends unsealed datagrams and takes both kinds; `send` sends sealed ones and takes
@@ -96,7 +121,9 @@ export interface KeyOptions {
 }
 
 export interface ResolvedKeyOptions {
+  /** Empty if there is a `keySource`. */
   readonly keys: readonly RingKey[]
+  readonly keySource?: KeySource | undefined
   readonly sealing: Sealing
 }
 
@@ -105,6 +132,7 @@ export interface ResolvedKeyOptions {
  * two options contradict each other.
  */
 export function keyOptionsOf({ keys: written, sealing }: { readonly keys?: unknown; readonly sealing?: unknown }, problems: string[]): ResolvedKeyOptions {
+  if (typeof written === 'function') return { keys: [], keySource: written as KeySource, sealing: (sealing as Sealing | undefined) ?? 'require' }
   const { keys, wrong } = keysOf(written === undefined ? [] : written)
   if (wrong.length > 0 && problems.length === 0) throw new RollcallError('ROLLCALL_KEY', wrong.join('\n  '))
   problems.push(...wrong)
@@ -113,7 +141,7 @@ export function keyOptionsOf({ keys: written, sealing }: { readonly keys?: unkno
   return { keys, sealing: (sealing as Sealing | undefined) ?? (keys.length > 0 ? 'require' : 'accept') }
 }
 
-function keysOf(written: unknown): { readonly keys: readonly RingKey[]; readonly wrong: readonly string[] } {
+export function keysOf(written: unknown): { readonly keys: readonly RingKey[]; readonly wrong: readonly string[] } {
   if (!Array.isArray(written)) return { keys: [], wrong: [`keys must be a key or an array of keys; got ${typeof written}`] }
   const keys: RingKey[] = []
   const wrong = written.length > KEY_LIMIT ? [`keys must hold at most ${KEY_LIMIT} keys; got ${written.length}`] : []

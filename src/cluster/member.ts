@@ -23,7 +23,7 @@ export interface Member<M = unknown> {
    * reports it. A change is an `update`.
    */
   readonly busy?: boolean
-  /** Rises each time the member changes its metadata, address or `busy`, or refutes a suspicion. */
+  /** Rises each time the member changes its metadata, address, keys or `busy`, or refutes a suspicion. */
   readonly incarnation: number
   /** When it started, by its own clock, in milliseconds since 1970. 0 for a cluster's own `self` before it has started. */
   readonly startedAtMs: number

@@ -8,6 +8,7 @@ import { type Address, addressText, type Instant } from '../protocol/types.ts'
 import type { Surroundings, Transport, TransportTrouble } from '../surroundings.ts'
 import { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
+import { keyReportOf } from '../wire/key-report.ts'
 import { KeyRing } from '../wire/key-ring.ts'
 import { KindTable } from '../wire/kinds.ts'
 import { bind } from './bind.ts'
@@ -85,7 +86,9 @@ export class Runtime implements Port {
       case 'set-metadata':
         return this.#setMetadata(command.metadata)
       case 'set-keys':
-        return this.#ring.adopt(command.keys)
+        this.#ring.adopt(command.keys)
+        this.#options = { ...this.#options, keys: command.keys }
+        return driver?.input((engine, now) => engine.setKeyReport(keyReportOf(command.keys), now))
       case 'seeds':
         return this.#joining.onSeeds(command.reply)
       case 'probe':
