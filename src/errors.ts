@@ -27,6 +27,8 @@ import { isError } from './input/realm.ts'
  * | `ROLLCALL_LIMIT` | subscribe() beyond 4,096 topics, lease() beyond 256 leases, presence.set() beyond a size limit; as a warning: a limit was reached, and what exceeds it is ignored |
  * | `ROLLCALL_THREAD` | the protocol thread cannot start, or has died |
  * | `ROLLCALL_LEASE` | the reason of a term's aborted signal; as a warning: a lease has no majority, differing settings or a failing store |
+ * | `ROLLCALL_SEEDS_FILE` | only as a warning: `seedsFile` is damaged, is not this cluster's, or cannot be read or written |
+ * | `ROLLCALL_PROFILE` | only as a warning: round trips persistently reach `probeTimeoutMs` |
  */
 export type ErrorCode =
   | 'ROLLCALL_OPTIONS'
@@ -49,6 +51,8 @@ export type ErrorCode =
   | 'ROLLCALL_LIMIT'
   | 'ROLLCALL_THREAD'
   | 'ROLLCALL_LEASE'
+  | 'ROLLCALL_SEEDS_FILE'
+  | 'ROLLCALL_PROFILE'
 
 /** Node, Deno and Bun call the method of this name for `console.log` and `util.inspect`. */
 export const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom')
