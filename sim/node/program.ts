@@ -1,4 +1,4 @@
-/** What belongs to the whole program, of which a simulated process is only a part: its end, and the signals that it is sent. */
+/** What belongs to the whole program, of which a simulated process is only a part: its end, and its working directory. */
 import { answer } from './answers.ts'
 
 let exit: unknown
@@ -14,5 +14,3 @@ export function answerExit(): void {
 export function answerFolder(): void {
   answer(process, 'chdir', ({ host }) => host.refuse('process.chdir'))
 }
-
-export { patchProcess as answerSignals } from './process/index.ts'

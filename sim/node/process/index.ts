@@ -9,10 +9,10 @@ import { parseEnv } from 'node:util'
 import { PLACE_CLUSTER } from '../../../src/cluster/simulated.ts'
 import { isUncatchable } from '../../process/signals.ts'
 import { provideProcesses } from '../../service/node.ts'
-import { answer, presentNode, type SimulatedNode } from '../answers.ts'
+import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import { createConsole } from './console.ts'
 import { perProcessGlobal } from './globals.ts'
-import { Lifecycle } from './lifecycle.ts'
+import { Lifecycle, rejectionOwners } from './lifecycle.ts'
 import { define } from './object.ts'
 
 const ADDING = ['on', 'once', 'addListener', 'prependListener', 'prependOnceListener']
@@ -90,5 +90,13 @@ function patchEvents(): void {
     }
     const events: EventEmitter = lifecycleOf(node).object
     return events.emit(...given)
+  })
+  // Node emits this event outside the async context of the promise.
+  replace(realProcess, 'emit', (original, self, given) => {
+    const promise = given[1] as Promise<unknown>
+    const node = given[0] === 'rejectionHandled' ? rejectionOwners.get(promise) : undefined
+    if (node === undefined) return Reflect.apply(original, self, given)
+    node.host.run(() => node.soon(() => lifecycleOf(node).object.emit('rejectionHandled', promise)))
+    return true
   })
 }

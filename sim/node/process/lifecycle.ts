@@ -10,6 +10,9 @@ import { createProcessObject } from './object.ts'
 const UNSETTLED_TOP_LEVEL_AWAIT = 13
 const EXIT_CODE_MASK = 0xff
 
+/** By promise: the process that was offered its unhandled rejection. */
+export const rejectionOwners: WeakMap<object, SimulatedNode> = new WeakMap()
+
 export class Lifecycle implements NodeProcess {
   readonly object: NodeJS.Process
   /** Set by `process.setUncaughtExceptionCaptureCallback`. */
@@ -46,6 +49,7 @@ export class Lifecycle implements NodeProcess {
   }
 
   handle(cause: unknown, origin: string, promise: Promise<unknown> | undefined): boolean {
+    if (promise !== undefined) rejectionOwners.set(promise, this.#node)
     if (promise !== undefined && this.#events.emit('unhandledRejection', cause, promise)) return true
     const error = promise === undefined ? cause : rejectionError(cause)
     this.#events.emit('uncaughtExceptionMonitor', error, origin)

@@ -58,6 +58,12 @@ describe('A program', () => {
       console.log(await WebAssembly.instantiate(module) instanceof WebAssembly.Instance, Date.now() - before)`)).toEqual(['true 0', 'true 0'])
   })
 
+  it('learns that a rejection was handled late', async () => {
+    expect(await outputs(`process.on('unhandledRejection', (_, promise) => setTimeout(() => promise.catch(() => {}), 5))
+      process.on('rejectionHandled', () => console.log('handled'))
+      Promise.reject(new Error('late'))`)).toEqual(['handled', 'handled'])
+  })
+
   it('exits from a loop that catches every error', async () => {
     expect(await outputs(`import { setTimeout } from 'node:timers/promises'
       for (let round = 0; ; round++) {
