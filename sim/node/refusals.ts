@@ -7,9 +7,11 @@ import module, { createRequire } from 'node:module'
 import os from 'node:os'
 import tty from 'node:tty'
 import v8 from 'node:v8'
+import workerThreads from 'node:worker_threads'
 import { checked, type Escape, PROCESSES_AND_THREADS } from '../service/escapes.ts'
 import { answer, presentNode } from './answers.ts'
 import { UMASK } from './files.ts'
+import { patchConstructor } from './patching.ts'
 
 export function patchRefusals(): void {
   const escapes: readonly Escape[] = [
@@ -34,6 +36,9 @@ export function patchRefusals(): void {
   // Node itself opens the standard streams this way, for whoever uses them first.
   refuse([tty, ['ReadStream', 'WriteStream'], 'a real terminal'], ([descriptor]) => Number(descriptor) > 2)
   answer(process, 'umask', ({ host }, [mask]) => (mask === undefined ? UMASK : host.refuse('process.umask')))
+  for (const name of ['MessageChannel', 'BroadcastChannel']) {
+    patchConstructor([globalThis, workerThreads], name, ({ host }) => host.refuse(`a ${name}`, 'use an EventEmitter within a process'))
+  }
   refuseReportSettings()
   refuseDatabaseFiles()
   suppressFinalizers()
