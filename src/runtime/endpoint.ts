@@ -6,6 +6,7 @@ import type { Surroundings, Transport } from '../surroundings.ts'
 import type { WireCodec } from '../wire/codec.ts'
 import { HmacCookies } from '../wire/cookies.ts'
 import { interned } from '../wire/interned.ts'
+import { keyReportOf } from '../wire/key-report.ts'
 import { AddressChoice } from './address-choice.ts'
 import { AllowList } from './allow-list.ts'
 import { Driver, type DriverParts } from './driver.ts'
@@ -17,6 +18,7 @@ export interface Endpoint {
   readonly driver: Driver
   readonly transport: Transport
   readonly addressChoice: AddressChoice
+  readonly allow: AllowList | undefined
 }
 
 interface EndpointParts extends Pick<DriverParts, 'transport' | 'surroundings' | 'counters' | 'tell' | 'dropped'> {
@@ -46,15 +48,15 @@ export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): E
     watch: surroundings.watch,
   })
   const driver = new Driver({ ...parts, engine, allow, unref: options.unref })
-  return { engine, driver, transport, addressChoice: new AddressChoice(options, transport.bound, surroundings) }
+  return { engine, driver, transport, allow, addressChoice: new AddressChoice(options, transport.bound, surroundings) }
 }
 
 /** The first incarnation is the wall clock, which is above those of an earlier instance if that one's clock was right. */
-function firstClaim({ name, instance, metadata }: RuntimeOptions, { address, layers }: EndpointParts, wallClockMs: number): Claim {
+function firstClaim({ name, instance, metadata, keys }: RuntimeOptions, { address, layers }: EndpointParts, wallClockMs: number): Claim {
   const incarnation = Math.min(INCARNATION_LIMIT, Math.max(0, Math.floor(wallClockMs))) as Incarnation
   return {
     name: interned(name), instance: interned(instance) as Instance, incarnation, first: undefined,
-    state: 'alive', address, metadata, tail: undefined, features: featuresOf(layers),
+    state: 'alive', address, metadata, tail: undefined, features: featuresOf(layers), keyReport: keyReportOf(keys),
   }
 }
 
