@@ -1,6 +1,5 @@
 /** The service of a user, which a module exports: how it is loaded, and what is kept of playing it. */
 import fs from 'node:fs'
-import { devNull } from 'node:os'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
@@ -54,11 +53,9 @@ export async function loaded(file: string, program?: PlayOptions['program']): Pr
 export async function silence(): Promise<void> {
   for (const name of ['debug', 'dir', 'error', 'info', 'log', 'table', 'trace', 'warn'] as const) console[name] = () => {}
   // Loggers write past the console.
-  const { answer } = await import('../node/answers.ts')
-  const nowhere = fs.openSync(devNull, 'w')
-  for (const name of ['write', 'writeSync']) {
-    answer<unknown, [to: unknown, ...unknown[]]>(fs, name, (_, [to, ...given], __, original) => original(to === 1 || to === 2 ? nowhere : to, ...given))
-  }
+  const { answer, SimulatedNode } = await import('../node/answers.ts')
+  // Every file call on descriptors 1 and 2 ends here.
+  SimulatedNode.prototype.write = () => {}
   for (const stream of [process.stdout, process.stderr]) {
     answer<unknown, unknown[]>(stream, 'write', (node, given) => {
       const done = given.at(-1)
