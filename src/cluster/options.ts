@@ -22,7 +22,7 @@ import { labelFault, nameFault } from '../wire/text.ts'
 import { type AddressBlock, parseBlock } from '../runtime/allow-list.ts'
 import { DISCOVER_SCOPES, type DiscoverScope } from '../runtime/port.ts'
 import { DISCOVERY_FIELDS, discoveryConflicts, type DiscoveryOptions, fileLocation, MACHINE_HOST } from './discovery-options.ts'
-import { type KeyOptions, keyOptionsOf, type ResolvedKeyOptions } from './keys.ts'
+import { type KeyOptions, keyOptionsOf, type KeySource, type ResolvedKeyOptions } from './keys.ts'
 import type { Member } from './member.ts'
 import { DEFAULT_PORT, parseSeed, type Seed, seedFault, type SeedSource } from '../runtime/seeds.ts'
 
@@ -101,16 +101,20 @@ export type ClusterOptions<M = unknown, D = unknown, P = unknown> = BaseOptions 
 /**
  * What `new Cluster()` accepts: {@link ClusterOptions}, and the same values as they come from environment variables and files.
  * A list may be one string, a number a decimal string, a time a duration such as `'1m30s'`, and `keys` one key or a key file's contents.
+ * `keys` may also be a {@link KeySource}.
  */
 export type ClusterOptionsInput<M = unknown, D = unknown, P = unknown> = {
   readonly [Name in keyof BaseOptions]: BaseOptions[Name] | (Name extends keyof TextForms ? TextForms[Name] : never)
 } & DataOptions<M, D, P>
 
+/** {@link ClusterOptions} in which `keys` may be a function. */
+export type OptionsWithKeySource<M> = Omit<BaseOptions, 'keys'> & { readonly keys?: BaseOptions['keys'] | KeySource } & DataOptions<M, unknown, unknown>
+
 /** What each option accepts besides its canonical form. */
 interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs' | 'allow' | 'leaveOn', string> {
   readonly advertise: { readonly host?: string | undefined; readonly port?: number | string | undefined }
   readonly seeds: string | (() => string | readonly string[] | Promise<string | readonly string[]>)
-  readonly keys: KeyInput
+  readonly keys: KeyInput | KeySource
   readonly discover: Uppercase<DiscoverScope>
   readonly profile: Uppercase<Profile>
   readonly sealing: Uppercase<Sealing>
