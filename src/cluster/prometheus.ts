@@ -4,7 +4,7 @@ import { printed } from '../checks.ts'
 import { refused } from './options.ts'
 import type { ClusterStats } from './stats.ts'
 
-/** Options of {@link prometheusText}. */
+/** Options of {@link prometheusText} and {@link metricFamilies}. */
 export interface PrometheusOptions {
   /** What the names of all metrics begin with. Default: `'rollcall_'`. */
   readonly prefix?: string | undefined
@@ -20,14 +20,31 @@ export interface PrometheusSource {
   readonly labels?: Readonly<Record<string, string>> | undefined
 }
 
+/** One metric with all its series: see {@link metricFamilies}. */
+export interface MetricFamily {
+  /** The name in Prometheus, with the prefix. */
+  readonly name: string
+  /** A description in one line. */
+  readonly help: string
+  /** A counter's samples are totals since the start, not increments. */
+  readonly type: 'counter' | 'gauge'
+  /** The labels that each sample has. */
+  readonly labelNames: readonly string[]
+  /** Reads the series from a result of `stats()`. They can appear and disappear. Throws `ROLLCALL_OPTIONS` for any other argument. */
+  readonly samples: (stats: ClusterStats) => readonly MetricSample[]
+}
+
+/** The current value of one series of a {@link MetricFamily}. */
+export interface MetricSample {
+  /** A value for each of the family's `labelNames`. */
+  readonly labels: Readonly<Record<string, string>>
+  /** Durations are in seconds. */
+  readonly value: number
+}
+
 const PREFIX = 'rollcall_'
 const METRIC_NAME = /^[a-zA-Z_:][a-zA-Z0-9_:]*$/
 const LABEL_NAME = /^(?!__)[a-zA-Z_][a-zA-Z0-9_]*$/
-
-interface Sample {
-  readonly labels: Readonly<Record<string, string>>
-  readonly value: number
-}
 
 /**
  * The numbers of `stats()` as text for a Prometheus scraper. Serve it as `text/plain; version=0.0.4`.
@@ -48,20 +65,48 @@ export function prometheusText(stats: ClusterStats | readonly PrometheusSource[]
   const sources = given.map((source) => ({ stats: source.stats, labels: { ...labels, ...source.labels } }))
   const duplicates = duplicateProblems(sources)
   if (duplicates.length > 0) throw refused(duplicates)
-  return STAT_RULES.map((rule) => familyText(rule, sources, prefix)).join('')
+  return metricFamilies({ prefix }).map((family) => familyText(family, sources)).join('')
 }
 
-function familyText(rule: StatRule, sources: readonly PrometheusSource[], prefix: string): string {
-  if (rule.metric === undefined) return ''
-  const name = prefix + rule.metric
-  const help = rule.help.replaceAll('`', '')
+/**
+ * The metrics of {@link prometheusText}, for registering with a library such as prom-client or OpenTelemetry. The list is always
+ * complete, whichever features are in use.
+ *
+ * ```ts
+ * for (const { name, samples } of metricFamilies()) console.log(name, samples(cluster.stats()))
+ * ```
+ *
+ * @throws RollcallError `ROLLCALL_OPTIONS`, with every problem found.
+ */
+export function metricFamilies(options: PrometheusOptions = {}): readonly MetricFamily[] {
+  if (typeof options !== 'object' || options === null) throw refused([`options must be an object; got ${printed(options)}`])
+  const { prefix = PREFIX, labels = {} } = options
+  const problems = [...prefixProblems(prefix), ...labelProblems(labels)]
+  if (problems.length > 0) throw refused(problems)
+  return STAT_RULES.flatMap((rule) => (rule.metric === undefined ? [] : familyOf(rule, prefix + rule.metric, { ...labels })))
+}
+
+function familyOf(rule: StatRule, name: string, common: MetricSample['labels']): MetricFamily {
+  return {
+    name,
+    help: rule.help.replaceAll('`', ''),
+    type: rule.type,
+    labelNames: Object.keys(common).concat(rule.label ?? []),
+    samples: (stats) => {
+      if (typeof stats?.members !== 'object') throw refused(['stats must be the result of cluster.stats()'])
+      return samplesOf(rule, stats).map(({ labels, value }) => ({ labels: { ...common, ...labels }, value }))
+    },
+  }
+}
+
+function familyText({ name, help, type, samples }: MetricFamily, sources: readonly PrometheusSource[]): string {
   const lines = sources.flatMap(({ stats, labels: common }) =>
-    samplesOf(rule, stats).map(({ labels, value }) => `${name}${labelsText({ ...common, ...labels })} ${value}\n`))
-  return `# HELP ${name} ${help}\n# TYPE ${name} ${rule.type}\n${lines.join('')}`
+    samples(stats).map(({ labels, value }) => `${name}${labelsText({ ...common, ...labels })} ${value}\n`))
+  return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join('')}`
 }
 
 /** Prometheus wants seconds. */
-function samplesOf({ path, label = '' }: StatRule, stats: ClusterStats): readonly Sample[] {
+function samplesOf({ path, label = '' }: StatRule, stats: ClusterStats): readonly MetricSample[] {
   const [before, behind] = path.split('*')
   const within = at(stats, before ?? '')
   const scale = path.endsWith('Ms') ? 1000 : 1
