@@ -1,0 +1,40 @@
+/**
+ * The user's side of the life cycle recipes, by file name. Each application pauses twice until the test sends it a message: during
+ * its initialisation, and in the handler of /slow.
+ */
+const PAUSE = `
+  function pause(where = '') {
+    process.send?.(where)
+    return new Promise((resolve) => process.once('message', resolve))
+  }`
+
+export const APPLICATIONS = {
+  'routes.mjs': `${PAUSE}
+    export default async function routes(app) {
+      app.addHook('onReady', async () => { await pause('initialising') })
+      app.get('/', async () => app.cluster.state)
+      app.get('/slow', () => pause('handling'))
+      process.once('SIGUSR2', () => app.close())
+    }`,
+  'app.module.ts': `
+    import { Controller, Get, Module } from '@nestjs/common'
+    import { ClusterService } from './cluster.service.js'
+    ${PAUSE}
+    @Controller()
+    class AppController {
+      constructor(private readonly cluster: ClusterService) {}
+      @Get() state() { return this.cluster.state }
+      @Get('slow') slow() { return pause('handling') }
+    }
+    @Module({ controllers: [AppController], providers: [ClusterService] })
+    export class AppModule {
+      onApplicationBootstrap() { return pause('initialising') }
+    }`,
+  'tsconfig.json': JSON.stringify({
+    compilerOptions: {
+      module: 'nodenext', target: 'es2023', types: ['node'], strict: true, skipLibCheck: true, isolatedModules: true,
+      experimentalDecorators: true, emitDecoratorMetadata: true,
+    },
+    files: ['main.ts'],
+  }),
+}

@@ -1,0 +1,164 @@
+/** The code of src/docs/integrations.md, unchanged, with the packed rollcall and the real packages. */
+import { fork } from 'node:child_process'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
+import { Agent, get } from 'node:http'
+import { createServer } from 'node:net'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { Cluster } from '../../src/index.ts'
+import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
+import { read } from '../readme/pages.ts'
+import { blocksIn } from '../readme/programs.ts'
+import { ROOT } from '../repository.ts'
+import { APPLICATIONS } from './applications.ts'
+
+const PACKAGES = [
+  'prom-client@15.1.3', 'fastify@5.12.10', '@types/node@20.19.43',
+  '@opentelemetry/api@1.9.1', '@opentelemetry/sdk-metrics@2.12.2', '@opentelemetry/exporter-prometheus@0.223.3',
+  '@nestjs/common@12.7.2', '@nestjs/core@12.7.0', '@nestjs/platform-express@12.6.3', 'reflect-metadata@0.2.2', 'rxjs@7.8.2',
+]
+/** The page's code blocks, in order. */
+const RECIPES = ['prom-client.mjs', 'opentelemetry.mjs', 'fastify.mjs', 'cluster.service.ts', 'main.ts']
+const HOST = '127.0.0.1'
+
+const project = new Project()
+
+beforeAll(async () => {
+  const { file } = await pack(project.folder)
+  await output(project.folder, 'npm', 'install', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', file, ...PACKAGES)
+  const blocks = blocksIn(read('src/docs/integrations.md'))
+  expect(blocks).toHaveLength(RECIPES.length)
+  RECIPES.forEach((name, index) => project.write(name, blocks[index].text))
+  for (const [name, source] of Object.entries(APPLICATIONS)) project.write(name, source)
+  project.write('scrapes.mjs', read('test/adapters/scrapes.mjs'))
+  // Fails if the NestJS recipe has a type error.
+  await output(project.folder, process.execPath, join(ROOT, 'node_modules/typescript/bin/tsc'))
+}, LIMIT_MS)
+
+afterAll(() => project[Symbol.dispose](), LIMIT_MS)
+
+/** The samples of a metrics page, each with its type and description. */
+function seriesOf(page: string): string[] {
+  const lines = page.split('\n')
+  return lines.filter((line) => /^\w/.test(line)).sort().map((sample) => {
+    const [name] = sample.split(/[{ ]/)
+    return [sample, ...lines.filter((line) => line.startsWith('#') && line.split(' ')[2] === name)].join(' ')
+  })
+}
+
+describe.each(['prom-client', 'opentelemetry'])('the %s recipe', (library) => {
+  it('matches prometheusText as series appear and change', { timeout: 30_000 }, async () => {
+    const stages = JSON.parse(await output(project.folder, process.execPath, 'scrapes.mjs', library))
+    for (const stage of ['idle', 'joined', 'used']) {
+      expect.soft(seriesOf(stages[stage].actual), stage).toEqual(seriesOf(stages[stage].expected))
+    }
+    // As the page says, OpenTelemetry retains the series of the removed key.
+    const retained = library === 'opentelemetry' ? seriesOf(stages.used.expected).filter((line) => line.startsWith('rollcall_keys{')) : []
+    for (const stage of ['rotated', 'closed']) {
+      expect.soft(seriesOf(stages[stage].actual), stage).toEqual([...seriesOf(stages[stage].expected), ...retained].sort())
+    }
+    expect(stages.used.actual).toContain('rollcall_topic_messages_published_total 1\n')
+    for (const name of read('examples/alerts.yml').match(/rollcall_\w+/g)) expect(stages.joined.actual).toContain(`\n${name}`)
+  })
+})
+
+/** Repeats a request until the server no longer accepts it. */
+async function refusal(request) {
+  await expect.poll(() => request('/').catch(({ code }) => code), { timeout: 20_000 }).toBe('ECONNREFUSED')
+}
+
+async function boundPort(socket) {
+  onTestFinished(() => void socket.close())
+  await once(socket, 'listening')
+  return socket.address().port
+}
+
+/** Starts a peer and an application, which is paused in its initialisation when this resolves. */
+async function launch(program, env = {}) {
+  const peer = new Cluster({ host: HOST, port: 0 })
+  onTestFinished(() => peer.close())
+  await peer.start()
+  const placeholder = createServer().listen(0, HOST)
+  const port = await boundPort(placeholder)
+  const child = fork(join(project.folder, program), {
+    env: { HOST, PORT: port, CLUSTER_PORT: '0', SEEDS: peer.self.address, ...env },
+    execArgv: [],
+    stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+  })
+  onTestFinished(() => void child.kill('SIGKILL'))
+  const ended = Promise.all([once(child, 'exit'), text(child.stderr)]).then(([[code, signal], errors]) => ({ status: code ?? signal, errors }))
+  expect(await Promise.race([once(child, 'message'), ended])).toContain('initialising')
+  await once(placeholder.close(), 'close')
+  // Like a load balancer, this agent keeps its connections open.
+  const agent = new Agent({ keepAlive: true })
+  async function request(path) {
+    const [response] = await once(get({ host: HOST, port, path, agent }), 'response')
+    return text(response)
+  }
+  return { peer, child, ended, request }
+}
+
+describe.each([
+  { framework: 'Fastify', program: 'fastify.mjs', status: 0 },
+  { framework: 'NestJS', program: 'main.js', status: 'SIGTERM' },
+])('the $framework recipe', { timeout: 30_000 }, ({ program, status }) => {
+  it('joins once it serves, and on SIGTERM leaves, drains and exits', async () => {
+    const { peer, child, ended, request } = await launch(program)
+    expect(peer.stats().received.packets).toBe(0)
+    child.send('continue')
+    await once(peer, 'join')
+    expect(await request('/')).toMatch(/^(starting|running)$/)
+    const slow = request('/slow')
+    await once(child, 'message')
+    child.kill('SIGTERM')
+    expect((await once(peer, 'leave'))[1]).toBe('left')
+    await refusal(request)
+    child.send('drained')
+    expect(await slow).toBe('drained')
+    expect(await ended).toEqual({ status, errors: '' })
+  })
+
+  it('shuts down cleanly on SIGTERM while it waits for a seed', async () => {
+    const silent = createSocket('udp4').bind(0, HOST)
+    const { child, ended } = await launch(program, { SEEDS: `${HOST}:${await boundPort(silent)}` })
+    child.send('continue')
+    await once(silent, 'message')
+    child.kill('SIGTERM')
+    expect(await ended).toEqual({ status, errors: '' })
+  })
+
+  it.each([
+    ['PORT', 'EADDRINUSE', () => createServer().listen(0, HOST)],
+    ['CLUSTER_PORT', 'ROLLCALL_ADDRESS', () => createSocket('udp4').bind(0, HOST)],
+  ])('fails without contacting a peer if %s is taken', async (variable, code, occupy) => {
+    const { peer, child, ended } = await launch(program, { [variable]: await boundPort(occupy()) })
+    child.send('continue')
+    expect(await ended).toEqual({ status: 1, errors: expect.stringContaining(code) })
+    expect(peer.stats().received.packets).toBe(0)
+  })
+})
+
+it('the NestJS recipe exits although a client keeps using its connection', { timeout: 30_000 }, async () => {
+  const { peer, child, ended, request } = await launch('main.js')
+  child.send('continue')
+  await once(peer, 'join')
+  const slow = request('/slow')
+  await once(child, 'message')
+  child.kill('SIGTERM')
+  await refusal(request)
+  child.send('drained')
+  await slow
+  await refusal(request)
+  expect(await ended).toEqual({ status: 'SIGTERM', errors: '' })
+})
+
+it('the Fastify recipe leaves when the application calls close()', { timeout: 30_000 }, async () => {
+  const { peer, child, ended } = await launch('fastify.mjs')
+  child.send('continue')
+  await once(peer, 'join')
+  child.kill('SIGUSR2')
+  expect((await once(peer, 'leave'))[1]).toBe('left')
+  expect(await ended).toEqual({ status: 0, errors: '' })
+})

@@ -1,0 +1,53 @@
+/** Runs a metrics recipe. Prints what its library and prometheusText expose at each stage of a member's life cycle. */
+import { randomBytes } from 'node:crypto'
+import { Cluster, prometheusText } from 'rollcall'
+
+const SCRAPERS = {
+  async 'prom-client'() {
+    const { register } = await import('prom-client')
+    return () => register.metrics()
+  },
+  async 'opentelemetry'() {
+    const { metrics } = await import('@opentelemetry/api')
+    const { MeterProvider } = await import('@opentelemetry/sdk-metrics')
+    const { PrometheusExporter } = await import('@opentelemetry/exporter-prometheus')
+    const exporter = new PrometheusExporter({ host: '127.0.0.1', preventServerStart: true, withoutScopeInfo: true, withoutTargetInfo: true })
+    metrics.setGlobalMeterProvider(new MeterProvider({ readers: [exporter] }))
+    return () => new Promise((end) => exporter.getMetricsRequestHandler({}, { setHeader() {}, end }))
+  },
+}
+
+const library = process.argv[2]
+const scrape = await SCRAPERS[library]()
+const { registerMetrics } = await import(`./${library}.mjs`)
+const [oldKey, newKey] = [randomBytes(32), randomBytes(32)]
+const network = { host: '127.0.0.1', port: 0, keys: [oldKey] }
+const cluster = new Cluster(network)
+
+// Both sides read one snapshot, because the counters keep moving.
+let stats = cluster.stats()
+registerMetrics({ stats: () => stats })
+const stages = {}
+async function record(stage) {
+  stats = cluster.stats()
+  stages[stage] = { expected: prometheusText(stats), actual: await scrape() }
+}
+
+await record('idle')
+await cluster.start()
+const peer = new Cluster({ ...network, name: 'peer', seeds: [cluster.self.address] })
+peer.on('message', (message) => message.reply?.('pong'))
+await peer.start()
+await cluster.waitFor('peer')
+await record('joined')
+await cluster.ask('peer', 'ping')
+await cluster.topic('news').publish('hello')
+await peer.leave()
+await record('used')
+cluster.keys.add(newKey)
+cluster.keys.use(newKey)
+cluster.keys.remove(oldKey)
+await record('rotated')
+await cluster.leave()
+await record('closed')
+console.log(JSON.stringify(stages))
