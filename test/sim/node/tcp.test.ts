@@ -136,21 +136,14 @@ it.each([
   await expect(sim.run(100)).rejects.toThrow(what)
 })
 
-/** Whether anything keeps the calling process alive. */
-function isHeld() {
-  const { process } = presentNode()!.host
-  let held = true
-  process.onIdle = () => (held = false)
-  process.hold()()
-  return held
-}
-
 it('referenced servers, reading sockets and pending connects keep a process alive', async () => {
   const { sim, connect } = await serving()
+  // Read between calls, because sim.call() itself keeps the process alive.
+  const { process } = await sim.call('b', () => presentNode()!.host)
   const heldAfter = async (step) => {
     await sim.call('b', step)
     await sim.run(10)
-    return sim.call('b', isHeld)
+    return !process.idle
   }
   const client = await connect({ timeout: 60_000 })
   const server = net.createServer()
