@@ -54,6 +54,8 @@ export interface WatchedLife {
   readonly observes: boolean
   /** The hosts of its seeds, as they were given: names or addresses. */
   readonly seeds: readonly string[]
+  /** Its option `discover`. */
+  readonly discover?: string | undefined
   /** The text of the cluster tag, which tells its datagrams from those of other clusters. */
   readonly clusterText: string
   /** Its current keys: the same array until they change. */

@@ -32,7 +32,7 @@ export interface RecordedMember {
   readonly host: string
   readonly cluster: WatchedCluster
   /** `seeds` grows where a function gives them. */
-  readonly options: ProtocolOptions & { readonly host?: string | undefined; readonly cluster?: string | undefined; readonly seeds?: readonly string[] | undefined; readonly observe?: boolean | undefined; readonly admit?: unknown; readonly readMetadata?: unknown; readonly readMessage?: unknown }
+  readonly options: ProtocolOptions & Pick<WatchedLife, 'discover'> & { readonly host?: string | undefined; readonly cluster?: string | undefined; readonly seeds?: readonly string[] | undefined; readonly observe?: boolean | undefined; readonly admit?: unknown; readonly readMetadata?: unknown; readonly readMessage?: unknown }
   /** Present if it has the protocol thread. */
   readonly hangs?: readonly Hang[] | undefined
   stats?(): WatchedStats | undefined
@@ -117,6 +117,10 @@ export class LifeRecorder implements WatchedLife, ClusterWatch {
 
   get seeds(): readonly string[] {
     return (this.#member.options.seeds ?? []).flatMap((text) => parseSeed(text)?.host ?? [])
+  }
+
+  get discover(): string | undefined {
+    return this.#member.options.discover
   }
 
   get hasThread(): boolean {

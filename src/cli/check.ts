@@ -182,6 +182,16 @@ async function addressesOf({ host, port }: Seed): Promise<readonly Address[] | s
   }
 }
 
+/** How many of the members that discovery has led to are checked as seeds are. */
+const DISCOVERED_CHECKS = 3
+
+const NOT_DISCOVERED: Finding = {
+  about: 'list',
+  state: 'wrong',
+  says: 'discovery found no member',
+  todo: 'use the same --discover, --cluster and key as the members; where the network has no multicast, use seeds',
+}
+
 export const check: Command = command({
   what: 'Diagnoses connectivity from this machine to a cluster. Suggests a fix for each problem.',
   example: '10.0.0.1:7390',
@@ -189,13 +199,20 @@ export const check: Command = command({
   table: ARGUMENTS,
 }, async (values, console, operands) => {
   const { output } = console
-  const [seeds, shared, patienceMs] = [seedsOf(operands), sharedOf(values), values.patience ?? PATIENCE_MS]
+  const [seeds, shared, patienceMs] = [seedsOf(operands, values.discover), sharedOf(values), values.patience ?? PATIENCE_MS]
   const all: { readonly at: string; readonly findings: readonly Finding[] }[] = []
   const tell = (at: string, findings: readonly Finding[]): void => {
     all.push({ at, findings })
     if (!values.json) print(output, [at, ...findings.flatMap((finding) => linesOf(finding, widthOf(output)))])
   }
-  for (const seed of seeds.map(seedOf)) {
+  const targets = seeds.map(seedOf)
+  if (values.discover !== undefined) {
+    const observer = await observing(values, seeds, console)
+    if (observer === undefined) tell('Discovery', [NOT_DISCOVERED])
+    else targets.push(...observer.members().slice(0, DISCOVERED_CHECKS).map(({ address }) => seedOf(address)))
+    await observer?.close()
+  }
+  for (const seed of targets) {
     const { text } = seed
     const addresses = await addressesOf(seed)
     if (typeof addresses === 'string') tell(text, [{ about: 'port', state: 'wrong', says: addresses, todo: 'correct the name, or use an IP address' }])

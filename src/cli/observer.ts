@@ -5,6 +5,7 @@ import { causeText } from '../errors.ts'
 import { Cluster, type KeyInput } from '../index.ts'
 import { seedList } from '../input/address.ts'
 import { decodeText } from '../input/text.ts'
+import type { DiscoverScope } from '../runtime/port.ts'
 import { type Argument, blaming, type Console, time, UsageError, type Values } from './command.ts'
 import { print, widthOf, wrapped } from './text.ts'
 
@@ -15,9 +16,10 @@ export const SEEDS = {
 
 /** A key is never an argument: other users of a machine can read those. */
 export const ARGUMENTS: {
-  readonly [Name in 'cluster' | 'key-file']: Argument & { readonly form: string }
+  readonly [Name in 'cluster' | 'discover' | 'key-file']: Argument & { readonly form: string }
 } & { readonly patience: Argument & { readonly form: string; readonly read: (text: string) => number }; readonly json: { readonly what: string } } = {
   cluster: { form: '<text>', what: 'the cluster name, if the members set the `cluster` option', example: 'prod' },
+  discover: { form: 'machine|lan', what: 'finds members that set the same `discover` option, so that no seeds are needed', example: 'machine' },
   'key-file': { form: '<file>', what: 'a file of keys in base64 or hex, one per line: the first encrypts, all decrypt; default: the environment variable ROLLCALL_KEY', example: 'rollcall.key' },
   patience: { form: '<time>', what: 'how long to wait for a reply; default: 5s', example: '10s', read: time },
   json: { what: 'prints JSON instead of text' },
@@ -28,9 +30,9 @@ export type ObserverValues = Values<typeof ARGUMENTS>
 export const PATIENCE_MS = 5000
 
 /** Throws a {@link UsageError} if nobody says where a member is. */
-export function seedsOf(operands: readonly string[]): readonly string[] {
+export function seedsOf(operands: readonly string[], discover?: string): readonly string[] {
   const seeds = seedList(operands.length > 0 ? operands : (process.env['ROLLCALL_SEEDS'] ?? '')) as readonly string[]
-  if (seeds.length === 0) throw new UsageError('needs the address of a member, such as 10.0.0.1')
+  if (seeds.length === 0 && discover === undefined) throw new UsageError('needs the address of a member, such as 10.0.0.1')
   return seeds
 }
 
@@ -55,9 +57,11 @@ export function sharedOf({ cluster, 'key-file': file }: ObserverValues): Shared 
 
 /** An observer that has the list; undefined if nobody gave one. Its warnings go to `errors`. */
 export async function observing(values: ObserverValues, operands: readonly string[], { errors }: Pick<Console, 'errors'>): Promise<Cluster | undefined> {
-  const seeds = seedsOf(operands)
+  const discover = values.discover as DiscoverScope | undefined
+  const seeds = seedsOf(operands, discover)
   const shared = sharedOf(values)
-  const cluster = blaming(seeds.join(' '), () => new Cluster({ observe: true, port: 0, seeds, ...shared }))
+  blaming(`--discover ${discover}`, () => resolveOptions({ discover, ...shared }))
+  const cluster = blaming(seeds.join(' '), () => new Cluster({ observe: true, port: 0, seeds, discover, ...shared }))
   cluster.on('warning', ({ code, message }) => {
     // Services go on trying. This command does not.
     const told = code === 'ROLLCALL_NO_SEED' ? message.replace(/^[^:]*(?=:\n)/, 'no member has sent its list') : message

@@ -244,6 +244,12 @@ export class Engine {
     return this.#departure === undefined && !this.#parts.service.isHung
   }
 
+  /** Whether that instance is a current member. */
+  lists({ name, instance }: Pick<Claim, 'name' | 'instance'>): boolean {
+    const entry = this.#parts.members.get(name)
+    return entry !== undefined && entry.verdict !== 'gone' && entry.shown?.instance === instance
+  }
+
   /** How long a member takes to answer; undefined if it is no member or has not answered yet. */
   roundTrip(name: string): RoundTrip | undefined {
     const entry = this.#parts.members.get(name)
