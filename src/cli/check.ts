@@ -6,15 +6,16 @@ import { randomBytes } from 'node:crypto'
 import type { Member } from '../cluster/member.ts'
 import { newRing } from '../cluster/keys.ts'
 import { resolveOptions } from '../cluster/options.ts'
-import { parseSeed, type Seed, seedFault, sharedText } from '../runtime/seeds.ts'
+import { sharedText } from '../runtime/seeds.ts'
 import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
-import { type Address, addressText, type Incarnation, type Instance, type Message, type Nonce } from '../protocol/types.ts'
+import { type Address, addressText, type Message, type Nonce } from '../protocol/types.ts'
 import type { Transport } from '../surroundings.ts'
 import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
-import { type Command, command, UsageError } from './command.ts'
+import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
+import { addressesOf, newSender, seedOf } from './targets.ts'
 import { counted, duration, grouped, print, widthOf, wrapped } from './text.ts'
 
 interface Finding {
@@ -31,8 +32,6 @@ const ASKED_AGAIN_MS = 250
 const ASKED_LONG = 8
 /** A clock that is ahead by less has no effect on anything. */
 const CLOCKS_AGREE_MS = 60_000
-/** Of a name that stands for more, the first are a fair sample. */
-const MOST_ADDRESSES = 4
 
 /** The options as given, and where they may be wrong: without keys, or in the cluster that has no name of its own. */
 function guesses({ cluster, keys }: Shared): readonly (Shared & { readonly wrong?: string; readonly todo?: string })[] {
@@ -55,7 +54,7 @@ interface Answer {
 class Greeter implements AsyncDisposable {
   readonly #to: Address
   readonly #codecs: readonly WireCodec[]
-  readonly #sender = { name: `check-${randomBytes(4).toString('hex')}`, instance: randomBytes(8).toString('hex') as Instance, incarnation: Date.now() as Incarnation }
+  readonly #sender = newSender('check')
   /** Key: nonce. Bound: the datagrams sent. */
   readonly #asked = new Map<string, { readonly guess: number; readonly padded: boolean }>()
   #transport: Transport | undefined
@@ -165,21 +164,6 @@ function aboutMembers(members: readonly Member[]): readonly Finding[] {
       about: 'clocks', state: 'wrong', says: `by this machine’s clock, ${ahead.map(({ name }) => name).join(', ')} started in the future`, todo: 'synchronise the clocks, for example with NTP',
     },
   ]
-}
-
-function seedOf(text: string): Seed {
-  const fault = seedFault(text)
-  if (fault !== undefined) throw new UsageError(`${text}: ${fault}`)
-  return parseSeed(text) as Seed
-}
-
-async function addressesOf({ host, port }: Seed): Promise<readonly Address[] | string> {
-  try {
-    const hosts = await realSurroundings().resolve(host)
-    return hosts.length === 0 ? 'has no address' : hosts.slice(0, MOST_ADDRESSES).map((each) => ({ host: each, port }))
-  } catch (cause) {
-    return `DNS lookup failed (${reasonOf(cause)})`
-  }
 }
 
 /** How many of the members that discovery has led to are checked as seeds are. */

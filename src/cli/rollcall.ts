@@ -1,5 +1,6 @@
 /** The program `rollcall`. */
 import { check } from './check.ts'
+import { keys } from './keys/command.ts'
 import { key, members } from './live.ts'
 import { type Program, runProgram } from './program.ts'
 import { watch } from './watch.ts'
@@ -11,6 +12,7 @@ export const ROLLCALL: Program = {
     watch,
     check,
     key,
+    keys,
     sim: {
       what: 'Runs the simulator (the same as rollcall-sim).',
       example: 'run --members 50 --loss 5% --crash 3@10s',
@@ -20,5 +22,5 @@ export const ROLLCALL: Program = {
       run: async (words, console) => runProgram((await import('../../sim/cli/program.ts')).SIMULATOR, words, { ...console, program: `${console.program} sim` }),
     },
   },
-  statuses: ['passed', 'unreached', 'usage', 'crash'],
+  statuses: ['passed', 'unreached', 'usage', 'liveness', 'crash'],
 }

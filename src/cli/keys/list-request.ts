@@ -1,0 +1,123 @@
+/**
+ * Downloads one member's list as it is. An observer would not do: it encrypts with one key only, which that member may not
+ * hold yet, and it omits a seed whose advertised address it has not validated.
+ */
+import { randomBytes } from 'node:crypto'
+import { newRing } from '../../cluster/keys.ts'
+import { realSurroundings } from '../../net/surroundings.ts'
+import { ListClient } from '../../protocol/lists/list-client.ts'
+import { profileSettings } from '../../protocol/settings/settings.ts'
+import type { Address, Claim, Instant, Life, Message, Nonce } from '../../protocol/types.ts'
+import type { Surroundings, Transport } from '../../surroundings.ts'
+import { WireCodec } from '../../wire/codec.ts'
+import { parseKeyReport } from '../../wire/key-report.ts'
+import type { RingKey } from '../../wire/key-ring.ts'
+import { newSender } from '../targets.ts'
+
+export interface ListOptions {
+  readonly cluster: string
+  readonly keys: readonly RingKey[]
+  readonly patienceMs: number
+}
+
+/** `vacant`: nothing listens on that port. */
+export type ListResult = readonly Claim[] | 'vacant' | 'silent'
+
+/** One way to encrypt the handshake. */
+interface Attempt {
+  readonly codec: WireCodec
+  readonly nonce: Nonce
+  readonly isEncrypted: boolean
+}
+
+/** Each retry adds one attempt, because a member warns about every kind of datagram that it cannot read. */
+const RETRY_MS = 500
+
+export class ListRequest {
+  readonly #surroundings: Surroundings = realSurroundings()
+  readonly #sender: Life = newSender('keys')
+  readonly #to: Address
+  readonly #patienceMs: number
+  readonly #attempts: readonly Attempt[]
+  #round = 0
+  #transport: Transport | undefined
+  #download: { readonly attempt: Attempt; readonly client: ListClient } | undefined
+  #settle: (result: ListResult) => void = () => {}
+
+  constructor(to: Address, { cluster, keys, patienceMs }: ListOptions) {
+    this.#to = to
+    this.#patienceMs = patienceMs
+    const orders = keys.map((active) => [active, ...keys.filter((key) => key !== active)])
+    // Plaintext comes last, for a cluster that is still enabling encryption.
+    this.#attempts = [...orders, []].map((ordered) => {
+      const isEncrypted = ordered.length > 0
+      const ring = newRing({ cluster, keys: ordered, sealing: isEncrypted ? 'require' : 'accept' }, this.#surroundings)
+      return { codec: new WireCodec({ cluster, ring }), nonce: randomBytes(8).toString('hex') as Nonce, isEncrypted }
+    })
+  }
+
+  async run(): Promise<ListResult> {
+    const result = new Promise<ListResult>((resolve) => (this.#settle = resolve))
+    try {
+      this.#transport = await this.#surroundings.bind({ host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false }, {
+        datagram: (_, bytes) => this.#onDatagram(bytes),
+        trouble: () => this.#settle('silent'),
+      })
+    } catch {
+      return 'silent' // this machine lacks that address family
+    }
+    const retry = setInterval(() => this.#advance(), Math.min(RETRY_MS, this.#patienceMs / (this.#attempts.length + 1)))
+    const timeout = setTimeout(() => this.#settle('silent'), this.#patienceMs)
+    this.#advance()
+    await result
+    clearInterval(retry)
+    clearTimeout(timeout)
+    await this.#transport.close()
+    return result
+  }
+
+  #advance(): void {
+    if (this.#download === undefined) return this.#sendHellos()
+    const { attempt, client } = this.#download
+    if (client.done) {
+      const claims = client.findings.updates.map(({ claim }) => claim)
+      return this.#settle(attempt.isEncrypted || claims.some(sendsPlaintext) ? claims : 'silent')
+    }
+    const want = client.next(this.#surroundings.now() as Instant)
+    if (want === 'given-up') this.#settle('silent')
+    else if (want !== undefined) this.#transport?.send(this.#to, this.#encode(attempt, want))
+  }
+
+  #sendHellos(): void {
+    for (const [index, attempt] of this.#attempts.slice(0, ++this.#round).entries()) {
+      const hello = this.#encode(attempt, { kind: 'hello', nonce: attempt.nonce, purpose: 'observe' })
+      this.#transport?.send(this.#to, hello)
+      // Only a connected socket sees ICMP port unreachable.
+      if (index === 0 && this.#round > 1) this.#transport?.sendConnected(this.#to, hello, () => this.#settle('vacant'))
+    }
+  }
+
+  #encode({ codec }: Attempt, message: Message): Uint8Array {
+    return codec.encode({ sender: this.#sender, message, updates: [] })
+  }
+
+  #onDatagram(bytes: Uint8Array): void {
+    const now = this.#surroundings.now() as Instant
+    for (const attempt of this.#download === undefined ? this.#attempts : [this.#download.attempt]) {
+      const decoded = attempt.codec.decode(bytes)
+      if (!decoded.ok) continue
+      const { message, updates } = decoded.packet
+      if (message.kind === 'challenge' && message.nonce === attempt.nonce) {
+        const partner = { address: this.#to, nonce: attempt.nonce, cookie: message.cookie }
+        this.#download ??= { attempt, client: new ListClient({ partner, settings: profileSettings('lan'), now }) }
+        return this.#advance()
+      }
+      if (message.kind === 'page' && this.#download?.client.take(message, updates, now)) return this.#advance()
+    }
+  }
+}
+
+/** A plaintext list has at least its sender in this mode. Any other is forged, and must not vouch for an encrypted cluster. */
+function sendsPlaintext({ state, keyReport }: Claim): boolean {
+  return state === 'alive' && parseKeyReport(keyReport)?.sealing === 'accept'
+}

@@ -1,0 +1,34 @@
+/** For the commands that contact members directly instead of through an observer. */
+import { randomBytes } from 'node:crypto'
+import { reasonOf } from '../errors.ts'
+import { realSurroundings } from '../net/surroundings.ts'
+import type { Address, Incarnation, Instance, Life } from '../protocol/types.ts'
+import { parseSeed, type Seed, seedFault } from '../runtime/seeds.ts'
+import { UsageError } from './command.ts'
+
+/** Of a name that stands for more, the first are a fair sample. */
+const MOST_ADDRESSES = 4
+
+export function seedOf(text: string): Seed {
+  const fault = seedFault(text)
+  if (fault !== undefined) throw new UsageError(`${text}: ${fault}`)
+  return parseSeed(text) as Seed
+}
+
+export async function addressesOf({ host, port }: Seed): Promise<readonly Address[] | string> {
+  try {
+    const hosts = await realSurroundings().resolve(host)
+    return hosts.length === 0 ? 'has no address' : hosts.slice(0, MOST_ADDRESSES).map((each) => ({ host: each, port }))
+  } catch (cause) {
+    return `DNS lookup failed (${reasonOf(cause)})`
+  }
+}
+
+/** The identity under which a command sends its datagrams. */
+export function newSender(command: string): Life {
+  return {
+    name: `${command}-${randomBytes(4).toString('hex')}`,
+    instance: randomBytes(8).toString('hex') as Instance,
+    incarnation: Date.now() as Incarnation,
+  }
+}
