@@ -13,6 +13,9 @@ interface Reply {
   readonly error?: string
 }
 
+/** With `keyFile`, the option `keys` is a function that reads that file. */
+type MemberOptions = ClusterOptions & { readonly keyFile?: string }
+
 export class MemberProcess {
   readonly name: string
   address = ''
@@ -22,7 +25,7 @@ export class MemberProcess {
   readonly #pending = new Map<number, (reply: Reply) => void>()
   #nextId = 0
 
-  constructor(name: string, version: Version, options: ClusterOptions) {
+  constructor(name: string, version: Version, options: MemberOptions) {
     this.name = name
     const script = join(ROOT, 'dist/test/compatibility/member.js')
     const args = [JSON.stringify({ ...options, name })]
@@ -45,6 +48,10 @@ export class MemberProcess {
     return value as Awaited<Result>
   }
 
+  signal(signal: 'SIGSTOP' | 'SIGCONT'): void {
+    this.#child.kill(signal)
+  }
+
   async kill(): Promise<void> {
     this.#child.kill('SIGKILL')
     await this.#exited
@@ -54,10 +61,10 @@ export class MemberProcess {
 /** Create it inside a test: its processes are killed when that test ends. */
 export class Fleet {
   members: readonly MemberProcess[] = []
-  readonly #options: ClusterOptions
+  readonly #options: MemberOptions
 
   /** The options apply to every member, and must survive JSON. */
-  constructor(options: ClusterOptions = {}) {
+  constructor(options: MemberOptions = {}) {
     this.#options = options
     onTestFinished(async () => {
       await Promise.all(this.members.map((member) => member.kill()))
@@ -65,7 +72,7 @@ export class Fleet {
   }
 
   /** Starts a member with the running ones as seeds, and waits until all list each other. */
-  async start(name: string, version: Version, options: ClusterOptions = {}): Promise<MemberProcess> {
+  async start(name: string, version: Version, options: MemberOptions = {}): Promise<MemberProcess> {
     const defaults = { host: '127.0.0.1', port: 0, seeds: this.members.map(({ address }) => address) }
     const member = new MemberProcess(name, version, { ...defaults, ...this.#options, ...options })
     this.members = [...this.members, member]

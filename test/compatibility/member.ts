@@ -1,4 +1,5 @@
 /** A process of a fleet: loads the package in its working directory and runs the functions that its parent sends. */
+import { readFile } from 'node:fs/promises'
 import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
 import { inspect } from 'node:util'
@@ -16,7 +17,8 @@ export interface Context {
 }
 
 const rollcall: typeof Rollcall = createRequire(resolve('package.json'))('rollcall')
-const cluster = new rollcall.Cluster(JSON.parse(process.argv[2] ?? '{}'))
+const { keyFile, ...options } = JSON.parse(process.argv[2] ?? '{}')
+const cluster = new rollcall.Cluster(keyFile === undefined ? options : { ...options, keys: () => readFile(keyFile) })
 const context: Context = { rollcall, cluster, messages: [], leaves: [], state: {} }
 
 cluster.on('leave', ({ name }, reason) => context.leaves.push({ name, reason }))
