@@ -51,8 +51,7 @@ describe.each([false, true])('A keys function, with thread: %s,', (thread) => {
     await sim.run(9000)
     const cluster = sim.cluster('m0')
     expect(cluster.stats()).toMatchObject({ sent: { packets: 0 }, received: { packets: 0 } })
-    await sim.run(3000)
-    expect(await cluster.closed).toMatchObject({ code: 'ROLLCALL_KEY', message: expect.stringContaining('did not return') })
+    await expect(sim.run(3000)).rejects.toThrow('could not start: the keys function did not return')
   })
 
   it.each([() => [], () => '', () => Promise.reject(new Error('down'))])('rejects start() if the first read is %s', async (keys) => {

@@ -35,7 +35,11 @@ export function advise({ members, silentSeeds }: Survey, { fingerprints, ignored
     const reason = doubtAbout(member, fingerprints) ?? (member.sealing === strictest ? undefined : 'sealing')
     return reason === undefined ? [] : [{ reason, name: member.name }]
   })
-  for (const name of silentSeeds) if (!ignored.includes(name)) blockers.push({ reason: 'silent', name })
+  for (const seed of silentSeeds) {
+    // Even if it is listed as alive, it may just have restarted with other keys.
+    const isIgnored = ignored.includes(seed) || members.some(({ name, address }) => address === seed && ignored.includes(name))
+    if (!isIgnored) blockers.push({ reason: 'silent', name: seed })
+  }
   if (counted.length < leastMembers) blockers.push({ reason: 'too-few' })
   const ready = blockers.length === 0
   const incompatible = counted.filter((member) => !isCompatible(member, fingerprints)).map(({ name }) => name)

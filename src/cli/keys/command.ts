@@ -14,7 +14,7 @@ import { type Survey, survey } from './survey.ts'
 const POLL_MS = 1000
 
 export const keys: Command = command({
-  what: 'Shows each member’s keys and the next safe step of a rotation. It compares their fingerprints with those of its own key file.',
+  what: 'Shows key fingerprints and the next safe step of a rotation. It compares each member’s keys with those of its own key file.',
   example: '10.0.0.1 --key-file rollcall.key --wait 2m',
   operands: SEEDS,
   table: {

@@ -22,7 +22,7 @@ export interface MemberKeys {
 export interface Survey {
   /** Sorted by name. Empty if no seed replied. */
   readonly members: readonly MemberKeys[]
-  /** Seeds that did not reply and are on no list. */
+  /** Seeds that did not reply. */
   readonly silentSeeds: readonly string[]
 }
 
@@ -35,10 +35,9 @@ export async function survey(seeds: readonly Seed[], options: ListOptions): Prom
   }
   // A process that announced its exit cannot return with old keys. Any other may only be paused or partitioned.
   const members = [...newest.values()].filter((claim) => claim.state !== 'left' || saysHung(claim)).map(memberKeys)
-  const listed = new Set(members.map(({ address }) => address))
   return {
     members: members.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
-    silentSeeds: replies.flatMap(({ silent }) => silent).filter((address) => !listed.has(address)),
+    silentSeeds: replies.flatMap(({ silent }) => silent),
   }
 }
 
