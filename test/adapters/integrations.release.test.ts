@@ -15,7 +15,7 @@ import { ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
 
 const PACKAGES = [
-  'prom-client@15.1.3', 'fastify@5.12.10', '@types/node@20.19.43',
+  'prom-client@15.1.3', 'fastify@5.12.10',
   '@opentelemetry/api@1.9.1', '@opentelemetry/sdk-metrics@2.12.2', '@opentelemetry/exporter-prometheus@0.223.3',
   '@nestjs/common@12.7.2', '@nestjs/core@12.7.0', '@nestjs/platform-express@12.6.3', 'reflect-metadata@0.2.2', 'rxjs@7.8.2',
 ]
@@ -28,6 +28,7 @@ const project = new Project()
 beforeAll(async () => {
   const { file } = await pack(project.folder)
   await output(project.folder, 'npm', 'install', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', file, ...PACKAGES)
+  project.link('@types/node')
   const blocks = blocksIn(read('src/docs/integrations.md'))
   expect(blocks).toHaveLength(RECIPES.length)
   RECIPES.forEach((name, index) => project.write(name, blocks[index].text))
