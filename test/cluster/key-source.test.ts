@@ -122,9 +122,10 @@ describe('A keys function', () => {
   it('announces nothing for an unchanged read, and still refuses a replay', async () => {
     const { sim, clusters: [cluster] } = await running(() => ({ keys: () => OLD }), 2)
     const { incarnation } = cluster.self
+    await sim.run(9000 - sim.now)
     let recorded: Uint8Array | undefined
     sim.on('packet', ({ to, bytes }) => void (to === 'm0' && (recorded ??= Uint8Array.from(bytes))))
-    await sim.run(15_000)
+    await sim.run(2000)
     sim.stranger().send('m0', recorded!)
     await sim.run(1000)
     expect(cluster.stats().received.dropped.replayed).toBe(1)
