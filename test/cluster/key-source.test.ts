@@ -124,7 +124,9 @@ describe('A keys function', () => {
     const { incarnation } = cluster.self
     await sim.run(9000 - sim.now)
     let recorded: Uint8Array | undefined
-    sim.on('packet', ({ to, bytes }) => void (to === 'm0' && (recorded ??= Uint8Array.from(bytes))))
+    sim.on('packet', ({ to, bytes }) => {
+      if (to === 'm0') recorded ??= Uint8Array.from(bytes)
+    })
     await sim.run(2000)
     sim.stranger().send('m0', recorded!)
     await sim.run(1000)
