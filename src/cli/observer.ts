@@ -20,7 +20,7 @@ export const ARGUMENTS: {
 } & { readonly patience: Argument & { readonly form: string; readonly read: (text: string) => number }; readonly json: { readonly what: string } } = {
   cluster: { form: '<text>', what: 'the cluster name, if the members set the `cluster` option', example: 'prod' },
   discover: { form: 'machine|lan', what: 'finds members by multicast instead of seeds', example: 'machine' },
-  'key-file': { form: '<file>', what: 'a file of keys in base64 or hex, one per line: the first encrypts, all decrypt; default: the environment variable ROLLCALL_KEY', example: 'rollcall.key' },
+  'key-file': { form: '<file>', what: 'keys in base64 or hex, one per line, the active one first; default: the environment variable ROLLCALL_KEY', example: 'rollcall.key' },
   patience: { form: '<time>', what: 'how long to wait for a reply; default: 5s', example: '10s', read: time },
   json: { what: 'prints JSON instead of text' },
 }
