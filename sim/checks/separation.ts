@@ -2,7 +2,7 @@
  * Two services that no seed connects stay two, although their members use the same options, and a process of the one may get the
  * address that a dead member of the other had.
  *
- * Hosts belong together as soon as a seed of the one has led to the other, directly or over others.
+ * Hosts belong together as soon as a seed of the one has led to the other, directly or over others, or if both discover one cluster on the LAN.
  */
 import type { CheckedWorld, Checker } from './checker.ts'
 
@@ -18,7 +18,14 @@ export function separationChecker(): Checker {
   }
   /** Seeds are names and addresses, and lead elsewhere from time to time, so they are followed anew. */
   const followSeeds = (world: CheckedWorld): void => {
+    /** Key: cluster name. Value: the first host that looks for it by multicast. */
+    const discoverers = new Map<string, string>()
     for (const life of world.lives) {
+      if (life.discover === 'lan') {
+        const first = discoverers.get(life.clusterText) ?? life.host
+        discoverers.set(life.clusterText, first)
+        parents.set(rootOf(first), rootOf(life.host))
+      }
       for (const seed of life.seeds) {
         for (const host of [...world.hostsAt(life, seed), ...world.hostsBehind(seed)]) parents.set(rootOf(host), rootOf(life.host))
       }

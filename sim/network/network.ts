@@ -15,6 +15,7 @@ import { MachineClock } from '../machine/clock.ts'
 import { Machine, MOST_HOSTS, StrangerMachine } from '../machine/machine.ts'
 import { TCP_PORTS } from '../machine/tcp.ts'
 import { Barriers } from './barriers.ts'
+import { MulticastGroups } from './groups.ts'
 import { dnsName } from './host-names.ts'
 import { type LinkOptions, Links, type Passage } from './links.ts'
 import { type HostAddress, type Route, Routes, type SendFailure } from './routes.ts'
@@ -47,6 +48,7 @@ export const NOBODY = -1
 const STRANGER_MS = 0.1
 
 export class Network {
+  readonly groups: MulticastGroups = new MulticastGroups()
   readonly #scheduler: Scheduler
   readonly #trace: Trace
   readonly #links: Links

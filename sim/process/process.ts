@@ -11,7 +11,8 @@ import { Chain, type Link } from '../../src/protocol/gossip/queue.ts'
 import type { Random, Randomness, RandomPurpose } from '../../src/protocol/tools/random.ts'
 import { type Address, addressText, type Message } from '../../src/protocol/types.ts'
 import {
-  type BindOptions, type ClusterWatch, CONNECTED_SENDS_LIMIT, type Surroundings, type Timer, type Transport, type TransportHandlers,
+  type BindOptions, type ClusterWatch, CONNECTED_SENDS_LIMIT, type Multicast, type MulticastHandlers, type MulticastOptions,
+  type Surroundings, type Timer, type Transport, type TransportHandlers,
 } from '../../src/surroundings.ts'
 import type { ServiceHandlers, ThreadSetup } from '../../src/thread/link.ts'
 import type { Checkers } from '../checks/checkers.ts'
@@ -25,6 +26,7 @@ import type { Network } from '../network/network.ts'
 import { Disk } from '../machine/disk.ts'
 import { type Machine, type PortListener } from '../machine/machine.ts'
 import { MessageMoments } from './message-moments.ts'
+import { VirtualMulticast } from './multicast.ts'
 import { type SocketQueue, Standstill } from './standstill.ts'
 import { ThreadLink } from './thread-link.ts'
 import { TcpStack, type TcpUser } from '../machine/tcp.ts'
@@ -75,7 +77,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
   readonly #sockets: VirtualSocket[] = []
   /** Called when it exits. Bound: one for the cluster of the process. */
   readonly #lasts = new Set<() => void>()
-  /** Called when it ends, in order. Bound: one for the service of the process. */
+  /** Called when it ends, in order. Bound: one for the service of the process, and one for each cluster with `discover`. */
   readonly #endHandlers: (() => void)[] = []
   #ended = false
   #holds = 0
@@ -224,6 +226,13 @@ export class VirtualProcess implements Surroundings, TcpUser {
     const socket = new VirtualSocket(this, host, port, handlers)
     this.#sockets.push(socket)
     return socket
+  }
+
+  multicast(options: MulticastOptions, handlers: MulticastHandlers): Multicast {
+    const multicast = new VirtualMulticast(this, options, handlers)
+    if (this.#ended) multicast.close()
+    else this.whenEnded(() => multicast.close())
+    return multicast
   }
 
   resolve(host: string): Promise<readonly string[]> {

@@ -33,6 +33,9 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
       call = runnerHere(service)
       return sharedTransport(await process.bind(options, sharedHandlers(handlers, call)), call)
     },
+    multicast: (options, handlers) => {
+      return process.multicast(options, { ...handlers, datagram: (from, bytes) => call(() => handlers.datagram(from, bytes)) })
+    },
     startThread: (setup, handlers) => {
       call = runnerHere(service)
       return process.startThread(setup, { ...handlers, receive: (batch) => call(() => handlers.receive(batch)) })

@@ -86,6 +86,7 @@ export class HostMember<M> implements HostView {
    * itself that it is one too many.
    */
   enter(circles: Map<string, Circle>): void {
+    if (this.options.discover === 'machine') return
     const { cluster, tag, observes } = this
     const { process } = this.#owner
     const { names, claims } = circles.get(tag) ?? { names: new Set<string>(), claims: [] }

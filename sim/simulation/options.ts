@@ -2,7 +2,7 @@
 import {
   arrayOf, callable, type Check, type Field, flag, number, objectOf, optional, printed, problem, required, single,
 } from '../../src/checks.ts'
-import { type ClusterOptions, normalizeOptions } from '../../src/cluster/options.ts'
+import { type ClusterOptions, normalizeOptions, type OptionsWithKeySource } from '../../src/cluster/options.ts'
 import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
 import { seedList } from '../../src/input/address.ts'
 import { lengthProblem, newName } from './arguments.ts'
@@ -25,8 +25,8 @@ export interface MemberChoices<M> {
    * have to find them, as always. Default: false.
    */
   readonly warm?: boolean | undefined
-  /** A function from the name of a host to the options of its member, on top of the defaults: its name, the default port, and the first three members as seeds. */
-  readonly options?: ((name: string) => Partial<ClusterOptions<M>>) | undefined
+  /** A function from the name of a host to the options of its member, on top of the defaults: its name, the default port, and the first three members as seeds unless it has `discover`. */
+  readonly options?: ((name: string) => Partial<OptionsWithKeySource<M>>) | undefined
   /** How the clocks of a host differ from virtual time. Default: not at all. */
   readonly clocks?: ((name: string) => ClockOptions | undefined) | undefined
 }
@@ -121,7 +121,10 @@ export function memberOptions<M>(
   given: MemberChoices<M>['options'],
 ): ClusterOptions<M> {
   const seeds = names.slice(0, SEEDS).flatMap((seed, number) => (seed === name ? [] : [dnsName(seed, number)]))
-  const options = { name, port: DEFAULT_PORT, seeds, ...given?.(name) }
+  const chosen = given?.(name)
+  // Default seeds would hide whether discovery works.
+  const discovers = (normalizeOptions({ discover: chosen?.discover }) as ClusterOptions).discover !== undefined
+  const options = { name, port: DEFAULT_PORT, seeds: discovers ? [] : seeds, ...chosen }
   if (Array.isArray(options.seeds)) options.seeds = options.seeds.map((seed: string) => aliasSeed(seed, names))
   // If M requires metadata, it can only come from `given`: a user whose members have such metadata must give it there.
   return normalizeOptions(options) as ClusterOptions<M>

@@ -5,6 +5,7 @@ import type { Random } from '../protocol/tools/random.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 import type { Threads } from '../thread/link.ts'
 import { canonicalIp, isLinkLocal } from './ip.ts'
+import { joinGroup } from './multicast.ts'
 import { atExit, onSignal } from './process-end.ts'
 import { lookUpName } from './resolver.ts'
 import { bindSocket } from './socket.ts'
@@ -30,6 +31,7 @@ export function realSurroundings(): Surroundings & Threads {
     atExit,
     onSignal,
     startThread,
+    multicast: joinGroup,
     handedOver() {
       // Here promises settle and time passes without help.
     },

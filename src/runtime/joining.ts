@@ -1,11 +1,13 @@
 /** Finding the cluster: contacts the seeds for as long as the member runs, and decides when `start()` stops waiting. */
 import { seedlessObserverWarning } from '../deprecated.ts'
 import { RollcallError } from '../errors.ts'
-import type { Address } from '../protocol/types.ts'
+import { type Address, sameAddress } from '../protocol/types.ts'
 import { CONNECTED_SENDS_LIMIT, type Surroundings, type Timer } from '../surroundings.ts'
 import type { KeyRing } from '../wire/key-ring.ts'
+import { Discovery } from './discovery/discovery.ts'
 import type { Endpoint } from './endpoint.ts'
 import type { RuntimeEvent, RuntimeOptions, SeedsReply } from './port.ts'
+import type { SeedSource } from './seed-source.ts'
 import { aloneWarning, SeedLookUps, sharedText, SilentSeeds } from './seeds.ts'
 import type { Warnings } from './warnings.ts'
 
@@ -36,16 +38,21 @@ interface Wait {
 export class Joining {
   readonly #parts: JoiningParts
   readonly #seeds: SeedLookUps
+  /** Bound: one for each option that supplies seeds. */
+  readonly #sources: SeedSource[] = []
+  readonly #hasConfiguredSeeds: boolean
   readonly #hasSeeds: boolean
+  #discovery: Discovery | undefined
   #endpoint: Endpoint | undefined
   #wait: Wait | undefined
   #onSeeds: ((reply: SeedsReply) => void) | undefined
 
   constructor(parts: JoiningParts) {
-    const { seeds } = parts.options
+    const { seeds, discover } = parts.options
     const source = seeds === 'dynamic' ? () => this.#requestSeeds() : seeds
     this.#parts = parts
-    this.#hasSeeds = seeds === 'dynamic' || seeds.length > 0
+    this.#hasConfiguredSeeds = seeds === 'dynamic' || seeds.length > 0
+    this.#hasSeeds = this.#hasConfiguredSeeds || discover !== undefined
     this.#seeds = new SeedLookUps(parts.surroundings, source, () => this.#contactSeeds(), parts.lifetime)
   }
 
@@ -54,6 +61,7 @@ export class Joining {
     if (!this.#hasSeeds) return true
     const engine = this.#endpoint?.engine
     if (engine === undefined) return false
+    if (this.#isOwnSeed && engine.joined && !engine.hasPeers) return true
     return (engine.isAlone && !this.#parts.options.observe) || (engine.isReached && engine.hasPeers)
   }
 
@@ -77,6 +85,7 @@ export class Joining {
     const { engine, driver } = (this.#endpoint = endpoint)
     const hasSeeds = this.#hasSeeds
     if (options.observe && !hasSeeds) warnings.warn({ kind: 'no-seed' }, seedlessObserverWarning)
+    this.#startDiscovery(endpoint)
     const known = surroundings.acquaint?.(engine.self)
     if (known === undefined) driver.input((_, now) => engine.start(now, { hasSeeds }))
     else surroundings.timer(0, () => driver.input((_, now) => engine.startAmong(known, now, { hasSeeds })), { unref: options.unref })
@@ -90,7 +99,8 @@ export class Joining {
   }
 
   onAlone(): void {
-    this.#parts.warnings.warn({ kind: 'seeds' }, () => aloneWarning(this.#seeds.texts))
+    if (this.#discovery !== undefined) this.#discovery.onAlone()
+    else if (this.#hasConfiguredSeeds) this.#parts.warnings.warn({ kind: 'seeds' }, () => aloneWarning(this.#seeds.texts))
   }
 
   onSeeds(reply: SeedsReply): void {
@@ -99,11 +109,49 @@ export class Joining {
 
   lookUpSeeds(): void {
     this.#seeds.lookUpAll()
+    for (const source of this.#sources) source.lookUp?.()
+    if (this.#sources.length > 0) this.#contactSeeds()
   }
 
   /** Records why an address is silent, in case it is a seed and the join fails. */
   note(address: Address, finding: string): void {
     if (this.#wait !== undefined && this.#seeds.has(address)) this.#wait.silentSeeds.note(address, finding)
+  }
+
+  #startDiscovery(endpoint: Endpoint): void {
+    const scope = this.#parts.options.discover
+    if (scope === undefined || this.#parts.lifetime.aborted) return
+    this.#discovery = new Discovery({ ...this.#parts, scope, endpoint, onChange: () => this.#contactSeeds() })
+    this.#sources.push(this.#discovery)
+  }
+
+  /**
+   * Without configured seeds a member is its own, so it founds the cluster if its sources yield nobody else. Discovery must
+   * have worked for that to mean anything, and `required` asks it for an existing cluster.
+   */
+  get #isOwnSeed(): boolean {
+    if (this.#hasConfiguredSeeds || this.#parts.options.observe) return false
+    return this.#discovery === undefined || (this.#discovery.isAvailable && this.#wait?.required !== true)
+  }
+
+  /** The addresses of the configured seeds and of all other sources. */
+  #addresses(endpoint: Endpoint, freshOnly: boolean = false): readonly Address[] {
+    const addresses = [...this.#seeds.addresses(endpoint.transport.bound, freshOnly)]
+    const supplied = this.#sources.flatMap((source) => source.addresses())
+    if (this.#isOwnSeed) supplied.push(this.#localAddress(endpoint))
+    for (const address of supplied) if (!addresses.some((other) => sameAddress(other, address))) addresses.push(address)
+    return addresses
+  }
+
+  /** Where this member reaches itself. Behind NAT that is not the advertised address. */
+  #localAddress({ engine, transport: { bound } }: Endpoint): Address {
+    if (bound.host !== '0.0.0.0' && bound.host !== '::') return bound
+    const { host } = engine.self.address
+    return { host: this.#parts.surroundings.owns(host) ? host : '127.0.0.1', port: bound.port }
+  }
+
+  #isComplete(bound: Address): boolean {
+    return this.#seeds.complete(bound) && this.#sources.every((source) => source.isComplete)
   }
 
   #requestSeeds(): Promise<readonly string[]> {
@@ -124,7 +172,11 @@ export class Joining {
       }
       // An address from the last round may belong to another service by now. A member with peers can wait for fresh ones.
       const freshOnly = engine.joined && engine.hasPeers
-      engine.greet(this.#seeds.addresses(bound, freshOnly), this.#seeds.complete(bound), now)
+      const addresses = this.#addresses(endpoint, freshOnly)
+      const isComplete = this.#isComplete(bound)
+      engine.greet(addresses, isComplete, now)
+      const hasNobodyToAsk = isComplete && addresses.length === 0 && this.#discovery?.isAvailable === false
+      if (hasNobodyToAsk && this.#wait?.required === false) this.#continueWithoutSeed()
     })
   }
 
@@ -139,13 +191,13 @@ export class Joining {
    */
   #checkPorts({ silentSeeds, required }: Wait, endpoint: Endpoint): void {
     const { engine, driver, transport: { bound } } = endpoint
-    const others = this.#seeds.addresses(bound).filter((address) => engine.seedOutcome(address) !== 'this member itself')
+    const others = this.#addresses(endpoint).filter((address) => engine.seedOutcome(address) !== 'this member itself')
     const isAnswered = others.some((address) => engine.seedOutcome(address) !== 'no answer')
     const leastRefusedFirst = others.toSorted((one, other) => silentSeeds.refusals(one) - silentSeeds.refusals(other))
     for (const address of leastRefusedFirst.slice(0, isAnswered ? 0 : CONNECTED_SENDS_LIMIT)) {
       driver.checkPort(address, () => {
         silentSeeds.refused(address)
-        if (required || !this.#seeds.complete(bound)) return
+        if (required || !this.#isComplete(bound)) return
         if (others.every((other) => silentSeeds.isVacant(other, engine.seedOutcome(other)))) this.#continueWithoutSeed()
       })
     }
@@ -185,7 +237,9 @@ export class Joining {
       return this.#wait?.silentSeeds.outcome(address, reported) ?? reported
     }
     const { options, ring } = this.#parts
-    const report = this.#seeds.report(outcome, endpoint?.transport.bound, sharedText(options.cluster, ring.fingerprints))
+    const shared = sharedText(options.cluster, ring.fingerprints)
+    const configured = this.#hasConfiguredSeeds ? this.#seeds.report(outcome, endpoint?.transport.bound, shared) : []
+    const report = [...configured, ...this.#sources.flatMap((source) => source.report(outcome))]
     return new RollcallError('ROLLCALL_NO_SEED', `${problem}:\n  ${report.join('\n  ')}`)
   }
 
