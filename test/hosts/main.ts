@@ -3,32 +3,12 @@
  * <words>...` those whose names contain all these words. Exits with 0 if each comes out as in the simulator, and where it cannot run,
  * which it then says.
  */
-import { execFileSync } from 'node:child_process'
+import { obstacle, removeOnSignal } from './namespaces.ts'
 import { playReally } from './real.ts'
 import { type HostsScenario, SCENARIOS } from './scenarios.ts'
 
 /** How many are played at a time: more would make each other late. */
 const AT_A_TIME = 3
-
-/** Why there can be no such hosts here; undefined if there can. */
-function obstacle(): string | undefined {
-  if (process.platform !== 'linux') return 'it needs the network namespaces of Linux'
-  if (process.getuid?.() !== 0) return 'only root may make network namespaces'
-  const name = `rollcall-${process.pid}-try`
-  try {
-    execFileSync('ip', ['netns', 'add', name], { stdio: 'pipe' })
-  } catch (error) {
-    return `no network namespace can be made here (${String(error).split('\n')[0]})`
-  }
-  try {
-    execFileSync('ip', ['netns', 'exec', name, 'nft', 'add', 'table', 'inet', 'try'], { stdio: 'pipe' })
-    return undefined
-  } catch (error) {
-    return `no packets can be filtered here (${String(error).split('\n')[0]})`
-  } finally {
-    execFileSync('ip', ['netns', 'del', name])
-  }
-}
 
 /** Plays one, and says how it came out. Returns whether that is as in the simulator. */
 async function play(scenario: HostsScenario, number: number): Promise<boolean> {
@@ -39,18 +19,11 @@ async function play(scenario: HostsScenario, number: number): Promise<boolean> {
   return wrong === undefined
 }
 
-/** Removes what an interrupted run leaves. The members end by themselves, as their parent is gone. */
-function cleanUp(): void {
-  const spaces = execFileSync('ip', ['netns', 'list'], { encoding: 'utf8' }).split('\n').map((line) => line.split(' ', 1)[0] ?? '')
-  for (const space of spaces) if (space.startsWith(`rollcall-${process.pid}-`)) execFileSync('ip', ['netns', 'del', space])
-  process.exit(1)
-}
-
 const words = process.argv.slice(2)
 const chosen = SCENARIOS.filter(({ name, isLong }) => (words.length === 0 ? isLong !== true : words[0] === 'all' || words.every((word) => name.includes(word))))
 const reason = obstacle()
 if (reason === undefined) {
-  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, cleanUp)
+  removeOnSignal()
   const results: boolean[] = []
   const waiting = [...chosen.entries()]
   const playNext = async (): Promise<void> => {

@@ -9,19 +9,18 @@
  *      eth1 ─────── bridge storage
  * ```
  */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { isIPv6 } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { fileURLToPath } from 'node:url'
 import type { HostAddress, LinkOptions } from '../../sim/index.ts'
 import type { Report } from './member.ts'
+import { Namespaces } from './namespaces.ts'
 import { type HostsScenario, hostsOf, optionsOf } from './scenarios.ts'
 import type { Stage } from './stage.ts'
 
 /** The bridge that all hosts share, and the network of addresses given as text. */
 const SHARED = 'shared'
 
-const SWITCH = 'switch'
 const RELAY = 'relay'
 const RELAY_ADDRESS = '10.0.1.250'
 const RELAY_FIRST_PORT = 8000
@@ -39,7 +38,7 @@ interface RealHost {
 
 /** Plays a scenario on real hosts. Rejects with what is wrong. */
 export async function playReally(scenario: HostsScenario, number: number): Promise<void> {
-  const stage = new RealStage(scenario, `rollcall-${process.pid}-${number}`)
+  const stage = new RealStage(scenario, number)
   try {
     await stage.open()
     await scenario.story(stage, hostsOf(scenario))
@@ -50,19 +49,16 @@ export async function playReally(scenario: HostsScenario, number: number): Promi
 
 class RealStage implements Stage {
   readonly #scenario: HostsScenario
-  readonly #prefix: string
   /** Key: name. */
   readonly #hosts: ReadonlyMap<string, RealHost>
-  /** Bound: the hosts, their routers, the switch and the relay. */
-  readonly #spaces: string[] = []
+  readonly #spaces: Namespaces
   /** What the layout asked for, until there are hosts. */
   readonly #waiting: (() => void)[] = []
-  #relay: ChildProcess | undefined
   #isOpen = false
 
-  constructor(scenario: HostsScenario, prefix: string) {
+  constructor(scenario: HostsScenario, number: number) {
     this.#scenario = scenario
-    this.#prefix = prefix
+    this.#spaces = new Namespaces(number)
     this.#hosts = new Map(hostsOf(scenario).map((name, index): [string, RealHost] =>
       [name, { addresses: [`10.0.0.${1 + index}`], router: undefined, devices: new Map(), process: undefined, reports: [] }]))
   }
@@ -70,7 +66,6 @@ class RealStage implements Stage {
   /** Makes the hosts and starts their members. All at once, when all processes run: on a busy machine that takes a while. */
   async open(): Promise<void> {
     this.#scenario.layout?.(this)
-    this.#addSpace(SWITCH)
     for (const name of this.#hosts.keys()) this.#connect(name)
     this.#isOpen = true
     for (const then of this.#waiting) then()
@@ -79,12 +74,8 @@ class RealStage implements Stage {
     for (const process of processes) process.send('start')
   }
 
-  async close(): Promise<void> {
-    const children = [this.#relay, ...[...this.#hosts.values()].map((host) => host.process)]
-    for (const child of children) child?.kill('SIGKILL')
-    // A namespace lasts until the last process in it has ended.
-    await sleep(200)
-    for (const space of this.#spaces) execFileSync('ip', ['netns', 'del', this.#nameOf(space)])
+  close(): Promise<void> {
+    return this.#spaces.close()
   }
 
   addresses(name: string, addresses: readonly HostAddress[]): void {
@@ -99,7 +90,7 @@ class RealStage implements Stage {
     }
     this.#configure(name)
     this.#publishPorts(name)
-    for (const other of this.#hosts.keys()) this.#inside(other, 'ip neigh flush all')
+    for (const other of this.#hosts.keys()) this.#spaces.inside(other, 'ip neigh flush all')
   }
 
   translate(name: string, router?: string, ports: Readonly<Record<string, number>> = {}): void {
@@ -110,11 +101,11 @@ class RealStage implements Stage {
   disconnect(name: string, forMs: number): void {
     const { devices } = this.#host(name)
     for (const device of devices.values()) {
-      this.#inside(name, `ip addr flush dev ${device.name} && ip link set ${device.name} down`)
+      this.#spaces.inside(name, `ip addr flush dev ${device.name} && ip link set ${device.name} down`)
       device.set = []
     }
     setTimeout(() => {
-      for (const device of devices.values()) this.#inside(name, `ip link set ${device.name} up`)
+      for (const device of devices.values()) this.#spaces.inside(name, `ip link set ${device.name} up`)
       this.#configure(name)
     }, forMs)
   }
@@ -166,7 +157,7 @@ class RealStage implements Stage {
 
   #spawnMember(name: string): ChildProcess {
     const host = this.#host(name)
-    host.process = this.#spawn(name, 'member.js', [JSON.stringify(optionsOf(this.#scenario, name))])
+    host.process = this.#spaces.spawn(name, 'member.js', [JSON.stringify(optionsOf(this.#scenario, name))])
     const { process } = host
     process.on('message', (report) => {
       if (host.process === process) host.reports.push(report as Report)
@@ -174,19 +165,14 @@ class RealStage implements Stage {
     return process
   }
 
-  #spawn(space: string, script: string, words: readonly string[]): ChildProcess {
-    const program = fileURLToPath(new URL(script, import.meta.url))
-    return spawn('ip', ['netns', 'exec', this.#nameOf(space), process.execPath, program, ...words], { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
-  }
-
   /** Plugs a host into its networks, or into its router and that into the shared one. */
   #connect(name: string): void {
     const { addresses, router, devices } = this.#host(name)
-    this.#addSpace(name)
+    this.#spaces.add(name)
     for (const network of new Set(addresses.map(networkOf))) {
       const device = `eth${devices.size}`
       devices.set(network, { name: device, set: [] })
-      if (router === undefined || network !== SHARED) this.#plug(name, device, network)
+      if (router === undefined || network !== SHARED) this.#spaces.plug(name, device, network)
       else this.#addRouter(name, device, router)
     }
     this.#configure(name)
@@ -195,12 +181,12 @@ class RealStage implements Stage {
   #addRouter(name: string, device: string, { address }: NonNullable<RealHost['router']>): void {
     const space = `${name}-router`
     const inner = textOf(this.#host(name).addresses[0] ?? '')
-    this.#addSpace(space)
-    this.#plug(space, 'wan', SHARED)
-    this.#inside(space, `ip addr add ${address}/8 dev wan && sysctl -qw net.ipv4.ip_forward=1`)
-    this.#inside(name, `ip link add ${device} type veth peer name lan netns ${this.#nameOf(space)} && ip link set ${device} up`)
-    this.#inside(space, `ip addr add ${gatewayOf(inner)}/16 dev lan && ip link set lan up`)
-    this.#rules(space, [
+    this.#spaces.add(space)
+    this.#spaces.plug(space, 'wan', SHARED)
+    this.#spaces.inside(space, `ip addr add ${address}/8 dev wan && sysctl -qw net.ipv4.ip_forward=1`)
+    this.#spaces.inside(name, `ip link add ${device} type veth peer name lan netns ${this.#spaces.nameOf(space)} && ip link set ${device} up`)
+    this.#spaces.inside(space, `ip addr add ${gatewayOf(inner)}/16 dev lan && ip link set lan up`)
+    this.#spaces.rules(space, [
       'add table ip nat',
       'add chain ip nat pre { type nat hook prerouting priority -100; }',
       'add chain ip nat post { type nat hook postrouting priority 100; }',
@@ -214,7 +200,7 @@ class RealStage implements Stage {
     const { addresses, router } = this.#host(name)
     if (router === undefined) return
     const inner = textOf(addresses[0] ?? '')
-    this.#rules(`${name}-router`, [
+    this.#spaces.rules(`${name}-router`, [
       'flush chain ip nat pre',
       ...Object.entries(router.ports).map(([outer, port]) => `add rule ip nat pre iifname wan udp dport ${outer} dnat to ${inner}:${port}`),
     ])
@@ -228,23 +214,23 @@ class RealStage implements Stage {
       const length = (address: string): number => (isIPv6(address) ? 64 : network !== SHARED ? 24 : router === undefined ? 8 : 16)
       const added = wanted.filter((address) => !device.set.includes(address))
       const removed = device.set.filter((address) => !wanted.includes(address))
-      for (const address of added) this.#inside(name, `ip addr add ${address}/${length(address)} dev ${device.name}${isIPv6(address) ? ' nodad' : ''}`)
-      for (const address of removed) this.#inside(name, `ip addr del ${address}/${length(address)} dev ${device.name}`)
+      for (const address of added) this.#spaces.inside(name, `ip addr add ${address}/${length(address)} dev ${device.name}${isIPv6(address) ? ' nodad' : ''}`)
+      for (const address of removed) this.#spaces.inside(name, `ip addr del ${address}/${length(address)} dev ${device.name}`)
       device.set = wanted
-      if (router !== undefined && network === SHARED) this.#inside(name, `ip route replace default via ${gatewayOf(wanted[0] ?? '')}`)
+      if (router !== undefined && network === SHARED) this.#spaces.inside(name, `ip route replace default via ${gatewayOf(wanted[0] ?? '')}`)
     }
   }
 
   /** Sends what members send each other through a relay. */
   #delay([least, most]: readonly [number, number]): void {
     const addresses = [...this.#hosts.values()].map((host) => textOf(host.addresses[0] ?? ''))
-    this.#addSpace(RELAY)
-    this.#plug(RELAY, 'eth0', SHARED)
-    this.#inside(RELAY, `ip addr add ${RELAY_ADDRESS}/8 dev eth0`)
-    this.#relay = this.#spawn(RELAY, 'relay.js', [least, most, RELAY_FIRST_PORT, ...addresses].map(String))
+    this.#spaces.add(RELAY)
+    this.#spaces.plug(RELAY, 'eth0', SHARED)
+    this.#spaces.inside(RELAY, `ip addr add ${RELAY_ADDRESS}/8 dev eth0`)
+    this.#spaces.spawn(RELAY, 'relay.js', [least, most, RELAY_FIRST_PORT, ...addresses].map(String))
     const between = `udp sport ${MEMBER_PORT} udp dport ${MEMBER_PORT}`
     for (const name of this.#hosts.keys()) {
-      this.#rules(name, [
+      this.#spaces.rules(name, [
         'add table ip relay',
         'add chain ip relay out { type nat hook output priority -100; }',
         'add chain ip relay in { type nat hook input priority 100; }',
@@ -256,36 +242,9 @@ class RealStage implements Stage {
     }
   }
 
-  #addSpace(space: string): void {
-    execFileSync('ip', ['netns', 'add', this.#nameOf(space)])
-    this.#spaces.push(space)
-    // Otherwise the other addresses of a device go with the first.
-    this.#inside(space, 'ip link set lo up && sysctl -qw net.ipv4.conf.all.promote_secondaries=1')
-  }
-
-  /** Connects a new device of a host with the bridge of a network. */
-  #plug(space: string, device: string, network: string): void {
-    const port = `${space}-${device}`.slice(-15)
-    this.#inside(SWITCH, `ip link show ${network} >/dev/null 2>&1 || { ip link add ${network} type bridge && ip link set ${network} up; }`)
-    this.#inside(space, `ip link add ${device} type veth peer name ${port} netns ${this.#nameOf(SWITCH)} && ip link set ${device} up`)
-    this.#inside(SWITCH, `ip link set ${port} master ${network} && ip link set ${port} up`)
-  }
-
   /** Adds a rule about what arrives at a host. */
   #filter(name: string, rule: string): void {
-    this.#rules(name, ['add table inet faults', 'add chain inet faults in { type filter hook input priority 0; }', `add rule inet faults in ${rule}`])
-  }
-
-  #rules(space: string, lines: readonly string[]): void {
-    execFileSync('ip', ['netns', 'exec', this.#nameOf(space), 'nft', '-f', '-'], { input: `${lines.join('\n')}\n` })
-  }
-
-  #inside(space: string, command: string): void {
-    execFileSync('ip', ['netns', 'exec', this.#nameOf(space), 'sh', '-c', command])
-  }
-
-  #nameOf(space: string): string {
-    return `${this.#prefix}-${space}`
+    this.#spaces.rules(name, ['add table inet faults', 'add chain inet faults in { type filter hook input priority 0; }', `add rule inet faults in ${rule}`])
   }
 }
 
