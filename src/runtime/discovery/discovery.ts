@@ -12,7 +12,7 @@ import { foreignWarning, isForeign, type Warnings } from '../warnings.ts'
 import { Exchange } from './exchange.ts'
 
 /** Node has no event for a new interface. */
-const INTERFACE_POLL_MS = 1000
+const INTERFACE_POLL_MS = 500
 
 /** In request timeouts. A candidate must outlast the ten between the seed rounds of a member without peers. */
 const RETENTION = 12
