@@ -300,6 +300,11 @@ export class Engine {
     this.#settleAlone(now)
   }
 
+  /** An unlisted member may lead to another group, so lists are compared without waiting for gossip to settle. */
+  expectMerge(now: Instant): void {
+    this.#parts.greetings.repairEagerly(now)
+  }
+
   /** What came of greeting a seed, as text for people. */
   seedOutcome(address: Address): string {
     return this.#parts.greetings.outcome(address)

@@ -68,6 +68,14 @@ describe('discover', () => {
     await converge(sim, 32_000)
   })
 
+  it('merges at once when the network comes up long after the start', async () => {
+    await using sim = lan(3)
+    sim.disconnect('m0', 13_800)
+    await sim.run(13_800)
+    expect(sizes(sim)).toEqual([1, 2, 2])
+    await converge(sim, 1000)
+  })
+
   it('gets no default seeds, and works beside configured ones', async () => {
     await using sim = lan(3, (name) => (name === 'm2' ? { seeds: ['m1'] } : {}))
     let isBlocked = true

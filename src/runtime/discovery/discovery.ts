@@ -99,7 +99,7 @@ export class Discovery implements SeedSource {
   }
 
   #onDatagram(from: Address, bytes: Uint8Array): void {
-    const { endpoint: { engine, transport, allow }, warnings, ring, onChange } = this.#parts
+    const { endpoint: { engine, driver, transport, allow }, warnings, ring, onChange } = this.#parts
     // A socket that joined on loopback also receives from the LAN once any other process has joined there.
     if (transport.bound.host.startsWith('127.') && !from.host.startsWith('127.')) return
     if (isFrom(bytes, engine.self)) {
@@ -116,7 +116,9 @@ export class Discovery implements SeedSource {
     if (beacon.host !== from.host) return
     const hasNews = this.#exchange.receive(beacon, this.#now)
     this.#arm()
-    if (hasNews) onChange()
+    if (!hasNews) return
+    driver.input((_, now) => engine.expectMerge(now))
+    onChange()
   }
 
   #arm(): void {
