@@ -147,7 +147,7 @@ describe('The trace hash of a run', () => {
   })
 
   it('covers each stream that a process draws from', async () => {
-    await using sim = new Simulation({ seed: 4, members: 5, network: { loss: 0.2 }, service, options: () => ({ keys: KEYS }) })
+    await using sim = new Simulation({ seed: 4, members: 5, network: { loss: 0.2 }, service, options: () => ({ keys: KEYS, cluster: 'shop', discover: 'lan' }) })
     await sim.run(20_000)
     for (const name of sim.running) {
       sim.service(name).draw()
@@ -156,7 +156,7 @@ describe('The trace hash of a run', () => {
     await sim.run(100)
     const drawn = new Set(Array.from(sim.draws, ([stream]) => stream))
     const purposes = {
-      instance: true, nonce: true, cookie: true, seal: true, rotation: true, helpers: true, gossip: true, timing: true, messages: true,
+      instance: true, nonce: true, cookie: true, seal: true, rotation: true, helpers: true, gossip: true, timing: true, messages: true, discovery: true,
     } as const satisfies Record<RandomPurpose, true>
     const missing = sim.running.flatMap((name) => [...Object.keys(purposes).map((purpose) => `host ${name} 1 ${purpose}`), `service ${name} 1`])
       .filter((stream) => !drawn.has(stream))
