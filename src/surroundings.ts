@@ -88,6 +88,16 @@ export interface Multicast {
   close(): void
 }
 
+/** A small text file. Both calls reject with the system's error. */
+export interface StoredFile {
+  /** For messages. */
+  readonly path: string
+  /** Undefined if there is no such file. Reads at most `limitBytes`. */
+  read(limitBytes: number): Promise<string | undefined>
+  /** Atomic: after a crash at any point, the file has either its old or its new contents. */
+  replace(text: string): Promise<void>
+}
+
 export interface Timer {
   /** Safe to call twice, and after the timer has fired. */
   cancel(): void
@@ -114,6 +124,10 @@ export interface Surroundings {
    * that the answer is no longer needed.
    */
   resolve(host: string, signal?: AbortSignal): Promise<readonly string[]>
+  /** The addresses of the targets of a name's SRV records, each with its record's port. Rejects with the resolver's error. */
+  resolveSrv(name: string, signal?: AbortSignal): Promise<readonly Address[]>
+  /** `location` is a path or the text of a file URL. Throws if it cannot name a local file. */
+  storedFile(location: string): StoredFile
   /**
    * What to advertise for a socket bound to `host`, the likeliest first, never empty: `host` itself, or for a wildcard this machine's
    * addresses. While those cannot be read, the last known ones count; it throws the system's error only if there are none.

@@ -13,6 +13,7 @@ import type { ClusterWatch } from '../../src/surroundings.ts'
 import type { RingKey } from '../../src/wire/key-ring.ts'
 import type { Cause, CauseSource, Scheduler } from '../kernel/scheduler.ts'
 import type { MembershipKind } from '../kernel/trace.ts'
+import { srvTarget } from '../network/host-names.ts'
 import { isHigher, saysAlive, type Transition, type WatchedCluster, type WatchedEntry, type WatchedLife, type WatchedStats } from './checker.ts'
 import type { Hang } from './hangs.ts'
 
@@ -116,7 +117,10 @@ export class LifeRecorder implements WatchedLife, ClusterWatch {
   }
 
   get seeds(): readonly string[] {
-    return (this.#member.options.seeds ?? []).flatMap((text) => parseSeed(text)?.host ?? [])
+    return (this.#member.options.seeds ?? []).flatMap((text) => {
+      const seed = parseSeed(text)
+      return seed?.isSrv ? srvTarget(seed.host) : seed?.host ?? []
+    })
   }
 
   get discover(): string | undefined {

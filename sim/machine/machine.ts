@@ -74,6 +74,8 @@ export class Machine {
   tcp: TcpStack | undefined
   /** Undefined until something was done with it. */
   disk: Disk | undefined
+  /** The contents of each `seedsFile`, by location. They survive restarts and power cuts. Bound: the locations that its members use. */
+  seedsFiles: Map<string, string> | undefined
   /** The address of the router that it is behind; undefined if there is none. */
   router: string | undefined
   #moves = 0

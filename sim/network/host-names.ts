@@ -14,3 +14,8 @@ export function aliasSeed(seed: string, hosts: readonly string[]): string {
   const isValid = seedFault(seed) === undefined && splitList(seed)[0] === seed
   return isValid || !hosts.includes(seed) ? seed : dnsName(seed, hosts.indexOf(seed))
 }
+
+/** The host that an SRV name such as `_shop._udp.m0` leads to. */
+export function srvTarget(name: string): string {
+  return name.replace(/^_[^.]*\._[^.]*\./, '')
+}

@@ -10,9 +10,10 @@ import { isIP, isIPv6 } from 'node:net'
 import { Chain, type Link } from '../../src/protocol/gossip/queue.ts'
 import type { Random, Randomness, RandomPurpose } from '../../src/protocol/tools/random.ts'
 import { type Address, addressText, type Message } from '../../src/protocol/types.ts'
+import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
 import {
   type BindOptions, type ClusterWatch, CONNECTED_SENDS_LIMIT, type Multicast, type MulticastHandlers, type MulticastOptions,
-  type Surroundings, type Timer, type Transport, type TransportHandlers,
+  type StoredFile, type Surroundings, type Timer, type Transport, type TransportHandlers,
 } from '../../src/surroundings.ts'
 import type { ServiceHandlers, ThreadSetup } from '../../src/thread/link.ts'
 import type { Checkers } from '../checks/checkers.ts'
@@ -22,6 +23,7 @@ import type { Streams } from '../kernel/random.ts'
 import { type Scheduler, Task } from '../kernel/scheduler.ts'
 import type { Settling } from '../kernel/settle.ts'
 import type { Moment } from '../kernel/moments.ts'
+import { srvTarget } from '../network/host-names.ts'
 import type { Network } from '../network/network.ts'
 import { Disk } from '../machine/disk.ts'
 import { type Machine, type PortListener } from '../machine/machine.ts'
@@ -239,6 +241,11 @@ export class VirtualProcess implements Surroundings, TcpUser {
     return this.#answer(() => this.lookUp(host))
   }
 
+  /** Virtual DNS has one SRV record under `_service._protocol.HOST`: that host, at the default port. */
+  resolveSrv(name: string): Promise<readonly Address[]> {
+    return this.#answer(() => this.lookUp(srvTarget(name)).map((host) => ({ host, port: DEFAULT_PORT })))
+  }
+
   /**
    * Virtual DNS: the name of a host resolves to all its addresses, or to that of its router if the asker is not behind it too. A
    * machine without network gets no answer.
@@ -249,6 +256,15 @@ export class VirtualProcess implements Surroundings, TcpUser {
     const named = this.network.named(host)
     if (named === undefined) throw systemError('ENOTFOUND', 'getaddrinfo', host)
     return addressesFor(this.machine, named)
+  }
+
+  storedFile(path: string): StoredFile {
+    const files = (this.machine.seedsFiles ??= new Map<string, string>())
+    return {
+      path,
+      read: () => this.#answer(() => files.get(path)),
+      replace: (text) => this.#answer(() => void files.set(path, text)),
+    }
   }
 
   /** The TCP of its machine. */

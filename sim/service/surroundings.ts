@@ -41,6 +41,8 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
       return process.startThread(setup, { ...handlers, receive: (batch) => call(() => handlers.receive(batch)) })
     },
     resolve: (host) => process.resolve(host),
+    resolveSrv: (name) => process.resolveSrv(name),
+    storedFile: (location) => process.storedFile(location),
     advertisable: (host) => process.advertisable(host),
     owns: (host) => process.owns(host),
     hostName: () => process.hostName(),

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import type { Address, Incarnation, Instance, Life } from '../protocol/types.ts'
-import { parseSeed, type Seed, seedFault } from '../runtime/seeds.ts'
+import { parseSeed, resolveSeed, type Seed, seedFault } from '../runtime/seeds.ts'
 import { UsageError } from './command.ts'
 
 /** Of a name that stands for more, the first are a fair sample. */
@@ -15,10 +15,10 @@ export function seedOf(text: string): Seed {
   return parseSeed(text) as Seed
 }
 
-export async function addressesOf({ host, port }: Seed): Promise<readonly Address[] | string> {
+export async function addressesOf(seed: Seed): Promise<readonly Address[] | string> {
   try {
-    const hosts = await realSurroundings().resolve(host)
-    return hosts.length === 0 ? 'has no address' : hosts.slice(0, MOST_ADDRESSES).map((each) => ({ host: each, port }))
+    const addresses = await resolveSeed(realSurroundings(), seed)
+    return addresses.length === 0 ? 'has no address' : addresses.slice(0, MOST_ADDRESSES)
   } catch (cause) {
     return `DNS lookup failed (${reasonOf(cause)})`
   }

@@ -2,7 +2,8 @@
  * Name resolution that needs no thread and can be cancelled. `dns.Resolver` ignores the hosts file and the search domains, so both
  * are applied here, as hosts(5) and resolv.conf(5) describe them.
  */
-import { Resolver } from 'node:dns/promises'
+import type { SrvRecord } from 'node:dns'
+import dns from 'node:dns/promises'
 import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
 
@@ -15,7 +16,7 @@ const NEGATIVE_ANSWERS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA', 
 export class FallbackResolver {
   readonly #hosts = readTable(hostsPath())
   readonly #search = readSearchRules()
-  readonly #resolver = new Resolver({ timeout: QUERY_TIMEOUT_MS, tries: 1 })
+  readonly #resolver = new dns.Resolver({ timeout: QUERY_TIMEOUT_MS, tries: 1 })
 
   /** Undefined if the configuration is unreadable: without it, a name could resolve to the wrong host. */
   static open(): FallbackResolver | undefined {
@@ -28,7 +29,7 @@ export class FallbackResolver {
 
   /** The addresses found, if any. Never rejects. */
   async resolve(name: string): Promise<readonly string[]> {
-    const key = name.toLowerCase()
+    const key = name.toLowerCase().replace(/\.$/, '')
     const listed = this.#hosts.filter((row) => row.includes(key, 1)).map(([address = '']) => address).filter(isIP)
     if (listed.length > 0) return listed
     for (const candidate of candidates(name, this.#search)) {
@@ -39,6 +40,25 @@ export class FallbackResolver {
       if (addresses.length > 0 || isUnanswered) return addresses
     }
     return []
+  }
+
+  /** Rejects with the error of the last name tried. */
+  async resolveSrv(name: string): Promise<readonly SrvRecord[]> {
+    let failure: unknown
+    for (const candidate of candidates(name, this.#search)) {
+      try {
+        return await this.#resolver.resolveSrv(candidate)
+      } catch (cause) {
+        failure = cause
+        if (!NEGATIVE_ANSWERS.has((cause as NodeJS.ErrnoException).code)) break
+      }
+    }
+    throw failure
+  }
+
+  /** Honours `dns.setServers()`. The system's servers come second, as its configuration may have changed since the process started. */
+  preferProcessServers(): void {
+    this.#resolver.setServers([...new Set([...dns.getServers(), ...this.#resolver.getServers()])])
   }
 
   cancel(): void {

@@ -9,6 +9,8 @@ import { joinGroup } from './multicast.ts'
 import { atExit, onSignal } from './process-end.ts'
 import { lookUpName } from './resolver.ts'
 import { bindSocket } from './socket.ts'
+import { resolveSrv } from './srv.ts'
+import { storedFile } from './stored-file.ts'
 import { startThread } from './thread/start.ts'
 
 export function realSurroundings(): Surroundings & Threads {
@@ -22,6 +24,8 @@ export function realSurroundings(): Surroundings & Threads {
     randomness: () => random,
     bind: bindSocket,
     resolve: (host, signal) => resolveHost(host, (name) => lookUpName(name, signal)),
+    resolveSrv,
+    storedFile,
     advertisable: (host) => advertisableAddresses(host, interfaces),
     owns(host) {
       const present = readOr(interfaces, {})

@@ -193,6 +193,11 @@ export class Engine {
     return this.#parts.members.peers.length > 0
   }
 
+  /** The addresses of the other listed members. */
+  get peerAddresses(): readonly Address[] {
+    return this.#parts.members.peers.map(({ shown }) => (shown as Claim).address)
+  }
+
   get counters(): Counters {
     return this.#parts.counters
   }

@@ -7,6 +7,7 @@ import type { KeyRing } from '../wire/key-ring.ts'
 import { Discovery } from './discovery/discovery.ts'
 import type { Endpoint } from './endpoint.ts'
 import type { RuntimeEvent, RuntimeOptions, SeedsReply } from './port.ts'
+import { SavedPeers } from './saved-peers/saved-peers.ts'
 import type { SeedSource } from './seed-source.ts'
 import { aloneWarning, SeedLookUps, sharedText, SilentSeeds } from './seeds.ts'
 import type { Warnings } from './warnings.ts'
@@ -43,16 +44,19 @@ export class Joining {
   readonly #hasConfiguredSeeds: boolean
   readonly #hasSeeds: boolean
   #discovery: Discovery | undefined
+  #savedPeers: SavedPeers | undefined
+  /** Only saved peers stood between this member and founding the cluster, and none replied while `start()` waited. */
+  #isFounder = false
   #endpoint: Endpoint | undefined
   #wait: Wait | undefined
   #onSeeds: ((reply: SeedsReply) => void) | undefined
 
   constructor(parts: JoiningParts) {
-    const { seeds, discover } = parts.options
+    const { seeds, discover, seedsFile } = parts.options
     const source = seeds === 'dynamic' ? () => this.#requestSeeds() : seeds
     this.#parts = parts
     this.#hasConfiguredSeeds = seeds === 'dynamic' || seeds.length > 0
-    this.#hasSeeds = this.#hasConfiguredSeeds || discover !== undefined
+    this.#hasSeeds = this.#hasConfiguredSeeds || discover !== undefined || seedsFile !== undefined
     this.#seeds = new SeedLookUps(parts.surroundings, source, () => this.#contactSeeds(), parts.lifetime)
   }
 
@@ -61,13 +65,13 @@ export class Joining {
     if (!this.#hasSeeds) return true
     const engine = this.#endpoint?.engine
     if (engine === undefined) return false
-    if (this.#isOwnSeed && engine.joined && !engine.hasPeers) return true
+    if ((this.#isFounder || (this.#isOwnSeed && engine.joined)) && !engine.hasPeers) return true
     return (engine.isAlone && !this.#parts.options.observe) || (engine.isReached && engine.hasPeers)
   }
 
   beginWait(timeoutMs: number, required: boolean): void {
     const timeout = this.#after(timeoutMs, () => {
-      if (!required || this.joined) this.#continueWithoutSeed()
+      if (!required || this.joined || this.#awaitsOnlySavedPeers) this.#continueWithoutSeed()
       else this.#parts.fail(this.#notJoined(`no seed sent its member list within ${timeoutMs} ms`))
     })
     this.#wait = { required, timeout, silentSeeds: new SilentSeeds() }
@@ -85,7 +89,7 @@ export class Joining {
     const { engine, driver } = (this.#endpoint = endpoint)
     const hasSeeds = this.#hasSeeds
     if (options.observe && !hasSeeds) warnings.warn({ kind: 'no-seed' }, seedlessObserverWarning)
-    this.#startDiscovery(endpoint)
+    this.#startSources(endpoint)
     const known = surroundings.acquaint?.(engine.self)
     if (known === undefined) driver.input((_, now) => engine.start(now, { hasSeeds }))
     else surroundings.timer(0, () => driver.input((_, now) => engine.startAmong(known, now, { hasSeeds })), { unref: options.unref })
@@ -107,6 +111,16 @@ export class Joining {
     this.#onSeeds?.(reply)
   }
 
+  /** A peer has joined or changed. */
+  onPeer(): void {
+    this.#savedPeers?.onPeer()
+  }
+
+  /** Undefined unless something is still being saved. Never rejects. */
+  flush(): Promise<void> | undefined {
+    return this.#savedPeers?.flush()
+  }
+
   lookUpSeeds(): void {
     this.#seeds.lookUpAll()
     for (const source of this.#sources) source.lookUp?.()
@@ -115,14 +129,27 @@ export class Joining {
 
   /** Records why an address is silent, in case it is a seed and the join fails. */
   note(address: Address, finding: string): void {
-    if (this.#wait !== undefined && this.#seeds.has(address)) this.#wait.silentSeeds.note(address, finding)
+    if (this.#wait === undefined || this.#endpoint === undefined) return
+    const isSeed = this.#seeds.has(address) || this.#sources.some((source) => source.addresses().some((other) => sameAddress(other, address)))
+    if (isSeed) this.#wait.silentSeeds.note(address, finding)
   }
 
-  #startDiscovery(endpoint: Endpoint): void {
-    const scope = this.#parts.options.discover
-    if (scope === undefined || this.#parts.lifetime.aborted) return
-    this.#discovery = new Discovery({ ...this.#parts, scope, endpoint, onChange: () => this.#contactSeeds() })
-    this.#sources.push(this.#discovery)
+  #startSources(endpoint: Endpoint): void {
+    const { options: { discover: scope, seedsFile: location }, lifetime } = this.#parts
+    if (lifetime.aborted) return
+    const parts = { ...this.#parts, endpoint, onChange: () => this.#contactSeeds() }
+    if (scope !== undefined) this.#sources.push(this.#discovery = new Discovery({ ...parts, scope }))
+    if (location !== undefined) this.#sources.push(this.#savedPeers = new SavedPeers({ ...parts, location }))
+  }
+
+  /** Saved peers are only hints: their absence must not keep a member from founding a cluster that it would found without them. */
+  get #awaitsOnlySavedPeers(): boolean {
+    const endpoint = this.#endpoint
+    if (this.#savedPeers === undefined || endpoint === undefined || this.#parts.options.observe) return false
+    if (!this.#hasConfiguredSeeds) return this.#isOwnSeed && (this.#discovery?.addresses().length ?? 0) === 0
+    const { bound } = endpoint.transport
+    const configured = this.#seeds.addresses(bound)
+    return this.#seeds.complete(bound) && configured.length > 0 && configured.every((address) => endpoint.engine.seedOutcome(address) === 'this member itself')
   }
 
   /**
@@ -210,6 +237,7 @@ export class Joining {
     this.#wait.isOverdue = true
     if (this.#endpoint === undefined) return
     this.#endpoint.driver.input((engine, now) => engine.settleForNow(now))
+    this.#isFounder = this.#awaitsOnlySavedPeers
     // Peers may have found this member meanwhile, as they do when all its other seeds are gone.
     if (!this.joined) {
       const problem = 'no seed has sent its member list yet, and this member goes on trying'

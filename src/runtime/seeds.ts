@@ -1,5 +1,5 @@
 /**
- * Seeds: how they are written (`host`, `host:port`, an IPv6 address bare or in brackets), the look-up of their addresses, and what is
+ * Seeds: how they are written (`host`, `host:port`, an IPv6 address bare or in brackets, `srv:name`), the look-up of their addresses, and what is
  * reported about them.
  */
 import { hiddenAt } from '../characters.ts'
@@ -19,11 +19,16 @@ export interface Seed {
   /** A name or an IP address, without brackets. */
   readonly host: string
   readonly port: number
+  /** `host` is the name of SRV records, which supply the ports. */
+  readonly isSrv?: true
 }
 
 const BRACKETED = /^\[([0-9a-fA-F:.]+(?:%[\w.-]+)?)\](?::(\d{1,5}))?$/
 const PLAIN = /^([^\s,;:[\]/@?#]{1,253})(?::(\d{1,5}))?$/
 const ZONE = /%.*$/
+/** `srv:7390` is the host `srv` with a port. */
+const SRV_PREFIX = /^srv:(?!\d+$)/i
+const SRV_NAME = /^(?=.{1,253}$)[\w-]+(?:\.[\w-]+)*\.?$/
 
 /**
  * Undefined if the text is no seed: an empty host, a port outside 1 to 65535, two ports, a URL, characters that nobody sees.
@@ -32,6 +37,10 @@ const ZONE = /%.*$/
 export function parseSeed(text: string): Seed | undefined {
   if (hiddenAt(text) >= 0 || withoutKeys(text) !== text) return undefined
   if (isIpv6(text)) return { text, host: text, port: DEFAULT_PORT }
+  if (SRV_PREFIX.test(text)) {
+    const name = text.replace(SRV_PREFIX, '')
+    return SRV_NAME.test(name) ? { text, host: name, port: DEFAULT_PORT, isSrv: true } : undefined
+  }
   const [, host, digits] = BRACKETED.exec(text) ?? PLAIN.exec(text) ?? []
   if (host === undefined || (text.startsWith('[') && !isIpv6(host.replace(ZONE, '')))) return undefined
   const port = digits === undefined ? DEFAULT_PORT : Number(digits)
@@ -42,10 +51,17 @@ export function parseSeed(text: string): Seed | undefined {
 export function seedFault(value: unknown): string | undefined {
   const form = 'must be "host" or "host:port"'
   if (typeof value !== 'string') return form
+  if (SRV_PREFIX.test(value) && parseSeed(value) === undefined) return 'must be "srv:" and a DNS name without a port, such as "srv:_shop._udp.example.com"'
   if (/^(?!udp:)\w+:\/\//i.test(value)) return `${form}: members use UDP, so the only scheme allowed is udp://`
   const seed = parseSeed(value)
   if (seed === undefined) return form
   return value.startsWith('[') ? undefined : hostAmbiguity(seed.host)
+}
+
+/** The addresses that a seed stands for now. Rejects with the resolver's error. */
+export function resolveSeed(surroundings: Surroundings, { host, port, isSrv }: Seed, signal?: AbortSignal): Promise<readonly Address[]> {
+  if (isSrv) return surroundings.resolveSrv(host, signal)
+  return surroundings.resolve(host, signal).then((hosts) => hosts.map((each) => ({ host: each, port })))
 }
 
 /** `a:1:2` has only characters of an IPv6 address but is none; the URL parser knows the difference. */
@@ -59,7 +75,7 @@ function isIpv6(text: string): boolean {
  */
 export const SEED_ADDRESSES_LIMIT = 256
 
-/** Gives the seeds of each round anew: from a saved list, SRV records, a cloud's API. */
+/** Gives the seeds of each round anew: from a file or a cloud's API. */
 export type SeedSource = () => readonly string[] | Promise<readonly string[]>
 
 /** The most seeds that are taken from a function in one round. */
@@ -203,9 +219,9 @@ export class SeedLookUps {
   async #lookUp(lookUp: LookUp): Promise<void> {
     lookUp.pending = true
     try {
-      const hosts = await this.#surroundings.resolve(lookUp.seed.host, this.#signal)
-      lookUp.surplus = Math.max(0, hosts.length - SEED_ADDRESSES_LIMIT)
-      lookUp.addresses = hosts.slice(0, SEED_ADDRESSES_LIMIT).map((host) => ({ host, port: lookUp.seed.port }))
+      const addresses = await resolveSeed(this.#surroundings, lookUp.seed, this.#signal)
+      lookUp.surplus = Math.max(0, addresses.length - SEED_ADDRESSES_LIMIT)
+      lookUp.addresses = addresses.slice(0, SEED_ADDRESSES_LIMIT)
       lookUp.failure = undefined
     } catch (cause) {
       lookUp.addresses = undefined
@@ -315,7 +331,7 @@ function crowdedWarning({ text }: Seed, surplus: number): RollcallError {
 }
 
 /** An IPv4 socket cannot send to an IPv6 address. An IPv6 one can send to both, unless it is bound to one address. */
-function canSend(from: string, to: string): boolean {
+export function canSend(from: string, to: string): boolean {
   return from.includes(':') || !to.includes(':')
 }
 

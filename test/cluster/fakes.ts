@@ -3,7 +3,7 @@ import { Settling } from '../../sim/kernel/settle.ts'
 import { type Member, memberOf } from '../../src/cluster/member.ts'
 import type { Randomness } from '../../src/protocol/tools/random.ts'
 import type { Address } from '../../src/protocol/types.ts'
-import type { BindOptions, ClusterWatch, LeaveSignal, Surroundings, Timer, Transport, TransportHandlers } from '../../src/surroundings.ts'
+import type { BindOptions, ClusterWatch, LeaveSignal, StoredFile, Surroundings, Timer, Transport, TransportHandlers } from '../../src/surroundings.ts'
 import { claim, randomnessFrom } from '../protocol/support.ts'
 
 export class FakeTimer implements Timer {
@@ -91,6 +91,7 @@ export class FakeSurroundings implements Surroundings {
   /** What `resolve` does; an IP address stands for itself unless the test says otherwise. */
   ownHosts: readonly string[] = ['10.0.0.9']
   lookUp: (host: string) => Promise<readonly string[]> = (host) => Promise.resolve([host])
+  readonly files = new Map<string, string>()
   bindFailure: Error | undefined
   /** How long binding takes. */
   whenBound: Promise<void> = Promise.resolve()
@@ -119,6 +120,18 @@ export class FakeSurroundings implements Surroundings {
 
   resolve(host: string): Promise<readonly string[]> {
     return this.lookUp(host)
+  }
+
+  resolveSrv(name: string): Promise<readonly Address[]> {
+    return Promise.reject(new Error(`no SRV record for ${name}`))
+  }
+
+  storedFile(path: string): StoredFile {
+    return {
+      path,
+      read: () => Promise.resolve(this.files.get(path)),
+      replace: (text) => Promise.resolve(void this.files.set(path, text)),
+    }
   }
 
   advertisable(host: string): readonly string[] {

@@ -1,0 +1,74 @@
+/** A file that is replaced atomically, through a temporary file beside it. Several processes may share it. */
+import { randomBytes } from 'node:crypto'
+import { open, readdir, realpath, rename, rm, stat } from 'node:fs/promises'
+import { basename, dirname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import type { StoredFile } from '../surroundings.ts'
+
+const TEMPORARY_SUFFIX = /^\.[\da-f]{12}\.tmp$/
+
+/** A younger temporary file may belong to another process that is still writing. */
+const ABANDONED_AFTER_MS = 60_000
+
+export function storedFile(location: string): StoredFile {
+  // Resolved now, as the process may change its directory later.
+  const path = /^file:/i.test(location) ? fileURLToPath(location) : resolve(location)
+  let isSwept = false
+  return {
+    path,
+    read: (limitBytes) => read(path, limitBytes).catch(undefinedIfMissing),
+    async replace(text) {
+      // Renaming onto a symbolic link would replace the link.
+      const target = await realpath(path).catch(undefinedIfMissing) ?? path
+      await replace(target, text)
+      if (isSwept) return
+      isSwept = true
+      await removeAbandoned(target).catch(() => {})
+    },
+  }
+}
+
+async function read(path: string, limitBytes: number): Promise<string> {
+  // Opening a pipe would block a thread, and a device such as /dev/null must never be replaced.
+  if (!(await stat(path)).isFile()) throw new Error('not a regular file')
+  const file = await open(path)
+  try {
+    const { buffer, bytesRead } = await file.read(Buffer.alloc(limitBytes), 0, limitBytes, 0)
+    return buffer.toString('utf8', 0, bytesRead)
+  } finally {
+    await file.close()
+  }
+}
+
+async function replace(path: string, text: string): Promise<void> {
+  const temporary = `${path}.${randomBytes(6).toString('hex')}.tmp`
+  const file = await open(temporary, 'wx')
+  try {
+    try {
+      await file.writeFile(text)
+      // Otherwise a power cut could persist the rename without the contents.
+      await file.datasync()
+    } finally {
+      await file.close()
+    }
+    await rename(temporary, path)
+  } catch (cause) {
+    await rm(temporary, { force: true }).catch(() => {})
+    throw cause
+  }
+}
+
+/** Removes the temporary files of processes that were killed while they wrote. */
+async function removeAbandoned(path: string): Promise<void> {
+  const [folder, name] = [dirname(path), basename(path)]
+  for (const entry of await readdir(folder)) {
+    if (!entry.startsWith(name) || !TEMPORARY_SUFFIX.test(entry.slice(name.length))) continue
+    const temporary = join(folder, entry)
+    if (Date.now() - (await stat(temporary)).mtimeMs >= ABANDONED_AFTER_MS) await rm(temporary)
+  }
+}
+
+function undefinedIfMissing(cause: unknown): undefined {
+  if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause
+  return undefined
+}
