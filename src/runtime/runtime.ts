@@ -17,6 +17,7 @@ import { Joining } from './joining.ts'
 import { familyOf, isPublic, publicError } from './own-address.ts'
 import { type PlainError, startFailure, toPlain } from './plain-error.ts'
 import type { Command, Gone, Port, RuntimeEvent, RuntimeOptions } from './port.ts'
+import { profileWarning } from './profile-warning.ts'
 import { type RuntimeStats, TrafficCounters } from './traffic.ts'
 import { engineWarning, FOREIGN, foreignWarning, ipv6OnlyWarning, isForeign, removedWarning, sendWarning, Warnings } from './warnings.ts'
 
@@ -163,6 +164,10 @@ export class Runtime implements Port {
     switch (event.type) {
       case 'joined':
         return this.#joining.onJoined()
+      case 'join':
+      case 'update':
+        this.#joining.onPeer()
+        return this.#emit(event)
       case 'seek-seeds':
         return this.#joining.lookUpSeeds()
       case 'alone':
@@ -185,6 +190,8 @@ export class Runtime implements Port {
         const suggestsThread = !this.#options.thread && engine.hasJustStalled(this.#surroundings.now() as Instant)
         return this.#warnings.warn({ kind: event.type }, () => removedWarning(event.silentMs, suggestsThread))
       }
+      case 'slow-path':
+        return this.#warnings.warn({ kind: event.type }, () => profileWarning(event, this.#options.settings))
       case 'conflict':
         return this.#fail(new NameConflictError({ name: event.holder.name, address: addressText(event.holder.address) }))
       case 'departed':
@@ -247,6 +254,7 @@ export class Runtime implements Port {
     this.#joining.endWait()
     this.#emitLast(lastEvents)
     this.#emit({ type: 'ended', reason, spread })
-    void (this.#transport?.close() ?? Promise.resolve()).then(() => this.#emit({ type: 'closed' }))
+    const [closing, saving] = [this.#transport?.close() ?? Promise.resolve(), this.#joining.flush()]
+    void (saving?.then(() => closing) ?? closing).then(() => this.#emit({ type: 'closed' }))
   }
 }

@@ -27,6 +27,7 @@ import {
 import type { Relay, Relays } from './relays.ts'
 import { Ring } from './ring.ts'
 import { type RoundTrip, withSample } from './round-trip.ts'
+import { SlowPaths } from './slow-paths.ts'
 import { goneToAsk, leftToTell, type Rotation, witnessesOf } from './targets.ts'
 
 /** Questions a second about members that others declare failed: a false rumour about many must not become a flood. */
@@ -79,6 +80,7 @@ export class Detector {
   readonly #witnessing: TokenBucket
   readonly #requests: TokenBucket
   readonly #ring: Ring
+  readonly #slowPaths: SlowPaths
   /** When anybody last answered a question of this member, be it with a nack or a refusal. */
   #answeredAt: Instant
   /** When the first question was put that nobody has answered since, of those that failed. */
@@ -110,6 +112,7 @@ export class Detector {
   constructor(parts: DetectorParts, timing: Random, now: Instant) {
     this.#parts = parts
     this.#ring = new Ring(parts, now)
+    this.#slowPaths = new SlowPaths(parts.settings)
     this.#answeredAt = now
     this.#namesakeRestUntil = now
     this.#sameNamesakeRestUntil = now
@@ -305,13 +308,19 @@ export class Detector {
     if (entry?.shown?.instance === answerer.instance) {
       if (helper === undefined) onDirectAck(entry)
       else onNoDirectAck(entry, probe.address)
-      if (helper === undefined && probe.phase === 'direct' && !probe.isRepeat) entry.roundTrip = withSample(entry.roundTrip, now - probe.askedAt)
+      if (helper === undefined && !probe.isRepeat) this.#timeAck(entry, probe, now - probe.askedAt)
       this.#parts.memberRules.answered(entry)
       if (entry.verdict === 'suspect') this.#unrefuted.add(entry.name)
     }
     if (probe.requested) this.#parts.outbox.tell({ type: 'answered', name: probe.target })
     if (probe.cause === 'namesake') this.#namesakeAnswered(probe, now)
     return true
+  }
+
+  #timeAck(entry: Entry, { phase }: Probe, tookMs: number): void {
+    if (phase === 'direct') entry.roundTrip = withSample(entry.roundTrip, tookMs)
+    const roundTripMs = this.#slowPaths.onAck(entry.name, tookMs)
+    if (roundTripMs !== undefined) this.#parts.outbox.tell({ type: 'slow-path', peer: entry.name, roundTripMs })
   }
 
   /**
