@@ -188,7 +188,7 @@ function typesOf(entry: Entry): string {
 describe('What users import', () => {
   it('has these names at run time', () => {
     expect(Object.fromEntries(Object.entries(ENTRIES).map(([entry, { names }]) => [entry, Object.keys(names).sort()]))).toEqual({
-      'rollcall': ['Cluster', 'NameConflictError', 'RollcallError', 'bounds', 'oldestOf', 'ownersOf', 'prometheusText', 'suspectsLast'],
+      'rollcall': ['Cluster', 'NameConflictError', 'RollcallError', 'bounds', 'metricFamilies', 'oldestOf', 'ownersOf', 'prometheusText', 'suspectsLast'],
       'rollcall/sim': [
         'DatagramCodec', 'FAULT_KINDS', 'MOMENTS', 'PropertyError', 'Simulation', 'SimulationError', 'checkProperty', 'describeScenario', 'drawScenario', 'failsLike', 'parseScenario', 'play',
         'playTwice', 'replayCommand', 'scenarioFile', 'scenarioText', 'shrink',

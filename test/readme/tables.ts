@@ -106,7 +106,7 @@ function rounded(value: number): string {
 const TABLES: Readonly<Record<string, () => Rows>> = {
   checkers: () => Object.keys(CHECKERS).map((name) => [name]),
   options: () => [
-    ...options('BaseOptions', 'KeyOptions'),
+    ...options('BaseOptions', 'KeyOptions', 'DiscoveryOptions'),
     ...described('ClusterOptions').map(optionRow),
     ...partsOf('ProtocolOptions').filter(({ name }) => name === 'profile').map(optionRow),
   ],
