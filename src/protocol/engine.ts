@@ -32,6 +32,7 @@ import { Layers } from './layers.ts'
 import { Greetings, type GreetingParts } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
 import type { Findings, Occasion, Source } from './lists/session.ts'
+import { Healing } from './members/healing.ts'
 import { saysLiving } from './members/precedence.ts'
 import { MemberRules, type MemberRulesParts } from './members/rules.ts'
 import { Suspicions } from './members/suspicion.ts'
@@ -121,6 +122,7 @@ export class Engine {
       settings, codec, cookies, observes, accepts, watch, outbox, queue, members,
       counters: newCounters(),
       suspicions: new Suspicions(settings, members),
+      healing: new Healing(members, settings),
       health: new LocalHealth(settings.rules, watch),
       relays: new Relays(settings),
       reach: new Reach(settings),

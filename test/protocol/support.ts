@@ -8,6 +8,7 @@ import { Relays } from '../../src/protocol/detection/relays.ts'
 import { Rotation } from '../../src/protocol/detection/targets.ts'
 import { Gossip } from '../../src/protocol/gossip/gossip.ts'
 import { GossipQueue } from '../../src/protocol/gossip/queue.ts'
+import { Healing } from '../../src/protocol/members/healing.ts'
 import { saysLiving } from '../../src/protocol/members/precedence.ts'
 import { MemberRules } from '../../src/protocol/members/rules.ts'
 import { Suspicions } from '../../src/protocol/members/suspicion.ts'
@@ -199,6 +200,7 @@ export interface Tables {
   readonly members: MemberTable
   readonly rotation: Rotation<Entry>
   readonly suspicions: Suspicions
+  readonly healing: Healing
   readonly queue: GossipQueue
   readonly outbox: Outbox
   readonly counters: Counters
@@ -226,13 +228,14 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   const members = new MemberTable(self.name, now, (name) => queue.remove(name))
   const rotation = new Rotation<Entry>(seeded(1))
   const suspicions = new Suspicions(settings, members)
+  const healing = new Healing(members, settings)
   const health = new LocalHealth(settings.rules)
   const enough: string[] = []
   const toldEnough = (each: Update): void => void enough.push(each.claim.name)
   const queue = new GossipQueue({ codec: CODEC, lifetimeMs: settings.updateLifetimeMs, toldEnough })
   const outbox = new Outbox()
   const counters = newCounters()
-  const memberRules = new MemberRules({ settings, health, members, rotation, suspicions, queue, outbox, counters, observes, reach: new Reach(settings), newInstance: () => instance(0xfeed) }, self, now)
+  const memberRules = new MemberRules({ settings, health, members, rotation, suspicions, healing, queue, outbox, counters, observes, reach: new Reach(settings), newInstance: () => instance(0xfeed) }, self, now)
   const writer = new PacketWriter({ settings, codec: CODEC, members, queue, outbox, memberRules })
   const gossip = new Gossip({ settings, members, queue, writer, random: seeded(3) }, now)
   const sequences = new Sequences(seeded(2))
@@ -240,7 +243,7 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   queue.remove(self.name)
   outbox.takeEvents()
   return {
-    settings, health, relays: new Relays(settings), members, rotation, suspicions, queue, outbox, counters, memberRules, writer, gossip, sequences, enough,
+    settings, health, relays: new Relays(settings), members, rotation, suspicions, healing, queue, outbox, counters, memberRules, writer, gossip, sequences, enough,
     told: () => outbox.takeEvents().map(eventWords),
     sent: () => outbox.takeTransmits(),
     queued: () => readUpdates(queue.take(1200, Infinity, now)),

@@ -12,6 +12,7 @@ import type { Gossip } from '../gossip/gossip.ts'
 import { compareClaims, isOlder } from '../members/precedence.ts'
 import { onDirectAck, onNoDirectAck, onRetried } from '../members/reachability.ts'
 import type { MemberRules } from '../members/rules.ts'
+import type { Suspicions } from '../members/suspicion.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import { accusedOf, type PacketWriter } from '../packet-writer.ts'
@@ -55,6 +56,7 @@ export interface DetectorParts {
   readonly settings: Settings
   readonly members: MemberTable
   readonly memberRules: MemberRules
+  readonly suspicions: Suspicions
   readonly rotation: Rotation<Entry>
   readonly sequences: Sequences
   readonly writer: PacketWriter
@@ -570,11 +572,13 @@ export class Detector {
 
   /** Asks via helpers, and once more directly: where packets are lost at random, its own path is as good as a helper's. */
   #askHelpers(probe: Probe, now: Instant): void {
-    const { settings, members, writer, helperRandom, counters } = this.#parts
+    const { settings, members, suspicions, writer, helperRandom, counters } = this.#parts
     const { sequence, target, targetInstance, address } = probe
     this.#ping(probe, members.get(target), now)
     const mayHelp = (peer: Entry): boolean => peer.name !== target && peer.verdict === 'alive'
-    const helpers = [...sample(helperRandom, members.peers, settings.indirectProbes, mayHelp)]
+    // Its first accuser has used all helpers, and each witness adds other paths.
+    const isOneOfMany = suspicions.areMany && members.get(target)?.verdict === 'suspect'
+    const helpers = [...sample(helperRandom, members.peers, isOneOfMany ? Math.min(1, settings.indirectProbes) : settings.indirectProbes, mayHelp)]
     // Where only a few reach it, chance would find them now and then, and suspect it in between.
     const known = members.get(this.#reachedVia.get(target) ?? '')
     if (known !== undefined && mayHelp(known) && helpers.length > 0 && !helpers.includes(known)) helpers[0] = known
@@ -613,13 +617,14 @@ export class Detector {
    * witnesses. Gossiped to all, such accusations were most of what members heard in a partition.
    */
   #accuse(entry: Entry, refused: boolean, now: Instant, options?: { readonly isTold: boolean }): boolean {
-    const { memberRules, members, settings, gossip } = this.#parts
+    const { memberRules, members, suspicions, settings, gossip } = this.#parts
     const outcome = memberRules.suspect(entry, refused, now, options)
     if (outcome === 'confirmed') {
       const concerned = new Set([...entry.suspicion?.accusers ?? [], ...witnessesOf(members, entry.claim, settings.rules.witnesses)])
       for (const name of concerned) {
-        const to = name === members.self ? undefined : members.get(name)?.shown
-        if (to !== undefined) gossip.answer(to.address, entry.name)
+        const peer = members.get(name)
+        // In a partition half of them are on the other side, and each packet takes a token from gossip.
+        if (peer?.shown !== undefined && (peer.verdict === 'alive' || !suspicions.areMany)) gossip.answer(peer.shown.address, entry.name)
       }
     }
     return outcome === 'began'

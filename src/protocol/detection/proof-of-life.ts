@@ -12,8 +12,9 @@
  * A question costs the bytes that it has, and only packets that speak of that life, or that it sends, pay for it. So nobody can
  * make members send more than they were sent, wherever made-up lives are said to be.
  */
+import { areLostTogether } from '../members/healing.ts'
 import { compareClaims, saysLiving } from '../members/precedence.ts'
-import type { Entry, MemberTable } from '../members/table.ts'
+import { type Entry, MANY_CHANGES, type MemberTable } from '../members/table.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
@@ -38,8 +39,11 @@ const LONGER_BY = 1.5
 /** But it is no more than this many times `requestTimeoutMs`. */
 const PATIENCE = 10
 
-/** Probe intervals within which all that a partition hides are found failed, from the first to the last. */
-const LOST_TOGETHER_WITHIN = 30
+/** While many are failed, so many returning members are validated at once. Each can then vouch for the others (V6). */
+const FIRST_RETURNS = 2
+
+/** The others wait for that until a multiple of this share of `requestTimeoutMs`, which lets one wake-up serve many. */
+const DEFERRAL = 0.6
 
 /** What one packet pays for. */
 export interface Allowance {
@@ -138,7 +142,7 @@ export class ProofOfLife {
     if (held?.reachability.lostAt === undefined || teller.reachability.lostAt === undefined) return false
     const { verdict, claim, shown, returns, roundTrip } = held
     const isBack = state === 'alive' && verdict === 'gone' && claim.state === 'failed' && shown?.instance === instance && sameAddress(shown.address, address)
-    const isLostTogether = Math.abs(held.reachability.lostAt - teller.reachability.lostAt) <= LOST_TOGETHER_WITHIN * this.#parts.settings.probeIntervalMs
+    const isLostTogether = areLostTogether(held.reachability.lostAt, teller.reachability.lostAt, this.#parts.settings)
     return isBack && isLostTogether && (returns === 0 || roundTrip !== undefined)
   }
 
@@ -214,7 +218,16 @@ export class ProofOfLife {
     const price = writer.weigh(questionTo(update.claim, sequence, members.digest(now)))
     const until = later(now, settings.updateLifetimeMs)
     const waitMs = FIRST_WAIT * settings.requestTimeoutMs
-    return { key, update, terms, others: [], sequence, price, credit: 0, asked: 0, askedAt: now, askAt: now, waitMs, until }
+    return { key, update, terms, others: [], sequence, price, credit: 0, asked: 0, askedAt: now, askAt: this.#firstAskAt(update.claim, terms, now), waitMs, until }
+  }
+
+  /** When a partition heals, every member hears of every returning one, and validating them all would be quadratic. */
+  #firstAskAt({ name, instance }: Claim, { isItsWord }: Terms, now: Instant): Instant {
+    const { members, settings } = this.#parts
+    if (isItsWord || this.#unproven.size < FIRST_RETURNS || members.failed.size <= MANY_CHANGES) return now
+    if (members.failed.get(name)?.claim.instance !== instance) return now
+    const stepMs = DEFERRAL * settings.requestTimeoutMs
+    return Math.ceil(now / stepMs + 0.5) * stepMs as Instant
   }
 
   /** Asks if it is time and paid for. */

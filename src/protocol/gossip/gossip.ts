@@ -20,7 +20,7 @@ import type { GossipQueue } from './queue.ts'
 export const FRESH_WITHIN_MS = 5
 
 /**
- * Of packets that are not full and bring only what can wait (see `GossipQueue.add`), so large a part of `gossipPerSecond` leaves in the
+ * Of packets that are not full and bring only what can wait (see `Handling.isPatient`), so large a part of `gossipPerSecond` leaves in the
  * long run. While 200 members were in halves, most packets brought five updates or fewer.
  */
 export const UNFILLED_SHARE = 0.25

@@ -17,11 +17,22 @@ interface Item extends Link<Item> {
   sends: number
   readonly since: Instant
   readonly isPatient: boolean
+  readonly isRoutine: boolean
   /**
    * The next accusation of the same life, by another member. A linked list instead of a table for each name: a thousand members
    * that start at once would have a million tables.
    */
   beside: Item | undefined
+}
+
+/** How an update is gossiped. */
+export interface Handling {
+  /** It matters to the protocol alone, and can wait a moment for others to share a packet with. */
+  readonly isPatient?: boolean
+  /** It only raises an incarnation, which digests cover; see {@link GossipQueue.dropRoutine}. */
+  readonly isRoutine?: boolean
+  /** It counts as sent this often already, so it is sent less and yields to fresh updates. */
+  readonly skippedSends?: number
 }
 
 const NONE: readonly Item[] = Object.freeze([])
@@ -65,15 +76,14 @@ export class GossipQueue {
     return this.#size - this.#patient > BACKLOG
   }
 
-  /** Whether all that waits can wait for more: see {@link GossipQueue.add}. */
+  /** Whether all that waits can wait for more: see {@link Handling.isPatient}. */
   get isPatient(): boolean {
     return this.#patient === this.#size
   }
 
-  /** `isPatient`: the update matters to the protocol alone, and can wait a moment for others to share a packet with. */
-  add(update: Update, now: Instant, isPatient = false): void {
+  add(update: Update, now: Instant, { isPatient = false, isRoutine = false, skippedSends = 0 }: Handling = {}): void {
     const { name } = update.claim
-    const item: Item = { name, update, bytes: undefined, sends: 0, since: now, isPatient, beside: undefined, before: undefined, behind: undefined }
+    const item: Item = { name, update, bytes: undefined, sends: skippedSends, since: now, isPatient, isRoutine, beside: undefined, before: undefined, behind: undefined }
     for (const other of this.#allOf(name)) {
       if (standBesides(other.update, update)) {
         other.beside = item.beside
@@ -82,7 +92,12 @@ export class GossipQueue {
     }
     this.#items.set(name, item)
     this.#count(item, 1)
-    this.#level(0).add(item)
+    this.#level(skippedSends).add(item)
+  }
+
+  /** For when a random peer has the same list: most others then have these updates too, and anti-entropy reaches the rest. */
+  dropRoutine(): void {
+    for (const { name, isRoutine } of this.#items.values()) if (isRoutine) this.remove(name)
   }
 
   remove(name: string): void {
@@ -168,7 +183,8 @@ export class GossipQueue {
   }
 
   #level(sends: number): Chain<Item> {
-    return (this.#levels[sends] ??= new Chain())
+    while (this.#levels.length <= sends) this.#levels.push(new Chain())
+    return this.#levels[sends] as Chain<Item>
   }
 }
 

@@ -16,6 +16,7 @@
  */
 import type { Counters } from '../counters.ts'
 import type { GossipQueue } from '../gossip/queue.ts'
+import type { Healing } from '../members/healing.ts'
 import { type Entry, MANY_CHANGES, type MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
@@ -86,6 +87,9 @@ export const RETURN_MS = 10_000
  */
 export const BACKLOG_REPAIR_GAP_MS = 300
 
+/** Comparisons are this many times as frequent while a partition heals, since they replace most address validations then. */
+const HEALING_SPEEDUP = 3
+
 /** So many more follow when the backlog is over, for what gossip has missed. */
 const REPAIRS_AFTER_BACKLOG = 3
 
@@ -116,6 +120,7 @@ export interface GreetingParts {
   readonly settings: Settings
   readonly members: MemberTable
   readonly queue: GossipQueue
+  readonly healing: Healing
   readonly writer: PacketWriter
   readonly outbox: Outbox
   readonly counters: Counters
@@ -337,6 +342,7 @@ export class Greetings {
       greeting.records = message.digest.count
       greeting.sum = message.digest.sum
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
+      if (isMended && this.#backlog !== undefined) this.#parts.queue.dropRoutine()
       const wanted = !this.joined || (greeting.wanted && !isMended) || this.#repairIsDue(message.digest, now)
       if (wanted && this.#session === undefined) this.#converse(greeting, now)
       else if (this.joined && !this.isBack(now)) this.#forget(greeting.address)
@@ -414,17 +420,21 @@ export class Greetings {
 
   /** One comparison brings what gossip has yet to tell in dozens of packets. Acks, which begin the others, come only once in an interval. */
   #repairBacklog(now: Instant): void {
-    const { queue, members, nonces, settings } = this.#parts
-    const hasBacklog = queue.hasBacklog && this.joined
+    const { queue, members, nonces, settings, healing } = this.#parts
+    const isHealing = healing.isActive(now)
+    const hasBacklog = (queue.hasBacklog || isHealing) && this.joined
     if (!hasBacklog && this.#backlog === undefined) return
-    const nextAt = later(now, Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs))
+    const awaitsReturns = isHealing && members.failed.size > 0
+    const nextAt = later(now, Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs) / (awaitsReturns ? HEALING_SPEEDUP : 1))
     const backlog = this.#backlog ??= { at: nextAt, left: 0 }
     if (hasBacklog) backlog.left = REPAIRS_AFTER_BACKLOG
     if (now < backlog.at) return
     backlog.at = nextAt
     if (--backlog.left === 0) this.#backlog = undefined
     if (this.#session !== undefined) return
-    for (const { name, shown } of sample(nonces, members.peers, 1, ({ verdict }) => verdict === 'alive')) {
+    // Only a peer that has returned can vouch for the others behind the partition (V6).
+    const partners = awaitsReturns ? members.peers.filter(({ reachability }) => reachability.lostAt !== undefined) : members.peers
+    for (const { name, shown } of sample(nonces, partners, 1, ({ verdict }) => verdict === 'alive')) {
       const { address } = shown as Claim
       if (!this.#greetings.has(addressText(address))) this.#begin(address, 'repair', now, { wanted: true, ofSeed: false, member: name, attempts: ATTEMPTS_ONCE_JOINED - 1 })
     }

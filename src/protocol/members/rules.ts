@@ -25,11 +25,13 @@ import type { Reach } from '../detection/reach.ts'
 import type { Rotation } from '../detection/targets.ts'
 import type { GossipQueue } from '../gossip/queue.ts'
 import type { LeaveReason, Outbox } from '../outbox.ts'
+import { updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import {
   type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant, later, sameAddress, saysBusy, saysEnded, startOf, type Update,
 } from '../types.ts'
+import type { Healing } from './healing.ts'
 import { compareClaims, namesakeRule, sameContents, saysLiving } from './precedence.ts'
 import { onAck, onLivingClaim, onProbeFailed, onRemoved, resetBackoff } from './reachability.ts'
 import type { Accusation, Suspicions } from './suspicion.ts'
@@ -103,6 +105,7 @@ export interface MemberRulesParts {
   readonly members: MemberTable
   readonly rotation: Rotation<Entry>
   readonly suspicions: Suspicions
+  readonly healing: Healing
   readonly queue: GossipQueue
   readonly outbox: Outbox
   readonly counters: Counters
@@ -228,7 +231,7 @@ export class MemberRules {
       const confirmed = this.#parts.suspicions.confirm(entry, own)
       confirms = confirmed !== undefined && !this.#parts.observes
       if (confirms) this.#parts.members.accuse(entry, own)
-      if (confirmed === 'to all') this.#pass({ claim: entry.claim, accuser: own.accuser, refused }, now)
+      if (confirmed === 'to all') this.#passConfirmation({ claim: entry.claim, accuser: own.accuser, refused }, now)
     }
     if (entry.suspicion !== undefined) entry.suspicion.ownProbeFailed = true
     // Refusals can be forged, and a port may refuse for just a moment.
@@ -373,12 +376,28 @@ export class MemberRules {
   #noticeRemoval({ instance, incarnation, state }: Claim, now: Instant): void {
     if (saysLiving({ state }) || instance !== this.#self.instance || incarnation <= this.#removedAs) return
     this.#removedAs = incarnation
-    const { members, outbox, reach } = this.#parts
-    const silentMs = reach.silentMs(now)
+    if (this.#mayHaveMissedMuch(now)) this.#parts.outbox.tell({ type: 'removed', silentMs: this.#parts.reach.silentMs(now) })
+  }
+
+  /** Whether a removal of this member is worth a warning. */
+  #mayHaveMissedMuch(now: Instant): boolean {
+    const { members, reach } = this.#parts
     const [longestGone]: Iterable<Entry> = members.failed.values()
     const isApartForLong = longestGone !== undefined && now - longestGone.heldSince >= LONG_PARTITION_MS
     const isOutnumbered = members.failed.size >= members.size
-    if (silentMs > 0 || isApartForLong || isOutnumbered || !reach.wasAskedLately(now)) outbox.tell({ type: 'removed', silentMs })
+    return reach.silentMs(now) > 0 || isApartForLong || isOutnumbered || !reach.wasAskedLately(now)
+  }
+
+  /**
+   * When a partition heals, the other side holds this member as failed. Refuting that unprompted spares both sides from sending each
+   * other all their old verdicts. But it is a guess, so a member that would have to warn of its removal waits until it is told.
+   */
+  #onReturn(lostAt: Instant, now: Instant): void {
+    const { healing, members } = this.#parts
+    if (!healing.onReturn(lostAt, now)) return
+    const own = members.get(members.self)
+    const hasRisenSince = own === undefined || own.heldSince > lostAt
+    if (!hasRisenSince && this.#self.state !== 'left' && !this.#mayHaveMissedMuch(now)) this.raise({}, this.#self.incarnation, now)
   }
 
   /** Two processes speak as one life: from now on a question reaches only the one it is for. */
@@ -400,7 +419,7 @@ export class MemberRules {
   /** The same accusation by another accuser: if it counts, it is passed on as well. */
   #confirm(entry: Entry, update: Update, now: Instant): Reception {
     const confirmed = entry.verdict === 'suspect' ? this.#parts.suspicions.confirm(entry, update) : undefined
-    if (confirmed === 'to all') this.#pass(update, now)
+    if (confirmed === 'to all') this.#passConfirmation(update, now)
     return confirmed === undefined ? 'known' : 'news'
   }
 
@@ -433,6 +452,8 @@ export class MemberRules {
     } else if (isRenewed || showsChange(previous, claim)) {
       outbox.tell({ type: 'update', claim, returns: entry.returns })
     }
+    const { lostAt } = entry.reachability
+    if (previous === undefined && lostAt !== undefined) this.#onReturn(lostAt, now)
     const sameLifeSuspect = wasSuspect && !replaces
     if (claim.state === 'suspect') {
       this.#beginSuspicion(entry, update, now, sameLifeSuspect)
@@ -473,8 +494,18 @@ export class MemberRules {
 
   /** `refutes`: another member has objected to its suspicion. */
   #pass(update: Update, now: Instant, refutes = false): void {
-    const { state } = update.claim
-    if (!this.#parts.observes) this.#parts.queue.add(update, now, refutes || state === 'suspect' || state === 'failed')
+    const { observes, members, queue } = this.#parts
+    if (observes) return
+    const { claim } = update
+    const isPatient = refutes || claim.state === 'suspect' || claim.state === 'failed'
+    queue.add(update, now, { isPatient, isRoutine: !isPatient && isRoutine(claim, members.get(claim.name)) })
+  }
+
+  /** In a mass failure a second accusation only has to reach the few that missed the first, and half the sends do that. */
+  #passConfirmation(update: Update, now: Instant): void {
+    const { observes, members, suspicions, queue } = this.#parts
+    const skippedSends = suspicions.areMany && !update.refused ? Math.ceil(updateSends(members.size) / 2) : 0
+    if (!observes) queue.add(update, now, { isPatient: true, skippedSends })
   }
 
   #remove(entry: Entry, reason: LeaveReason, now: Instant): void {
@@ -513,6 +544,11 @@ function isSameProcess(previous: Claim, claim: Claim): boolean {
 /** Whether the user gets an `update`. `busy` stays out of `sameContents`, which also detects clones. */
 function showsChange(previous: Claim, claim: Claim): boolean {
   return !sameContents(previous, claim) || saysBusy(previous) !== saysBusy(claim)
+}
+
+/** Whether the claim only raises the incarnation of a peer that nobody here suspects. */
+function isRoutine(claim: Claim, held: Entry | undefined): boolean {
+  return claim.state === 'alive' && held?.shown?.instance === claim.instance && held.verdict !== 'suspect' && !showsChange(held.shown, claim)
 }
 
 /** Whether a life that is gone has left so many questions there unanswered that only an answer counts. */

@@ -29,7 +29,7 @@ import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
 import { type Instant, later, type Update } from '../types.ts'
 import { saysLiving } from './precedence.ts'
-import type { Entry, MemberTable, Suspicion } from './table.ts'
+import { type Entry, MANY_CHANGES, type MemberTable, type Suspicion } from './table.ts'
 
 /** Who accuses, and what of. */
 export type Accusation = Pick<Update, 'accuser' | 'refused'>
@@ -50,6 +50,11 @@ export class Suspicions {
   constructor(settings: Settings, members: MemberTable) {
     this.#settings = settings
     this.#members = members
+  }
+
+  /** So many peers are suspected at once that one cause, such as a partition, is likely. */
+  get areMany(): boolean {
+    return this.#deadlines.size > MANY_CHANGES
   }
 
   /** Begins a suspicion; begins it anew after an accusation of a newer incarnation. */

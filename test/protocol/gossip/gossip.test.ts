@@ -136,7 +136,7 @@ describe('Gossip', () => {
       const table = rig({ peers: 60 })
       let packets = 0
       for (let nowMs = 0; nowMs < 10_000; nowMs += 1000 / perSecond) {
-        table.queue.add(update(`n${nowMs}`, { metadata: new Uint8Array(metadata) }), at(nowMs), isPatient)
+        table.queue.add(update(`n${nowMs}`, { metadata: new Uint8Array(metadata) }), at(nowMs), { isPatient })
         packets += pass(table, nowMs, nowMs + 1000 / perSecond - 0.001).length
       }
       return packets

@@ -28,7 +28,7 @@ function rig(): Rig {
   const listed = ({ updates }: Findings, { address: from }: Source, purpose: string): void =>
     void lists.push({ names: updates.map(({ claim }) => claim.name), from, purpose })
   const { settings, members, writer, outbox, counters } = table
-  const greetings = new Greetings({ settings, members, writer, outbox, counters, queue: table.queue, observes: false, nonces: seeded(4), listed, announce: () => {} }, at(0))
+  const greetings = new Greetings({ settings, members, writer, outbox, counters, queue: table.queue, healing: table.healing, observes: false, nonces: seeded(4), listed, announce: () => {} }, at(0))
   return {
     ...table, greetings, lists,
     hellos(nowMs) {
@@ -370,7 +370,7 @@ describe('Once joined', () => {
   ])('R8 gossip has %s', (_, updates, isPatient, gaps) => {
     const table = joined()
     table.know('x')
-    for (let number = 0; number < updates; number++) table.queue.add(update(`n${number}`), at(0), isPatient)
+    for (let number = 0; number < updates; number++) table.queue.add(update(`n${number}`), at(0), { isPatient })
     const greetedAt: number[] = []
     for (let nowMs = 0; nowMs < 10_000; nowMs += 10) {
       if (nowMs === 3.5 * BACKLOG_REPAIR_GAP_MS) table.queue.flush()
