@@ -1,11 +1,15 @@
-/** Reads saved `swarm --json` output for `swarm --add`. */
+/** Reads saved `swarm --json` output for `swarm --add` and `merge`. */
 import { readFileSync } from 'node:fs'
 import { arrayOf, type Check, flag, isObject, number, oneOf, problem, problemsOf, single } from '../../src/checks.ts'
 import { blaming, UsageError } from '../../src/cli/command.ts'
 import { decodeText } from '../../src/input/text.ts'
 import { upgradeSwarmResult } from './deprecated/json-output.ts'
-import { FAULT_KINDS } from '../kernel/faults.ts'
+import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
+import { parseScenario } from '../scenario/parse.ts'
 import type { Campaign, Tally, Totals } from './campaign.ts'
+import type { Finding } from './failure.ts'
+import { type SavedShard, SHARDS_LIMIT } from './shard.ts'
+import type { Worlds } from './worlds.ts'
 
 export interface SeedRange {
   readonly first: number
@@ -20,6 +24,11 @@ export interface SavedResult extends Totals {
   readonly tookMs: number
   readonly interrupted: boolean
   readonly failures: readonly unknown[]
+  readonly workers?: number | undefined
+  readonly twice?: number | undefined
+  readonly shard?: SavedShard | undefined
+  /** What decides the scenario of a seed. Missing in the results of 0.1 and 0.2. */
+  readonly flags?: { readonly worlds: Worlds; readonly with?: readonly FaultKind[] | undefined; readonly isShort: boolean } | undefined
 }
 
 /** An object with at least these fields. Others are ignored, so that later releases can add some. */
@@ -30,6 +39,12 @@ function including(fields: Readonly<Record<string, Check>>): Check {
       return
     }
     for (const [name, check] of Object.entries(fields)) check(value[name], path === '' ? name : `${path}.${name}`, problems)
+  }
+}
+
+function ifPresent(check: Check): Check {
+  return (value, path, problems) => {
+    if (value !== undefined) check(value, path, problems)
   }
 }
 
@@ -48,8 +63,9 @@ function isBucket([bucket, scenarios]: readonly [string, unknown]): boolean {
 const count = number({ whole: true, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })
 const amount = number({ whole: false, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })
 
-const checker = expecting('a name', (value) => typeof value === 'string')
-const WAIVERS = including({ worlds: count, checkers: arrayOf(including({ checker, worlds: count, times: count }), 'checkers') })
+const shardNumber = number({ whole: true, atLeast: 1, atMost: SHARDS_LIMIT })
+const text = expecting('a text', (value) => typeof value === 'string')
+const WAIVERS = including({ worlds: count, checkers: arrayOf(including({ checker: text, worlds: count, times: count }), 'checkers') })
 
 const RESULT = including({
   seeds: expecting('a range of seeds', isRange),
@@ -65,9 +81,16 @@ const RESULT = including({
   kinds: arrayOf(including({ kind: oneOf(FAULT_KINDS), worlds: count, times: count, replayed: count, changed: count }), 'faults'),
   ratios: expecting('a histogram', (value) => isObject(value) && Object.entries(value).every(isBucket)),
   chance: including({ probes: count, falseRemovals: count, expected: amount }),
-  waivers: (value, path, problems) => {
-    if (value !== undefined) WAIVERS(value, path, problems)
-  },
+  waivers: ifPresent(WAIVERS),
+  workers: ifPresent(count),
+  twice: ifPresent(count),
+  shard: ifPresent(including({ index: shardNumber, count: shardNumber, of: expecting('a range of seeds', isRange) })),
+  flags: ifPresent(including({ worlds: including({}), isShort: flag })),
+})
+
+const FINDING = including({
+  note: text,
+  examined: including({ traceHash: text, outcome: including({ ok: expecting('false', (value) => value === false), kind: oneOf(['safety', 'liveness', 'crash']), message: text }) }),
 })
 
 /** All seeds that a result covers, including those of results that were added to it. */
@@ -80,29 +103,45 @@ export function readResults(files: readonly string[], seeds: Campaign['seeds'], 
   const covered = rangesOf({ seeds, added: [] })
   return files.map((file) => blaming(`--add ${file}`, () => {
     const result = readResult(file)
+    // Both end a swarm early, so the result would claim seeds that never ran.
+    if (result.failures.length > 0) throw new UsageError('has failures; fix them and run its seeds again')
+    if (result.interrupted) throw new UsageError('was interrupted; run its seeds again')
     if (result.subject !== subject) {
       throw new UsageError(`was run ${subject === 'service' ? 'without' : 'with'} --service or --program; run all ranges the same way`)
     }
-    for (const { first, last } of rangesOf(result)) {
-      const other = covered.find((range) => first <= range.last && range.first <= last)
-      if (other !== undefined) {
-        throw new UsageError(`its seeds ${first}..${last} overlap ${other.first}..${other.last}; use disjoint ranges`)
-      }
-      covered.push({ first, last })
-    }
+    claimSeeds(result, covered)
     return result
   }))
 }
 
-function readResult(file: string): SavedResult {
-  const value = upgradeSwarmResult(parseJson(decodeText(readFileSync(file))))
-  const [wrong] = problemsOf(value, RESULT)
+/** Adds the result's seeds to `covered`. Throws a {@link UsageError} if some are there already. */
+export function claimSeeds(result: SavedResult, covered: SeedRange[]): void {
+  for (const { first, last } of rangesOf(result)) {
+    const other = covered.find((range) => first <= range.last && range.first <= last)
+    if (other !== undefined) {
+      throw new UsageError(`its seeds ${first}..${last} overlap ${other.first}..${other.last}; use disjoint ranges`)
+    }
+    covered.push({ first, last })
+  }
+}
+
+export function readResult(file: string): SavedResult {
+  return checked(upgradeSwarmResult(parseJson(decodeText(readFileSync(file)))), RESULT) as SavedResult
+}
+
+/** Throws if one of the result's failures is malformed. */
+export function readFindings({ failures }: SavedResult): readonly Finding[] {
+  return failures.map((failure) => {
+    // 0.1 wrote no note.
+    const finding = checked(isObject(failure) ? { note: '', ...failure } : failure, FINDING) as Finding
+    return { ...finding, scenario: parseScenario(finding.scenario) }
+  })
+}
+
+function checked(value: unknown, check: Check): unknown {
+  const [wrong] = problemsOf(value, check)
   if (wrong !== undefined) throw new UsageError(`is not the output of swarm --json: ${wrong}`)
-  const result = value as SavedResult
-  // Both end a swarm early, so the result would claim seeds that never ran.
-  if (result.failures.length > 0) throw new UsageError('has failures; fix them and run its seeds again')
-  if (result.interrupted) throw new UsageError('was interrupted; run its seeds again')
-  return result
+  return value
 }
 
 function parseJson(text: string): unknown {

@@ -2,17 +2,17 @@
 import { mkdirSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
-import { type Again, againOf } from './deprecated/json-output.ts'
 import type { FaultKind } from '../kernel/faults.ts'
-import { type KindTally, LEAST_WORLDS, runCampaign, Tally } from './campaign.ts'
+import { runCampaign, Tally } from './campaign.ts'
 import { programConstraints } from '../play/programs.ts'
-import { enumerated } from '../scenario/sentences.ts'
 import { blaming, type Command, command, range, time, UsageError, whole } from '../../src/cli/command.ts'
 import { type Finding, findingLines, investigated } from './failure.ts'
 import { localReplayer, workerReplayer } from './replayer.ts'
 import { rangesOf, readResults } from './saved-results.ts'
 import { type Loaded, silence } from './service.ts'
-import { columns, counted, duration, grouped, print, shownWhile, widthOf, wrapped } from '../../src/cli/text.ts'
+import { readShard, seedsOfShard } from './shard.ts'
+import { resultJson, swarmLines } from './swarm-output.ts'
+import { counted, duration, grouped, print, shownWhile, widthOf } from '../../src/cli/text.ts'
 import { WorkerThread } from './thread.ts'
 import { loadUserCode, replayArguments, USER_CODE, type UserCode, userCodeOf } from './user-code.ts'
 import { hasFault, worldOf, type Worlds } from './worlds.ts'
@@ -30,6 +30,7 @@ const PROGRAM_WORKERS = 4
 
 const ARGUMENTS = {
   seeds: { form: '<first>..<last>', what: 'the seeds; each generates one scenario; 1..1000 by default', example: '1..10000', read: range },
+  shard: { form: '<i>/<n>', what: 'runs only part i of n of the seeds; merge judges the --json output of all parts', example: '1/4', read: readShard },
   members: {
     form: '<least>..<most>', what: 'the initial number of members; 3..64 by default, 3..5 with a program', example: '3..16',
     read: (text: string) => drawable({ members: range(text) }).members,
@@ -59,22 +60,17 @@ const ARGUMENTS = {
   json: { what: 'prints one JSON object instead of text' },
 } as const
 
-/** How a swarm went, besides what it found. */
-interface Course {
-  /** Real time, in milliseconds. */
-  readonly tookMs: number
-  readonly workers: number
-  readonly interrupted: boolean
-}
-
 /** The command; `script` is the module that each worker thread runs. */
 export function swarmOver(script: URL): Command {
   return command({
     what: 'Generates and runs a scenario for each seed, and checks that each kind of fault happened and made a difference. One scenario in a '
-      + 'hundred runs twice, to check determinism. Ranges of seeds are independent, so several machines can share the work.',
+      + 'hundred runs twice, to check determinism. With --shard, several machines share the work.',
     example: '--seeds 1..10000',
     table: ARGUMENTS,
-  }, async ({ seeds = [1, 1000] as const, 'stop-after': stopAfter = 1, out, json, ...values }, console) => {
+  }, async ({ seeds: allSeeds = [1, 1000] as const, 'stop-after': stopAfter = 1, out, json, ...values }, console) => {
+    const shard = values.shard && { ...values.shard, of: allSeeds }
+    if (shard !== undefined && values.add.length > 0) throw new UsageError('--add cannot be combined with --shard; pass its files to merge instead')
+    const seeds = shard === undefined ? allSeeds : seedsOfShard(allSeeds, shard)
     const code = userCodeOf(values)
     const { options, constraints: own } = await prepared(code)
     const runsPrograms = options?.program !== undefined
@@ -111,25 +107,26 @@ export function swarmOver(script: URL): Command {
     }
     for (const result of saved) tally.merge(result)
     const elapsedMs = (): number => Math.round(saved.reduce((sum, { tookMs }) => sum + tookMs, console.now() - begunAt))
-    const course = { tookMs: elapsedMs(), workers, interrupted: signal.aborted }
+    const course = { tookMs: elapsedMs(), workers, interrupted: signal.aborted, shard }
     const width = widthOf(console.output)
     if (!json) print(console.output, swarmLines(tally, course, width))
-    const findings: (Finding & { readonly again: Again })[] = []
+    const findings: Finding[] = []
     for (const examined of tally.failures) {
       const searchedAt = console.now()
       const search = (): string => `seed ${examined.seed} failed; looking for a smaller scenario that fails too, for ${duration(console.now() - searchedAt)} so far`
       const thread = runsPrograms ? newThread() : undefined
       const replayer = thread === undefined ? localReplayer(options, replayArguments(code)) : workerReplayer(thread)
       const finding = await shownWhile(console.errors, search, investigated(examined, worlds, out, signal, replayer)).finally(() => thread?.end())
-      findings.push({ ...finding, again: againOf(finding) })
+      findings.push(finding)
       if (!json) print(console.output, ['', ...findingLines(finding, console.program, width, worlds)])
     }
     const wholeMs = elapsedMs()
     if (!json && findings.length > 0) print(console.output, ['', `In all this took ${duration(wholeMs)}, of which ${duration(wholeMs - course.tookMs)} to find smaller scenarios.`])
-    const { convergence, chance, unproven } = tally
-    const added = saved.flatMap(rangesOf)
-    if (json) print(console.output, [JSON.stringify({ version, seeds, added, ...course, wholeMs, ...tally, convergence, chance, unproven, failures: findings })])
-    return signal.aborted && tally.failures.length === 0 ? 'interrupted' : tally.status
+    const flags = { worlds, with: values.with, isShort: values.length !== undefined }
+    if (json) print(console.output, [resultJson({ version, seeds, added: saved.flatMap(rangesOf), flags, ...course, wholeMs }, tally, findings)])
+    if (signal.aborted && tally.failures.length === 0) return 'interrupted'
+    // A shard may lack a rare kind of fault that others have.
+    return shard !== undefined && tally.status === 'unproven' ? 'passed' : tally.status
   })
 }
 
@@ -168,59 +165,4 @@ function progress({ worlds, failures, kinds }: Tally, leftOut: number, total: nu
   const replayed = kinds.reduce((sum, kind) => sum + kind.replayed, 0)
   const rest = leftOut + worlds === total ? `${counted(replayed, 'scenario')} rerun without a fault` : restMs === undefined ? 'none done for a while' : `${duration(restMs)} to go, then some rerun without a fault`
   return `${grouped(leftOut + worlds)} of ${counted(total, 'seed')}, ${counted(failures.length, 'failure')}, ${worlds === 0 ? 'starting' : rest}`
-}
-
-/** What a swarm found, for people. */
-export function swarmLines(tally: Tally, { tookMs, workers, interrupted }: Course, width: number): readonly string[] {
-  const { worlds, twice, virtualMs, kinds, failures, convergence, chance } = tally
-  // What a user's worlds leave out on purpose would fill the screen.
-  const rows = kinds.filter((kind) => tally.subject === 'protocol' || kind.worlds > 0).map((kind) =>
-    [kind.kind, grouped(kind.worlds), grouped(kind.times), kind.replayed === 0 ? '-' : `${kind.changed} of ${kind.replayed}`])
-  const lines = [
-    ...wrapped(`${interrupted ? 'Interrupted. ' : ''}${counted(worlds, 'scenario')} in ${duration(tookMs)} by ${counted(workers, 'worker')}, ${grouped(twice)} of `
-      + `them run twice; ${duration(virtualMs)} of virtual time. ${counted(failures.length, 'failure')}.`, width),
-    ...(rows.length === 0 ? [] : ['', ...columns([['fault', 'scenarios', 'times', 'mattered'], ...rows])]),
-    ...waiverLines(tally, width),
-  ]
-  if (failures.length > 0) return lines
-  if (tally.subject === 'service') return interrupted ? lines : [...lines, '', ...serviceVerdict(tally).flatMap((line) => wrapped(line, width, 2))]
-  const judged = [
-    convergence === undefined ? 'No scenario converged.' : `Convergence took ${convergence.median.toFixed(3)} of its bound in the median, up to `
-      + `${convergence.nearlyMost.toFixed(3)} in 99 of 100 scenarios, and ${convergence.most.toFixed(3)} at most.`,
-    `Loss alone removed ${counted(chance.falseRemovals, 'running member')} in ${counted(chance.probes, 'probe')}; up to ${grouped(chance.allowed)} can be chance.`,
-    ...(interrupted ? [] : verdict(tally)),
-  ]
-  return [...lines, '', ...judged.flatMap((line) => wrapped(line, width, 2))]
-}
-
-function waiverLines({ waivers, subject }: Tally, width: number): readonly string[] {
-  // The checkers judge the protocol, so their waivers say nothing about a service.
-  if (waivers.worlds === 0 || subject === 'service') return []
-  const rows = waivers.checkers.map(({ checker, worlds, times }) => [checker, grouped(worlds), grouped(times)])
-  return [
-    '',
-    ...wrapped(`Rules waived because of a fault, in ${counted(waivers.worlds, 'scenario')}:`, width),
-    ...columns([['checker', 'scenarios', 'times'], ...rows]),
-  ]
-}
-
-function serviceVerdict({ kinds, unproven }: Tally): readonly string[] {
-  const told = (what: string, which: (kind: KindTally) => boolean): readonly string[] => {
-    const names = kinds.filter(which).map(({ kind }) => kind)
-    return names.length === 0 ? [] : [`${what}: ${enumerated(names)}.`]
-  }
-  return [
-    ...told('Made a difference', ({ changed }) => changed > 0),
-    ...told('Made no difference', ({ worlds, changed }) => worlds > 0 && changed === 0),
-    ...told('Never happened', ({ worlds }) => worlds === 0),
-    ...(unproven.length > 0 ? unproven.map((text) => `NOT PROVEN: ${text}.`) : ['Passed.']),
-  ]
-}
-
-function verdict({ worlds, kinds, status, unproven }: Tally): readonly string[] {
-  if (status === 'safety') return ['FAILED: safety. Packet loss caused more false positives than chance explains.']
-  if (unproven.length > 0) return unproven.map((text) => `NOT PROVEN: ${text}.`)
-  if (worlds < LEAST_WORLDS) return [`Passed. Fewer than ${LEAST_WORLDS} scenarios do not show that every kind of fault matters.`]
-  if (kinds.some(({ changed }) => changed === 0)) return ['Passed. Every kind of fault happened; --replays 0 does not show that each matters.']
-  return ['Passed. Every kind of fault happened and mattered: without it, a scenario had another outcome.']
 }

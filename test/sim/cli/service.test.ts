@@ -1,7 +1,8 @@
 /** What a swarm says about a service of the user's own. */
 import { describe, expect, it } from 'vitest'
 import { runCampaign, Tally } from '../../../sim/cli/campaign.ts'
-import { Pace, swarmLines } from '../../../sim/cli/swarm.ts'
+import { Pace } from '../../../sim/cli/swarm.ts'
+import { swarmLines } from '../../../sim/cli/swarm-output.ts'
 import { playerOf, worldOf } from '../../../sim/cli/worlds.ts'
 import type { DrawConstraints, PlayOptions } from '../../../sim/index.ts'
 import type { Cluster } from '../../../src/index.ts'
