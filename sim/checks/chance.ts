@@ -52,7 +52,7 @@ export function chanceChecker(): ChanceChecker {
       if (loss === undefined) unevenMs = nowMs
       if (kind !== 'ping' || loss === 0) return undefined
       // Pings are more than probes: they are repeated, and helpers send them too.
-      const count = life.stats().protocol.probes
+      const count = life.probes
       const more = count - (begun.get(life) ?? count - 1)
       begun.set(life, count)
       const sinceMs = windowFromMs(life, undefined, nowMs)

@@ -95,6 +95,8 @@ export interface WatchedLife {
   readonly unreadMs: number
   /** Local health: 0 is healthy; the member stretches its intervals by a factor of one more than this. */
   readonly localHealth: number
+  /** How many probes it has begun. Unlike `stats()`, this is cheap enough for every packet. */
+  readonly probes: number
   /** Milliseconds by its own monotonic clock. */
   now(): number
   /** As `cluster.stats()`, but without any effect on a protocol thread. */
@@ -113,7 +115,6 @@ export interface WatchedCluster {
 }
 
 export interface WatchedStats {
-  readonly protocol: { readonly probes: number }
   readonly messaging?: { readonly broadcasts: BroadcastStats }
 }
 

@@ -90,6 +90,7 @@ export class LifeRecorder implements WatchedLife, ClusterWatch {
   #changed = 0
   #unreadMs = -Infinity
   #localHealth = 0
+  #counters = { probes: 0 }
   #lastMoment: Moment | undefined
 
   constructor(member: RecordedMember, scheduler: Pick<Scheduler, 'nowMs' | 'doing'>, judge: LifeJudge) {
@@ -170,6 +171,15 @@ export class LifeRecorder implements WatchedLife, ClusterWatch {
 
   get localHealth(): number {
     return this.#localHealth
+  }
+
+  get probes(): number {
+    return this.#counters.probes
+  }
+
+  /** Part of {@link ClusterWatch}. */
+  counts(counters: { readonly probes: number }): void {
+    this.#counters = counters
   }
 
   stats(): WatchedStats {

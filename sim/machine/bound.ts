@@ -7,5 +7,10 @@ export function isWildcard(host: string): boolean {
 
 /** Whether a socket that is bound to the first address hears what is sent to the second. */
 export function hears(bound: string, host: string): boolean {
-  return bound === '::' || bound === host || (bound === '0.0.0.0' && !host.includes(':'))
+  return bound === '::' || bound === host || (bound === '0.0.0.0' && !isIpv6(host))
+}
+
+/** For text that is known to be an IP address. Node's `isIPv6` validates it too, which is too slow for every datagram. */
+export function isIpv6(address: string): boolean {
+  return address.includes(':')
 }

@@ -2,11 +2,10 @@
  * One machine of the virtual network: a name, its present addresses, its clocks, and the ports on which its processes listen. It
  * outlives the processes: after a crash it is still there and its port refuses. After it vanishes, its addresses are silent.
  */
-import { isIPv6 } from 'node:net'
 import { type Address, addressText } from '../../src/protocol/types.ts'
 import { interned } from '../../src/wire/interned.ts'
 import { SimulationError, systemError } from '../kernel/errors.ts'
-import { hears, isWildcard } from './bound.ts'
+import { hears, isIpv6, isWildcard } from './bound.ts'
 import type { MachineClock } from './clock.ts'
 import type { Disk } from './disk.ts'
 import type { Loss } from '../kernel/journal.ts'
@@ -131,8 +130,8 @@ export class Machine {
   advertisable(host: string): readonly string[] {
     if (!isWildcard(host)) return [host]
     const hosts = this.addresses.map((own) => own.host)
-    const ipv4 = hosts.filter((own) => !isIPv6(own))
-    const found = host === '::' ? [...hosts.filter(isIPv6), ...ipv4] : ipv4
+    const ipv4 = hosts.filter((own) => !isIpv6(own))
+    const found = host === '::' ? [...hosts.filter(isIpv6), ...ipv4] : ipv4
     return found.length > 0 ? found : [host === '::' ? '::1' : '127.0.0.1']
   }
 
@@ -212,7 +211,7 @@ export class StrangerMachine extends Machine {
 }
 
 function covers(binding: Binding, host: string): boolean {
-  return hears(binding.host, host) && (binding.listener.ipv6Only !== true || isIPv6(host))
+  return hears(binding.host, host) && (binding.listener.ipv6Only !== true || isIpv6(host))
 }
 
 function conflicts(one: Binding, other: Binding): boolean {

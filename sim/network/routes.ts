@@ -3,12 +3,11 @@
  * only who is on a network reaches the addresses there, and a socket on a wildcard sends from the machine's address on the network
  * that leads to the receiver.
  */
-import { isIPv6 } from 'node:net'
 import {
   arrayOf, type Check, isObject, number, objectOf, problem, required, single,
 } from '../../src/checks.ts'
 import { isHost } from '../../src/wire/fields.ts'
-import { isWildcard } from '../machine/bound.ts'
+import { isIpv6, isWildcard } from '../machine/bound.ts'
 import { isLoopback, type Machine, type OwnAddress, SHARED_NETWORK } from '../machine/machine.ts'
 import type { Address } from '../../src/protocol/types.ts'
 import { Translation } from './translation.ts'
@@ -136,8 +135,8 @@ export class Routes {
   /** The machines that this machine may reach at an address, at some port at least. Several are behind a balancer or a router. */
   at(from: Machine, address: string): readonly Machine[] {
     if (from.has(address)) return [from]
-    const networks = new Set(from.addresses.filter(({ host }) => isIPv6(host) === isIPv6(address)).map(({ network }) => network))
-    if (from.router !== undefined && networks.size > 0 && !isIPv6(address)) networks.add(SHARED_NETWORK)
+    const networks = new Set(from.addresses.filter(({ host }) => isIpv6(host) === isIpv6(address)).map(({ network }) => network))
+    if (from.router !== undefined && networks.size > 0 && !isIpv6(address)) networks.add(SHARED_NETWORK)
     for (const network of networks) {
       const holder = this.#on(network).get(address)
       if (holder?.has(address) === true) return [holder]
@@ -148,10 +147,10 @@ export class Routes {
   /** Why the machine cannot even send there from a socket that is bound to this address; undefined if it can. */
   failure(from: Machine, bound: string, to: string): SendFailure | undefined {
     if (this.#isPlain) return undefined
-    const isTo6 = isIPv6(to)
-    if ((isTo6 && !isIPv6(bound)) || (!isWildcard(bound) && !from.has(bound))) return 'EINVAL'
-    if (!isWildcard(bound) && isIPv6(bound) !== isTo6) return 'ENETUNREACH'
-    return isLoopback(to) || from.addresses.some(({ host }) => isIPv6(host) === isTo6) ? undefined : 'ENETUNREACH'
+    const isTo6 = isIpv6(to)
+    if ((isTo6 && !isIpv6(bound)) || (!isWildcard(bound) && !from.has(bound))) return 'EINVAL'
+    if (!isWildcard(bound) && isIpv6(bound) !== isTo6) return 'ENETUNREACH'
+    return isLoopback(to) || from.addresses.some(({ host }) => isIpv6(host) === isTo6) ? undefined : 'ENETUNREACH'
   }
 
   /** The way of a datagram from a socket bound to `bound`; undefined if it reaches nobody. */
@@ -162,11 +161,11 @@ export class Routes {
     }
     if (from.has(to.host)) return { to: from, source: sourceOf(bound, to.host), destination: to }
     for (const own of from.addresses) {
-      if (isIPv6(own.host) !== isIPv6(to.host)) continue
+      if (isIpv6(own.host) !== isIpv6(to.host)) continue
       const route = this.#across(own.network, from, sourceOf(bound, own.host), to, nowMs)
       if (route !== undefined) return route
     }
-    if (from.router === undefined || from.addresses.length === 0 || isIPv6(to.host)) return undefined
+    if (from.router === undefined || from.addresses.length === 0 || isIpv6(to.host)) return undefined
     const seen = this.#translation.outerOf(from, bound.port, to, nowMs) ?? this.#translation.masquerade(from, bound.port, to, from.router, nowMs)
     return this.#across(SHARED_NETWORK, from, seen, to, nowMs)
   }
@@ -211,15 +210,15 @@ export class Routes {
     this.#release(machine)
     const isLost = (own: OwnAddress): boolean => lost.some(({ host, network }) => host === own.host && network === own.network)
     const kept = machine.configured.filter((own) => !isLost(own))
-    const isLast = (own: OwnAddress): boolean => !kept.some(({ host, network }) => network === own.network && isIPv6(host) === isIPv6(own.host))
+    const isLast = (own: OwnAddress): boolean => !kept.some(({ host, network }) => network === own.network && isIpv6(host) === isIpv6(own.host))
     machine.readdress(machine.configured.flatMap((own) => (!isLost(own) ? [own] : isLast(own) ? [{ ...own, host: this.#freeAddress(machine, own) }] : [])))
     this.#take(machine)
   }
 
   /** One of the same family that nobody has. */
   #freeAddress(machine: Machine, { host, network }: OwnAddress): string {
-    let free = machine.nextAddress(isIPv6(host))
-    while (this.#on(network).has(free)) free = machine.nextAddress(isIPv6(host))
+    let free = machine.nextAddress(isIpv6(host))
+    while (this.#on(network).has(free)) free = machine.nextAddress(isIpv6(host))
     return free
   }
 

@@ -144,6 +144,7 @@ export class Engine {
     parts.listServer = new ListServer(parts, now)
     parts.greetings = new Greetings(parts, now)
     parts.layers = new Layers(options.layers ?? [], { ...parts, randomness, wallClock }, now)
+    watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)
     this.#randomness = randomness

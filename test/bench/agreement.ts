@@ -21,13 +21,14 @@ export interface AgreementRow {
   readonly removedAlive: number
 }
 
-export async function measureAgreement({ members, loss, seeds }: { readonly members: number; readonly loss: number; readonly seeds: number }): Promise<AgreementRow> {
+/** `Simulator` may be the class of another release. */
+export async function measureAgreement({ members, loss, seeds }: { readonly members: number; readonly loss: number; readonly seeds: number }, Simulator = Simulation): Promise<AgreementRow> {
   const timesMs: Record<Change, number[]> = { start: [], update: [], vanished: [], halves: [], healed: [] }
   const half = new Set(Array.from({ length: Math.floor(members / 2) }, (_, index) => `m${index}`))
   const last = `m${members - 1}`
   let removedAlive = 0
   for (let seed = 1; seed <= seeds; seed++) {
-    await using sim = new Simulation({ seed, members, checks: false, network: { latencyMs: [0.2, 1], loss } })
+    await using sim = new Simulator({ seed, members, checks: false, network: { latencyMs: [0.2, 1], loss } })
     sim.on('leave', (observer, { name }) => void (half.has(observer) === half.has(name) && sim.running.includes(name) && removedAlive++))
     // Not `converged()`: where a fifth of the packets is lost, somebody is a suspect at nearly all times.
     const time = async (change: Change, shows: (observer: string) => boolean): Promise<void> => {

@@ -643,4 +643,6 @@ export interface StateWatch {
   told(instance: string, number: number): void
   /** Local health has changed. */
   localHealthChanged(score: number): void
+  /** Called once, with the engine's live counters. */
+  counts?(counters: { readonly probes: number }): void
 }

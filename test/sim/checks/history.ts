@@ -54,10 +54,11 @@ export class Writer {
       },
       member: (other) => shown.get(other),
       members: () => [...shown.values()],
-      stats: () => ({ protocol }),
+      stats: () => ({}),
     }
     const subject = { host: name, cluster: this.cluster, options, now: () => history.nowMs * this.pace, running: () => this.running, reachable: () => this.reachable }
     this.life = new LifeRecorder(subject, history, history)
+    this.life.counts(protocol)
   }
 
   holds(claim: Claim): this {
