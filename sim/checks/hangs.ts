@@ -4,7 +4,7 @@
 export interface Hang {
   /** When the block began. */
   readonly blockedMs: number
-  readonly fromMs: number
+  fromMs: number
   untilMs: number
 }
 
@@ -22,10 +22,22 @@ export class Hangs {
   /** `isNew`: the loop has run since the last block. The watchdog measures by its host's clock, hence `clockRate`. */
   block(nowMs: number, untilMs: number, clockRate: number, isNew: boolean): void {
     if (isNew) this.#latest = { blockedMs: nowMs, fromMs: nowMs + this.#hungAfterMs / clockRate, untilMs }
+    this.#latest.untilMs = untilMs
+    this.#record()
+  }
+
+  /** The host's clock runs `speedUp` times as fast as before, which moves a hang that has not begun yet. */
+  drift(nowMs: number, speedUp: number): void {
     const latest = this.#latest
-    latest.untilMs = untilMs
-    // SIGCONT moves the end forward.
-    if (latest.fromMs > untilMs && this.all.at(-1) === latest) this.all.pop()
+    if (latest.fromMs <= nowMs || latest.untilMs < nowMs) return
+    latest.fromMs = nowMs + (latest.fromMs - nowMs) / speedUp
+    this.#record()
+  }
+
+  #record(): void {
+    const latest = this.#latest
+    // SIGCONT moves the end forward, and a slower clock the beginning back.
+    if (latest.fromMs > latest.untilMs && this.all.at(-1) === latest) this.all.pop()
     if (latest.fromMs <= latest.untilMs && this.all.at(-1) !== latest) this.all.push(latest)
   }
 }

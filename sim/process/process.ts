@@ -69,6 +69,8 @@ export class VirtualProcess implements Surroundings, TcpUser {
   leaveOn: readonly string[] = []
   /** Called when the last {@link VirtualProcess.hold} is released. */
   onIdle: (() => void) | undefined
+  /** Called with the factor by which its clocks have just sped up. */
+  onDrift: ((speedUp: number) => void) | undefined
   /** The protocol thread's event loop, with timers, sockets and stalls of its own. */
   #thread: VirtualProcess | undefined
   readonly #life: number
@@ -208,6 +210,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
     const { clock } = this.machine
     const before = clock.rate
     clock.drift(perMillion)
+    this.onDrift?.(clock.rate / before)
     for (const loop of this.loops) {
       for (let timer = loop.#timers.first; timer !== undefined; timer = timer.behind) timer.retime(before)
     }

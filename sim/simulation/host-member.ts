@@ -107,6 +107,7 @@ export class HostMember<M> implements HostView {
     const hangs = new Hangs(hungAfterMs)
     process.reserveThread()
     process.standstill.onStall = (untilMs, isNew) => hangs.block(this.#world.scheduler.nowMs, untilMs, this.machine.clock.rate, isNew)
+    process.onDrift = (speedUp) => hangs.drift(this.#world.scheduler.nowMs, speedUp)
     return hangs
   }
 

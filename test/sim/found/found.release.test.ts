@@ -31,6 +31,7 @@ const FOUND: Readonly<Record<string, string>> = {
   'an-answer-to-a-life-that-has-ended': 'a stale claim that was under way when its sender crashed is owed no answer',
   'a-restart-in-the-moment-of-a-pause': 'the standstill of a process is not that of its successor, which begins in the same millisecond',
   'last-words-in-the-moment-of-a-restart': 'what a process said last is not answered to its successor, which begins in the same millisecond',
+  'a-clock-that-speeds-up-in-a-block': 'hungAfterMs is measured by the clock of the host, also if its rate changes during the block',
   'blocked-while-it-gossips': 'the same as after a blockage, with slow pairs',
   'islands-that-only-seeds-join': 'sides that forgot each other find together when the seeds are greeted',
   'two-lives-of-one-millisecond': 'a process that started in the same millisecond as its predecessor, by a clock set back meanwhile, is another one',
