@@ -28,47 +28,9 @@ export function ownershipByList<M>(cluster: Cluster<M>, hosts: readonly string[]
   return { owns: () => cluster.state === 'running' && hasMajority() && listed()[0] === cluster.self.name }
 }
 
-const LEASE_MS = 2000
-const RENEWED_EACH_MS = 500
-
-/** For its owner a lease ends sooner than for its voters, because the clocks of two hosts do not run at the same rate. */
-const HELD_MS = 0.9 * LEASE_MS
-
-/**
- * The member list says who should ask for votes. The host that has the votes of a majority owns the ledger; each vote is given to one
- * host for a limited time. Hosts are told apart by name: no two processes may ever run under the same one.
- */
+/** The owner holds a lease from a majority of the hosts. They are told apart by name: no two processes may ever run under the same one. */
 export function ownershipByLease<M>(cluster: Cluster<M>, hosts: readonly string[]): Ownership {
-  const { name: self } = cluster.self
-  const now = (): number => performance.now()
-  // A host that restarts has forgotten its vote, so it gives none until the old one must have expired.
-  let vote = { to: '', untilMs: now() + LEASE_MS }
-  let heldUntilMs = 0
-
-  const votesFor = (name: string): boolean => {
-    if (!hosts.includes(name) || (vote.to !== name && now() < vote.untilMs)) return false
-    vote = { to: name, untilMs: now() + LEASE_MS }
-    return true
-  }
-  cluster.on('message', ({ from, data, reply }) => {
-    if (data === 'vote for me') reply(votesFor(from.name))
-  })
-
-  const renewal = setInterval(() => {
-    if (cluster.members().find(({ name }) => hosts.includes(name))?.name !== self) return
-    const askedAtMs = now()
-    const voters = new Set<string>()
-    const count = (voter: string, isVote: unknown): void => {
-      if (isVote === true) voters.add(voter)
-      // Counted from the moment of asking, before any vote can have been given.
-      if (voters.size > hosts.length / 2) heldUntilMs = askedAtMs + HELD_MS
-    }
-    count(self, votesFor(self))
-    for (const name of hosts) {
-      if (name !== self) cluster.ask(name, 'vote for me', { timeoutMs: RENEWED_EACH_MS }).then((isVote) => count(name, isVote), () => {}) // asked again soon
-    }
-  }, RENEWED_EACH_MS)
-  cluster.on('close', () => clearInterval(renewal))
-
-  return { owns: () => now() < heldUntilMs }
+  if (!hosts.includes(cluster.self.name)) return { owns: () => false }
+  const lease = cluster.lease('ledger', { voters: hosts, leaseMs: 2000 })
+  return { owns: () => lease.token !== undefined }
 }

@@ -12,6 +12,8 @@ export interface ClientContext<M, Command> {
   /** Counts received data that could not be read. */
   readonly refused: { messages: number }
   readonly warnings: Pick<Warnings, 'warn'>
+  /** Keeps the process alive until the promise settles, even with `unref`. */
+  readonly keepAlive: <Value>(wait: Promise<Value>) => Promise<Value>
   /**
    * Sends the layer a command. Register the call's promise first: events may follow before this returns.
    * With `afterDrain`, the command waits until the datagrams that have arrived by now have been read.

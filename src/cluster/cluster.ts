@@ -158,14 +158,13 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       ...context, inbox, readMessage, tell: (message, bytes) => this.#listeners.tell({ type: 'message', member: message.from, message }, bytes),
     }))
     this.#topics = this.attach(TOPICS, (context) => new TopicsClient<M>({
-      ...context, inbox, observes: observe, counts: this.#counters.topics,
-      checkState: () => this.#checkCanPublish(), keepAlive: (wait) => this.#awaited(wait),
+      ...context, inbox, observes: observe, counts: this.#counters.topics, checkState: () => this.#checkCanPublish(),
     }))
     this.#presence = this.attach(PRESENCE, (context) => new PresenceClient<M>({
       ...context, inbox, read: this.#options.readPresence, counts: this.#counters.presence, checkState: () => this.#checkCanSetPresence(),
     }))
     this.presence = this.#presence.presence as Presence<P, M>
-    this.#leases = this.attach(LEASE, (context) => new LeaseClient<M>({ ...context, keepAlive: (wait) => this.#awaited(wait) }))
+    this.#leases = this.attach(LEASE, (context) => new LeaseClient<M>(context))
     this.#counters.messaging = this.#messages.losses.stats
     this.#listeners.losses = this.#messages.losses
     this.#announcements = new Announcements(surroundings)
@@ -490,6 +489,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   attach<Created extends Client<M>>({ name: layer }: Pick<LayerDefinition, 'name'>, create: (context: ClientContext<M, unknown>) => Created): Created {
     const client = create({
       view: this.#view, surroundings: this.#surroundings, unref: this.#options.unref, refused: this.#counters.refused, warnings: this.#warnings,
+      keepAlive: (wait) => this.#awaited(wait),
       post: (command, afterDrain) => this.#port.post({ type: 'layer', layer, command, afterDrain }),
     })
     this.#clients.set(layer, client)

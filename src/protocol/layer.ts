@@ -38,8 +38,6 @@ export interface LayerContext<Event = unknown> {
   /** Milliseconds since 1970. It may be wrong, and may jump. */
   readonly wallClock: () => number
   readonly observes: boolean
-  /** While the service is hung, a layer gets commands but no datagrams, and its tasks do not run. */
-  readonly service: { readonly isHung: boolean }
   /** False for a claim at an address that `allow` excludes. */
   readonly accepts?: ((claim: Claim) => boolean) | undefined
   readonly watch?: StateWatch | undefined

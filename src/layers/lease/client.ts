@@ -10,9 +10,7 @@ import type { Lease, LeaseOptions, LeaseStore } from './lease.ts'
 import { LEASES_LIMIT, type LeaseSettings, resolveSettings } from './settings.ts'
 import { mismatch, noMajority, storeFailed } from './warnings.ts'
 
-interface LeaseContext<M> extends ClientContext<M, LeaseCommand> {
-  readonly keepAlive: (wait: Promise<void>) => Promise<void>
-}
+type LeaseContext<M> = ClientContext<M, LeaseCommand>
 
 interface Entry {
   readonly settings: LeaseSettings

@@ -26,7 +26,6 @@ interface TopicsContext<M> extends ClientContext<M, TopicsCommand> {
   readonly observes: boolean
   /** Throws unless the cluster's state allows publishing. */
   readonly checkState: () => void
-  readonly keepAlive: (wait: Promise<void>) => Promise<void>
 }
 
 interface Subscriber<M> extends TopicOptions {

@@ -6,10 +6,7 @@ import { PUBLISH_WINDOW } from './limits.ts'
 /** How long a loop that awaits `publish()` runs before the event loop gets a turn. */
 const BURST_MS = 5
 
-interface ThrottleContext extends Pick<ClientContext<unknown, TopicsCommand>, 'surroundings' | 'post'> {
-  /** Keeps the process alive until the promise settles. */
-  readonly keepAlive: (wait: Promise<void>) => Promise<void>
-}
+type ThrottleContext = Pick<ClientContext<unknown, TopicsCommand>, 'surroundings' | 'post' | 'keepAlive'>
 
 interface Gate {
   readonly promise: Promise<void>
