@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 
 /** The profile warnings of each member within two minutes. */
-async function warningsWith(members: number, network: object, options: object = {}, prepare = (_: Simulation) => {}) {
+async function warningsWith(members: number, network: object, options: object = {}, prepare?: (sim: Simulation) => void) {
   await using sim = new Simulation({ seed: 1, members, network, options: () => options })
-  prepare(sim)
+  prepare?.(sim)
   const warnings = sim.hosts.map((host) => {
     const messages: string[] = []
     sim.cluster(host).on('warning', ({ code, message }) => code === 'ROLLCALL_PROFILE' && messages.push(message))

@@ -15,11 +15,13 @@ async function generators() {
   const { generateScenario } = await import('../../../sim/play/property/scenarios.ts')
   const { drawScenario } = await import('../../../sim/scenario/draw.ts')
   const property = (options: object) => (seed: number) => generateScenario(resolveProperty(options), seed, [])
+  const swarm = (constraints: object) => (seed: number) => drawScenario(seed, { membersAtMost: 5, ...constraints })
   return {
-    'default property': property({}),
-    'all encrypted': property({ sealed: true }),
-    'ten minutes long': property({ lengthAtMostMs: 600_000 }),
-    'swarm of 3 to 5 members': (seed: number) => drawScenario(seed, { membersAtMost: 5 }),
+    'property: defaults': property({}),
+    'property: all encrypted': property({ sealed: true }),
+    'property: faults for up to 10 min': property({ lengthAtMostMs: 600_000 }),
+    'all fault kinds: up to 12 s, unencrypted': swarm({ lengthAtMostMs: 12_000, sealed: false }),
+    'all fault kinds: up to 10 min, encrypted': swarm({ sealed: true }),
   }
 }
 
@@ -30,7 +32,7 @@ bench('mutants caught', async () => {
       const { play } = await import('../../../sim/play/play.ts')
       const kinds = Object.entries(await generators())
       // The freshly loaded code is compiled first, or the first kind would pay for that.
-      for (const [, generate] of kinds) await play(generate(0))
+      for (const untilMs = cpuMs() + CPU_MS_EACH; cpuMs() < untilMs;) for (const [, generate] of kinds) await play(generate(0))
       for (const [name, generate] of kinds) {
         const row = (rows[name] ??= { scenarios: 0, catches: 0, mutants: 0 })
         const [before, untilMs] = [row.catches, cpuMs() + CPU_MS_EACH]
