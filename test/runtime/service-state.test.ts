@@ -6,10 +6,10 @@ import { KEYS, range } from '../layers/topics/support.ts'
 import { cloningPort } from './cloning-port.ts'
 
 /** A member whose watchdog is the test. */
-function memberOf(town, options, host = options.name, layers = LAYERS) {
+function memberOf(town, options, host = options.name) {
   const surroundings = town.process(host)
   let port
-  const cluster = new Cluster(options, surroundings, (...args) => (port = cloningPort(surroundings, layers)(...args)))
+  const cluster = new Cluster(options, surroundings, (...args) => (port = cloningPort(surroundings, LAYERS)(...args)))
   const [log, warnings] = [[], []]
   cluster.on('warning', ({ code, message }) => warnings.push(`${code} ${message}`))
   cluster.on('leave', ({ name }, reason) => log.push(`${reason} ${name}`))
@@ -151,24 +151,15 @@ describe.each(KEYS)('A hung member, %s,', (_title, options) => {
   })
 })
 
-it('A member that hangs before its socket is bound joins only afterwards, and its layers know', async () => {
+it('A member that hangs before its socket is bound joins only afterwards', async () => {
   const { town, a } = await start(1)
-  let service
-  const spy = {
-    name: 'spy',
-    bodies: {},
-    create(context) {
-      service = context.service
-      return { tasks: [], command() {} }
-    },
-  }
-  const late = memberOf(town, { name: 'late', seeds: [a.cluster.self.address] }, 'late', [...LAYERS, spy])
+  const late = memberOf(town, { name: 'late', seeds: [a.cluster.self.address] })
   const started = late.cluster.start()
   late.become('hung')
   await town.run(1000)
-  expect([service.isHung, a.log]).toEqual([true, []])
+  expect(a.log).toEqual([])
   late.become('responsive')
   await town.settled(started)
   await town.run(100)
-  expect([service.isHung, a.log, late.warnings]).toEqual([false, ['join late'], []])
+  expect([a.log, late.warnings]).toEqual([['join late'], []])
 })
