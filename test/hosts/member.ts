@@ -17,7 +17,8 @@ const cluster = new Cluster(JSON.parse(process.argv[2] ?? '{}'))
 
 function report(told: Told): void {
   const list = cluster.members().map(({ name, address }) => `${name}@${address}`).sort()
-  process.send?.({ ...told, list } satisfies Report)
+  // The callback takes the error when the parent has just been killed.
+  process.send?.({ ...told, list } satisfies Report, () => {})
 }
 
 cluster.on('join', ({ name }) => report({ type: 'join', about: name }))
