@@ -4,9 +4,13 @@ import { blaming, type Command, command, UsageError } from '../../src/cli/comman
 import { print, widthOf } from '../../src/cli/text.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import { Tally } from './campaign.ts'
-import { findingLines } from './failure.ts'
+import { type Finding, findingLines } from './failure.ts'
 import { claimSeeds, rangesOf, readFindings, readResult, type SavedResult, type SeedRange } from './saved-results.ts'
 import { resultJson, swarmLines } from './swarm-output.ts'
+
+interface Result extends SavedResult {
+  readonly findings: readonly Finding[]
+}
 
 /** Missing shards that an error names. */
 const NAMED_LIMIT = 10
@@ -24,13 +28,13 @@ export const merge: Command = command({
   if (results.some(({ version }) => version !== first.version)) {
     print(console.errors, [`the results are from rollcall ${enumerated([...new Set(results.map(({ version }) => version))])}, so no version ran all seeds`])
   }
-  const tally = tallyOf(results)
-  const findings = results.flatMap(readFindings)
+  const flags = results.find((result) => result.flags !== undefined)?.flags
+  const tally = tallyOf(results, first.subject, flags)
+  const findings = results.flatMap((result) => result.findings)
   tally.failures.push(...findings.map(({ examined }) => examined))
   const sum = (field: 'tookMs' | 'workers' | 'twice'): number => results.reduce((total, result) => total + (result[field] ?? 0), 0)
   tally.twice = sum('twice')
   const course = { tookMs: sum('tookMs'), workers: sum('workers'), interrupted: false }
-  const flags = results.find((result) => result.flags !== undefined)?.flags
   if (json) {
     const added = results.flatMap(rangesOf).slice(1)
     print(console.output, [resultJson({ version: first.version, seeds: first.seeds, added, flags, ...course, wholeMs: course.tookMs }, tally, findings)])
@@ -44,17 +48,16 @@ export const merge: Command = command({
 })
 
 /** Throws a {@link UsageError} for the first file that does not fit those before it. */
-function readAll(files: readonly string[]): readonly SavedResult[] {
+function readAll(files: readonly string[]): readonly Result[] {
   const covered: SeedRange[] = []
-  const results: SavedResult[] = []
+  const results: Result[] = []
   for (const file of files) {
     blaming(file, () => {
       const result = readResult(file)
       if (result.interrupted && result.failures.length === 0) throw new UsageError('was interrupted; run its seeds again')
       if (results.some((other) => !isAlike(result, other))) throw new UsageError('was run with other flags than the files before it; run all shards the same way')
-      readFindings(result)
+      results.push({ ...result, findings: readFindings(result) })
       claimSeeds(result, covered)
-      results.push(result)
     })
   }
   return results
@@ -77,10 +80,9 @@ function checkShards(results: readonly SavedResult[]): void {
   }
 }
 
-function tallyOf(results: readonly SavedResult[]): Tally {
+function tallyOf(results: readonly SavedResult[], subject: SavedResult['subject'], flags: SavedResult['flags']): Tally {
   const kinds = [...new Set(results.flatMap((result) => result.kinds.map(({ kind }) => kind)))]
   const replays = Math.max(0, ...results.flatMap((result) => result.kinds.map(({ replayed }) => replayed)))
-  const { subject, flags } = results.find((result) => result.flags !== undefined) ?? results[0] as SavedResult
   const tally = new Tally(kinds, replays, flags?.worlds.runsPrograms === true ? 'program' : subject, flags?.isShort)
   for (const result of results) tally.merge(result)
   return tally

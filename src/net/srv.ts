@@ -5,7 +5,7 @@ import { FallbackResolver } from './fallback-resolver.ts'
 import { canonicalIp } from './ip.ts'
 
 /** Each target takes two more queries in every seed round, and a few members are enough to join. */
-export const SRV_TARGETS_LIMIT = 64
+const SRV_TARGETS_LIMIT = 64
 
 /** Leaves out targets that do not resolve. Rejects with the resolver's error or the signal's reason. */
 export async function resolveSrv(name: string, signal?: AbortSignal): Promise<readonly Address[]> {

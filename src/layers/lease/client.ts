@@ -10,8 +10,6 @@ import type { Lease, LeaseOptions, LeaseStore } from './lease.ts'
 import { LEASES_LIMIT, type LeaseSettings, resolveSettings } from './settings.ts'
 import { mismatch, noMajority, storeFailed } from './warnings.ts'
 
-type LeaseContext<M> = ClientContext<M, LeaseCommand>
-
 interface Entry {
   readonly settings: LeaseSettings
   readonly store: LeaseStore | undefined
@@ -19,7 +17,7 @@ interface Entry {
 }
 
 export class LeaseClient<M> implements Client<M, LeaseEvent> {
-  readonly #context: LeaseContext<M>
+  readonly #context: ClientContext<M, LeaseCommand>
   /** Key: name. Never removed, because a voter must remember its vote. Bound: {@link LEASES_LIMIT}. */
   readonly #entries = new Map<string, Entry>()
   /** Calls of release() that the layer has yet to confirm. Key: candidacy. Bound: the service's own calls. */
@@ -29,7 +27,7 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
   #candidacies = 0
   #state: 'open' | 'closing' | 'ended' = 'open'
 
-  constructor(context: LeaseContext<M>) {
+  constructor(context: ClientContext<M, LeaseCommand>) {
     this.#context = context
   }
 

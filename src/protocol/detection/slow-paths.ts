@@ -8,7 +8,7 @@
 import type { Settings } from '../settings/settings.ts'
 
 /** Consecutive late acks of one peer that make a finding. */
-export const LATE_ACKS = 10
+const LATE_ACKS = 10
 
 /** With ordinary jitter, many probes time out from this share of the timeout on. */
 const LATE_SHARE = 0.9
