@@ -16,7 +16,12 @@ const database = {
 const voters = ['a', 'b', 'c']
 const members = new Map()
 for (const name of voters) {
-  const cluster = new Cluster({ name, host: '127.0.0.1', port: 0, seeds: [...members.keys()].map(({ self }) => self.address) })
+  const cluster = new Cluster({
+    name,
+    host: '127.0.0.1',
+    port: 0,
+    seeds: [...members.keys()].map(({ self }) => self.address),
+  })
   const lease = cluster.lease('billing', { voters, leaseMs: 1000 })
   lease.on('gain', ({ token, signal }) => {
     const job = setInterval(() => database.write(token), 100)

@@ -7,7 +7,8 @@ interface Status {
 
 /** Metadata of other members is untrusted: what is not as expected is refused here, and that member stays hidden. */
 function readStatus(raw: unknown): Status {
-  if (typeof raw === 'object' && raw !== null && 'status' in raw && typeof raw.status === 'string') return { status: raw.status }
+  if (typeof raw === 'object' && raw !== null && 'status' in raw && typeof raw.status === 'string')
+    return { status: raw.status }
   throw new TypeError('metadata without a status')
 }
 

@@ -18,16 +18,18 @@ if (name === 'dispatcher') {
   const jobs = ['resize', 'encode']
   while (jobs.length > 0) {
     await cluster.waitFor(2)
-    await Promise.all(cluster.peers().map(async (worker) => {
-      for (let job; (job = jobs.shift());) {
-        try {
-          console.log(job, await cluster.ask(worker.name, job, { timeoutMs: 60_000 }))
-        } catch {
-          jobs.push(job) // it may have run, so keep jobs idempotent
-          break
+    await Promise.all(
+      cluster.peers().map(async (worker) => {
+        for (let job; (job = jobs.shift());) {
+          try {
+            console.log(job, await cluster.ask(worker.name, job, { timeoutMs: 60_000 }))
+          } catch {
+            jobs.push(job) // it may have run, so keep jobs idempotent
+            break
+          }
         }
-      }
-    }))
+      }),
+    )
   }
   process.exit()
 }

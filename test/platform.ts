@@ -1,7 +1,9 @@
 /** What the operating system offers, for tests that cannot run without it. */
 import { networkInterfaces } from 'node:os'
 
-export const HAS_IPV6 = Object.values(networkInterfaces()).flat().some((info) => info?.address === '::1')
+export const HAS_IPV6 = Object.values(networkInterfaces())
+  .flat()
+  .some((info) => info?.address === '::1')
 
 /** On Windows, libuv discards the ICMP port unreachable errors of UDP sockets. */
 export const REPORTS_CLOSED_PORTS = process.platform !== 'win32'

@@ -22,10 +22,12 @@ export function hungChecker(): Checker {
     name: 'hung',
     take(transition, world) {
       const { life, atMs } = transition
-      if (transition.kind === 'verdict' && incarnations.size > 0 && (transition.before ?? 'gone') === 'gone') listedSinceMs.set(transition.entry, atMs)
+      if (transition.kind === 'verdict' && incarnations.size > 0 && (transition.before ?? 'gone') === 'gone')
+        listedSinceMs.set(transition.entry, atMs)
       if (transition.kind !== 'claim') return undefined
       const { instance, incarnation } = transition.after
-      if (life.hasThread && world.lifeOf(instance) === life) incarnations.set(life, (incarnations.get(life) ?? new Map()).set(incarnation, atMs))
+      if (life.hasThread && world.lifeOf(instance) === life)
+        incarnations.set(life, (incarnations.get(life) ?? new Map()).set(incarnation, atMs))
       const member = saysHung(transition.after) ? world.lifeOf(instance) : undefined
       if (member === undefined) return undefined
       const sinceMs = incarnations.get(member)?.get(incarnation) ?? member.bornMs
@@ -58,8 +60,14 @@ export function hungChecker(): Checker {
   }
 }
 
-function getsNotice(observer: WatchedLife, member: WatchedLife, { blockedMs, fromMs }: Hang, world: CheckedWorld): boolean {
-  if ((member.entries.get(observer.name)?.verdict ?? 'gone') === 'gone' || !isFound(world, member, observer)) return false
+function getsNotice(
+  observer: WatchedLife,
+  member: WatchedLife,
+  { blockedMs, fromMs }: Hang,
+  world: CheckedWorld,
+): boolean {
+  if ((member.entries.get(observer.name)?.verdict ?? 'gone') === 'gone' || !isFound(world, member, observer))
+    return false
   if (hadStallFault(world, member, blockedMs) || stalledMs(world, observer, fromMs) > 0) return false
   return !datagramsFailed(world, fromMs, observer, member) && !couldNotRead(fromMs, observer, member)
 }

@@ -1,7 +1,19 @@
 /** How often checkers let a case pass because of a fault. A rule that is always waived proves nothing. */
 
 /** The checkers that accept a fault as an excuse. */
-const WAIVING = ['blameless', 'repair', 'answer', 'heal', 'turn', 'calm', 'flapping', 'ended-lives', 'broadcasts', 'delivery', 'topics'] as const
+const WAIVING = [
+  'blameless',
+  'repair',
+  'answer',
+  'heal',
+  'turn',
+  'calm',
+  'flapping',
+  'ended-lives',
+  'broadcasts',
+  'delivery',
+  'topics',
+] as const
 
 export type WaivingChecker = (typeof WAIVING)[number]
 
@@ -23,10 +35,17 @@ export interface WaiverTotals {
 
 export class WaiverTally implements WaiverTotals {
   worlds: number = 0
-  readonly checkers: readonly CheckerWaivers<WaivingChecker>[] = WAIVING.map((checker) => ({ checker, worlds: 0, times: 0 }))
+  readonly checkers: readonly CheckerWaivers<WaivingChecker>[] = WAIVING.map((checker) => ({
+    checker,
+    worlds: 0,
+    times: 0,
+  }))
 
   add(counts: WaiverCounts): void {
-    this.merge({ worlds: 1, checkers: Object.entries(counts).map(([checker, times]) => ({ checker, worlds: 1, times })) })
+    this.merge({
+      worlds: 1,
+      checkers: Object.entries(counts).map(([checker, times]) => ({ checker, worlds: 1, times })),
+    })
   }
 
   /** Ignores checkers that this release does not have. */

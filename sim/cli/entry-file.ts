@@ -16,14 +16,19 @@ export interface EntryFile {
 }
 
 /** The key protects nothing. It is fixed so that runs repeat. */
-const DEFAULT_ENV: readonly string[] = ['NAME={name}', 'SEEDS={seeds}', `ROLLCALL_KEY=${Buffer.alloc(KEY_BYTES, 'simulated').toString('base64')}`]
+const DEFAULT_ENV: readonly string[] = [
+  'NAME={name}',
+  'SEEDS={seeds}',
+  `ROLLCALL_KEY=${Buffer.alloc(KEY_BYTES, 'simulated').toString('base64')}`,
+]
 
 /** As in `@m0,m1:ROLE=client`. */
 const HOST_PREFIX = /^@(m\d+(?:,m\d+)*):/
 
 /** Follows the failure of members that never found each other. */
-export const DISCOVERY_HINT: string = 'Each host gets NAME, SEEDS and ROLLCALL_KEY in its environment, and no arguments. If the program '
-  + "reads something else, pass it: --env 'PEERS={seeds}', or --arg '{name}' --arg 7390 --arg '{seeds}'."
+export const DISCOVERY_HINT: string =
+  'Each host gets NAME, SEEDS and ROLLCALL_KEY in its environment, and no arguments. If the program ' +
+  "reads something else, pass it: --env 'PEERS={seeds}', or --arg '{name}' --arg 7390 --arg '{seeds}'."
 
 export function readVariable(text: string): string {
   if (/^[^\s=@:]+=/.test(text.replace(HOST_PREFIX, ''))) return text
@@ -34,7 +39,11 @@ export function readVariable(text: string): string {
 export function programOf({ file, env, args }: EntryFile): NonNullable<PlayOptions['program']> {
   blaming(`--program ${file}`, () => checkFile(file))
   const entry = pathToFileURL(file)
-  return (host) => ({ entry, env: Object.fromEntries(expanded([...DEFAULT_ENV, ...env], host).map(splitVariable)), argv: expanded(args, host) })
+  return (host) => ({
+    entry,
+    env: Object.fromEntries(expanded([...DEFAULT_ENV, ...env], host).map(splitVariable)),
+    argv: expanded(args, host),
+  })
 }
 
 /** The same flags for a shell, with a leading space. */
@@ -57,7 +66,9 @@ function expanded(templates: readonly string[], host: string): string[] {
   const seeds = firstHosts({ members: SEEDS }).join(',')
   return templates
     .filter((text) => HOST_PREFIX.exec(text)?.[1]?.split(',').includes(host) ?? true)
-    .map((text) => text.replace(HOST_PREFIX, '').replaceAll(/\{(?:name|seeds)\}/g, (found) => (found === '{name}' ? host : seeds)))
+    .map((text) =>
+      text.replace(HOST_PREFIX, '').replaceAll(/\{(?:name|seeds)\}/g, (found) => (found === '{name}' ? host : seeds)),
+    )
 }
 
 function splitVariable(text: string): [name: string, value: string] {

@@ -15,37 +15,56 @@ interface Result extends SavedResult {
 /** Missing shards that an error names. */
 const NAMED_LIMIT = 10
 
-export const merge: Command = command({
-  what: 'Judges the saved results of shards as one swarm. It fails if a shard failed or is missing.',
-  example: 'shard-1.json shard-2.json',
-  operands: { form: '<file> ...', what: 'the output of swarm --json for each shard, or for disjoint ranges of seeds' },
-  table: { json: { what: 'prints one JSON object instead of text' } },
-}, async ({ json }, console, files) => {
-  const results = readAll(files).toSorted((one, other) => one.seeds[0] - other.seeds[0])
-  const [first] = results
-  if (first === undefined) throw new UsageError('needs the files with the output of swarm --json, such as shard-*.json')
-  checkShards(results)
-  if (results.some(({ version }) => version !== first.version)) {
-    print(console.errors, [`the results are from rollcall ${enumerated([...new Set(results.map(({ version }) => version))])}, so no version ran all seeds`])
-  }
-  const flags = results.find((result) => result.flags !== undefined)?.flags
-  const tally = tallyOf(results, first.subject, flags)
-  const findings = results.flatMap((result) => result.findings)
-  tally.failures.push(...findings.map(({ examined }) => examined))
-  const sum = (field: 'tookMs' | 'workers' | 'twice'): number => results.reduce((total, result) => total + (result[field] ?? 0), 0)
-  tally.twice = sum('twice')
-  const course = { tookMs: sum('tookMs'), workers: sum('workers'), interrupted: false }
-  if (json) {
-    const added = results.flatMap(rangesOf).slice(1)
-    print(console.output, [resultJson({ version: first.version, seeds: first.seeds, added, flags, ...course, wholeMs: course.tookMs }, tally, findings)])
-  } else {
-    const width = widthOf(console.output)
-    // The shards' files are on other machines, so each scenario is printed.
-    const failures = findings.flatMap((finding) => ['', ...findingLines({ ...finding, file: null, drawn: null, html: null }, console.program, width, flags?.worlds)])
-    print(console.output, [...swarmLines(tally, course, width), ...failures])
-  }
-  return tally.status
-})
+export const merge: Command = command(
+  {
+    what: 'Judges the saved results of shards as one swarm. It fails if a shard failed or is missing.',
+    example: 'shard-1.json shard-2.json',
+    operands: {
+      form: '<file> ...',
+      what: 'the output of swarm --json for each shard, or for disjoint ranges of seeds',
+    },
+    table: { json: { what: 'prints one JSON object instead of text' } },
+  },
+  async ({ json }, console, files) => {
+    const results = readAll(files).toSorted((one, other) => one.seeds[0] - other.seeds[0])
+    const [first] = results
+    if (first === undefined)
+      throw new UsageError('needs the files with the output of swarm --json, such as shard-*.json')
+    checkShards(results)
+    if (results.some(({ version }) => version !== first.version)) {
+      print(console.errors, [
+        `the results are from rollcall ${enumerated([...new Set(results.map(({ version }) => version))])}, so no version ran all seeds`,
+      ])
+    }
+    const flags = results.find((result) => result.flags !== undefined)?.flags
+    const tally = tallyOf(results, first.subject, flags)
+    const findings = results.flatMap((result) => result.findings)
+    tally.failures.push(...findings.map(({ examined }) => examined))
+    const sum = (field: 'tookMs' | 'workers' | 'twice'): number =>
+      results.reduce((total, result) => total + (result[field] ?? 0), 0)
+    tally.twice = sum('twice')
+    const course = { tookMs: sum('tookMs'), workers: sum('workers'), interrupted: false }
+    if (json) {
+      const added = results.flatMap(rangesOf).slice(1)
+      print(console.output, [
+        resultJson(
+          { version: first.version, seeds: first.seeds, added, flags, ...course, wholeMs: course.tookMs },
+          tally,
+          findings,
+        ),
+      ])
+    } else {
+      const width = widthOf(console.output)
+      // The shards' files are on other machines, so each scenario is printed.
+      const failures = findings.flatMap((finding) => [
+        '',
+        ...findingLines({ ...finding, file: null, drawn: null, html: null }, console.program, width, flags?.worlds),
+      ])
+      print(console.output, [...swarmLines(tally, course, width), ...failures])
+    }
+    return tally.status
+  },
+)
 
 /** Throws a {@link UsageError} for the first file that does not fit those before it. */
 function readAll(files: readonly string[]): readonly Result[] {
@@ -54,8 +73,10 @@ function readAll(files: readonly string[]): readonly Result[] {
   for (const file of files) {
     blaming(file, () => {
       const result = readResult(file)
-      if (result.interrupted && result.failures.length === 0) throw new UsageError('was interrupted; run its seeds again')
-      if (results.some((other) => !isAlike(result, other))) throw new UsageError('was run with other flags than the files before it; run all shards the same way')
+      if (result.interrupted && result.failures.length === 0)
+        throw new UsageError('was interrupted; run its seeds again')
+      if (results.some((other) => !isAlike(result, other)))
+        throw new UsageError('was run with other flags than the files before it; run all shards the same way')
       results.push({ ...result, findings: readFindings(result) })
       claimSeeds(result, covered)
     })
@@ -65,18 +86,30 @@ function readAll(files: readonly string[]): readonly Result[] {
 
 /** Results of 0.1 and 0.2 do not record their flags. */
 function isAlike(one: SavedResult, other: SavedResult): boolean {
-  return one.subject === other.subject && (one.flags === undefined || other.flags === undefined || isDeepStrictEqual(one.flags, other.flags))
+  return (
+    one.subject === other.subject &&
+    (one.flags === undefined || other.flags === undefined || isDeepStrictEqual(one.flags, other.flags))
+  )
 }
 
 /** A lost shard must not turn into a pass. */
 function checkShards(results: readonly SavedResult[]): void {
   const shards = results.flatMap(({ shard }) => shard ?? [])
-  for (const { count, of } of shards.filter((shard, at) => at === 0 || !isDeepStrictEqual(shard.of, shards[at - 1]?.of))) {
-    const present = new Set(shards.filter((other) => other.count === count && isDeepStrictEqual(other.of, of)).map(({ index }) => index))
+  for (const { count, of } of shards.filter(
+    (shard, at) => at === 0 || !isDeepStrictEqual(shard.of, shards[at - 1]?.of),
+  )) {
+    const present = new Set(
+      shards.filter((other) => other.count === count && isDeepStrictEqual(other.of, of)).map(({ index }) => index),
+    )
     const missing = Array.from({ length: count }, (_, index) => index + 1).filter((index) => !present.has(index))
     if (missing.length === 0) continue
-    const named = missing.slice(0, NAMED_LIMIT).map((index) => `${index}/${count}`).join(', ')
-    throw new UsageError(`seeds ${of.join('..')} lack the result of shard ${named}${missing.length > NAMED_LIMIT ? ' and more' : ''}; pass the files of all shards`)
+    const named = missing
+      .slice(0, NAMED_LIMIT)
+      .map((index) => `${index}/${count}`)
+      .join(', ')
+    throw new UsageError(
+      `seeds ${of.join('..')} lack the result of shard ${named}${missing.length > NAMED_LIMIT ? ' and more' : ''}; pass the files of all shards`,
+    )
   }
 }
 

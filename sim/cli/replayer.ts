@@ -31,7 +31,10 @@ export function localReplayer(options: PlayOptions<unknown> = {}, replayArgument
     compare: (scenario) => comparedTwice(scenario, options),
     async report(scenario) {
       let played: Simulation<unknown> | undefined
-      await play(scenario, shownTo((sim) => (played = sim), options))
+      await play(
+        scenario,
+        shownTo((sim) => (played = sim), options),
+      )
       return played === undefined ? '' : reportHtml(Object.assign(played.history, { replayArguments }))
     },
   }
@@ -42,22 +45,31 @@ export function workerReplayer(thread: WorkerThread): Replayer {
     const reply = await thread.request<{ readonly value: Value }>(request)
     return typeof reply === 'string' ? onDeath(reply) : reply.value
   }
-  const crashed = (message: string): Replayed => ({ outcome: { ok: false, kind: 'crash', message, atMs: 0 }, traceHash: '' })
+  const crashed = (message: string): Replayed => ({
+    outcome: { ok: false, kind: 'crash', message, atMs: 0 },
+    traceHash: '',
+  })
   return {
     play: (scenario) => call({ method: 'play', scenario }, crashed),
     compare: (scenario) => call({ method: 'compare', scenario }, (reason) => `In two more runs, ${reason}.`),
-    report: (scenario) => call({ method: 'report', scenario }, (reason) => {
-      throw new Error(reason)
-    }),
+    report: (scenario) =>
+      call({ method: 'report', scenario }, (reason) => {
+        throw new Error(reason)
+      }),
   }
 }
 
 /** Plays a scenario twice with its trace, and says in which line the two traces first differ. */
 export async function comparedTwice(scenario: Scenario, options: PlayOptions<unknown> = {}): Promise<string> {
   const traces = new TwoTraces()
-  const traced = async (listen: (line: string) => void): Promise<{ readonly hash: string; readonly draws: readonly string[] }> => {
+  const traced = async (
+    listen: (line: string) => void,
+  ): Promise<{ readonly hash: string; readonly draws: readonly string[] }> => {
     let played: Simulation<unknown> | undefined
-    const { traceHash: hash } = await play(scenario, shownTo((sim) => (played = sim.on('trace', listen)), options))
+    const { traceHash: hash } = await play(
+      scenario,
+      shownTo((sim) => (played = sim.on('trace', listen)), options),
+    )
     return { hash, draws: drawLines(played?.draws ?? []) }
   }
   const first = await traced((line) => traces.first(line))

@@ -28,7 +28,9 @@ export interface SavedResult extends Totals {
   readonly twice?: number | undefined
   readonly shard?: SavedShard | undefined
   /** What decides the scenario of a seed. Missing in the results of 0.1 and 0.2. */
-  readonly flags?: { readonly worlds: Worlds; readonly with?: readonly FaultKind[] | undefined; readonly isShort: boolean } | undefined
+  readonly flags?:
+    | { readonly worlds: Worlds; readonly with?: readonly FaultKind[] | undefined; readonly isShort: boolean }
+    | undefined
 }
 
 /** An object with at least these fields. Others are ignored, so that later releases can add some. */
@@ -38,7 +40,8 @@ function including(fields: Readonly<Record<string, Check>>): Check {
       problems.push(problem(path, 'must be an object', value))
       return
     }
-    for (const [name, check] of Object.entries(fields)) check(value[name], path === '' ? name : `${path}.${name}`, problems)
+    for (const [name, check] of Object.entries(fields))
+      check(value[name], path === '' ? name : `${path}.${name}`, problems)
   }
 }
 
@@ -65,11 +68,17 @@ const amount = number({ whole: false, atLeast: 0, atMost: Number.MAX_SAFE_INTEGE
 
 const shardNumber = number({ whole: true, atLeast: 1, atMost: SHARDS_LIMIT })
 const text = expecting('a text', (value) => typeof value === 'string')
-const WAIVERS = including({ worlds: count, checkers: arrayOf(including({ checker: text, worlds: count, times: count }), 'checkers') })
+const WAIVERS = including({
+  worlds: count,
+  checkers: arrayOf(including({ checker: text, worlds: count, times: count }), 'checkers'),
+})
 
 const RESULT = including({
   seeds: expecting('a range of seeds', isRange),
-  added: arrayOf(expecting('a range of seeds', (one) => isObject(one) && isRange([one['first'], one['last']])), 'ranges'),
+  added: arrayOf(
+    expecting('a range of seeds', (one) => isObject(one) && isRange([one['first'], one['last']])),
+    'ranges',
+  ),
   version: expecting('a version', (value) => typeof value === 'string' && /^[\w.+-]{1,64}$/.test(value)),
   subject: oneOf(['protocol', 'service']),
   interrupted: flag,
@@ -78,7 +87,10 @@ const RESULT = including({
   worlds: count,
   virtualMs: count,
   memberMs: count,
-  kinds: arrayOf(including({ kind: oneOf(FAULT_KINDS), worlds: count, times: count, replayed: count, changed: count }), 'faults'),
+  kinds: arrayOf(
+    including({ kind: oneOf(FAULT_KINDS), worlds: count, times: count, replayed: count, changed: count }),
+    'faults',
+  ),
   ratios: expecting('a histogram', (value) => isObject(value) && Object.entries(value).every(isBucket)),
   chance: including({ probes: count, falseRemovals: count, expected: amount }),
   waivers: ifPresent(WAIVERS),
@@ -90,7 +102,14 @@ const RESULT = including({
 
 const FINDING = including({
   note: text,
-  examined: including({ traceHash: text, outcome: including({ ok: expecting('false', (value) => value === false), kind: oneOf(['safety', 'liveness', 'crash']), message: text }) }),
+  examined: including({
+    traceHash: text,
+    outcome: including({
+      ok: expecting('false', (value) => value === false),
+      kind: oneOf(['safety', 'liveness', 'crash']),
+      message: text,
+    }),
+  }),
 })
 
 /** All seeds that a result covers, including those of results that were added to it. */
@@ -99,19 +118,27 @@ export function rangesOf({ seeds: [first, last], added }: Pick<SavedResult, 'see
 }
 
 /** Throws a {@link UsageError} for the first file that cannot be added to a swarm with these seeds and this subject. */
-export function readResults(files: readonly string[], seeds: Campaign['seeds'], subject: Tally['subject']): SavedResult[] {
+export function readResults(
+  files: readonly string[],
+  seeds: Campaign['seeds'],
+  subject: Tally['subject'],
+): SavedResult[] {
   const covered = rangesOf({ seeds, added: [] })
-  return files.map((file) => blaming(`--add ${file}`, () => {
-    const result = readResult(file)
-    // Both end a swarm early, so the result would claim seeds that never ran.
-    if (result.failures.length > 0) throw new UsageError('has failures; fix them and run its seeds again')
-    if (result.interrupted) throw new UsageError('was interrupted; run its seeds again')
-    if (result.subject !== subject) {
-      throw new UsageError(`was run ${subject === 'service' ? 'without' : 'with'} --service or --program; run all ranges the same way`)
-    }
-    claimSeeds(result, covered)
-    return result
-  }))
+  return files.map((file) =>
+    blaming(`--add ${file}`, () => {
+      const result = readResult(file)
+      // Both end a swarm early, so the result would claim seeds that never ran.
+      if (result.failures.length > 0) throw new UsageError('has failures; fix them and run its seeds again')
+      if (result.interrupted) throw new UsageError('was interrupted; run its seeds again')
+      if (result.subject !== subject) {
+        throw new UsageError(
+          `was run ${subject === 'service' ? 'without' : 'with'} --service or --program; run all ranges the same way`,
+        )
+      }
+      claimSeeds(result, covered)
+      return result
+    }),
+  )
 }
 
 /** Adds the result's seeds to `covered`. Throws a {@link UsageError} if some are there already. */

@@ -27,25 +27,49 @@ export function resultJson(head: ResultHead, tally: Tally, findings: readonly Fi
 }
 
 /** What a swarm found, for people. */
-export function swarmLines(tally: Tally, { tookMs, workers, interrupted, shard }: Course, width: number): readonly string[] {
+export function swarmLines(
+  tally: Tally,
+  { tookMs, workers, interrupted, shard }: Course,
+  width: number,
+): readonly string[] {
   const { worlds, twice, virtualMs, kinds, failures, convergence, chance } = tally
   // What a user's worlds leave out on purpose would fill the screen.
-  const rows = kinds.filter((kind) => tally.subject === 'protocol' || kind.worlds > 0).map((kind) =>
-    [kind.kind, grouped(kind.worlds), grouped(kind.times), kind.replayed === 0 ? '-' : `${kind.changed} of ${kind.replayed}`])
+  const rows = kinds
+    .filter((kind) => tally.subject === 'protocol' || kind.worlds > 0)
+    .map((kind) => [
+      kind.kind,
+      grouped(kind.worlds),
+      grouped(kind.times),
+      kind.replayed === 0 ? '-' : `${kind.changed} of ${kind.replayed}`,
+    ])
   const lines = [
-    ...wrapped(`${interrupted ? 'Interrupted. ' : ''}${counted(worlds, 'scenario')} in ${duration(tookMs)} by ${counted(workers, 'worker')}, ${grouped(twice)} of `
-      + `them run twice; ${duration(virtualMs)} of virtual time. ${counted(failures.length, 'failure')}.`, width),
+    ...wrapped(
+      `${interrupted ? 'Interrupted. ' : ''}${counted(worlds, 'scenario')} in ${duration(tookMs)} by ${counted(workers, 'worker')}, ${grouped(twice)} of ` +
+        `them run twice; ${duration(virtualMs)} of virtual time. ${counted(failures.length, 'failure')}.`,
+      width,
+    ),
     ...(rows.length === 0 ? [] : ['', ...columns([['fault', 'scenarios', 'times', 'mattered'], ...rows])]),
     ...waiverLines(tally, width),
   ]
   if (failures.length > 0) return lines
   if (shard !== undefined && !interrupted && tally.status !== 'safety') {
-    return [...lines, '', ...wrapped(`Shard ${shard.index}/${shard.count} passed. To judge fault coverage, save every shard with --json and run merge.`, width, 2)]
+    return [
+      ...lines,
+      '',
+      ...wrapped(
+        `Shard ${shard.index}/${shard.count} passed. To judge fault coverage, save every shard with --json and run merge.`,
+        width,
+        2,
+      ),
+    ]
   }
-  if (tally.subject === 'service') return interrupted ? lines : [...lines, '', ...serviceVerdict(tally).flatMap((line) => wrapped(line, width, 2))]
+  if (tally.subject === 'service')
+    return interrupted ? lines : [...lines, '', ...serviceVerdict(tally).flatMap((line) => wrapped(line, width, 2))]
   const judged = [
-    convergence === undefined ? 'No scenario converged.' : `Convergence took ${convergence.median.toFixed(3)} of its bound in the median, up to `
-      + `${convergence.nearlyMost.toFixed(3)} in 99 of 100 scenarios, and ${convergence.most.toFixed(3)} at most.`,
+    convergence === undefined
+      ? 'No scenario converged.'
+      : `Convergence took ${convergence.median.toFixed(3)} of its bound in the median, up to ` +
+        `${convergence.nearlyMost.toFixed(3)} in 99 of 100 scenarios, and ${convergence.most.toFixed(3)} at most.`,
     `Loss alone removed ${counted(chance.falseRemovals, 'running member')} in ${counted(chance.probes, 'probe')}; up to ${grouped(chance.allowed)} can be chance.`,
     ...(interrupted ? [] : verdict(tally)),
   ]
@@ -79,7 +103,9 @@ function serviceVerdict({ kinds, unproven }: Tally): readonly string[] {
 function verdict({ worlds, kinds, status, unproven }: Tally): readonly string[] {
   if (status === 'safety') return ['FAILED: safety. Packet loss caused more false positives than chance explains.']
   if (unproven.length > 0) return unproven.map((text) => `NOT PROVEN: ${text}.`)
-  if (worlds < LEAST_WORLDS) return [`Passed. Fewer than ${LEAST_WORLDS} scenarios do not show that every kind of fault matters.`]
-  if (kinds.some(({ changed }) => changed === 0)) return ['Passed. Every kind of fault happened; --replays 0 does not show that each matters.']
+  if (worlds < LEAST_WORLDS)
+    return [`Passed. Fewer than ${LEAST_WORLDS} scenarios do not show that every kind of fault matters.`]
+  if (kinds.some(({ changed }) => changed === 0))
+    return ['Passed. Every kind of fault happened; --replays 0 does not show that each matters.']
   return ['Passed. Every kind of fault happened and mattered: without it, a scenario had another outcome.']
 }

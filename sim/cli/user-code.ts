@@ -13,14 +13,32 @@ export interface UserCode {
 type Single = Argument & { readonly form: string }
 type Repeated = Single & { readonly repeats: true }
 
-export const USER_CODE: { readonly service: Single; readonly program: Single; readonly env: Repeated; readonly arg: Repeated } = {
+export const USER_CODE: {
+  readonly service: Single
+  readonly program: Single
+  readonly env: Repeated
+  readonly arg: Repeated
+} = {
   service: SERVICE,
-  program: { form: '<file>', what: 'an entry file to run on each host, with NAME, SEEDS and ROLLCALL_KEY in its environment', example: 'server.js' },
+  program: {
+    form: '<file>',
+    what: 'an entry file to run on each host, with NAME, SEEDS and ROLLCALL_KEY in its environment',
+    example: 'server.js',
+  },
   env: {
-    form: '[@<hosts>:]<name>=<value>', example: 'PEERS={seeds}', repeats: true, read: readVariable,
+    form: '[@<hosts>:]<name>=<value>',
+    example: 'PEERS={seeds}',
+    repeats: true,
+    read: readVariable,
     what: 'an environment variable of the program; {name} stands for the host and {seeds} for m0,m1,m2',
   },
-  arg: { form: '[@<hosts>:]<word>', what: 'one argument of the program, with the same placeholders', example: '{name}', repeats: true, verbatim: true },
+  arg: {
+    form: '[@<hosts>:]<word>',
+    what: 'one argument of the program, with the same placeholders',
+    example: '{name}',
+    repeats: true,
+    verbatim: true,
+  },
 }
 
 interface Flags {

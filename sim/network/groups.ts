@@ -41,6 +41,8 @@ export class MulticastGroups {
     if (isLoopback(source)) return [source]
     const network = from.addresses.find(({ host }) => host === source)?.network
     const machines = [...(this.#byPort.get(port)?.keys() ?? [])]
-    return machines.flatMap(({ addresses }) => addresses.find((own) => own.network === network && isIPv4(own.host))?.host ?? [])
+    return machines.flatMap(
+      ({ addresses }) => addresses.find((own) => own.network === network && isIPv4(own.host))?.host ?? [],
+    )
   }
 }

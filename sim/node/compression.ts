@@ -12,7 +12,13 @@ interface Handle {
 }
 
 /** One for each class of handle. Older versions of Node have no zstd. */
-const FACTORIES = ['createInflate', 'createBrotliCompress', 'createBrotliDecompress', 'createZstdCompress', 'createZstdDecompress']
+const FACTORIES = [
+  'createInflate',
+  'createBrotliCompress',
+  'createBrotliDecompress',
+  'createZstdCompress',
+  'createZstdDecompress',
+]
 
 /** What each handle calls after a successful step. */
 const callbacks = new WeakMap<Handle, () => void>()
@@ -33,7 +39,8 @@ export function patchCompression(): void {
 }
 
 function write(node: SimulatedNode, step: readonly unknown[], handle: Handle): void {
-  let complete = callbacks.get(handle) ?? node.host.refuse("a compression stream from before 'rollcall/sim/node' was imported")
+  let complete =
+    callbacks.get(handle) ?? node.host.refuse("a compression stream from before 'rollcall/sim/node' was imported")
   const { onerror } = handle
   // A synchronous step reports its error at once, but the stream expects it later, in place of the callback.
   handle.onerror = (...details) => {

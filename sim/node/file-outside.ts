@@ -8,24 +8,42 @@ import { StringDecoder } from 'node:string_decoder'
 import { isBytes } from '../../src/input/realm.ts'
 import { runHandler } from '../service/outside.ts'
 import type { SimulatedNode } from './answers.ts'
-import { bytesOf, decoded, fileError, flagsOf, optionsOf, pipeStats, type StatOptions, textOfPath, type WriteOptions, writtenBy } from './file-values.ts'
+import {
+  bytesOf,
+  decoded,
+  fileError,
+  flagsOf,
+  optionsOf,
+  pipeStats,
+  type StatOptions,
+  textOfPath,
+  type WriteOptions,
+  writtenBy,
+} from './file-values.ts'
 import { type FileCall, MOST_OPEN, READING, refuseReal } from './files.ts'
 import { MEMORY } from './system.ts'
 
 type Standard = 0 | 1 | 2
 
 const STANDARD: ReadonlyMap<unknown, Standard> = new Map<unknown, Standard>([
-  [0, 0], [1, 1], [2, 2], ['/dev/stdin', 0], ['/dev/stdout', 1], ['/dev/stderr', 2],
+  [0, 0],
+  [1, 1],
+  [2, 2],
+  ['/dev/stdin', 0],
+  ['/dev/stdout', 1],
+  ['/dev/stderr', 2],
 ])
 
 const READ_ONLY: ReadonlySet<FileCall> = new Set([...READING, 'open', 'close', 'fstat', 'read', 'readv'])
 
 /** What metrics libraries read: the text of a file, or the names in a directory. The rest of `/proc` and `/sys` does not exist. */
-const KERNEL_FILES: ReadonlyMap<string, string | readonly string[]> = new Map(Object.entries({
-  '/proc/self/status': `Name:\tnode\n${['VmSize', 'VmRSS', 'VmData'].map((field) => `${field}:\t${MEMORY.rss / 1024} kB\n`).join('')}`,
-  '/proc/self/limits': `Limit           Soft Limit  Hard Limit  Units\nMax open files  ${MOST_OPEN}       ${MOST_OPEN}       files\n`,
-  '/proc/self/fd': ['0', '1', '2', '3'],
-}))
+const KERNEL_FILES: ReadonlyMap<string, string | readonly string[]> = new Map(
+  Object.entries({
+    '/proc/self/status': `Name:\tnode\n${['VmSize', 'VmRSS', 'VmData'].map((field) => `${field}:\t${MEMORY.rss / 1024} kB\n`).join('')}`,
+    '/proc/self/limits': `Limit           Soft Limit  Hard Limit  Units\nMax open files  ${MOST_OPEN}       ${MOST_OPEN}       files\n`,
+    '/proc/self/fd': ['0', '1', '2', '3'],
+  }),
+)
 
 export class OutsideFiles {
   readonly #node: SimulatedNode
@@ -69,11 +87,16 @@ export class OutsideFiles {
         return descriptor
       case 'exists':
         return true
-      case 'access': case 'close': case 'fsync': case 'fdatasync':
+      case 'access':
+      case 'close':
+      case 'fsync':
+      case 'fdatasync':
         return undefined
-      case 'stat': case 'fstat':
+      case 'stat':
+      case 'fstat':
         return pipeStats(first as StatOptions | undefined)
-      case 'read': case 'readv':
+      case 'read':
+      case 'readv':
         return 0
       case 'readFile':
         return decoded(Buffer.alloc(0), optionsOf(first as object).encoding)
@@ -81,7 +104,8 @@ export class OutsideFiles {
         return this.#print(descriptor, writtenBy(given).bytes)
       case 'writev':
         return this.#print(descriptor, Buffer.concat((first as readonly unknown[]).map(bytesOf)))
-      case 'writeFile': case 'appendFile': {
+      case 'writeFile':
+      case 'appendFile': {
         const encoding = optionsOf(second as object).encoding as BufferEncoding
         return void this.#print(descriptor, typeof first === 'string' ? Buffer.from(first, encoding) : bytesOf(first))
       }
@@ -101,7 +125,8 @@ export class OutsideFiles {
     if (name === 'exists') return contents !== undefined
     if (contents === undefined) return fail('ENOENT', name === 'readFile' ? 'open' : name, path)
     if (name === 'access') return undefined
-    if (name === 'readFile' && typeof contents === 'string') return decoded(Buffer.from(contents), optionsOf(options as object).encoding)
+    if (name === 'readFile' && typeof contents === 'string')
+      return decoded(Buffer.from(contents), optionsOf(options as object).encoding)
     if (name === 'readdir' && typeof contents !== 'string') return [...contents]
     return this.#node.host.refuse(`fs.${name} on ${path}`, 'use readFile or readdir')
   }
@@ -110,7 +135,7 @@ export class OutsideFiles {
 /** Even `readFile` creates or truncates a file if its flag says so. */
 function onlyReads(name: FileCall, options: unknown): boolean {
   if (name !== 'open' && name !== 'readFile') return READ_ONLY.has(name)
-  const flags = name === 'open' ? options as string : optionsOf(options as WriteOptions).flag
+  const flags = name === 'open' ? (options as string) : optionsOf(options as WriteOptions).flag
   return flagsOf(flags) === fs.constants.O_RDONLY
 }
 

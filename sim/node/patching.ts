@@ -17,7 +17,11 @@ export function perProcess<State>(create: (node: SimulatedNode) => State): (node
 }
 
 /** Replaces a getter for all callers. `read` calls the original. */
-export function replaceGetter<Self extends object>(holder: Self, name: string, by: (self: Self, read: () => unknown) => unknown): void {
+export function replaceGetter<Self extends object>(
+  holder: Self,
+  name: string,
+  by: (self: Self, read: () => unknown) => unknown,
+): void {
   const property = Object.getOwnPropertyDescriptor(holder, name)
   if (property === undefined) return
   Object.defineProperty(holder, name, {
@@ -31,11 +35,16 @@ type Constructor = new (...args: unknown[]) => object
 type Construct<Args> = (node: SimulatedNode, args: Args, original: (...args: unknown[]) => object) => object
 
 /** On simulated hosts, `new` calls `construct`. The holders all export the same class; subclasses and `instanceof` keep working. */
-export function patchConstructor<Args extends unknown[]>(holders: readonly [object, ...object[]], name: string, construct: Construct<Args>): void {
+export function patchConstructor<Args extends unknown[]>(
+  holders: readonly [object, ...object[]],
+  name: string,
+  construct: Construct<Args>,
+): void {
   const real = Reflect.get(holders[0], name) as Constructor
   const patched: Constructor = new Proxy(real, {
     construct: (_, args: unknown[], newTarget) => {
-      const original = (...others: unknown[]): object => Reflect.construct(real, others, newTarget === patched ? real : newTarget) as object
+      const original = (...others: unknown[]): object =>
+        Reflect.construct(real, others, newTarget === patched ? real : newTarget) as object
       const node = presentNode()
       return node === undefined ? original(...args) : construct(node, args as Args, original)
     },

@@ -4,5 +4,8 @@ import { SimulationError } from '../kernel/errors.ts'
 export function privateState(holder: object, description: string): unknown {
   const symbol = Object.getOwnPropertySymbols(holder).find((each) => each.description === description)
   if (symbol !== undefined) return Reflect.get(holder, symbol)
-  throw new SimulationError('SIMULATION_NODE', `rollcall/sim/node cannot work with Node ${process.version}, which lacks the symbol ${description}`)
+  throw new SimulationError(
+    'SIMULATION_NODE',
+    `rollcall/sim/node cannot work with Node ${process.version}, which lacks the symbol ${description}`,
+  )
 }

@@ -19,12 +19,24 @@ export function patchRefusals(): void {
     [cluster, ['fork', 'setupPrimary', 'setupMaster'], 'a real process'],
     [http2, ['performServerHandshake'], 'HTTP/2'],
     [inspector.Session.prototype, ['connect', 'connectToMainThread'], 'the inspector'],
-    ...[inspector, builtin('node:inspector/promises')].map((holder): Escape => [holder, ['open', 'close', 'waitForDebugger'], 'the inspector']),
+    ...[inspector, builtin('node:inspector/promises')].map((holder): Escape => [
+      holder,
+      ['open', 'close', 'waitForDebugger'],
+      'the inspector',
+    ]),
     ...named('process', process, ['abort', 'reallyExit', 'execve', '_kill', '_debugProcess', '_debugEnd']),
     ...named('process', process, ['setuid', 'seteuid', 'setgid', 'setegid', 'setgroups', 'initgroups']),
     ...named('process.report', process.report, ['writeReport']),
-    ...named('process.finalization', Object(Reflect.get(process, 'finalization')) as object, ['register', 'registerBeforeExit']),
-    ...named('v8', v8, ['writeHeapSnapshot', 'getHeapSnapshot', 'setHeapSnapshotNearHeapLimit', 'setHeapProfileNearHeapLimit']),
+    ...named('process.finalization', Object(Reflect.get(process, 'finalization')) as object, [
+      'register',
+      'registerBeforeExit',
+    ]),
+    ...named('v8', v8, [
+      'writeHeapSnapshot',
+      'getHeapSnapshot',
+      'setHeapSnapshotNearHeapLimit',
+      'setHeapProfileNearHeapLimit',
+    ]),
     ...named('v8', v8, ['setFlagsFromString', 'takeCoverage', 'stopCoverage', 'startCpuProfile', 'startHeapProfile']),
     ...named('os', os, ['setPriority']),
     ...named('crypto', crypto, ['setEngine', 'setFips']),
@@ -37,7 +49,9 @@ export function patchRefusals(): void {
   refuse([tty, ['ReadStream', 'WriteStream'], 'a real terminal'], ([descriptor]) => Number(descriptor) > 2)
   answer(process, 'umask', ({ host }, [mask]) => (mask === undefined ? UMASK : host.refuse('process.umask')))
   for (const name of ['MessageChannel', 'BroadcastChannel']) {
-    patchConstructor([globalThis, workerThreads], name, ({ host }) => host.refuse(`a ${name}`, 'use an EventEmitter within a process'))
+    patchConstructor([globalThis, workerThreads], name, ({ host }) =>
+      host.refuse(`a ${name}`, 'use an EventEmitter within a process'),
+    )
   }
   refuseReportSettings()
   refuseDatabaseFiles()
@@ -52,9 +66,13 @@ function refuse([holder, names, what]: Escape, applies: (given: readonly unknown
   for (const name of names) {
     const original: unknown = Reflect.get(holder, name)
     if (typeof original !== 'function') continue
-    Reflect.set(holder, name, checked(original, (given) => {
-      if (applies(given)) presentNode()?.host.refuse(what)
-    }))
+    Reflect.set(
+      holder,
+      name,
+      checked(original, (given) => {
+        if (applies(given)) presentNode()?.host.refuse(what)
+      }),
+    )
   }
 }
 

@@ -25,7 +25,9 @@ const pending = new WeakMap<object, WeakSet<Query>>()
 export function patchResolvers(): void {
   const prototype = Object.getPrototypeOf(Reflect.get(new dns.Resolver(), '_handle')) as object
   for (const method of Object.getOwnPropertyNames(prototype).filter((name) => name.startsWith('query'))) {
-    answer<object, [Query, string]>(prototype, method, (node, [query, name], channel) => start(node, channel, query, recordsOf(node, method, name)))
+    answer<object, [Query, string]>(prototype, method, (node, [query, name], channel) =>
+      start(node, channel, query, recordsOf(node, method, name)),
+    )
   }
   answer<object, [Query, string]>(prototype, 'getHostByAddr', (node, [query, address], channel) => {
     return isIP(address) === 0 ? constants.get('EINVAL') : start(node, channel, query, namesOf(node, address))
@@ -33,10 +35,13 @@ export function patchResolvers(): void {
   answer<object, []>(prototype, 'cancel', (_, __, channel) => void pending.delete(channel))
   answer(prototype, 'getServers', () => [[NAME_SERVER]])
   for (const holder of [dns, dns.promises, prototype]) {
-    answer(holder, 'setServers', ({ host }) => host.refuse('a DNS server of its choice', 'the default server resolves the names of all hosts'))
+    answer(holder, 'setServers', ({ host }) =>
+      host.refuse('a DNS server of its choice', 'the default server resolves the names of all hosts'),
+    )
   }
   // A channel opens no socket until it sends a real query.
-  for (const holder of [dns, dns.promises]) patchConstructor([holder], 'Resolver', (_, args, original) => runHandler(() => original(...args)))
+  for (const holder of [dns, dns.promises])
+    patchConstructor([holder], 'Resolver', (_, args, original) => runHandler(() => original(...args)))
 }
 
 /** The addresses of a name, a reachable one first. Empty if the name is unknown; undefined if the asking host has no network. */
@@ -58,7 +63,12 @@ function start(node: SimulatedNode, channel: object, query: Query, result: reado
   node.soon(() => {
     if (pending.get(channel)?.delete(query) !== true) query.oncomplete('ECANCELLED')
     else if (typeof result === 'string') query.oncomplete(result)
-    else query.oncomplete(0, result, result.map(() => TTL_SECONDS))
+    else
+      query.oncomplete(
+        0,
+        result,
+        result.map(() => TTL_SECONDS),
+      )
   })
   return 0
 }
@@ -67,7 +77,8 @@ function recordsOf(node: SimulatedNode, method: string, name: string): readonly 
   const addresses = addressesOf(node, name)
   if (addresses === undefined) return 'ECONNREFUSED'
   if (addresses.length === 0) return 'ENOTFOUND'
-  if (method === 'queryAny') return addresses.map((address) => ({ address, ttl: TTL_SECONDS, type: isIP(address) === 4 ? 'A' : 'AAAA' }))
+  if (method === 'queryAny')
+    return addresses.map((address) => ({ address, ttl: TTL_SECONDS, type: isIP(address) === 4 ? 'A' : 'AAAA' }))
   const family = { queryA: 4, queryAaaa: 6 }[method]
   const records = addresses.filter((address) => isIP(address) === family)
   return records.length === 0 ? 'ENODATA' : records

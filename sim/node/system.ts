@@ -11,7 +11,13 @@ const TOTAL_BYTES = 4096 * MIB
 const FREE_BYTES = 3072 * MIB
 const HEAP_LIMIT_BYTES = 2048 * MIB
 
-export const MEMORY: Readonly<NodeJS.MemoryUsage> = { rss: 64 * MIB, heapTotal: 32 * MIB, heapUsed: 16 * MIB, external: 2 * MIB, arrayBuffers: MIB }
+export const MEMORY: Readonly<NodeJS.MemoryUsage> = {
+  rss: 64 * MIB,
+  heapTotal: 32 * MIB,
+  heapUsed: 16 * MIB,
+  external: 2 * MIB,
+  arrayBuffers: MIB,
+}
 
 export function patchSystem(): void {
   patchMachine()
@@ -28,7 +34,9 @@ function patchMachine(): void {
   answer(os, 'availableParallelism', () => 1)
   answer(os, 'getPriority', () => 0)
   answer(os, 'uptime', (node) => node.now() / 1000)
-  answer(os, 'cpus', (node) => [{ model: 'Simulated CPU', speed: 3000, times: { user: 0, nice: 0, sys: 0, idle: Math.floor(node.now()), irq: 0 } }])
+  answer(os, 'cpus', (node) => [
+    { model: 'Simulated CPU', speed: 3000, times: { user: 0, nice: 0, sys: 0, idle: Math.floor(node.now()), irq: 0 } },
+  ])
   // Node lets these functions stand for their results in a template string.
   for (const name of ['availableParallelism', 'freemem', 'hostname', 'totalmem', 'uptime'] as const) {
     Reflect.set(os[name], Symbol.toPrimitive, () => os[name]())
@@ -42,19 +50,38 @@ function networkInterfaces({ host }: SimulatedNode): Record<string, object[]> {
   const interfaces: Record<string, object[]> = {
     lo: [
       { address: '127.0.0.1', netmask: '255.0.0.0', family: 'IPv4', ...loopback, cidr: '127.0.0.1/8' },
-      { address: '::1', netmask: 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff', family: 'IPv6', ...loopback, cidr: '::1/128', scopeid: 0 },
+      {
+        address: '::1',
+        netmask: 'ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff',
+        family: 'IPv6',
+        ...loopback,
+        cidr: '::1/128',
+        scopeid: 0,
+      },
     ],
   }
   for (const [index, network] of networks.entries()) {
-    const mac = Buffer.of(2, 0, index, number >> 16, number >> 8, number).toString('hex').replace(/..(?!$)/g, '$&:')
-    interfaces[`eth${index}`] = addresses.filter((each) => each.network === network).map((each) => external(each.host, mac))
+    const mac = Buffer.of(2, 0, index, number >> 16, number >> 8, number)
+      .toString('hex')
+      .replace(/..(?!$)/g, '$&:')
+    interfaces[`eth${index}`] = addresses
+      .filter((each) => each.network === network)
+      .map((each) => external(each.host, mac))
   }
   return interfaces
 }
 
 function external(address: string, mac: string): os.NetworkInterfaceInfo {
   return isIPv6(address)
-    ? { address, netmask: 'ffff:ffff:ffff:ffff::', family: 'IPv6', mac, internal: false, cidr: `${address}/64`, scopeid: 0 }
+    ? {
+        address,
+        netmask: 'ffff:ffff:ffff:ffff::',
+        family: 'IPv6',
+        mac,
+        internal: false,
+        cidr: `${address}/64`,
+        scopeid: 0,
+      }
     : { address, netmask: '255.255.0.0', family: 'IPv4', mac, internal: false, cidr: `${address}/16` }
 }
 
@@ -84,13 +111,15 @@ function patchHeap(): void {
     external_memory: MEMORY.external,
     number_of_native_contexts: 1,
   })
-  answer(v8, 'getHeapSpaceStatistics', () => ['new_space', 'old_space'].map((name) => ({
-    space_name: name,
-    space_size: heapTotal / 2,
-    space_used_size: heapUsed / 2,
-    space_available_size: (heapTotal - heapUsed) / 2,
-    physical_space_size: heapTotal / 2,
-  })))
+  answer(v8, 'getHeapSpaceStatistics', () =>
+    ['new_space', 'old_space'].map((name) => ({
+      space_name: name,
+      space_size: heapTotal / 2,
+      space_used_size: heapUsed / 2,
+      space_available_size: (heapTotal - heapUsed) / 2,
+      physical_space_size: heapTotal / 2,
+    })),
+  )
 }
 
 /** The function validates its arguments and returns the fields of this version of Node: zero, except for `figures`. */

@@ -17,10 +17,12 @@ export function computeCallingBack(node: SimulatedNode, start: (done: Callback) 
   let results: readonly unknown[] = []
   let finish: () => void
   const work = new Promise<void>((resolve) => (finish = resolve))
-  runHandler(() => start((...given) => {
-    results = given
-    finish()
-  }))
+  runHandler(() =>
+    start((...given) => {
+      results = given
+      finish()
+    }),
+  )
   waitForRealWork(work)
   node.soon(() => done(...results))
 }

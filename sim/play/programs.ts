@@ -4,13 +4,28 @@ import type { DrawConstraints } from '../scenario/draw.ts'
 import type { Scenario, Step } from '../scenario/scenario.ts'
 
 /** A correct program survives these only if it was configured for such a network, or names no host by its address. */
-const ADDRESS_FAULTS: readonly FaultKind[] = ['new-address', 'readdressed', 'address-reuse', 'own-network', 'ipv6', 'translation', 'forwarding']
+const ADDRESS_FAULTS: readonly FaultKind[] = [
+  'new-address',
+  'readdressed',
+  'address-reuse',
+  'own-network',
+  'ipv6',
+  'translation',
+  'forwarding',
+]
 
 /** Each host loads all modules of its program, so large clusters are slow. */
 const HOSTS_AT_MOST = 5
 
 /** Steps that would speak for the program's member. */
-const MESSAGE_STEPS: ReadonlySet<Step['do']> = new Set(['metadata', 'broadcast', 'broadcasts', 'send', 'ask', 'publish'])
+const MESSAGE_STEPS: ReadonlySet<Step['do']> = new Set([
+  'metadata',
+  'broadcast',
+  'broadcasts',
+  'send',
+  'ask',
+  'publish',
+])
 
 /** Fills in the defaults for generating scenarios of programs. */
 export function programConstraints(given: DrawConstraints = {}): DrawConstraints {
@@ -27,7 +42,15 @@ export function programConstraints(given: DrawConstraints = {}): DrawConstraints
 
 /** The scenario without what a program decides itself. */
 export function programScenario(scenario: Scenario): Scenario {
-  const { settings: _settings, thread: _thread, hungAfterMs: _hung, sealed: _sealed, warm: _warm, options, ...rest } = scenario
+  const {
+    settings: _settings,
+    thread: _thread,
+    hungAfterMs: _hung,
+    sealed: _sealed,
+    warm: _warm,
+    options,
+    ...rest
+  } = scenario
   const steps = scenario.steps.flatMap((step): Step[] => {
     const needsAdvertise = step.do === 'translate' && options?.[step.host]?.advertise !== undefined
     if (needsAdvertise || MESSAGE_STEPS.has(step.do)) return []

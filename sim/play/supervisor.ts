@@ -38,8 +38,14 @@ export class Supervisor<S, M> {
     for (const host of this.#ended()) {
       const { exitCode, stdout, stderr } = this.#sim.process(host)
       if ((exitCode ?? 0) === 0 || this.#wasSignalled(host)) continue
-      const output = (stderr || stdout).split('\n').filter((line) => line !== '').slice(-SHOWN_LINES)
-      throw this.#sim.failure('SIMULATION_UNCAUGHT', [`the program of ${host} exited with code ${exitCode}`, ...output].join('\n'))
+      const output = (stderr || stdout)
+        .split('\n')
+        .filter((line) => line !== '')
+        .slice(-SHOWN_LINES)
+      throw this.#sim.failure(
+        'SIMULATION_UNCAUGHT',
+        [`the program of ${host} exited with code ${exitCode}`, ...output].join('\n'),
+      )
     }
   }
 

@@ -45,7 +45,14 @@ export class Traffic<S, M> {
       const { name, instance } = cluster.self
       if (cluster.state !== 'running' || isObserver(cluster)) return
       for (let left = step.count; left > 0; left--) {
-        const message = { id: this.#messages.length, call, from: { name, instance }, to, bytes: step.bytes, atMs: this.#sim.now } as const
+        const message = {
+          id: this.#messages.length,
+          call,
+          from: { name, instance },
+          to,
+          bytes: step.bytes,
+          atMs: this.#sim.now,
+        } as const
         this.#messages.push(message)
         this.#call(cluster, message)
       }
@@ -55,8 +62,10 @@ export class Traffic<S, M> {
   #call(cluster: Cluster<M>, message: TrackedMessage): void {
     const data = { simulated: message.id, padding: paddingOf(message) }
     const { to = '' } = message
-    const failed = (cause: unknown): void => this.#report(cluster, { type: 'failed', message, reason: messageOf(cause) })
-    const replied = (reply: unknown): void => this.#report(cluster, { type: 'replied', message, isIntact: matches(reply, message) })
+    const failed = (cause: unknown): void =>
+      this.#report(cluster, { type: 'failed', message, reason: messageOf(cause) })
+    const replied = (reply: unknown): void =>
+      this.#report(cluster, { type: 'replied', message, isIntact: matches(reply, message) })
     this.#report(cluster, { type: 'called', message })
     switch (message.call) {
       case 'send':
@@ -74,7 +83,8 @@ export class Traffic<S, M> {
 
   /** Undefined for data that no such step sent. */
   #receive(cluster: Cluster<M>, data: unknown, from: string): TrackedMessage | undefined {
-    const message = isObject(data) && typeof data['simulated'] === 'number' ? this.#messages[data['simulated']] : undefined
+    const message =
+      isObject(data) && typeof data['simulated'] === 'number' ? this.#messages[data['simulated']] : undefined
     if (message === undefined) return undefined
     this.#report(cluster, { type: 'received', message, isIntact: from === message.from.name && matches(data, message) })
     return message

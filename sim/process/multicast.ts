@@ -36,7 +36,9 @@ export class VirtualMulticast implements Multicast {
     const { machine, network } = this.#owner
     const before = this.#sources
     try {
-      this.#leave ??= network.groups.join(machine, this.#options.group.port, (from, bytes) => this.#receive(from, bytes))
+      this.#leave ??= network.groups.join(machine, this.#options.group.port, (from, bytes) =>
+        this.#receive(from, bytes),
+      )
     } catch (cause) {
       this.#handlers.failed(cause)
     }

@@ -21,7 +21,12 @@ interface Split {
 }
 
 /** The partitions that last longest decide, as long as there are not too many panels. */
-export function panelsOf(facts: readonly Fact[], hosts: readonly RecordedHost[], uptime: Uptime, endMs: number): Panels {
+export function panelsOf(
+  facts: readonly Fact[],
+  hosts: readonly RecordedHost[],
+  uptime: Uptime,
+  endMs: number,
+): Panels {
   const all = [...hosts.keys()]
   const shown: Period[] = []
   let keys = all.map(() => '')
@@ -34,10 +39,15 @@ export function panelsOf(facts: readonly Fact[], hosts: readonly RecordedHost[],
     shown.push(...periods)
   }
   const panels = [...new Set(keys)].map((key) => all.filter((host) => keys[host] === key))
-  if (panels.length === 1) return { panels, headings: [hosts.length === 1 ? 'The process' : 'What the members see of one another'] }
+  if (panels.length === 1)
+    return { panels, headings: [hosts.length === 1 ? 'The process' : 'What the members see of one another'] }
 
   const lastMs = Math.max(...shown.map(({ toMs }) => toMs))
-  const named = (observers: readonly number[]): string => hostsText(observers.map((host) => hosts[host]?.name ?? ''), 4)
+  const named = (observers: readonly number[]): string =>
+    hostsText(
+      observers.map((host) => hosts[host]?.name ?? ''),
+      4,
+    )
   const headings = panels.map((panel) => {
     const observers = panel.filter((host) => shown.some((period) => uptime.ranDuring(host, period)))
     const survivors = observers.filter((host) => uptime.ranAt(host, lastMs) || uptime.ranAt(host, endMs))

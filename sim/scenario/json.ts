@@ -19,7 +19,9 @@ export function readScenarioData(source: unknown): unknown {
     return source
   }
   if (Buffer.byteLength(source) > MAX_SCENARIO_BYTES) {
-    throw refusal(`is larger than the limit of ${MAX_SCENARIO_BYTES / 1024 / 1024} MiB: split it into shorter scenarios`)
+    throw refusal(
+      `is larger than the limit of ${MAX_SCENARIO_BYTES / 1024 / 1024} MiB: split it into shorter scenarios`,
+    )
   }
   const json = toStrictJson(typeof source === 'string' ? source : decodeText(source))
   try {
@@ -48,7 +50,11 @@ function toStrictJson(text: string): string {
   const output = Buffer.from(text, 'utf16le')
   const tokens = /(?<ignored>(?:\/\/|#).*|[^\S \t\r\n]+)|\/\*|\S/g
   const blank = (start: number, end: number): void => {
-    output.write(text.slice(start, end).replaceAll(/[^\n]+/g, (line) => ' '.repeat(line.length)), 2 * start, 'utf16le')
+    output.write(
+      text.slice(start, end).replaceAll(/[^\n]+/g, (line) => ' '.repeat(line.length)),
+      2 * start,
+      'utf16le',
+    )
   }
   let depth = 0
   let previous = -1
@@ -84,9 +90,13 @@ function endOfComment(text: string, start: number): number {
 
 function syntaxProblem(json: string, cause: unknown): string {
   if (json.trim() === '') return 'it is empty'
-  if (json.includes('\0')) return 'it contains NUL characters. If the file is in UTF-16, pass its bytes to parseScenario'
+  if (json.includes('\0'))
+    return 'it contains NUL characters. If the file is in UTF-16, pass its bytes to parseScenario'
   // Node 20 reports only an offset.
-  return escaped(messageOf(cause)).replace(/position (\d+)$/, (all, offset) => `${all} (line ${lineAt(json, Number(offset))})`)
+  return escaped(messageOf(cause)).replace(
+    /position (\d+)$/,
+    (all, offset) => `${all} (line ${lineAt(json, Number(offset))})`,
+  )
 }
 
 function lineAt(text: string, offset: number): number {

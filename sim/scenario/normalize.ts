@@ -10,14 +10,16 @@ import { DISTRIBUTIONS } from '../network/link-options.ts'
 import { STEP_KINDS } from './table.ts'
 
 /** The fixed words of each field that takes them. */
-const WORDS: ReadonlyMap<string, readonly string[]> = new Map(Object.entries({
-  do: STEP_KINDS,
-  distribution: Object.keys(DISTRIBUTIONS),
-  faults: FAULT_KINDS,
-  moment: MOMENTS,
-  moments: MOMENTS,
-  profiles: PROFILES,
-}))
+const WORDS: ReadonlyMap<string, readonly string[]> = new Map(
+  Object.entries({
+    do: STEP_KINDS,
+    distribution: Object.keys(DISTRIBUTIONS),
+    faults: FAULT_KINDS,
+    moment: MOMENTS,
+    moments: MOMENTS,
+    profiles: PROFILES,
+  }),
+)
 
 /** Fields that hold the user's own data, which is never rewritten. */
 const OPAQUE: ReadonlySet<string> = new Set(['metadata', 'data', 'with', 'calls'])

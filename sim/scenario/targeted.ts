@@ -7,7 +7,19 @@ import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
-import { Dice, drawAimed, drawCalls, drawClock, drawGroups, drawLayout, INCIDENTS, linkFaults, namesake, type Plan, seedThatRuns } from './draw.ts'
+import {
+  Dice,
+  drawAimed,
+  drawCalls,
+  drawClock,
+  drawGroups,
+  drawLayout,
+  INCIDENTS,
+  linkFaults,
+  namesake,
+  type Plan,
+  seedThatRuns,
+} from './draw.ts'
 import { endMs, firstHosts, type JsonData, type Scenario, type Step } from './scenario.ts'
 
 /** A {@link FaultKind}, or: `partition`, which is `cut` without one-way cuts; `leave`, a graceful leave; `add`, a new host. */
@@ -44,7 +56,11 @@ const PROBES_TO_SUSPECT = 5
 const ATTEMPTS = 10
 
 /** Faults that only show as the consequence of another. */
-const PREREQUISITES: Readonly<Partial<Record<PropertyFault, PropertyFault>>> = { cut: 'partition', buffer: 'pause', refused: 'crash' }
+const PREREQUISITES: Readonly<Partial<Record<PropertyFault, PropertyFault>>> = {
+  cut: 'partition',
+  buffer: 'pause',
+  refused: 'crash',
+}
 
 export function targetedScenario(seed: number, target: Target): Scenario {
   const plan = planFor(seed, target)
@@ -53,7 +69,12 @@ export function targetedScenario(seed: number, target: Target): Scenario {
   const whole = { ...plan, lengthMs: Math.max(plan.lengthMs, endMs({ steps: incidents })) + 2000 * plan.scale }
   const layout = drawLayout(plan, incidents)
   const network = faultyLinks(plan)
-  const steps = [...layout.steps, ...incidents, ...seedThatRuns(whole, incidents), ...drawCalls(whole, target.calls ?? [])]
+  const steps = [
+    ...layout.steps,
+    ...incidents,
+    ...seedThatRuns(whole, incidents),
+    ...drawCalls(whole, target.calls ?? []),
+  ]
   if (network !== undefined) steps.push({ atMs: whole.lengthMs, do: 'heal' })
   steps.sort((one, other) => one.atMs - other.atMs)
   return { seed, members: plan.members, ...layout.options, network, ...faultyMachines(plan), steps }
@@ -67,7 +88,12 @@ function planFor(seed: number, target: Target): TargetedPlan {
   const removalMs = Math.ceil(PROBES_TO_SUSPECT * probeIntervalMs + suspicionMs)
   const outageCount = faults.filter((fault) => fault in OUTAGES).length
   return {
-    seed, members, moments, namesakes, faults, removalMs,
+    seed,
+    members,
+    moments,
+    namesakes,
+    faults,
+    removalMs,
     lengthMs: target.lengthAtMostMs ?? removalMs * Math.max(1, outageCount),
     scale: probeIntervalMs / 1000,
     kinds: new Set(FAULT_KINDS.filter((kind) => faults.includes(kind))),
@@ -111,7 +137,8 @@ const OUTAGES: Readonly<Partial<Record<PropertyFault, Outage>>> = {
     return to.length === 0 ? [] : [{ ...times, do: 'hold', from: [host], to }]
   },
   'full-disk': (period, _dice, plan) => firstHosts(plan).map((host) => ({ ...period, host, do: 'full-disk' })),
-  'slow-disk': (period, dice, plan) => firstHosts(plan).map((host) => ({ ...period, host, do: 'slow-disk', byMs: dice.scaled(10, 3000) })),
+  'slow-disk': (period, dice, plan) =>
+    firstHosts(plan).map((host) => ({ ...period, host, do: 'slow-disk', byMs: dice.scaled(10, 3000) })),
   'new-address': ({ host, atMs }) => [{ atMs, do: 'restart', host, newAddress: true }],
 }
 
@@ -119,11 +146,13 @@ const OUTAGES: Readonly<Partial<Record<PropertyFault, Outage>>> = {
 function outages(plan: TargetedPlan): readonly Step[] {
   const dice = new Dice(plan.seed, 'outages')
   const first = dice.whole(0, plan.members - 1)
-  return plan.faults.flatMap((fault) => OUTAGES[fault] ?? []).flatMap((outage, index) => {
-    const host = `m${(first + index) % plan.members}`
-    const forMs = dice.round(plan.removalMs, 1.5 * plan.removalMs, 100 * plan.scale)
-    return outage({ host, atMs: startTime(dice, plan), forMs }, dice, plan)
-  })
+  return plan.faults
+    .flatMap((fault) => OUTAGES[fault] ?? [])
+    .flatMap((outage, index) => {
+      const host = `m${(first + index) % plan.members}`
+      const forMs = dice.round(plan.removalMs, 1.5 * plan.removalMs, 100 * plan.scale)
+      return outage({ host, atMs: startTime(dice, plan), forMs }, dice, plan)
+    })
 }
 
 function stop(how: 'crash' | 'exit' | 'vanish' | 'leave'): Outage {
@@ -154,8 +183,13 @@ function randomIncidents(plan: TargetedPlan): readonly Step[] {
     if (kind === undefined || name === 'partition' || !plan.kinds.has(kind)) return []
     const dice = new Dice(plan.seed, name)
     const count = (kind in OUTAGES ? 0 : 1) + (dice.chance(REPEATED) ? 1 : 0)
-    const attempts = Array.from({ length: ATTEMPTS }, () => draw(dice, dice.one(firstHosts(plan)), startTime(dice, plan), withCrashes))
-    const steps = attempts.filter((attempt) => attempt.length > 0).slice(0, count).flat()
+    const attempts = Array.from({ length: ATTEMPTS }, () =>
+      draw(dice, dice.one(firstHosts(plan)), startTime(dice, plan), withCrashes),
+    )
+    const steps = attempts
+      .filter((attempt) => attempt.length > 0)
+      .slice(0, count)
+      .flat()
     // Healing a one-way cut would also open the partition, so cuts last until the next full heal.
     return steps.filter((step) => step.do !== 'heal')
   })
@@ -180,7 +214,9 @@ function faultyMachines(plan: Plan): Pick<Scenario, 'clocks' | 'receiveBufferByt
   const dice = new Dice(plan.seed, 'machines')
   const skewed = dice.some(firstHosts(plan), dice.whole(1, plan.members))
   return {
-    clocks: plan.kinds.has('clock-offset') ? Object.fromEntries(skewed.map((host) => [host, drawClock(dice)])) : undefined,
+    clocks: plan.kinds.has('clock-offset')
+      ? Object.fromEntries(skewed.map((host) => [host, drawClock(dice)]))
+      : undefined,
     receiveBufferBytes: plan.kinds.has('buffer') ? dice.round(2000, 8000, 1000) : undefined,
   }
 }

@@ -14,7 +14,11 @@ export const SUBTLE: object = Object.getPrototypeOf(crypto.subtle) as object
 export const SUBTLE_METHODS: readonly string[] = Object.keys(SUBTLE)
 
 /** `rollcall/sim/node` simulates this one. Importing and exporting keys need not use the thread pool, so the hook judges those. */
-export const WEB_CRYPTO: Escape = [SUBTLE, SUBTLE_METHODS.filter((name) => !name.endsWith('portKey')), 'cryptography outside the run']
+export const WEB_CRYPTO: Escape = [
+  SUBTLE,
+  SUBTLE_METHODS.filter((name) => !name.endsWith('portKey')),
+  'cryptography outside the run',
+]
 
 export const PROCESSES_AND_THREADS: readonly Escape[] = [
   [childProcess, ['exec', 'execFile', 'execFileSync', 'execSync', 'fork', 'spawn', 'spawnSync'], 'a real process'],

@@ -34,7 +34,10 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
       return sharedTransport(await process.bind(options, sharedHandlers(handlers, call)), call)
     },
     multicast: (options, handlers) => {
-      return process.multicast(options, { ...handlers, datagram: (from, bytes) => call(() => handlers.datagram(from, bytes)) })
+      return process.multicast(options, {
+        ...handlers,
+        datagram: (from, bytes) => call(() => handlers.datagram(from, bytes)),
+      })
     },
     startThread: (setup, handlers) => {
       call = runnerHere(service)

@@ -39,7 +39,13 @@ export class HostMember<M> implements HostView {
   readonly #observations: Observations<M>
   readonly #owner: Owner
 
-  constructor(world: World, observations: Observations<M>, owner: Owner, cluster: Cluster<M>, options: ClusterOptions<M>) {
+  constructor(
+    world: World,
+    observations: Observations<M>,
+    owner: Owner,
+    cluster: Cluster<M>,
+    options: ClusterOptions<M>,
+  ) {
     this.#world = world
     this.#observations = observations
     this.#owner = owner
@@ -48,7 +54,11 @@ export class HostMember<M> implements HostView {
     this.options = options
     this.tag = options.cluster ?? 'default'
     this.observes = options.observe ?? false
-    const { thread, hungAfterMs } = resolveOptions({ profile: options.profile, thread: options.thread, hungAfterMs: options.hungAfterMs })
+    const { thread, hungAfterMs } = resolveOptions({
+      profile: options.profile,
+      thread: options.thread,
+      hungAfterMs: options.hungAfterMs,
+    })
     this.hasThread = thread
     this.#hungAfterMs = hungAfterMs
   }
@@ -74,8 +84,14 @@ export class HostMember<M> implements HostView {
     const { process } = this.#owner
     const hangs = hasThread ? this.#prepareThread(process, this.#hungAfterMs).all : undefined
     const recorder = this.#world.checks?.watch({
-      host: this.name, cluster, options: { ...options, seeds }, now: () => process.now(), running: () => this.running,
-      reachable: () => this.#isReachableAt(cluster.self), hangs, stats: () => process.link?.peek(() => cluster.stats()),
+      host: this.name,
+      cluster,
+      options: { ...options, seeds },
+      now: () => process.now(),
+      running: () => this.running,
+      reachable: () => this.#isReachableAt(cluster.self),
+      hangs,
+      stats: () => process.link?.peek(() => cluster.stats()),
     })
     process.watch = recorder
     this.#listen(cluster, process, recorder)
@@ -106,7 +122,8 @@ export class HostMember<M> implements HostView {
   #prepareThread(process: VirtualProcess, hungAfterMs: number): Hangs {
     const hangs = new Hangs(hungAfterMs)
     process.reserveThread()
-    process.standstill.onStall = (untilMs, isNew) => hangs.block(this.#world.scheduler.nowMs, untilMs, this.machine.clock.rate, isNew)
+    process.standstill.onStall = (untilMs, isNew) =>
+      hangs.block(this.#world.scheduler.nowMs, untilMs, this.machine.clock.rate, isNew)
     process.onDrift = (speedUp) => hangs.drift(this.#world.scheduler.nowMs, speedUp)
     return hangs
   }
@@ -114,7 +131,10 @@ export class HostMember<M> implements HostView {
   /** Not at the address of a balancer in front of several, which leads here only by chance. */
   #isReachableAt({ host, port }: Member<M>): boolean {
     const { machine } = this
-    return host === machine.router || (machine.listenerAt(port, host) !== undefined && this.#world.network.at(machine, host).length <= 1)
+    return (
+      host === machine.router ||
+      (machine.listenerAt(port, host) !== undefined && this.#world.network.at(machine, host).length <= 1)
+    )
   }
 
   /** `recorder` is undefined if the checks are off. */

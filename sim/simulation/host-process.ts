@@ -17,7 +17,11 @@ export type Ending = 'crashed' | 'exited' | 'vanished' | 'restarted' | 'left' | 
 
 /** Key: how a command can end a process at once. A run that is over closes what still runs. */
 const FAULT_OF_ENDING: Readonly<Record<Exclude<Ending, 'left'>, FaultKind | undefined>> = {
-  crashed: 'crash', exited: 'exit', vanished: 'vanish', restarted: 'crash', closed: undefined,
+  crashed: 'crash',
+  exited: 'exit',
+  vanished: 'vanish',
+  restarted: 'crash',
+  closed: undefined,
 }
 
 /** Above the highest pid of Linux, so that none is that of a real process. */
@@ -158,8 +162,14 @@ export abstract class HostProcess<M> implements ProcessControl {
     this.ending = ending
     const fault = FAULT_OF_ENDING[ending]
     // A program that finishes without a member is no fault, and must not excuse one to the checkers.
-    const isOrderly = this.program !== undefined && ending === 'exited' && this.members.every(({ cluster }) => cluster.state === 'closed')
-    const { faults, scheduler: { nowMs } } = this.context.world
+    const isOrderly =
+      this.program !== undefined &&
+      ending === 'exited' &&
+      this.members.every(({ cluster }) => cluster.state === 'closed')
+    const {
+      faults,
+      scheduler: { nowMs },
+    } = this.context.world
     if (fault !== undefined && !isOrderly) faults.note(fault, nowMs, this.machine.name, nowMs)
   }
 

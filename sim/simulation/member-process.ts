@@ -30,7 +30,9 @@ export class MemberProcess<M> extends HostProcess<M> {
   leave(): void {
     if (this.process.ended || this.ending !== undefined) return
     this.ending = 'left'
-    this.process.told(() => void this.cluster.leave().then(undefined, (cause: unknown) => this.context.observations.uncaught(cause)))
+    this.process.told(
+      () => void this.cluster.leave().then(undefined, (cause: unknown) => this.context.observations.uncaught(cause)),
+    )
   }
 
   /** A service prints where the test does. */
@@ -56,7 +58,8 @@ export class MemberProcess<M> extends HostProcess<M> {
     this.cluster.start().then(undefined, (cause: unknown) => {
       // A name conflict ends the member, not the run, whether it is found now or later.
       if (cause instanceof NameConflictError) return
-      if (this.ending === undefined || this.ending === 'closed') this.context.observations.startFailed(this.machine, cause)
+      if (this.ending === undefined || this.ending === 'closed')
+        this.context.observations.startFailed(this.machine, cause)
     })
   }
 

@@ -27,7 +27,8 @@ export class ProgramProcess<M> extends HostProcess<M> {
 
   get cluster(): Cluster<M> {
     const cluster = this.member?.cluster ?? this.#lastCreated
-    if (cluster === undefined) throw new SimulationError('SIMULATION_STATE', `the program of ${this.machine.name} has not created a Cluster`)
+    if (cluster === undefined)
+      throw new SimulationError('SIMULATION_STATE', `the program of ${this.machine.name} has not created a Cluster`)
     return cluster
   }
 
@@ -41,11 +42,14 @@ export class ProgramProcess<M> extends HostProcess<M> {
 
   /** A program that does not listen to SIGTERM is treated as if it had `leaveOn`. */
   leave(): void {
-    if (this.member === undefined || this.service.nodeProcess?.listensTo('SIGTERM') === true) return this.signal('SIGTERM')
+    if (this.member === undefined || this.service.nodeProcess?.listensTo('SIGTERM') === true)
+      return this.signal('SIGTERM')
     this.process.hold()
-    this.process.timer(0, () => runAs(this.service, () => {
-      void Promise.all(this.members.map(({ cluster }) => cluster.leave())).then(() => this.killed('SIGTERM'))
-    }))
+    this.process.timer(0, () =>
+      runAs(this.service, () => {
+        void Promise.all(this.members.map(({ cluster }) => cluster.leave())).then(() => this.killed('SIGTERM'))
+      }),
+    )
   }
 
   write(fd: 1 | 2, text: string): void {
@@ -75,7 +79,13 @@ export class ProgramProcess<M> extends HostProcess<M> {
       surroundings,
       onCreate: (cluster: Cluster<M>) => void (this.#lastCreated = cluster),
       onStart: (cluster: Cluster<M>) => {
-        const member = new HostMember(world, observations, this, cluster, normalizeOptions(options as ClusterOptions<M>) as ClusterOptions<M>)
+        const member = new HostMember(
+          world,
+          observations,
+          this,
+          cluster,
+          normalizeOptions(options as ClusterOptions<M>) as ClusterOptions<M>,
+        )
         if (!this.process.ended) this.#add(member, seeds)
         if (member === this.member) surroundings.watch = this.process.watch
         else if (world.checks !== undefined) Object.assign(surroundings, unwatched(base, world.checks))
@@ -100,7 +110,10 @@ export class ProgramProcess<M> extends HostProcess<M> {
       this.context.observations.started(this.machine, member.tag, member.observes)
       void member.cluster.closed.then((reason) => this.#closed(member, reason))
     } else if (member.hasThread) {
-      this.service.refuse('thread: true for a second Cluster that runs beside the first', 'run the second one inline, or on a host of its own')
+      this.service.refuse(
+        'thread: true for a second Cluster that runs beside the first',
+        'run the second one inline, or on a host of its own',
+      )
     } else if (member.tag === this.member.tag) {
       this.members = [...open, member]
     }

@@ -1,7 +1,17 @@
 /** Validates what the `program` option returns. */
 import { statSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
-import { arrayOf, type Check, isObject, objectOf, optional, printed, problem, required, single } from '../../src/checks.ts'
+import {
+  arrayOf,
+  type Check,
+  isObject,
+  objectOf,
+  optional,
+  printed,
+  problem,
+  required,
+  single,
+} from '../../src/checks.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import type { ResolvedProgram } from '../service/node.ts'
 import type { ProgramFactory } from '../service/program.ts'
@@ -9,7 +19,8 @@ import type { ProgramFactory } from '../service/program.ts'
 const text: Check = single((value) => (typeof value === 'string' ? undefined : 'must be a string'))
 
 const entry: Check = (value, path, problems) => {
-  if (typeof value !== 'string' && !(value instanceof URL)) problems.push(problem(path, 'must be a path or a file: URL', value))
+  if (typeof value !== 'string' && !(value instanceof URL))
+    problems.push(problem(path, 'must be a path or a file: URL', value))
   else if (!isFile(value)) problems.push(`${path} must be an existing file; got ${String(value)}`)
 }
 
@@ -20,7 +31,11 @@ const env: Check = (value, path, problems) => {
   }
 }
 
-const program: Check = objectOf({ entry: required(entry), env: optional(env), argv: optional(arrayOf(text, 'strings')) })
+const program: Check = objectOf({
+  entry: required(entry),
+  env: optional(env),
+  argv: optional(arrayOf(text, 'strings')),
+})
 
 /** Throws `SIMULATION_OPTIONS` with all problems. */
 export function resolveProgram(host: string, factory: ProgramFactory | undefined): ResolvedProgram | undefined {

@@ -34,7 +34,12 @@ export class SimulatedHosts<M> {
   readonly #context: HostContext<M>
   readonly #options: SimulationOptions<M, unknown>
 
-  constructor(world: World, observations: Observations<M>, services: Services<M, unknown>, options: SimulationOptions<M, unknown>) {
+  constructor(
+    world: World,
+    observations: Observations<M>,
+    services: Services<M, unknown>,
+    options: SimulationOptions<M, unknown>,
+  ) {
     if (options.program !== undefined) requirePrograms()
     this.#world = world
     this.#context = { world, observations, services, onMembersChanged: () => this.#listMembers() }
@@ -94,7 +99,9 @@ export class SimulatedHosts<M> {
 
   #listMembers(): void {
     this.members.length = 0
-    for (const { current: { members, program } } of this.all) {
+    for (const {
+      current: { members, program },
+    } of this.all) {
       this.members.push(...members)
       if (program !== undefined && members.length > 0) this.#memberEntries.add(program.entry.href)
     }
@@ -193,7 +200,12 @@ class SimulatedHost<M> {
   /** For this time the machine is busy with something else. */
   busy(forMs: number, options: LoadOptions): void {
     const { scheduler, streams } = this.#world
-    this.machine.load = new Load(scheduler, scheduler.nowMs + forMs, options, streams.open('host', this.name, 'load', scheduler.nowMs))
+    this.machine.load = new Load(
+      scheduler,
+      scheduler.nowMs + forMs,
+      options,
+      streams.open('host', this.name, 'load', scheduler.nowMs),
+    )
     this.#noteFault('busy', forMs)
   }
 

@@ -39,11 +39,18 @@ export class Bus<M, D> {
   /** The parts are queued within the call, so messages never interleave. */
   async publish(bytes: Buffer, to: Destination): Promise<void> {
     const count = Math.ceil(bytes.length / PART_BYTES)
-    if (count > MAX_PARTS) throw new RangeError(`it takes ${bytes.length} bytes; keep it within ${MAX_PARTS * PART_BYTES}`)
+    if (count > MAX_PARTS)
+      throw new RangeError(`it takes ${bytes.length} bytes; keep it within ${MAX_PARTS * PART_BYTES}`)
     const topic = this.#cluster.topic(this.#topicName(to))
-    await Promise.all(Array.from({ length: count }, (_, index) => {
-      return topic.publish([index, count, bytes.subarray(index * PART_BYTES, (index + 1) * PART_BYTES)] satisfies Part)
-    }))
+    await Promise.all(
+      Array.from({ length: count }, (_, index) => {
+        return topic.publish([
+          index,
+          count,
+          bytes.subarray(index * PART_BYTES, (index + 1) * PART_BYTES),
+        ] satisfies Part)
+      }),
+    )
   }
 
   #subscribeTo(destination: Destination, listener: BusListener): () => void {
@@ -76,7 +83,10 @@ export class Bus<M, D> {
   #topicName(destination: Destination): string {
     if (destination === 'events') return this.#name
     // Hashed, because the names together may be too long for a topic.
-    return `adapter:${createHash('sha256').update(JSON.stringify([this.#name, destination])).digest('hex').slice(0, 24)}`
+    return `adapter:${createHash('sha256')
+      .update(JSON.stringify([this.#name, destination]))
+      .digest('hex')
+      .slice(0, 24)}`
   }
 }
 

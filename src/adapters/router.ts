@@ -4,7 +4,11 @@ import { Bus, type Destination } from './bus.ts'
 import { type ClusterAdapterWithHeartbeat as Adapter, type ClusterMessage, MessageType } from './contract.ts'
 import { decode, encode } from './values.ts'
 
-const HEARTBEAT_TYPES: readonly number[] = [MessageType.INITIAL_HEARTBEAT, MessageType.HEARTBEAT, MessageType.ADAPTER_CLOSE]
+const HEARTBEAT_TYPES: readonly number[] = [
+  MessageType.INITIAL_HEARTBEAT,
+  MessageType.HEARTBEAT,
+  MessageType.ADAPTER_CLOSE,
+]
 
 export interface RouterOptions {
   readonly topic: string
@@ -59,7 +63,7 @@ export class Router<M, D> {
 
   /** Leaves out what cannot be encoded, so that one client's handshake or acknowledgement does not fail the whole request. */
   respond(requester: string, response: ClusterMessage): void {
-    const [to] = [...this.#routes.get(response.nsp)?.servers ?? []].find(([, uid]) => uid === requester) ?? []
+    const [to] = [...(this.#routes.get(response.nsp)?.servers ?? [])].find(([, uid]) => uid === requester) ?? []
     if (to === undefined) return
     let isTruncated = false
     void this.#send(response, { member: to }, () => (isTruncated = true))

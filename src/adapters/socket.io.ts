@@ -1,6 +1,12 @@
 /** `rollcall/socket.io`: a Socket.IO adapter that needs no broker. It uses only rollcall's public API. */
 import { type Cluster, type Member, RollcallError } from '../index.ts'
-import { type BroadcastOptions, type ClusterAdapterWithHeartbeat, type ClusterMessage, MessageType, type Namespace } from './contract.ts'
+import {
+  type BroadcastOptions,
+  type ClusterAdapterWithHeartbeat,
+  type ClusterMessage,
+  MessageType,
+  type Namespace,
+} from './contract.ts'
 import { Router, type RouterOptions } from './router.ts'
 
 /** Options of {@link createAdapter}. */
@@ -48,7 +54,10 @@ export function createAdapter<M, D, Adapter extends { onResponse(response: never
   }
 }
 
-function extend<M, D>(Base: typeof ClusterAdapterWithHeartbeat, router: Router<M, D>): typeof ClusterAdapterWithHeartbeat {
+function extend<M, D>(
+  Base: typeof ClusterAdapterWithHeartbeat,
+  router: Router<M, D>,
+): typeof ClusterAdapterWithHeartbeat {
   const onEmitFailure = (cause: unknown): void => router.report("an event was not sent to this server's clients", cause)
 
   return class RollcallAdapter extends Base {
@@ -103,7 +112,8 @@ function extend<M, D>(Base: typeof ClusterAdapterWithHeartbeat, router: Router<M
      */
     #forward(type: number, options: BroadcastOptions, data: object): BroadcastOptions {
       const { rooms, except = [], flags } = options
-      if (!flags?.local) this.publish({ type, data: { ...data, opts: { rooms: [...rooms], except: [...except], flags } } })
+      if (!flags?.local)
+        this.publish({ type, data: { ...data, opts: { rooms: [...rooms], except: [...except], flags } } })
       return { ...options, flags: { ...flags, local: true } }
     }
   }
@@ -111,8 +121,16 @@ function extend<M, D>(Base: typeof ClusterAdapterWithHeartbeat, router: Router<M
 
 function resolveOptions(options: AdapterOptions): RouterOptions {
   check(typeof options === 'object' && options !== null, 'the options must be an object')
-  const { topic = 'socket.io', onGap = warnOf(gapWarning), onError = warnOf((error: Error) => error), ...unknown } = options
-  check(Object.keys(unknown).length === 0, `the options are topic, onGap and onError; got ${Object.keys(unknown).join(', ')}`)
+  const {
+    topic = 'socket.io',
+    onGap = warnOf(gapWarning),
+    onError = warnOf((error: Error) => error),
+    ...unknown
+  } = options
+  check(
+    Object.keys(unknown).length === 0,
+    `the options are topic, onGap and onError; got ${Object.keys(unknown).join(', ')}`,
+  )
   check(typeof onGap === 'function' && typeof onError === 'function', 'onGap and onError must be functions')
   return { topic, onGap, onError }
 }

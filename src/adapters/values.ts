@@ -27,13 +27,15 @@ export function encode(root: unknown, onTooDeep: () => void): Buffer {
     if (ArrayBuffer.isView(value)) return attach(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
     if (value instanceof ArrayBuffer) return attach(new Uint8Array(value))
     if (value instanceof Date && value.toJSON === Date.prototype.toJSON) return `${TAG}d${value.getTime()}`
-    if (value instanceof String || value instanceof Number || value instanceof Boolean) return convertPrimitive(value.valueOf())
+    if (value instanceof String || value instanceof Number || value instanceof Boolean)
+      return convertPrimitive(value.valueOf())
     if (ancestors.has(value) || ancestors.size >= MAX_DEPTH) {
       onTooDeep()
       return null
     }
     // The result of toJSON() has no key, which keeps it from being converted a second time.
-    const json: unknown = key !== undefined && 'toJSON' in value && typeof value.toJSON === 'function' ? value.toJSON(key) : value
+    const json: unknown =
+      key !== undefined && 'toJSON' in value && typeof value.toJSON === 'function' ? value.toJSON(key) : value
     ancestors.add(value)
     const converted = json === value ? convertChildren(value) : convert(json, undefined)
     ancestors.delete(value)
@@ -72,11 +74,17 @@ function restore(value: unknown, attachments: Buffer): unknown {
   if (typeof value !== 'string' || !value.startsWith(TAG)) return value
   const body = value.slice(2)
   switch (value[1]) {
-    case 's': return body
-    case 'f': return Number(body)
-    case 'n': return BigInt(body)
-    case 'd': return new Date(Number(body))
-    case 'b': return attachments.subarray(...body.split(',').map(Number))
-    default: return undefined
+    case 's':
+      return body
+    case 'f':
+      return Number(body)
+    case 'n':
+      return BigInt(body)
+    case 'd':
+      return new Date(Number(body))
+    case 'b':
+      return attachments.subarray(...body.split(',').map(Number))
+    default:
+      return undefined
   }
 }

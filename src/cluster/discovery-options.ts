@@ -22,7 +22,9 @@ export const MACHINE_HOST = '127.0.0.1'
 
 export const DISCOVERY_FIELDS: Readonly<Record<keyof DiscoveryOptions, Field>> = {
   discover: optional(oneOf(DISCOVER_SCOPES)),
-  seedsFile: optional(single((value) => (isFileLocation(value) ? undefined : 'must be the path or the file: URL of a file'))),
+  seedsFile: optional(
+    single((value) => (isFileLocation(value) ? undefined : 'must be the path or the file: URL of a file')),
+  ),
 }
 
 /** A path without padding and quotes, or the text of a URL, which may be of another realm. */
@@ -36,7 +38,9 @@ function isFileLocation(value: unknown): boolean {
 }
 
 /** Normalised, but not yet known to be valid. */
-interface RelatedOptions extends Partial<Record<keyof DiscoveryOptions | 'cluster' | 'host' | 'port' | 'keys' | 'sealing', unknown>> {
+interface RelatedOptions extends Partial<
+  Record<keyof DiscoveryOptions | 'cluster' | 'host' | 'port' | 'keys' | 'sealing', unknown>
+> {
   readonly advertise?: { readonly host?: unknown; readonly port?: unknown } | undefined
 }
 

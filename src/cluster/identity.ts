@@ -19,13 +19,19 @@ export interface OwnMetadata<M> {
 /** Throws `ROLLCALL_METADATA_SIZE` or `ROLLCALL_METADATA_TYPE`, naming the part that cannot be sent. */
 export function ownMetadata<M>(written: unknown, read: ((raw: unknown) => M) | undefined): OwnMetadata<M> {
   const encoded = encodeMetadata(written)
-  if (!encoded.ok) throw new RollcallError(encoded.code === 'size' ? 'ROLLCALL_METADATA_SIZE' : 'ROLLCALL_METADATA_TYPE', `${encoded.path} ${encoded.problem}`)
+  if (!encoded.ok)
+    throw new RollcallError(
+      encoded.code === 'size' ? 'ROLLCALL_METADATA_SIZE' : 'ROLLCALL_METADATA_TYPE',
+      `${encoded.path} ${encoded.problem}`,
+    )
   const decoded = decodeMetadata(encoded.bytes)
   const raw: Metadata = decoded.ok ? decoded.value : null
   try {
     return { bytes: encoded.bytes, value: read === undefined ? (raw as M) : atOnce(read(raw), 'readMetadata') }
   } catch (cause) {
-    throw new RollcallError('ROLLCALL_METADATA_TYPE', "readMetadata threw at this member's own metadata (see cause)", { cause })
+    throw new RollcallError('ROLLCALL_METADATA_TYPE', "readMetadata threw at this member's own metadata (see cause)", {
+      cause,
+    })
   }
 }
 

@@ -7,7 +7,8 @@ export function isolate<Values extends unknown[]>(
   handler: (...values: Values) => unknown,
   surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>,
 ): (...values: Values) => void {
-  if (typeof handler !== 'function') throw new RollcallError('ROLLCALL_OPTIONS', `a handler must be a function; got ${printed(handler)}`)
+  if (typeof handler !== 'function')
+    throw new RollcallError('ROLLCALL_OPTIONS', `a handler must be a function; got ${printed(handler)}`)
   const uncaught = (error: unknown): void => surroundings.uncaught(error)
   return (...values) => {
     surroundings.handedOver()

@@ -76,7 +76,8 @@ export class KeyReloader {
     if (sameKeys(keys, ring.keys)) return
     if (ring.keys.some((held) => !keys.some((key) => key.equals(held)))) {
       if (unconfirmed === undefined) return this.#schedule(CONFIRM_MS, keys)
-      if (!sameKeys(keys, unconfirmed)) return this.#onFailure({ problem: 'returned different keys in two consecutive calls' })
+      if (!sameKeys(keys, unconfirmed))
+        return this.#onFailure({ problem: 'returned different keys in two consecutive calls' })
     }
     ring.adopt({ secrets: keys.map(({ secret }) => secret), sealing: ring.sealing })
     onChange()
@@ -86,7 +87,8 @@ export class KeyReloader {
 
   #onFailure({ problem, cause }: FailedRead): void {
     const { ring, warnings } = this.#parts
-    const error = (remedy: string): RollcallError => new RollcallError('ROLLCALL_KEY', `the keys function ${problem}; ${remedy}`, cause && { cause })
+    const error = (remedy: string): RollcallError =>
+      new RollcallError('ROLLCALL_KEY', `the keys function ${problem}; ${remedy}`, cause && { cause })
     if (this.#first !== undefined) {
       this.stop()
       return this.#first.onError(error('check the source of the keys and start a new Cluster'))

@@ -18,7 +18,10 @@ const TRUNCATED_HEX = /^(?:0x[\da-f]{41}|[\da-f]{43})$/i
 const TEXT = /^[\s -~]+$/
 
 /** Never rejects. `held` is empty for the first read. */
-export async function readKeySource(source: KeySource, held: readonly RingKey[]): Promise<readonly RingKey[] | FailedRead> {
+export async function readKeySource(
+  source: KeySource,
+  held: readonly RingKey[],
+): Promise<readonly RingKey[] | FailedRead> {
   try {
     return validated(await source(), held)
   } catch (thrown) {
@@ -36,7 +39,9 @@ function validated(result: unknown, held: readonly RingKey[]): readonly RingKey[
     const isAdded = held.length > 0 && !held.some((other) => other.equals(key))
     return isAdded && looksTruncated((entries as readonly unknown[])[index], result)
   })
-  return truncated < 0 ? keys : { problem: `returned what looks like a half-written file (keys[${truncated}] is cut off)` }
+  return truncated < 0
+    ? keys
+    : { problem: `returned what looks like a half-written file (keys[${truncated}] is cut off)` }
 }
 
 function looksTruncated(entry: unknown, result: unknown): boolean {
@@ -47,6 +52,8 @@ function looksTruncated(entry: unknown, result: unknown): boolean {
 /** A copy, because the original may carry the secret: in a response body, a child's output, or a parser's excerpt. */
 function redacted(thrown: unknown): Error {
   if (!isError(thrown)) return new Error(messageOf(thrown))
-  const copy = new Error(thrown.name === 'SyntaxError' ? 'a SyntaxError, whose message may quote a key' : messageOf(thrown))
+  const copy = new Error(
+    thrown.name === 'SyntaxError' ? 'a SyntaxError, whose message may quote a key' : messageOf(thrown),
+  )
   return 'code' in thrown ? Object.assign(copy, { code: messageOf(thrown.code) }) : copy
 }

@@ -22,14 +22,22 @@ export class Losses {
   onUnacknowledged(name: string | undefined, count: number): void {
     this.stats.lost += count
     const messages = count === 1 ? '1 message' : `${count} messages`
-    this.#warn('lost', name ?? '', name === undefined
-      ? `${messages} may not have arrived: this member ended before the acknowledgement; await leave(), with enough timeoutMs`
-      : `${messages} to ${JSON.stringify(name)} may not have arrived: it was removed or its stream was reset; use ask() to confirm delivery`)
+    this.#warn(
+      'lost',
+      name ?? '',
+      name === undefined
+        ? `${messages} may not have arrived: this member ended before the acknowledgement; await leave(), with enough timeoutMs`
+        : `${messages} to ${JSON.stringify(name)} may not have arrived: it was removed or its stream was reset; use ask() to confirm delivery`,
+    )
   }
 
   onReplyOverflow(name: string): void {
     this.stats.lost++
-    this.#warn('lost', name, `a reply to ${JSON.stringify(name)} was dropped because its queue is full; make fewer requests at a time`)
+    this.#warn(
+      'lost',
+      name,
+      `a reply to ${JSON.stringify(name)} was dropped because its queue is full; make fewer requests at a time`,
+    )
   }
 
   onUnhandled(name: string, why: keyof typeof UNHANDLED, count: number = 1): void {

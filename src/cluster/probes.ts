@@ -16,7 +16,12 @@ export class PendingProbes {
   readonly #patienceMs: number
   readonly #ask: (name: string) => void
 
-  constructor(view: Pick<View<unknown>, 'get'>, surroundings: Surroundings, patienceMs: number, ask: (name: string) => void) {
+  constructor(
+    view: Pick<View<unknown>, 'get'>,
+    surroundings: Surroundings,
+    patienceMs: number,
+    ask: (name: string) => void,
+  ) {
     this.#view = view
     this.#surroundings = surroundings
     this.#patienceMs = patienceMs

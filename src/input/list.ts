@@ -10,5 +10,8 @@ const SEPARATORS = /[\s,;|]+/
 /** The entries of a list, without padding, quotes, comments and empty entries. */
 export function splitList(text: string): string[] {
   const list = unquote(text.replace(COMMENT, '')).replace(JSON_ARRAY, '$1')
-  return list.split(SEPARATORS).map(unquote).filter((entry) => entry !== '')
+  return list
+    .split(SEPARATORS)
+    .map(unquote)
+    .filter((entry) => entry !== '')
 }

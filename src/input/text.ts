@@ -14,7 +14,10 @@ export function decodeText(bytes: Uint8Array): string {
 
 /** Removes padding and one pair of quotes, which `docker run --env-file` and cmd.exe leave in a value. */
 export function unquote(text: string): string {
-  return text.trim().replace(/^(["'])([^"']*)\1$/, '$2').trim()
+  return text
+    .trim()
+    .replace(/^(["'])([^"']*)\1$/, '$2')
+    .trim()
 }
 
 /** The entry of `words` that `value` spells in any letter case. Other values are returned as they are, for validation. */

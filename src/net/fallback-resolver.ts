@@ -30,13 +30,18 @@ export class FallbackResolver {
   /** The addresses found, if any. Never rejects. */
   async resolve(name: string): Promise<readonly string[]> {
     const key = name.toLowerCase().replace(/\.$/, '')
-    const listed = this.#hosts.filter((row) => row.includes(key, 1)).map(([address = '']) => address).filter(isIP)
+    const listed = this.#hosts
+      .filter((row) => row.includes(key, 1))
+      .map(([address = '']) => address)
+      .filter(isIP)
     if (listed.length > 0) return listed
     for (const candidate of candidates(name, this.#search)) {
       const queries = (['resolve4', 'resolve6'] as const).map(async (query) => this.#resolver[query](candidate))
       const results = await Promise.allSettled(queries)
       const addresses = results.flatMap((result) => (result.status === 'fulfilled' ? result.value : []))
-      const isUnanswered = results.some((result) => result.status === 'rejected' && !NEGATIVE_ANSWERS.has(result.reason?.code))
+      const isUnanswered = results.some(
+        (result) => result.status === 'rejected' && !NEGATIVE_ANSWERS.has(result.reason?.code),
+      )
       if (addresses.length > 0 || isUnanswered) return addresses
     }
     return []
@@ -94,7 +99,11 @@ function hostsPath(): string {
 /** The words of each line, in lower case and without comments. Synchronous, because the thread pool may be what is stuck. */
 function readTable(path: string): readonly (readonly string[])[] {
   try {
-    return readFileSync(path, 'utf8').toLowerCase().replaceAll(/[#;].*/g, '').split('\n').map(words)
+    return readFileSync(path, 'utf8')
+      .toLowerCase()
+      .replaceAll(/[#;].*/g, '')
+      .split('\n')
+      .map(words)
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code === 'ENOENT') return []
     throw cause

@@ -45,8 +45,9 @@ export function joinGroup(options: MulticastOptions, handlers: MulticastHandlers
 function sourceAddresses({ scope, host }: MulticastOptions): readonly string[] {
   if (scope === 'machine') return [LOOPBACK]
   if (host !== '0.0.0.0' && host !== '::') return [host]
-  const external = Object.values(networkInterfaces())
-    .flatMap((addresses) => addresses?.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? [])
+  const external = Object.values(networkInterfaces()).flatMap(
+    (addresses) => addresses?.find(({ family, internal }) => family === 'IPv4' && !internal)?.address ?? [],
+  )
   return external.length === 0 ? [LOOPBACK] : [...new Set(external)].slice(0, INTERFACES_LIMIT)
 }
 
@@ -79,7 +80,8 @@ class GroupSockets {
       if (cause !== null) this.#failed(cause)
     }
     for (const [source, socket] of this.#senders) {
-      if (!isBlocked(socket)) this.#attempt(() => socket.send(datagramFrom(source), this.#group.port, this.#group.host, sent))
+      if (!isBlocked(socket))
+        this.#attempt(() => socket.send(datagramFrom(source), this.#group.port, this.#group.host, sent))
     }
   }
 

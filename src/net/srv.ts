@@ -17,13 +17,17 @@ export async function resolveSrv(name: string, signal?: AbortSignal): Promise<re
   signal?.addEventListener('abort', cancel)
   try {
     // Port 0 marks a target without this service, and the root name a domain without it.
-    const usable = (await resolver.resolveSrv(name)).filter(({ name: target, port }) => port !== 0 && target !== '' && target !== '.')
+    const usable = (await resolver.resolveSrv(name)).filter(
+      ({ name: target, port }) => port !== 0 && target !== '' && target !== '.',
+    )
     const records = usable.toSorted((one, other) => one.priority - other.priority).slice(0, SRV_TARGETS_LIMIT)
     signal?.throwIfAborted()
-    const addresses = await Promise.all(records.map(async ({ name: target, port }) => {
-      const hosts = canonicalIp(target) === undefined ? await resolver.resolve(`${target}.`) : [target]
-      return hosts.map((host) => ({ host: canonicalIp(host) ?? host, port }))
-    }))
+    const addresses = await Promise.all(
+      records.map(async ({ name: target, port }) => {
+        const hosts = canonicalIp(target) === undefined ? await resolver.resolve(`${target}.`) : [target]
+        return hosts.map((host) => ({ host: canonicalIp(host) ?? host, port }))
+      }),
+    )
     return addresses.flat()
   } finally {
     signal?.removeEventListener('abort', cancel)

@@ -19,7 +19,7 @@ export function storedFile(location: string): StoredFile {
     read: (limitBytes) => read(path, limitBytes).catch(undefinedIfMissing),
     async replace(text) {
       // Renaming onto a symbolic link would replace the link.
-      const target = await realpath(path).catch(undefinedIfMissing) ?? path
+      const target = (await realpath(path).catch(undefinedIfMissing)) ?? path
       await replace(target, text)
       if (isSwept) return
       isSwept = true

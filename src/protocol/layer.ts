@@ -94,5 +94,7 @@ export function featuresOf(layers: readonly LayerDefinition[]): number | undefin
 }
 
 export function initialStatsOf(layers: readonly LayerDefinition[]): object {
-  return Object.fromEntries(layers.flatMap(({ name, initialStats }) => (initialStats === undefined ? [] : [[name, initialStats]])))
+  return Object.fromEntries(
+    layers.flatMap(({ name, initialStats }) => (initialStats === undefined ? [] : [[name, initialStats]])),
+  )
 }

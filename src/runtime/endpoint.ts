@@ -1,7 +1,14 @@
 /** Puts an engine behind a bound socket, with a driver between them. */
 import { Engine } from '../protocol/engine.ts'
 import { featuresOf, type LayerDefinition } from '../protocol/layer.ts'
-import { type Address, type Claim, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant } from '../protocol/types.ts'
+import {
+  type Address,
+  type Claim,
+  type Incarnation,
+  INCARNATION_LIMIT,
+  type Instance,
+  type Instant,
+} from '../protocol/types.ts'
 import type { Surroundings, Transport } from '../surroundings.ts'
 import type { WireCodec } from '../wire/codec.ts'
 import { HmacCookies } from '../wire/cookies.ts'
@@ -31,13 +38,17 @@ interface EndpointParts extends Pick<DriverParts, 'transport' | 'surroundings' |
 export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): Endpoint {
   const { transport, surroundings, counters, codec, layers, address } = parts
   const allow = options.allow && new AllowList(options.allow, [address.host, transport.bound.host])
-  const accepts = allow && ((claim: Claim): boolean => {
-    const isAllowed = allow.holds(claim.address.host)
-    if (!isAllowed) counters.refusedUpdates++
-    return isAllowed
-  })
+  const accepts =
+    allow &&
+    ((claim: Claim): boolean => {
+      const isAllowed = allow.holds(claim.address.host)
+      if (!isAllowed) counters.refusedUpdates++
+      return isAllowed
+    })
   const engine = new Engine({
-    codec, layers, accepts,
+    codec,
+    layers,
+    accepts,
     settings: options.settings,
     observes: options.observe,
     cookies: new HmacCookies({ secret: cookieSecret(surroundings) }),
@@ -52,11 +63,23 @@ export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): E
 }
 
 /** The first incarnation is the wall clock, which is above those of an earlier instance if that one's clock was right. */
-function firstClaim({ name, instance, metadata, keys }: RuntimeOptions, { address, layers }: EndpointParts, wallClockMs: number): Claim {
+function firstClaim(
+  { name, instance, metadata, keys }: RuntimeOptions,
+  { address, layers }: EndpointParts,
+  wallClockMs: number,
+): Claim {
   const incarnation = Math.min(INCARNATION_LIMIT, Math.max(0, Math.floor(wallClockMs))) as Incarnation
   return {
-    name: interned(name), instance: interned(instance) as Instance, incarnation, first: undefined,
-    state: 'alive', address, metadata, tail: undefined, features: featuresOf(layers), keyReport: keyReportOf(keys),
+    name: interned(name),
+    instance: interned(instance) as Instance,
+    incarnation,
+    first: undefined,
+    state: 'alive',
+    address,
+    metadata,
+    tail: undefined,
+    features: featuresOf(layers),
+    keyReport: keyReportOf(keys),
   }
 }
 

@@ -92,7 +92,10 @@ export class Joining {
     this.#startSources(endpoint)
     const known = surroundings.acquaint?.(engine.self)
     if (known === undefined) driver.input((_, now) => engine.start(now, { hasSeeds }))
-    else surroundings.timer(0, () => driver.input((_, now) => engine.startAmong(known, now, { hasSeeds })), { unref: options.unref })
+    else
+      surroundings.timer(0, () => driver.input((_, now) => engine.startAmong(known, now, { hasSeeds })), {
+        unref: options.unref,
+      })
     if (this.#wait?.isOverdue === true) driver.input(() => this.#continueWithoutSeed())
     this.#checkPortsLater(endpoint)
   }
@@ -104,7 +107,8 @@ export class Joining {
 
   onAlone(): void {
     if (this.#discovery !== undefined) this.#discovery.onAlone()
-    else if (this.#hasConfiguredSeeds) this.#parts.warnings.warn({ kind: 'seeds' }, () => aloneWarning(this.#seeds.texts))
+    else if (this.#hasConfiguredSeeds)
+      this.#parts.warnings.warn({ kind: 'seeds' }, () => aloneWarning(this.#seeds.texts))
   }
 
   onSeeds(reply: SeedsReply): void {
@@ -130,16 +134,21 @@ export class Joining {
   /** Records why an address is silent, in case it is a seed and the join fails. */
   note(address: Address, finding: string): void {
     if (this.#wait === undefined || this.#endpoint === undefined) return
-    const isSeed = this.#seeds.has(address) || this.#sources.some((source) => source.addresses().some((other) => sameAddress(other, address)))
+    const isSeed =
+      this.#seeds.has(address) ||
+      this.#sources.some((source) => source.addresses().some((other) => sameAddress(other, address)))
     if (isSeed) this.#wait.silentSeeds.note(address, finding)
   }
 
   #startSources(endpoint: Endpoint): void {
-    const { options: { discover: scope, seedsFile: location }, lifetime } = this.#parts
+    const {
+      options: { discover: scope, seedsFile: location },
+      lifetime,
+    } = this.#parts
     if (lifetime.aborted) return
     const parts = { ...this.#parts, endpoint, onChange: () => this.#contactSeeds() }
-    if (scope !== undefined) this.#sources.push(this.#discovery = new Discovery({ ...parts, scope }))
-    if (location !== undefined) this.#sources.push(this.#savedPeers = new SavedPeers({ ...parts, location }))
+    if (scope !== undefined) this.#sources.push((this.#discovery = new Discovery({ ...parts, scope })))
+    if (location !== undefined) this.#sources.push((this.#savedPeers = new SavedPeers({ ...parts, location })))
   }
 
   /** Saved peers are only hints: their absence must not keep a member from founding a cluster that it would found without them. */
@@ -149,7 +158,11 @@ export class Joining {
     if (!this.#hasConfiguredSeeds) return this.#isOwnSeed && (this.#discovery?.addresses().length ?? 0) === 0
     const { bound } = endpoint.transport
     const configured = this.#seeds.addresses(bound)
-    return this.#seeds.complete(bound) && configured.length > 0 && configured.every((address) => endpoint.engine.seedOutcome(address) === 'this member itself')
+    return (
+      this.#seeds.complete(bound) &&
+      configured.length > 0 &&
+      configured.every((address) => endpoint.engine.seedOutcome(address) === 'this member itself')
+    )
   }
 
   /**
@@ -217,7 +230,11 @@ export class Joining {
    * not wait: the first of several members with one list of seeds starts at once.
    */
   #checkPorts({ silentSeeds, required }: Wait, endpoint: Endpoint): void {
-    const { engine, driver, transport: { bound } } = endpoint
+    const {
+      engine,
+      driver,
+      transport: { bound },
+    } = endpoint
     const others = this.#addresses(endpoint).filter((address) => engine.seedOutcome(address) !== 'this member itself')
     const isAnswered = others.some((address) => engine.seedOutcome(address) !== 'no answer')
     const leastRefusedFirst = others.toSorted((one, other) => silentSeeds.refusals(one) - silentSeeds.refusals(other))
@@ -259,7 +276,8 @@ export class Joining {
 
   #notJoined(problem: string): RollcallError {
     const endpoint = this.#endpoint
-    if (endpoint !== undefined && this.#isUnreached) return endpoint.addressChoice.unreachedError(endpoint.engine.self.address)
+    if (endpoint !== undefined && this.#isUnreached)
+      return endpoint.addressChoice.unreachedError(endpoint.engine.self.address)
     const outcome = (address: Address): string => {
       const reported = endpoint?.engine.seedOutcome(address) ?? 'not greeted yet'
       return this.#wait?.silentSeeds.outcome(address, reported) ?? reported
@@ -272,7 +290,14 @@ export class Joining {
   }
 
   #after(delayMs: number, action: () => void): Timer {
-    const { surroundings, options: { unref } } = this.#parts
-    return surroundings.timer(delayMs, () => (this.#endpoint === undefined ? action() : this.#endpoint.driver.input(action)), { unref })
+    const {
+      surroundings,
+      options: { unref },
+    } = this.#parts
+    return surroundings.timer(
+      delayMs,
+      () => (this.#endpoint === undefined ? action() : this.#endpoint.driver.input(action)),
+      { unref },
+    )
   }
 }

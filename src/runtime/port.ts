@@ -48,7 +48,12 @@ export type Command =
   | { readonly type: 'set-keys'; readonly keys: RingState }
   | { readonly type: 'seeds'; readonly reply: SeedsReply }
   | { readonly type: 'probe' | 'forget'; readonly name: string }
-  | { readonly type: 'layer'; readonly layer: string; readonly command: unknown; readonly afterDrain?: boolean | undefined }
+  | {
+      readonly type: 'layer'
+      readonly layer: string
+      readonly command: unknown
+      readonly afterDrain?: boolean | undefined
+    }
   /** From the watchdog, which runs on the runtime's side of the port. */
   | { readonly type: 'service-state'; readonly state: ServiceState }
   /** Comes back as the event `turn`, once the commands before it have taken effect. */

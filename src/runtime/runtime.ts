@@ -19,7 +19,16 @@ import { type PlainError, startFailure, toPlain } from './plain-error.ts'
 import type { Command, Gone, Port, RuntimeEvent, RuntimeOptions } from './port.ts'
 import { profileWarning } from './profile-warning.ts'
 import { type RuntimeStats, TrafficCounters } from './traffic.ts'
-import { engineWarning, FOREIGN, foreignWarning, ipv6OnlyWarning, isForeign, removedWarning, sendWarning, Warnings } from './warnings.ts'
+import {
+  engineWarning,
+  FOREIGN,
+  foreignWarning,
+  ipv6OnlyWarning,
+  isForeign,
+  removedWarning,
+  sendWarning,
+  Warnings,
+} from './warnings.ts'
 
 export class Runtime implements Port {
   #options: RuntimeOptions
@@ -37,7 +46,12 @@ export class Runtime implements Port {
   #transport: Transport | undefined
   #endpoint: Endpoint | undefined
 
-  constructor(options: RuntimeOptions, layers: readonly LayerDefinition[], surroundings: Surroundings, emit: (event: RuntimeEvent) => void) {
+  constructor(
+    options: RuntimeOptions,
+    layers: readonly LayerDefinition[],
+    surroundings: Surroundings,
+    emit: (event: RuntimeEvent) => void,
+  ) {
     const { cluster } = options
     const kinds = new KindTable(layers)
     const ring = new KeyRing({ cluster, keys: [], sealing: 'accept', random: surroundings.randomness('seal') })
@@ -51,7 +65,10 @@ export class Runtime implements Port {
     this.#counters = new TrafficCounters(kinds.names)
     this.#warnings = new Warnings(surroundings, (warning) => emit({ type: 'warning', warning: toPlain(warning) }))
     this.#joining = new Joining({
-      options, surroundings, ring, emit,
+      options,
+      surroundings,
+      ring,
+      emit,
       warnings: this.#warnings,
       lifetime: this.#lifetime.signal,
       fail: (reason) => this.#fail(reason),
@@ -141,7 +158,8 @@ export class Runtime implements Port {
   #onBound(transport: Transport, address: Address): void {
     this.#transport = transport
     const endpoint: Endpoint = createEndpoint(this.#options, {
-      transport, address,
+      transport,
+      address,
       surroundings: this.#surroundings,
       counters: this.#counters,
       codec: this.#codec,
@@ -193,7 +211,9 @@ export class Runtime implements Port {
       case 'slow-path':
         return this.#warnings.warn({ kind: event.type }, () => profileWarning(event, this.#options.settings))
       case 'conflict':
-        return this.#fail(new NameConflictError({ name: event.holder.name, address: addressText(event.holder.address) }))
+        return this.#fail(
+          new NameConflictError({ name: event.holder.name, address: addressText(event.holder.address) }),
+        )
       case 'departed':
         return this.#end(undefined, event.spread)
       default:
@@ -204,7 +224,9 @@ export class Runtime implements Port {
   #onDropped(reason: DropReason, from: Address): void {
     if (!isForeign(reason)) return
     this.#joining.note(from, FOREIGN[reason])
-    this.#inTurn(() => this.#warnings.warn({ kind: reason }, () => foreignWarning(reason, from, this.#ring.fingerprints)))
+    this.#inTurn(() =>
+      this.#warnings.warn({ kind: reason }, () => foreignWarning(reason, from, this.#ring.fingerprints)),
+    )
   }
 
   #onTrouble(trouble: TransportTrouble): void {
@@ -216,7 +238,9 @@ export class Runtime implements Port {
     const about = reasonOf(cause)
     this.#counters.failedSends++
     this.#joining.note(to, `cannot be sent to (${about})`)
-    this.#inTurn(() => this.#warnings.warn({ kind: 'send', about }, () => sendWarning(to, cause, this.#transport?.bound.ipv6Only)))
+    this.#inTurn(() =>
+      this.#warnings.warn({ kind: 'send', about }, () => sendWarning(to, cause, this.#transport?.bound.ipv6Only)),
+    )
   }
 
   #setMetadata(metadata: Uint8Array): void {

@@ -65,7 +65,10 @@ class KindCounters {
   }
 
   get byKind(): Readonly<Record<MessageKind, Traffic>> {
-    const each = this.#kinds.map((kind, place) => [kind, { packets: this.#packets[place] ?? 0, bytes: this.#bytes[place] ?? 0 }])
+    const each = this.#kinds.map((kind, place) => [
+      kind,
+      { packets: this.#packets[place] ?? 0, bytes: this.#bytes[place] ?? 0 },
+    ])
     return Object.fromEntries(each) as Record<MessageKind, Traffic>
   }
 }
@@ -77,7 +80,10 @@ export class TrafficCounters {
   refusedUpdates = 0
   readonly #sent: KindCounters
   readonly #accepted: KindCounters
-  readonly #dropped: Record<Dropped, number> = Object.fromEntries(DROPPED.map((reason) => [reason, 0])) as Record<Dropped, number>
+  readonly #dropped: Record<Dropped, number> = Object.fromEntries(DROPPED.map((reason) => [reason, 0])) as Record<
+    Dropped,
+    number
+  >
   #droppedBytes = 0
 
   constructor(kinds: readonly MessageKind[]) {
@@ -106,13 +112,30 @@ export class TrafficCounters {
   get received(): TrafficStats['received'] {
     const { packets: accepted, bytes, byKind } = this.#accepted
     const packets = accepted + sum(Object.values(this.#dropped))
-    return { packets, bytes: bytes + this.#droppedBytes, accepted, byKind, dropped: { ...this.#dropped }, failed: this.failedReceives }
+    return {
+      packets,
+      bytes: bytes + this.#droppedBytes,
+      accepted,
+      byKind,
+      dropped: { ...this.#dropped },
+      failed: this.failedReceives,
+    }
   }
 
   /** `engine` is undefined until the socket is bound. */
-  stats(engine: { readonly counters: Counters; readonly condition: Condition } | undefined, layers: object = {}): RuntimeStats {
+  stats(
+    engine: { readonly counters: Counters; readonly condition: Condition } | undefined,
+    layers: object = {},
+  ): RuntimeStats {
     const { sent, received, refusedUpdates } = this
-    return { sent, received, refusedUpdates, layers, protocol: engine?.counters ?? newCounters(), condition: engine?.condition ?? NO_CONDITION }
+    return {
+      sent,
+      received,
+      refusedUpdates,
+      layers,
+      protocol: engine?.counters ?? newCounters(),
+      condition: engine?.condition ?? NO_CONDITION,
+    }
   }
 }
 

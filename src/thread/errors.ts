@@ -10,7 +10,11 @@ export function cannotStart(cause: unknown): PlainError {
     : /INIT_FAILED|OUT_OF_MEMORY|EMFILE|EAGAIN/.test(reason)
       ? 'raise the limits on threads, memory and open files'
       : 'it loads a file of the installed package, so mark "rollcall" as external in your bundler'
-  return { code: 'ROLLCALL_THREAD', message: `the protocol thread cannot start (${reason}); ${remedy}, ${INLINE}`, cause }
+  return {
+    code: 'ROLLCALL_THREAD',
+    message: `the protocol thread cannot start (${reason}); ${remedy}, ${INLINE}`,
+    cause,
+  }
 }
 
 export function died(cause: unknown): PlainError {

@@ -80,10 +80,15 @@ export class ThreadHost {
   }
 
   #onBound(): void {
-    this.#watchdog = startWatchdog(this.#surroundings, () => this.#link.beats(), this.#hungAfterMs, (state) => {
-      this.#runtime.post({ type: 'service-state', state })
-      this.#pressure.setBlocked(state !== 'responsive')
-    })
+    this.#watchdog = startWatchdog(
+      this.#surroundings,
+      () => this.#link.beats(),
+      this.#hungAfterMs,
+      (state) => {
+        this.#runtime.post({ type: 'service-state', state })
+        this.#pressure.setBlocked(state !== 'responsive')
+      },
+    )
     for (const command of this.#early ?? []) this.#runtime.post(command)
     this.#early = undefined
   }

@@ -71,7 +71,8 @@ export class ThreadPort implements Port {
   post(command: Command): void {
     if (this.#phase === 'idle') return this.#postWhileIdle(command)
     if (command.type === 'exit') for (const event of this.#call(command) ?? []) this.#emit(event)
-    else if (command.type !== 'leave' && command.type !== 'close' && command.type !== 'set-metadata') this.#forward(command)
+    else if (command.type !== 'leave' && command.type !== 'close' && command.type !== 'set-metadata')
+      this.#forward(command)
     else if (this.#isDispatching) this.#deferred.push(command)
     else this.#apply(command)
   }

@@ -11,10 +11,15 @@ type Clock = Pick<Surroundings, 'now' | 'timer'>
 
 /** Calls `tick` at the heartbeat interval, without keeping the process alive. */
 export function everyHeartbeat(clock: Clock, tick: () => void): Timer {
-  const arm = (): Timer => clock.timer(HEARTBEAT_MS, () => {
-    timer = arm()
-    tick()
-  }, { unref: true })
+  const arm = (): Timer =>
+    clock.timer(
+      HEARTBEAT_MS,
+      () => {
+        timer = arm()
+        tick()
+      },
+      { unref: true },
+    )
   let timer = arm()
   return { cancel: () => timer.cancel() }
 }
@@ -26,7 +31,10 @@ export interface Watchdog extends Timer {
 
 /** Reports each change of the service's state. The heartbeat is a counter, so the threads need no common clock. */
 export function startWatchdog(
-  clock: Clock, beats: () => number, hungAfterMs: number, report: (state: ServiceState) => void,
+  clock: Clock,
+  beats: () => number,
+  hungAfterMs: number,
+  report: (state: ServiceState) => void,
 ): Watchdog {
   let reported: ServiceState = 'responsive'
   let seen = beats()

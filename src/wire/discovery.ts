@@ -3,7 +3,16 @@ import type { Address, Life } from '../protocol/types.ts'
 import { readId } from './bytes.ts'
 import { isHost, isUint } from './fields.ts'
 import {
-  clusterTag, type DropReason, hasChecksum, headerFault, INSTANCE_AT, isSealed, kindAt, senderAt, writeChecksum, writeHeader,
+  clusterTag,
+  type DropReason,
+  hasChecksum,
+  headerFault,
+  INSTANCE_AT,
+  isSealed,
+  kindAt,
+  senderAt,
+  writeChecksum,
+  writeHeader,
 } from './header.ts'
 import type { KeyRing } from './key-ring.ts'
 import { DATAGRAM_LIMIT, HEADER_BYTES, PORT_MAX } from './limits.ts'

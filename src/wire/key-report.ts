@@ -24,8 +24,11 @@ export function parseKeyReport(report: string | undefined): KeyReport | undefine
   if (report === undefined) return { fingerprints: [], sealing: 'accept' }
   const sealing = SEALINGS[Number.parseInt(report.slice(0, MODE_DIGITS), 16)]
   const fingerprints: string[] = []
-  for (let at = MODE_DIGITS; at < report.length; at += FINGERPRINT_DIGITS) fingerprints.push(report.slice(at, at + FINGERPRINT_DIGITS))
-  return sealing !== undefined && fingerprints.at(-1)?.length === FINGERPRINT_DIGITS ? { fingerprints, sealing } : undefined
+  for (let at = MODE_DIGITS; at < report.length; at += FINGERPRINT_DIGITS)
+    fingerprints.push(report.slice(at, at + FINGERPRINT_DIGITS))
+  return sealing !== undefined && fingerprints.at(-1)?.length === FINGERPRINT_DIGITS
+    ? { fingerprints, sealing }
+    : undefined
 }
 
 export function encodeKeyReport(report: string): Uint8Array {

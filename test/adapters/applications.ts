@@ -32,8 +32,14 @@ export const APPLICATIONS = {
     }`,
   'tsconfig.json': JSON.stringify({
     compilerOptions: {
-      module: 'nodenext', target: 'es2023', types: ['node'], strict: true, skipLibCheck: true, isolatedModules: true,
-      experimentalDecorators: true, emitDecoratorMetadata: true,
+      module: 'nodenext',
+      target: 'es2023',
+      types: ['node'],
+      strict: true,
+      skipLibCheck: true,
+      isolatedModules: true,
+      experimentalDecorators: true,
+      emitDecoratorMetadata: true,
     },
     files: ['main.ts'],
   }),

@@ -15,9 +15,16 @@ import { ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
 
 const PACKAGES = [
-  'prom-client@15.1.3', 'fastify@5.12.10',
-  '@opentelemetry/api@1.9.1', '@opentelemetry/sdk-metrics@2.12.2', '@opentelemetry/exporter-prometheus@0.223.3',
-  '@nestjs/common@12.7.2', '@nestjs/core@12.7.0', '@nestjs/platform-express@12.6.3', 'reflect-metadata@0.2.2', 'rxjs@7.8.2',
+  'prom-client@15.1.3',
+  'fastify@5.12.10',
+  '@opentelemetry/api@1.9.1',
+  '@opentelemetry/sdk-metrics@2.12.2',
+  '@opentelemetry/exporter-prometheus@0.223.3',
+  '@nestjs/common@12.7.2',
+  '@nestjs/core@12.7.0',
+  '@nestjs/platform-express@12.6.3',
+  'reflect-metadata@0.2.2',
+  'rxjs@7.8.2',
 ]
 /** The page's code blocks, in order. */
 const RECIPES = ['prom-client.mjs', 'opentelemetry.mjs', 'fastify.mjs', 'cluster.service.ts', 'main.ts']
@@ -27,7 +34,17 @@ const project = new Project()
 
 beforeAll(async () => {
   const { file } = await pack(project.folder)
-  await output(project.folder, 'npm', 'install', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', file, ...PACKAGES)
+  await output(
+    project.folder,
+    'npm',
+    'install',
+    '--prefer-offline',
+    '--ignore-scripts',
+    '--no-audit',
+    '--no-fund',
+    file,
+    ...PACKAGES,
+  )
   project.link('@types/node')
   const blocks = blocksIn(read('src/docs/integrations.md'))
   expect(blocks).toHaveLength(RECIPES.length)
@@ -43,10 +60,13 @@ afterAll(() => project[Symbol.dispose](), LIMIT_MS)
 /** The samples of a metrics page, each with its type and description. */
 function seriesOf(page: string): string[] {
   const lines = page.split('\n')
-  return lines.filter((line) => /^\w/.test(line)).sort().map((sample) => {
-    const [name] = sample.split(/[{ ]/)
-    return [sample, ...lines.filter((line) => line.startsWith('#') && line.split(' ')[2] === name)].join(' ')
-  })
+  return lines
+    .filter((line) => /^\w/.test(line))
+    .sort()
+    .map((sample) => {
+      const [name] = sample.split(/[{ ]/)
+      return [sample, ...lines.filter((line) => line.startsWith('#') && line.split(' ')[2] === name)].join(' ')
+    })
 }
 
 describe.each(['prom-client', 'opentelemetry'])('the %s recipe', (library) => {
@@ -56,12 +76,18 @@ describe.each(['prom-client', 'opentelemetry'])('the %s recipe', (library) => {
       expect.soft(seriesOf(stages[stage].actual), stage).toEqual(seriesOf(stages[stage].expected))
     }
     // As the page says, OpenTelemetry retains the series of the removed key.
-    const retained = library === 'opentelemetry' ? seriesOf(stages.used.expected).filter((line) => line.startsWith('rollcall_keys{')) : []
+    const retained =
+      library === 'opentelemetry'
+        ? seriesOf(stages.used.expected).filter((line) => line.startsWith('rollcall_keys{'))
+        : []
     for (const stage of ['rotated', 'closed']) {
-      expect.soft(seriesOf(stages[stage].actual), stage).toEqual([...seriesOf(stages[stage].expected), ...retained].sort())
+      expect
+        .soft(seriesOf(stages[stage].actual), stage)
+        .toEqual([...seriesOf(stages[stage].expected), ...retained].sort())
     }
     expect(stages.used.actual).toContain('rollcall_topic_messages_published_total 1\n')
-    for (const name of read('examples/alerts.yml').match(/rollcall_\w+/g)) expect(stages.joined.actual).toContain(`\n${name}`)
+    for (const name of read('examples/alerts.yml').match(/rollcall_\w+/g))
+      expect(stages.joined.actual).toContain(`\n${name}`)
   })
 })
 
@@ -89,7 +115,10 @@ async function launch(program, env = {}) {
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })
   onTestFinished(() => void child.kill('SIGKILL'))
-  const ended = Promise.all([once(child, 'exit'), text(child.stderr)]).then(([[code, signal], errors]) => ({ status: code ?? signal, errors }))
+  const ended = Promise.all([once(child, 'exit'), text(child.stderr)]).then(([[code, signal], errors]) => ({
+    status: code ?? signal,
+    errors,
+  }))
   expect(await Promise.race([once(child, 'message'), ended])).toContain('initialising')
   await once(placeholder.close(), 'close')
   // Like a load balancer, this agent keeps its connections open.

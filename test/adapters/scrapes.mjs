@@ -7,11 +7,16 @@ const SCRAPERS = {
     const { register } = await import('prom-client')
     return () => register.metrics()
   },
-  async 'opentelemetry'() {
+  async opentelemetry() {
     const { metrics } = await import('@opentelemetry/api')
     const { MeterProvider } = await import('@opentelemetry/sdk-metrics')
     const { PrometheusExporter } = await import('@opentelemetry/exporter-prometheus')
-    const exporter = new PrometheusExporter({ host: '127.0.0.1', preventServerStart: true, withoutScopeInfo: true, withoutTargetInfo: true })
+    const exporter = new PrometheusExporter({
+      host: '127.0.0.1',
+      preventServerStart: true,
+      withoutScopeInfo: true,
+      withoutTargetInfo: true,
+    })
     metrics.setGlobalMeterProvider(new MeterProvider({ readers: [exporter] }))
     return () => new Promise((end) => exporter.getMetricsRequestHandler({}, { setHeader() {}, end }))
   },

@@ -27,7 +27,12 @@ let seed
 let a, b, c
 
 async function connect(url, options = {}) {
-  const socket = installed('socket.io-client').io(url, { transports: ['websocket'], forceNew: true, reconnection: false, ...options })
+  const socket = installed('socket.io-client').io(url, {
+    transports: ['websocket'],
+    forceNew: true,
+    reconnection: false,
+    ...options,
+  })
   cleanups.push(() => socket.close())
   socket.events = []
   socket.on('event', (value) => socket.events.push(value))
@@ -63,13 +68,23 @@ async function received() {
 
 beforeAll(async () => {
   const { file } = await pack(project.folder)
-  await output(project.folder, 'npm', 'install', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', file, ...PACKAGES)
+  await output(
+    project.folder,
+    'npm',
+    'install',
+    '--prefer-offline',
+    '--ignore-scripts',
+    '--no-audit',
+    '--no-fund',
+    file,
+    ...PACKAGES,
+  )
   project.write('server.mjs', read('test/adapters/server.mjs'))
   seed = new (installed('rollcall').Cluster)({ ...NETWORK, name: 'seed' })
   cleanups.push(() => seed.close())
   await seed.start()
   ;[a, b, c] = await Promise.all(['a', 'b', 'c'].map(startServer))
-  for (const server of [a, b, c]) await vi.waitUntil(async () => await server.run(serverCount) === 3, 20_000)
+  for (const server of [a, b, c]) await vi.waitUntil(async () => (await server.run(serverCount)) === 3, 20_000)
 }, LIMIT_MS)
 
 afterAll(() => cleanups.reverse().forEach((cleanup) => cleanup()))
@@ -104,13 +119,33 @@ describe('Three Socket.IO servers', () => {
   })
 
   it('give remote clients the same values as local ones', async () => {
-    const count = await a.run(({ io }) => [
-      undefined, NaN, new Date(5), new Date(NaN), new Map([[1, 2]]), new URL('file:///a'), new Error('no'), Object(3),
-      new (class { x = 1 })(), { toJSON: () => ({ bytes: Buffer.from('x') }) }, { key: { toJSON: (key) => key } },
-      { missing: undefined, method() {}, list: [undefined, Symbol('s')] }, Object.create(null), '\ud800', '\u007fu',
-      JSON.parse('{"__proto__":{"x":1},"toJSON":2}'), new Uint8Array([1, 2]).buffer, Buffer.alloc(0),
-      [new Uint16Array([1, 2, 3]).subarray(1), new DataView(new ArrayBuffer(2))], 'large'.repeat(500_000),
-    ].map((value) => io.emit('event', value)).length)
+    const count = await a.run(
+      ({ io }) =>
+        [
+          undefined,
+          NaN,
+          new Date(5),
+          new Date(NaN),
+          new Map([[1, 2]]),
+          new URL('file:///a'),
+          new Error('no'),
+          Object(3),
+          new (class {
+            x = 1
+          })(),
+          { toJSON: () => ({ bytes: Buffer.from('x') }) },
+          { key: { toJSON: (key) => key } },
+          { missing: undefined, method() {}, list: [undefined, Symbol('s')] },
+          Object.create(null),
+          '\ud800',
+          '\u007fu',
+          JSON.parse('{"__proto__":{"x":1},"toJSON":2}'),
+          new Uint8Array([1, 2]).buffer,
+          Buffer.alloc(0),
+          [new Uint16Array([1, 2, 3]).subarray(1), new DataView(new ArrayBuffer(2))],
+          'large'.repeat(500_000),
+        ].map((value) => io.emit('event', value)).length,
+    )
     const [local, ...remote] = await received()
     expect(local).toHaveLength(count)
     expect(remote).toEqual([local, local])
@@ -119,18 +154,30 @@ describe('Three Socket.IO servers', () => {
   it('fetch and disconnect remote sockets', async () => {
     const client = await connect(b.url, { auth: { token: 't' }, query: { q: '1' }, transports: ['polling'] })
     const disconnected = once(client, 'disconnect')
-    expect(await a.run(async ({ io }, id) => {
-      const [socket] = await io.in(id).fetchSockets()
-      socket.disconnect()
-      return { ...socket.handshake, ...socket.data, rooms: [...socket.rooms] }
-    }, client.id)).toMatchObject({ auth: { token: 't' }, query: { q: '1' }, since: new Date(1000), rooms: [expect.any(String), 'b'] })
+    expect(
+      await a.run(async ({ io }, id) => {
+        const [socket] = await io.in(id).fetchSockets()
+        socket.disconnect()
+        return { ...socket.handshake, ...socket.data, rooms: [...socket.rooms] }
+      }, client.id),
+    ).toMatchObject({
+      auth: { token: 't' },
+      query: { q: '1' },
+      since: new Date(1000),
+      rooms: [expect.any(String), 'b'],
+    })
     expect(await disconnected).toContain('io server disconnect')
   })
 
   it('answer serverSideEmit', async () => {
     const value = [new Date(7), undefined, NaN, 5n, Buffer.from('x')]
     const replies = await a.run(({ io }, sent) => io.serverSideEmitWithAck('echo', sent), value)
-    expect(new Set(replies)).toEqual(new Set([{ name: 'b', value }, { name: 'c', value }]))
+    expect(new Set(replies)).toEqual(
+      new Set([
+        { name: 'b', value },
+        { name: 'c', value },
+      ]),
+    )
   })
 
   it('keep namespaces apart, and wait only for the servers that have one', async () => {
@@ -145,28 +192,33 @@ describe('Three Socket.IO servers', () => {
   })
 
   it('carry 1,000 messages of 5 kB a second without loss', { timeout: LIMIT_MS + 1000 * LOAD_SECONDS }, async () => {
-    const count = Math.ceil(1000 * LOAD_SECONDS / 3)
+    const count = Math.ceil((1000 * LOAD_SECONDS) / 3)
     const arrivals = [a, b, c].map(({ client }) => {
       const from = { a: [], b: [], c: [] }
       client.on('load', (name, index, text) => from[name].push(text.length === 5000 && index))
       return from
     })
-    await Promise.all([a, b, c].map(({ run }) => run(async ({ io, cluster }, total) => {
-      const began = performance.now()
-      for (let index = 0; index < total; index++) {
-        while (performance.now() - began < 3 * index) await new Promise((resolve) => setTimeout(resolve, 3))
-        // A server that is behind must not catch up in one long stall.
-        if (index % 10 === 0) await new Promise(setImmediate)
-        io.emit('load', cluster.self.name, index, 'x'.repeat(5000))
-      }
-    }, count)))
+    await Promise.all(
+      [a, b, c].map(({ run }) =>
+        run(async ({ io, cluster }, total) => {
+          const began = performance.now()
+          for (let index = 0; index < total; index++) {
+            while (performance.now() - began < 3 * index) await new Promise((resolve) => setTimeout(resolve, 3))
+            // A server that is behind must not catch up in one long stall.
+            if (index % 10 === 0) await new Promise(setImmediate)
+            io.emit('load', cluster.self.name, index, 'x'.repeat(5000))
+          }
+        }, count),
+      ),
+    )
     const lists = arrivals.flatMap(Object.values)
     await expect.poll(() => lists.map(({ length }) => length), { timeout: 90_000 }).toEqual(Array(9).fill(count))
     for (const list of lists) expect(list).toEqual([...Array(count).keys()])
   })
 
   it('have by now seen no gap, error, suspicion or `message` event', async () => {
-    for (const { run } of [a, b, c]) expect(await run(({ seen }) => seen)).toEqual({ gaps: [], errors: [], messages: [], suspects: [] })
+    for (const { run } of [a, b, c])
+      expect(await run(({ seen }) => seen)).toEqual({ gaps: [], errors: [], messages: [], suspects: [] })
   })
 
   it('report data that cannot be forwarded, and carry on', async () => {
@@ -180,7 +232,10 @@ describe('Three Socket.IO servers', () => {
 
     const client = await connect(a.url, { auth: { deep: JSON.parse(nested(1500)) } })
     await a.run(({ io }) => io.of('/').sockets.forEach(({ data }) => (data.self = data)))
-    expect(await b.run(async ({ io }) => (await io.in('a').fetchSockets()).map(({ data }) => data.self))).toEqual([null, null])
+    expect(await b.run(async ({ io }) => (await io.in('a').fetchSockets()).map(({ data }) => data.self))).toEqual([
+      null,
+      null,
+    ])
     expect(await errors()).toContain('replaced with null')
     client.close()
     await eventually(() => a.run(({ io }) => io.of('/').sockets.size)).toBe(1)
@@ -188,10 +243,18 @@ describe('Three Socket.IO servers', () => {
 
   it('complete pending and later requests when one is killed, and report a gap', async () => {
     c.child.kill('SIGSTOP')
-    const pending = a.run(({ io }) => Promise.all([
-      io.timeout(50_000).fetchSockets().then(({ length }) => length),
-      io.timeout(500).emitWithAck('name').catch(({ message }) => message),
-    ]))
+    const pending = a.run(({ io }) =>
+      Promise.all([
+        io
+          .timeout(50_000)
+          .fetchSockets()
+          .then(({ length }) => length),
+        io
+          .timeout(500)
+          .emitWithAck('name')
+          .catch(({ message }) => message),
+      ]),
+    )
     expect(await a.run(serverCount)).toBe(3)
     c.child.kill('SIGKILL')
     expect(await pending).toEqual([2, 'operation has timed out'])
@@ -220,7 +283,11 @@ describe('createAdapter', () => {
     project.write('chat.mjs', blocksIn(read('src/docs/socket-io.md'))[0].text)
     await using first = new Terminal(join(project.folder, 'chat.mjs'), ['0', '0'])
     await first.hasPrinted('\n')
-    await using second = new Terminal(join(project.folder, 'chat.mjs'), ['0', '0', first.output.trim().split(' ').at(-1)])
+    await using second = new Terminal(join(project.folder, 'chat.mjs'), [
+      '0',
+      '0',
+      first.output.trim().split(' ').at(-1),
+    ])
     await second.hasPrinted('\n')
     const [receiver, sender] = await Promise.all([first, second].map((server) => connect(server.output.split(' ')[0])))
     sender.emit('chat', 'hello')
@@ -233,14 +300,17 @@ describe('createAdapter', () => {
     const { ClusterAdapter, ClusterAdapterWithHeartbeat: Base } = installed('socket.io-adapter')
     const { Server } = installed('socket.io')
     expect(() => createAdapter(undefined, Base)).toThrow('must be a Cluster')
-    for (const wrong of [ClusterAdapter, undefined, () => {}]) expect(() => createAdapter(seed, wrong)).toThrow('WithHeartbeat')
+    for (const wrong of [ClusterAdapter, undefined, () => {}])
+      expect(() => createAdapter(seed, wrong)).toThrow('WithHeartbeat')
     expect(() => createAdapter(seed, Base, { key: 'x' })).toThrow('got key')
     expect(() => createAdapter(seed, Base, { topic: '' })).toThrow('topic')
     expect(() => new Server({ adapter: createAdapter(seed, Base), connectionStateRecovery: {} })).toThrow('turn it off')
   })
 
   it("fits Socket.IO's types", async () => {
-    project.write('types.mts', `
+    project.write(
+      'types.mts',
+      `
       import { Cluster } from 'rollcall'
       import { createAdapter } from 'rollcall/socket.io'
       import { Server } from 'socket.io'
@@ -249,8 +319,11 @@ describe('createAdapter', () => {
       new Server({ adapter: createAdapter(cluster, ClusterAdapterWithHeartbeat) })
       new Server().adapter(createAdapter(new Cluster(), ClusterAdapterWithHeartbeat, { onGap: ({ from }) => from.name }))
       // @ts-expect-error
-      createAdapter(cluster, ClusterAdapter)`)
+      createAdapter(cluster, ClusterAdapter)`,
+    )
     const flags = ['--noEmit', '--strict', '--module', 'nodenext', '--types', 'node', 'types.mts']
-    expect(await output(project.folder, process.execPath, join(ROOT, 'node_modules/typescript/bin/tsc'), ...flags)).toBe('')
+    expect(
+      await output(project.folder, process.execPath, join(ROOT, 'node_modules/typescript/bin/tsc'), ...flags),
+    ).toBe('')
   })
 })

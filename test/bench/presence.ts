@@ -16,10 +16,13 @@ function memory() {
 
 /** Milliseconds from the start of `write` until the test holds on every member. */
 async function timed(clusters, write, test) {
-  const visible = clusters.map(({ presence }) => new Promise((resolve) => {
-    const check = () => test(presence) && resolve(presence.off('change', check))
-    presence.on('change', check)
-  }))
+  const visible = clusters.map(
+    ({ presence }) =>
+      new Promise((resolve) => {
+        const check = () => test(presence) && resolve(presence.off('change', check))
+        presence.on('change', check)
+      }),
+  )
   const startedAt = performance.now()
   write()
   await Promise.all(visible)
@@ -38,11 +41,16 @@ async function measure(entries) {
 
   const memoryBefore = memory()
   const cpuBefore = process.cpuUsage()
-  const fillMs = await timed(clusters, () => {
-    for (const { presence, self } of clusters) {
-      for (let index = 0; index < entries; index++) presence.set(`online/${self.name}-${index}`, { room: index, status: 'active' })
-    }
-  }, (presence) => clusters.every(({ self }) => presence.of(self.name).size === entries))
+  const fillMs = await timed(
+    clusters,
+    () => {
+      for (const { presence, self } of clusters) {
+        for (let index = 0; index < entries; index++)
+          presence.set(`online/${self.name}-${index}`, { room: index, status: 'active' })
+      }
+    },
+    (presence) => clusters.every(({ self }) => presence.of(self.name).size === entries),
+  )
   const { user, system } = process.cpuUsage(cpuBefore)
   const bytes = memory() - memoryBefore
 
@@ -50,7 +58,13 @@ async function measure(entries) {
   for (let change = 0; change < CHANGES; change++) {
     await sleep(10)
     const { presence: own, self } = clusters[change % MEMBERS]
-    latencies.push(await timed(clusters, () => own.set('x', change), (presence) => presence.of(self.name).get('x') === change))
+    latencies.push(
+      await timed(
+        clusters,
+        () => own.set('x', change),
+        (presence) => presence.of(self.name).get('x') === change,
+      ),
+    )
   }
   latencies.sort((a, b) => a - b)
   await Promise.all(clusters.map((cluster) => cluster.close()))

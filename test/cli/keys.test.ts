@@ -4,8 +4,15 @@ import { reportLines } from '../../src/cli/keys/report.ts'
 import type { MemberKeys } from '../../src/cli/keys/survey.ts'
 
 const STAGES = [['old'], ['old', 'new'], ['new', 'old'], ['new']]
-const member = (name: string, fields: Partial<MemberKeys> = {}): MemberKeys =>
-  ({ name, address: `${name}:7390`, state: 'alive', legacy: false, fingerprints: ['old'], sealing: 'require', ...fields })
+const member = (name: string, fields: Partial<MemberKeys> = {}): MemberKeys => ({
+  name,
+  address: `${name}:7390`,
+  state: 'alive',
+  legacy: false,
+  fingerprints: ['old'],
+  sealing: 'require',
+  ...fields,
+})
 const expected = { fingerprints: ['old'], ignored: [], leastMembers: 1 }
 
 describe('The advice of rollcall keys', () => {
@@ -26,7 +33,9 @@ describe('The advice of rollcall keys', () => {
     ['sealing is behind', { sealing: 'send' }],
   ])('names a member with "%s" until it is ignored', (text, fields) => {
     const survey = { members: [member('a'), member('b', fields)], silentSeeds: [] }
-    expect(reportLines(survey, advise(survey, expected), expected, 80).join('\n')).toContain(`No further step is safe yet:\n  b: ${text}`)
+    expect(reportLines(survey, advise(survey, expected), expected, 80).join('\n')).toContain(
+      `No further step is safe yet:\n  b: ${text}`,
+    )
     expect(advise(survey, { ...expected, ignored: ['b'] }).safeSteps).toEqual(['add'])
   })
 

@@ -1,7 +1,10 @@
 import { describe, expect, it } from 'vitest'
 import { Town } from './town.ts'
 
-describe.each([['without keys', []], ['with keys', [new Uint8Array(32).fill(7)]]])('The holder of a name, %s,', (_, keys) => {
+describe.each([
+  ['without keys', []],
+  ['with keys', [new Uint8Array(32).fill(7)]],
+])('The holder of a name, %s,', (_, keys) => {
   async function warningsAfterSecondStart(options) {
     const town = new Town()
     const holder = town.make('m0', { name: 'api', keys })

@@ -37,26 +37,32 @@ describe('Many seeds', () => {
   })
 })
 
-it.each([false, true])('start(), joined and the metric agree when admit refuses everyone (observe: %s)', async (observe) => {
-  const town = new Town()
-  const [seed] = await town.members(1)
-  const member = town.make('picky', { seeds: [seed.self.address], admit: () => false, observe })
-  const { joined } = await town.settled(member.start({ required: true }))
-  expect([joined, member.joined, member.stats().joined, member.peers()]).toEqual([true, true, 1, []])
-  await town.settled(seed.leave())
-  await town.run(30_000)
-  expect([member.joined, member.stats().joined]).toEqual([false, 0])
-})
+it.each([false, true])(
+  'start(), joined and the metric agree when admit refuses everyone (observe: %s)',
+  async (observe) => {
+    const town = new Town()
+    const [seed] = await town.members(1)
+    const member = town.make('picky', { seeds: [seed.self.address], admit: () => false, observe })
+    const { joined } = await town.settled(member.start({ required: true }))
+    expect([joined, member.joined, member.stats().joined, member.peers()]).toEqual([true, true, 1, []])
+    await town.settled(seed.leave())
+    await town.run(30_000)
+    expect([member.joined, member.stats().joined]).toEqual([false, 0])
+  },
+)
 
-it.each(['advertisable', 'randomness', 'onSignal'] as const)('start() releases everything when %s throws', async (call) => {
-  const surroundings = new FakeSurroundings()
-  const member = new Cluster({ leaveOn: ['SIGTERM'] }, surroundings)
-  vi.spyOn(surroundings, call).mockImplementation(() => {
-    throw systemError('EMFILE')
-  })
-  await expect(member.start()).rejects.toThrow('EMFILE')
-  expect([surroundings.transports[0]?.closed, surroundings.armed, surroundings.lasts.size]).toEqual([true, [], 0])
-})
+it.each(['advertisable', 'randomness', 'onSignal'] as const)(
+  'start() releases everything when %s throws',
+  async (call) => {
+    const surroundings = new FakeSurroundings()
+    const member = new Cluster({ leaveOn: ['SIGTERM'] }, surroundings)
+    vi.spyOn(surroundings, call).mockImplementation(() => {
+      throw systemError('EMFILE')
+    })
+    await expect(member.start()).rejects.toThrow('EMFILE')
+    expect([surroundings.transports[0]?.closed, surroundings.armed, surroundings.lasts.size]).toEqual([true, [], 0])
+  },
+)
 
 it.each([
   [true, '10.0.0.1', 'bindv6only'],
@@ -66,7 +72,8 @@ it.each([
   const surroundings = new FakeSurroundings()
   const bound = { host: '::', port: 7390, ...(ipv6Only && { ipv6Only }) }
   let transport!: FakeTransport
-  surroundings.bind = async (options, handlers) => (transport = Object.assign(new FakeTransport(options, handlers), { bound }))
+  surroundings.bind = async (options, handlers) =>
+    (transport = Object.assign(new FakeTransport(options, handlers), { bound }))
   const warnings: string[] = []
   const member = new Cluster({ host: '::', advertise: { host: '10.0.0.9' } }, surroundings)
   await member.on('warning', ({ message }) => warnings.push(message)).start()

@@ -3,7 +3,9 @@ import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Cluster } from '../../src/index.ts'
 
-const [OLD, NEW, THIRD, FOURTH] = [1, 2, 3, 4].map((seed) => Buffer.from(Array.from({ length: 32 }, (_, at) => seed * 37 + at * 11)).toString('base64'))
+const [OLD, NEW, THIRD, FOURTH] = [1, 2, 3, 4].map((seed) =>
+  Buffer.from(Array.from({ length: 32 }, (_, at) => seed * 37 + at * 11)).toString('base64'),
+)
 const fingerprintsOf = (...keys: string[]) => new Cluster({ keys }).keys.fingerprints
 const never = () => new Promise<string>(() => {})
 
@@ -33,7 +35,8 @@ describe.each([false, true])('A keys function, with thread: %s,', (thread) => {
       for (const { keys } of clusters) expect(keys.fingerprints).toEqual(fingerprintsOf(...step))
     }
     expect([...events, ...warnings]).toEqual([])
-    for (const { received } of clusters.map((cluster) => cluster.stats())) expect(received.accepted).toBe(received.packets)
+    for (const { received } of clusters.map((cluster) => cluster.stats()))
+      expect(received.accepted).toBe(received.packets)
   })
 
   it('brings back a member that missed a whole rotation', async () => {
@@ -47,23 +50,35 @@ describe.each([false, true])('A keys function, with thread: %s,', (thread) => {
   })
 
   it('sends and receives nothing before the first read, which times out', async () => {
-    const sim = new Simulation({ seed: 1, members: 2, options: (name) => (name === 'm0' ? { thread, keys: never } : {}) })
+    const sim = new Simulation({
+      seed: 1,
+      members: 2,
+      options: (name) => (name === 'm0' ? { thread, keys: never } : {}),
+    })
     await sim.run(9000)
     const cluster = sim.cluster('m0')
     expect(cluster.stats()).toMatchObject({ sent: { packets: 0 }, received: { packets: 0 } })
     await expect(sim.run(3000)).rejects.toThrow('could not start: the keys function did not return')
   })
 
-  it.each([() => [], () => '', () => Promise.reject(new Error('down'))])('rejects start() if the first read is %s', async (keys) => {
-    const cluster = new Cluster({ host: '127.0.0.1', port: 0, thread, keys })
-    await expect(cluster.start()).rejects.toMatchObject({ code: 'ROLLCALL_KEY' })
-    expect(cluster.state).toBe('closed')
-  })
+  it.each([() => [], () => '', () => Promise.reject(new Error('down'))])(
+    'rejects start() if the first read is %s',
+    async (keys) => {
+      const cluster = new Cluster({ host: '127.0.0.1', port: 0, thread, keys })
+      await expect(cluster.start()).rejects.toMatchObject({ code: 'ROLLCALL_KEY' })
+      expect(cluster.state).toBe('closed')
+    },
+  )
 
   it.each(['close', 'leave', 'abort'] as const)('discards a first read that %s interrupts', async (how) => {
     let finish!: (key: string) => void
     const controller = new AbortController()
-    const cluster = new Cluster({ host: '127.0.0.1', port: 0, thread, keys: () => new Promise((resolve) => (finish = resolve)) })
+    const cluster = new Cluster({
+      host: '127.0.0.1',
+      port: 0,
+      thread,
+      keys: () => new Promise((resolve) => (finish = resolve)),
+    })
     const started = cluster.start({ signal: controller.signal })
     void (how === 'abort' ? controller.abort() : cluster[how]())
     finish(OLD)
@@ -86,7 +101,11 @@ describe('A keys function', () => {
     ['reads 43 digits of a hex key', () => Buffer.from(NEW, 'base64').toString('hex').slice(0, 43)],
   ])('keeps the keys, warns and recovers if it %s', async (_, broken) => {
     let read: () => unknown = () => OLD
-    const { sim, clusters: [{ keys }], warnings } = await running(() => ({ keys: () => read() }), 1)
+    const {
+      sim,
+      clusters: [{ keys }],
+      warnings,
+    } = await running(() => ({ keys: () => read() }), 1)
     read = broken
     await sim.run(25_000)
     expect(keys.fingerprints).toEqual(fingerprintsOf(OLD))
@@ -99,7 +118,10 @@ describe('A keys function', () => {
 
   it('drops no key for a file that is briefly cut off after a line', async () => {
     const reads = [[OLD, NEW], [NEW]]
-    const { sim, clusters: [{ keys }] } = await running(() => ({ keys: () => reads.shift() ?? [NEW, OLD] }), 1)
+    const {
+      sim,
+      clusters: [{ keys }],
+    } = await running(() => ({ keys: () => reads.shift() ?? [NEW, OLD] }), 1)
     sim.always('both keys are held', () => keys.fingerprints.length === 2)
     await sim.run(15_000)
     expect(keys.fingerprints).toEqual(fingerprintsOf(NEW, OLD))
@@ -109,7 +131,10 @@ describe('A keys function', () => {
     let finish!: (keys: string[]) => void
     let calls = 0
     const keys = () => (++calls === 2 ? new Promise((resolve) => (finish = resolve)) : OLD)
-    const { sim, clusters: [cluster] } = await running(() => ({ keys }), 1)
+    const {
+      sim,
+      clusters: [cluster],
+    } = await running(() => ({ keys }), 1)
     await sim.run(25_000)
     finish([NEW, OLD])
     await sim.run(1000)
@@ -120,7 +145,10 @@ describe('A keys function', () => {
   })
 
   it('announces nothing for an unchanged read, and still refuses a replay', async () => {
-    const { sim, clusters: [cluster] } = await running(() => ({ keys: () => OLD }), 2)
+    const {
+      sim,
+      clusters: [cluster],
+    } = await running(() => ({ keys: () => OLD }), 2)
     const { incarnation } = cluster.self
     await sim.run(9000 - sim.now)
     let recorded: Uint8Array | undefined
@@ -136,7 +164,10 @@ describe('A keys function', () => {
 
   it('refuses manual key changes, and leaves sealing to the caller', async () => {
     let file = [OLD]
-    const { sim, clusters: [{ keys }] } = await running(() => ({ keys: () => file, sealing: 'accept' }), 1)
+    const {
+      sim,
+      clusters: [{ keys }],
+    } = await running(() => ({ keys: () => file, sealing: 'accept' }), 1)
     for (const call of ['add', 'use', 'remove'] as const) expect(() => keys[call](OLD)).toThrow('come from a function')
     keys.setSealing('send')
     file = [OLD, NEW]
@@ -145,7 +176,11 @@ describe('A keys function', () => {
   })
 
   it('fits four fingerprints beside the longest name and metadata, also in a suspicion', async () => {
-    const largest = (name: string) => ({ name: name.padEnd(96, 'x'), metadata: 'x'.repeat(509), keys: () => [OLD, NEW, THIRD, FOURTH] })
+    const largest = (name: string) => ({
+      name: name.padEnd(96, 'x'),
+      metadata: 'x'.repeat(509),
+      keys: () => [OLD, NEW, THIRD, FOURTH],
+    })
     const { sim, events } = await running(largest)
     sim.vanish('m2')
     await sim.run(20_000)

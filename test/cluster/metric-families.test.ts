@@ -8,7 +8,9 @@ describe('metricFamilies', () => {
     const families = metricFamilies({ prefix: 'shop_', labels: { cluster: 'a"b' } })
     const leaves = families.find(({ name }) => name === 'shop_leaves_total')
     expect(leaves).toMatchObject({ type: 'counter', labelNames: ['cluster', 'reason'] })
-    expect(leaves.samples({ ...cluster.stats(), leaves: { left: 2 } })).toEqual([{ labels: { cluster: 'a"b', reason: 'left' }, value: 2 }])
+    expect(leaves.samples({ ...cluster.stats(), leaves: { left: 2 } })).toEqual([
+      { labels: { cluster: 'a"b', reason: 'left' }, value: 2 },
+    ])
   })
 
   it('declares the labels of a metric that has no series yet', () => {
@@ -24,6 +26,8 @@ describe('metricFamilies', () => {
     ['cluster.stats()', () => metricFamilies()[0].samples(cluster)],
     ['cluster.stats()', () => metricFamilies()[0].samples()],
   ])('rejects invalid input with "%s"', (message, call) => {
-    expect(call).toThrow(expect.objectContaining({ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining(message) }))
+    expect(call).toThrow(
+      expect.objectContaining({ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining(message) }),
+    )
   })
 })

@@ -4,7 +4,12 @@ import { ItemStream, UNREAD_BYTES_LIMIT } from '../../src/cluster/stream.ts'
 it('A reader loses its unread messages beyond the byte limit, and keeps other events', async () => {
   const dropped = []
   const stream = new ItemStream({
-    beginning: [], mostUnread: 100, mayBeDropped: (item) => item !== 'join', onDrop: (count) => dropped.push(count), settled() {}, onEnd() {},
+    beginning: [],
+    mostUnread: 100,
+    mayBeDropped: (item) => item !== 'join',
+    onDrop: (count) => dropped.push(count),
+    settled() {},
+    onEnd() {},
   })
   stream.push('read in time', UNREAD_BYTES_LIMIT)
   await stream.next()

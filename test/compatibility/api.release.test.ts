@@ -17,7 +17,9 @@ function namesIn(version: Version, entry: string) {
 async function metricsOf(version: Version): Promise<string[]> {
   const sim = new (load(version, 'rollcall/sim').Simulation)({ seed: 1, members: 3 })
   await sim.run(5000)
-  return load(version).prometheusText(sim.cluster('m0').stats()).match(/^# TYPE .*|^\w\S*/gm)
+  return load(version)
+    .prometheusText(sim.cluster('m0').stats())
+    .match(/^# TYPE .*|^\w\S*/gm)
 }
 
 function expectAllKept(before: string[], now: string[]) {
@@ -43,8 +45,11 @@ describe('ownersOf', LIMIT, () => {
     const keys = fc.oneof(fc.string({ unit: 'binary' }), fc.string({ size: 'large' }), fc.integer().map(String))
     const weight = fc.constant(({ cores }: { cores: number }) => cores / 4)
     const choices = fc.record({ count: fc.nat(5), weight }, { requiredKeys: [] })
-    fc.assert(fc.property(lists, keys, choices, (members, key, options) => {
-      expect(now(members, key, options)).toEqual(before(members, key, options))
-    }), { numRuns: 1000 })
+    fc.assert(
+      fc.property(lists, keys, choices, (members, key, options) => {
+        expect(now(members, key, options)).toEqual(before(members, key, options))
+      }),
+      { numRuns: 1000 },
+    )
   })
 })

@@ -41,7 +41,9 @@ async function build(release: Release): Promise<void> {
   const staging = mkdtempSync(`${root}-`)
   try {
     await output(ROOT, 'git', 'archive', '--output', join(staging, 'source.tar'), COMMITS[release]).catch((cause) => {
-      throw new Error(`Cannot read release ${release} from git. In a shallow clone, run: git fetch --unshallow`, { cause })
+      throw new Error(`Cannot read release ${release} from git. In a shallow clone, run: git fetch --unshallow`, {
+        cause,
+      })
     })
     await output(staging, 'tar', '-xf', 'source.tar')
     const compilerOptions = { noCheck: true, paths: {} }

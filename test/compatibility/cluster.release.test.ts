@@ -11,20 +11,28 @@ const folder = temporaryFolder()
 /** Every member sends, asks and broadcasts to all the others. Resolves when everything has arrived intact. */
 async function exchange(members: readonly MemberProcess[]) {
   const payload = { id: randomUUID(), values: ['größe', 1.5, -7, true, null] }
-  await Promise.all(members.map(async (member) => {
-    const peers = members.filter((other) => other !== member).map(({ name }) => name)
-    const { replies, received } = await member.run(async ({ cluster, messages }, names, data) => {
-      for (const name of names) cluster.send(name, data)
-      const answers = await Promise.all(names.map((name) => cluster.ask(name, data, { timeoutMs: 30_000 })))
-      await cluster.broadcast(data)
-      const arrived = () => messages.filter((message) => Object(message.data).id === data.id)
-      while (arrived().length < 3 * names.length) await new Promise((resolve) => cluster.once('message', resolve))
-      return { replies: answers, received: arrived() }
-    }, peers, payload)
-    expect(replies).toEqual(peers.map(() => ({ echo: payload })))
-    const expected = peers.flatMap((from) => ['send', 'ask', 'broadcast'].map((how) => ({ from, how, data: payload })))
-    expect(new Set(received)).toEqual(new Set(expected))
-  }))
+  await Promise.all(
+    members.map(async (member) => {
+      const peers = members.filter((other) => other !== member).map(({ name }) => name)
+      const { replies, received } = await member.run(
+        async ({ cluster, messages }, names, data) => {
+          for (const name of names) cluster.send(name, data)
+          const answers = await Promise.all(names.map((name) => cluster.ask(name, data, { timeoutMs: 30_000 })))
+          await cluster.broadcast(data)
+          const arrived = () => messages.filter((message) => Object(message.data).id === data.id)
+          while (arrived().length < 3 * names.length) await new Promise((resolve) => cluster.once('message', resolve))
+          return { replies: answers, received: arrived() }
+        },
+        peers,
+        payload,
+      )
+      expect(replies).toEqual(peers.map(() => ({ echo: payload })))
+      const expected = peers.flatMap((from) =>
+        ['send', 'ask', 'broadcast'].map((how) => ({ from, how, data: payload })),
+      )
+      expect(new Set(received)).toEqual(new Set(expected))
+    }),
+  )
 }
 
 async function exchangeDuring(change: Promise<unknown>, members: readonly MemberProcess[]) {
@@ -42,7 +50,10 @@ async function expectNoDuplicatesOrFailures(fleet: Fleet) {
   }
 }
 
-describe.each([['with keys', { keys: [KEY] }], ['without keys', {}]])('Processes of 0.2 and this build, %s,', (_title, options) => {
+describe.each([
+  ['with keys', { keys: [KEY] }],
+  ['without keys', {}],
+])('Processes of 0.2 and this build, %s,', (_title, options) => {
   it('lose no message during a rolling upgrade and a rollback', LIMIT, async () => {
     const fleet = new Fleet(options)
     for (const name of ['a', 'b', 'c']) await fleet.start(name, '0.2', { metadata: '0.2' })
@@ -78,7 +89,11 @@ describe('An encrypted cluster of 0.2 and this build', LIMIT, () => {
     const fleet = new Fleet({ keys: [KEY] })
     const [old, current] = [await fleet.start('old-member', '0.2'), await fleet.start('new-member', 'current')]
     const text = await cli('0.2', 'rollcall', 'key')
-    for (const [step, key] of [['add', text.trim()], ['use', text.trim()], ['remove', KEY]] as const) {
+    for (const [step, key] of [
+      ['add', text.trim()],
+      ['use', text.trim()],
+      ['remove', KEY],
+    ] as const) {
       for (const member of fleet.members) {
         await member.run(({ cluster }, method, value) => cluster.keys[method](value), step, key)
         await exchange(fleet.members)
@@ -88,7 +103,10 @@ describe('An encrypted cluster of 0.2 and this build', LIMIT, () => {
 
     const file = join(folder, 'rollcall.key')
     writeFileSync(file, `${text}${KEY}\n`)
-    for (const [version, seed] of [['current', old], ['0.2', current]] as const) {
+    for (const [version, seed] of [
+      ['current', old],
+      ['0.2', current],
+    ] as const) {
       const listed = await cli(version, 'rollcall', 'members', seed.address, '--key-file', file, '--patience', '30s')
       for (const { name } of fleet.members) expect(listed).toContain(name)
     }

@@ -37,13 +37,20 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   },
 }
 
-const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<Release, string>
+const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<
+  Release,
+  string
+>
 
 // Further passing seeds repeat the same calls, and the lease has its own campaign in test/examples. The search for a
 // failing seed keeps its length.
 for (const project of Object.values(projects)) {
   rewrite(join(project, 'dist/examples/lease/property.js'), /numRuns: \d+/, 'numRuns: 10')
-  rewrite(join(project, 'dist/examples/lease/simulate.js'), /<= SEEDS/, '<= (ownership === ownershipByLease ? 10 : SEEDS)')
+  rewrite(
+    join(project, 'dist/examples/lease/simulate.js'),
+    /<= SEEDS/,
+    '<= (ownership === ownershipByLease ? 10 : SEEDS)',
+  )
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {

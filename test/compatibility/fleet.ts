@@ -76,10 +76,13 @@ export class Fleet {
     const defaults = { host: '127.0.0.1', port: 0, seeds: this.members.map(({ address }) => address) }
     const member = new MemberProcess(name, version, { ...defaults, ...this.#options, ...options })
     this.members = [...this.members, member]
-    Object.assign(member, await member.run(async ({ cluster }) => {
-      await cluster.start()
-      return { address: cluster.self.address, port: cluster.self.port }
-    }))
+    Object.assign(
+      member,
+      await member.run(async ({ cluster }) => {
+        await cluster.start()
+        return { address: cluster.self.address, port: cluster.self.port }
+      }),
+    )
     await this.converged()
     return member
   }
@@ -99,12 +102,17 @@ export class Fleet {
 
   /** Waits until every member lists exactly the running instances, with their current metadata. */
   async converged(): Promise<void> {
-    const selves = await this.runAll(({ cluster: { self } }) => JSON.stringify([self.name, self.address, self.metadata]))
+    const selves = await this.runAll(({ cluster: { self } }) =>
+      JSON.stringify([self.name, self.address, self.metadata]),
+    )
     await this.runAll(async ({ cluster }, expected) => {
-      await cluster.waitFor((members) => {
-        const listed = members.map(({ name, address, metadata }) => JSON.stringify([name, address, metadata]))
-        return listed.toSorted().join() === expected
-      }, { timeoutMs: 60_000 })
+      await cluster.waitFor(
+        (members) => {
+          const listed = members.map(({ name, address, metadata }) => JSON.stringify([name, address, metadata]))
+          return listed.toSorted().join() === expected
+        },
+        { timeoutMs: 60_000 },
+      )
     }, selves.toSorted().join())
   }
 }

@@ -22,28 +22,34 @@ function block(member) {
   }
 }
 
-it.each(KEYS)('A member of 0.2 sees nothing of a busy peer, and sees a hung one fail and return, %s', LIMIT, async (_title, options) => {
-  const fleet = new Fleet(options)
-  const peers = [await fleet.start('old', '0.2'), await fleet.start('new', 'current')]
-  const worker = await fleet.start('worker', 'current', { thread: true, hungAfterMs: 3000 })
-  await fleet.runAll(({ cluster, state }) => {
-    const log = (state.log = [])
-    for (const type of ['join', 'update', 'leave']) cluster.on(type, (member) => log.push(`${type} ${member.state}`))
-    cluster.on('warning', ({ code }) => log.push(code))
-  })
-  const resume = block(worker)
-  for (const peer of peers) {
-    await expect.poll(() => peer.run(({ cluster }) => cluster.departed()), POLL).toMatchObject([{ reason: 'failed', saidSo: true }])
-  }
-  await resume()
-  await fleet.converged()
-  expect(await peers[0].run(({ cluster }) => cluster.ask('worker', 1))).toEqual({ echo: 1 })
-  expect(await fleet.runAll(({ state }) => state.log)).toEqual([
-    ['leave failed', 'join alive'],
-    ['update alive', 'leave failed', 'join alive'],
-    ['ROLLCALL_REMOVED'],
-  ])
-})
+it.each(KEYS)(
+  'A member of 0.2 sees nothing of a busy peer, and sees a hung one fail and return, %s',
+  LIMIT,
+  async (_title, options) => {
+    const fleet = new Fleet(options)
+    const peers = [await fleet.start('old', '0.2'), await fleet.start('new', 'current')]
+    const worker = await fleet.start('worker', 'current', { thread: true, hungAfterMs: 3000 })
+    await fleet.runAll(({ cluster, state }) => {
+      const log = (state.log = [])
+      for (const type of ['join', 'update', 'leave']) cluster.on(type, (member) => log.push(`${type} ${member.state}`))
+      cluster.on('warning', ({ code }) => log.push(code))
+    })
+    const resume = block(worker)
+    for (const peer of peers) {
+      await expect
+        .poll(() => peer.run(({ cluster }) => cluster.departed()), POLL)
+        .toMatchObject([{ reason: 'failed', saidSo: true }])
+    }
+    await resume()
+    await fleet.converged()
+    expect(await peers[0].run(({ cluster }) => cluster.ask('worker', 1))).toEqual({ echo: 1 })
+    expect(await fleet.runAll(({ state }) => state.log)).toEqual([
+      ['leave failed', 'join alive'],
+      ['update alive', 'leave failed', 'join alive'],
+      ['ROLLCALL_REMOVED'],
+    ])
+  },
+)
 
 it('The command line shows busy and hung members, even from the list of a member of 0.2', LIMIT, async () => {
   const fleet = new Fleet()

@@ -19,10 +19,13 @@ function operator() {
     writeFileSync(`${keyFile}.new`, keys.join('\n'))
     renameSync(`${keyFile}.new`, keyFile)
   }
-  const keys = (...words: string[]) => new Promise((resolve) => {
-    const args = [join(ROOT, 'dist/src/cli/main.js'), 'keys', '--json', '--key-file', keyFile, ...words]
-    execFile(process.execPath, args, (error, output) => resolve({ code: error?.code ?? 0, ...JSON.parse(output || '{}') }))
-  })
+  const keys = (...words: string[]) =>
+    new Promise((resolve) => {
+      const args = [join(ROOT, 'dist/src/cli/main.js'), 'keys', '--json', '--key-file', keyFile, ...words]
+      execFile(process.execPath, args, (error, output) =>
+        resolve({ code: error?.code ?? 0, ...JSON.parse(output || '{}') }),
+      )
+    })
   publish(OLD)
   return { keyFile, publish, keys }
 }
@@ -51,7 +54,11 @@ it('Five processes rotate a key through a file under load, with one frozen durin
   publish(NEW, OLD)
   expect(await keys(seed, '--wait', '30s', '--ignore', 'frozen')).toMatchObject({ code: 0 })
   await running[0].run(({ cluster }) => cluster.waitFor((members) => members.length === 4))
-  expect(await keys(seed, '--wait', '0')).toMatchObject({ code: 3, safeSteps: [], blockers: [{ name: 'frozen', reason: 'failed' }] })
+  expect(await keys(seed, '--wait', '0')).toMatchObject({
+    code: 3,
+    safeSteps: [],
+    blockers: [{ name: 'frozen', reason: 'failed' }],
+  })
   // Going on regardless is the harder case: nobody accepts the key that it wakes up with.
   publish(NEW)
   expect(await keys(seed, '--wait', '30s', '--ignore', 'frozen')).toMatchObject({ code: 0 })
@@ -67,7 +74,11 @@ it('Five processes rotate a key through a file under load, with one frozen durin
     expect(await receiver.run(({ state }) => state['suspected'])).toEqual([])
     for (const [index, sender] of names.entries()) {
       if (sender === receiver.name) continue
-      const received = () => receiver.run(({ messages }, name) => messages.filter(({ from }) => from === name).map(({ data }) => data), sender)
+      const received = () =>
+        receiver.run(
+          ({ messages }, name) => messages.filter(({ from }) => from === name).map(({ data }) => data),
+          sender,
+        )
       expect(sent[index]).toBeGreaterThan(500)
       await expect.poll(received, { timeout: 10_000 }).toEqual(Array.from({ length: sent[index] }, (_, at) => at + 1))
     }
@@ -83,13 +94,24 @@ it('A 0.2 member relays fingerprints without an update event, and rollcall keys 
   expect(await keys(address)).toMatchObject({ code: 0, ready: false, blockers: [{ name: 'old', reason: 'legacy' }] })
   publish(NEW, OLD)
   expect(await keys(address)).toMatchObject({ ready: false, incompatible: ['x'.repeat(96)] })
-  for (const [call, key, file] of [['add', NEW, [OLD, NEW]], ['use', NEW, [NEW, OLD]], ['remove', OLD, [NEW]]] as const) {
+  for (const [call, key, file] of [
+    ['add', NEW, [OLD, NEW]],
+    ['use', NEW, [NEW, OLD]],
+    ['remove', OLD, [NEW]],
+  ] as const) {
     publish(...file)
-    expect(await keys(address, '--ignore', 'old', '--wait', '0')).toMatchObject({ code: 3, blockers: [{ reason: 'keys' }], incompatible: [] })
+    expect(await keys(address, '--ignore', 'old', '--wait', '0')).toMatchObject({
+      code: 3,
+      blockers: [{ reason: 'keys' }],
+      incompatible: [],
+    })
     await fleet.runAll(({ cluster }, method, argument) => cluster.keys[method](argument), call, key)
     expect(await keys(address, '--ignore', 'old', '--wait', '20s')).toMatchObject({ code: 0, ready: true })
   }
-  expect(await fleet.runAll(({ state, leaves }) => [state, leaves])).toEqual([[{}, []], [{}, []]])
+  expect(await fleet.runAll(({ state, leaves }) => [state, leaves])).toEqual([
+    [{}, []],
+    [{}, []],
+  ])
   publish(OLD)
   expect(await keys(address, '--patience', '200ms')).toEqual({ code: 1 })
 })

@@ -3,17 +3,23 @@ import { KEYS } from '../layers/topics/support.ts'
 import { Fleet } from './fleet.ts'
 import { LIMIT } from './releases.ts'
 
-it.each(KEYS)('Presence works beside members of 0.2, which get none of its traffic, %s', LIMIT, async (_title, options) => {
-  const fleet = new Fleet(options)
-  const old = await fleet.start('old', '0.2')
-  const owner = await fleet.start('owner', 'current')
-  await owner.run(({ cluster }) => cluster.presence.set('online/ada', 7))
-  const reader = await fleet.start('reader', 'current')
-  expect(await reader.run(async ({ cluster: { presence } }) => {
-    if (presence.find().length === 0) await new Promise((resolve) => presence.once('change', resolve))
-    return presence.find().map(({ member, key, value }) => [member.name, key, value])
-  })).toEqual([['owner', 'online/ada', 7]])
-  expect(await old.run(({ cluster }) => Object.values(cluster.stats().received.dropped).filter(Boolean))).toEqual([])
-  await fleet.stop(owner, 'kill')
-  expect(await reader.run(({ cluster }) => cluster.presence.find())).toEqual([])
-})
+it.each(KEYS)(
+  'Presence works beside members of 0.2, which get none of its traffic, %s',
+  LIMIT,
+  async (_title, options) => {
+    const fleet = new Fleet(options)
+    const old = await fleet.start('old', '0.2')
+    const owner = await fleet.start('owner', 'current')
+    await owner.run(({ cluster }) => cluster.presence.set('online/ada', 7))
+    const reader = await fleet.start('reader', 'current')
+    expect(
+      await reader.run(async ({ cluster: { presence } }) => {
+        if (presence.find().length === 0) await new Promise((resolve) => presence.once('change', resolve))
+        return presence.find().map(({ member, key, value }) => [member.name, key, value])
+      }),
+    ).toEqual([['owner', 'online/ada', 7]])
+    expect(await old.run(({ cluster }) => Object.values(cluster.stats().received.dropped).filter(Boolean))).toEqual([])
+    await fleet.stop(owner, 'kill')
+    expect(await reader.run(({ cluster }) => cluster.presence.find())).toEqual([])
+  },
+)

@@ -27,7 +27,8 @@ export function startExample(project: string, line: string, env: Record<string, 
   const closed = once(child, 'close')
   const progress = new EventEmitter()
   let text = ''
-  for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => progress.emit('text', (text += chunk)))
+  for (const stream of [child.stdout, child.stderr])
+    stream.on('data', (chunk) => progress.emit('text', (text += chunk)))
   onTestFinished(() => void child.kill('SIGKILL'))
   return {
     async prints(expected: string): Promise<void> {

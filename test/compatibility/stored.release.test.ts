@@ -18,7 +18,10 @@ async function simulate(version: Version, line: string, ...args: string[]) {
 /** The path and type of every value in a JSON document, with `*` for indexes. */
 function fieldsOf(value: unknown, path = ''): string[] {
   if (typeof value !== 'object' || value === null) return [`${path}: ${typeof value}`]
-  return [path, ...Object.entries(value).flatMap(([key, inner]) => fieldsOf(inner, `${path}.${key.replace(/^\d+$/, '*')}`))]
+  return [
+    path,
+    ...Object.entries(value).flatMap(([key, inner]) => fieldsOf(inner, `${path}.${key.replace(/^\d+$/, '*')}`)),
+  ]
 }
 
 function missingFields(before: unknown, now: unknown) {

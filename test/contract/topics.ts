@@ -18,9 +18,13 @@ export function topicsContract(driver: ContractDriver): void {
       await world.settle(cluster.start())
       return cluster
     }
-    const publish = (cluster, values, name = 't') => world.settle((async () => {
-      for (const value of values) await cluster.topic(name).publish(value)
-    })(), 30_000)
+    const publish = (cluster, values, name = 't') =>
+      world.settle(
+        (async () => {
+          for (const value of values) await cluster.topic(name).publish(value)
+        })(),
+        30_000,
+      )
     /** Afterwards `b` has seen all that it ever will from `a`. */
     const finish = () => world.settle(Promise.all([next(b, 'leave', 'a'), a.leave({ timeoutMs: 20_000 })]), 30_000)
 
@@ -82,7 +86,10 @@ export function topicsContract(driver: ContractDriver): void {
         unsubscribe()
       })
       b.topic('t', { read: (raw) => raw.missing() }).subscribe(removed)
-      b.topic('t').once('gap', () => calls.push('gap')).on('gap', removed).off('gap', removed)
+      b.topic('t')
+        .once('gap', () => calls.push('gap'))
+        .on('gap', removed)
+        .off('gap', removed)
       await publish(a, [1, 2])
       await finish()
       expect([calls, b.stats().topics.gaps]).toEqual([[1, 'gap'], 2])
@@ -109,7 +116,15 @@ export function topicsContract(driver: ContractDriver): void {
     })
 
     it('reject invalid arguments and states', async () => {
-      const invalid = [[''], [7], ['x'.repeat(256)], ['\ud800'], ['t', null], ['t', { read: 1 }], ['t', { raed: String }]]
+      const invalid = [
+        [''],
+        [7],
+        ['x'.repeat(256)],
+        ['\ud800'],
+        ['t', null],
+        ['t', { read: 1 }],
+        ['t', { raed: String }],
+      ]
       for (const args of invalid) expect(() => a.topic(...args)).toThrow(withCode('ROLLCALL_OPTIONS'))
       expect(() => a.topic('t').subscribe()).toThrow(withCode('ROLLCALL_OPTIONS'))
       expect(() => a.topic('t').on('message', () => {})).toThrow(withCode('ROLLCALL_OPTIONS'))

@@ -19,11 +19,13 @@ function expectAlerts(series: Record<string, string>, alerts: string[]) {
   const test = {
     interval: '1m',
     input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
-    promql_expr_test: [{
-      expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
-      eval_time: '15m',
-      exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
-    }],
+    promql_expr_test: [
+      {
+        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: '15m',
+        exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
+      },
+    ],
   }
   const file = join(folder, 'test.yml')
   writeFileSync(file, JSON.stringify({ rule_files: [join(ROOT, 'examples/alerts.yml')], tests: [test] }))
@@ -41,7 +43,9 @@ async function group(size: number) {
   const first = await start()
   const members = [first]
   while (members.length < size) members.push(await start({ seeds: [first.self.address] }))
-  await expect.poll(() => members.every((member) => member.joined && member.size === size), { timeout: 30_000 }).toBe(true)
+  await expect
+    .poll(() => members.every((member) => member.joined && member.size === size), { timeout: 30_000 })
+    .toBe(true)
   return members
 }
 
@@ -51,7 +55,9 @@ function page(members: Cluster[], cluster = 'orders') {
 }
 
 function steady(text: string): Record<string, string> {
-  return Object.fromEntries([...text.matchAll(/^(rollcall_\S+) (\S+)$/gm)].map((match) => [match[1]!, `${match[2]}+0x15`]))
+  return Object.fromEntries(
+    [...text.matchAll(/^(rollcall_\S+) (\S+)$/gm)].map((match) => [match[1]!, `${match[2]}+0x15`]),
+  )
 }
 
 it('promtool accepts a page with several clusters', async () => {
@@ -63,7 +69,10 @@ it.each([
   [[3], []],
   [[2, 2], ['ClusterSplit']],
   [[1, 1, 1], ['ClusterSplit']],
-  [[2, 1], ['ClusterSplit', 'ListsDiffer']],
+  [
+    [2, 1],
+    ['ClusterSplit', 'ListsDiffer'],
+  ],
 ])('groups of %j that never met fire %j', async (sizes, alerts) => {
   expectAlerts(steady(page((await Promise.all(sizes.map(group))).flat())), alerts)
 })

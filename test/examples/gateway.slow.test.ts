@@ -15,7 +15,11 @@ async function listen(server: Server) {
 it('the gateway survives an aborted upload, an aborted download and a backend that stalls mid-response', async () => {
   const backend = createServer(({ url }, response) => (url === '/stall' ? response.write('part') : response.end('ok')))
   onTestFinished(() => backend.close().closeAllConnections())
-  await using member = new Cluster({ host: '127.0.0.1', port: 0, metadata: { role: 'api', http: await listen(backend) } })
+  await using member = new Cluster({
+    host: '127.0.0.1',
+    port: 0,
+    metadata: { role: 'api', http: await listen(backend) },
+  })
   await member.start()
   const placeholder = createServer()
   const port = await listen(placeholder)

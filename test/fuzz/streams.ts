@@ -45,7 +45,10 @@ export class ForgedStreams {
   #frame(): ChannelMessage {
     const dice = this.#dice
     if (this.#corpus.size === 0 || dice.once(5)) {
-      return { channel: dice.below(3), data: Uint8Array.from({ length: dice.below(20) }, () => dice.below(dice.of([8, 256]))) }
+      return {
+        channel: dice.below(3),
+        data: Uint8Array.from({ length: dice.below(20) }, () => dice.below(dice.of([8, 256]))),
+      }
     }
     const { channel, data: original } = dice.of(dice.of([...this.#corpus.values()]).values)
     const data = Uint8Array.from(original)

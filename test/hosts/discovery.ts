@@ -20,7 +20,12 @@ interface Member {
 }
 
 /** Resolves when the process has loaded, so that Node's start-up is not timed. */
-async function launch(spaces: Namespaces, space: string, options: object, [script, ...words]: [string, ...string[]] = ['member.js']) {
+async function launch(
+  spaces: Namespaces,
+  space: string,
+  options: object,
+  [script, ...words]: [string, ...string[]] = ['member.js'],
+) {
   const child = spaces.spawn(space, script, [...words, JSON.stringify(options)])
   const member: Member = { list: [], warnings: [], start: () => void child.send('start') }
   child.on('message', (report: Report) => {
@@ -43,7 +48,10 @@ async function expectCluster(members: readonly Member[], size: number, subnet: s
     assert.ok(performance.now() - began < WITHIN_MS, `not within ${WITHIN_MS} ms: ${JSON.stringify(members)}`)
     await sleep(10)
   }
-  assert.deepEqual(members.flatMap(({ warnings }) => warnings), [])
+  assert.deepEqual(
+    members.flatMap(({ warnings }) => warnings),
+    [],
+  )
   console.log(`  ${size} members after ${Math.round(performance.now() - began)} ms`)
 }
 
@@ -60,11 +68,16 @@ function rollcall(spaces: Namespaces, space: string, words: string, key = '') {
 const CASES: Record<string, (spaces: Namespaces) => Promise<void>> = {
   async 'loopback alone, with a thread, a second cluster name and the CLI'(spaces) {
     const other = { ...MACHINE, cluster: 'other' }
-    const members = await startTogether(...[MACHINE, { ...MACHINE, thread: true }, other, other].map((options) => launch(spaces, 'a', options)))
+    const members = await startTogether(
+      ...[MACHINE, { ...MACHINE, thread: true }, other, other].map((options) => launch(spaces, 'a', options)),
+    )
     await expectCluster(members, 2, '127.0.0.1')
     assert.equal(rollcall(spaces, 'a', 'members --discover machine').match(/127\.0\.0\.1/g)?.length, 2)
     await sleep(100)
-    assert.deepEqual(members.map(({ list }) => list.length), [2, 2, 2, 2])
+    assert.deepEqual(
+      members.map(({ list }) => list.length),
+      [2, 2, 2, 2],
+    )
   },
 
   async 'node:cluster workers with "machine" send nothing out'(spaces) {
@@ -77,10 +90,16 @@ const CASES: Record<string, (spaces: Namespaces) => Promise<void>> = {
       'add rule ip count out oifname != lo counter',
     ])
     const sentOut = () => Number(/packets (\d+)/.exec(spaces.inside('a', 'nft list table ip count'))?.[1])
-    const members = await startTogether(launch(spaces, 'a', MACHINE, ['discoverer.js', 'primary']), launch(spaces, 'b', MACHINE))
+    const members = await startTogether(
+      launch(spaces, 'a', MACHINE, ['discoverer.js', 'primary']),
+      launch(spaces, 'b', MACHINE),
+    )
     await expectCluster(members.slice(0, 1), 3, '127.0.0.1')
     await sleep(1000)
-    assert.deepEqual(members.map(({ list }) => list.length), [3, 1])
+    assert.deepEqual(
+      members.map(({ list }) => list.length),
+      [3, 1],
+    )
     assert.equal(sentOut(), 0)
     await startTogether(launch(spaces, 'a', LAN))
     await sleep(500)
@@ -90,11 +109,18 @@ const CASES: Record<string, (spaces: Namespaces) => Promise<void>> = {
   async 'a bridge without a default route, with a second cluster name and the CLI'(spaces) {
     connect(spaces, 'a', '10.0.0.1')
     connect(spaces, 'b', '10.0.0.2')
-    const members = await startTogether(...['a', 'b'].flatMap((space) => [LAN, { ...LAN, cluster: 'other' }].map((options) => launch(spaces, space, options))))
+    const members = await startTogether(
+      ...['a', 'b'].flatMap((space) =>
+        [LAN, { ...LAN, cluster: 'other' }].map((options) => launch(spaces, space, options)),
+      ),
+    )
     await expectCluster(members, 2, '10.0.0.')
     assert.match(rollcall(spaces, 'b', 'check --discover lan', KEY), /10\.0\.0\.1:/)
     await sleep(100)
-    assert.deepEqual(members.map(({ list }) => list.length), [2, 2, 2, 2])
+    assert.deepEqual(
+      members.map(({ list }) => list.length),
+      [2, 2, 2, 2],
+    )
   },
 
   async 'two interfaces, of which the first and the default route lead elsewhere'(spaces) {
@@ -105,7 +131,7 @@ const CASES: Record<string, (spaces: Namespaces) => Promise<void>> = {
     }
     const first = await startTogether(launch(spaces, 'a', LAN))
     await sleep(1000)
-    await expectCluster([...first, ...await startTogether(launch(spaces, 'b', LAN))], 2, '10.0.0.')
+    await expectCluster([...first, ...(await startTogether(launch(spaces, 'b', LAN)))], 2, '10.0.0.')
   },
 
   async 'more interfaces than one socket may join on'(spaces) {
@@ -127,14 +153,18 @@ const CASES: Record<string, (spaces: Namespaces) => Promise<void>> = {
   },
 
   async 'a taken port warns, close() frees every socket, and unref lets the process end'(spaces) {
-    const [code] = await once(spaces.spawn('a', 'discoverer.js', ['lifecycle']), 'exit', { signal: AbortSignal.timeout(LAUNCH_MS) })
+    const [code] = await once(spaces.spawn('a', 'discoverer.js', ['lifecycle']), 'exit', {
+      signal: AbortSignal.timeout(LAUNCH_MS),
+    })
     assert.equal(code, 0)
   },
 }
 
 async function runCases(word: string) {
   removeOnSignal()
-  for (const [number, [name, run]] of Object.entries(CASES).filter(([title]) => title.includes(word)).entries()) {
+  for (const [number, [name, run]] of Object.entries(CASES)
+    .filter(([title]) => title.includes(word))
+    .entries()) {
     console.log(name)
     const spaces = new Namespaces(number)
     try {

@@ -26,8 +26,14 @@ export class Namespaces {
   /** Connects a new device of a host with the bridge of a network. */
   plug(space: string, device: string, network: string): void {
     const port = `${space}-${device}`.slice(-15)
-    this.inside(SWITCH, `ip link show ${network} >/dev/null 2>&1 || { ip link add ${network} type bridge && ip link set ${network} up; }`)
-    this.inside(space, `ip link add ${device} type veth peer name ${port} netns ${this.nameOf(SWITCH)} && ip link set ${device} up`)
+    this.inside(
+      SWITCH,
+      `ip link show ${network} >/dev/null 2>&1 || { ip link add ${network} type bridge && ip link set ${network} up; }`,
+    )
+    this.inside(
+      space,
+      `ip link add ${device} type veth peer name ${port} netns ${this.nameOf(SWITCH)} && ip link set ${device} up`,
+    )
     this.inside(SWITCH, `ip link set ${port} master ${network} && ip link set ${port} up`)
   }
 
@@ -45,7 +51,14 @@ export class Namespaces {
 
   /** Runs a script, given relative to this folder, with an IPC channel. */
   spawn(space: string, script: string, words: readonly string[]): ChildProcess {
-    const command = ['netns', 'exec', this.nameOf(space), process.execPath, fileURLToPath(new URL(script, import.meta.url)), ...words]
+    const command = [
+      'netns',
+      'exec',
+      this.nameOf(space),
+      process.execPath,
+      fileURLToPath(new URL(script, import.meta.url)),
+      ...words,
+    ]
     const child = spawn('ip', command, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
     this.#children.push(child)
     return child
@@ -85,7 +98,10 @@ export function removeOnSignal(): void {
 
 /** Removes what an interrupted run leaves. The members end by themselves, as their parent is gone. */
 function cleanUp(): void {
-  const spaces = execFileSync('ip', ['netns', 'list'], { encoding: 'utf8' }).split('\n').map((line) => line.split(' ', 1)[0] ?? '')
-  for (const space of spaces) if (space.startsWith(`rollcall-${process.pid}-`)) execFileSync('ip', ['netns', 'del', space])
+  const spaces = execFileSync('ip', ['netns', 'list'], { encoding: 'utf8' })
+    .split('\n')
+    .map((line) => line.split(' ', 1)[0] ?? '')
+  for (const space of spaces)
+    if (space.startsWith(`rollcall-${process.pid}-`)) execFileSync('ip', ['netns', 'del', space])
   process.exit(1)
 }

@@ -49,9 +49,14 @@ async function check(spaces: Namespaces) {
   await member(spaces, { seeds: 'srv:_shop._udp', thread: true })
   await until('a search domain, with a thread', () => first.size === 3)
   const lost = await member(spaces, { seeds: 'srv:_none._udp.example.test srv:_unknown._udp.example.test' })
-  await until('a warning for each useless name', () => /_none\S+ has no address[^]*_unknown\S+ cannot be looked up \(ENOTFOUND\)/.test(lost.warnings))
+  await until('a warning for each useless name', () =>
+    /_none\S+ has no address[^]*_unknown\S+ cannot be looked up \(ENOTFOUND\)/.test(lost.warnings),
+  )
   for (const command of ['members', 'check', 'keys']) {
-    assert.match(spaces.inside('b', `'${process.execPath}' '${CLI}' ${command} srv:_shop._udp.example.test`), /10\.0\.0\.1:7001/)
+    assert.match(
+      spaces.inside('b', `'${process.execPath}' '${CLI}' ${command} srv:_shop._udp.example.test`),
+      /10\.0\.0\.1:7001/,
+    )
   }
 }
 
@@ -70,8 +75,18 @@ async function run() {
     }
     mkdirSync(etc, { recursive: true })
     writeFileSync(`${etc}/resolv.conf`, 'nameserver 10.0.0.1\nsearch example.test\n')
-    const flags = ['--no-daemon', '--conf-file=/dev/null', '--no-resolv', '--no-hosts', '--local=/test/', '--local=/_udp/', ...RECORDS]
-    server = spawn('ip', ['netns', 'exec', spaces.nameOf('a'), 'dnsmasq', ...flags], { stdio: ['ignore', 'ignore', 'pipe'] })
+    const flags = [
+      '--no-daemon',
+      '--conf-file=/dev/null',
+      '--no-resolv',
+      '--no-hosts',
+      '--local=/test/',
+      '--local=/_udp/',
+      ...RECORDS,
+    ]
+    server = spawn('ip', ['netns', 'exec', spaces.nameOf('a'), 'dnsmasq', ...flags], {
+      stdio: ['ignore', 'ignore', 'pipe'],
+    })
     await once(server.stderr, 'data')
     await check(spaces)
   } finally {

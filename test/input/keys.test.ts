@@ -9,11 +9,20 @@ const fingerprintsOf = (keys) => new Cluster({ keys }).keys.fingerprints
 
 describe('Keys', () => {
   it.each([
-    `${base64}\n${hex}\n`, `${base64}, 0x${hex.toUpperCase()}`, `# prod\r\n\r\n${base64} # new\r\n${hex}#old\r\n`,
-    `// prod\n;${'A'.repeat(43)}=\n${base64}\r${hex}`, `export ROLLCALL_KEY="${base64} ${hex}"\n`, `["${base64}","${hex}"]`,
+    `${base64}\n${hex}\n`,
+    `${base64}, 0x${hex.toUpperCase()}`,
+    `# prod\r\n\r\n${base64} # new\r\n${hex}#old\r\n`,
+    `// prod\n;${'A'.repeat(43)}=\n${base64}\r${hex}`,
+    `export ROLLCALL_KEY="${base64} ${hex}"\n`,
+    `["${base64}","${hex}"]`,
   ])('are read in order from %j, in every encoding', (content) => {
     for (const text of [content, `\ufeff${content}`]) {
-      for (const file of [text, Buffer.from(text), Buffer.from(text, 'utf16le'), Buffer.from(text, 'utf16le').swap16()]) {
+      for (const file of [
+        text,
+        Buffer.from(text),
+        Buffer.from(text, 'utf16le'),
+        Buffer.from(text, 'utf16le').swap16(),
+      ]) {
         for (const keys of [file, [file, '']]) expect(fingerprintsOf(keys)).toEqual(fingerprintsOf([first, second]))
       }
     }
@@ -25,9 +34,11 @@ describe('Keys', () => {
   })
 
   it.each([[''], [['']], ['\n'], ['# none yet'], [Buffer.alloc(0)], [[undefined]], [`${hex.slice(1)}\n${base64}`]])(
-    'never skip an empty or damaged secret: %j', (keys) => {
+    'never skip an empty or damaged secret: %j',
+    (keys) => {
       expect(() => new Cluster({ keys })).toThrow(expect.objectContaining({ code: 'ROLLCALL_KEY' }))
-    })
+    },
+  )
 
   it('are rotated in the same forms, one at a time', () => {
     const { keys } = new Cluster({ keys: base64 })

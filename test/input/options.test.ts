@@ -5,22 +5,40 @@ import { bounds, Cluster, ownersOf } from '../../src/index.ts'
 import { parseDuration } from '../../src/input/duration.ts'
 import { Town } from '../cluster/town.ts'
 
-const refusal = (cause) => expect.objectContaining({ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining(cause) })
+const refusal = (cause) =>
+  expect.objectContaining({ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining(cause) })
 
 describe('Seeds', () => {
   it.each([
-    'a:1,[::1]:2', ' a:1 , [::1]:2 ,', ';a:1;;[::1]:2', 'a:1\t[::1]:2', 'a:1|[::1]:2', '\ufeffa:1\r\n[::1]:2\r\n',
-    'udp://a:1/ UDP://[::1]:2', '"a:1, [::1]:2"', '["a:1", "[::1]:2"]', '# old: b:3\na:1 # first\n[::1]:2',
+    'a:1,[::1]:2',
+    ' a:1 , [::1]:2 ,',
+    ';a:1;;[::1]:2',
+    'a:1\t[::1]:2',
+    'a:1|[::1]:2',
+    '\ufeffa:1\r\n[::1]:2\r\n',
+    'udp://a:1/ UDP://[::1]:2',
+    '"a:1, [::1]:2"',
+    '["a:1", "[::1]:2"]',
+    '# old: b:3\na:1 # first\n[::1]:2',
   ])('are read from %j by options and CLI alike', (text) => {
     const canonical = ['a:1', '[::1]:2']
-    for (const seeds of [text, ['', text]]) expect(resolveOptions({ seeds })).toEqual(resolveOptions({ seeds: canonical }))
+    for (const seeds of [text, ['', text]])
+      expect(resolveOptions({ seeds })).toEqual(resolveOptions({ seeds: canonical }))
     expect(seedsOf([text])).toEqual(canonical)
   })
 
   it.each([
-    ['7001', 'port alone'], ['a 7001', 'port alone'], ['a:7001,7002', 'port alone'], ['udp://7001', 'port alone'],
-    ['10.0.1', 'four decimal'], ['010.0.0.1:1', 'leading zeros'], ['0x7f000001', 'four decimal'],
-    ['10.0.0.1.7001', 'four decimal'], ['10.0.0.256', 'to 255'], ['::1:7001', 'brackets'], ['http://a:1', 'UDP'],
+    ['7001', 'port alone'],
+    ['a 7001', 'port alone'],
+    ['a:7001,7002', 'port alone'],
+    ['udp://7001', 'port alone'],
+    ['10.0.1', 'four decimal'],
+    ['010.0.0.1:1', 'leading zeros'],
+    ['0x7f000001', 'four decimal'],
+    ['10.0.0.1.7001', 'four decimal'],
+    ['10.0.0.256', 'to 255'],
+    ['::1:7001', 'brackets'],
+    ['http://a:1', 'UDP'],
   ])('are refused as %j, naming the cause', (seeds, cause) => {
     expect(() => new Cluster({ seeds })).toThrow(refusal(cause))
   })
@@ -41,19 +59,29 @@ describe('Options given as text', () => {
   it.each([
     [{ port: ' 7001\r' }, { port: 7001 }],
     [{ advertise: { host: '[::1]', port: '80' } }, { advertise: { host: '::1', port: 80 } }],
-    [{ profile: 'WAN', sealing: 'Accept' }, { profile: 'wan', sealing: 'accept' }],
+    [
+      { profile: 'WAN', sealing: 'Accept' },
+      { profile: 'wan', sealing: 'accept' },
+    ],
     [{ leaveOn: 'sigterm, SigInt' }, { leaveOn: ['SIGTERM', 'SIGINT'] }],
     [{ allow: '10.0.0.0/8; ::1' }, { allow: ['10.0.0.0/8', '::1'] }],
     [{ unref: 'TRUE', observe: 'false', seeds: '' }, { unref: true }],
-    [{ seedIntervalMs: '1m30s', probeIntervalMs: '2000' }, { seedIntervalMs: 90_000, probeIntervalMs: 2000 }],
+    [
+      { seedIntervalMs: '1m30s', probeIntervalMs: '2000' },
+      { seedIntervalMs: 90_000, probeIntervalMs: 2000 },
+    ],
   ])('read %j', (typed, canonical) => {
     expect(resolveOptions(Object.freeze(typed))).toEqual(resolveOptions(canonical))
   })
 
   it.each([
-    [{ port: '' }, 'got ""'], [{ port: '7,001' }, 'got "7,001"'], [{ port: '0x50' }, 'got "0x50"'],
-    [{ allow: ' ,' }, 'at least 1'], [{ gossipBurst: '2s' }, 'got "2s"'],
-    [{ host: '7001' }, 'port alone'], [{ advertise: { host: 'a:7001' } }, 'must not include a port'],
+    [{ port: '' }, 'got ""'],
+    [{ port: '7,001' }, 'got "7,001"'],
+    [{ port: '0x50' }, 'got "0x50"'],
+    [{ allow: ' ,' }, 'at least 1'],
+    [{ gossipBurst: '2s' }, 'got "2s"'],
+    [{ host: '7001' }, 'port alone'],
+    [{ advertise: { host: 'a:7001' } }, 'must not include a port'],
   ])('refuse %j', (options, cause) => {
     expect(() => new Cluster(options)).toThrow(refusal(cause))
   })
@@ -72,20 +100,31 @@ describe('Options given as text', () => {
 })
 
 describe('A duration', () => {
-  it.each([['1m30s', 90_000], [' 1H 2 min ', 3_720_000], ['1m5ms', 60_005], ['1.001s', 1001], ['.5s', 500]])(
-    '%j is %d ms', (text, ms) => expect(parseDuration(text)).toBe(ms))
+  it.each([
+    ['1m30s', 90_000],
+    [' 1H 2 min ', 3_720_000],
+    ['1m5ms', 60_005],
+    ['1.001s', 1001],
+    ['.5s', 500],
+  ])('%j is %d ms', (text, ms) => expect(parseDuration(text)).toBe(ms))
 
-  it.each(['', '30', '1m30', '1s1m', '1s1s', '1,5s', '-1s', '1:30'])(
-    'is not %j', (text) => expect(parseDuration(text)).toBeUndefined())
+  it.each(['', '30', '1m30', '1s1m', '1s1s', '1,5s', '-1s', '1:30'])('is not %j', (text) =>
+    expect(parseDuration(text)).toBeUndefined(),
+  )
 })
 
 describe('A key of ownersOf', () => {
   const members = 'abcdefgh'.split('').map((name) => ({ name }))
 
-  it.each([[42, '42'], [42n, '42'], [-0, '0'], [-1.5, '-1.5'], [2n ** 64n, '18446744073709551616']])(
-    'hashes %s as %j', (key, text) => {
-      expect(ownersOf(members, key, { count: 8 })).toEqual(ownersOf(members, text, { count: 8 }))
-    })
+  it.each([
+    [42, '42'],
+    [42n, '42'],
+    [-0, '0'],
+    [-1.5, '-1.5'],
+    [2n ** 64n, '18446744073709551616'],
+  ])('hashes %s as %j', (key, text) => {
+    expect(ownersOf(members, key, { count: 8 })).toEqual(ownersOf(members, text, { count: 8 }))
+  })
 
   it.each([undefined, null, {}, true, NaN, Infinity, 2 ** 53])('cannot be %s', (key) => {
     expect(() => ownersOf(members, key)).toThrow(refusal('the key of ownersOf()'))

@@ -22,8 +22,13 @@ describe('Values of another realm', () => {
     expect(keys.fingerprints).toEqual(new Cluster({ keys: [new Uint8Array(32)] }).keys.fingerprints)
   })
 
-  it.each(['new Map', 'new (class Object {})', 'new (class extends Array {})', 'Object.create({ a: 1 })', 'new Int8Array'])(
-    'are refused if they are not plain: %s', (code) => {
-      expect(() => new Cluster({ metadata: foreign(code) })).toThrow('is of class')
-    })
+  it.each([
+    'new Map',
+    'new (class Object {})',
+    'new (class extends Array {})',
+    'Object.create({ a: 1 })',
+    'new Int8Array',
+  ])('are refused if they are not plain: %s', (code) => {
+    expect(() => new Cluster({ metadata: foreign(code) })).toThrow('is of class')
+  })
 })

@@ -12,14 +12,20 @@ const KNOCK = {
   name: 'knock',
   featureBit: 1 << 20,
   bodies: {
-    knock: { number: 200, width: (sender) => 1 + textWidth(sender), fields: (sender) => [sender], read: () => ({ kind: 'knock' }) },
+    knock: {
+      number: 200,
+      width: (sender) => 1 + textWidth(sender),
+      fields: (sender) => [sender],
+      read: () => ({ kind: 'knock' }),
+    },
   },
   create({ members, writer, emit }) {
     let dueAt
     const duties = (now) => {
       if (dueAt === undefined || now < dueAt) return
       dueAt = undefined
-      for (const { shown } of members.peers) if (hasFeature(shown, KNOCK.featureBit)) writer.bare(shown.address, { kind: 'knock' })
+      for (const { shown } of members.peers)
+        if (hasFeature(shown, KNOCK.featureBit)) writer.bare(shown.address, { kind: 'knock' })
     }
     return {
       tasks: [{ duties, earliest: () => dueAt }],
@@ -36,7 +42,11 @@ async function start(town, name, seeds) {
   const surroundings = town.process(name)
   const cluster = new Cluster({ name, seeds }, surroundings, cloningPort(surroundings, [...LAYERS, KNOCK]))
   const knocks = []
-  const { post } = cluster.attach(KNOCK, (context) => ({ post: context.post, onEvent: (from) => knocks.push(from), end() {} }))
+  const { post } = cluster.attach(KNOCK, (context) => ({
+    post: context.post,
+    onEvent: (from) => knocks.push(from),
+    end() {},
+  }))
   await town.settled(cluster.start())
   return { cluster, knocks, post }
 }

@@ -36,7 +36,8 @@ class Group {
     const sees = new Set<string>()
     this.#running.set(`m${number}`, { process: child, sees })
     child.once('exit', () => {
-      if (this.#running.get(`m${number}`)?.process === child) throw new Error(`a member of ${this.#other.title} has ended by itself`)
+      if (this.#running.get(`m${number}`)?.process === child)
+        throw new Error(`a member of ${this.#other.title} has ended by itself`)
     })
     createInterface({ input: child.stdout }).on('line', (line) => {
       const told = toldBy(line)
@@ -80,7 +81,9 @@ class Group {
 
   /** Whether each lists all others. */
   get isWhole(): boolean {
-    return [...this.#running].every(([name, { sees }]) => [...this.#running.keys()].every((other) => other === name || sees.has(other)))
+    return [...this.#running].every(([name, { sees }]) =>
+      [...this.#running.keys()].every((other) => other === name || sees.has(other)),
+    )
   }
 
   /** Resolves with the elapsed time, or Infinity. Polling would take CPU from the other clusters. */
@@ -99,9 +102,14 @@ class Group {
 
   /** So far, of all members. */
   get load(): Load {
-    const [bytes = 0, packets = 0] = (/lo:(.*)/.exec(readFileSync('/proc/net/dev', 'utf8'))?.[1] ?? '').trim().split(/\s+/).map(Number)
+    const [bytes = 0, packets = 0] = (/lo:(.*)/.exec(readFileSync('/proc/net/dev', 'utf8'))?.[1] ?? '')
+      .trim()
+      .split(/\s+/)
+      .map(Number)
     const ticks = [...this.#running.values()].map(({ process: { pid } }) => {
-      const fields = readFileSync(`/proc/${pid}/stat`, 'utf8').replace(/^.*\) /, '').split(' ')
+      const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
+        .replace(/^.*\) /, '')
+        .split(' ')
       return Number(fields[11]) + Number(fields[12])
     })
     return { packets, bytes, cpuMs: ticks.reduce((sum, one) => sum + one, 0) * TICK_MS }
@@ -133,4 +141,13 @@ await once(process, 'message')
 const frozenMs = await group.end('m5', 'SIGSTOP')
 const falseRemovals = runsInNode(library) ? await group.block() : undefined
 group.endAll()
-process.send?.({ joinedMs, killedMs, frozenMs, leftMs, falseRemovals, packets: rate('packets'), bytes: rate('bytes'), cpuMs: rate('cpuMs') })
+process.send?.({
+  joinedMs,
+  killedMs,
+  frozenMs,
+  leftMs,
+  falseRemovals,
+  packets: rate('packets'),
+  bytes: rate('bytes'),
+  cpuMs: rate('cpuMs'),
+})

@@ -20,7 +20,9 @@ export interface Other {
 }
 
 const npm = (what: string): string => `npm init -y && npm install --no-audit --no-fund ${what}`
-const inNode = (kind: string, folder = '.'): Other['start'] => (number) => [process.execPath, MEMBER, kind, folder, `${number}`]
+const inNode =
+  (kind: string, folder = '.'): Other['start'] =>
+  (number) => [process.execPath, MEMBER, kind, folder, `${number}`]
 
 /** What a member runs: it prints which nodes come and go. */
 const ERLANG = `spawn(fun() -> net_kernel:monitor_nodes(true), net_adm:ping('m0@127.0.0.1'), (fun Tell() -> receive
@@ -31,8 +33,13 @@ function serf(title: string, profile: string): Other {
     title,
     install: 'apt-get download serf && dpkg -x serf_*.deb .',
     start: (number) => [
-      'usr/bin/serf', 'agent', `-node=m${number}`, `-bind=127.0.0.1:${7500 + number}`, `-rpc-addr=127.0.0.1:${7600 + number}`,
-      `-profile=${profile}`, ...(number === 0 ? [] : ['-join=127.0.0.1:7500']),
+      'usr/bin/serf',
+      'agent',
+      `-node=m${number}`,
+      `-bind=127.0.0.1:${7500 + number}`,
+      `-rpc-addr=127.0.0.1:${7600 + number}`,
+      `-profile=${profile}`,
+      ...(number === 0 ? [] : ['-join=127.0.0.1:7500']),
     ],
     farewell: 'SIGINT',
   }
@@ -54,12 +61,28 @@ export const OTHERS: readonly Other[] = [
     title: 'Erlang/OTP 25',
     install: 'apt-get download erlang-base && dpkg -x erlang-base_*.deb . && ln -s usr/lib/erlang/erts-* erts',
     start: (number) => [
-      'sh', '-c', 'ROOTDIR=$PWD/usr/lib/erlang BINDIR=$PWD/erts/bin EMU=beam PROGNAME=erl HOME=$PWD exec erts/bin/erlexec "$@"',
-      'erl', '-noinput', '-boot', 'start_clean', '-setcookie', 'others', '-name', `m${number}@127.0.0.1`, '-eval', ERLANG,
+      'sh',
+      '-c',
+      'ROOTDIR=$PWD/usr/lib/erlang BINDIR=$PWD/erts/bin EMU=beam PROGNAME=erl HOME=$PWD exec erts/bin/erlexec "$@"',
+      'erl',
+      '-noinput',
+      '-boot',
+      'start_clean',
+      '-setcookie',
+      'others',
+      '-name',
+      `m${number}@127.0.0.1`,
+      '-eval',
+      ERLANG,
     ],
     farewell: 'SIGTERM',
   },
-  { title: 'moleculer 0.14.36, TCP', install: npm('moleculer@0.14.36'), start: inNode('moleculer'), farewell: 'SIGTERM' },
+  {
+    title: 'moleculer 0.14.36, TCP',
+    install: npm('moleculer@0.14.36'),
+    start: inNode('moleculer'),
+    farewell: 'SIGTERM',
+  },
   {
     title: 'swim 0.6.0',
     // Its msgpack does not compile on Node 20; msgpackr has the same functions.

@@ -62,7 +62,9 @@ describe.each([
   })
 
   it.each(['rollcall', 'rollcall-sim'])('the command %s runs', async (command) => {
-    expect(await output(project.folder, join(project.folder, 'node_modules/.bin', command), '--help')).toContain(command)
+    expect(await output(project.folder, join(project.folder, 'node_modules/.bin', command), '--help')).toContain(
+      command,
+    )
   })
 
   it('stack traces lead to the TypeScript sources', async () => {

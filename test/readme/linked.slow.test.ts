@@ -10,18 +10,18 @@ worker-1 joined: true and sees [ 'api-1' ]
 api-1 sees worker-1 join, at 127.0.0.1:40123
 api-1 sees worker-1 change to { status: 'draining' }
 api-1 sees worker-1 leave, reason: left`,
-  'metrics': `
+  metrics: `
 api-1 saw worker-1 leave: left
 departed: worker-1 left
 rollcall_members{member="api-1",state="alive"} 1
 rollcall_members{member="api-1",state="suspect"} 0
 rollcall_members{member="api-1",state="failed"} 0
 rollcall_members{member="api-1",state="left"} 1`,
-  'job': `
+  job: `
 worker-1 cleans up from now on
 worker-2 cleans up from now on
 worker-3 cleans up from now on`,
-  'shards': `
+  shards: `
   cache-2 looks up user:1
 cache-1 reads user:1 6
 cache-2 reads user:1 6
@@ -36,25 +36,29 @@ cache-3 reads user:1 6
 cache-1 reads user:2 6
 cache-2 reads user:2 6
 cache-3 reads user:2 6`,
-  'versions': `
+  versions: `
 all run, and write format 1
 api-1 is updated, and all write format 1
 api-2 is updated, and all write format 1
 api-3 is updated, and all write format 2`,
-  'pool': `
+  pool: `
 encode done by b
 resize done by b`,
-  'flush': `
+  flush: `
 api-2 has heard api-1, and keeps 0 entries`,
   'lease/property': /^20 runs, [^]*always "one owner": 20 runs\n.*failover": [1-9]/,
   'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
-  'stranger': /^[1-9]\d* old datagrams .* m3 is still gone$/,
+  stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,
   'ledger/simulate': /^openFile fails:[^]*vanishes[^]*openFileAndSyncFolder passes 100 runs$/,
 }
 
-it.each(Object.entries(OUTPUTS))('examples/%s.ts prints its result', { timeout: 240_000, retry: 1 }, async (name, expected) => {
-  await using program = new Terminal(join(ROOT, `dist/examples/${name}.js`), [])
-  expect(await program.ended).toBe(0)
-  if (typeof expected === 'string') expect(steady(program.output)).toBe(steady(expected.slice(1)))
-  else expect(steady(program.output)).toMatch(expected)
-})
+it.each(Object.entries(OUTPUTS))(
+  'examples/%s.ts prints its result',
+  { timeout: 240_000, retry: 1 },
+  async (name, expected) => {
+    await using program = new Terminal(join(ROOT, `dist/examples/${name}.js`), [])
+    expect(await program.ended).toBe(0)
+    if (typeof expected === 'string') expect(steady(program.output)).toBe(steady(expected.slice(1)))
+    else expect(steady(program.output)).toMatch(expected)
+  },
+)

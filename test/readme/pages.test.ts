@@ -32,7 +32,10 @@ describe.each(PAGES)('%s', (path) => {
 
 describe('The manual', () => {
   it('has every topic within two clicks of the front page', () => {
-    const linkedFrom = (path: string) => linksOf(path).map(({ file }) => file).filter((file) => PAGES.includes(file))
+    const linkedFrom = (path: string) =>
+      linksOf(path)
+        .map(({ file }) => file)
+        .filter((file) => PAGES.includes(file))
     const reached = linkedFrom('README.md').flatMap((path) => [path, ...linkedFrom(path)])
     expect(PAGES.filter((path) => !path.endsWith('README.md') && !reached.includes(path))).toEqual([])
   })

@@ -17,11 +17,16 @@ function proseOf(path: string): string {
 /** A page's headings, spelled as GitHub spells their anchors. */
 export function anchorsOf(path: string): readonly string[] {
   const headings = [...proseOf(path).matchAll(/^#+ (.*)$/gm)].map((match) => match[1] as string)
-  return headings.map((heading) => heading.toLowerCase().replaceAll(/[^\w\s-]/g, '').replaceAll(' ', '-'))
+  return headings.map((heading) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w\s-]/g, '')
+      .replaceAll(' ', '-'),
+  )
 }
 
 /** A page's relative links, with `file` relative to the repository. */
-export function linksOf(path: string): readonly { file: string, anchor: string | undefined }[] {
+export function linksOf(path: string): readonly { file: string; anchor: string | undefined }[] {
   return [...proseOf(path).matchAll(/\]\((?!\w+:)([^)\s#]*)(?:#([^)\s]+))?\)/g)].map(([, to, anchor]) => {
     return { file: to ? posix.join(posix.dirname(path), to) : path, anchor }
   })

@@ -65,12 +65,17 @@ describe.each(KEYS)('A busy member, %s,', (_title, options) => {
 })
 
 describe.each(KEYS)('A hung member, %s,', (_title, options) => {
-  it.each([[2, 1000], [8, 60_000], [2, 7_200_000]])('among %i is removed, silent for %i ms, and returns', async (count, forMs) => {
+  it.each([
+    [2, 1000],
+    [8, 60_000],
+    [2, 7_200_000],
+  ])('among %i is removed, silent for %i ms, and returns', async (count, forMs) => {
     const { town, hold, a, b, peers } = await start(count, options)
     await hold('busy', 100)
     const before = b.cluster.member('m0')
     await hold('hung', 1000)
-    for (const { cluster } of peers) expect(cluster.departed()).toMatchObject([{ name: 'm0', reason: 'failed', hung: true }])
+    for (const { cluster } of peers)
+      expect(cluster.departed()).toMatchObject([{ name: 'm0', reason: 'failed', hung: true }])
     expect(b.cluster.stats()).toMatchObject({ blocked: { busy: 0, hung: 1 }, members: { failed: 1, left: 0 } })
     expect(await town.packetsIn(forMs, [a.cluster])).toBe(0)
     await hold('responsive', 500)
@@ -107,7 +112,8 @@ describe.each(KEYS)('A hung member, %s,', (_title, options) => {
     await town.settled(late.cluster.start())
     await town.run(90_000)
     await hold('responsive', 5000)
-    for (const { cluster } of [a, b, late]) expect(cluster.members().map(({ name }) => name)).toEqual(['late', 'm0', 'm1'])
+    for (const { cluster } of [a, b, late])
+      expect(cluster.members().map(({ name }) => name)).toEqual(['late', 'm0', 'm1'])
   })
 
   it('takes its name back from a younger process, and both are warned', async () => {
@@ -125,7 +131,10 @@ describe.each(KEYS)('A hung member, %s,', (_title, options) => {
   it('gets a gap for what was published meanwhile, and its streams work in both directions at once', async () => {
     const { town, a, b } = await start(3, options)
     const seen = []
-    a.cluster.topic('t').on('gap', () => seen.push('gap')).subscribe((data) => seen.push(data))
+    a.cluster
+      .topic('t')
+      .on('gap', () => seen.push('gap'))
+      .subscribe((data) => seen.push(data))
     for (const { cluster } of [a, b]) cluster.on('message', ({ data, reply }) => reply(data))
     const publish = async (value) => {
       await town.settled(b.cluster.topic('t').publish(value))

@@ -1,14 +1,25 @@
 import { Simulation } from '../../sim/index.ts'
 
-export const KEYINGS = [['without keys', {}], ['with keys', { keys: [new Uint8Array(32).fill(7)] }]] as const
+export const KEYINGS = [
+  ['without keys', {}],
+  ['with keys', { keys: [new Uint8Array(32).fill(7)] }],
+] as const
 
 /** A settled cluster whose services record what they get, and reply with their name. `job` runs on the host of that name. */
 export async function recording(keying, { options = (_name) => ({}), job = async (_cluster) => {}, ...others } = {}) {
   const sim = new Simulation({
-    seed: 1, members: 5, ...others,
+    seed: 1,
+    members: 5,
+    ...others,
     options: (name) => ({ ...keying, ...options(name) }),
     service: ({ name, cluster }) => {
-      const seen = { messages: [], warnings: [], joined: [], suspected: [], stats: () => cluster.stats().messaging.broadcasts }
+      const seen = {
+        messages: [],
+        warnings: [],
+        joined: [],
+        suspected: [],
+        stats: () => cluster.stats().messaging.broadcasts,
+      }
       cluster.on('message', (message) => {
         seen.messages.push(message)
         message.reply(name)

@@ -14,7 +14,10 @@ describe.each(KEYINGS)('A broadcast %s', (_, keying) => {
       const sim = await recording(keying, { seed, job, network: { loss } })
       sim.add('job')
       await sim.run(20_000)
-      expect(ALL.map((name) => received(sim, name)[0]), `seed ${seed}`).toEqual([1, 1, 1, 1, 1])
+      expect(
+        ALL.map((name) => received(sim, name)[0]),
+        `seed ${seed}`,
+      ).toEqual([1, 1, 1, 1, 1])
     }
   })
 
@@ -30,7 +33,9 @@ describe.each(KEYINGS)('A broadcast %s', (_, keying) => {
   }
 
   it.each([false, true])('arrives from a sender that the receiver never listed (observer: %s)', async (observe) => {
-    expect((await unseenJob({ observe })).messages).toMatchObject([{ from: { name: 'job', metadata, state: 'left' }, data: fullSize(0) }])
+    expect((await unseenJob({ observe })).messages).toMatchObject([
+      { from: { name: 'job', metadata, state: 'left' }, data: fullSize(0) },
+    ])
   })
 
   it.each(['admit', 'readMetadata', 'allow'])('is ignored if %s refuses its unlisted sender', async (option) => {
@@ -40,13 +45,19 @@ describe.each(KEYINGS)('A broadcast %s', (_, keying) => {
         if (raw?.note !== undefined) throw new Error('unexpected note')
         return raw
       },
-      allow: (await recording(keying)).cluster('m0').members().map(({ host }) => host),
+      allow: (await recording(keying))
+        .cluster('m0')
+        .members()
+        .map(({ host }) => host),
     }
     const { messages, stats } = await unseenJob({ [option]: guards[option] })
     expect([messages, stats().undelivered, stats().retainedBytes > 0]).toEqual([[], 0, true])
   })
 
-  it.each([[200, 0], [1000, 1]])('is flushed by leave(), or counted and warned about: a burst of %i', async (count, warned) => {
+  it.each([
+    [200, 0],
+    [1000, 1],
+  ])('is flushed by leave(), or counted and warned about: a burst of %i', async (count, warned) => {
     const sim = await recording(keying)
     const { stats, warnings } = sim.service('m0')
     for (let index = 0; index < count; index++) void sim.cluster('m0').broadcast(fullSize(index))
@@ -70,7 +81,11 @@ describe.each(KEYINGS)('A broadcast %s', (_, keying) => {
     const sim = await recording(keying)
     const { stats, warnings } = sim.service('m0')
     let resolved = 0
-    for (let index = 0; index < 13_000; index++) void sim.cluster('m0').broadcast(fullSize(index)).then(() => resolved++)
+    for (let index = 0; index < 13_000; index++)
+      void sim
+        .cluster('m0')
+        .broadcast(fullSize(index))
+        .then(() => resolved++)
     await sim.run(1500)
     expect(stats().dropped).toBeGreaterThan(400)
     expect(stats().queued).toBe(13_000 - resolved)

@@ -1,20 +1,26 @@
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 
-it.each([1, 4, 7])('A cluster of 8 in which %i have moved from lan to fast removes only the host that vanishes', async (moved) => {
-  const options = (name) => ({ profile: Number(name.slice(1)) <= moved ? 'fast' : 'lan' })
-  const members = Array.from({ length: 8 }, (_, index) => `m${index + 1}`)
-  await using sim = new Simulation({ seed: moved, members, options, network: { loss: 0.05 } })
-  await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
-  const events = []
-  for (const name of members) {
-    sim.cluster(name).on('leave', (member) => events.push(member.name)).on('warning', ({ code }) => events.push(code))
-  }
-  await sim.run(60_000)
-  sim.vanish('m8')
-  await sim.run(10_000)
-  expect(events).toEqual(Array(7).fill('m8'))
-})
+it.each([1, 4, 7])(
+  'A cluster of 8 in which %i have moved from lan to fast removes only the host that vanishes',
+  async (moved) => {
+    const options = (name) => ({ profile: Number(name.slice(1)) <= moved ? 'fast' : 'lan' })
+    const members = Array.from({ length: 8 }, (_, index) => `m${index + 1}`)
+    await using sim = new Simulation({ seed: moved, members, options, network: { loss: 0.05 } })
+    await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
+    const events = []
+    for (const name of members) {
+      sim
+        .cluster(name)
+        .on('leave', (member) => events.push(member.name))
+        .on('warning', ({ code }) => events.push(code))
+    }
+    await sim.run(60_000)
+    sim.vanish('m8')
+    await sim.run(10_000)
+    expect(events).toEqual(Array(7).fill('m8'))
+  },
+)
 
 it('A fast member does not doubt its address because lan members probe it rarely', async () => {
   const options = (name) => ({ profile: name === 'm1' ? 'fast' : 'lan', thread: false })
@@ -26,7 +32,10 @@ it('A fast member does not doubt its address because lan members probe it rarely
   expect(codes).toEqual([])
 })
 
-it.each([['pause', true], ['disconnect', false]])('The warning of an inline member removed after a %s names thread: %s', async (fault, names) => {
+it.each([
+  ['pause', true],
+  ['disconnect', false],
+])('The warning of an inline member removed after a %s names thread: %s', async (fault, names) => {
   await using sim = new Simulation({ seed: 1, members: ['a', 'b', 'c'] })
   await sim.run(5000)
   const messages = []

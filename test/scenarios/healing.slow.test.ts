@@ -6,7 +6,8 @@ const KEYS = [new Uint8Array(32).fill(7)]
 function cluster(members: number, options: object) {
   const sim = new Simulation({ seed: 1, members, warm: true, options: () => options })
   const warned = new Set<string>()
-  for (const host of sim.hosts) sim.cluster(host).on('warning', ({ code }) => code === 'ROLLCALL_REMOVED' && warned.add(host))
+  for (const host of sim.hosts)
+    sim.cluster(host).on('warning', ({ code }) => code === 'ROLLCALL_REMOVED' && warned.add(host))
   const converge = () => sim.runUntil(() => sim.converged(), { withinMs: 30_000 })
   return { sim, warned, converge }
 }

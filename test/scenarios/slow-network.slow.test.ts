@@ -2,7 +2,12 @@ import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 
 /** The profile warnings of each member within two minutes. */
-async function warningsWith(members: number, network: object, options: object = {}, prepare?: (sim: Simulation) => void) {
+async function warningsWith(
+  members: number,
+  network: object,
+  options: object = {},
+  prepare?: (sim: Simulation) => void,
+) {
   await using sim = new Simulation({ seed: 1, members, network, options: () => options })
   prepare?.(sim)
   const warnings = sim.hosts.map((host) => {
@@ -15,9 +20,17 @@ async function warningsWith(members: number, network: object, options: object = 
 }
 
 describe('ROLLCALL_PROFILE', () => {
-  it.each([[2, 250], [8, 250], [8, 300], [40, 300], [8, 600]])('warns all of %i members at %i ms one way', async (members, latencyMs) => {
+  it.each([
+    [2, 250],
+    [8, 250],
+    [8, 300],
+    [40, 300],
+    [8, 600],
+  ])('warns all of %i members at %i ms one way', async (members, latencyMs) => {
     for (const messages of await warningsWith(members, { latencyMs })) {
-      expect(messages[0]).toMatch(/probeTimeoutMs is 500.*set probeTimeoutMs: \d+ and probeIntervalMs: \d+, or use profile: 'wan'/)
+      expect(messages[0]).toMatch(
+        /probeTimeoutMs is 500.*set probeTimeoutMs: \d+ and probeIntervalMs: \d+, or use profile: 'wan'/,
+      )
       expect(messages.length).toBeLessThanOrEqual(2)
     }
   })

@@ -12,7 +12,11 @@ import { entryFiles } from './node/program/programs.ts'
 const [KEY, NEXT_KEY] = [new Uint8Array(32).fill(7), new Uint8Array(32).fill(8)]
 
 function lan(members: number, more: (name: string) => object = () => ({})) {
-  return new Simulation({ seed: 1, members, options: (name) => ({ cluster: 'shop', discover: 'lan', keys: [KEY], ...more(name) }) })
+  return new Simulation({
+    seed: 1,
+    members,
+    options: (name) => ({ cluster: 'shop', discover: 'lan', keys: [KEY], ...more(name) }),
+  })
 }
 
 const converge = (sim: Simulation<unknown>, withinMs = 2000) => sim.runUntil(() => sim.converged(), { withinMs })
@@ -50,7 +54,10 @@ describe('discover', () => {
     expect(warnings).toEqual([])
   })
 
-  it.each([['machine', []], ['lan', [expect.stringMatching(/found no other member.*use seeds/)]]])('founds a cluster with %s', async (discover, later) => {
+  it.each([
+    ['machine', []],
+    ['lan', [expect.stringMatching(/found no other member.*use seeds/)]],
+  ])('founds a cluster with %s', async (discover, later) => {
     await using sim = lan(1, () => ({ discover }))
     const warnings = warningsOf(sim, 'm0')
     await sim.run(600)
@@ -87,7 +94,11 @@ describe('discover', () => {
   })
 
   it('keeps out other names, other keys and addresses outside allow', async () => {
-    const differences: Record<string, object> = { m2: { cluster: 'other' }, m3: { keys: [NEXT_KEY] }, m4: { allow: ['10.9.0.0/16'] } }
+    const differences: Record<string, object> = {
+      m2: { cluster: 'other' },
+      m3: { keys: [NEXT_KEY] },
+      m4: { allow: ['10.9.0.0/16'] },
+    }
     await using sim = lan(5, (name) => differences[name] ?? {})
     const [repliers, warnings] = [multicasts(sim, 'reply'), warningsOf(sim, 'm3')]
     await sim.run(2000)
@@ -155,7 +166,9 @@ describe('discover in programs', () => {
   }
 
   it('joins hosts with lan', async () => {
-    await using sim = running(`await new Cluster({ cluster: 'shop', discover: 'lan', keys: [new Uint8Array(32).fill(7)] }).start()`)
+    await using sim = running(
+      `await new Cluster({ cluster: 'shop', discover: 'lan', keys: [new Uint8Array(32).fill(7)] }).start()`,
+    )
     await converge(sim)
     expect(sim.cluster('m0').size).toBe(2)
   })

@@ -31,7 +31,11 @@ describe('An srv: seed', () => {
 
 describe.each([{}, { keys: KEYS, thread: true }])('seedsFile with %o', (more) => {
   const simulation = (members: number, seedsOf: (name: string) => string[] = () => ['m0']) => {
-    return new Simulation({ seed: 1, members, options: (name) => ({ cluster: 'shop', seeds: seedsOf(name), seedsFile: 'peers.json', ...more }) })
+    return new Simulation({
+      seed: 1,
+      members,
+      options: (name) => ({ cluster: 'shop', seeds: seedsOf(name), seedsFile: 'peers.json', ...more }),
+    })
   }
 
   it('rejoins a member whose only seed is gone', async () => {
@@ -41,7 +45,12 @@ describe.each([{}, { keys: KEYS, thread: true }])('seedsFile with %o', (more) =>
     sim.restart('m3')
     await sim.run(1000)
     expect(sim.cluster('m3').joined).toBe(true)
-    expect(sim.cluster('m3').members().map(({ name }) => name)).toEqual(expect.arrayContaining(['m1', 'm2']))
+    expect(
+      sim
+        .cluster('m3')
+        .members()
+        .map(({ name }) => name),
+    ).toEqual(expect.arrayContaining(['m1', 'm2']))
   })
 
   it('keeps failed peers, so that a cluster forms again after an outage of all', async () => {
@@ -69,7 +78,10 @@ describe.each([{}, { keys: KEYS, thread: true }])('seedsFile with %o', (more) =>
     expect(sizes(sim)).toEqual([4, 4, 4, 4])
   })
 
-  it.each([['no seeds', []], ['itself as the seed', ['m0']]])('lets a member with %s found the cluster when its saved peers are gone', async (_, own) => {
+  it.each([
+    ['no seeds', []],
+    ['itself as the seed', ['m0']],
+  ])('lets a member with %s found the cluster when its saved peers are gone', async (_, own) => {
     await using sim = simulation(2, (name) => (name === 'm0' ? own : ['m0']))
     await sim.run(5000)
     sim.vanish('m1')
@@ -87,8 +99,16 @@ describe.each([{}, { keys: KEYS, thread: true }])('seedsFile with %o', (more) =>
 describe('Saved peers', () => {
   it('expire after a day, and are not contacted outside allow', async () => {
     const surroundings = new FakeSurroundings()
-    const saved = (host: string, ageMs: number) => ({ address: { host, port: 1 }, seenAtMs: surroundings.wallClockMs - ageMs })
-    const peers = [saved('10.0.0.1', EXPIRY_MS - 1), saved('10.0.0.2', EXPIRY_MS), saved('10.0.0.3', -EXPIRY_MS), saved('10.1.0.4', 0)]
+    const saved = (host: string, ageMs: number) => ({
+      address: { host, port: 1 },
+      seenAtMs: surroundings.wallClockMs - ageMs,
+    })
+    const peers = [
+      saved('10.0.0.1', EXPIRY_MS - 1),
+      saved('10.0.0.2', EXPIRY_MS),
+      saved('10.0.0.3', -EXPIRY_MS),
+      saved('10.1.0.4', 0),
+    ]
     surroundings.files.set('peers.json', formatPeers('shop', peers))
     const cluster = new Cluster({ cluster: 'shop', seedsFile: 'peers.json', allow: ['10.0.0.0/16'] }, surroundings)
     cluster.start().catch(() => {})
@@ -99,7 +119,10 @@ describe('Saved peers', () => {
 
   it('survive every truncation as a damaged file, never a foreign one', () => {
     const text = formatPeers('shop', [{ address: { host: 'fd00::1', port: 1 }, seenAtMs: 5 }]).trim()
-    expect(parsePeers('shop', `\ufeff${text.replaceAll('\n', '\r\n')}`)).toEqual({ peers: [{ address: { host: 'fd00::1', port: 1 }, seenAtMs: 5 }] })
-    for (let length = 1; length < text.length; length++) expect(parsePeers('shop', text.slice(0, length))).toEqual({ peers: [], problem: 'is damaged' })
+    expect(parsePeers('shop', `\ufeff${text.replaceAll('\n', '\r\n')}`)).toEqual({
+      peers: [{ address: { host: 'fd00::1', port: 1 }, seenAtMs: 5 }],
+    })
+    for (let length = 1; length < text.length; length++)
+      expect(parsePeers('shop', text.slice(0, length))).toEqual({ peers: [], problem: 'is damaged' })
   })
 })

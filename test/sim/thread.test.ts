@@ -1,5 +1,13 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { describeScenario, drawScenario, FAULT_KINDS, parseScenario, play, type Scenario, Simulation } from '../../sim/index.ts'
+import {
+  describeScenario,
+  drawScenario,
+  FAULT_KINDS,
+  parseScenario,
+  play,
+  type Scenario,
+  Simulation,
+} from '../../sim/index.ts'
 import { reportHtml, reportSvg } from '../../sim/report/html.ts'
 import { Engine } from '../../src/protocol/engine.ts'
 import type { ServiceState } from '../../src/protocol/service-state.ts'
@@ -7,7 +15,11 @@ import type { ServiceState } from '../../src/protocol/service-state.ts'
 const HUNG_AFTER_MS = 5000
 
 async function started(options: object = {}) {
-  const sim = new Simulation({ seed: 1, members: 3, options: () => ({ profile: 'fast', hungAfterMs: HUNG_AFTER_MS, ...options }) })
+  const sim = new Simulation({
+    seed: 1,
+    members: 3,
+    options: () => ({ profile: 'fast', hungAfterMs: HUNG_AFTER_MS, ...options }),
+  })
   await sim.run(1000)
   expect(sim.converged()).toBe(true)
   return sim
@@ -16,31 +28,40 @@ async function started(options: object = {}) {
 const seen = (sim: Simulation) => sim.cluster('m0').member('m1')
 
 describe('A blocked service with the protocol thread', () => {
-  it.each([{}, { keys: [new Uint8Array(32).fill(7)] }])('is busy, is removed after hungAfterMs, and returns (%#)', async (options) => {
-    await using sim = await started(options)
-    const { instance, incarnation } = seen(sim)!
-    sim.blockService('m1', 8000)
-    await sim.run(1000)
-    expect(seen(sim)?.busy).toBeUndefined()
-    await sim.run(HUNG_AFTER_MS - 1000)
-    expect(seen(sim)).toMatchObject({ state: 'alive', busy: true })
-    await sim.run(1000)
-    expect(sim.stats().membership).toMatchObject({ suspicions: 0, leaves: { failed: 2 } })
-    await sim.run(3000)
-    expect(seen(sim)?.instance).toBe(instance)
-    expect(seen(sim)?.incarnation).toBeGreaterThan(incarnation)
-    expect(seen(sim)?.busy).toBeUndefined()
-  })
+  it.each([{}, { keys: [new Uint8Array(32).fill(7)] }])(
+    'is busy, is removed after hungAfterMs, and returns (%#)',
+    async (options) => {
+      await using sim = await started(options)
+      const { instance, incarnation } = seen(sim)!
+      sim.blockService('m1', 8000)
+      await sim.run(1000)
+      expect(seen(sim)?.busy).toBeUndefined()
+      await sim.run(HUNG_AFTER_MS - 1000)
+      expect(seen(sim)).toMatchObject({ state: 'alive', busy: true })
+      await sim.run(1000)
+      expect(sim.stats().membership).toMatchObject({ suspicions: 0, leaves: { failed: 2 } })
+      await sim.run(3000)
+      expect(seen(sim)?.instance).toBe(instance)
+      expect(seen(sim)?.incarnation).toBeGreaterThan(incarnation)
+      expect(seen(sim)?.busy).toBeUndefined()
+    },
+  )
 
   it('gets its events in order when it resumes', async () => {
     await using sim = await started()
     const events: unknown[] = []
-    sim.cluster('m1').on('message', ({ data }) => events.push([sim.now, data])).on('leave', ({ name }) => events.push([sim.now, name]))
+    sim
+      .cluster('m1')
+      .on('message', ({ data }) => events.push([sim.now, data]))
+      .on('leave', ({ name }) => events.push([sim.now, name]))
     sim.blockService('m1', 3000)
     sim.cluster('m2').send('m1', 'bye')
     sim.at(1500, () => sim.crash('m2'))
     await sim.run(4000)
-    expect(events).toEqual([[4000, 'bye'], [4000, 'm2']])
+    expect(events).toEqual([
+      [4000, 'bye'],
+      [4000, 'm2'],
+    ])
   })
 
   it.each([
@@ -69,8 +90,16 @@ describe('A blocked service with the protocol thread', () => {
     expect(reportSvg(sim.history)).not.toContain('class="busy"')
     sim.blockService('m1', 3000)
     await sim.run(4000)
-    expect(sim.history.busy.all.map(({ subject, fromMs, toMs }) => [subject, Math.round(fromMs / 1000), Math.round(toMs / 1000)]))
-      .toEqual([[1, 2, 4], [1, 2, 4]])
+    expect(
+      sim.history.busy.all.map(({ subject, fromMs, toMs }) => [
+        subject,
+        Math.round(fromMs / 1000),
+        Math.round(toMs / 1000),
+      ]),
+    ).toEqual([
+      [1, 2, 4],
+      [1, 2, 4],
+    ])
     expect(reportHtml(sim.history)).toContain('<path class="busy"')
     expect(reportSvg(sim.history)).toContain('listed as busy')
   })
@@ -92,8 +121,15 @@ it('starts warm with the thread', async () => {
 
 describe('A scenario with the thread', () => {
   const scenario: Scenario = {
-    seed: 1, members: 3, settings: { profile: 'fast' }, thread: true, hungAfterMs: HUNG_AFTER_MS,
-    steps: [{ atMs: 1000, do: 'block-service', host: 'm1', forMs: 8000 }, { atMs: 2000, do: 'ask', host: 'm0', to: 'm1', count: 2, bytes: 9 }],
+    seed: 1,
+    members: 3,
+    settings: { profile: 'fast' },
+    thread: true,
+    hungAfterMs: HUNG_AFTER_MS,
+    steps: [
+      { atMs: 1000, do: 'block-service', host: 'm1', forMs: 8000 },
+      { atMs: 2000, do: 'ask', host: 'm0', to: 'm1', count: 2, bytes: 9 },
+    ],
   }
   afterEach(() => void vi.restoreAllMocks())
 
@@ -108,7 +144,9 @@ describe('A scenario with the thread', () => {
   })
 
   it('is parsed and described', () => {
-    expect(describeScenario(parseScenario({ ...scenario, hungAfterMs: '2s' }))).toMatch(/on a thread; .* hung after 2 s[^]*service of m1 is blocked for 8 s/)
+    expect(describeScenario(parseScenario({ ...scenario, hungAfterMs: '2s' }))).toMatch(
+      /on a thread; .* hung after 2 s[^]*service of m1 is blocked for 8 s/,
+    )
     expect(() => parseScenario({ ...scenario, hungAfterMs: 10 })).toThrow(/hungAfterMs/)
   })
 
@@ -139,7 +177,9 @@ describe('A scenario with the thread', () => {
     expect(threaded).toBeGreaterThan(3)
     expect(threaded).toBeLessThan(20)
     for (const { thread: _thread, hungAfterMs: _hungAfterMs, steps, ...rest } of generated) {
-      expect({ ...rest, steps: steps.filter((step) => step.do !== 'block-service') }).toEqual(drawScenario(rest.seed, { faults }))
+      expect({ ...rest, steps: steps.filter((step) => step.do !== 'block-service') }).toEqual(
+        drawScenario(rest.seed, { faults }),
+      )
     }
   })
 })

@@ -33,7 +33,8 @@ function msOf(flag: 'seconds' | 'hung-after' | 'tolerance'): number {
 
 const [totalMs, hungAfterMs, toleranceMs] = [msOf('seconds'), msOf('hung-after'), msOf('tolerance')]
 if (!/^[0-8]$/.test(values.burning)) throw new Error('--burning must be an integer from 0 to 8')
-if (hungAfterMs <= Math.min(LONGEST_BURST_MS, totalMs / 4)) throw new Error('--hung-after must exceed the longest burst')
+if (hungAfterMs <= Math.min(LONGEST_BURST_MS, totalMs / 4))
+  throw new Error('--hung-after must exceed the longest burst')
 
 const fleet = await startFastFleet(values.inline ? { thread: false } : { hungAfterMs })
 
@@ -49,7 +50,12 @@ function check(passed: boolean, text: string): void {
 async function checkBursts(): Promise<void> {
   const fromMs = machineMs()
   for (const [index, name] of fleet.names.entries()) {
-    fleet.order(name, { type: 'bursts', totalMs, longestMs: LONGEST_BURST_MS, burnsCpu: index < Number(values.burning) })
+    fleet.order(name, {
+      type: 'bursts',
+      totalMs,
+      longestMs: LONGEST_BURST_MS,
+      burnsCpu: index < Number(values.burning),
+    })
   }
   await sleep(totalMs)
   await until('the bursts to end', () => fleet.finishedBursts === fleet.names.length)

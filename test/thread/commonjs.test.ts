@@ -5,7 +5,9 @@ import { ROOT } from '../repository.ts'
 
 it('The library has no import.meta, which is a syntax error once Babel or ts-jest has made it CommonJS', () => {
   const source = join(ROOT, 'src')
-  const files = readdirSync(source, { recursive: true, encoding: 'utf8' }).filter((file) => /^(?!cli).*\.ts$/.test(file))
+  const files = readdirSync(source, { recursive: true, encoding: 'utf8' }).filter((file) =>
+    /^(?!cli).*\.ts$/.test(file),
+  )
   expect(files).toContain('index.ts')
   expect(files.filter((file) => /(?<!`)import\.meta/.test(readFileSync(join(source, file), 'utf8')))).toEqual([])
 })

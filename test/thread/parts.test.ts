@@ -11,14 +11,16 @@ describe('The ring', () => {
     const memory = ringMemory()
     const [writer, reader] = [new Ring(memory), new Ring(memory)]
     const leaf = fc.oneof(fc.double(), fc.string({ unit: 'binary' }), fc.constantFrom(undefined, null, true, false))
-    fc.assert(fc.property(fc.array(leaf), fc.nat(400_000), (list, length) => {
-      const bytes = Buffer.alloc(length, 'a pattern of 21 bytes')
-      expect(writer.write(7, { list, unsupported: new Map() })).toBe(false)
-      expect(reader.has(7)).toBe(false)
-      expect(writer.write(7, { list, bytes }) && reader.has(7)).toBe(true)
-      const read = reader.read() as { list: unknown; bytes: Buffer }
-      expect([read.list, read.bytes.equals(bytes)]).toEqual([list, true])
-    }))
+    fc.assert(
+      fc.property(fc.array(leaf), fc.nat(400_000), (list, length) => {
+        const bytes = Buffer.alloc(length, 'a pattern of 21 bytes')
+        expect(writer.write(7, { list, unsupported: new Map() })).toBe(false)
+        expect(reader.has(7)).toBe(false)
+        expect(writer.write(7, { list, bytes }) && reader.has(7)).toBe(true)
+        const read = reader.read() as { list: unknown; bytes: Buffer }
+        expect([read.list, read.bytes.equals(bytes)]).toEqual([list, true])
+      }),
+    )
   })
 
   it('refuses to overwrite unread values', () => {
@@ -34,7 +36,12 @@ describe('The watchdog', () => {
       world.tick = tick
       return { cancel() {} }
     }
-    const watchdog = startWatchdog({ now: () => world.now, timer }, () => world.beats, 3000, (state) => world.reports.push(`${state} ${world.now}`))
+    const watchdog = startWatchdog(
+      { now: () => world.now, timer },
+      () => world.beats,
+      3000,
+      (state) => world.reports.push(`${state} ${world.now}`),
+    )
     const run = (ms: number, stepMs = HEARTBEAT_MS) => {
       for (let left = ms; left > 0; left -= stepMs) {
         world.now += stepMs
@@ -61,7 +68,8 @@ describe('The watchdog', () => {
 })
 
 describe('For a blocked service', () => {
-  const about = (type: string, incarnation = 0) => ({ type, claim: { name: 'a', instance: 'i', incarnation } }) as unknown as RuntimeEvent
+  const about = (type: string, incarnation = 0) =>
+    ({ type, claim: { name: 'a', instance: 'i', incarnation } }) as unknown as RuntimeEvent
 
   it('superseded updates are dropped', () => {
     const backlog = new Backlog()
@@ -82,8 +90,10 @@ describe('For a blocked service', () => {
     const posted: Command[] = []
     const pressure = new Pressure({ post: (command) => void posted.push(command) })
     const direct = { type: 'message', from: { name: 'old' } }
-    const offer = () => [{ type: 'gossip', event: direct }, direct, { ...direct, streamed: true }, { type: 'reply' }]
-      .map((event) => pressure.sheds({ type: 'layer', layer: 'messaging', event }))
+    const offer = () =>
+      [{ type: 'gossip', event: direct }, direct, { ...direct, streamed: true }, { type: 'reply' }].map((event) =>
+        pressure.sheds({ type: 'layer', layer: 'messaging', event }),
+      )
     pressure.update(SHED_BYTES)
     expect(offer()).not.toContain(true)
     pressure.update(SHED_BYTES + 1)

@@ -1,6 +1,15 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync, symlinkSync, utimesSync, writeFileSync } from 'node:fs'
+import {
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -27,13 +36,17 @@ async function member(options: object = {}) {
   return { cluster, warnings, address: cluster.self.address }
 }
 
-const savedPorts = (file: string) => parsePeers('shop', readFileSync(file, 'utf8')).peers.map(({ address }) => address.port)
+const savedPorts = (file: string) =>
+  parsePeers('shop', readFileSync(file, 'utf8')).peers.map(({ address }) => address.port)
 
 describe('seedsFile', () => {
   it('reads format 1', () => {
     const text = readFileSync(join(ROOT, 'test/compatibility/peers-format-1.json'), 'utf8')
     expect(parsePeers('shop', text)).toEqual({
-      peers: [{ address: { host: '10.0.0.1', port: 7390 }, seenAtMs: 1798221600000 }, { address: { host: 'fd00::2', port: 7001 }, seenAtMs: 1798218000000 }],
+      peers: [
+        { address: { host: '10.0.0.1', port: 7390 }, seenAtMs: 1798221600000 },
+        { address: { host: 'fd00::2', port: 7001 }, seenAtMs: 1798218000000 },
+      ],
     })
   })
 
@@ -49,14 +62,20 @@ describe('seedsFile', () => {
     await expect.poll(() => savedPorts(file), PATIENT).toHaveLength(2)
     await Promise.all([first.cluster.leave(), seed.cluster.leave()])
     const second = await member(options)
-    expect([second.cluster.joined, second.cluster.member(other.cluster.self.name)?.address]).toEqual([true, other.address])
+    expect([second.cluster.joined, second.cluster.member(other.cluster.self.name)?.address]).toEqual([
+      true,
+      other.address,
+    ])
     expect([first.warnings, second.warnings, lstatSync(link).isSymbolicLink()]).toEqual([[], [], true])
   })
 
   it.each([
     ['truncated', '{\n  "type": "rollcall-peers",\n  "for'],
     ['zero-filled', '\0'.repeat(200)],
-    ['wrongly edited', '{ "type": "rollcall-peers", "format": 1, "cluster": "shop", "peers": [{ "address": "a.example" }, null] }'],
+    [
+      'wrongly edited',
+      '{ "type": "rollcall-peers", "format": 1, "cluster": "shop", "peers": [{ "address": "a.example" }, null] }',
+    ],
   ])('warns of a %s file and rewrites it', async (_, text) => {
     const { file } = temporaryFile()
     writeFileSync(file, text)
@@ -80,8 +99,14 @@ describe('seedsFile', () => {
     expect(readFileSync(file, 'utf8')).toBe(text)
   })
 
-  it.each([['missing/peers.json', 'cannot be written (ENOENT)'], ['.', 'cannot be read (not a regular file)']])('joins despite the path %s', async (path, problem) => {
-    const { cluster, warnings } = await member({ seeds: [(await member()).address], seedsFile: join(temporaryFile().folder, path) })
+  it.each([
+    ['missing/peers.json', 'cannot be written (ENOENT)'],
+    ['.', 'cannot be read (not a regular file)'],
+  ])('joins despite the path %s', async (path, problem) => {
+    const { cluster, warnings } = await member({
+      seeds: [(await member()).address],
+      seedsFile: join(temporaryFile().folder, path),
+    })
     await expect.poll(() => warnings, PATIENT).toEqual([expect.stringContaining(problem)])
     expect(cluster.size).toBe(2)
   })
@@ -89,7 +114,9 @@ describe('seedsFile', () => {
   it('is readable after its writer is killed while it saves, and leftovers are removed', async () => {
     const { folder, file } = temporaryFile()
     const seed = await member()
-    const text = formatPeers('shop', [{ address: { host: '127.0.0.1', port: seed.cluster.self.port }, seenAtMs: Date.now() }])
+    const text = formatPeers('shop', [
+      { address: { host: '127.0.0.1', port: seed.cluster.self.port }, seenAtMs: Date.now() },
+    ])
     // A member saves at most once a second, so its writer runs in a loop instead.
     const writer = `
       const { storedFile } = await import(${JSON.stringify(pathToFileURL(join(ROOT, 'dist/src/net/stored-file.js')))})
@@ -100,7 +127,9 @@ describe('seedsFile', () => {
       }`
     const leftovers = () => readdirSync(folder).filter((name) => name !== 'peers.json')
     for (let kills = 0; kills < 60 && leftovers().length < 3; kills++) {
-      const child = spawn(process.execPath, ['--input-type=module', '--eval', writer], { stdio: ['ignore', 'pipe', 'inherit'] })
+      const child = spawn(process.execPath, ['--input-type=module', '--eval', writer], {
+        stdio: ['ignore', 'pipe', 'inherit'],
+      })
       await once(child.stdout, 'data')
       await sleep(kills % 7)
       child.kill('SIGKILL')

@@ -32,7 +32,16 @@ const PARTS = {
 type Part = keyof typeof PARTS
 
 beforeAll(async () => {
-  await output(folder, 'npm', 'install', '--prefix', '.', '--no-audit', 'exit3@npm:signal-exit@3.0.7', 'exit4@npm:signal-exit@4.1.0')
+  await output(
+    folder,
+    'npm',
+    'install',
+    '--prefix',
+    '.',
+    '--no-audit',
+    'exit3@npm:signal-exit@3.0.7',
+    'exit4@npm:signal-exit@4.1.0',
+  )
   for (const path of ['package.json', 'dist/src']) cpSync(join(ROOT, path), join(copy, path), { recursive: true })
   symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'))
 }, LIMIT.timeout)
@@ -43,7 +52,10 @@ async function launch(parts: Part[], flags: string[] = []) {
   const reasons: string[] = []
   await seed.on('leave', (_member, reason) => reasons.push(reason)).start()
   const file = join(folder, 'service.mjs')
-  const save = () => writeFileSync(file, `
+  const save = () =>
+    writeFileSync(
+      file,
+      `
     import { createRequire } from 'node:module'
     const require = createRequire(import.meta.url), { log } = console, { kill } = process, closed = []
     function member(root, seed = '${seed.self.address}') {
@@ -59,7 +71,8 @@ async function launch(parts: Part[], flags: string[] = []) {
     }
     setTimeout(() => process.exit(9), 45_000)
     ${parts.map((part) => PARTS[part]).join('\n')}
-    log('ready')`)
+    log('ready')`,
+    )
   save()
   const child = spawn(process.execPath, [...flags, file], { stdio: ['ignore', 'pipe', 'inherit'] })
   onTestFinished(() => void child.kill('SIGKILL'))

@@ -20,14 +20,16 @@ const LOCAL = { host: '127.0.0.1', port: 0 }
 const MAIN_ONLY = 'data:text/javascript,import{isMainThread}from"node:worker_threads";if(!isMainThread)throw(1)'
 
 /** A protocol thread whose name lookups hang, and which reports those of the system's resolver. */
-const REPORTS_LOOKUPS = new URL(`data:text/javascript,${encodeURIComponent(`
+const REPORTS_LOOKUPS = new URL(
+  `data:text/javascript,${encodeURIComponent(`
   import dns from 'node:dns/promises'
   import { syncBuiltinESMExports } from 'node:module'
   import { parentPort } from 'node:worker_threads'
   dns.lookup = (name) => new Promise(() => parentPort.postMessage(name))
   dns.Resolver.prototype.resolve4 = dns.Resolver.prototype.resolve6 = () => new Promise(() => {})
   syncBuiltinESMExports()
-  await import(${JSON.stringify(BUILT)})`)}`)
+  await import(${JSON.stringify(BUILT)})`)}`,
+)
 
 function make(options: object = {}, entry?: URL): Cluster {
   const cluster = new Cluster({ ...LOCAL, thread: true, ...options }, builtSurroundings(entry))
@@ -41,17 +43,29 @@ async function service(body: string, options: object = {}) {
   const received: unknown[] = []
   peer.on('message', ({ data, reply }) => reply(received.push(data)))
   await peer.start()
-  const child = spawn(process.execPath, ['--import', MAIN_ONLY, '--input-type=module', '--eval', `
+  const child = spawn(
+    process.execPath,
+    [
+      '--import',
+      MAIN_ONLY,
+      '--input-type=module',
+      '--eval',
+      `
     import { readSync } from 'node:fs'
     import { Cluster } from 'rollcall'
     const block = () => readSync(0, Buffer.alloc(1))
     const cluster = new Cluster(${JSON.stringify({ ...LOCAL, name: 'child', thread: true, seeds: [peer.self.address], ...options })})
     await cluster.start({ joinTimeoutMs: 50000 })
     await cluster.ask('peer', 'ready', { timeoutMs: 50000 })
-    ${body}`], { cwd: ROOT, stdio: ['pipe', 'pipe', 'inherit'] })
+    ${body}`,
+    ],
+    { cwd: ROOT, stdio: ['pipe', 'pipe', 'inherit'] },
+  )
   onTestFinished(() => void child.kill('SIGKILL'))
   return {
-    peer, child, received,
+    peer,
+    child,
+    received,
     output: text(child.stdout),
     resume: () => child.stdin.write('.'),
     busy: () => peer.waitFor(() => peer.member('child')?.busy === true),
@@ -82,7 +96,9 @@ describe('A blocked service with a thread', () => {
   })
 
   it('holds senders back, and then receives all that they had queued', async () => {
-    const { peer, resume, busy } = await service(`let count = 0; cluster.on('message', ({ reply }) => reply(count++)); block()`)
+    const { peer, resume, busy } = await service(
+      `let count = 0; cluster.on('message', ({ reply }) => reply(count++)); block()`,
+    )
     await busy()
     for (let count = 0; count < 80; count++) expect(peer.send('child', Buffer.alloc(100_000))).toBe(true)
     await vi.waitUntil(() => peer.stats().streams.queuedBytes < 4e6, 50_000)
@@ -93,9 +109,12 @@ describe('A blocked service with a thread', () => {
   })
 
   it('gets a gap from a publisher that gave up on it', async () => {
-    const { peer, output, resume, busy } = await service(`
+    const { peer, output, resume, busy } = await service(
+      `
       cluster.topic('t').once('gap', ({ from }) => cluster.leave().then(() => console.log(from.name))).subscribe(() => {})
-      block()`, { hungAfterMs: 60_000 })
+      block()`,
+      { hungAfterMs: 60_000 },
+    )
     await busy()
     for (let count = 0; count < 80; count++) await peer.topic('t').publish(Buffer.alloc(100_000))
     resume()
@@ -134,9 +153,12 @@ describe('A process with a thread', () => {
   })
 
   it.runIf(HAS_SIGNALS)('is not hung after the whole process was stopped for longer than hungAfterMs', async () => {
-    const { peer, child, received } = await service(`
+    const { peer, child, received } = await service(
+      `
       cluster.on('message', ({ reply }) => setTimeout(() => reply(cluster.stats().protocol.hangs), 200))
-      cluster.send('peer', 'listening')`, { hungAfterMs: 1500 })
+      cluster.send('peer', 'listening')`,
+      { hungAfterMs: 1500 },
+    )
     await vi.waitUntil(() => received.includes('listening'), 50_000)
     child.kill('SIGSTOP')
     await sleep(1800)
@@ -185,8 +207,10 @@ describe('A cluster with a thread', () => {
   })
 
   it('names the remedy if the thread cannot start', async () => {
-    await expect(make({}, new URL('missing.js', import.meta.url)).start())
-      .rejects.toMatchObject({ code: 'ROLLCALL_THREAD', message: expect.stringContaining('external') })
+    await expect(make({}, new URL('missing.js', import.meta.url)).start()).rejects.toMatchObject({
+      code: 'ROLLCALL_THREAD',
+      message: expect.stringContaining('external'),
+    })
   })
 
   it('closes and settles its calls if the thread dies', async () => {

@@ -5,7 +5,9 @@ import { KINDS } from '../../src/layers/index.ts'
 import { type Beacon, BEACON_NUMBERS, BeaconCodec } from '../../src/wire/discovery.ts'
 import { KeyRing } from '../../src/wire/key-ring.ts'
 
-const vectors: { beacon: Beacon; bytes: string }[] = JSON.parse(readFileSync(new URL('discovery-vectors.json', import.meta.url), 'utf8'))
+const vectors: { beacon: Beacon; bytes: string }[] = JSON.parse(
+  readFileSync(new URL('discovery-vectors.json', import.meta.url), 'utf8'),
+)
 const sample = vectors[0]!.beacon
 
 function codec(fills: number[] = [], cluster = 'prod') {
@@ -26,7 +28,11 @@ describe('Discovery datagrams', () => {
   it('are accepted once, under any held key', () => {
     const [bytes, receiver] = [codec([1]).encode(sample), codec([2, 1])]
     expect([receiver.decode(bytes), receiver.decode(bytes)]).toEqual([sample, 'replayed'])
-    expect([codec([2]), codec(), codec([1], 'other')].map((other) => other.decode(bytes))).toEqual(['seal', 'sealed', 'cluster'])
+    expect([codec([2]), codec(), codec([1], 'other')].map((other) => other.decode(bytes))).toEqual([
+      'seal',
+      'sealed',
+      'cluster',
+    ])
     expect(receiver.decode(codec().encode(sample))).toBe('unsealed')
   })
 
@@ -37,6 +43,7 @@ describe('Discovery datagrams', () => {
       expect(receiver.decode(bytes.subarray(0, index))).toBeTypeOf('string')
       expect(receiver.decode(bytes.with(index, byte ^ 1))).toBeTypeOf('string')
     }
-    for (const wrong of [{ host: '224.0.0.1' }, { port: 65_536 }]) expect(receiver.decode(sender.encode({ ...sample, ...wrong }))).toBe('body')
+    for (const wrong of [{ host: '224.0.0.1' }, { port: 65_536 }])
+      expect(receiver.decode(sender.encode({ ...sample, ...wrong }))).toBe('body')
   })
 })

@@ -36,7 +36,12 @@ export function deliveryChecker(): Checker {
       if (event.type === 'gap') return undefined
       const { message } = event
       if (event.type === 'called') return called(life, message, world)
-      if ('isIntact' in event && !event.isIntact && !life.readsMessages && (event.type === 'received' || routeOf.has(message))) {
+      if (
+        'isIntact' in event &&
+        !event.isIntact &&
+        !life.readsMessages &&
+        (event.type === 'received' || routeOf.has(message))
+      ) {
         return `${describeMessage(message)} ${event.type === 'received' ? 'arrived altered' : 'got the wrong reply'}`
       }
       const route = routeOf.get(message)
@@ -52,7 +57,11 @@ export function deliveryChecker(): Checker {
     },
     end(world) {
       for (const route of routes) {
-        const { from, to, owed: [first] } = route
+        const {
+          from,
+          to,
+          owed: [first],
+        } = route
         if (first === undefined) continue
         const [message, outcome] = first
         if (!from.running || !to.running || mayStillBeInTransit(route, world)) world.waive('delivery')

@@ -16,7 +16,9 @@ export function orderChecker(): Checker {
       const channel = message.call === 'publish' ? 'topic' : 'direct'
       const previous = route[channel] ?? message
       route[channel] = message
-      return previous.id > message.id ? `${describeMessage(message)} arrived after ${describeMessage(previous)}` : undefined
+      return previous.id > message.id
+        ? `${describeMessage(message)} arrived after ${describeMessage(previous)}`
+        : undefined
     },
   }
 }

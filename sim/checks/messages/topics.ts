@@ -64,10 +64,16 @@ export function topicsChecker(): Checker {
     },
     end(world) {
       for (const route of routes) {
-        const { from, to, owed: [silent], expected: [missed = silent] } = route
+        const {
+          from,
+          to,
+          owed: [silent],
+          expected: [missed = silent],
+        } = route
         if (missed === undefined || !to.running) continue
         if (!mayStillBeInTransit(route, world)) {
-          if (silent !== undefined && route.isAware) return `${to.host} got neither ${describeMessage(silent)} nor a gap`
+          if (silent !== undefined && route.isAware)
+            return `${to.host} got neither ${describeMessage(silent)} nor a gap`
           const isConnected = from.running && lists(from, to) && lists(to, from)
           const hasCause = !isConnected || volume.mayOverflow(from) || isDisturbed(world, 0)
           if (!hasCause) return `${to.host} missed ${describeMessage(missed)}, although no fault occurred`

@@ -9,8 +9,19 @@ import { type Callback, computeCallingBack, computePromised } from '../thread-po
 
 /** These use the thread pool when they are given a callback. */
 const JOBS = [
-  'argon2', 'checkPrime', 'decapsulate', 'diffieHellman', 'encapsulate', 'generateKey', 'generateKeyPair', 'generatePrime',
-  'hkdf', 'pbkdf2', 'scrypt', 'sign', 'verify',
+  'argon2',
+  'checkPrime',
+  'decapsulate',
+  'diffieHellman',
+  'encapsulate',
+  'generateKey',
+  'generateKeyPair',
+  'generatePrime',
+  'hkdf',
+  'pbkdf2',
+  'scrypt',
+  'sign',
+  'verify',
 ]
 
 export function patchCryptography(): void {
@@ -34,10 +45,12 @@ function seedSecretKeys(): void {
   answer(crypto, 'generateKeySync', (node, given, _, original) => seededKey(node, original(...given) as KeyObject))
   answer(crypto, 'generateKey', (node, [type, options, done], _, original) => {
     if (typeof done !== 'function') return original(type, options, done)
-    return original(type, options, (error: unknown, key?: KeyObject) => (done as Callback)(error, key && seededKey(node, key)))
+    return original(type, options, (error: unknown, key?: KeyObject) =>
+      (done as Callback)(error, key && seededKey(node, key)),
+    )
   })
   answer(SUBTLE, 'generateKey', async (node, given, _, original) => {
-    const key = await original(...given) as webcrypto.CryptoKey | webcrypto.CryptoKeyPair
+    const key = (await original(...given)) as webcrypto.CryptoKey | webcrypto.CryptoKeyPair
     if ('publicKey' in key) return key
     // Only ChaCha20-Poly1305 states no length.
     const { length = 256 } = key.algorithm as { readonly length?: number }

@@ -24,7 +24,11 @@ const OPERATIONS: readonly (readonly [holder: object, names: readonly string[], 
   [crypto.ECDH.prototype, ['generateKeys'], () => 'ECDH key pair generation'],
   [crypto.DiffieHellman.prototype, ['generateKeys'], () => 'DH key pair generation'],
   [crypto.DiffieHellmanGroup.prototype, ['generateKeys'], () => 'DH key pair generation'],
-  [SUBTLE, ['generateKey'], ([algorithm]) => (SECRET_KEY_ALGORITHMS.test(nameOf(algorithm)) ? undefined : 'key pair generation')],
+  [
+    SUBTLE,
+    ['generateKey'],
+    ([algorithm]) => (SECRET_KEY_ALGORITHMS.test(nameOf(algorithm)) ? undefined : 'key pair generation'),
+  ],
   [SUBTLE, ['sign', 'encrypt'], ([algorithm]) => RANDOMIZED_ALGORITHMS.exec(nameOf(algorithm))?.[0]],
   [SUBTLE, ['wrapKey'], ([, , , algorithm]) => RANDOMIZED_ALGORITHMS.exec(nameOf(algorithm))?.[0]],
   [SUBTLE, ['encapsulateBits', 'encapsulateKey'], () => 'key encapsulation'],
@@ -66,7 +70,8 @@ function keyTypeOf(input: unknown): string | undefined {
   const { algorithm } = Object(key) as { readonly algorithm?: object }
   if (algorithm !== undefined) return nameOf(algorithm).replace(/^RSA.*/, 'RSA')
   try {
-    const parsed: KeyObject = key instanceof crypto.KeyObject ? key : crypto.createPrivateKey(input as crypto.PrivateKeyInput)
+    const parsed: KeyObject =
+      key instanceof crypto.KeyObject ? key : crypto.createPrivateKey(input as crypto.PrivateKeyInput)
     return parsed.asymmetricKeyType?.toUpperCase()
   } catch {
     // The signing call reports an invalid key to its own callback.

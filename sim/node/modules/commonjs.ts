@@ -45,7 +45,12 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
       return requireFor(new Module(String(location).startsWith('file:') ? fileURLToPath(location) : String(location)))
     }
 
-    static _resolveFilename(request: string, parent?: Module | null, _isMain?: boolean, options?: { paths?: string[] }): string {
+    static _resolveFilename(
+      request: string,
+      parent?: Module | null,
+      _isMain?: boolean,
+      options?: { paths?: string[] },
+    ): string {
       return resolveRequire(request, parent?.filename || resolve('index.js'), options)
     }
 
@@ -81,7 +86,7 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     }
 
     get paths(): string[] {
-      return this.#paths ??= [...ancestors(this.filename)].map((directory) => join(directory, 'node_modules'))
+      return (this.#paths ??= [...ancestors(this.filename)].map((directory) => join(directory, 'node_modules')))
     }
 
     set paths(paths: string[]) {
@@ -102,7 +107,9 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
 
     _compile(source: string, filename: string, cached?: CommonJsCode): unknown {
       const code = cached?.source === source ? cached : compileCommonJs(source, filename)
-      const wrapper = code.instantiate(host.global, (specifier, options) => host.importerFor(pathToFileURL(filename).href)(specifier, options))
+      const wrapper = code.instantiate(host.global, (specifier, options) =>
+        host.importerFor(pathToFileURL(filename).href)(specifier, options),
+      )
       return wrapper.call(this.exports, this.exports, requireFor(this), this, filename, dirname(filename))
     }
   }
@@ -117,9 +124,15 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
 
   function requireFor(module: Module): unknown {
     const require = (request: string): unknown => module.require(request)
-    const resolveRequest = (request: string, options?: { paths?: string[] }): string => Module._resolveFilename(request, module, false, options)
+    const resolveRequest = (request: string, options?: { paths?: string[] }): string =>
+      Module._resolveFilename(request, module, false, options)
     resolveRequest.paths = (request: string): string[] | null => createRequire(module.filename).resolve.paths(request)
-    return Object.assign(require, { resolve: resolveRequest, main, cache: Module._cache, extensions: Module._extensions })
+    return Object.assign(require, {
+      resolve: resolveRequest,
+      main,
+      cache: Module._cache,
+      extensions: Module._extensions,
+    })
   }
 
   for (const name of Object.keys(NodeModule)) {

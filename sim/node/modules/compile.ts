@@ -21,8 +21,12 @@ export interface ModuleCode extends Declarations {
   readonly format: 'module'
   /** Whether it has a top-level `await`. */
   readonly isAsync: boolean
-  readonly instantiate: (global: object, dynamicImport: DynamicImport, meta: object, imports: object) =>
-    (onLocals: (locals: [string, Getter][]) => void) => Generator | AsyncGenerator
+  readonly instantiate: (
+    global: object,
+    dynamicImport: DynamicImport,
+    meta: object,
+    imports: object,
+  ) => (onLocals: (locals: [string, Getter][]) => void) => Generator | AsyncGenerator
 }
 
 /** In the scope of every module. `$$Function` is the `Function` constructor with the module's `import()` in scope. */
@@ -34,13 +38,28 @@ const PRELUDE = [
 const IMPORT_CALL = /(?<![\w$.])import(?=\s*\()/g
 
 /** A lookup through `with` is slow, so the most common globals are bound inside it. */
-const FREQUENT_GLOBALS: readonly string[] = ['undefined', 'Array', 'Map', 'Math', 'Number', 'Object', 'Set', 'String', 'Symbol', 'Uint8Array']
+const FREQUENT_GLOBALS: readonly string[] = [
+  'undefined',
+  'Array',
+  'Map',
+  'Math',
+  'Number',
+  'Object',
+  'Set',
+  'String',
+  'Symbol',
+  'Uint8Array',
+]
 
 export function compileCommonJs(source: string, filename: string): CommonJsCode {
   const text = withoutHashbang(source)
   const body = /\bimport\s*[(/]/.test(text) ? applyEdits(text, dynamicImports(tokenize(text))) : text
   const head = `(function (globalThis, $$load) { ${PRELUDE} return function (exports, require, module, __filename, __dirname) {`
-  return { format: 'commonjs', source, instantiate: compile(head, body, '} })', filename) as CommonJsCode['instantiate'] }
+  return {
+    format: 'commonjs',
+    source,
+    instantiate: compile(head, body, '} })', filename) as CommonJsCode['instantiate'],
+  }
 }
 
 export function compileModule(source: string, url: string): ModuleCode {
@@ -51,15 +70,27 @@ export function compileModule(source: string, url: string): ModuleCode {
   })
   parser.parse()
   const { imports, exports } = parser.declarations
-  const body = applyEdits(text, [...parser.edits, ...dynamicImports(tokens), ...importMetas(tokens), ...importedCalls(tokens, imports)])
+  const body = applyEdits(text, [
+    ...parser.edits,
+    ...dynamicImports(tokens),
+    ...importMetas(tokens),
+    ...importedCalls(tokens, imports),
+  ])
   const isAsync = tokens.some((token) => token.text === 'await') && hasTopLevelAwait(body)
-  const locals = [...exports.values()].filter((local) => typeof local === 'string').map((local) => `['${local}', () => ${local}]`)
+  const locals = [...exports.values()]
+    .filter((local) => typeof local === 'string')
+    .map((local) => `['${local}', () => ${local}]`)
   const head = [
     `(function (globalThis, $$load, $$meta, $$imports) { ${PRELUDE} with ($$imports) {`,
     `const $$value = (value) => value, { ${FREQUENT_GLOBALS.filter((name) => !imports.has(name)).join()} } = arguments[0];`,
     `return ${isAsync ? 'async ' : ''}function* ($$onLocals) { 'use strict'; $$onLocals([${locals.join()}]); yield;`,
   ].join(' ')
-  return { format: 'module', ...parser.declarations, isAsync, instantiate: compile(head, body, '} } })', url) as ModuleCode['instantiate'] }
+  return {
+    format: 'module',
+    ...parser.declarations,
+    isAsync,
+    instantiate: compile(head, body, '} } })', url) as ModuleCode['instantiate'],
+  }
 }
 
 function compile(head: string, body: string, tail: string, filename: string): unknown {
@@ -114,7 +145,8 @@ function importMetas(tokens: readonly Token[]): Edit[] {
   for (const [index, { kind, text, start }] of tokens.entries()) {
     if (kind !== 'word' || text !== 'import') continue
     const property = tokens[index + 2] ?? END
-    if (property.kind === 'property' && property.text === 'meta') edits.push({ start, end: property.end, text: '$$meta' })
+    if (property.kind === 'property' && property.text === 'meta')
+      edits.push({ start, end: property.end, text: '$$meta' })
   }
   return edits
 }
@@ -122,7 +154,10 @@ function importMetas(tokens: readonly Token[]): Edit[] {
 /** A function found through `with` would be called with that object as `this`. */
 function importedCalls(tokens: readonly Token[], imports: Declarations['imports']): Edit[] {
   return tokens
-    .filter(({ text }, index) => imports.has(text) && text !== 'async' && isCall(tokens, index) && tokens[index - 1]?.text !== 'new')
+    .filter(
+      ({ text }, index) =>
+        imports.has(text) && text !== 'async' && isCall(tokens, index) && tokens[index - 1]?.text !== 'new',
+    )
     .map((token) => ({ ...token, text: `$$value(${token.text})` }))
 }
 

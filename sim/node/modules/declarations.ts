@@ -69,7 +69,8 @@ export class DeclarationParser {
     }
     const specifier = this.#request()
     for (const [name, local] of names) {
-      if (this.declarations.imports.has(local)) this.#fail(`Identifier '${local}' has already been declared`, keyword.start)
+      if (this.declarations.imports.has(local))
+        this.#fail(`Identifier '${local}' has already been declared`, keyword.start)
       this.declarations.imports.set(local, { specifier, name })
     }
     this.#replaceFrom(keyword, ';')
@@ -88,7 +89,8 @@ export class DeclarationParser {
     if (this.#accept('{')) {
       const names = this.#list('as')
       const specifier = this.#accept('from') ? this.#request() : undefined
-      for (const [name, exported] of names) this.#addExport(exported, specifier === undefined ? name : { specifier, name })
+      for (const [name, exported] of names)
+        this.#addExport(exported, specifier === undefined ? name : { specifier, name })
       return this.#replaceFrom(keyword, ';')
     }
     this.#replaceFrom(keyword, ';')
@@ -159,8 +161,12 @@ export class DeclarationParser {
   #request(): string {
     if (this.#peek().kind !== 'string') this.#unexpected()
     const specifier = this.#name()
-    const hasAttributes = this.#peek(1).text === '{' && (this.#accept('with') || this.#accept('assert')) && this.#accept('{')
-    this.declarations.requests.push({ specifier, type: hasAttributes ? new Map(this.#list(':')).get('type') : undefined })
+    const hasAttributes =
+      this.#peek(1).text === '{' && (this.#accept('with') || this.#accept('assert')) && this.#accept('{')
+    this.declarations.requests.push({
+      specifier,
+      type: hasAttributes ? new Map(this.#list(':')).get('type') : undefined,
+    })
     return specifier
   }
 
@@ -180,7 +186,7 @@ export class DeclarationParser {
     if (kind !== 'word' && kind !== 'string') this.#unexpected()
     this.#index++
     const literal = kind === 'string' ? text : `'${text}'`
-    return literal.includes('\\') ? runInThisContext(literal) as string : literal.slice(1, -1)
+    return literal.includes('\\') ? (runInThisContext(literal) as string) : literal.slice(1, -1)
   }
 
   #replaceFrom({ start }: Token, text: string): void {

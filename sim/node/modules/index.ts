@@ -22,6 +22,9 @@ function resolveEntry(path: string): string {
     return resolveRequire(path, path)
   } catch (cause) {
     if ((cause as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw cause
-    throw Object.assign(loaderError('ERR_MODULE_NOT_FOUND', `Cannot find the entry file ${path}: check the path, or build it first`), { cause })
+    throw Object.assign(
+      loaderError('ERR_MODULE_NOT_FOUND', `Cannot find the entry file ${path}: check the path, or build it first`),
+      { cause },
+    )
   }
 }

@@ -22,7 +22,11 @@ export class Loader implements CommonJsHost {
   readonly #commonJs: CommonJsLoader = createCommonJsLoader(this)
   /** By URL. Bound: the modules that the process imports. */
   readonly #records = new Map<string, ModuleRecord>()
-  readonly #builtins = new Map<string, object>([['node:module', this.#commonJs], ['node:process', process], ['node:console', console]])
+  readonly #builtins = new Map<string, object>([
+    ['node:module', this.#commonJs],
+    ['node:process', process],
+    ['node:console', console],
+  ])
 
   /** Must be called as the simulated process, where the globals `process` and `console` are its own. */
   constructor(node: SimulatedNode, mainPath: string) {
@@ -63,15 +67,22 @@ export class Loader implements CommonJsHost {
   requireModule(url: string): unknown {
     const record = this.#record(url)
     if (this.#link(record).some((linked) => linked instanceof SourceRecord && linked.code.isAsync)) {
-      throw loaderError('ERR_REQUIRE_ASYNC_MODULE', `require() cannot be used on an ESM graph with top-level await. Use import() instead (${url})`)
+      throw loaderError(
+        'ERR_REQUIRE_ASYNC_MODULE',
+        `require() cannot be used on an ESM graph with top-level await. Use import() instead (${url})`,
+      )
     }
     void record.evaluate()
-    if (!record.isEvaluated) throw loaderError('ERR_REQUIRE_CYCLE_MODULE', `Cannot require() ES Module ${url} in a cycle`)
+    if (!record.isEvaluated)
+      throw loaderError('ERR_REQUIRE_CYCLE_MODULE', `Cannot require() ES Module ${url} in a cycle`)
     const namespace = record.namespace()
     if ('module.exports' in namespace) return namespace['module.exports']
     if (!('default' in namespace)) return namespace
     // Transpiled importers look for this mark before they use the default export.
-    return Object.create(null, { __esModule: { value: true, enumerable: true }, ...Object.getOwnPropertyDescriptors(namespace) })
+    return Object.create(null, {
+      __esModule: { value: true, enumerable: true },
+      ...Object.getOwnPropertyDescriptors(namespace),
+    })
   }
 
   refuseHooks(): never {
@@ -100,7 +111,12 @@ export class Loader implements CommonJsHost {
     const url = resolveImport(specifier, parentUrl)
     const isJson = /^data:application\/json|^file:[^?#]*\.json(?:$|[?#])/.test(url)
     if (type === (isJson ? 'json' : undefined)) return this.#record(url)
-    if (type === undefined) throw loaderError('ERR_IMPORT_ATTRIBUTE_MISSING', `Module "${url}" needs an import attribute of "type: json"`, TypeError)
+    if (type === undefined)
+      throw loaderError(
+        'ERR_IMPORT_ATTRIBUTE_MISSING',
+        `Module "${url}" needs an import attribute of "type: json"`,
+        TypeError,
+      )
     throw loaderError('ERR_IMPORT_ATTRIBUTE_TYPE_INCOMPATIBLE', `Module "${url}" is not of type "${type}"`, TypeError)
   }
 
@@ -119,7 +135,8 @@ export class Loader implements CommonJsHost {
     }
     const path = url.startsWith('data:') ? undefined : importablePath(url)
     const code = path === undefined ? codeOfDataUrl(url) : codeOfFile(path)
-    if (code.format === 'module') return new SourceRecord(url, code, this.global, this.importerFor(url), this.#importMeta(url, path))
+    if (code.format === 'module')
+      return new SourceRecord(url, code, this.global, this.importerFor(url), this.#importMeta(url, path))
     if (code.format === 'shared') return new SyntheticRecord(() => code.exports)
     if (path === undefined) return new SyntheticRecord(() => ({ default: parseJson(code.source, url) }))
     const isMain = url === this.#mainUrl
@@ -144,7 +161,11 @@ export class Loader implements CommonJsHost {
 }
 
 function importablePath(url: string): string {
-  if (!url.startsWith('file:')) throw loaderError('ERR_UNSUPPORTED_ESM_URL_SCHEME', `Only file, data and node URLs can be imported. Received ${url}`)
+  if (!url.startsWith('file:'))
+    throw loaderError(
+      'ERR_UNSUPPORTED_ESM_URL_SCHEME',
+      `Only file, data and node URLs can be imported. Received ${url}`,
+    )
   const path = fileURLToPath(url)
   if (/^(?:\.[cm]?[jt]s|\.json)?$/.test(extname(path))) return path
   throw loaderError('ERR_UNKNOWN_FILE_EXTENSION', `Unknown file extension "${extname(path)}" for ${path}`, TypeError)
@@ -153,13 +174,16 @@ function importablePath(url: string): string {
 /** Read on use, because some are loaded lazily or warn that they are deprecated. */
 function builtinExports(names: readonly string[], exports: object): object {
   const values = { default: exports }
-  for (const name of names) Object.defineProperty(values, name, { enumerable: true, get: () => Reflect.get(exports, name) })
+  for (const name of names)
+    Object.defineProperty(values, name, { enumerable: true, get: () => Reflect.get(exports, name) })
   return values
 }
 
 /** Node finds names in the source, so it also exports those that are not enumerable, or are assigned later or never. */
 function declaresExport(source: string, name: string): boolean {
-  return [`exports.${name} =`, `(exports, '${name}',`, `(exports, "${name}",`].some((declaration) => source.includes(declaration))
+  return [`exports.${name} =`, `(exports, '${name}',`, `(exports, "${name}",`].some((declaration) =>
+    source.includes(declaration),
+  )
 }
 
 /** A snapshot of what a CommonJS module exports. Getters are called only on use, since many load further modules or warn. */

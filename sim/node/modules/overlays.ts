@@ -31,7 +31,12 @@ export function overlay(shared: object, own: object = {}, onDefine?: (key: strin
     if (descriptor === undefined || holderOf(key) === own) return descriptor
     const isForwarded = shared === globalThis && typeof key === 'string' && forwarders.has(key)
     if (!isForwarded) return { ...descriptor, configurable: true }
-    return { value: Reflect.get(shared, key), writable: true, enumerable: descriptor.enumerable === true, configurable: true }
+    return {
+      value: Reflect.get(shared, key),
+      writable: true,
+      enumerable: descriptor.enumerable === true,
+      configurable: true,
+    }
   }
   const view: object = new Proxy(own, {
     get: (_, key) => Reflect.get(holderOf(key), key),
@@ -76,7 +81,10 @@ function forwardGlobal(key: string | symbol): void {
   // Reading it has replaced a lazy getter of Node. One that remains may answer differently for each host.
   const { get: getOutside, set: setOutside } = Object.getOwnPropertyDescriptor(globalThis, key) ?? {}
   if (getOutside !== undefined) {
-    Object.defineProperty(outside, key, { get: getOutside.bind(globalThis), set: setOutside?.bind(globalThis) ?? (() => {}) })
+    Object.defineProperty(outside, key, {
+      get: getOutside.bind(globalThis),
+      set: setOutside?.bind(globalThis) ?? (() => {}),
+    })
   }
   const holder = (): object => {
     const node = presentNode()

@@ -20,7 +20,10 @@ export abstract class ModuleRecord {
   }
 
   readonly namespace = (): Record<string, unknown> => {
-    const namespace = this.#namespace ??= Object.create(null, { [Symbol.toStringTag]: { value: 'Module' } }) as Record<string, unknown>
+    const namespace = (this.#namespace ??= Object.create(null, { [Symbol.toStringTag]: { value: 'Module' } }) as Record<
+      string,
+      unknown
+    >)
     if (!Object.isExtensible(namespace)) return namespace
     for (const name of this.exportedNames().sort()) {
       const get = Object.hasOwn(namespace, name) ? undefined : this.resolveExport(name)
@@ -101,7 +104,12 @@ export class SourceRecord extends ModuleRecord {
       let binding: Getter | undefined
       Object.defineProperty(this.#imports, local, { get: () => (binding ??= this.#resolveImport(entry))?.() })
     }
-    this.#body = code.instantiate(global, dynamicImport, meta, this.#imports)((locals) => {
+    this.#body = code.instantiate(
+      global,
+      dynamicImport,
+      meta,
+      this.#imports,
+    )((locals) => {
       this.#locals = new Map(locals)
     })
     void this.#body.next()
@@ -117,19 +125,24 @@ export class SourceRecord extends ModuleRecord {
   exportedNames(visited: Set<ModuleRecord> = new Set()): string[] {
     if (visited.has(this)) return []
     visited.add(this)
-    return [...this.code.exports.keys(), ...this.code.stars.flatMap((star) => this.dependencies.get(star)?.exportedNames(visited) ?? [])]
+    return [
+      ...this.code.exports.keys(),
+      ...this.code.stars.flatMap((star) => this.dependencies.get(star)?.exportedNames(visited) ?? []),
+    ]
   }
 
   resolveExport(name: string, visited: Set<string> = new Set()): Getter | undefined {
     const exported = this.code.exports.get(name)
-    const origin = typeof exported === 'string' ? this.code.imports.get(exported) ?? exported : exported
+    const origin = typeof exported === 'string' ? (this.code.imports.get(exported) ?? exported) : exported
     if (typeof origin === 'string') return this.#locals.get(origin)
     if (origin === undefined && (name === 'default' || this.code.stars.length === 0)) return undefined
     const key = `${this.url} ${name}`
     if (visited.has(key)) return undefined
     visited.add(key)
     if (origin !== undefined) return this.#resolveImport(origin, visited)
-    const [found, ...others] = this.code.stars.flatMap((specifier) => this.#resolveImport({ specifier, name }, visited) ?? [])
+    const [found, ...others] = this.code.stars.flatMap(
+      (specifier) => this.#resolveImport({ specifier, name }, visited) ?? [],
+    )
     return others.every((other) => other === found) ? found : undefined
   }
 
@@ -138,7 +151,9 @@ export class SourceRecord extends ModuleRecord {
       if (typeof entry === 'string' || this.#resolveImport(entry) !== undefined) continue
       // Within a cycle, the name may still come from a CommonJS module that has not run yet.
       if (this.dependencies.get(entry.specifier)?.isEvaluated !== true) continue
-      throw new SyntaxError(`The requested module '${entry.specifier}' does not provide an export named '${entry.name}' (${this.url})`)
+      throw new SyntaxError(
+        `The requested module '${entry.specifier}' does not provide an export named '${entry.name}' (${this.url})`,
+      )
     }
     const step = this.#body.next()
     return 'then' in step ? step.then(() => this.#nameDefaultExport()) : this.#nameDefaultExport()
@@ -146,7 +161,8 @@ export class SourceRecord extends ModuleRecord {
 
   #nameDefaultExport(): undefined {
     const value = this.#locals.get(DEFAULT_EXPORT)?.()
-    if (typeof value === 'function' && value.name === DEFAULT_EXPORT) Reflect.defineProperty(value, 'name', { value: 'default' })
+    if (typeof value === 'function' && value.name === DEFAULT_EXPORT)
+      Reflect.defineProperty(value, 'name', { value: 'default' })
   }
 
   #resolveImport({ specifier, name }: ImportEntry, visited?: Set<string>): Getter | undefined {

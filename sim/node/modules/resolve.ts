@@ -8,8 +8,17 @@ import { loaderError } from './errors.ts'
 import { ancestors, type Package, packageAt, packageScope } from './packages.ts'
 
 const NODE_OPTIONS = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ')
-const USER_CONDITIONS = [...NODE_OPTIONS.matchAll(/(?:^| )(?:--conditions|-C)[= ](\S+)/g)].map(([, condition]) => condition)
-const CONDITIONS: ReadonlySet<unknown> = new Set(['default', 'node', 'import', 'module-sync', 'node-addons', ...USER_CONDITIONS])
+const USER_CONDITIONS = [...NODE_OPTIONS.matchAll(/(?:^| )(?:--conditions|-C)[= ](\S+)/g)].map(
+  ([, condition]) => condition,
+)
+const CONDITIONS: ReadonlySet<unknown> = new Set([
+  'default',
+  'node',
+  'import',
+  'module-sync',
+  'node-addons',
+  ...USER_CONDITIONS,
+])
 
 const MAX_RESOLUTIONS = 100_000
 /** By parent and specifier. The parent is a URL for `import` and a path for `require`, so the two never collide. */
@@ -37,7 +46,10 @@ export function resolveImport(specifier: string, parentUrl: string): string {
     const path = fileURLToPath(url)
     if (isFile(path)) return pathToFileURL(realpathSync(path)).href + url.search + url.hash
     const error = existsSync(path)
-      ? loaderError('ERR_UNSUPPORTED_DIR_IMPORT', `Directory import '${path}' is not supported resolving ES modules imported from ${parentUrl}`)
+      ? loaderError(
+          'ERR_UNSUPPORTED_DIR_IMPORT',
+          `Directory import '${path}' is not supported resolving ES modules imported from ${parentUrl}`,
+        )
       : loaderError('ERR_MODULE_NOT_FOUND', `Cannot find module '${path}' imported from ${parentUrl}`)
     throw Object.assign(error, { url: url.href })
   })
@@ -60,7 +72,11 @@ function locate(specifier: string, parentUrl: string): URL {
   const scope = packageScope(parent)
   const found = scope && matchSubpath(scope, Object(scope.imports), specifier)
   if (found) return found
-  throw loaderError('ERR_PACKAGE_IMPORT_NOT_DEFINED', `Package import specifier "${specifier}" is not defined imported from ${parent}`, TypeError)
+  throw loaderError(
+    'ERR_PACKAGE_IMPORT_NOT_DEFINED',
+    `Package import specifier "${specifier}" is not defined imported from ${parent}`,
+    TypeError,
+  )
 }
 
 function locatePackage(specifier: string, parent: string): URL {
@@ -90,7 +106,10 @@ function locateExport(owner: Package, subpath: string, parent: string): URL {
   const found = matchSubpath(owner, hasSubpaths ? Object(owner.exports) : { '.': owner.exports }, subpath)
   if (found) return found
   const manifest = join(owner.directory, 'package.json')
-  throw loaderError('ERR_PACKAGE_PATH_NOT_EXPORTED', `Package subpath '${subpath}' is not defined by "exports" in ${manifest} imported from ${parent}`)
+  throw loaderError(
+    'ERR_PACKAGE_PATH_NOT_EXPORTED',
+    `Package subpath '${subpath}' is not defined by "exports" in ${manifest} imported from ${parent}`,
+  )
 }
 
 /** Looks a subpath up in an `exports` or `imports` map. The most specific pattern wins. */
@@ -102,19 +121,32 @@ function matchSubpath(owner: Package, map: Readonly<Record<string, unknown>>, su
   for (const pattern of patterns) {
     const [prefix = '', suffix = ''] = pattern.split('*')
     if (subpath.length < pattern.length || !subpath.startsWith(prefix) || !subpath.endsWith(suffix)) continue
-    return matchTarget(owner, map[pattern], subpath.slice(prefix.length, subpath.length - suffix.length), allowsPackages)
+    return matchTarget(
+      owner,
+      map[pattern],
+      subpath.slice(prefix.length, subpath.length - suffix.length),
+      allowsPackages,
+    )
   }
   return undefined
 }
 
 /** Returns null if the target is excluded, and undefined if no condition matches. */
-function matchTarget(owner: Package, target: unknown, wildcard: string, allowsPackages: boolean): URL | null | undefined {
+function matchTarget(
+  owner: Package,
+  target: unknown,
+  wildcard: string,
+  allowsPackages: boolean,
+): URL | null | undefined {
   if (target === null) return null
   if (typeof target === 'string') {
     const expanded = target.split('*').join(wildcard)
     if (expanded.startsWith('./') && !expanded.includes('/../')) return within(owner, expanded)
     if (allowsPackages && !/^[./#]/.test(expanded)) return locate(expanded, within(owner, 'package.json').href)
-    throw loaderError('ERR_INVALID_PACKAGE_TARGET', `Invalid target "${expanded}" in ${join(owner.directory, 'package.json')}`)
+    throw loaderError(
+      'ERR_INVALID_PACKAGE_TARGET',
+      `Invalid target "${expanded}" in ${join(owner.directory, 'package.json')}`,
+    )
   }
   if (Array.isArray(target)) {
     let invalid: unknown

@@ -17,7 +17,11 @@ export type Code =
   | { readonly format: 'shared'; readonly exports: object }
 
 /** Programs get the copy of rollcall that runs the simulation, even if a test runner has loaded it or they resolve another one. */
-const RUNNING_ROLLCALL = new Map<string, object>([['src/index', library], ['src/adapters/socket.io', socketIoAdapter], ['sim/node/index', {}]])
+const RUNNING_ROLLCALL = new Map<string, object>([
+  ['src/index', library],
+  ['src/adapters/socket.io', socketIoAdapter],
+  ['sim/node/index', {}],
+])
 
 /** The errors by which V8 rejects module syntax in a CommonJS file. */
 const MODULE_SYNTAX = /import statement|token 'export'|import\.meta|await is only valid/
@@ -90,7 +94,11 @@ function stripTypes(path: string): string {
   const strip = Reflect.get(Module, 'stripTypeScriptTypes') as ((source: string, options: object) => string) | undefined
   if (strip === undefined) {
     const remedy = 'compile it to JavaScript, or use Node 22.13 or later'
-    throw loaderError('ERR_UNKNOWN_FILE_EXTENSION', `Node ${process.versions.node} cannot run the TypeScript file ${path}: ${remedy}`, TypeError)
+    throw loaderError(
+      'ERR_UNKNOWN_FILE_EXTENSION',
+      `Node ${process.versions.node} cannot run the TypeScript file ${path}: ${remedy}`,
+      TypeError,
+    )
   }
   const mode = Reflect.get(process.features, 'typescript') === 'transform' ? 'transform' : 'strip'
   return strip(readText(path), { mode, sourceUrl: pathToFileURL(path).href })

@@ -26,7 +26,21 @@ const LINE_BREAK = /[\n\r\u2028\u2029]/
 
 /** Keywords that an expression follows. */
 const OPERATORS: ReadonlySet<string> = new Set([
-  'await', 'case', 'default', 'delete', 'do', 'else', 'extends', 'in', 'instanceof', 'new', 'return', 'throw', 'typeof', 'void', 'yield',
+  'await',
+  'case',
+  'default',
+  'delete',
+  'do',
+  'else',
+  'extends',
+  'in',
+  'instanceof',
+  'new',
+  'return',
+  'throw',
+  'typeof',
+  'void',
+  'yield',
 ])
 const CONTROL: ReadonlySet<string> = new Set(['if', 'for', 'while', 'with'])
 
@@ -52,7 +66,12 @@ function matchAt(pattern: RegExp, source: string, position: number): string {
   return pattern.test(source) ? source.slice(position, pattern.lastIndex) : ''
 }
 
-function scan(source: string, position: number, tokens: readonly Token[], inTemplate: boolean): [Token['kind'], string] {
+function scan(
+  source: string,
+  position: number,
+  tokens: readonly Token[],
+  inTemplate: boolean,
+): [Token['kind'], string] {
   const word = matchAt(WORD, source, position)
   if (word !== '') return [tokens.at(-1)?.text === '.' ? 'property' : 'word', word]
   const first = source[position]

@@ -17,12 +17,26 @@ import { define } from './object.ts'
 
 const ADDING = ['on', 'once', 'addListener', 'prependListener', 'prependOnceListener']
 const EMITTER_METHODS = [
-  ...ADDING, 'off', 'removeListener', 'removeAllListeners', 'listeners', 'rawListeners', 'listenerCount', 'eventNames',
-  'setMaxListeners', 'getMaxListeners',
+  ...ADDING,
+  'off',
+  'removeListener',
+  'removeAllListeners',
+  'listeners',
+  'rawListeners',
+  'listenerCount',
+  'eventNames',
+  'setMaxListeners',
+  'getMaxListeners',
 ]
 
 /** Node may emit these in a host's async context, and the listeners of the real process must get them. */
-const REAL_EVENTS: ReadonlySet<unknown> = new Set(['uncaughtException', 'uncaughtExceptionMonitor', 'unhandledRejection', 'exit', 'beforeExit'])
+const REAL_EVENTS: ReadonlySet<unknown> = new Set([
+  'uncaughtException',
+  'uncaughtExceptionMonitor',
+  'unhandledRejection',
+  'exit',
+  'beforeExit',
+])
 
 /** A retry loop would catch the exception of `process.exit()` for ever. After this many, the loop goes on to an `await` that never ends. */
 const MAX_EXIT_THROWS = 100
@@ -58,16 +72,19 @@ function lifecycleOf(node: SimulatedNode): Lifecycle {
 function programMethods({ host, name }: SimulatedNode, lifecycle: Lifecycle): object {
   // Only an exception keeps the caller from going on. Errors of an ended process are ignored.
   let throws = 0
-  const unwinding = (end: (code?: number) => void) => (code?: number): void => {
-    end(code)
-    if (++throws <= MAX_EXIT_THROWS) throw new Error(`the process of ${name} has ended`)
-  }
+  const unwinding =
+    (end: (code?: number) => void) =>
+    (code?: number): void => {
+      end(code)
+      if (++throws <= MAX_EXIT_THROWS) throw new Error(`the process of ${name} has ended`)
+    }
   return {
     exit: unwinding((code) => lifecycle.exit(code)),
     reallyExit: unwinding((code) => host.control.exited(code ?? 0)),
     abort: unwinding(() => host.control.killed('SIGABRT')),
     loadEnvFile: (path = '.env'): void => {
-      for (const [key, value] of Object.entries(parseEnv(readFileSync(path, 'utf8')))) lifecycle.object.env[key] ??= value
+      for (const [key, value] of Object.entries(parseEnv(readFileSync(path, 'utf8'))))
+        lifecycle.object.env[key] ??= value
     },
   }
 }
@@ -76,7 +93,11 @@ function patchEvents(): void {
   for (const name of EMITTER_METHODS) {
     answer(realProcess, name, (node, given) => {
       if (ADDING.includes(name) && isUncatchable(given[0])) {
-        throw Object.assign(new Error('uv_signal_start EINVAL'), { code: 'EINVAL', errno: -22, syscall: 'uv_signal_start' })
+        throw Object.assign(new Error('uv_signal_start EINVAL'), {
+          code: 'EINVAL',
+          errno: -22,
+          syscall: 'uv_signal_start',
+        })
       }
       return Reflect.apply(Reflect.get(EventEmitter.prototype, name), lifecycleOf(node).object, given)
     })

@@ -73,9 +73,11 @@ export class Lifecycle implements NodeProcess {
   /** `process.kill`: a host has no other process to send a signal to. */
   kill(pid: unknown, signal: unknown = 'SIGTERM'): true {
     const { control } = this.#node.host
-    if (!Number.isInteger(Number(pid))) throw Object.assign(new TypeError('The "pid" argument must be of type number'), { code: 'ERR_INVALID_ARG_TYPE' })
+    if (!Number.isInteger(Number(pid)))
+      throw Object.assign(new TypeError('The "pid" argument must be of type number'), { code: 'ERR_INVALID_ARG_TYPE' })
     const name = SIGNALS.find((each, index) => signal === each || signal === index + 1)
-    if (name === undefined && signal !== 0) throw Object.assign(new TypeError(`Unknown signal: ${String(signal)}`), { code: 'ERR_UNKNOWN_SIGNAL' })
+    if (name === undefined && signal !== 0)
+      throw Object.assign(new TypeError(`Unknown signal: ${String(signal)}`), { code: 'ERR_UNKNOWN_SIGNAL' })
     // The parent exists, and ignores signals as init does.
     if (Number(pid) === this.object.ppid) return true
     const isOwn = [control.pid, -control.pid, 0].includes(Number(pid))
@@ -103,7 +105,8 @@ export class Lifecycle implements NodeProcess {
   #check(): void {
     this.#isCheckDue = false
     if (!this.#node.host.process.idle) return
-    if (!this.#hasWorked) return this.exit(this.object.exitCode ?? (this.#isLoading ? UNSETTLED_TOP_LEVEL_AWAIT : undefined))
+    if (!this.#hasWorked)
+      return this.exit(this.object.exitCode ?? (this.#isLoading ? UNSETTLED_TOP_LEVEL_AWAIT : undefined))
     this.#hasWorked = false
     this.#checkSoon()
     this.#events.emit('beforeExit', this.#exitCode)
@@ -112,5 +115,7 @@ export class Lifecycle implements NodeProcess {
 
 function rejectionError(reason: unknown): unknown {
   if (types.isNativeError(reason) || reason instanceof Error) return reason
-  return Object.assign(new Error(`A promise was rejected with ${inspect(reason)}, and nothing handled it`), { code: 'ERR_UNHANDLED_REJECTION' })
+  return Object.assign(new Error(`A promise was rejected with ${inspect(reason)}, and nothing handled it`), {
+    code: 'ERR_UNHANDLED_REJECTION',
+  })
 }

@@ -39,9 +39,12 @@ function defineExitCode(object: NodeJS.Process): void {
 
 function checkedExitCode(code: unknown): number {
   const isNumeric = typeof code === 'number' || (typeof code === 'string' && code !== '' && !Number.isNaN(Number(code)))
-  if (!isNumeric) throw Object.assign(new TypeError('The "code" argument must be of type number'), { code: 'ERR_INVALID_ARG_TYPE' })
+  if (!isNumeric)
+    throw Object.assign(new TypeError('The "code" argument must be of type number'), { code: 'ERR_INVALID_ARG_TYPE' })
   if (Number.isInteger(Number(code))) return Number(code)
-  throw Object.assign(new RangeError('The value of "code" is out of range. It must be an integer'), { code: 'ERR_OUT_OF_RANGE' })
+  throw Object.assign(new RangeError('The value of "code" is out of range. It must be an integer'), {
+    code: 'ERR_OUT_OF_RANGE',
+  })
 }
 
 function programProperties(node: SimulatedNode, { entry, env, argv }: ResolvedProgram): object {

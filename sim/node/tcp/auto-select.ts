@@ -50,7 +50,10 @@ class Attempts {
     // The port may be given as a string.
     this.#port = Math.trunc(options.port)
     this.#localPort = options.localPort ?? 0
-    this.#timeoutMs = Math.max(MIN_ATTEMPT_MS, options.autoSelectFamilyAttemptTimeout ?? net.getDefaultAutoSelectFamilyAttemptTimeout())
+    this.#timeoutMs = Math.max(
+      MIN_ATTEMPT_MS,
+      options.autoSelectFamilyAttemptTimeout ?? net.getDefaultAutoSelectFamilyAttemptTimeout(),
+    )
     this.#remaining = addresses
   }
 
@@ -80,14 +83,18 @@ class Attempts {
     const bindError = this.#bind(family)
     if (bindError !== undefined) return this.#next(bindError)
     if (socket.blockList?.check(address, family === 6 ? 'ipv6' : 'ipv4') === true) {
-      return this.#fail(target, Object.assign(new Error(`IP(${address}) is blocked by net.BlockList`), { code: 'ERR_IP_BLOCKED' }))
+      return this.#fail(
+        target,
+        Object.assign(new Error(`IP(${address}) is blocked by net.BlockList`), { code: 'ERR_IP_BLOCKED' }),
+      )
     }
     socket.emit('connectionAttempt', address, this.#port, family)
     if (!this.#isWanted) return
     socket.autoSelectFamilyAttemptedAddresses.push(`${address}:${this.#port}`)
     const status = this.#handle.connect({ oncomplete: (result) => this.#complete(target, result) }, address, this.#port)
     if (status !== 0) this.#complete(target, status)
-    else if (this.#remaining.length > 0) this.#timer = new Timeout(node, () => this.#timeOut(target), this.#timeoutMs).unref()
+    else if (this.#remaining.length > 0)
+      this.#timer = new Timeout(node, () => this.#timeOut(target), this.#timeoutMs).unref()
   }
 
   #bind(family: number): Error | undefined {
@@ -111,11 +118,15 @@ class Attempts {
 
   #complete(target: LookupAddress, status: number): void {
     this.#timer?.close()
-    if (status !== 0) return this.#fail(target, addressError('connect', status, { host: target.address, port: this.#port }))
+    if (status !== 0)
+      return this.#fail(target, addressError('connect', status, { host: target.address, port: this.#port }))
     const { socket, parts } = this.#handle
     Object.assign(socket, { connecting: false, _sockname: null })._unrefTimer()
     this.#handle.setNoDelay(Reflect.get(socket, parts.noDelay) === true)
-    this.#handle.setKeepAlive(Reflect.get(socket, parts.keepAlive) === true, Number(Reflect.get(socket, parts.keepAliveDelay)))
+    this.#handle.setKeepAlive(
+      Reflect.get(socket, parts.keepAlive) === true,
+      Number(Reflect.get(socket, parts.keepAliveDelay)),
+    )
     socket.emit('connect')
     socket.emit('ready')
     if (!socket.isPaused()) socket.read(0)

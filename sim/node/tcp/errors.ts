@@ -25,5 +25,11 @@ export function streamError(syscall: 'read' | 'write', code: string): Error {
 
 export function addressError(syscall: 'bind' | 'connect', status: number, { host, port }: Address): Error {
   const code = getSystemErrorName(status)
-  return Object.assign(new Error(`${syscall} ${code} ${host}:${port}`), { errno: status, code, syscall, address: host, port })
+  return Object.assign(new Error(`${syscall} ${code} ${host}:${port}`), {
+    errno: status,
+    code,
+    syscall,
+    address: host,
+    port,
+  })
 }

@@ -24,14 +24,18 @@ class IdleTimeout {
 }
 
 export function patchIdleTimeout(parts: PrivateParts): void {
-  answer<PrivateSocket, [ms: number, listener?: (() => void) | undefined]>(net.Socket.prototype, 'setTimeout', (node, [ms, listener], socket, original) => {
-    // Node rejects bad arguments, and handles 0, without starting a timer.
-    if (socket.destroyed || !Number.isFinite(ms) || ms < 0) return original(ms, listener)
-    clearIdleTimeout(socket, parts)
-    if (ms === 0 || (listener !== undefined && typeof listener !== 'function')) return original(0, listener)
-    Object.assign(socket, { timeout: ms, [parts.timeout]: new IdleTimeout(node, socket, ms) })
-    return listener === undefined ? socket : socket.once('timeout', listener)
-  })
+  answer<PrivateSocket, [ms: number, listener?: (() => void) | undefined]>(
+    net.Socket.prototype,
+    'setTimeout',
+    (node, [ms, listener], socket, original) => {
+      // Node rejects bad arguments, and handles 0, without starting a timer.
+      if (socket.destroyed || !Number.isFinite(ms) || ms < 0) return original(ms, listener)
+      clearIdleTimeout(socket, parts)
+      if (ms === 0 || (listener !== undefined && typeof listener !== 'function')) return original(0, listener)
+      Object.assign(socket, { timeout: ms, [parts.timeout]: new IdleTimeout(node, socket, ms) })
+      return listener === undefined ? socket : socket.once('timeout', listener)
+    },
+  )
 }
 
 export function clearIdleTimeout(socket: PrivateSocket, parts: PrivateParts): void {

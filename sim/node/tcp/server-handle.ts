@@ -29,7 +29,11 @@ export class ServerHandle extends Handle {
   listen(backlog: number): number {
     const { process } = this.node.host
     const { host, port } = this.#address
-    const options = { backlog, ipv6Only: (this.#flags & UV_TCP_IPV6ONLY) !== 0, reusePort: (this.#flags & UV_TCP_REUSEPORT) !== 0 }
+    const options = {
+      backlog,
+      ipv6Only: (this.#flags & UV_TCP_IPV6ONLY) !== 0,
+      reusePort: (this.#flags & UV_TCP_REUSEPORT) !== 0,
+    }
     const accept = (connection: TcpConnection): void => this.enter(() => this.#accept(connection))
     return statusOf(() => {
       this.#listener = process.tcp.listen(process, networkHost(host), port, accept, options)

@@ -183,7 +183,11 @@ export class SocketHandle extends Handle {
 
   setKeepAlive(enable: boolean, delaySeconds: number, intervalSeconds: number = 1, probes: number = 10): number {
     if (enable && delaySeconds > 0) {
-      this.#keepAlive = { idleMs: 1000 * delaySeconds, intervalMs: 1000 * Math.max(1, intervalSeconds), probes: Math.max(1, probes) }
+      this.#keepAlive = {
+        idleMs: 1000 * delaySeconds,
+        intervalMs: 1000 * Math.max(1, intervalSeconds),
+        probes: Math.max(1, probes),
+      }
     }
     this.#connection?.keepAlive.configure(enable ? this.#keepAlive : undefined)
     return 0

@@ -6,13 +6,18 @@ import { patchConstructor, replaceGetter } from '../patching.ts'
 export function patchCalendars(): void {
   patchIntl()
   patchTemporal()
-  patchConstructor<[parts: unknown, name: string, options?: { lastModified?: number }]>([globalThis, buffer], 'File', (node, args, construct) => {
-    const [parts, name, options] = args
-    if (args.length < 2 || typeof (options ?? {}) !== 'object' || options?.lastModified !== undefined) return construct(...args)
-    // Options may be inherited getters, as when a Blob is passed for its type.
-    const { type, endings } = Object(options) as Record<string, unknown>
-    return construct(parts, name, { type, endings, lastModified: node.wallClock() })
-  })
+  patchConstructor<[parts: unknown, name: string, options?: { lastModified?: number }]>(
+    [globalThis, buffer],
+    'File',
+    (node, args, construct) => {
+      const [parts, name, options] = args
+      if (args.length < 2 || typeof (options ?? {}) !== 'object' || options?.lastModified !== undefined)
+        return construct(...args)
+      // Options may be inherited getters, as when a Blob is passed for its type.
+      const { type, endings } = Object(options) as Record<string, unknown>
+      return construct(parts, name, { type, endings, lastModified: node.wallClock() })
+    },
+  )
 }
 
 function patchIntl(): void {
@@ -24,7 +29,9 @@ function patchIntl(): void {
     if (!formatters.has(format)) formatters.set(format, (date: unknown = presentNode()?.wallClock()) => format(date))
     return formatters.get(format)
   })
-  answer<unknown, [date?: unknown]>(prototype, 'formatToParts', (node, [date = node.wallClock()], _, original) => original(date))
+  answer<unknown, [date?: unknown]>(prototype, 'formatToParts', (node, [date = node.wallClock()], _, original) =>
+    original(date),
+  )
 }
 
 type ZonedDateTime = Record<'toPlainDateTime' | 'toPlainDate' | 'toPlainTime', () => unknown>
@@ -46,6 +53,8 @@ function patchTemporal(): void {
     plainTimeISO: (now) => now.toPlainTime(),
   }
   for (const [name, convert] of Object.entries(conversions)) {
-    answer(Now, name, (node, [zone = Now.timeZoneId()]) => convert(Instant.fromEpochMilliseconds(node.wallClock()).toZonedDateTimeISO(zone)))
+    answer(Now, name, (node, [zone = Now.timeZoneId()]) =>
+      convert(Instant.fromEpochMilliseconds(node.wallClock()).toZonedDateTimeISO(zone)),
+    )
   }
 }

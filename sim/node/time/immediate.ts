@@ -55,11 +55,13 @@ export class Immediate extends TimerHandle {
   constructor(node: SimulatedNode, callback: () => void) {
     super(node)
     this.setPending(true)
-    queueOf(node).add(inThisContext(() => {
-      if (this._destroyed) return
-      this.close()
-      callback.call(this)
-    }))
+    queueOf(node).add(
+      inThisContext(() => {
+        if (this._destroyed) return
+        this.close()
+        callback.call(this)
+      }),
+    )
   }
 
   override hasRef(): boolean {

@@ -6,18 +6,28 @@ import { PERFORMANCE_PROTOTYPE, performanceNow } from './uptime.ts'
 
 export function patchLoopMetrics(): void {
   for (const holder of [PERFORMANCE_PROTOTYPE, perfHooks]) answer(holder, 'eventLoopUtilization', utilization)
-  answer<unknown, [options?: { resolution?: number } | null]>(perfHooks, 'monitorEventLoopDelay', (node, [options = {}], _, original) => {
-    if (typeof options !== 'object' || options === null) return original(options)
-    const { resolution = 10 } = options
-    return Number.isSafeInteger(resolution) && resolution >= 1 ? delayMonitor(node, resolution) : original(options)
-  })
+  answer<unknown, [options?: { resolution?: number } | null]>(
+    perfHooks,
+    'monitorEventLoopDelay',
+    (node, [options = {}], _, original) => {
+      if (typeof options !== 'object' || options === null) return original(options)
+      const { resolution = 10 } = options
+      return Number.isSafeInteger(resolution) && resolution >= 1 ? delayMonitor(node, resolution) : original(options)
+    },
+  )
   const lastRecordMs = new WeakMap<object, number>()
-  answer<RecordableHistogram, []>(Object.getPrototypeOf(perfHooks.createHistogram()) as object, 'recordDelta', (node, _, histogram) => {
-    const lastMs = lastRecordMs.get(histogram)
-    if (lastMs !== undefined) recordDuration(histogram, node.now() - lastMs)
-    lastRecordMs.set(histogram, node.now())
-  })
-  answer(perfHooks, 'createSlidingWindowHistogram', (node) => node.host.refuse('a sliding-window histogram', 'use createHistogram() and reset it from a timer'))
+  answer<RecordableHistogram, []>(
+    Object.getPrototypeOf(perfHooks.createHistogram()) as object,
+    'recordDelta',
+    (node, _, histogram) => {
+      const lastMs = lastRecordMs.get(histogram)
+      if (lastMs !== undefined) recordDuration(histogram, node.now() - lastMs)
+      lastRecordMs.set(histogram, node.now())
+    },
+  )
+  answer(perfHooks, 'createSlidingWindowHistogram', (node) =>
+    node.host.refuse('a sliding-window histogram', 'use createHistogram() and reset it from a timer'),
+  )
 }
 
 /** Histograms count nanoseconds, from 1. */
@@ -25,7 +35,10 @@ export function recordDuration(histogram: RecordableHistogram, ms: number): void
   histogram.record(Math.max(1, Math.round(ms * 1e6)))
 }
 
-function utilization(node: SimulatedNode, [first, second]: readonly (EventLoopUtilization | undefined)[]): EventLoopUtilization {
+function utilization(
+  node: SimulatedNode,
+  [first, second]: readonly (EventLoopUtilization | undefined)[],
+): EventLoopUtilization {
   const idle = first && second ? first.idle - second.idle : performanceNow(node) - (first?.idle ?? 0)
   return { idle, active: 0, utilization: 0 }
 }
@@ -37,10 +50,15 @@ function delayMonitor(node: SimulatedNode, resolutionMs: number): object {
   const enable = (): boolean => {
     if (sampler !== undefined) return false
     let lastMs = node.now()
-    sampler = new Timeout(node, () => {
-      recordDuration(histogram, node.now() - lastMs)
-      lastMs = node.now()
-    }, resolutionMs, true).unref()
+    sampler = new Timeout(
+      node,
+      () => {
+        recordDuration(histogram, node.now() - lastMs)
+        lastMs = node.now()
+      },
+      resolutionMs,
+      true,
+    ).unref()
     return true
   }
   const disable = (): boolean => {

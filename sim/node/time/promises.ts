@@ -14,15 +14,22 @@ const realTimeout = timersPromises.setTimeout
 export function patchTimerPromises(): void {
   answer<unknown, Args>(timersPromises, 'setTimeout', sleep)
   answer<unknown, Args>(timersPromises, 'setInterval', ticks)
-  answer<unknown, [value?: unknown, options?: TimerOptions]>(timersPromises, 'setImmediate', (node, [value, options]) => nextIteration(node, value, options))
+  answer<unknown, [value?: unknown, options?: TimerOptions]>(timersPromises, 'setImmediate', (node, [value, options]) =>
+    nextIteration(node, value, options),
+  )
   const scheduler = Object.getPrototypeOf(timersPromises.scheduler) as object
-  answer<unknown, [ms: number, options?: TimerOptions]>(scheduler, 'wait', (node, [ms, options]) => sleep(node, [ms, undefined, options]))
+  answer<unknown, [ms: number, options?: TimerOptions]>(scheduler, 'wait', (node, [ms, options]) =>
+    sleep(node, [ms, undefined, options]),
+  )
   answer(scheduler, 'yield', (node) => nextIteration(node))
 }
 
 /** What Node throws when something is ended by its signal. */
 export function abortError(signal: AbortSignal | undefined): Error {
-  return Object.assign(new Error('The operation was aborted', { cause: signal?.reason }), { name: 'AbortError', code: 'ABORT_ERR' })
+  return Object.assign(new Error('The operation was aborted', { cause: signal?.reason }), {
+    name: 'AbortError',
+    code: 'ABORT_ERR',
+  })
 }
 
 function sleep(node: SimulatedNode, [ms, value, options]: Args): Promise<unknown> {
@@ -34,19 +41,29 @@ function nextIteration(node: SimulatedNode, value?: unknown, options?: TimerOpti
   return wait(node, value, options, (done) => new Immediate(node, done))
 }
 
-function wait(node: SimulatedNode, value: unknown, options: TimerOptions | undefined, start: (done: () => void) => TimerHandle): Promise<unknown> {
-  return earlyOutcome(node, options) ?? new Promise((resolve, reject) => {
-    const { signal, ref = true } = options ?? {}
-    const timer = start(() => {
-      listener?.[Symbol.dispose]()
-      resolve(value)
+function wait(
+  node: SimulatedNode,
+  value: unknown,
+  options: TimerOptions | undefined,
+  start: (done: () => void) => TimerHandle,
+): Promise<unknown> {
+  return (
+    earlyOutcome(node, options) ??
+    new Promise((resolve, reject) => {
+      const { signal, ref = true } = options ?? {}
+      const timer = start(() => {
+        listener?.[Symbol.dispose]()
+        resolve(value)
+      })
+      if (!ref) timer.unref()
+      const listener =
+        signal &&
+        addAbortListener(signal, () => {
+          timer.close()
+          reject(abortError(signal))
+        })
     })
-    if (!ref) timer.unref()
-    const listener = signal && addAbortListener(signal, () => {
-      timer.close()
-      reject(abortError(signal))
-    })
-  })
+  )
 }
 
 /** The interval keeps its pace while the consumer is busy, and missed ticks are delivered afterwards. */
@@ -57,15 +74,22 @@ async function* ticks(node: SimulatedNode, [ms, value, options]: Args): AsyncGen
   const { signal, ref = true } = options ?? {}
   let backlog = 0
   let wake = (): void => {}
-  const interval = new Timeout(node, () => {
-    backlog++
-    wake()
-  }, delayOf(node, ms), true)
+  const interval = new Timeout(
+    node,
+    () => {
+      backlog++
+      wake()
+    },
+    delayOf(node, ms),
+    true,
+  )
   if (!ref) interval.unref()
-  const listener = signal && addAbortListener(signal, () => {
-    interval.close()
-    wake()
-  })
+  const listener =
+    signal &&
+    addAbortListener(signal, () => {
+      interval.close()
+      wake()
+    })
   try {
     for (;;) {
       for (; backlog > 0; backlog--) yield value

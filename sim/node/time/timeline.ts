@@ -22,7 +22,11 @@ interface Timeline {
   readonly observers: Set<Observer>
 }
 
-export const timelineOf: (node: SimulatedNode) => Timeline = perProcess((): Timeline => ({ entries: [], marks: new Map(), observers: new Set() }))
+export const timelineOf: (node: SimulatedNode) => Timeline = perProcess((): Timeline => ({
+  entries: [],
+  marks: new Map(),
+  observers: new Set(),
+}))
 
 /** An instance of a class whose constructor Node keeps private. */
 function instanceOf<Fields extends object>(className: string, fields: Fields): Fields {
@@ -119,15 +123,22 @@ export function patchTimeline(): void {
       return listOf(timelineOf(node).entries)[method](...args)
     })
   }
-  answer<unknown, string[]>(PERFORMANCE_PROTOTYPE, 'clearMarks', (node, [name]) => clear(timelineOf(node), 'mark', name))
-  answer<unknown, string[]>(PERFORMANCE_PROTOTYPE, 'clearMeasures', (node, [name]) => clear(timelineOf(node), 'measure', name))
+  answer<unknown, string[]>(PERFORMANCE_PROTOTYPE, 'clearMarks', (node, [name]) =>
+    clear(timelineOf(node), 'mark', name),
+  )
+  answer<unknown, string[]>(PERFORMANCE_PROTOTYPE, 'clearMeasures', (node, [name]) =>
+    clear(timelineOf(node), 'measure', name),
+  )
   // Otherwise simulated requests would fill the buffer of the real process.
-  for (const method of ['markResourceTiming', 'clearResourceTimings', 'setResourceTimingBufferSize']) answer(PERFORMANCE_PROTOTYPE, method, () => undefined)
+  for (const method of ['markResourceTiming', 'clearResourceTimings', 'setResourceTimingBufferSize'])
+    answer(PERFORMANCE_PROTOTYPE, method, () => undefined)
   patchObservers()
 }
 
 function clear(timeline: Timeline, type: Entry['entryType'], name: string | undefined): void {
-  timeline.entries = timeline.entries.filter((entry) => entry.entryType !== type || (name !== undefined && entry.name !== String(name)))
+  timeline.entries = timeline.entries.filter(
+    (entry) => entry.entryType !== type || (name !== undefined && entry.name !== String(name)),
+  )
   if (type !== 'mark') return
   if (name === undefined) timeline.marks.clear()
   else timeline.marks.delete(String(name))
@@ -135,17 +146,23 @@ function clear(timeline: Timeline, type: Entry['entryType'], name: string | unde
 
 function patchObservers(): void {
   const observers = new WeakMap<object, Observer>()
-  patchConstructor<[callback: (list: EntryList, observer: object) => void]>([globalThis, perfHooks], 'PerformanceObserver', (node, [callback], construct) => {
-    const real = construct(callback)
-    observers.set(real, new Observer(node, (list) => callback.call(real, list, real)))
-    return real
-  })
+  patchConstructor<[callback: (list: EntryList, observer: object) => void]>(
+    [globalThis, perfHooks],
+    'PerformanceObserver',
+    (node, [callback], construct) => {
+      const real = construct(callback)
+      observers.set(real, new Observer(node, (list) => callback.call(real, list, real)))
+      return real
+    },
+  )
   const { prototype } = perfHooks.PerformanceObserver
   replace(prototype, 'observe', (original, self, [options]) => {
     const observer = observers.get(self as object)
     const { entryTypes, type } = Object(options) as ObserveOptions
     const isValid = type === undefined ? Array.isArray(entryTypes) : entryTypes === undefined
-    return observer !== undefined && isValid ? observer.observe(options as ObserveOptions) : original.call(self, options)
+    return observer !== undefined && isValid
+      ? observer.observe(options as ObserveOptions)
+      : original.call(self, options)
   })
   for (const method of ['disconnect', 'takeRecords'] as const) {
     replace(prototype, method, (original, self) => {

@@ -6,9 +6,16 @@ import { patchConstructor, replaceGetter } from '../patching.ts'
 export const PERFORMANCE_PROTOTYPE = Object.getPrototypeOf(performance) as object
 
 /** The steps of Node's startup, which takes no virtual time. */
-export const MILESTONES: ReadonlyMap<string, number> = new Map(Object.entries({
-  nodeStart: 0, v8Start: 0, environment: 0, bootstrapComplete: 0, loopStart: 0, loopExit: -1,
-}))
+export const MILESTONES: ReadonlyMap<string, number> = new Map(
+  Object.entries({
+    nodeStart: 0,
+    v8Start: 0,
+    environment: 0,
+    bootstrapComplete: 0,
+    loopStart: 0,
+    loopExit: -1,
+  }),
+)
 
 /**
  * The machine's monotonic clock when `performance.now()` was 0. A program counts from its start, as in Node. A service counts on across
@@ -33,7 +40,14 @@ export function patchUptime(): void {
     const node = presentNode()
     if (node === undefined) return read()
     const duration = performanceNow(node)
-    const timing = { name: 'node', entryType: 'node', startTime: 0, duration, ...Object.fromEntries(MILESTONES), idleTime: duration }
+    const timing = {
+      name: 'node',
+      entryType: 'node',
+      startTime: 0,
+      duration,
+      ...Object.fromEntries(MILESTONES),
+      idleTime: duration,
+    }
     return { ...timing, toJSON: () => timing }
   })
   patchEvents()

@@ -46,7 +46,10 @@ export class UdpHandle implements PortListener {
   #hasRef = true
   #release: (() => void) | undefined
 
-  constructor(node: SimulatedNode, { type, reuseAddr, reusePort, ipv6Only }: dgram.SocketOptions & { readonly reusePort?: boolean | undefined }) {
+  constructor(
+    node: SimulatedNode,
+    { type, reuseAddr, reusePort, ipv6Only }: dgram.SocketOptions & { readonly reusePort?: boolean | undefined },
+  ) {
     this.node = node
     this.#family = type === 'udp6' ? 6 : 4
     this.sharesPort = Boolean(reuseAddr) || Boolean(reusePort)
@@ -79,8 +82,14 @@ export class UdpHandle implements PortListener {
   }
 
   /** Returns the size plus one if the datagram was sent at once. A connected socket passes no address. */
-  send(request: SendRequest, parts: readonly ArrayBufferView[], _count: number, port: number, address?: string): number {
-    const to = address === undefined ? this.#peer ?? 'EDESTADDRREQ' : this.#destination(address, port)
+  send(
+    request: SendRequest,
+    parts: readonly ArrayBufferView[],
+    _count: number,
+    port: number,
+    address?: string,
+  ): number {
+    const to = address === undefined ? (this.#peer ?? 'EDESTADDRREQ') : this.#destination(address, port)
     if (typeof to === 'string') return errno(to)
     const bytes = Buffer.concat(parts.map((part) => new Uint8Array(part.buffer, part.byteOffset, part.byteLength)))
     if (bytes.length > (isIPv6(to.host) ? MAX_IPV6_PAYLOAD_BYTES : LARGEST_PAYLOAD_BYTES)) return errno('EMSGSIZE')
@@ -91,7 +100,9 @@ export class UdpHandle implements PortListener {
 
   receive(from: Address, bytes: Uint8Array): void {
     if (this.#peer !== undefined && !this.#isPeer(from)) return
-    this.#deliver(bytes.length, () => this.onmessage?.(bytes.length, this, Buffer.from(new Uint8Array(bytes).buffer), this.#describe(from)))
+    this.#deliver(bytes.length, () =>
+      this.onmessage?.(bytes.length, this, Buffer.from(new Uint8Array(bytes).buffer), this.#describe(from)),
+    )
   }
 
   close(): void {
@@ -109,7 +120,8 @@ export class UdpHandle implements PortListener {
   getsockname(into: object): number {
     if (this.#local === undefined) return errno('EBADF')
     const { host, port } = this.#local
-    const source = this.#peer !== undefined && isWildcard(host) ? sourceHost(this.node.host.process, this.#peer.host) : host
+    const source =
+      this.#peer !== undefined && isWildcard(host) ? sourceHost(this.node.host.process, this.#peer.host) : host
     Object.assign(into, this.#describe({ host: source, port }))
     return 0
   }
@@ -123,13 +135,20 @@ export class UdpHandle implements PortListener {
   /** Gets the size if `size` is 0. On failure, fills in `error` and returns undefined. */
   bufferSize(size: number, isReceive: boolean, error: object): number | undefined {
     if (this.#local === undefined || size > MAX_INT32) {
-      const [code, message] = this.#local === undefined ? ['EBADF', 'bad file descriptor'] : ['EINVAL', 'invalid argument']
-      Object.assign(error, { errno: errno(code), code, message, syscall: `uv_${isReceive ? 'recv' : 'send'}_buffer_size` })
+      const [code, message] =
+        this.#local === undefined ? ['EBADF', 'bad file descriptor'] : ['EINVAL', 'invalid argument']
+      Object.assign(error, {
+        errno: errno(code),
+        code,
+        message,
+        syscall: `uv_${isReceive ? 'recv' : 'send'}_buffer_size`,
+      })
       return undefined
     }
     const direction = isReceive ? 'receive' : 'send'
     // Linux doubles the request to allow for its bookkeeping.
-    if (size > 0) this.#bufferBytes[direction] = Math.min(Math.max(2 * size, MIN_BUFFER_BYTES[direction]), MAX_BUFFER_BYTES)
+    if (size > 0)
+      this.#bufferBytes[direction] = Math.min(Math.max(2 * size, MIN_BUFFER_BYTES[direction]), MAX_BUFFER_BYTES)
     return this.#bufferBytes[direction]
   }
 
@@ -184,13 +203,15 @@ export class UdpHandle implements PortListener {
     const release = this.node.hold()
     this.#queued.count++
     this.#queued.bytes += bytes.length
-    this.node.host.process.waits(() => this.#enter(() => {
-      release()
-      this.#queued.count--
-      this.#queued.bytes -= bytes.length
-      const status = this.#transmit(to, bytes)
-      request.oncomplete?.(status, bytes.length)
-    }))
+    this.node.host.process.waits(() =>
+      this.#enter(() => {
+        release()
+        this.#queued.count--
+        this.#queued.bytes -= bytes.length
+        const status = this.#transmit(to, bytes)
+        request.oncomplete?.(status, bytes.length)
+      }),
+    )
   }
 
   #transmit(to: Address, bytes: Uint8Array): number {
@@ -208,10 +229,12 @@ export class UdpHandle implements PortListener {
     if (this.#unreadBytes >= this.#bufferBytes.receive) return
     const charge = size + DATAGRAM_OVERHEAD_BYTES
     this.#unreadBytes += charge
-    this.node.host.process.hear(() => this.#enter(() => {
-      this.#unreadBytes -= charge
-      if (this.#local !== undefined) read()
-    }))
+    this.node.host.process.hear(() =>
+      this.#enter(() => {
+        this.#unreadBytes -= charge
+        if (this.#local !== undefined) read()
+      }),
+    )
   }
 
   #enter(callback: () => void): void {

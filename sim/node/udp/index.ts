@@ -12,31 +12,43 @@ interface SocketState {
 }
 
 const MULTICAST_METHODS: readonly string[] = [
-  'addMembership', 'dropMembership', 'addSourceSpecificMembership', 'dropSourceSpecificMembership', 'setMulticastInterface',
+  'addMembership',
+  'dropMembership',
+  'addSourceSpecificMembership',
+  'dropSourceSpecificMembership',
+  'setMulticastInterface',
 ]
 
 export function patchUdp(): void {
   const { prototype } = dgram.Socket
   answer<unknown, unknown[]>(dgram, 'createSocket', (node, args, _, original) => createSocket(node, args, original))
   patchConstructor([dgram], 'Socket', createSocket)
-  for (const name of MULTICAST_METHODS) answer(prototype, name, ({ host }) => host.refuse('UDP multicast', 'send to each host'))
+  for (const name of MULTICAST_METHODS)
+    answer(prototype, name, ({ host }) => host.refuse('UDP multicast', 'send to each host'))
   for (const name of ['bind', 'bindSync', 'connect', 'connectSync', 'send']) {
     answer<dgram.Socket, unknown[]>(prototype, name, (node, args, socket, original) => {
       const { handle } = stateOf(socket)
       if (handle instanceof UdpHandle) handle.node.refuseOthers('a UDP socket')
       else if (handle !== null) node.host.refuse('a real UDP socket', 'create the socket on the host that uses it')
-      if (name === 'bind' && isDescriptor(args[0])) node.host.refuse('a UDP socket on a file descriptor', 'bind it to a port')
+      if (name === 'bind' && isDescriptor(args[0]))
+        node.host.refuse('a UDP socket on a file descriptor', 'bind it to a port')
       return original(...args)
     })
   }
 }
 
-function createSocket(node: SimulatedNode, [given, listener]: unknown[], original: (...args: unknown[]) => unknown): dgram.Socket {
+function createSocket(
+  node: SimulatedNode,
+  [given, listener]: unknown[],
+  original: (...args: unknown[]) => unknown,
+): dgram.Socket {
   const options = (typeof given === 'object' && given !== null ? given : { type: given }) as dgram.SocketOptions
   // With an aborted signal the constructor would close the socket itself, and its `close` event would belong to no host.
   const isAborted = options.signal?.aborted === true
   // The real handle has no file descriptor until it is bound, which it never is.
-  const socket = runHandler(() => original(isAborted ? { ...options, signal: undefined } : options, listener)) as dgram.Socket
+  const socket = runHandler(() =>
+    original(isAborted ? { ...options, signal: undefined } : options, listener),
+  ) as dgram.Socket
   const state = stateOf(socket)
   const real = state.handle as NonNullable<SocketState['handle']>
   const handle = new UdpHandle(node, options)

@@ -18,10 +18,14 @@ export function patchBodies(): void {
     })
   }
   for (const { prototype } of [Request, Response]) {
-    answer<unknown, []>(prototype, 'formData', async (_, __, ___, original) => withNewFiles(await original() as FormData))
+    answer<unknown, []>(prototype, 'formData', async (_, __, ___, original) =>
+      withNewFiles((await original()) as FormData),
+    )
   }
   patchConstructor([globalThis], 'Request', (_, args, original) => original(...withEncodedForm(args)))
-  patchConstructor([globalThis], 'Response', (_, [body, init], original) => original(body instanceof FormData ? encodeForm(body) : body, init))
+  patchConstructor([globalThis], 'Response', (_, [body, init], original) =>
+    original(body instanceof FormData ? encodeForm(body) : body, init),
+  )
 }
 
 /** The arguments of `fetch` or `new Request`, with a `FormData` body already encoded, so that undici draws no boundary. */
@@ -43,7 +47,8 @@ function encodeForm(form: FormData): Blob {
       continue
     }
     // undici also accepts look-alikes, which a Blob would silently turn into a string.
-    if (!isNativeBlob(value)) presentNode()?.host.refuse('a FormData entry that only imitates a Blob', 'use a Blob or a File')
+    if (!isNativeBlob(value))
+      presentNode()?.host.refuse('a FormData entry that only imitates a Blob', 'use a Blob or a File')
     if (value.name !== '') parts.push(`; filename=${quoted(value.name)}`)
     parts.push(`\r\nContent-Type: ${value.type || 'application/octet-stream'}\r\n\r\n`, value, '\r\n')
   }
@@ -52,7 +57,8 @@ function encodeForm(form: FormData): Blob {
 
 function withNewFiles(form: FormData): FormData {
   const copy = new FormData()
-  for (const [name, value] of form) copy.append(name, typeof value === 'string' ? value : new File([value], value.name, { type: value.type }))
+  for (const [name, value] of form)
+    copy.append(name, typeof value === 'string' ? value : new File([value], value.name, { type: value.type }))
   return copy
 }
 

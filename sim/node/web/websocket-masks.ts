@@ -16,7 +16,8 @@ const UPGRADE = /^GET .*\r\n(?:.+\r\n)*upgrade: websocket\r\n/i
 export function patchMaskPool(): void {
   answer<unknown, unknown[]>(crypto, 'randomFillSync', (_, args, __, original) => {
     const size = args[2]
-    const isRefill = typeof size === 'number' && size >= SMALLEST_POOL_BYTES && POOL_REFILL.test(errorHere('').stack ?? '')
+    const isRefill =
+      typeof size === 'number' && size >= SMALLEST_POOL_BYTES && POOL_REFILL.test(errorHere('').stack ?? '')
     return isRefill ? runHandler(() => original(...args)) : original(...args)
   })
 }

@@ -9,7 +9,8 @@ import { PATIENCE_MS } from '../calls.ts'
 /** The `checker` of a failure in which no member ever listed another. */
 export const DISCOVERY = 'discovery'
 
-const NEVER_MET = 'the members never found each other. Give them the same key and seeds such as m0,m1,m2, and do not bind 127.0.0.1'
+const NEVER_MET =
+  'the members never found each other. Give them the same key and seeds such as m0,m1,m2, and do not bind 127.0.0.1'
 const SHOWN_LINES = 10
 
 interface RunningMember<M> {
@@ -75,7 +76,9 @@ export class ProgramConvergence<S, M> {
   }
 
   #roster(): string {
-    return this.#members().map(({ cluster }) => cluster.self.instance).join()
+    return this.#members()
+      .map(({ cluster }) => cluster.self.instance)
+      .join()
   }
 
   #members(): RunningMember<M>[] {

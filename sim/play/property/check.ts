@@ -25,7 +25,9 @@ import { generateScenario, memberSettings } from './scenarios.ts'
  * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if a `sometimes` condition never held.
  * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid.
  */
-export async function checkProperty<S = undefined, M = unknown>(options: PropertyOptions<S, M> = {}): Promise<PropertyCoverage> {
+export async function checkProperty<S = undefined, M = unknown>(
+  options: PropertyOptions<S, M> = {},
+): Promise<PropertyCoverage> {
   const property = resolveProperty(options)
   return property.replay === undefined ? search(property) : replay(property, await loadScenario(property.replay))
 }
@@ -42,7 +44,8 @@ async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage>
     if (property.program !== undefined) programSettings = memberSettings(run.sim)
   }
   const missing = Object.keys(coverage.sometimes).filter((name) => coverage.sometimes[name] === 0)
-  if (missing.length > 0) throw new PropertyError('PROPERTY_NOT_COVERED', notCoveredMessage(missing, hints, coverage), coverage)
+  if (missing.length > 0)
+    throw new PropertyError('PROPERTY_NOT_COVERED', notCoveredMessage(missing, hints, coverage), coverage)
   return coverage
 }
 
@@ -54,11 +57,27 @@ async function replay<S, M>(property: Property<S, M>, scenario: Scenario): Promi
   return coverage
 }
 
-async function reportFailure<S, M>(property: Property<S, M>, minimized: Minimized<S, M>, coverage: PropertyCoverage): Promise<PropertyError> {
+async function reportFailure<S, M>(
+  property: Property<S, M>,
+  minimized: Minimized<S, M>,
+  coverage: PropertyCoverage,
+): Promise<PropertyError> {
   const { run, difference } = minimized
   const files = await saveRun(run, property.reportDirectory)
   const { reportFile, scenarioFile } = files
-  const counterexample = { scenario: run.scenario, failure: run.outcome, traceHash: run.traceHash, reportFile, scenarioFile }
+  const counterexample = {
+    scenario: run.scenario,
+    failure: run.outcome,
+    traceHash: run.traceHash,
+    reportFile,
+    scenarioFile,
+  }
   const code = difference === undefined ? 'PROPERTY_FAILED' : 'PROPERTY_FLAKY'
-  return new PropertyError(code, failureMessage(minimized, files, coverage.runs), coverage, counterexample, causeOf(run))
+  return new PropertyError(
+    code,
+    failureMessage(minimized, files, coverage.runs),
+    coverage,
+    counterexample,
+    causeOf(run),
+  )
 }

@@ -40,16 +40,18 @@ export class Conditions<S, M> {
   }
 
   finals(): PlayOptions<S, M>['finally'] {
-    return Object.fromEntries(Object.entries(this.#options.finally ?? {}).map(([name, test]) => {
-      const final = async (...parameters: Parameters<typeof test>): Promise<boolean> => {
-        try {
-          return passes(await test(...parameters))
-        } catch (error) {
-          return this.#rethrow(name, error)
+    return Object.fromEntries(
+      Object.entries(this.#options.finally ?? {}).map(([name, test]) => {
+        const final = async (...parameters: Parameters<typeof test>): Promise<boolean> => {
+          try {
+            return passes(await test(...parameters))
+          } catch (error) {
+            return this.#rethrow(name, error)
+          }
         }
-      }
-      return [name, final]
-    }))
+        return [name, final]
+      }),
+    )
   }
 
   #observe(name: string, test: () => unknown): void {
@@ -65,7 +67,9 @@ export class Conditions<S, M> {
   #synchronous(option: string, name: string, result: unknown): unknown {
     if (!isThenable(result)) return result
     result.then(undefined, () => undefined)
-    this.problems.add(`${option}.${name} returned a promise, but runs between events and must be synchronous; only finally may be async`)
+    this.problems.add(
+      `${option}.${name} returned a promise, but runs between events and must be synchronous; only finally may be async`,
+    )
     return false
   }
 

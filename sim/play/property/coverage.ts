@@ -48,7 +48,10 @@ export class Coverage<S, M> implements PropertyCoverage {
     if (run.stats.membership.leaves.failed > 0) this.runsWithRemoval++
     this.calls.made += run.calls.made
     this.calls.succeeded += run.calls.succeeded
-    increment(this.faults, [...this.#countedFaults].filter((fault) => occurred(fault, run)))
+    increment(
+      this.faults,
+      [...this.#countedFaults].filter((fault) => occurred(fault, run)),
+    )
     increment(this.sometimes, run.conditions.occurred)
     if (!run.outcome.ok) return
     increment(this.invariants, Object.keys(this.invariants))
@@ -59,7 +62,8 @@ export class Coverage<S, M> implements PropertyCoverage {
     const lines = [`${counted(this.runs, 'run')}, ${this.runsWithRemoval} with a member removed`]
     const groups = { fault: this.faults, always: this.invariants, finally: this.finally, sometimes: this.sometimes }
     for (const [label, counts] of Object.entries(groups)) {
-      for (const [name, runs] of Object.entries(counts)) lines.push(`  ${label} ${JSON.stringify(name)}: ${counted(runs, 'run')}`)
+      for (const [name, runs] of Object.entries(counts))
+        lines.push(`  ${label} ${JSON.stringify(name)}: ${counted(runs, 'run')}`)
     }
     if (this.calls.made > 0) lines.push(`  ${counted(this.calls.made, 'call')}, ${this.calls.succeeded} succeeded`)
     return lines.join('\n')

@@ -30,7 +30,13 @@ export class PropertyError extends Error {
   /** What was exercised, including the run that failed. */
   readonly coverage: PropertyCoverage
 
-  constructor(code: PropertyErrorCode, message: string, coverage: PropertyCoverage, counterexample?: Counterexample, cause?: unknown) {
+  constructor(
+    code: PropertyErrorCode,
+    message: string,
+    coverage: PropertyCoverage,
+    counterexample?: Counterexample,
+    cause?: unknown,
+  ) {
     super(message, cause === undefined ? undefined : { cause })
     this.name = 'PropertyError'
     this.code = code

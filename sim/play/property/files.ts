@@ -18,7 +18,10 @@ export interface SavedFiles {
 }
 
 /** Never rejects, since that would hide the failure. Each call makes a new folder, so parallel tests cannot collide. */
-export async function saveRun<S, M>({ scenario, sim }: Run<S, M>, directory: string | URL = tmpdir()): Promise<SavedFiles> {
+export async function saveRun<S, M>(
+  { scenario, sim }: Run<S, M>,
+  directory: string | URL = tmpdir(),
+): Promise<SavedFiles> {
   const saved: SavedFiles = {}
   try {
     const parent = typeof directory === 'string' ? resolve(directory) : fileURLToPath(directory)
@@ -38,7 +41,11 @@ export async function saveRun<S, M>({ scenario, sim }: Run<S, M>, directory: str
 export async function loadScenario(replay: Scenario | string | URL): Promise<Scenario> {
   if (!isPath(replay)) return parseScenario(replay)
   const bytes = await readFile(replay).catch((cause: unknown) => {
-    throw new SimulationError('SIMULATION_OPTIONS', `replay must be a scenario or a readable scenario file: ${causeText(cause)}`, { cause })
+    throw new SimulationError(
+      'SIMULATION_OPTIONS',
+      `replay must be a scenario or a readable scenario file: ${causeText(cause)}`,
+      { cause },
+    )
   })
   return parseScenario(bytes)
 }

@@ -24,12 +24,17 @@ export function failureMessage<S, M>(minimized: Minimized<S, M>, files: SavedFil
     details,
     outcome.stack === undefined ? [] : [outcome.stack],
   ]
-  return paragraphs.filter((lines) => lines.length > 0).map((lines) => lines.join('\n')).join('\n\n')
+  return paragraphs
+    .filter((lines) => lines.length > 0)
+    .map((lines) => lines.join('\n'))
+    .join('\n\n')
 }
 
 function absentHostLines(cause: unknown): readonly string[] {
   if (!(cause instanceof SimulationError) || cause.code !== 'SIMULATION_STATE') return []
-  return ['Conditions also run while a host is starting or down. Test sim.services.has(name) first, or iterate over sim.services.']
+  return [
+    'Conditions also run while a host is starting or down. Test sim.services.has(name) first, or iterate over sim.services.',
+  ]
 }
 
 function flakyLines(difference: string | undefined): readonly string[] {
@@ -47,7 +52,9 @@ function scenarioHeading<S, M>({ shrinkRuns, hitLimit }: Minimized<S, M>): strin
 
 function fileLines({ reportFile, scenarioFile, problem }: SavedFiles): readonly string[] {
   const report = reportFile === undefined ? `The report could not be written: ${problem}` : `Report: ${reportFile}`
-  return scenarioFile === undefined ? [report, 'Set reportDirectory to a writable folder.'] : [report, `Scenario: ${scenarioFile}`]
+  return scenarioFile === undefined
+    ? [report, 'Set reportDirectory to a writable folder.']
+    : [report, `Scenario: ${scenarioFile}`]
 }
 
 function replayValue(scenario: Scenario, { scenarioFile }: SavedFiles): string {
@@ -55,7 +62,11 @@ function replayValue(scenario: Scenario, { scenarioFile }: SavedFiles): string {
   return scenarioFile === undefined || inline.length <= MAX_INLINE_LENGTH ? inline : JSON.stringify(scenarioFile)
 }
 
-export function notCoveredMessage(missing: readonly string[], hints: ReadonlyMap<string, string>, coverage: PropertyCoverage): string {
+export function notCoveredMessage(
+  missing: readonly string[],
+  hints: ReadonlyMap<string, string>,
+  coverage: PropertyCoverage,
+): string {
   const lines = missing.map((name) => {
     const hint = hints.has(name) ? `; ${hints.get(name)}` : ''
     return `The sometimes condition ${JSON.stringify(name)} was never true in ${counted(coverage.runs, 'run')}${hint}`

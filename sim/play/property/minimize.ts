@@ -18,7 +18,12 @@ export interface Minimized<S, M> {
 }
 
 export async function minimize<S, M>(property: Property<S, M>, original: FailedRun<S, M>): Promise<Minimized<S, M>> {
-  const result = { run: original, shrinkRuns: 0, hitLimit: false, difference: await differenceOnRepeat(property, original) }
+  const result = {
+    run: original,
+    shrinkRuns: 0,
+    hitLimit: false,
+    difference: await differenceOnRepeat(property, original),
+  }
   if (result.difference !== undefined) return result
 
   // The limit is applied here because candidates that are out of range cost no run.
@@ -39,7 +44,11 @@ export async function minimize<S, M>(property: Property<S, M>, original: FailedR
 }
 
 /** Undefined if the user's setup throws, which must not hide the failure that was already found. */
-function tryScenario<S, M>(property: Property<S, M>, scenario: Scenario, onTrace?: (line: string) => void): Promise<Run<S, M> | undefined> {
+function tryScenario<S, M>(
+  property: Property<S, M>,
+  scenario: Scenario,
+  onTrace?: (line: string) => void,
+): Promise<Run<S, M> | undefined> {
   return runScenario(property, scenario, onTrace).catch(() => undefined)
 }
 
@@ -49,9 +58,12 @@ function isSameFailure<S, M>(run: FailedRun<S, M>, original: FailedRun<S, M>): b
   return isLike(run.outcome, original.outcome) && typeOf(causeOf(run)) === typeOf(causeOf(original))
 }
 
-async function differenceOnRepeat<S, M>(property: Property<S, M>, failed: FailedRun<S, M>): Promise<string | undefined> {
+async function differenceOnRepeat<S, M>(
+  property: Property<S, M>,
+  failed: FailedRun<S, M>,
+): Promise<string | undefined> {
   const difference = differenceBetween(failed, await tryScenario(property, failed.scenario))
-  return difference === undefined ? undefined : difference + await divergence(property, failed.scenario)
+  return difference === undefined ? undefined : difference + (await divergence(property, failed.scenario))
 }
 
 function differenceBetween<S, M>(failed: FailedRun<S, M>, again: Run<S, M> | undefined): string | undefined {

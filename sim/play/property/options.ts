@@ -1,5 +1,15 @@
 /** The options of a property test: their types, defaults and validation. */
-import { arrayOf, type Field, isObject, number, objectOf, oneOf, optional, problemsOf, single } from '../../../src/checks.ts'
+import {
+  arrayOf,
+  type Field,
+  isObject,
+  number,
+  objectOf,
+  oneOf,
+  optional,
+  problemsOf,
+  single,
+} from '../../../src/checks.ts'
 import { fixedWord } from '../../../src/input/text.ts'
 import type { Profile } from '../../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../../kernel/errors.ts'
@@ -17,7 +27,11 @@ export interface PropertyOptions<S = undefined, M = unknown>
   /** Named conditions that must hold after every event. Each is synchronous, and returns a boolean or uses assertions. */
   readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean | void>> | undefined
   /** Named conditions that must hold once the cluster has recovered. Each returns a boolean or uses assertions, and may be async. */
-  readonly finally?: Readonly<Record<string, (sim: Simulation<S, M>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>>> | undefined
+  readonly finally?:
+    | Readonly<
+        Record<string, (sim: Simulation<S, M>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>>
+      >
+    | undefined
   /** Named conditions that must return true after some event of at least one run. Each is synchronous; throwing counts as false. */
   readonly sometimes?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean>> | undefined
   /** The faults to inject, each in most scenarios. Default: `partition`, `crash` and `pause`. */
@@ -64,7 +78,9 @@ export const DEFAULTS = {
 type Defaulted = 'seed' | 'faults' | 'membersAtLeast' | 'membersAtMost' | 'profiles' | 'runs' | 'shrinkRuns'
 
 /** Valid options, with their defaults. */
-export type Property<S, M> = PropertyOptions<S, M> & { readonly [Name in Defaulted]: NonNullable<PropertyOptions[Name]> }
+export type Property<S, M> = PropertyOptions<S, M> & {
+  readonly [Name in Defaulted]: NonNullable<PropertyOptions[Name]>
+}
 
 const MAX_RUNS = 1_000_000_000
 
@@ -82,11 +98,19 @@ const FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
   shrinkRuns: optional(number({ whole: true, atLeast: 0, atMost: MAX_RUNS })),
   reportDirectory: optional(single((value) => (isPath(value) ? undefined : 'must be a path or a file URL'))),
-  replay: optional(single((value) => (isPath(value) || isObject(value) ? undefined : 'must be a scenario, or the path of its file'))),
+  replay: optional(
+    single((value) => (isPath(value) || isObject(value) ? undefined : 'must be a scenario, or the path of its file')),
+  ),
 }
 
 /** Names from related APIs, which are too far from ours for a spelling hint. */
-const MISTAKEN_NAMES = { always: 'invariants', eventually: 'finally', numRuns: 'runs', settings: 'options', worlds: '...worlds' }
+const MISTAKEN_NAMES = {
+  always: 'invariants',
+  eventually: 'finally',
+  numRuns: 'runs',
+  settings: 'options',
+  worlds: '...worlds',
+}
 
 const SUBJECT = 'the options of checkProperty have'
 
@@ -97,7 +121,8 @@ export function resolveProperty<S, M>(given: PropertyOptions<S, M>): Property<S,
   refuseIf(problemsOf(options, objectOf(FIELDS)), SUBJECT)
   refuseIf(conflicts(options), SUBJECT)
   const effort = options.program === undefined ? DEFAULTS.effort : DEFAULTS.programEffort
-  const membersAtMost = options.members ?? options.membersAtMost ?? Math.max(DEFAULTS.membersAtMost, options.membersAtLeast ?? 0)
+  const membersAtMost =
+    options.members ?? options.membersAtMost ?? Math.max(DEFAULTS.membersAtMost, options.membersAtLeast ?? 0)
   return {
     ...options,
     membersAtMost,
@@ -113,8 +138,13 @@ export function resolveProperty<S, M>(given: PropertyOptions<S, M>): Property<S,
 /** Accepts durations and any letter case, as `drawScenario` does. */
 function normalized<S, M>(options: PropertyOptions<S, M>): PropertyOptions<S, M> {
   const { faults, lengthAtMostMs, moments, profiles } = options
-  const canonical = (fault: unknown): PropertyFault => (typeof fault === 'string' ? fixedWord(fault, PROPERTY_FAULTS) : fault) as PropertyFault
-  return { ...options, ...normalizeFields({ lengthAtMostMs, moments, profiles }), faults: Array.isArray(faults) ? faults.map(canonical) : faults }
+  const canonical = (fault: unknown): PropertyFault =>
+    (typeof fault === 'string' ? fixedWord(fault, PROPERTY_FAULTS) : fault) as PropertyFault
+  return {
+    ...options,
+    ...normalizeFields({ lengthAtMostMs, moments, profiles }),
+    faults: Array.isArray(faults) ? faults.map(canonical) : faults,
+  }
 }
 
 function mistakenNames(options: unknown): readonly string[] {
@@ -137,7 +167,8 @@ function conflicts<S, M>(options: PropertyOptions<S, M>): readonly string[] {
   if (options.program !== undefined && (options.sealed === true || options.namesakes === true)) {
     problems.push('sealed and namesakes cannot be combined with program, which chooses its own keys and name')
   }
-  if (call !== undefined && calls.length === 0 && replay === undefined) problems.push('call needs calls, the payloads to call it with')
+  if (call !== undefined && calls.length === 0 && replay === undefined)
+    problems.push('call needs calls, the payloads to call it with')
   if (call === undefined && calls.length > 0) problems.push('calls needs call, the function that performs them')
   return problems
 }

@@ -33,7 +33,11 @@ export function causeOf<S, M>({ outcome, conditions }: FailedRun<S, M>): unknown
   return outcome.checker === undefined ? undefined : conditions.thrown.get(outcome.checker)
 }
 
-export async function runScenario<S, M>(property: Property<S, M>, scenario: Scenario, onTrace?: (line: string) => void): Promise<Run<S, M>> {
+export async function runScenario<S, M>(
+  property: Property<S, M>,
+  scenario: Scenario,
+  onTrace?: (line: string) => void,
+): Promise<Run<S, M>> {
   const shared: PlayOptions<S, M> = Object.fromEntries(Object.entries(property).filter(([name]) => name in PLAY_FIELDS))
   const conditions = new Conditions(property)
   const calls = { made: 0, succeeded: 0 }
@@ -59,7 +63,11 @@ function counting<S>(call: Call<S>, counts: CallCounts): Call<S> {
   return (...parameters) => {
     counts.made++
     const result = call(...parameters)
-    if (types.isPromise(result)) result.then(() => counts.succeeded++, () => undefined)
+    if (types.isPromise(result))
+      result.then(
+        () => counts.succeeded++,
+        () => undefined,
+      )
     else counts.succeeded++
     return result
   }

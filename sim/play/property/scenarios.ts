@@ -10,11 +10,18 @@ import { programScenario } from '../programs.ts'
 import { DEFAULTS, type Property } from './options.ts'
 
 /** `programSettings` are those that programs chose in an earlier run: they cannot be known before one has run. */
-export function generateScenario<S, M>(property: Property<S, M>, seed: number, programSettings: readonly Settings[]): Scenario {
+export function generateScenario<S, M>(
+  property: Property<S, M>,
+  seed: number,
+  programSettings: readonly Settings[],
+): Scenario {
   const dice = new Dice(seed, 'property')
   const members = dice.whole(property.membersAtLeast, property.membersAtMost)
   const profile = dice.one(property.profiles)
-  const settings = programSettings.length > 0 ? programSettings : firstHosts({ members }).map((host) => settingsOf(property, profile, host))
+  const settings =
+    programSettings.length > 0
+      ? programSettings
+      : firstHosts({ members }).map((host) => settingsOf(property, profile, host))
   const isEncrypted = requiredEncryption(property) ?? seed % DEFAULTS.encryptEvery === 0
   const scenario = parseScenario({
     ...targetedScenario(seed, { ...property, members, settings }),
@@ -25,7 +32,9 @@ export function generateScenario<S, M>(property: Property<S, M>, seed: number, p
 }
 
 export function memberSettings<S, M>(sim: Simulation<S, M>): readonly Settings[] {
-  return sim.hosts.flatMap((host) => sim.memberOf(host) ?? []).map(({ options }) => resolveSettings(normalizeOptions(options)))
+  return sim.hosts
+    .flatMap((host) => sim.memberOf(host) ?? [])
+    .map(({ options }) => resolveSettings(normalizeOptions(options)))
 }
 
 /** Falls back to the profile if `options` throws or is not valid, which the run then reports. */

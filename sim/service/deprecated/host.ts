@@ -13,15 +13,20 @@ const MAX_DELAY_MS = 2_147_483_647
  * async factory may wait for other members or never return, so `startMember` is called at the factory's next await.
  */
 export function deprecatedHostCalls(
-  host: NodeHost, name: string, mailboxes: Mailboxes, startMember: () => void,
+  host: NodeHost,
+  name: string,
+  mailboxes: Mailboxes,
+  startMember: () => void,
 ): DeprecatedHostCalls {
   const mailbox = mailboxes.add(host, name)
   const timers = timersOf(host)
   let started: Promise<void> | undefined
-  const tracked = <Args extends unknown[], Result>(call: (...args: Args) => Result) => (...args: Args): Result => {
-    started ??= Promise.resolve().then(() => host.run(startMember))
-    return call(...args)
-  }
+  const tracked =
+    <Args extends unknown[], Result>(call: (...args: Args) => Result) =>
+    (...args: Args): Result => {
+      started ??= Promise.resolve().then(() => host.run(startMember))
+      return call(...args)
+    }
   return {
     now: tracked(() => host.process.now()),
     wallClock: tracked(() => host.process.wallClock()),

@@ -37,7 +37,8 @@ export function advise({ members, silentSeeds }: Survey, { fingerprints, ignored
   })
   for (const seed of silentSeeds) {
     // Even if it is listed as alive, it may just have restarted with other keys.
-    const isIgnored = ignored.includes(seed) || members.some(({ name, address }) => address === seed && ignored.includes(name))
+    const isIgnored =
+      ignored.includes(seed) || members.some(({ name, address }) => address === seed && ignored.includes(name))
     if (!isIgnored) blockers.push({ reason: 'silent', name: seed })
   }
   if (counted.length < leastMembers) blockers.push({ reason: 'too-few' })
@@ -46,7 +47,10 @@ export function advise({ members, silentSeeds }: Survey, { fingerprints, ignored
   return { ready, blockers, safeSteps: ready ? stepsFrom(fingerprints.length, strictest) : [], incompatible }
 }
 
-function doubtAbout({ state, legacy, fingerprints }: MemberKeys, expected: readonly string[]): Blocker['reason'] | undefined {
+function doubtAbout(
+  { state, legacy, fingerprints }: MemberKeys,
+  expected: readonly string[],
+): Blocker['reason'] | undefined {
   if (state !== 'alive') return state
   if (legacy) return 'legacy'
   const matches = fingerprints?.[0] === expected[0] && fingerprints?.toSorted().join() === expected.toSorted().join()

@@ -10,13 +10,21 @@ import { seedOf } from '../targets.ts'
 const MOST_SEEDS = 3
 
 /** Tries each key in turn, since the members may not hold the first one yet. */
-export async function discoveredSeeds(discover: DiscoverScope, shared: Shared, joinTimeoutMs: number): Promise<readonly Seed[]> {
+export async function discoveredSeeds(
+  discover: DiscoverScope,
+  shared: Shared,
+  joinTimeoutMs: number,
+): Promise<readonly Seed[]> {
   const all = keyList(shared.keys ?? []) as readonly KeyInput[]
   for (let first = 0; first < Math.max(1, all.length); first++) {
     const keys = [...all.slice(first), ...all.slice(0, first)]
     await using observer = new Cluster({ ...shared, keys, discover, observe: true })
     await observer.start({ joinTimeoutMs })
-    if (observer.size > 0) return observer.members().slice(0, MOST_SEEDS).map(({ address }) => seedOf(address))
+    if (observer.size > 0)
+      return observer
+        .members()
+        .slice(0, MOST_SEEDS)
+        .map(({ address }) => seedOf(address))
   }
   return []
 }

@@ -59,10 +59,13 @@ export class ListRequest {
   async run(): Promise<ListResult> {
     const result = new Promise<ListResult>((resolve) => (this.#settle = resolve))
     try {
-      this.#transport = await this.#surroundings.bind({ host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false }, {
-        datagram: (_, bytes) => this.#onDatagram(bytes),
-        trouble: () => this.#settle('silent'),
-      })
+      this.#transport = await this.#surroundings.bind(
+        { host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false },
+        {
+          datagram: (_, bytes) => this.#onDatagram(bytes),
+          trouble: () => this.#settle('silent'),
+        },
+      )
     } catch {
       return 'silent' // this machine lacks that address family
     }

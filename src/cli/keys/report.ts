@@ -14,21 +14,37 @@ const BLOCKERS: Readonly<Record<Blocker['reason'], string>> = {
   'too-few': 'too few members (see --members and --ignore)',
 }
 
-export function reportLines({ members }: Survey, advice: Advice, { fingerprints, ignored }: Expectation, width: number): readonly string[] {
+export function reportLines(
+  { members }: Survey,
+  advice: Advice,
+  { fingerprints, ignored }: Expectation,
+  width: number,
+): readonly string[] {
   const header = ['name', 'address', 'state', 'sealing', 'keys (active first)']
-  const rows = members.map((member) => [escaped(member.name), member.address, member.state, member.sealing ?? '?', keysText(member.fingerprints)])
+  const rows = members.map((member) => [
+    escaped(member.name),
+    member.address,
+    member.state,
+    member.sealing ?? '?',
+    keysText(member.fingerprints),
+  ])
   const summary = [
     `Key file: ${keysText(fingerprints)}`,
     ...(ignored.length === 0 ? [] : [`Ignored: ${namesText(ignored)}`]),
     ...(advice.ready ? readyLines(advice, fingerprints) : blockedLines(advice)),
   ]
-  return [...columns([header, ...rows], header.length).map((row) => row.trimEnd()), '', ...summary.flatMap((line) => wrapped(line, width, 2))]
+  return [
+    ...columns([header, ...rows], header.length).map((row) => row.trimEnd()),
+    '',
+    ...summary.flatMap((line) => wrapped(line, width, 2)),
+  ]
 }
 
 function readyLines({ safeSteps }: Advice, [active, ...others]: readonly string[]): readonly string[] {
   const spare = others.join(' or ')
   const steps: Readonly<Record<Step, string>> = {
-    add: active === undefined ? 'add a key, with sealing "accept"' : `to start a rotation, add a new key after ${active}`,
+    add:
+      active === undefined ? 'add a key, with sealing "accept"' : `to start a rotation, add a new key after ${active}`,
     use: `if ${spare} is the new key, move it to the first line`,
     remove: `if ${spare} is the old key, remove it`,
     send: 'set sealing to "send"',
@@ -44,7 +60,8 @@ function blockedLines({ blockers, incompatible }: Advice): readonly string[] {
     const names = group.flatMap(({ name }) => name ?? [])
     if (group.length > 0) lines.push(names.length === 0 ? `  ${text}` : `  ${namesText(names)}: ${text}`)
   }
-  if (incompatible.length > 0) lines.push(`The key file skips a step: a member that loads it loses contact with ${namesText(incompatible)}.`)
+  if (incompatible.length > 0)
+    lines.push(`The key file skips a step: a member that loads it loses contact with ${namesText(incompatible)}.`)
   return lines
 }
 

@@ -41,13 +41,22 @@ export async function survey(seeds: readonly Seed[], options: ListOptions): Prom
   }
 }
 
-async function askSeed(seed: Seed, options: ListOptions): Promise<{ readonly claims: readonly Claim[]; readonly silent: readonly string[] }> {
+async function askSeed(
+  seed: Seed,
+  options: ListOptions,
+): Promise<{ readonly claims: readonly Claim[]; readonly silent: readonly string[] }> {
   const addresses = await addressesOf(seed)
   if (typeof addresses === 'string') return { claims: [], silent: [seed.text] }
-  const replies = await Promise.all(addresses.map(async (address) => ({ address, list: await new ListRequest(address, options).run() })))
+  const replies = await Promise.all(
+    addresses.map(async (address) => ({ address, list: await new ListRequest(address, options).run() })),
+  )
   // A dual-stack name also has addresses in a family that the cluster does not use.
-  const families = new Set(replies.filter(({ list }) => typeof list !== 'string').map(({ address }) => familyOf(address.host)))
-  const silent = replies.filter(({ address, list }) => list === 'silent' && (families.size === 0 || families.has(familyOf(address.host))))
+  const families = new Set(
+    replies.filter(({ list }) => typeof list !== 'string').map(({ address }) => familyOf(address.host)),
+  )
+  const silent = replies.filter(
+    ({ address, list }) => list === 'silent' && (families.size === 0 || families.has(familyOf(address.host))),
+  )
   return {
     claims: replies.flatMap(({ list }) => (typeof list === 'string' ? [] : list)),
     silent: silent.map(({ address }) => addressText(address)),

@@ -7,10 +7,12 @@ type List<M> = readonly Member<M>[]
 
 /** Ignores suspicion and `busy`, which come and go without moving any key. */
 export function isUnchanged<M>(member: Member<M>, previous: Member<M> | undefined): boolean {
-  return member.name === previous?.name
-    && member.instance === previous.instance
-    && member.address === previous.address
-    && isDeepStrictEqual(member.metadata, previous.metadata)
+  return (
+    member.name === previous?.name &&
+    member.instance === previous.instance &&
+    member.address === previous.address &&
+    isDeepStrictEqual(member.metadata, previous.metadata)
+  )
 }
 
 /** Undefined if the reader, who last got `previous`, would learn nothing. */

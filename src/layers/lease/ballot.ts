@@ -58,7 +58,9 @@ export class Ballot {
   get obstacles(): Obstacles | undefined {
     const working = this.#votersWith('granted', 'taken', 'stale', 'starting')
     if (working.length >= majorityOf(this.#settings)) return undefined
-    return [...this.#seats].filter(([name]) => !working.includes(name)).map(([name, { status }]) => [name, status as Obstacle])
+    return [...this.#seats]
+      .filter(([name]) => !working.includes(name))
+      .map(([name, { status }]) => [name, status as Obstacle])
   }
 
   transmit(request: RequestVote, now: number): void {

@@ -57,7 +57,11 @@ export class Candidate {
   }
 
   get dueAt(): number {
-    return Math.min(this.#ballot?.dueAt ?? this.#nextBallotAt, this.#term?.expiry ?? Infinity, this.#release?.sendAt ?? Infinity)
+    return Math.min(
+      this.#ballot?.dueAt ?? this.#nextBallotAt,
+      this.#term?.expiry ?? Infinity,
+      this.#release?.sendAt ?? Infinity,
+    )
   }
 
   campaign(shared: SharedTerm, now: number): void {
@@ -80,7 +84,8 @@ export class Candidate {
     this.#transmitRelease(now)
     if (this.#ballot !== undefined && now >= this.#ballot.deadline) this.#onFailed(this.#ballot, now)
     if (this.#ballot !== undefined) this.#ballot.transmit(this.#context.request, now)
-    else if (now >= this.#nextBallotAt) this.#open(this.#term === undefined ? 'poll' : 'renew', this.#term?.token ?? 0, now)
+    else if (now >= this.#nextBallotAt)
+      this.#open(this.#term === undefined ? 'poll' : 'renew', this.#term?.token ?? 0, now)
   }
 
   onReply(voter: string, reply: LeaseReply, now: number): void {
@@ -114,7 +119,11 @@ export class Candidate {
 
   /** The term counts from the first request, since no vote can be older than that. */
   #hold({ proposal: { action, token }, openedAt, openedAtWall }: Ballot, now: number): void {
-    const { settings: { leaseMs }, toServiceTime, emit } = this.#context
+    const {
+      settings: { leaseMs },
+      toServiceTime,
+      emit,
+    } = this.#context
     const termMs = TERM_SHARE * leaseMs
     const term: Term = { token, expiry: openedAt + termMs, wallExpiry: openedAtWall + termMs }
     if (this.#hasExpired(term, now)) return this.#stepDown(now)

@@ -37,7 +37,10 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
       throw new RollcallError('ROLLCALL_STATE', 'the cluster is leaving or closed: it can no longer hold a lease')
     }
     const entry = this.#entries.get(name) ?? this.#open(settings, options.store)
-    if (entry.settings.fingerprint !== settings.fingerprint || (options.store !== undefined && entry.store === undefined)) {
+    if (
+      entry.settings.fingerprint !== settings.fingerprint ||
+      (options.store !== undefined && entry.store === undefined)
+    ) {
       const remedy = 'changing voters or leaseMs, or adding a store, takes a new Cluster'
       throw new RollcallError('ROLLCALL_OPTIONS', `the lease ${printed(name)} already has other options; ${remedy}`)
     }
@@ -78,9 +81,13 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
           return event.token
         })
       case 'mismatch':
-        return warnings.warn({ kind: 'lease-mismatch', about: event.lease }, () => mismatch(entry.settings, event.member))
+        return warnings.warn({ kind: 'lease-mismatch', about: event.lease }, () =>
+          mismatch(entry.settings, event.member),
+        )
       case 'no-majority':
-        return warnings.warn({ kind: 'lease-majority', about: event.lease }, () => noMajority(entry.settings, event.obstacles))
+        return warnings.warn({ kind: 'lease-majority', about: event.lease }, () =>
+          noMajority(entry.settings, event.obstacles),
+        )
     }
   }
 
@@ -92,7 +99,10 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
 
   #open(settings: LeaseSettings, store: LeaseStore | undefined): Entry {
     if (this.#entries.size >= LEASES_LIMIT) {
-      throw new RollcallError('ROLLCALL_LIMIT', `a member can take part in ${LEASES_LIMIT} leases; let one cover several jobs`)
+      throw new RollcallError(
+        'ROLLCALL_LIMIT',
+        `a member can take part in ${LEASES_LIMIT} leases; let one cover several jobs`,
+      )
     }
     const entry: Entry = { settings, store }
     this.#entries.set(settings.name, entry)
@@ -107,11 +117,14 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     const handle = new LeaseHandle(lease, {
       surroundings: this.#context.surroundings,
       expire: (token) => this.#post({ type: 'expire', lease, token }),
-      release: () => this.#context.keepAlive(new Promise((resolve) => {
-        if (this.#early !== undefined) resolve()
-        else this.#releases.set(candidacy, resolve)
-        this.#post({ type: 'release', lease, candidacy })
-      })),
+      release: () =>
+        this.#context.keepAlive(
+          new Promise((resolve) => {
+            if (this.#early !== undefined) resolve()
+            else this.#releases.set(candidacy, resolve)
+            this.#post({ type: 'release', lease, candidacy })
+          }),
+        ),
     })
     entry.handle = handle
     this.#post({ type: 'campaign', lease, candidacy, memory: handle.memory })
@@ -128,7 +141,8 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     const { surroundings, warnings } = this.#context
     surroundings.handedOver()
     const token = await call().catch((cause: unknown) => {
-      if (this.#state !== 'ended') warnings.warn({ kind: 'lease-store', about: lease }, () => storeFailed(lease, type, cause))
+      if (this.#state !== 'ended')
+        warnings.warn({ kind: 'lease-store', about: lease }, () => storeFailed(lease, type, cause))
       return undefined
     })
     this.#post({ type: 'stored', lease, token })

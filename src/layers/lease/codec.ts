@@ -5,7 +5,16 @@ import { type Fields, idBytes, idOf, isSafeUint, isUint32 } from '../../wire/fie
 import { isName } from '../../wire/text.ts'
 
 export const ACTIONS = ['poll', 'acquire', 'renew', 'release'] as const
-export const VERDICTS = ['granted', 'taken', 'stale', 'starting', 'storing', 'store-failed', 'mismatch', 'unknown'] as const
+export const VERDICTS = [
+  'granted',
+  'taken',
+  'stale',
+  'starting',
+  'storing',
+  'store-failed',
+  'mismatch',
+  'unknown',
+] as const
 
 export type LeaseAction = (typeof ACTIONS)[number]
 export type LeaseVerdict = (typeof VERDICTS)[number]
@@ -48,21 +57,32 @@ export const LEASE_BODIES: Bodies<LeaseMessage['kind']> = {
   'lease-request': {
     number: 19,
     width: (sender, message) => addressWidth(sender, message) + BALLOT_WIDTH + ID_WIDTH,
-    fields: (sender, { round, action, token, fingerprint, ...address }) =>
-      [...addressFields(sender, address), round, ACTIONS.indexOf(action), token, idBytes(fingerprint)],
+    fields: (sender, { round, action, token, fingerprint, ...address }) => [
+      ...addressFields(sender, address),
+      round,
+      ACTIONS.indexOf(action),
+      token,
+      idBytes(fingerprint),
+    ],
     read: ([, instance, lease, round, index, token, hash]) => {
       const address = readAddress(instance, lease)
       const action = isUint32(index) ? ACTIONS[index] : undefined
       const fingerprint = idOf(hash)
-      if (action === undefined || fingerprint === undefined || !isSafeUint(round) || !isSafeUint(token)) return undefined
+      if (action === undefined || fingerprint === undefined || !isSafeUint(round) || !isSafeUint(token))
+        return undefined
       return address && { kind: 'lease-request', ...address, round, action, token, fingerprint }
     },
   },
   'lease-reply': {
     number: 20,
     width: (sender, message) => addressWidth(sender, message) + BALLOT_WIDTH + UINT32_WIDTH,
-    fields: (sender, { round, verdict, token, waitMs, ...address }) =>
-      [...addressFields(sender, address), round, VERDICTS.indexOf(verdict), token, waitMs],
+    fields: (sender, { round, verdict, token, waitMs, ...address }) => [
+      ...addressFields(sender, address),
+      round,
+      VERDICTS.indexOf(verdict),
+      token,
+      waitMs,
+    ],
     read: ([, instance, lease, round, index, token, waitMs]) => {
       const address = readAddress(instance, lease)
       const verdict = isUint32(index) ? VERDICTS[index] : undefined

@@ -6,7 +6,12 @@ export type LeaseCommand =
   /** A reading of the service's monotonic clock. */
   | { readonly type: 'clock'; readonly now: number }
   | { readonly type: 'open'; readonly settings: LeaseSettings; readonly hasStore: boolean }
-  | { readonly type: 'campaign'; readonly lease: string; readonly candidacy: number; readonly memory: SharedArrayBuffer }
+  | {
+      readonly type: 'campaign'
+      readonly lease: string
+      readonly candidacy: number
+      readonly memory: SharedArrayBuffer
+    }
   | { readonly type: 'release'; readonly lease: string; readonly candidacy: number }
   /** The service has seen that term expire, so it must not be renewed. */
   | { readonly type: 'expire'; readonly lease: string; readonly token: number }
@@ -14,7 +19,11 @@ export type LeaseCommand =
   | { readonly type: 'stored'; readonly lease: string; readonly token: number | undefined }
 
 /** Why a voter cannot be counted on. */
-export type Obstacle = Exclude<LeaseVerdict, 'granted' | 'taken' | 'stale' | 'starting'> | 'silent' | 'absent' | 'outdated'
+export type Obstacle =
+  | Exclude<LeaseVerdict, 'granted' | 'taken' | 'stale' | 'starting'>
+  | 'silent'
+  | 'absent'
+  | 'outdated'
 
 export type Obstacles = readonly (readonly [voter: string, obstacle: Obstacle])[]
 

@@ -75,7 +75,9 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
       ? new Voter({ settings, wallClock, emit, send: (to, message) => this.#send(to, message) }, hasStore, now)
       : undefined
     const candidate = new Candidate({
-      settings, wallClock, emit,
+      settings,
+      wallClock,
+      emit,
       random: randomness('messages'),
       toServiceTime: (at) => at + this.#clockOffset,
       request: (to, proposal) => this.#request(to, settings, proposal),
@@ -152,7 +154,8 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
 
   /** Ends each input. The deadline is cached because the engine asks for it after every datagram of any kind. */
   #flush(now: Instant): void {
-    while (this.#loopback.length > 0) this.#dispatch(this.#loopback.shift() as LeaseMessage, this.#context.memberRules.self, now)
+    while (this.#loopback.length > 0)
+      this.#dispatch(this.#loopback.shift() as LeaseMessage, this.#context.memberRules.self, now)
     this.#dueAt = Infinity
     for (const { candidate } of this.#leases.values()) this.#dueAt = Math.min(this.#dueAt, candidate.dueAt)
   }

@@ -24,7 +24,8 @@ const checkOptions = objectOf({
   voters: required((value, path, problems) => {
     arrayOf(checkName, 'member names', 1)(value, path, problems)
     if (!Array.isArray(value)) return
-    if (value.length > VOTERS_LIMIT) problems.push(`${path} must have at most ${VOTERS_LIMIT} names; got ${value.length}`)
+    if (value.length > VOTERS_LIMIT)
+      problems.push(`${path} must have at most ${VOTERS_LIMIT} names; got ${value.length}`)
     if (new Set(value).size < value.length) problems.push(`${path} must not repeat a name`)
   }),
   leaseMs: optional(number({ whole: true, atLeast: 100, atMost: 3_600_000 })),
@@ -47,7 +48,8 @@ export function resolveSettings(name: string, given: LeaseOptions): LeaseSetting
   const problems: string[] = []
   checkName(name, 'name', problems)
   checkOptions(options, 'options', problems)
-  if (problems.length > 0) throw new RollcallError('ROLLCALL_OPTIONS', problemList('the arguments of lease() have', problems))
+  if (problems.length > 0)
+    throw new RollcallError('ROLLCALL_OPTIONS', problemList('the arguments of lease() have', problems))
   const { leaseMs = DEFAULT_LEASE_MS } = options
   const voters = options.voters.toSorted()
   const text = [leaseMs, ...voters].join('\n')

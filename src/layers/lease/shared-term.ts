@@ -25,7 +25,9 @@ export class SharedTerm {
     this.#store(TOKEN, 0)
   }
 
-  read(clock: Pick<Surroundings, 'now' | 'wallClock'>): { readonly token: number; readonly remainingMs: number } | undefined {
+  read(
+    clock: Pick<Surroundings, 'now' | 'wallClock'>,
+  ): { readonly token: number; readonly remainingMs: number } | undefined {
     const token = this.#load(TOKEN)
     if (token === 0) return undefined
     const remainingMs = Math.min(this.#load(EXPIRY) - clock.now(), this.#load(WALL_EXPIRY) - clock.wallClock())

@@ -97,7 +97,8 @@ export class Voter {
     const { send, settings } = this.#context
     vote.expiry = now
     vote.isReturned = true
-    for (const [name, targetInstance] of this.#waiters) send(name, { kind: 'lease-vacancy', targetInstance, lease: settings.name })
+    for (const [name, targetInstance] of this.#waiters)
+      send(name, { kind: 'lease-vacancy', targetInstance, lease: settings.name })
     this.#waiters.clear()
   }
 }

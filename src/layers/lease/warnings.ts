@@ -19,7 +19,10 @@ export function leaseError(name: string, text: string, options?: ErrorOptions): 
 export function noMajority(settings: LeaseSettings, obstacles: Obstacles): RollcallError {
   const reasons = obstacles.map(([voter, obstacle]) => `${JSON.stringify(voter)} ${OBSTACLES[obstacle]}`).join(', ')
   const needed = `${majorityOf(settings)} of ${settings.voters.length} voters`
-  return leaseError(settings.name, `has no majority: ${reasons}; this member cannot hold it until ${needed} are available`)
+  return leaseError(
+    settings.name,
+    `has no majority: ${reasons}; this member cannot hold it until ${needed} are available`,
+  )
 }
 
 export function mismatch({ name, voters, leaseMs }: LeaseSettings, member: string): RollcallError {
@@ -28,5 +31,7 @@ export function mismatch({ name, voters, leaseMs }: LeaseSettings, member: strin
 }
 
 export function storeFailed(name: string, method: string, cause: unknown): RollcallError {
-  return leaseError(name, `gets no new vote from this member until store.${method}() succeeds: ${messageOf(cause)}`, { cause })
+  return leaseError(name, `gets no new vote from this member until store.${method}() succeeds: ${messageOf(cause)}`, {
+    cause,
+  })
 }

@@ -84,7 +84,8 @@ export class Broadcasts implements Task {
 
   constructor(context: BroadcastParts, losses: Losses, now: Instant) {
     const parts = {
-      ...context, losses,
+      ...context,
+      losses,
       kept: new KeptBroadcasts((count) => losses.add('evicted', count)),
       ring: new GossipRing(context.members, context.randomness('messages')),
       comparing: new TokenBucket(COMPARED_PER_SECOND, COMPARED_PER_SECOND, now),
@@ -96,7 +97,10 @@ export class Broadcasts implements Task {
     this.#handover = new Handover(parts, this.#forwarder)
     this.#repairs = new Repairs(parts, this.#authors, now)
     this.#digests = new Digests({ ...parts, authors: this.#authors, overload: this.#overload }, now)
-    this.own = new OwnBroadcasts({ ...parts, authors: this.#authors, forwarder: this.#forwarder, handover: this.#handover }, now)
+    this.own = new OwnBroadcasts(
+      { ...parts, authors: this.#authors, forwarder: this.#forwarder, handover: this.#handover },
+      now,
+    )
     this.#tasks = [this.own, this.#forwarder, this.#handover, this.#overload, this.#digests]
     this.#unknown = new TokenBucket(UNKNOWN_PER_SECOND, UNKNOWN_AT_ONCE, now)
     this.#since = now
@@ -110,7 +114,12 @@ export class Broadcasts implements Task {
 
   get stats(): BroadcastStats {
     const { kept, losses } = this.#parts
-    return { queued: this.own.queued, undelivered: this.#authors.heldCount, retainedBytes: kept.bytes, ...losses.counts }
+    return {
+      queued: this.own.queued,
+      undelivered: this.#authors.heldCount,
+      retainedBytes: kept.bytes,
+      ...losses.counts,
+    }
   }
 
   /** The event `sent` follows a broadcast, once it has gone to its first recipients. */
@@ -189,18 +198,25 @@ export class Broadcasts implements Task {
     // Also if nothing is lacking: to find that out means to look at all that is kept.
     if (pull?.credit === 0 || !comparing.take(now)) return
     this.#isActive = true
-    const lives = message.lives.map((life) => ({ ...life, ranges: life.ranges.slice(0, 2 * (pull ? RANGES_PULLED : RANGES_LISTED)) }))
+    const lives = message.lives.map((life) => ({
+      ...life,
+      ranges: life.ranges.slice(0, 2 * (pull ? RANGES_PULLED : RANGES_LISTED)),
+    }))
     this.#repairs.respond({ ...message, lives }, asker, now)
     if (home === undefined) return
     const { instance: own } = memberRules.self
-    for (const life of message.lives) if (peer !== undefined && memberRules.isOwn(life.instance)) this.#handover.confirm(life)
+    for (const life of message.lives)
+      if (peer !== undefined && memberRules.isOwn(life.instance)) this.#handover.confirm(life)
     // It may have been told a part: who speaks in its name can leave gaps.
-    if (this.own.skipPast(message.lives.find((life) => life.instance === own)?.ranges ?? [], now)) this.#tellHeard(own, [1, this.own.lastNumber], home, now)
+    if (this.own.skipPast(message.lives.find((life) => life.instance === own)?.ranges ?? [], now))
+      this.#tellHeard(own, [1, this.own.lastNumber], home, now)
     const last = lives.find((life) => life.instance === instance)?.ranges.at(-1)
     // All of them only if it asks for that: numbers far ahead are never reached, and it would be told for ever.
     const asksForAll = message.behind === message.through
-    if (last !== undefined && (asksForAll || speakers.get(instance)?.heard.has(last + 1) === true)) this.#tellMadeUp(instance, home, last, now)
-    const isLacking = (life: Heard): boolean => life.instance !== own && speakers.get(life.instance)?.heard.hasAll(life.ranges) !== true
+    if (last !== undefined && (asksForAll || speakers.get(instance)?.heard.has(last + 1) === true))
+      this.#tellMadeUp(instance, home, last, now)
+    const isLacking = (life: Heard): boolean =>
+      life.instance !== own && speakers.get(life.instance)?.heard.hasAll(life.ranges) !== true
     if (message.opens && lives.some(isLacking)) this.#digests.onBehind(home, now)
   }
 
@@ -223,8 +239,12 @@ export class Broadcasts implements Task {
     this.#authors.expire(now)
     if (!this.#isActive) return
     let missed = 0
-    for (const { said: { instance, number }, bornAt } of kept.dropOutdated(now)) {
-      if (bornAt >= this.#since && !memberRules.isOwn(instance)) missed += speakers.get(instance)?.heard.expire(number) ?? 0
+    for (const {
+      said: { instance, number },
+      bornAt,
+    } of kept.dropOutdated(now)) {
+      if (bornAt >= this.#since && !memberRules.isOwn(instance))
+        missed += speakers.get(instance)?.heard.expire(number) ?? 0
     }
     losses.add('expired', missed)
     losses.add('unconfirmed', this.#handover.abandon(now - KEPT_MS))
@@ -239,7 +259,14 @@ export class Broadcasts implements Task {
   /** Says to one member, and of one life alone, what was heard. */
   #tellHeard(instance: Instance, ranges: readonly number[], to: Address, now: Instant): void {
     if (!this.#parts.comparing.take(now)) return
-    this.#parts.writer.bare(to, { kind: 'heard', forMs: 0, behind: instance, through: instance, lives: [{ instance, ranges }], opens: false })
+    this.#parts.writer.bare(to, {
+      kind: 'heard',
+      forMs: 0,
+      behind: instance,
+      through: instance,
+      lives: [{ instance, ranges }],
+      opens: false,
+    })
   }
 
   #hear(item: Broadcast, now: Instant): Kept {

@@ -109,10 +109,15 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
 
   async ask(name: string, bytes: Uint8Array, { timeoutMs = ASK_TIMEOUT_MS, signal }: AskOptions): Promise<D> {
     const { surroundings, unref, view, post } = this.#parts
-    const late = (): RollcallError => new RollcallError('ROLLCALL_TIMEOUT', `${JSON.stringify(name)} has not answered within ${timeoutMs} ms: it may be slow, or its service does not call reply() when it gets this "message"`)
+    const late = (): RollcallError =>
+      new RollcallError(
+        'ROLLCALL_TIMEOUT',
+        `${JSON.stringify(name)} has not answered within ${timeoutMs} ms: it may be slow, or its service does not call reply() when it gets this "message"`,
+      )
     this.#checkSize(name, bytes)
     const answer = new Pending<D>(surroundings, { signal, unref })
-    if (view.peer(name) === undefined) answer.reject(noMember(name, 'there is no other member of that name on the list'))
+    if (view.peer(name) === undefined)
+      answer.reject(noMember(name, 'there is no other member of that name on the list'))
     if (answer.isSettled) return answer.promise
     const id = this.#nextId++
     this.#asked.set(id, { name, answer })
@@ -150,8 +155,14 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
       case 'oversize-reply':
         return this.#warnOfReply(event.name, oversizeError(event.name, event.bytes))
       case 'flood':
-        return this.#parts.warnings.warn({ kind: 'flood' }, () =>
-          new RollcallError('ROLLCALL_LIMIT', `${JSON.stringify(event.name)} says more than ${TAKEN_PER_SECOND} things a second: the rest is not taken`))
+        return this.#parts.warnings.warn(
+          { kind: 'flood' },
+          () =>
+            new RollcallError(
+              'ROLLCALL_LIMIT',
+              `${JSON.stringify(event.name)} says more than ${TAKEN_PER_SECOND} things a second: the rest is not taken`,
+            ),
+        )
       default:
         event satisfies never
     }
@@ -169,7 +180,8 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
     if (type === 'join') this.#departed.delete(claim.instance)
     if (shown?.type === 'leave') this.#onLeave(shown.member, shown.reason)
     if (shown?.type === 'update' && shown.previous.instance !== shown.member.instance) this.#remember(shown.previous)
-    if (shown?.type === 'join') for (const event of this.#early.all(({ from }) => from.instance === claim.instance)) this.#onMessage(event)
+    if (shown?.type === 'join')
+      for (const event of this.#early.all(({ from }) => from.instance === claim.instance)) this.#onMessage(event)
     this.#gossip.onPeer(change, shown)
   }
 
@@ -212,7 +224,13 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
       if (!mayReply) return
       mayReply = false
       const { name } = from
-      const message: Outbound = { type: 'reply', name, request: { asker, number, toAll }, streamed, data: this.#answerOf(data, from) }
+      const message: Outbound = {
+        type: 'reply',
+        name,
+        request: { asker, number, toAll },
+        streamed,
+        data: this.#answerOf(data, from),
+      }
       if (!this.#queue.add(message)) this.losses.onReplyOverflow(name)
     }
     this.#parts.tell(Object.freeze({ from, data: read.data, how, reply }), event.data.length)
@@ -223,7 +241,13 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
     const member = this.#memberOf(from)
     if (member === undefined || asked === undefined) return
     const refused = (problem: string, options?: { readonly cause: unknown }): void =>
-      asked.answer.reject(new RollcallError('ROLLCALL_MESSAGE', `the answer of ${JSON.stringify(from.name)} cannot be ${problem}`, options))
+      asked.answer.reject(
+        new RollcallError(
+          'ROLLCALL_MESSAGE',
+          `the answer of ${JSON.stringify(from.name)} cannot be ${problem}`,
+          options,
+        ),
+      )
     const read = data.length === 0 ? undefined : this.#read(data, member, 'an answer')
     if (read === undefined) refused('sent, as the warnings there say')
     else if ('cause' in read) refused(`read (${messageOf(read.cause)})`, read)
@@ -236,7 +260,8 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
     this.#sendTokens.delete(member.name)
     this.#queue.withdrawAll(member.name)
     for (const { name, answer } of [...this.#asked.values()]) {
-      if (name === member.name) answer.reject(noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without an answer`))
+      if (name === member.name)
+        answer.reject(noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without an answer`))
     }
   }
 
@@ -270,21 +295,41 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
   }
 
   #warnOfReply(name: string, cause: unknown): void {
-    this.#parts.warnings.warn({ kind: 'message', about: 'answer' }, () =>
-      new RollcallError('ROLLCALL_MESSAGE', `what this service answers ${JSON.stringify(name)} cannot be sent: ${messageOf(cause)}`, { cause }))
+    this.#parts.warnings.warn(
+      { kind: 'message', about: 'answer' },
+      () =>
+        new RollcallError(
+          'ROLLCALL_MESSAGE',
+          `what this service answers ${JSON.stringify(name)} cannot be sent: ${messageOf(cause)}`,
+          { cause },
+        ),
+    )
   }
 
   /** As the user's type. If it cannot be read, that is counted and warned about. */
-  #read(bytes: Uint8Array, { name, address }: Member<M>, what: string): { readonly data: D } | { readonly cause: unknown } {
+  #read(
+    bytes: Uint8Array,
+    { name, address }: Member<M>,
+    what: string,
+  ): { readonly data: D } | { readonly cause: unknown } {
     const { readMessage, refused, warnings } = this.#parts
     try {
       const decoded = decodeMessagePayload(bytes)
       if (!decoded.ok) throw new RollcallError('ROLLCALL_MESSAGE', 'the bytes are no valid data')
-      return { data: readMessage === undefined ? (decoded.value as D) : atOnce(readMessage(decoded.value), 'readMessage') }
+      return {
+        data: readMessage === undefined ? (decoded.value as D) : atOnce(readMessage(decoded.value), 'readMessage'),
+      }
     } catch (cause) {
       refused.messages++
-      warnings.warn({ kind: 'message', about: name }, () =>
-        new RollcallError('ROLLCALL_MESSAGE', `${what} of ${JSON.stringify(name)} at ${address} cannot be read (${messageOf(cause)}), and is ignored`, { cause }))
+      warnings.warn(
+        { kind: 'message', about: name },
+        () =>
+          new RollcallError(
+            'ROLLCALL_MESSAGE',
+            `${what} of ${JSON.stringify(name)} at ${address} cannot be read (${messageOf(cause)}), and is ignored`,
+            { cause },
+          ),
+      )
       return { cause }
     }
   }

@@ -2,7 +2,16 @@
 import { isBytes } from '../../input/realm.ts'
 import type { Claim, Instance, Life } from '../../protocol/types.ts'
 import {
-  ARRAY_WIDTH, type Bodies, BYTE_WIDTH, bytesWidth, ID_WIDTH, LONG_ARRAY_WIDTH, type MessageOf, textWidth, UINT32_WIDTH, ZEROS,
+  ARRAY_WIDTH,
+  type Bodies,
+  BYTE_WIDTH,
+  bytesWidth,
+  ID_WIDTH,
+  LONG_ARRAY_WIDTH,
+  type MessageOf,
+  textWidth,
+  UINT32_WIDTH,
+  ZEROS,
 } from '../../wire/body.ts'
 import { type Fields, idBytes, idOf, isUint32 } from '../../wire/fields.ts'
 import { HEADER_BYTES } from '../../wire/limits.ts'
@@ -48,27 +57,49 @@ export interface AuthorClaim {
 }
 
 export type MessagingMessage =
-  | { readonly kind: 'message'; readonly number: number; readonly targetInstance: Instance; readonly asks: boolean; readonly data: Uint8Array }
-  | { readonly kind: 'answer'; readonly number: number; readonly targetInstance: Instance; readonly toAll: boolean; readonly data: Uint8Array }
+  | {
+      readonly kind: 'message'
+      readonly number: number
+      readonly targetInstance: Instance
+      readonly asks: boolean
+      readonly data: Uint8Array
+    }
+  | {
+      readonly kind: 'answer'
+      readonly number: number
+      readonly targetInstance: Instance
+      readonly toAll: boolean
+      readonly data: Uint8Array
+    }
   /** `hasMore`: the sender of `heard` lacks more than could be sent. */
   | {
-    readonly kind: 'broadcast'; readonly targetInstance: Instance; readonly items: readonly Broadcast[]; readonly hasMore: boolean
-    /** It responds to a {@link Pull}. Only then can it have an `author`. */
-    readonly isRepair?: true; readonly author?: AuthorClaim
-  }
+      readonly kind: 'broadcast'
+      readonly targetInstance: Instance
+      readonly items: readonly Broadcast[]
+      readonly hasMore: boolean
+      /** It responds to a {@link Pull}. Only then can it have an `author`. */
+      readonly isRepair?: true
+      readonly author?: AuthorClaim
+    }
   /**
    * What was heard of the lives whose instances are above `behind` and not above `through`, by a member that can hear since `forMs`.
    * `opens`: the receiver may ask in return.
    */
   | {
-    readonly kind: 'heard'; readonly forMs: number; readonly behind: Instance; readonly through: Instance; readonly lives: readonly Heard[]; readonly opens: boolean
-    readonly pull?: Pull
-  }
+      readonly kind: 'heard'
+      readonly forMs: number
+      readonly behind: Instance
+      readonly through: Instance
+      readonly lives: readonly Heard[]
+      readonly opens: boolean
+      readonly pull?: Pull
+    }
 
 export const MESSAGING_BODIES: Bodies<MessagingMessage['kind']> = {
   message: {
     number: 14,
-    width: (sender, { data }) => ARRAY_WIDTH + textWidth(sender) + UINT32_WIDTH + ID_WIDTH + BYTE_WIDTH + bytesWidth(data.length),
+    width: (sender, { data }) =>
+      ARRAY_WIDTH + textWidth(sender) + UINT32_WIDTH + ID_WIDTH + BYTE_WIDTH + bytesWidth(data.length),
     fields: (sender, { number, targetInstance, asks, data }) => [sender, number, idBytes(targetInstance), asks, data],
     read: ([, number, instance, asks, data]) => {
       const digits = idOf(instance)
@@ -79,21 +110,39 @@ export const MESSAGING_BODIES: Bodies<MessagingMessage['kind']> = {
   },
   answer: {
     number: 15,
-    width: (sender, { data }) => ARRAY_WIDTH + textWidth(sender) + UINT32_WIDTH + ID_WIDTH + BYTE_WIDTH + bytesWidth(data.length),
+    width: (sender, { data }) =>
+      ARRAY_WIDTH + textWidth(sender) + UINT32_WIDTH + ID_WIDTH + BYTE_WIDTH + bytesWidth(data.length),
     fields: (sender, { number, targetInstance, toAll, data }) => [sender, number, idBytes(targetInstance), toAll, data],
     read: ([, number, instance, toAll, data]) => {
       const digits = idOf(instance)
       const said = saidOf(data)
-      if (!isUint32(number) || digits === undefined || typeof toAll !== 'boolean' || said === undefined) return undefined
+      if (!isUint32(number) || digits === undefined || typeof toAll !== 'boolean' || said === undefined)
+        return undefined
       return { kind: 'answer', number, targetInstance: digits as Instance, toAll, data: said }
     },
   },
   broadcast: {
     number: 16,
-    width: (sender, { items, isRepair, author }) => (isRepair ? repairWidth(author) : 0)
-      + ARRAY_WIDTH + textWidth(sender) + ID_WIDTH + BYTE_WIDTH + LONG_ARRAY_WIDTH + items.reduce((sum, item) => sum + itemWidth(item), 0),
+    width: (sender, { items, isRepair, author }) =>
+      (isRepair ? repairWidth(author) : 0) +
+      ARRAY_WIDTH +
+      textWidth(sender) +
+      ID_WIDTH +
+      BYTE_WIDTH +
+      LONG_ARRAY_WIDTH +
+      items.reduce((sum, item) => sum + itemWidth(item), 0),
     fields: (sender, { targetInstance, items, hasMore, isRepair, author }) => [
-      sender, idBytes(targetInstance), hasMore, items.map(({ name, instance, number, ageMs, asks, data }) => [name, idBytes(instance), number, ageMs, asks, data]),
+      sender,
+      idBytes(targetInstance),
+      hasMore,
+      items.map(({ name, instance, number, ageMs, asks, data }) => [
+        name,
+        idBytes(instance),
+        number,
+        ageMs,
+        asks,
+        data,
+      ]),
       ...(isRepair ? [repairFields(author)] : []),
     ],
     read: ([, instance, hasMore, items, repair]) => {
@@ -105,18 +154,47 @@ export const MESSAGING_BODIES: Bodies<MessagingMessage['kind']> = {
   },
   heard: {
     number: 17,
-    width: (sender, message) => Math.max(heardWidth(sender, message), message.opens ? 0 : HEARD_MIN_BYTES - HEADER_BYTES),
+    width: (sender, message) =>
+      Math.max(heardWidth(sender, message), message.opens ? 0 : HEARD_MIN_BYTES - HEADER_BYTES),
     fields: (sender, message) => {
       const { forMs, behind, through, lives, opens, pull } = message
-      const filler = ZEROS.subarray(0, opens ? 0 : Math.max(0, HEARD_MIN_BYTES - HEADER_BYTES - heardWidth(sender, message)))
-      const added = pull === undefined ? [] : [[pull.credit, pull.pauseMs, pull.wanted.map((instance) => idBytes(instance))]]
-      return [sender, opens, forMs, idBytes(behind), idBytes(through), lives.map(({ instance, ranges }) => [idBytes(instance), ...ranges]), filler, ...added]
+      const filler = ZEROS.subarray(
+        0,
+        opens ? 0 : Math.max(0, HEARD_MIN_BYTES - HEADER_BYTES - heardWidth(sender, message)),
+      )
+      const added =
+        pull === undefined ? [] : [[pull.credit, pull.pauseMs, pull.wanted.map((instance) => idBytes(instance))]]
+      return [
+        sender,
+        opens,
+        forMs,
+        idBytes(behind),
+        idBytes(through),
+        lives.map(({ instance, ranges }) => [idBytes(instance), ...ranges]),
+        filler,
+        ...added,
+      ]
     },
     read: ([, opens, forMs, behind, through, lives, , pull]) => {
       const [low, high] = [idOf(behind), idOf(through)]
       const heard = readEach(lives, readHeard)
-      if (typeof opens !== 'boolean' || !isUint32(forMs) || low === undefined || high === undefined || heard === undefined) return undefined
-      return { kind: 'heard', forMs, behind: low as Instance, through: high as Instance, lives: heard, opens, ...readPull(pull) }
+      if (
+        typeof opens !== 'boolean' ||
+        !isUint32(forMs) ||
+        low === undefined ||
+        high === undefined ||
+        heard === undefined
+      )
+        return undefined
+      return {
+        kind: 'heard',
+        forMs,
+        behind: low as Instance,
+        through: high as Instance,
+        lives: heard,
+        opens,
+        ...readPull(pull),
+      }
     },
   },
 }
@@ -133,7 +211,15 @@ function itemWidth({ name, data }: Broadcast): number {
 function readItem([name, instance, number, ageMs, asks, data]: Fields): Broadcast | undefined {
   const digits = idOf(instance)
   const said = saidOf(data)
-  if (!isName(name) || digits === undefined || !isUint32(number) || !isUint32(ageMs) || typeof asks !== 'boolean' || said === undefined) return undefined
+  if (
+    !isName(name) ||
+    digits === undefined ||
+    !isUint32(number) ||
+    !isUint32(ageMs) ||
+    typeof asks !== 'boolean' ||
+    said === undefined
+  )
+    return undefined
   return { name, instance: digits as Instance, number, ageMs, asks, data: said }
 }
 
@@ -168,16 +254,33 @@ function readPull(value: unknown): Pick<MessageOf<'heard'>, 'pull'> {
 }
 
 function heardWidth(sender: string, { lives, pull }: MessageOf<'heard'>): number {
-  const pulled = pull === undefined ? 0 : ARRAY_WIDTH + BYTE_WIDTH + UINT32_WIDTH + LONG_ARRAY_WIDTH + ID_WIDTH * pull.wanted.length
-  const listed = lives.reduce((sum, { ranges }) => sum + (ranges.length < 15 ? ARRAY_WIDTH : LONG_ARRAY_WIDTH) + ID_WIDTH + UINT32_WIDTH * ranges.length, 0)
-  return ARRAY_WIDTH + textWidth(sender) + BYTE_WIDTH + UINT32_WIDTH + 2 * ID_WIDTH + LONG_ARRAY_WIDTH + listed + bytesWidth(0) + pulled
+  const pulled =
+    pull === undefined ? 0 : ARRAY_WIDTH + BYTE_WIDTH + UINT32_WIDTH + LONG_ARRAY_WIDTH + ID_WIDTH * pull.wanted.length
+  const listed = lives.reduce(
+    (sum, { ranges }) =>
+      sum + (ranges.length < 15 ? ARRAY_WIDTH : LONG_ARRAY_WIDTH) + ID_WIDTH + UINT32_WIDTH * ranges.length,
+    0,
+  )
+  return (
+    ARRAY_WIDTH +
+    textWidth(sender) +
+    BYTE_WIDTH +
+    UINT32_WIDTH +
+    2 * ID_WIDTH +
+    LONG_ARRAY_WIDTH +
+    listed +
+    bytesWidth(0) +
+    pulled
+  )
 }
 
 /** Numbers in rising order, two for each range. */
 function readHeard([instance, ...ranges]: Fields): Heard | undefined {
   const digits = idOf(instance)
   const rises = ranges.every((end, index) => isUint32(end) && (index === 0 || end >= (ranges[index - 1] as number)))
-  return digits !== undefined && rises && ranges.length % 2 === 0 ? { instance: digits as Instance, ranges: ranges as readonly number[] } : undefined
+  return digits !== undefined && rises && ranges.length % 2 === 0
+    ? { instance: digits as Instance, ranges: ranges as readonly number[] }
+    : undefined
 }
 
 /** Each part of an array of arrays; undefined if one is not what it must be. */

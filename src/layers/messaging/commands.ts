@@ -32,9 +32,14 @@ export type MessagingEvent =
   | Overrun
   /** `number` and `toAll` identify the request, if it is one. */
   | {
-    readonly type: 'message'; readonly from: Sender; readonly how: 'send' | 'broadcast' | 'ask'
-    readonly number: number; readonly toAll: boolean; readonly streamed?: boolean; readonly data: Uint8Array
-  }
+      readonly type: 'message'
+      readonly from: Sender
+      readonly how: 'send' | 'broadcast' | 'ask'
+      readonly number: number
+      readonly toAll: boolean
+      readonly streamed?: boolean
+      readonly data: Uint8Array
+    }
   | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
   | { readonly type: 'gossip'; readonly event: GossipEvent }
   | { readonly type: 'drained' }

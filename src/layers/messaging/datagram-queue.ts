@@ -19,7 +19,11 @@ export class DatagramQueue<Item> {
   constructor(now: Instant) {
     const first = new TokenBucket(SENT_PER_SECOND, SENT_PER_SECOND, now)
     const again = new TokenBucket(SENT_PER_SECOND / 2, SENT_PER_SECOND / 2, now)
-    this.#lanes = [[this.sends, first], [this.requests, first], [this.retransmissions, again]]
+    this.#lanes = [
+      [this.sends, first],
+      [this.requests, first],
+      [this.retransmissions, again],
+    ]
   }
 
   /** Removes and yields what may leave now. */
@@ -35,6 +39,8 @@ export class DatagramQueue<Item> {
 
   /** Infinite if nothing waits. */
   readyAt(now: Instant): Instant {
-    return Math.min(...this.#lanes.map(([items, tokens]) => (items.size > 0 ? tokens.readyAt(now) : Infinity))) as Instant
+    return Math.min(
+      ...this.#lanes.map(([items, tokens]) => (items.size > 0 ? tokens.readyAt(now) : Infinity)),
+    ) as Instant
   }
 }

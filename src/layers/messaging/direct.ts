@@ -99,7 +99,8 @@ export class Direct {
     const question: Question = { asker: { name, instance }, number, toAll: false }
     const { speakers, emit } = this.#parts
     if (this.#remembered.isRepeat(question, now)) this.answerAgain(question, now)
-    else if (!speakers.speaks(instance, now).tokens.take(now) || !this.#remembered.add(question, asks, now)) speakers.floods(name)
+    else if (!speakers.speaks(instance, now).tokens.take(now) || !this.#remembered.add(question, asks, now))
+      speakers.floods(name)
     else emit({ type: 'message', from: question.asker, how: asks ? 'ask' : 'send', number, toAll: false, data })
   }
 
@@ -112,13 +113,15 @@ export class Direct {
   /** The question has come again: its answer was lost, or there is none yet. */
   answerAgain(question: Question, now: Instant): void {
     const data = this.#remembered.answerTo(question, now)
-    if (data !== undefined && this.#parts.speakers.speaks(question.asker.instance, now).repeats.take(now)) this.#sendAnswer(question, data)
+    if (data !== undefined && this.#parts.speakers.speaks(question.asker.instance, now).repeats.take(now))
+      this.#sendAnswer(question, data)
   }
 
   #sendAnswer({ number, toAll, asker }: Question, data: Uint8Array): void {
     // It may have drawn a new instance since, and still waits. Another life of its name does not take the answer.
     const entry = this.#parts.members.get(asker.name)
-    if (entry?.shown !== undefined && entry.verdict !== 'gone') this.#send(entry, { kind: 'answer', number, targetInstance: asker.instance, toAll, data })
+    if (entry?.shown !== undefined && entry.verdict !== 'gone')
+      this.#send(entry, { kind: 'answer', number, targetInstance: asker.instance, toAll, data })
   }
 
   /** A member answers a question that was put to it alone. */

@@ -7,7 +7,12 @@ export type Frame =
   | { readonly type: 'send'; readonly data: Uint8Array }
   | { readonly type: 'ask'; readonly number: number; readonly data: Uint8Array }
   /** `asker` keeps a restarted member from accepting a reply to its predecessor. */
-  | { readonly type: 'reply' | 'reply-all'; readonly number: number; readonly asker: Instance; readonly data: Uint8Array }
+  | {
+      readonly type: 'reply' | 'reply-all'
+      readonly number: number
+      readonly asker: Instance
+      readonly data: Uint8Array
+    }
 
 /** In the order of their numbers on the wire. */
 const TYPES: readonly Frame['type'][] = ['send', 'ask', 'reply', 'reply-all']

@@ -89,7 +89,11 @@ export class KeptBroadcasts {
       this.#logs.set(instance, log)
       this.#instances.splice(this.#placeBehind(instance), 0, instance)
     }
-    log.items.splice(firstWhere(log.items, ({ said }) => said.number > number), 0, kept)
+    log.items.splice(
+      firstWhere(log.items, ({ said }) => said.number > number),
+      0,
+      kept,
+    )
     log.bytes += costOf(kept.said)
     this.#bytes += costOf(kept.said)
     this.#size++
@@ -98,14 +102,19 @@ export class KeptBroadcasts {
 
   /** Returns what was dropped, each author's in order. Looks at all that is kept. */
   dropOutdated(now: Instant): readonly Kept[] {
-    return [...this.#logs].flatMap(([instance, log]) => this.#drop(instance, log, ({ bornAt }) => now - bornAt >= KEPT_MS))
+    return [...this.#logs].flatMap(([instance, log]) =>
+      this.#drop(instance, log, ({ bornAt }) => now - bornAt >= KEPT_MS),
+    )
   }
 
   /**
    * What is wanted and outside the ranges given for its author; authors without ranges are skipped. They take turns, so
    * a prolific one does not delay the others.
    */
-  *missing(rangesOf: (instance: Instance) => readonly number[] | undefined, isWanted: (kept: Kept) => boolean): Generator<Kept> {
+  *missing(
+    rangesOf: (instance: Instance) => readonly number[] | undefined,
+    isWanted: (kept: Kept) => boolean,
+  ): Generator<Kept> {
     let turns = [...this.#logs].flatMap(([instance, { items }]) => {
       const ranges = rangesOf(instance)
       return ranges === undefined ? [] : [outside(items, ranges, isWanted)]
@@ -127,7 +136,9 @@ export class KeptBroadcasts {
   }
 
   #evict(): void {
-    const [instance, log] = [...this.#logs].reduce((largest, other) => (other[1].bytes > largest[1].bytes ? other : largest))
+    const [instance, log] = [...this.#logs].reduce((largest, other) =>
+      other[1].bytes > largest[1].bytes ? other : largest,
+    )
     const count = Math.ceil(log.items.length * EVICTED_SHARE)
     log.hasEvicted = true
     this.#drop(instance, log, (_, index) => index < count)
@@ -151,11 +162,19 @@ export class KeptBroadcasts {
 }
 
 /** Those whose numbers are in none of the ranges, which must rise. */
-function* outside(items: readonly Kept[], ranges: readonly number[], isWanted: (kept: Kept) => boolean): Generator<Kept> {
+function* outside(
+  items: readonly Kept[],
+  ranges: readonly number[],
+  isWanted: (kept: Kept) => boolean,
+): Generator<Kept> {
   let place = 0
   for (let index = 0; index <= ranges.length; index += 2) {
     const [first = Infinity, last = Infinity] = ranges.slice(index, index + 2)
-    for (let kept = items[place]; kept !== undefined && kept.said.number < first; kept = items[++place]) if (isWanted(kept)) yield kept
-    place = Math.max(place, firstWhere(items, ({ said }) => said.number > last))
+    for (let kept = items[place]; kept !== undefined && kept.said.number < first; kept = items[++place])
+      if (isWanted(kept)) yield kept
+    place = Math.max(
+      place,
+      firstWhere(items, ({ said }) => said.number > last),
+    )
   }
 }

@@ -30,13 +30,19 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
   constructor(context: LayerContext<MessagingEvent>, now: Instant) {
     const parts = { ...context, speakers: new Speakers(context) }
     this.#context = context
-    this.#gossip = new GossipLayer({
-      ...parts,
-      emit: (event) => context.emit({ type: 'gossip', event }),
-      onRepeatedRequest: (asker, number, at) => this.#direct.answerAgain({ asker, number, toAll: true }, at),
-    }, now)
+    this.#gossip = new GossipLayer(
+      {
+        ...parts,
+        emit: (event) => context.emit({ type: 'gossip', event }),
+        onRepeatedRequest: (asker, number, at) => this.#direct.answerAgain({ asker, number, toAll: true }, at),
+      },
+      now,
+    )
     this.#direct = new Direct(parts)
-    this.#streamed = new StreamedMessages({ ...context, onReplyToAll: (number, from, data) => this.#gossip.onReply(number, from, data) }, now)
+    this.#streamed = new StreamedMessages(
+      { ...context, onReplyToAll: (number, from, data) => this.#gossip.onReply(number, from, data) },
+      now,
+    )
     this.#router = new Router(context, this.#streamed, this.#direct)
     this.tasks = [...this.#gossip.tasks, this.#direct, this.#streamed, this.#router]
   }
@@ -76,7 +82,8 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
     // A message for another instance is a replay.
     else if (!memberRules.isOwn(message.targetInstance)) counters.ignored.misdirected++
     else if (message.kind === 'message') this.#direct.take(message, sender, now)
-    else if (message.toAll) this.#gossip.onReply(message.number, { name: sender.name, instance: sender.instance }, message.data)
+    else if (message.toAll)
+      this.#gossip.onReply(message.number, { name: sender.name, instance: sender.instance }, message.data)
     else this.#direct.answered(message, sender)
   }
 

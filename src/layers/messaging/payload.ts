@@ -24,7 +24,10 @@ export function encodedDirect(data: unknown): Uint8Array {
 
 export function oversizeError(name: string, bytes: number): RollcallError {
   const why = `${JSON.stringify(name)} runs rollcall 0.2; upgrade it to send up to 1 MiB`
-  return new RollcallError('ROLLCALL_MESSAGE', `message takes ${bytes} bytes encoded, the limit is ${MESSAGE_LIMIT} because ${why}`)
+  return new RollcallError(
+    'ROLLCALL_MESSAGE',
+    `message takes ${bytes} bytes encoded, the limit is ${MESSAGE_LIMIT} because ${why}`,
+  )
 }
 
 function bytesOf(result: Encoded): Uint8Array {

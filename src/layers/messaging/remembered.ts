@@ -65,7 +65,10 @@ class Table {
   add(seen: Seen): void {
     const { instance } = seen.question.asker
     this.delete(seen.question)
-    this.#byInstance.set(instance, (this.#byInstance.get(instance) ?? new Map<string, Seen>()).set(keyOf(seen.question), seen))
+    this.#byInstance.set(
+      instance,
+      (this.#byInstance.get(instance) ?? new Map<string, Seen>()).set(keyOf(seen.question), seen),
+    )
     this.#all.add(seen)
   }
 
@@ -98,7 +101,9 @@ class Table {
   /** As a last resort the instance with the most entries loses one, so that it cannot push out those of others. */
   makeRoom(now: Instant): void {
     if (this.evictStale(now)) return
-    const [oldest] = [...this.#byInstance.values()].reduce((most, each) => (each.size > most.size ? each : most)).values()
+    const [oldest] = [...this.#byInstance.values()]
+      .reduce((most, each) => (each.size > most.size ? each : most))
+      .values()
     if (oldest !== undefined) this.delete(oldest.question)
   }
 }

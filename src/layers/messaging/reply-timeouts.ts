@@ -62,10 +62,14 @@ export class ReplyTimeouts {
 
   #arm(wait: Wait, ms: number): void {
     wait.stalledMs = this.#observe()
-    wait.timer = this.#surroundings.timer(ms, () => {
-      this.#due.push(wait)
-      if (this.#draining.length === 0) this.#drainDue()
-    }, { unref: false })
+    wait.timer = this.#surroundings.timer(
+      ms,
+      () => {
+        this.#due.push(wait)
+        if (this.#draining.length === 0) this.#drainDue()
+      },
+      { unref: false },
+    )
   }
 
   #drainDue(): void {

@@ -78,7 +78,8 @@ export class StreamedMessages implements ChannelHandlers, Task {
 
   onEnd(now: Instant): void {
     this.#sweep(now)
-    if (this.#unacknowledgedSends > 0) this.#parts.emit({ type: 'lost', name: undefined, count: this.#unacknowledgedSends })
+    if (this.#unacknowledgedSends > 0)
+      this.#parts.emit({ type: 'lost', name: undefined, count: this.#unacknowledgedSends })
     this.#unacknowledgedSends = 0
   }
 
@@ -121,7 +122,10 @@ export class StreamedMessages implements ChannelHandlers, Task {
 
   #sweep(now: Instant): void {
     for (const [name, frames] of this.#abandoned) {
-      this.#release(name, this.#channel.discard(name, (frame) => frames.has(frame), now))
+      this.#release(
+        name,
+        this.#channel.discard(name, (frame) => frames.has(frame), now),
+      )
     }
     this.#abandoned.clear()
     this.#nextSweepAt = later(now, Math.floor(this.#streams.stats.queuedBytes / SWEPT_BYTES_PER_MS))

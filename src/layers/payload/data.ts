@@ -40,7 +40,12 @@ class DataEncoder {
       return { ok: true, bytes: this.#writer.finish(headroom) }
     } catch (error) {
       if (error instanceof Overflow) {
-        return { ok: false, code: 'size', path: 'data', problem: `takes more than the limit of ${ENCODED_LIMIT} bytes encoded` }
+        return {
+          ok: false,
+          code: 'size',
+          path: 'data',
+          problem: `takes more than the limit of ${ENCODED_LIMIT} bytes encoded`,
+        }
       }
       if (!(error instanceof Unsupported)) throw error
       return { ok: false, code: 'type', path: this.#keys.reduce<string>(pathTo, 'data'), problem: error.message }
@@ -53,7 +58,8 @@ class DataEncoder {
     else if (typeof value === 'boolean' || value === null || value === undefined) this.#writer.constant(value)
     else if (typeof value !== 'object') throw new Unsupported(`is a ${typeof value}`)
     else if (Array.isArray(value)) this.#array(value)
-    else if (ArrayBuffer.isView(value)) this.#writer.binary(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
+    else if (ArrayBuffer.isView(value))
+      this.#writer.binary(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
     else this.#object(value as Record<string, unknown>, mayConvert)
   }
 
@@ -93,7 +99,8 @@ class DataEncoder {
 
   #enter(container: object): void {
     if (this.#parents.includes(container)) throw new Unsupported('contains itself')
-    if (this.#parents.length === DATA_DEPTH_LIMIT) throw new Unsupported(`lies within ${DATA_DEPTH_LIMIT} arrays and objects`)
+    if (this.#parents.length === DATA_DEPTH_LIMIT)
+      throw new Unsupported(`lies within ${DATA_DEPTH_LIMIT} arrays and objects`)
     this.#parents.push(container)
   }
 

@@ -49,21 +49,46 @@ class PayloadReader {
     if (lead < 0xc0) return this.#string(lead - 0xa0)
     if (lead >= 0xe0) return lead - 0x100
     switch (lead) {
-      case 0xc0: return null
-      case 0xc2: return false
-      case 0xc3: return true
-      case 0xc4: case 0xc5: case 0xc6: return this.#binary(this.#uint(1 << (lead - 0xc4)))
-      case 0xc9: return this.#extension(this.#uint(4))
-      case 0xca: return this.#float(bytes.readFloatBE(this.#advance(4)))
-      case 0xcb: return this.#float(bytes.readDoubleBE(this.#advance(8)))
-      case 0xcc: case 0xcd: case 0xce: return this.#uint(1 << (lead - 0xcc))
-      case 0xcf: return this.#int64(this.#uint(4))
-      case 0xd0: case 0xd1: case 0xd2: return this.#int(1 << (lead - 0xd0))
-      case 0xd3: return this.#int64(this.#int(4))
-      case 0xd9: case 0xda: case 0xdb: return this.#string(this.#uint(1 << (lead - 0xd9)))
-      case 0xdc: case 0xdd: return this.#array(this.#uint(2 << (lead - 0xdc)), depth)
-      case 0xde: case 0xdf: return this.#map(this.#uint(2 << (lead - 0xde)), depth)
-      default: throw MALFORMED
+      case 0xc0:
+        return null
+      case 0xc2:
+        return false
+      case 0xc3:
+        return true
+      case 0xc4:
+      case 0xc5:
+      case 0xc6:
+        return this.#binary(this.#uint(1 << (lead - 0xc4)))
+      case 0xc9:
+        return this.#extension(this.#uint(4))
+      case 0xca:
+        return this.#float(bytes.readFloatBE(this.#advance(4)))
+      case 0xcb:
+        return this.#float(bytes.readDoubleBE(this.#advance(8)))
+      case 0xcc:
+      case 0xcd:
+      case 0xce:
+        return this.#uint(1 << (lead - 0xcc))
+      case 0xcf:
+        return this.#int64(this.#uint(4))
+      case 0xd0:
+      case 0xd1:
+      case 0xd2:
+        return this.#int(1 << (lead - 0xd0))
+      case 0xd3:
+        return this.#int64(this.#int(4))
+      case 0xd9:
+      case 0xda:
+      case 0xdb:
+        return this.#string(this.#uint(1 << (lead - 0xd9)))
+      case 0xdc:
+      case 0xdd:
+        return this.#array(this.#uint(2 << (lead - 0xdc)), depth)
+      case 0xde:
+      case 0xdf:
+        return this.#map(this.#uint(2 << (lead - 0xde)), depth)
+      default:
+        throw MALFORMED
     }
   }
 

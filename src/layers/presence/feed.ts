@@ -56,7 +56,8 @@ export class Feed {
     const keys = this.changed.take()
     if (keys !== 'all') {
       const changes = Array.from(keys, (key) => this.#records.get(key) ?? encodeRecord(key))
-      if (changes.reduce((bytes, record) => bytes + sizeOf(record), 0) <= MEMBER_LIMIT) return framesOf('changes', changes)
+      if (changes.reduce((bytes, record) => bytes + sizeOf(record), 0) <= MEMBER_LIMIT)
+        return framesOf('changes', changes)
     }
     return framesOf('snapshot', [...this.#records.values()])
   }

@@ -49,7 +49,8 @@ export function decodeRecords(frame: Uint8Array): readonly DecodedRecord[] | und
     if (keyAt > bytes.length) return undefined
     const valueAt = keyAt + bytes.readUInt16BE(at)
     const end = valueAt + bytes.readUInt32BE(at + 2)
-    if (valueAt === keyAt || valueAt - keyAt > KEY_LIMIT || end - valueAt > VALUE_LIMIT || end > bytes.length) return undefined
+    if (valueAt === keyAt || valueAt - keyAt > KEY_LIMIT || end - valueAt > VALUE_LIMIT || end > bytes.length)
+      return undefined
     const key = bytes.toString('utf8', keyAt, valueAt)
     if (key.includes('\ufffd') && !Buffer.from(key).equals(bytes.subarray(keyAt, valueAt))) return undefined
     records.push({ key, record: bytes.toString('latin1', at, end), value: bytes.subarray(valueAt, end) })

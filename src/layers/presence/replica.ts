@@ -48,7 +48,8 @@ export class Replica {
     this.#usage.stagedBytes += bytes
     if (this.#stagedBytes > MEMBER_LIMIT) return 'malformed'
     if (this.#usage.stagedBytes > TOTAL_LIMIT) return 'full'
-    for (const record of records) this.#staged.set(record.key, record.value.length === 0 ? undefined : this.#read(record))
+    for (const record of records)
+      this.#staged.set(record.key, record.value.length === 0 ? undefined : this.#read(record))
     return frame[0] === FRAME.commit ? (this.#checkRoom() ?? this.#commit()) : []
   }
 

@@ -10,7 +10,8 @@ import { KEY_LIMIT, VALUE_LIMIT } from './limits.ts'
 export type ReadPresence = ((raw: unknown, key: string) => unknown) | undefined
 
 export function checkString(what: string, value: unknown): void {
-  if (typeof value !== 'string') throw new RollcallError('ROLLCALL_OPTIONS', `${what} must be a string; got ${printed(value)}`)
+  if (typeof value !== 'string')
+    throw new RollcallError('ROLLCALL_OPTIONS', `${what} must be a string; got ${printed(value)}`)
 }
 
 /** The entry as peers will see it. Throws if it cannot be sent or read. */
@@ -24,7 +25,11 @@ export function ownEntry(key: string, value: unknown, read: ReadPresence): Entry
   try {
     return { record: encodeRecord(key, encoded.bytes), value: readValue(key, encoded.bytes, read) }
   } catch (cause) {
-    throw new RollcallError('ROLLCALL_MESSAGE', `${printed(key)} cannot be set: readPresence threw (${messageOf(cause)})`, { cause })
+    throw new RollcallError(
+      'ROLLCALL_MESSAGE',
+      `${printed(key)} cannot be set: readPresence threw (${messageOf(cause)})`,
+      { cause },
+    )
   }
 }
 
@@ -38,8 +43,12 @@ export function readValue(key: string, bytes: Uint8Array, read: ReadPresence): u
 function checkKey(key: string): void {
   checkString('a presence key', key)
   if (key === '' || /\p{Surrogate}/u.test(key)) {
-    throw new RollcallError('ROLLCALL_OPTIONS', `a presence key must be well-formed Unicode and not empty; got ${printed(key)}`)
+    throw new RollcallError(
+      'ROLLCALL_OPTIONS',
+      `a presence key must be well-formed Unicode and not empty; got ${printed(key)}`,
+    )
   }
   const bytes = Buffer.byteLength(key)
-  if (bytes > KEY_LIMIT) throw new RollcallError('ROLLCALL_LIMIT', `a presence key may take ${KEY_LIMIT} bytes in UTF-8; got ${bytes}`)
+  if (bytes > KEY_LIMIT)
+    throw new RollcallError('ROLLCALL_LIMIT', `a presence key may take ${KEY_LIMIT} bytes in UTF-8; got ${bytes}`)
 }

@@ -1,7 +1,13 @@
 /** One feature's share of the streams. All channels to a peer share one order, and each has its own byte limits. */
 import type { Claim, Instant } from '../../protocol/types.ts'
 import type { ChannelMessage } from './chunks.ts'
-import { MESSAGE_OVERHEAD, PEER_QUEUE_LIMIT, PEER_QUEUE_RESERVE, STREAM_MESSAGE_LIMIT, TOTAL_QUEUE_LIMIT } from './limits.ts'
+import {
+  MESSAGE_OVERHEAD,
+  PEER_QUEUE_LIMIT,
+  PEER_QUEUE_RESERVE,
+  STREAM_MESSAGE_LIMIT,
+  TOTAL_QUEUE_LIMIT,
+} from './limits.ts'
 
 /** The channels' numbers on the wire, up to 15. A message on an unknown channel is ignored. */
 export const CHANNELS = { messaging: 0, topics: 1, presence: 2 } as const
@@ -79,7 +85,10 @@ export class Channel {
 
   /** Withdraws and returns the matching messages of which nothing has been sent yet. No handler is called for them. */
   discard(name: string, matches: (data: Uint8Array) => boolean, now: Instant): readonly Uint8Array[] {
-    return this.release(name, this.#carrier.discard(name, ({ channel, data }) => channel === this.#number && matches(data), now))
+    return this.release(
+      name,
+      this.#carrier.discard(name, ({ channel, data }) => channel === this.#number && matches(data), now),
+    )
   }
 
   /** These messages have left the peer's stream. Returns those of this channel. */

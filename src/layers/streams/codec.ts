@@ -62,13 +62,16 @@ export function segmentCapacity(sender: string): number {
 export const STREAM_BODIES: Bodies<'stream'> = {
   stream: {
     number: 18,
-    width: (sender, { segment, ack }) => addressingWidth(sender)
-      + (segment === undefined ? BYTE_WIDTH : SEGMENT_WIDTH + bytesWidth(segment.payload.length))
-      + (ack === undefined ? BYTE_WIDTH : ACK_WIDTH + bytesWidth(ack.received.length)),
+    width: (sender, { segment, ack }) =>
+      addressingWidth(sender) +
+      (segment === undefined ? BYTE_WIDTH : SEGMENT_WIDTH + bytesWidth(segment.payload.length)) +
+      (ack === undefined ? BYTE_WIDTH : ACK_WIDTH + bytesWidth(ack.received.length)),
     fields: (sender, { targetInstance, segment, ack }) => [
       sender,
       idBytes(targetInstance),
-      segment === undefined ? null : [segment.stream, segment.sequence, segment.packet, segment.urgent, segment.payload],
+      segment === undefined
+        ? null
+        : [segment.stream, segment.sequence, segment.packet, segment.urgent, segment.payload],
       ack === undefined ? null : [ack.stream, ack.next, ack.received, ack.packet, ack.delayMs, ack.credit],
     ],
     read: ([, instance, segmentFields, ackFields]) => {
@@ -87,11 +90,14 @@ function addressingWidth(sender: string): number {
 
 function readSegment([stream, sequence, packet, urgent, payload]: Fields): Segment | undefined {
   if (!isUint32(stream) || !isSafeUint(sequence) || !isSafeUint(packet) || typeof urgent !== 'boolean') return undefined
-  return isBytes(payload) && isChunked(payload) ? { stream, sequence, packet, urgent, payload: payload.slice() } : undefined
+  return isBytes(payload) && isChunked(payload)
+    ? { stream, sequence, packet, urgent, payload: payload.slice() }
+    : undefined
 }
 
 function readAck([stream, next, received, packet, delayMs, credit]: Fields): Ack | undefined {
-  if (!isUint32(stream) || !isSafeUint(next) || !isSafeUint(packet) || !isUint32(delayMs) || !isUint32(credit)) return undefined
+  if (!isUint32(stream) || !isSafeUint(next) || !isSafeUint(packet) || !isUint32(delayMs) || !isUint32(credit))
+    return undefined
   if (!isBytes(received) || received.length > WINDOW_SEGMENTS / 8) return undefined
   return { stream, next, received: received.slice(), packet, delayMs, credit }
 }

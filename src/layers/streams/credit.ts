@@ -44,9 +44,10 @@ export class CreditPool implements Task {
     const [current, previous] = [this.#current, this.#previous]
     const drainedPerMs = READS_PER_ITERATION / Math.max(current.slowestIterationMs, previous.slowestIterationMs)
     const total = Math.min(MAX_CREDIT, Math.max(MIN_CREDIT, drainedPerMs * this.#maxQueueingMs))
-    const share = current.busy.has(name) || previous.busy.has(name)
-      ? total / Math.max(current.busy.size, previous.busy.size)
-      : Math.min(INITIAL_CREDIT, total / Math.max(current.senders.size, previous.senders.size))
+    const share =
+      current.busy.has(name) || previous.busy.has(name)
+        ? total / Math.max(current.busy.size, previous.busy.size)
+        : Math.min(INITIAL_CREDIT, total / Math.max(current.senders.size, previous.senders.size))
     return Math.max(1, Math.floor(share))
   }
 

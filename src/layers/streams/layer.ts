@@ -116,7 +116,8 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
   enqueue(name: string, message: Outgoing, now: Instant): boolean {
     const { members, memberRules } = this.#context
     const entry = members.get(name)
-    if (entry?.shown === undefined || entry.verdict === 'gone' || !hasFeature(entry.shown, FEATURES.streams)) return false
+    if (entry?.shown === undefined || entry.verdict === 'gone' || !hasFeature(entry.shown, FEATURES.streams))
+      return false
     const connection = this.#connectionTo(entry.shown)
     // The table already shows a successor whose join the layers have yet to see.
     if (this.#departed.get(connection.peer.instance) === connection) return false
@@ -236,7 +237,14 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
   #connectionTo(peer: Claim): Connection {
     let connection = this.#connections.get(peer.name)
     if (connection === undefined) {
-      connection = { peer, sender: undefined, receiver: undefined, stream: this.#streamsOpened, wakeAt: NEVER, releaseAt: NEVER }
+      connection = {
+        peer,
+        sender: undefined,
+        receiver: undefined,
+        stream: this.#streamsOpened,
+        wakeAt: NEVER,
+        releaseAt: NEVER,
+      }
       this.#connections.set(peer.name, connection)
     }
     return connection
@@ -267,7 +275,8 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
 
   #onUnlisted(origin: Origin, segment: Segment, now: Instant): void {
     this.#unlisted.add(origin.sender.instance, segment, now)
-    for (const [channel, notify] of this.#unlistedWatchers) if (hasChunkOf(channel, segment.payload)) notify(origin, now)
+    for (const [channel, notify] of this.#unlistedWatchers)
+      if (hasChunkOf(channel, segment.payload)) notify(origin, now)
   }
 
   #onAck(connection: Connection, ack: Ack, now: Instant): void {
@@ -317,7 +326,10 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
   /** Sends the segment and any acknowledgement that is owed, in one datagram if they fit. */
   #transmit({ peer, receiver }: Connection, segment: Segment | undefined, now: Instant): void {
     const { writer } = this.#context
-    const ack = receiver === undefined || receiver.ackAt === NEVER ? undefined : receiver.takeAck(this.#credit.creditFor(peer.name), now)
+    const ack =
+      receiver === undefined || receiver.ackAt === NEVER
+        ? undefined
+        : receiver.takeAck(this.#credit.creditFor(peer.name), now)
     if (segment === undefined && ack === undefined) return
     const message: StreamMessage = { kind: 'stream', targetInstance: peer.instance, segment, ack }
     if (segment === undefined || ack === undefined || writer.fits(message)) return writer.bare(peer.address, message)

@@ -58,8 +58,14 @@ export class LossDetection {
   probeAt(lastSentAt: Instant, unansweredProbes: number): Instant {
     const { smoothedMs, variationMs } = this.#roundTrip ?? INITIAL_ROUND_TRIP
     const isLossy = lastSentAt - this.#lastLossAt < LOSSY_MS
-    let timeoutMs = Math.max(MIN_PROBE_TIMEOUT_MS, smoothedMs + Math.max(GRANULARITY_MS, 4 * variationMs) + MAX_ACK_DELAY_MS)
-    const limitMs = Math.min(MAX_PROBE_TIMEOUT_MS, isLossy ? Math.max(MAX_LOSSY_PROBE_TIMEOUT_MS, 2 * timeoutMs) : Infinity)
+    let timeoutMs = Math.max(
+      MIN_PROBE_TIMEOUT_MS,
+      smoothedMs + Math.max(GRANULARITY_MS, 4 * variationMs) + MAX_ACK_DELAY_MS,
+    )
+    const limitMs = Math.min(
+      MAX_PROBE_TIMEOUT_MS,
+      isLossy ? Math.max(MAX_LOSSY_PROBE_TIMEOUT_MS, 2 * timeoutMs) : Infinity,
+    )
     for (let probe = 0; probe < unansweredProbes && timeoutMs < limitMs; probe++) timeoutMs *= isLossy ? 2 : 4
     return later(lastSentAt, Math.min(timeoutMs, limitMs))
   }

@@ -92,7 +92,11 @@ export class Receiver {
   }
 
   #advance(first: Uint8Array, messages: ChannelMessage[]): void {
-    for (let payload: Uint8Array | undefined = first; payload !== undefined; payload = this.#outOfOrder.get(this.#next)) {
+    for (
+      let payload: Uint8Array | undefined = first;
+      payload !== undefined;
+      payload = this.#outOfOrder.get(this.#next)
+    ) {
       this.#outOfOrder.delete(this.#next++)
       if (!this.#reassembler.add(payload, messages)) return this.reset()
     }

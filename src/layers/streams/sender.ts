@@ -178,8 +178,15 @@ export class Sender<Message extends ChannelMessage> {
   #cut(now: Instant): Outstanding<Message> {
     const { payload, completes } = this.#segmenter.cut()
     const segment: Outstanding<Message> = {
-      sequence: this.#nextSequence++, payload, completes, state: 'unsent', wasDeclaredLost: false, packet: 0, sentAt: now,
-      firstPacket: this.#lastPacket + 1, firstSentAt: now,
+      sequence: this.#nextSequence++,
+      payload,
+      completes,
+      state: 'unsent',
+      wasDeclaredLost: false,
+      packet: 0,
+      sentAt: now,
+      firstPacket: this.#lastPacket + 1,
+      firstSentAt: now,
     }
     this.#outstanding.push(segment)
     this.#count.unsent++
@@ -189,7 +196,9 @@ export class Sender<Message extends ChannelMessage> {
   #probe(now: Instant): Segment {
     this.#unansweredProbes++
     const [oldest] = this.#outstanding
-    return oldest === undefined ? this.#packet(this.#nextSequence, NO_PAYLOAD, true, now) : this.#transmit(oldest, true, now)
+    return oldest === undefined
+      ? this.#packet(this.#nextSequence, NO_PAYLOAD, true, now)
+      : this.#transmit(oldest, true, now)
   }
 
   #transmit(segment: Outstanding<Message>, urgent: boolean, now: Instant): Segment {

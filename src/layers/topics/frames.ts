@@ -84,7 +84,8 @@ function endOfName(bytes: Uint8Array, at: number): number {
 }
 
 function isLatestName(bytes: Uint8Array, at: number): boolean {
-  for (let index = 0; index < latestName.length; index++) if (latestName.charCodeAt(index) !== bytes[at + 1 + index]) return false
+  for (let index = 0; index < latestName.length; index++)
+    if (latestName.charCodeAt(index) !== bytes[at + 1 + index]) return false
   return latestName.length === bytes[at]
 }
 

@@ -67,7 +67,12 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     if (frame === undefined) return
     switch (frame.type) {
       case 'data':
-        return this.#context.emit({ type: 'message', from: { name, instance }, topic: frame.topic, payload: frame.payload })
+        return this.#context.emit({
+          type: 'message',
+          from: { name, instance },
+          topic: frame.topic,
+          payload: frame.payload,
+        })
       case 'skipped':
         return this.#context.emit({ ...frame, from: { name, instance } })
       case 'watch':

@@ -121,7 +121,11 @@ export class Publisher {
     const known = recipient.topics
     if (type === 'subscriptions') {
       recipient.topics = new Set(topics)
-      this.#catchUp(recipient, topics.filter((topic) => known?.has(topic) !== true), now)
+      this.#catchUp(
+        recipient,
+        topics.filter((topic) => known?.has(topic) !== true),
+        now,
+      )
     } else if (type === 'unsubscribe') {
       for (const topic of topics) known?.delete(topic)
     } else if (known !== undefined) {

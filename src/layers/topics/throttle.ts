@@ -70,7 +70,10 @@ export class Throttle {
     const { surroundings } = this.#context
     const now = surroundings.now()
     const burst = (this.#burst ??= {
-      startedAt: now, bytes: 0, gate: undefined, timer: surroundings.timer(0, () => this.#endBurst(), { unref: false }),
+      startedAt: now,
+      bytes: 0,
+      gate: undefined,
+      timer: surroundings.timer(0, () => this.#endBurst(), { unref: false }),
     })
     // Bytes count too, because a simulated clock does not advance within a loop.
     burst.bytes += bytes

@@ -33,7 +33,14 @@ export class UnlistedPublishers {
 
   check(now: Instant): void {
     const { members, emit } = this.#context
-    for (const [instance, { sender: { name, incarnation }, from: address, since }] of this.#pending) {
+    for (const [
+      instance,
+      {
+        sender: { name, incarnation },
+        from: address,
+        since,
+      },
+    ] of this.#pending) {
       const last = members.get(name)?.claim
       const hasEnded = last?.instance === instance && last.state === 'left'
       if (!hasEnded && now - since < UNLISTED_MS) continue

@@ -60,7 +60,10 @@ export class PipeWriter<Message> {
   flush(timeoutMs: number): boolean {
     const deadline = performance.now() + timeoutMs
     for (let taken = Atomics.load(this.#flags, TAKEN); taken !== this.#sent; taken = Atomics.load(this.#flags, TAKEN)) {
-      if (taken === this.#stuckAt || Atomics.wait(this.#flags, TAKEN, taken, deadline - performance.now()) === 'timed-out') {
+      if (
+        taken === this.#stuckAt ||
+        Atomics.wait(this.#flags, TAKEN, taken, deadline - performance.now()) === 'timed-out'
+      ) {
         this.#stuckAt = taken
         return false
       }
@@ -76,7 +79,9 @@ export class PipeWriter<Message> {
       return value.length === value.buffer.byteLength ? value : new Uint8Array(value)
     }
     if (Array.isArray(value)) return value.map((item) => this.#trimmed(item))
-    return isRecord(value) ? Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.#trimmed(item)])) : value
+    return isRecord(value)
+      ? Object.fromEntries(Object.entries(value).map(([key, item]) => [key, this.#trimmed(item)]))
+      : value
   }
 }
 

@@ -79,7 +79,8 @@ export class Ring {
   #encode(value: unknown): boolean {
     if (typeof value === 'string') return this.#encodeString(value)
     if (typeof value === 'number') return this.#head(TAG.number, 0) && this.#put(value)
-    if (typeof value !== 'object' || value === null) return CONSTANTS.includes(value) && this.#head(TAG.constant, CONSTANTS.indexOf(value))
+    if (typeof value !== 'object' || value === null)
+      return CONSTANTS.includes(value) && this.#head(TAG.constant, CONSTANTS.indexOf(value))
     if (isPrivateBytes(value)) return this.#encodeBytes(value)
     if (Array.isArray(value)) {
       if (!this.#head(TAG.array, value.length)) return false
@@ -87,7 +88,8 @@ export class Ring {
       return true
     }
     if (!isRecord(value) || !this.#head(TAG.object, 0)) return false
-    for (const key in value) if (key === '__proto__' || !this.#encodeString(key) || !this.#encode(value[key])) return false
+    for (const key in value)
+      if (key === '__proto__' || !this.#encodeString(key) || !this.#encode(value[key])) return false
     return this.#head(TAG.constant, 0)
   }
 

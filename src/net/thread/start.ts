@@ -30,8 +30,13 @@ export function startThread(setup: ThreadSetup, handlers: ServiceHandlers, entry
   const { port1: port, port2: farPort } = new MessageChannel()
   const { port1: replies, port2: farReplies } = new MessageChannel()
   const workerData: WorkerData = {
-    setup, commands: pipeMemory(), events: pipeMemory(), heartbeat: new SharedArrayBuffer(4), lookupSlot: shareSlot(),
-    port: farPort, replies: farReplies,
+    setup,
+    commands: pipeMemory(),
+    events: pipeMemory(),
+    heartbeat: new SharedArrayBuffer(4),
+    lookupSlot: shareSlot(),
+    port: farPort,
+    replies: farReplies,
   }
   const worker = new Worker(entry, {
     ...inheritance(),
@@ -64,7 +69,8 @@ export function startThread(setup: ThreadSetup, handlers: ServiceHandlers, entry
       if (!commands.flush(timeoutMs)) return undefined
       // Any before the last are late replies to calls that timed out.
       let last: { readonly value: unknown } | undefined
-      for (let reply = receiveMessageOnPort(replies); reply !== undefined; reply = receiveMessageOnPort(replies)) last = reply.message
+      for (let reply = receiveMessageOnPort(replies); reply !== undefined; reply = receiveMessageOnPort(replies))
+        last = reply.message
       return last
     },
     beat: () => void Atomics.add(heartbeat, 0, 1),

@@ -119,7 +119,12 @@ export class Admission {
    */
   #heldFor({ name, instance }: Claim, now: Instant): Entry | undefined {
     const held = this.#parts.members.get(name)
-    if (held?.verdict !== 'gone' || held.claim.instance === instance || !this.#isBeyondClocks(held.claim.incarnation, 1, now)) return held
+    if (
+      held?.verdict !== 'gone' ||
+      held.claim.instance === instance ||
+      !this.#isBeyondClocks(held.claim.incarnation, 1, now)
+    )
+      return held
     this.#parts.members.forgetGone(held)
     return undefined
   }

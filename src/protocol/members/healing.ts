@@ -44,8 +44,15 @@ export class Healing {
   #wasOneOfMany(lostAt: Instant): boolean {
     const isRecent = lostAt > this.#beganAt
     let together = 0
-    for (const { reachability: { lostAt: otherAt } } of this.#members.failed.values()) {
-      if (otherAt === undefined || otherAt > this.#beganAt !== isRecent || !areLostTogether(lostAt, otherAt, this.#settings)) continue
+    for (const {
+      reachability: { lostAt: otherAt },
+    } of this.#members.failed.values()) {
+      if (
+        otherAt === undefined ||
+        otherAt > this.#beganAt !== isRecent ||
+        !areLostTogether(lostAt, otherAt, this.#settings)
+      )
+        continue
       if (++together > MANY_CHANGES) return true
     }
     return false

@@ -44,16 +44,22 @@ export class Discovery implements SeedSource {
     const { scope, options, surroundings, endpoint } = parts
     this.#parts = parts
     this.#codec = new BeaconCodec(options.cluster, parts.ring)
-    this.#exchange = new Exchange({
-      membership: endpoint.engine,
-      random: surroundings.randomness('discovery'),
-      observes: options.observe,
-      retentionMs: RETENTION * options.settings.requestTimeoutMs,
-    }, this.#now)
-    this.#group = surroundings.multicast?.({ group: DISCOVERY_GROUPS[scope], scope, host: endpoint.transport.bound.host }, {
-      datagram: (from, bytes) => this.#onDatagram(from, bytes),
-      failed: (cause) => void (this.#lastFailure = cause),
-    })
+    this.#exchange = new Exchange(
+      {
+        membership: endpoint.engine,
+        random: surroundings.randomness('discovery'),
+        observes: options.observe,
+        retentionMs: RETENTION * options.settings.requestTimeoutMs,
+      },
+      this.#now,
+    )
+    this.#group = surroundings.multicast?.(
+      { group: DISCOVERY_GROUPS[scope], scope, host: endpoint.transport.bound.host },
+      {
+        datagram: (from, bytes) => this.#onDatagram(from, bytes),
+        failed: (cause) => void (this.#lastFailure = cause),
+      },
+    )
     parts.lifetime.addEventListener('abort', () => this.#close())
     this.#search()
     this.#pollLater()
@@ -81,7 +87,9 @@ export class Discovery implements SeedSource {
   report(outcome: (address: Address) => string): readonly string[] {
     const found = this.addresses().map((address) => `${addressText(address)} ${outcome(address)}`)
     if (found.length === 0) return [this.#nobodyFound().message]
-    return [`discovered ${found.join(', ')}; a firewall must also admit each member's own UDP port, which the option port sets`]
+    return [
+      `discovered ${found.join(', ')}; a firewall must also admit each member's own UDP port, which the option port sets`,
+    ]
   }
 
   /** Many rounds have found nobody. On one machine that is normal, but a network may be dropping multicast silently. */
@@ -99,7 +107,12 @@ export class Discovery implements SeedSource {
   }
 
   #onDatagram(from: Address, bytes: Uint8Array): void {
-    const { endpoint: { engine, driver, transport, allow }, warnings, ring, onChange } = this.#parts
+    const {
+      endpoint: { engine, driver, transport, allow },
+      warnings,
+      ring,
+      onChange,
+    } = this.#parts
     // A socket that joined on loopback also receives from the LAN once any other process has joined there.
     if (transport.bound.host.startsWith('127.') && !from.host.startsWith('127.')) return
     if (isFrom(bytes, engine.self)) {
@@ -110,7 +123,8 @@ export class Discovery implements SeedSource {
     const beacon = this.#codec.decode(bytes)
     if (typeof beacon === 'string') {
       // All clusters share the group, so only a key mismatch within this one is worth a warning.
-      if (isForeign(beacon) && beacon !== 'cluster') warnings.warn({ kind: beacon }, () => foreignWarning(beacon, from, ring.fingerprints))
+      if (isForeign(beacon) && beacon !== 'cluster')
+        warnings.warn({ kind: beacon }, () => foreignWarning(beacon, from, ring.fingerprints))
       return
     }
     if (beacon.host !== from.host) return
@@ -126,11 +140,17 @@ export class Discovery implements SeedSource {
     if (deadline >= this.#timerAt || this.#parts.lifetime.aborted) return
     this.#timer?.cancel()
     this.#timerAt = deadline
-    this.#timer = this.#parts.surroundings.timer(Math.max(1, deadline - this.#now), () => this.#onDeadline(), { unref: true })
+    this.#timer = this.#parts.surroundings.timer(Math.max(1, deadline - this.#now), () => this.#onDeadline(), {
+      unref: true,
+    })
   }
 
   #onDeadline(): void {
-    const { options, endpoint: { engine, transport }, onChange } = this.#parts
+    const {
+      options,
+      endpoint: { engine, transport },
+      onChange,
+    } = this.#parts
     const port = options.observe ? 0 : transport.bound.port
     for (const kind of this.#exchange.takeDue(this.#now)) {
       this.#group?.send((host) => this.#codec.encode({ kind, sender: engine.self, host, port }))
@@ -144,13 +164,17 @@ export class Discovery implements SeedSource {
   }
 
   #pollLater(): void {
-    this.#poll = this.#parts.surroundings.timer(INTERFACE_POLL_MS, () => {
-      this.#pollLater()
-      if (this.#group?.refresh() !== true) return
-      this.#search()
-      // Contacting the seeds also replaces an advertised address that the change has outdated.
-      this.#parts.onChange()
-    }, { unref: true })
+    this.#poll = this.#parts.surroundings.timer(
+      INTERFACE_POLL_MS,
+      () => {
+        this.#pollLater()
+        if (this.#group?.refresh() !== true) return
+        this.#search()
+        // Contacting the seeds also replaces an advertised address that the change has outdated.
+        this.#parts.onChange()
+      },
+      { unref: true },
+    )
   }
 
   #warn(): void {

@@ -45,7 +45,10 @@ export function parsePeers(cluster: string, contents: string): FileContents {
   if (typeof owner === 'string' && owner !== cluster) return foreign('belongs to a cluster with another name')
   if (format !== FORMAT || owner !== cluster || !Array.isArray(entries)) return { peers: [], problem: 'is damaged' }
   const peers = entries.flatMap((entry: unknown) => peerOf(entry) ?? [])
-  return { peers: peers.slice(0, SAVED_PEERS_LIMIT), ...(peers.length < entries.length && { problem: 'has damaged entries' }) }
+  return {
+    peers: peers.slice(0, SAVED_PEERS_LIMIT),
+    ...(peers.length < entries.length && { problem: 'has damaged entries' }),
+  }
 }
 
 function foreign(problem: string): FileContents {

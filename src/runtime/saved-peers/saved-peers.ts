@@ -7,7 +7,14 @@ import type { RuntimeOptions } from '../port.ts'
 import type { SeedSource } from '../seed-source.ts'
 import { canSend } from '../seeds.ts'
 import type { Warnings } from '../warnings.ts'
-import { FILE_BYTES_LIMIT, type FileContents, formatPeers, parsePeers, SAVED_PEERS_LIMIT, type SavedPeer } from './format.ts'
+import {
+  FILE_BYTES_LIMIT,
+  type FileContents,
+  formatPeers,
+  parsePeers,
+  SAVED_PEERS_LIMIT,
+  type SavedPeer,
+} from './format.ts'
 
 /** Older addresses are likely to have been reassigned. */
 export const EXPIRY_MS: number = 24 * 3_600_000
@@ -70,12 +77,16 @@ export class SavedPeers implements SeedSource {
 
   addresses(): readonly Address[] {
     const { engine, transport, allow } = this.#parts.endpoint
-    const usable = this.#peers.map(({ address }) => address).filter(({ host }) => canSend(transport.bound.host, host) && allow?.holds(host) !== false)
+    const usable = this.#peers
+      .map(({ address }) => address)
+      .filter(({ host }) => canSend(transport.bound.host, host) && allow?.holds(host) !== false)
     if (!engine.joined || !engine.hasPeers) return usable
     const listed = new Set(engine.peerAddresses.map(addressText))
     const unlisted = usable.filter((address) => !listed.has(addressText(address)))
     const first = this.#round * UNLISTED_PER_ROUND
-    return unlisted.slice(0, UNLISTED_PER_ROUND).map((_, index) => unlisted[(first + index) % unlisted.length] as Address)
+    return unlisted
+      .slice(0, UNLISTED_PER_ROUND)
+      .map((_, index) => unlisted[(first + index) % unlisted.length] as Address)
   }
 
   report(outcome: (address: Address) => string): readonly string[] {
@@ -87,13 +98,18 @@ export class SavedPeers implements SeedSource {
   /** Saves what is still unsaved. Undefined if there is nothing to wait for; never rejects. */
   flush(): Promise<void> | undefined {
     if (this.#syncing === undefined && !this.#isUpdateWanted) return undefined
-    const { surroundings, options: { unref } } = this.#parts
+    const {
+      surroundings,
+      options: { unref },
+    } = this.#parts
     return new Promise((resolve) => {
       const timeout = surroundings.timer(FLUSH_MS, resolve, { unref })
-      void Promise.resolve(this.#syncing).then(() => (this.#isUpdateWanted ? this.#sync() : undefined)).then(() => {
-        timeout.cancel()
-        resolve()
-      })
+      void Promise.resolve(this.#syncing)
+        .then(() => (this.#isUpdateWanted ? this.#sync() : undefined))
+        .then(() => {
+          timeout.cancel()
+          resolve()
+        })
     })
   }
 
@@ -111,7 +127,10 @@ export class SavedPeers implements SeedSource {
 
   /** Reads before every write, since another process may share the file, or an operator may have replaced it. Never rejects. */
   async #sync(): Promise<void> {
-    const { options: { cluster }, lifetime } = this.#parts
+    const {
+      options: { cluster },
+      lifetime,
+    } = this.#parts
     const contents = await this.#read()
     this.#saved = contents === undefined || contents.problem !== undefined ? undefined : contents.peers
     this.#merge(contents?.peers ?? [])
@@ -127,17 +146,30 @@ export class SavedPeers implements SeedSource {
       await this.#file?.replace(formatPeers(cluster, peers))
       this.#saved = peers
     } catch (cause) {
-      this.#warn(`cannot be written (${reasonOf(cause)})`, 'create its directory and let this process write there', cause)
+      this.#warn(
+        `cannot be written (${reasonOf(cause)})`,
+        'create its directory and let this process write there',
+        cause,
+      )
     }
   }
 
   async #read(): Promise<FileContents | undefined> {
-    const { surroundings, location, options: { cluster } } = this.#parts
+    const {
+      surroundings,
+      location,
+      options: { cluster },
+    } = this.#parts
     try {
       this.#file ??= surroundings.storedFile(location)
-      const contents = parsePeers(cluster, await this.#file.read(FILE_BYTES_LIMIT) ?? '')
+      const contents = parsePeers(cluster, (await this.#file.read(FILE_BYTES_LIMIT)) ?? '')
       if (contents.problem === undefined) return contents
-      this.#warn(contents.problem, contents.isForeign ? 'it is left as it is and no peers are saved; delete it or choose another path' : 'it will be rewritten')
+      this.#warn(
+        contents.problem,
+        contents.isForeign
+          ? 'it is left as it is and no peers are saved; delete it or choose another path'
+          : 'it will be rewritten',
+      )
       return contents
     } catch (cause) {
       this.#warn(`cannot be read (${reasonOf(cause)})`, 'check its path and permissions', cause)
@@ -148,10 +180,14 @@ export class SavedPeers implements SeedSource {
   #beginPause(): void {
     // The first peer is saved at once, as the process may be short-lived.
     if (this.#parts.lifetime.aborted || this.#peers.length === 0) return
-    this.#pause = this.#parts.surroundings.timer(SAVE_GAP_MS, () => {
-      this.#pause = undefined
-      if (this.#isUpdateWanted) this.#update()
-    }, { unref: true })
+    this.#pause = this.#parts.surroundings.timer(
+      SAVE_GAP_MS,
+      () => {
+        this.#pause = undefined
+        if (this.#isUpdateWanted) this.#update()
+      },
+      { unref: true },
+    )
   }
 
   /** Failed and departed peers stay until they expire or are displaced, or an outage would empty the file. */
@@ -162,25 +198,33 @@ export class SavedPeers implements SeedSource {
     const known = [...read, ...this.#peers].filter(({ seenAtMs }) => Math.abs(now - seenAtMs) < EXPIRY_MS)
     const candidates = [
       // Listed peers that are saved already come first, so that joins in a large cluster cause no write.
-      ...known.filter(({ address }) => listed.has(addressText(address))).map(({ address }) => ({ address, seenAtMs: now })),
+      ...known
+        .filter(({ address }) => listed.has(addressText(address)))
+        .map(({ address }) => ({ address, seenAtMs: now })),
       ...[...listed.values()].slice(0, SAVED_PEERS_LIMIT).map((address) => ({ address, seenAtMs: now })),
       ...known.toSorted((one, other) => other.seenAtMs - one.seenAtMs),
     ]
     const unique = new Map<string, SavedPeer>()
-    for (const peer of candidates) if (!unique.has(addressText(peer.address))) unique.set(addressText(peer.address), peer)
+    for (const peer of candidates)
+      if (!unique.has(addressText(peer.address))) unique.set(addressText(peer.address), peer)
     this.#peers = [...unique.values()].slice(0, SAVED_PEERS_LIMIT)
   }
 
   get #isSaved(): boolean {
     if (this.#saved === undefined) return false
     const savedAt = new Map(this.#saved.map(({ address, seenAtMs }) => [addressText(address), seenAtMs]))
-    return this.#peers.every(({ address, seenAtMs }) => Math.abs(seenAtMs - (savedAt.get(addressText(address)) ?? -Infinity)) < REFRESH_MS)
+    return this.#peers.every(
+      ({ address, seenAtMs }) => Math.abs(seenAtMs - (savedAt.get(addressText(address)) ?? -Infinity)) < REFRESH_MS,
+    )
   }
 
   #warn(problem: string, remedy: string, cause?: unknown): void {
     const { warnings, lifetime, location } = this.#parts
     if (lifetime.aborted) return
     const message = `seedsFile ${this.#file?.path ?? location} ${problem}: ${remedy}`
-    warnings.warn({ kind: 'seeds-file', about: problem }, () => new RollcallError('ROLLCALL_SEEDS_FILE', message, cause === undefined ? undefined : { cause }))
+    warnings.warn(
+      { kind: 'seeds-file', about: problem },
+      () => new RollcallError('ROLLCALL_SEEDS_FILE', message, cause === undefined ? undefined : { cause }),
+    )
   }
 }

@@ -41,7 +41,8 @@ const IMPORTER = `
   console.log(JSON.stringify({ 'import, ms': performance.now() - began, 'import, CPU ms': (user + system) / 1000 }))`
 
 export async function measureImport(samples = 31) {
-  const sample = (cwd: string): Row => JSON.parse(execFileSync(process.execPath, ['--input-type=module', '--eval', IMPORTER], { cwd, encoding: 'utf8' }))
+  const sample = (cwd: string): Row =>
+    JSON.parse(execFileSync(process.execPath, ['--input-type=module', '--eval', IMPORTER], { cwd, encoding: 'utf8' }))
   const pairs = Array.from({ length: samples }, () => [sample(rootOf('current')), sample(rootOf('0.2'))])
   return [medians(pairs.map(([own]) => own)), medians(pairs.map(([, old]) => old))] as const
 }

@@ -8,7 +8,15 @@ export async function measurePartition(Simulator: typeof Simulation, members: nu
   const cpuFrom = process.cpuUsage()
   await using sim = new Simulator({ seed, members, warm: true, checks: false })
   const half = new Set(sim.hosts.slice(0, members / 2))
-  const row = { packets: 0, megabytes: 0, splitPackets: 0, lastRemovalMs: 0, healedMs: 0, falseRemovals: 0, cpuSeconds: 0 }
+  const row = {
+    packets: 0,
+    megabytes: 0,
+    splitPackets: 0,
+    lastRemovalMs: 0,
+    healedMs: 0,
+    falseRemovals: 0,
+    cpuSeconds: 0,
+  }
   await sim.run(AFTER_MS)
   const sent = () => sim.hosts.map((host) => sim.cluster(host).stats().sent)
   const total = (unit: 'packets' | 'bytes') => sent().reduce((sum, traffic) => sum + traffic[unit], 0)
@@ -25,5 +33,10 @@ export async function measurePartition(Simulator: typeof Simulation, members: nu
   while (sim.hosts.some((host) => sim.cluster(host).size < members)) await sim.run(100)
   await sim.run(AFTER_MS)
   const { user, system } = process.cpuUsage(cpuFrom)
-  return { ...row, packets: total('packets') - before.packets, megabytes: (total('bytes') - before.bytes) / 1e6, cpuSeconds: (user + system) / 1e6 }
+  return {
+    ...row,
+    packets: total('packets') - before.packets,
+    megabytes: (total('bytes') - before.bytes) / 1e6,
+    cpuSeconds: (user + system) / 1e6,
+  }
 }

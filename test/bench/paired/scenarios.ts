@@ -7,6 +7,10 @@ export async function measureScenarios(version: Version, runs: number) {
   const { scenario } = load(version, 'rollcall/sim/arbitraries')
   const began = performance.now()
   if (checkProperty !== undefined) await checkProperty({ runs })
-  else await fc.assert(fc.asyncProperty(scenario(), async (generated) => (await play(generated)).outcome.ok), { seed: 42, numRuns: runs })
-  return { 'scenarios a second': 1000 * runs / (performance.now() - began) }
+  else
+    await fc.assert(
+      fc.asyncProperty(scenario(), async (generated) => (await play(generated)).outcome.ok),
+      { seed: 42, numRuns: runs },
+    )
+  return { 'scenarios a second': (1000 * runs) / (performance.now() - began) }
 }

@@ -10,9 +10,7 @@ interface TopicOptions {
   readonly thread: boolean
 }
 
-export type BusOptions =
-  | TopicOptions
-  | { readonly kind: 'redis'; readonly port: number; readonly folder: string }
+export type BusOptions = TopicOptions | { readonly kind: 'redis'; readonly port: number; readonly folder: string }
 
 export interface Bus {
   readonly address: string

@@ -38,14 +38,19 @@ function compare<Result>(title: string, results: readonly Result[], figure: (res
   printRow(title, ours, theirs, (ours / theirs).toFixed(2))
 }
 
-const { values: { thread } } = parseArgs({ options: { thread: { type: 'boolean', default: false } } })
+const {
+  values: { thread },
+} = parseArgs({ options: { thread: { type: 'boolean', default: false } } })
 const redis = thread ? undefined : await startRedis()
 const trios = [new Trio(), new Trio()] as const
 await Promise.all([trios[0].open({ thread }), trios[1].open(redis === undefined ? {} : { redis: redis.options })])
 
 console.log(`Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]?.model}\n`)
 printHeader('Measure', ...(redis === undefined ? ['Thread', 'Inline'] : ['rollcall, encrypted', redis.title]), 'Ratio')
-for (const [size, bytes] of [['100 B', 100], ['5 kB', 5000]] as const) {
+for (const [size, bytes] of [
+  ['100 B', 100],
+  ['5 kB', 5000],
+] as const) {
   const results = trios.map((trio) => ({ trio, rates: [] as number[], costs: [] as number[] }))
   for (const trio of trios) await trio.delivered(await trio.publisher.call('flood', bytes, WARM_UP_MS))
   // The systems take turns, so that a change in the machine's speed affects both.

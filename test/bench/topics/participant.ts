@@ -57,7 +57,8 @@ export class Participant {
     const until = performance.now() + 30_000
     while (this.#sequence < total && performance.now() < until) await sleep(1)
     const { received, outOfSequence } = this.#counts
-    if (received !== total || outOfSequence > 0) throw new Error(`Received ${received} of ${total}, ${outOfSequence} out of sequence`)
+    if (received !== total || outOfSequence > 0)
+      throw new Error(`Received ${received} of ${total}, ${outOfSequence} out of sequence`)
   }
 
   recordArrivals(): void {

@@ -12,7 +12,8 @@ const IOREDIS_VERSION = '5.9.2'
 
 export async function startRedis(): Promise<{ readonly title: string; readonly options: BusOptions }> {
   const { error, stdout } = spawnSync('redis-server', ['--version'], { encoding: 'utf8' })
-  if (error !== undefined) throw new Error('Put redis-server on the PATH: Debian and conda-forge have it', { cause: error })
+  if (error !== undefined)
+    throw new Error('Put redis-server on the PATH: Debian and conda-forge have it', { cause: error })
   const folder = mkdtempSync(join(tmpdir(), 'rollcall-redis-'))
   process.once('exit', () => rmSync(folder, { recursive: true, force: true }))
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
@@ -30,7 +31,10 @@ export async function startRedis(): Promise<{ readonly title: string; readonly o
     if (!line.includes('Ready to accept connections')) continue
     server.stdout.destroy()
     server.unref()
-    return { title: `Redis ${/v=(\S+)/.exec(stdout)?.[1]}, ioredis ${IOREDIS_VERSION}`, options: { kind: 'redis', port, folder } }
+    return {
+      title: `Redis ${/v=(\S+)/.exec(stdout)?.[1]}, ioredis ${IOREDIS_VERSION}`,
+      options: { kind: 'redis', port, folder },
+    }
   }
   throw new Error(`redis-server did not start:\n${log.join('\n')}`)
 }

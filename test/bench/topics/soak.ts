@@ -19,8 +19,18 @@ interface Load {
 const LOADS: readonly Load[] = [
   { name: 'small', title: '100 B', bytes: 100 },
   { name: 'large', title: '5 kB', bytes: 5000 },
-  { name: 'slow', title: '100 B, 5 ms handlers', bytes: 100, hinder: (subscriber) => subscriber.call('slowHandlers', 5) },
-  { name: 'sliced', title: '5 kB, 250 ms slices', bytes: 5000, hinder: (subscriber) => subscriber.call('workInSlices', 250) },
+  {
+    name: 'slow',
+    title: '100 B, 5 ms handlers',
+    bytes: 100,
+    hinder: (subscriber) => subscriber.call('slowHandlers', 5),
+  },
+  {
+    name: 'sliced',
+    title: '5 kB, 250 ms slices',
+    bytes: 5000,
+    hinder: (subscriber) => subscriber.call('workInSlices', 250),
+  },
 ]
 
 const MIB = 1024 * 1024
@@ -50,11 +60,17 @@ async function soak({ title, bytes, hinder }: Load, ms: number, thread: boolean)
   await trio.stop()
   const growth = (figure: 'live' | 'resident'): string => `${early[figure].toFixed(1)} → ${late[figure].toFixed(1)}`
   printRow(title, late.received, ...faults, growth('live'), growth('resident'))
-  return faults.every((count) => count === 0) && late.received > early.received && late.live <= MEMORY_TOLERANCE * early.live
+  return (
+    faults.every((count) => count === 0) && late.received > early.received && late.live <= MEMORY_TOLERANCE * early.live
+  )
 }
 
 const { values } = parseArgs({
-  options: { seconds: { type: 'string', default: '60' }, load: { type: 'string' }, thread: { type: 'boolean', default: false } },
+  options: {
+    seconds: { type: 'string', default: '60' },
+    load: { type: 'string' },
+    thread: { type: 'boolean', default: false },
+  },
 })
 const seconds = Number(values.seconds)
 const loads = LOADS.filter(({ name }) => name === (values.load ?? name))

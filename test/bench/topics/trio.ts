@@ -20,7 +20,10 @@ export class Remote {
     this.#child.on('message', ([id, value]: [number, never]) => this.#replies[id]?.(value))
   }
 
-  call<Method extends keyof Participant>(method: Method, ...parameters: Parameters<Participant[Method]>): Promise<Result<Method>> {
+  call<Method extends keyof Participant>(
+    method: Method,
+    ...parameters: Parameters<Participant[Method]>
+  ): Promise<Result<Method>> {
     return new Promise((resolve, reject) => {
       this.#child.send([this.#replies.push(resolve) - 1, method, parameters])
       void this.#exited.then(() => reject(new Error(`A process exited during ${method}()`)))

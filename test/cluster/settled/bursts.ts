@@ -23,13 +23,15 @@ export async function runBurst(burst, seed) {
   const sim = new Simulation({ seed, members: 100, warm: true, checks: false })
   await sim.run(100)
   const logs = new Map(sim.running.map((name) => [name, collect(sim.cluster(name).settled())]))
-  await sim.run(4000 + (seed * 137) % 2000)
+  await sim.run(4000 + ((seed * 137) % 2000))
   for (const views of logs.values()) views.length = 0
   burst(sim)
   await sim.run(15_000)
   const expected = sim.running.toSorted().join()
   const survivors = sim.running.filter((name) => logs.has(name)).map((name) => logs.get(name))
-  const once = survivors.filter((views) => views.length === 1 && views[0].members.map(({ name }) => name).join() === expected)
+  const once = survivors.filter(
+    (views) => views.length === 1 && views[0].members.map(({ name }) => name).join() === expected,
+  )
   await sim[Symbol.asyncDispose]()
   return { survivors: survivors.length, once: once.length }
 }

@@ -7,11 +7,17 @@ import { Town } from '../town.ts'
 import { Cluster } from '../../../src/index.ts'
 import { collect } from './bursts.ts'
 
-const changes = ({ joined, left }) => [...left.map(({ name }) => `-${name}`), ...joined.map(({ name }) => `+${name}`)].join(' ')
+const changes = ({ joined, left }) =>
+  [...left.map(({ name }) => `-${name}`), ...joined.map(({ name }) => `+${name}`)].join(' ')
 
 /** `after(ms)` advances time and returns the changes of each view that m0 got meanwhile. */
 async function watch(settledOptions = {}, options = {}) {
-  const sim = new Simulation({ seed: 1, members: 4, checks: false, options: () => ({ metadata: { weight: 1 }, ...options }) })
+  const sim = new Simulation({
+    seed: 1,
+    members: 4,
+    checks: false,
+    options: () => ({ metadata: { weight: 1 }, ...options }),
+  })
   await sim.run(3000)
   const cluster = sim.cluster('m0')
   const views = collect(cluster.settled(settledOptions))
@@ -24,7 +30,10 @@ async function watch(settledOptions = {}, options = {}) {
   return { sim, cluster, views, after }
 }
 
-describe.each([['inline', {}], ['with a thread and keys', { thread: true, ...WITH_KEYS }]])('Settled views, %s,', (_title, options) => {
+describe.each([
+  ['inline', {}],
+  ['with a thread and keys', { thread: true, ...WITH_KEYS }],
+])('Settled views, %s,', (_title, options) => {
   it('come once per burst, with a restarted member on both sides', async () => {
     const { sim, cluster, views, after } = await watch({}, options)
     sim.exit('m3')
@@ -73,7 +82,10 @@ describe.each([['inline', {}], ['with a thread and keys', { thread: true, ...WIT
 })
 
 describe('Settled views', () => {
-  it.each([[{}, 20], [{ atMostMs: '2s' }, 4]])('come after atMostMs under constant churn: %j', async (options, rounds) => {
+  it.each([
+    [{}, 20],
+    [{ atMostMs: '2s' }, 4],
+  ])('come after atMostMs under constant churn: %j', async (options, rounds) => {
     const { sim, after } = await watch(options)
     for (const _ of range(rounds)) {
       sim.restart('m3')
@@ -109,7 +121,12 @@ describe('Settled views', () => {
     const { sim, cluster, after } = await watch()
     const slow = cluster.settled()
     await sim.settle(slow.next())
-    for (const [step, name] of [['add', 'x'], ['exit', 'x'], ['exit', 'm3'], ['add', 'y']]) {
+    for (const [step, name] of [
+      ['add', 'x'],
+      ['exit', 'x'],
+      ['exit', 'm3'],
+      ['add', 'y'],
+    ]) {
       sim[step](name)
       expect(await after(2000)).toHaveLength(1)
     }
@@ -136,7 +153,11 @@ describe('Settled views', () => {
 })
 
 describe('Flap damping', () => {
-  it.each([['exit', 5000, 3], ['leave', 5000, 8], ['exit', 0, 8]])('of four times %s with holdMs %i leaves %i views', async (end, holdMs, count) => {
+  it.each([
+    ['exit', 5000, 3],
+    ['leave', 5000, 8],
+    ['exit', 0, 8],
+  ])('of four times %s with holdMs %i leaves %i views', async (end, holdMs, count) => {
     const { sim, cluster, views, after } = await watch({ holdMs })
     for (const step of range(4).flatMap(() => [end, 'restart'])) {
       sim[step]('m3')

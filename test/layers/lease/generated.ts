@@ -17,15 +17,29 @@ export async function playGenerated(seed: number): Promise<number> {
   const members = voters.length === 1 || upTo(2) === 0 ? [...voters, 'x'] : voters
   const hasStore = seed % 2 === 0
   const hasWrongClocks = hasStore || upTo(2) === 0
-  const options = { profile: 'local', seeds: members, thread: upTo(4) === 0, hungAfterMs: 1000, ...(upTo(10) === 0 && { keys: KEYS }) }
+  const options = {
+    profile: 'local',
+    seeds: members,
+    thread: upTo(4) === 0,
+    hungAfterMs: 1000,
+    ...(upTo(10) === 0 && { keys: KEYS }),
+  }
   await using world = new LeaseWorld({
-    seed, voters, members, hasStore, leaseMs: LEASE_MS, tokensMayFall: hasWrongClocks && !hasStore, checks: false,
+    seed,
+    voters,
+    members,
+    hasStore,
+    leaseMs: LEASE_MS,
+    tokensMayFall: hasWrongClocks && !hasStore,
+    checks: false,
     options: () => options,
-    clocks: () => (hasWrongClocks ? { aheadMs: around(DAY_MS), perMillion: pick([-49_000, 0, 49_000]) } : { aheadMs: around(400) }),
+    clocks: () =>
+      hasWrongClocks ? { aheadMs: around(DAY_MS), perMillion: pick([-49_000, 0, 49_000]) } : { aheadMs: around(400) },
   })
   const { sim } = world
   const others = (name: string) => members.filter((other) => other !== name)
-  const campaign = (name: string) => sim.running.includes(name) && sim.tell(name, ({ state }) => state === 'running' && world.campaign(name))
+  const campaign = (name: string) =>
+    sim.running.includes(name) && sim.tell(name, ({ state }) => state === 'running' && world.campaign(name))
   let calmAt = 0
   const duration = () => {
     const ms = 1 + upTo(2.5 * LEASE_MS)
@@ -39,7 +53,12 @@ export async function playGenerated(seed: number): Promise<number> {
   }
   const heal = () => sim.heal()
   const faults: ((name: string) => unknown)[] = [
-    ...(['crash', 'vanish', 'exit', 'leave'] as const).map((end) => temporary((name) => sim[end](name), (name) => sim.restart(name))),
+    ...(['crash', 'vanish', 'exit', 'leave'] as const).map((end) =>
+      temporary(
+        (name) => sim[end](name),
+        (name) => sim.restart(name),
+      ),
+    ),
     ...(['pause', 'block', 'blockService'] as const).map((stall) => (name: string) => sim[stall](name, duration())),
     (name) => sim.restart(name),
     temporary((name) => sim.partition([name]), heal),
@@ -62,7 +81,9 @@ export async function playGenerated(seed: number): Promise<number> {
 
   await world.nextHolder()
   sim.network({
-    latencyMs: [0.2, pick([1, 1, 20, 150])], loss: pick([0, 0.05, 0.2]), duplication: pick([0, 0.2]),
+    latencyMs: [0.2, pick([1, 1, 20, 150])],
+    loss: pick([0, 0.05, 0.2]),
+    duplication: pick([0, 0.2]),
     reordering: { chance: pick([0, 0.2]), byMs: 1 + upTo(2 * LEASE_MS) },
   })
   for (let count = 0; count < FAULTS; count++) {

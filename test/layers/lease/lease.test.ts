@@ -2,18 +2,24 @@ import { describe, expect, it, vi } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { KEYS, LeaseWorld, type WorldOptions } from './world.ts'
 
-describe.each([['inline', {}], ['with the thread and keys', { thread: true, keys: KEYS }]])('A lease %s', (_title, options) => {
+describe.each([
+  ['inline', {}],
+  ['with the thread and keys', { thread: true, keys: KEYS }],
+])('A lease %s', (_title, options) => {
   const create = (more?: WorldOptions) => new LeaseWorld({ options: () => options, ...more })
 
-  it.each(['crash', 'pause', 'partition'])('has one holder at a time, and fails over within leaseMs + 10 % after a %s', async (fault) => {
-    await using world = create()
-    const holder = await world.nextHolder(4400)
-    await world.sim.run(1010)
-    if (fault === 'partition') world.sim.partition([holder])
-    else world.sim[fault](holder, 10_000)
-    await world.nextHolder(4400, holder)
-    expect(world.gains[0].signal.aborted).toBe(fault === 'partition')
-  })
+  it.each(['crash', 'pause', 'partition'])(
+    'has one holder at a time, and fails over within leaseMs + 10 % after a %s',
+    async (fault) => {
+      await using world = create()
+      const holder = await world.nextHolder(4400)
+      await world.sim.run(1010)
+      if (fault === 'partition') world.sim.partition([holder])
+      else world.sim[fault](holder, 10_000)
+      await world.nextHolder(4400, holder)
+      expect(world.gains[0].signal.aborted).toBe(fault === 'partition')
+    },
+  )
 
   it.each(['release', 'leave', 'close'])('passes to a non-voter within 100 ms of %s()', async (method) => {
     await using world = create({ members: ['a', 'b', 'c', 'x'], campaigns: false })
@@ -95,7 +101,15 @@ it('lease() checks its arguments, its limit and the state', async () => {
   const code = (name: string) => expect.objectContaining({ code: `ROLLCALL_${name}` })
   const cluster = new Cluster()
   const voters = ['a', 'b']
-  const wrong = [undefined, {}, { voters: 3 }, { voters: [] }, { voters: ['a', 'a'] }, { voters, leaseMs: 99 }, { voters, store: {} }]
+  const wrong = [
+    undefined,
+    {},
+    { voters: 3 },
+    { voters: [] },
+    { voters: ['a', 'a'] },
+    { voters, leaseMs: 99 },
+    { voters, store: {} },
+  ]
   for (const options of wrong) expect(() => cluster.lease('job', options)).toThrow(code('OPTIONS'))
   expect(() => cluster.lease('', { voters })).toThrow(code('OPTIONS'))
   const lease = cluster.lease('job', { voters })

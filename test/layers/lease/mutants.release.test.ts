@@ -19,8 +19,11 @@ class Stage extends LeaseWorld {
   constructor(options?: WorldOptions) {
     super({ voters: ['v'], members: ['v', 'x', 'y'], campaigns: false, checks: false, ...options })
     const codec = new DatagramCodec()
-    this.sim.on('packet', ({ kind, from, to, bytes }) =>
-      (kind?.startsWith('lease') && this.route({ from, to, ...codec.decode(bytes).packet.message })) || 'pass')
+    this.sim.on(
+      'packet',
+      ({ kind, from, to, bytes }) =>
+        (kind?.startsWith('lease') && this.route({ from, to, ...codec.decode(bytes).packet.message })) || 'pass',
+    )
   }
 
   async enter(name: string, forMs = 200) {
@@ -39,7 +42,10 @@ class Stage extends LeaseWorld {
   }
 
   async deliverHeld() {
-    const first = (count = 0) => () => count++ === 0
+    const first =
+      (count = 0) =>
+      () =>
+        count++ === 0
     while (this.sim.release(first()) > 0) await this.sim.run(5)
   }
 }
@@ -88,82 +94,205 @@ const amnesia = (disk: object, loadMs?: number) => async (stage: Stage) => {
   await restartInThePast(stage, loadMs)
 }
 
-type Mutant = [rule: string, breaks: string, original: string, mutated: string, scenario: (stage: Stage) => Promise<void>, options?: WorldOptions]
+type Mutant = [
+  rule: string,
+  breaks: string,
+  original: string,
+  mutated: string,
+  scenario: (stage: Stage) => Promise<void>,
+  options?: WorldOptions,
+]
 
 const MUTANTS: Mutant[] = [
   ['one vote at a time', ONE_HOLDER, "return 'taken'", ';', takeover()],
-  ['the wait after a start', ONE_HOLDER, 'readyAt = now + leaseMs', 'readyAt = now', takeover(({ sim }) => sim.restart('v'))],
-  ['a strict majority', ONE_HOLDER, 'Math.floor(voters.length / 2) + 1', 'voters.length / 2', async (stage) => {
-    stage.route = () => 'drop'
-    await stage.enter('x')
-    await stage.enter('y')
-  }, { voters: ['x', 'y'] }],
-  ['equal settings', ONE_HOLDER, 'message.fingerprint === lease.settings.fingerprint', 'true', takeover(), {
-    overrides: { x: { leaseMs: 20_000 } },
-  }],
-  ['the margin for drift', ONE_HOLDER, 'TERM_SHARE = 0.9', 'TERM_SHARE = 1', takeover(), {
-    clocks: (name) => ({ perMillion: name === 'x' ? -49_000 : 49_000 }),
-  }],
-  ['counting from the request', ONE_HOLDER, 'termMs = TERM_SHARE', 'termMs = now - openedAt + TERM_SHARE', async (stage) => {
-    stage.route = ({ to, round }) => to === 'x' && round === 2 && { delayMs: 1500 }
-    await takeover()(stage)
-  }],
-  ['expiry by the wall clock', ONE_HOLDER, 'openedAtWall + termMs', '1e15', takeover(({ sim }) => {
-    // As in a suspension, the monotonic clock falls behind and the wall clock catches up.
-    sim.driftClock('x', -500_000)
-    sim.at(sim.now + 3000, () => sim.leapWallClock('x', 2000))
-  })],
-  ['expiry by the monotonic clock', ONE_HOLDER, 'toServiceTime(term.expiry)', '1e15', takeover(({ sim }) => {
-    sim.leapWallClock('x', -DAY_MS)
-    sim.pause('x', 10_000)
-  })],
-  ['clearing the token before returning votes', ONE_HOLDER, 'this.#shared?.clear()', '', takeover(async (stage) => {
-    stage.route = ({ from, action }) => from === 'x' && action !== 'release' && 'drop'
-    stage.sim.blockService('x', 10_000)
-    stage.sim.leapWallClock('x', DAY_MS)
-    await stage.sim.run(1100)
-    stage.sim.leapWallClock('x', -DAY_MS)
-  }), THREAD],
-  ['closing the ballot before returning votes', ONE_HOLDER, 'this.#term = this.#ballot = undefined', 'this.#term = undefined', async (stage) => {
-    stage.route = ({ to, round }) => to === 'x' && round === 2 && 'hold'
-    await stage.enter('x')
-    stage.release('x')
-    await stage.enter('y')
-    await stage.enter('x')
-    await stage.deliverHeld()
-  }],
-  ['ignoring a release of an earlier round', ONE_HOLDER, 'request.round < own.request.round', 'false', lateRelease('x')],
-  ['ignoring a release by another member', ONE_HOLDER, 'if (own !== undefined) this.#takeBack(own', 'this.#takeBack(this.#vote', lateRelease('y')],
+  [
+    'the wait after a start',
+    ONE_HOLDER,
+    'readyAt = now + leaseMs',
+    'readyAt = now',
+    takeover(({ sim }) => sim.restart('v')),
+  ],
+  [
+    'a strict majority',
+    ONE_HOLDER,
+    'Math.floor(voters.length / 2) + 1',
+    'voters.length / 2',
+    async (stage) => {
+      stage.route = () => 'drop'
+      await stage.enter('x')
+      await stage.enter('y')
+    },
+    { voters: ['x', 'y'] },
+  ],
+  [
+    'equal settings',
+    ONE_HOLDER,
+    'message.fingerprint === lease.settings.fingerprint',
+    'true',
+    takeover(),
+    {
+      overrides: { x: { leaseMs: 20_000 } },
+    },
+  ],
+  [
+    'the margin for drift',
+    ONE_HOLDER,
+    'TERM_SHARE = 0.9',
+    'TERM_SHARE = 1',
+    takeover(),
+    {
+      clocks: (name) => ({ perMillion: name === 'x' ? -49_000 : 49_000 }),
+    },
+  ],
+  [
+    'counting from the request',
+    ONE_HOLDER,
+    'termMs = TERM_SHARE',
+    'termMs = now - openedAt + TERM_SHARE',
+    async (stage) => {
+      stage.route = ({ to, round }) => to === 'x' && round === 2 && { delayMs: 1500 }
+      await takeover()(stage)
+    },
+  ],
+  [
+    'expiry by the wall clock',
+    ONE_HOLDER,
+    'openedAtWall + termMs',
+    '1e15',
+    takeover(({ sim }) => {
+      // As in a suspension, the monotonic clock falls behind and the wall clock catches up.
+      sim.driftClock('x', -500_000)
+      sim.at(sim.now + 3000, () => sim.leapWallClock('x', 2000))
+    }),
+  ],
+  [
+    'expiry by the monotonic clock',
+    ONE_HOLDER,
+    'toServiceTime(term.expiry)',
+    '1e15',
+    takeover(({ sim }) => {
+      sim.leapWallClock('x', -DAY_MS)
+      sim.pause('x', 10_000)
+    }),
+  ],
+  [
+    'clearing the token before returning votes',
+    ONE_HOLDER,
+    'this.#shared?.clear()',
+    '',
+    takeover(async (stage) => {
+      stage.route = ({ from, action }) => from === 'x' && action !== 'release' && 'drop'
+      stage.sim.blockService('x', 10_000)
+      stage.sim.leapWallClock('x', DAY_MS)
+      await stage.sim.run(1100)
+      stage.sim.leapWallClock('x', -DAY_MS)
+    }),
+    THREAD,
+  ],
+  [
+    'closing the ballot before returning votes',
+    ONE_HOLDER,
+    'this.#term = this.#ballot = undefined',
+    'this.#term = undefined',
+    async (stage) => {
+      stage.route = ({ to, round }) => to === 'x' && round === 2 && 'hold'
+      await stage.enter('x')
+      stage.release('x')
+      await stage.enter('y')
+      await stage.enter('x')
+      await stage.deliverHeld()
+    },
+  ],
+  [
+    'ignoring a release of an earlier round',
+    ONE_HOLDER,
+    'request.round < own.request.round',
+    'false',
+    lateRelease('x'),
+  ],
+  [
+    'ignoring a release by another member',
+    ONE_HOLDER,
+    'if (own !== undefined) this.#takeBack(own',
+    'this.#takeBack(this.#vote',
+    lateRelease('y'),
+  ],
   ['ignoring a reply to an earlier round', ONE_HOLDER, 'round !== this.proposal.round', 'false', lateGrants(false)],
-  ['ignoring a reply to an earlier instance', ONE_HOLDER, 'message.targetInstance !== this.#context.memberRules.self.instance', 'false', lateGrants(true)],
-  ['a new token after expiry', RISING_TOKENS, 'this.#term = term\n', 'this.#term = { token, expiry: 1e15, wallExpiry: 1e15 }\n', async (stage) => {
-    await takeover(({ sim }) => sim.blockService('x', 20_000))(stage)
-    stage.release('y')
-    stage.mute('y')
-    await stage.sim.run(5000)
-  }, THREAD],
-  ['refusing a stale token', RISING_TOKENS, "return 'stale'", ';', async (stage) => {
-    stage.route = ({ from, action }) => from === 'x' && action === 'acquire' && { delayMs: 1000 }
-    await stage.enter('x')
-    await stage.enter('y')
-    stage.release('y')
-    await stage.sim.run(1000)
-  }],
-  ['the wall clock as the lowest token', RISING_TOKENS, '!this.#hasTokenFloor', 'false', takeover(({ sim }) => sim.restart('v'))],
+  [
+    'ignoring a reply to an earlier instance',
+    ONE_HOLDER,
+    'message.targetInstance !== this.#context.memberRules.self.instance',
+    'false',
+    lateGrants(true),
+  ],
+  [
+    'a new token after expiry',
+    RISING_TOKENS,
+    'this.#term = term\n',
+    'this.#term = { token, expiry: 1e15, wallExpiry: 1e15 }\n',
+    async (stage) => {
+      await takeover(({ sim }) => sim.blockService('x', 20_000))(stage)
+      stage.release('y')
+      stage.mute('y')
+      await stage.sim.run(5000)
+    },
+    THREAD,
+  ],
+  [
+    'refusing a stale token',
+    RISING_TOKENS,
+    "return 'stale'",
+    ';',
+    async (stage) => {
+      stage.route = ({ from, action }) => from === 'x' && action === 'acquire' && { delayMs: 1000 }
+      await stage.enter('x')
+      await stage.enter('y')
+      stage.release('y')
+      await stage.sim.run(1000)
+    },
+  ],
+  [
+    'the wall clock as the lowest token',
+    RISING_TOKENS,
+    '!this.#hasTokenFloor',
+    'false',
+    takeover(({ sim }) => sim.restart('v')),
+  ],
   ['starting from the loaded token', RISING_TOKENS, 'this.#raise(token ?? 0)', '', amnesia({}), { hasStore: true }],
   ['loading before voting', RISING_TOKENS, 'return notLoaded', ';', amnesia({}, 5000), { hasStore: true }],
-  ['saving before granting', RISING_TOKENS, "ensure(token, now) ?? 'granted'", "ensure(token, now), 'granted'", amnesia({ delayMs: 1000 }), { hasStore: true }],
-  ['refusing after a failed save', RISING_TOKENS, "return 'store-failed'", 'return undefined', amnesia({ fails: true }), { hasStore: true }],
-  ['one save at a time', RISING_TOKENS, '!this.#isBusy', 'true', async (stage) => {
-    stage.disks.v.delayMs = 1000
-    await stage.enter('x')
-    stage.release('x')
-    stage.disks.v.delayMs = 1
-    await stage.enter('x')
-    stage.release('x')
-    await stage.sim.run(1500)
-    await restartInThePast(stage)
-  }, { hasStore: true }],
+  [
+    'saving before granting',
+    RISING_TOKENS,
+    "ensure(token, now) ?? 'granted'",
+    "ensure(token, now), 'granted'",
+    amnesia({ delayMs: 1000 }),
+    { hasStore: true },
+  ],
+  [
+    'refusing after a failed save',
+    RISING_TOKENS,
+    "return 'store-failed'",
+    'return undefined',
+    amnesia({ fails: true }),
+    { hasStore: true },
+  ],
+  [
+    'one save at a time',
+    RISING_TOKENS,
+    '!this.#isBusy',
+    'true',
+    async (stage) => {
+      stage.disks.v.delayMs = 1000
+      await stage.enter('x')
+      stage.release('x')
+      stage.disks.v.delayMs = 1
+      await stage.enter('x')
+      stage.release('x')
+      await stage.sim.run(1500)
+      await restartInThePast(stage)
+    },
+    { hasStore: true },
+  ],
 ]
 
 async function mutate(original: string, mutated: string): Promise<void> {
@@ -171,7 +300,9 @@ async function mutate(original: string, mutated: string): Promise<void> {
   onTestFinished(() => rmSync(copy, { recursive: true }))
   let matches = 0
   for (const file of readdirSync(SOURCE)) {
-    const parts = readFileSync(join(SOURCE, file), 'utf8').replaceAll(/(?<=from ')\.\.[^']+/g, (to) => join(SOURCE, to)).split(original)
+    const parts = readFileSync(join(SOURCE, file), 'utf8')
+      .replaceAll(/(?<=from ')\.\.[^']+/g, (to) => join(SOURCE, to))
+      .split(original)
     matches += parts.length - 1
     writeFileSync(join(copy, file), parts.join(mutated))
   }

@@ -26,13 +26,27 @@ export class LeaseWorld {
   readonly #optionsOf: (name: string) => LeaseOptions
   readonly #stores = new Map<string, LeaseStore>()
 
-  constructor({ voters = ['a', 'b', 'c'], leaseMs, overrides, hasStore, campaigns = true, tokensMayFall, ...rest }: WorldOptions = {}) {
+  constructor({
+    voters = ['a', 'b', 'c'],
+    leaseMs,
+    overrides,
+    hasStore,
+    campaigns = true,
+    tokensMayFall,
+    ...rest
+  }: WorldOptions = {}) {
     this.#optionsOf = (name) => ({ voters, leaseMs, store: this.#stores.get(name), ...overrides?.[name] })
     this.sim = new Simulation({
-      seed: 1, members: voters, warm: true, ...rest,
+      seed: 1,
+      members: voters,
+      warm: true,
+      ...rest,
       service: ({ name, cluster, signal }) => {
         if (hasStore) this.#stores.set(name, this.#storeOf(name, signal))
-        cluster.on('warning', ({ code, message }) => code === 'ROLLCALL_LEASE' && this.warnings.push(`${name}: ${message}`))
+        cluster.on(
+          'warning',
+          ({ code, message }) => code === 'ROLLCALL_LEASE' && this.warnings.push(`${name}: ${message}`),
+        )
         signal.addEventListener('abort', () => this.leases.delete(name))
         this.campaign(name)
         if (!campaigns) this.release(name)
@@ -85,11 +99,13 @@ export class LeaseWorld {
   /** A call that is still running when its process ends has no effect. */
   #storeOf(name: string, signal: AbortSignal): LeaseStore {
     const disk = this.disks[name]!
-    const access = (action: () => number | undefined) => new Promise<number | undefined>((resolve, reject) => {
-      this.sim.at(this.sim.now + disk.delayMs, () => {
-        if (!signal.aborted) this.sim.tell(name, () => (disk.fails ? reject(new Error('disk failure')) : resolve(action())))
+    const access = (action: () => number | undefined) =>
+      new Promise<number | undefined>((resolve, reject) => {
+        this.sim.at(this.sim.now + disk.delayMs, () => {
+          if (!signal.aborted)
+            this.sim.tell(name, () => (disk.fails ? reject(new Error('disk failure')) : resolve(action())))
+        })
       })
-    })
     return { load: () => access(() => disk.token), save: (token) => access(() => (disk.token = token)) }
   }
 }

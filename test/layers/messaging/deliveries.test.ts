@@ -15,7 +15,10 @@ it('bounds and reports the broadcasts that wait for slow handlers, and lets requ
   for (let count = 1; count < room; count++) deliveries.add(broadcast)
   deliveries.add({ ...broadcast, how: 'ask' })
   deliveries.add(broadcast)
-  expect(posted.slice(-2)).toEqual([{ type: 'unhandled', count: room }, { type: 'overrun', count: 1 }])
+  expect(posted.slice(-2)).toEqual([
+    { type: 'unhandled', count: room },
+    { type: 'overrun', count: 1 },
+  ])
   for (const turn of turns) turn()
   expect([handled[0], handled.length, posted.at(-1)]).toEqual(['ask', room, { type: 'unhandled', count: 0 }])
 })

@@ -32,7 +32,10 @@ async function collect(answers) {
   return all
 }
 
-describe.each([['with keys', { keys: [new Uint8Array(32).fill(7)] }], ['without keys', {}]])('Direct messages %s', (_, options) => {
+describe.each([
+  ['with keys', { keys: [new Uint8Array(32).fill(7)] }],
+  ['without keys', {}],
+])('Direct messages %s', (_, options) => {
   async function trio() {
     const sim = new Simulation({ seed: 1, members: 3, options: () => options })
     await sim.run(3000)
@@ -44,7 +47,13 @@ describe.each([['with keys', { keys: [new Uint8Array(32).fill(7)] }], ['without 
     const all = []
     for (const name of ['m0', 'm1', 'm2']) {
       const surroundings = town.process(name)
-      all.push(new Cluster({ ...options, name, seeds: all.map(({ self }) => self.address) }, surroundings, openPort(surroundings)))
+      all.push(
+        new Cluster(
+          { ...options, name, seeds: all.map(({ self }) => self.address) },
+          surroundings,
+          openPort(surroundings),
+        ),
+      )
       await town.settled(all.at(-1).start())
     }
     await town.run(2000)
@@ -55,7 +64,9 @@ describe.each([['with keys', { keys: [new Uint8Array(32).fill(7)] }], ['without 
     const { sim, a, b } = await trio()
     const received = listen(b)
     sim.network({ loss: 0.2, duplication: 0.1, reordering: { chance: 0.2, byMs: 10 } })
-    const calls = range(5000).map(async (index) => (index % 2 ? a.send('m1', index) : a.ask('m1', index, { timeoutMs: 30_000 })))
+    const calls = range(5000).map(async (index) =>
+      index % 2 ? a.send('m1', index) : a.ask('m1', index, { timeoutMs: 30_000 }),
+    )
     expect(await sim.settle(Promise.all(calls))).toEqual(range(5000).map((index) => (index % 2 ? true : index)))
     await sim.run(2000)
     expect(received).toEqual(range(5000))
@@ -69,7 +80,11 @@ describe.each([['with keys', { keys: [new Uint8Array(32).fill(7)] }], ['without 
     expect([...received, reply].map((data) => data === LARGE)).toEqual([true, true, true])
   })
 
-  it.each([[0, 1500], [0, 995], [900, 400]])('count a 1 MiB reply when the caller stalls at %i ms for %i ms', async (atMs, forMs) => {
+  it.each([
+    [0, 1500],
+    [0, 995],
+    [900, 400],
+  ])('count a 1 MiB reply when the caller stalls at %i ms for %i ms', async (atMs, forMs) => {
     const { sim, a, b } = await trio()
     b.on('message', ({ reply }) => sim.at(sim.now + atMs + 5, () => reply(LARGE)))
     for (const call of [() => a.ask('m1', 1), async () => (await collect(a.askAll(1)))[0]]) {
@@ -79,7 +94,11 @@ describe.each([['with keys', { keys: [new Uint8Array(32).fill(7)] }], ['without 
     }
   })
 
-  it.each([[0, 1000], [300, 1300], [1500, 2500]])('time out, with a stall of %i ms, after %i ms', async (stallMs, afterMs) => {
+  it.each([
+    [0, 1000],
+    [300, 1300],
+    [1500, 2500],
+  ])('time out, with a stall of %i ms, after %i ms', async (stallMs, afterMs) => {
     const { sim, a } = await trio()
     const [began, asked] = [sim.now, codeOf(a.ask('m1', 1))]
     if (stallMs > 0) sim.pause('m0', stallMs)
@@ -112,7 +131,10 @@ describe.each([['with keys', { keys: [new Uint8Array(32).fill(7)] }], ['without 
     const received = listen(b, ({ length }) => length)
     listen(a, () => LARGE)
     expect(range(16).filter(() => a.send('m1', LARGE))).toEqual(range(15))
-    const calls = [a.ask('m1', LARGE, { timeoutMs: 20_000 }), b.ask('m0', 1, { timeoutMs: 20_000 }).then(({ length }) => length)]
+    const calls = [
+      a.ask('m1', LARGE, { timeoutMs: 20_000 }),
+      b.ask('m0', 1, { timeoutMs: 20_000 }).then(({ length }) => length),
+    ]
     expect(await town.settled(Promise.all(calls))).toEqual([LARGE.length, LARGE.length])
     expect([received.length, a.stats().messaging.lost]).toEqual([16, 0])
   })
@@ -149,7 +171,11 @@ describe.each([['with keys', { keys: [new Uint8Array(32).fill(7)] }], ['without 
     expect(await sim.settle(answers)).toEqual(['new'])
   })
 
-  it.each([['leave', 0], ['close', 500], ['exit', 500]])('arrive when followed by %s, with %i unconfirmed', async (how, lost) => {
+  it.each([
+    ['leave', 0],
+    ['close', 500],
+    ['exit', 500],
+  ])('arrive when followed by %s, with %i unconfirmed', async (how, lost) => {
     const { sim, a, b } = await trio()
     const [received, warnings] = [listen(b), warningsOf(a)]
     for (const index of range(500)) a.send('m1', index)

@@ -12,7 +12,11 @@ it.each([
   [`03000000000001${asker}c0`, { type: 'reply-all', number: 1, asker, data }],
 ])('The frame %s has the documented format, and is ignored if its header is truncated', (hex, frame) => {
   const bytes = encodeFrame(frame)
-  expect([Buffer.from(bytes).toString('hex'), decodeFrame(bytes), costOf(bytes)]).toEqual([hex, frame, frameCost(frame)])
+  expect([Buffer.from(bytes).toString('hex'), decodeFrame(bytes), costOf(bytes)]).toEqual([
+    hex,
+    frame,
+    frameCost(frame),
+  ])
   expect(decodeFrame(bytes.subarray(0, -2))).toBeUndefined()
 })
 

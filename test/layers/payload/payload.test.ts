@@ -17,12 +17,19 @@ function carried<Value>(value: Value) {
   return decoded.ok ? (decoded.value as Value) : expect.fail('not decoded')
 }
 
-const text = fc.oneof(fc.string({ unit: 'binary', size: 'medium' }), fc.string(), fc.constantFrom('\ufeffa', 'a\ud83d', '\ufffd', '__proto__'))
+const text = fc.oneof(
+  fc.string({ unit: 'binary', size: 'medium' }),
+  fc.string(),
+  fc.constantFrom('\ufeffa', 'a\ud83d', '\ufffd', '__proto__'),
+)
 const { data } = fc.letrec((tie) => ({
   data: fc.oneof(
     { maxDepth: 2 },
     fc.oneof(text, fc.double(), fc.integer(), fc.nat(70_000), fc.constantFrom(null, true, false)),
-    fc.oneof(fc.date({ noInvalidDate: true }), fc.uint8Array().map((bytes) => Buffer.from(bytes))),
+    fc.oneof(
+      fc.date({ noInvalidDate: true }),
+      fc.uint8Array().map((bytes) => Buffer.from(bytes)),
+    ),
     fc.array(fc.option(tie('data'), { nil: undefined }), { maxLength: 18, size: 'max' }),
     fc.dictionary(text, tie('data'), { maxKeys: 18, size: 'max', noNullPrototype: true }),
   ),
@@ -34,7 +41,13 @@ describe.each([
 ])('%s', (_, encode, decode) => {
   it('holds 1 MiB behind a header, and nothing above the limit', () => {
     const wide = Object.fromEntries(Array.from({ length: 66_000 }, (__, index) => [`k${index}`, index]))
-    for (const value of ['x'.repeat(MIB), 'é'.repeat(MIB / 2), 'x'.repeat(ENCODED_LIMIT - 5), wide, Object.values(wide)]) {
+    for (const value of [
+      'x'.repeat(MIB),
+      'é'.repeat(MIB / 2),
+      'x'.repeat(ENCODED_LIMIT - 5),
+      wide,
+      Object.values(wide),
+    ]) {
       deepStrictEqual(decode(bytesOf(encode(value, 1024)).fill(0xff, 0, 1024), 1024), { ok: true, value })
     }
     const decoded = decode(bytesOf(encode(Buffer.alloc(MIB, 7))))
@@ -43,20 +56,29 @@ describe.each([
   })
 
   it.each([
-    ['nothing', ''], ['trailing bytes', '0000'], ['a false count', 'ddffffffff00'], ['a false length', 'c6ffffffff00'],
-    ['invalid UTF-8', 'a3f09f98'], ['a number as a key', '810101'], ['a msgpackr record', 'd4724091a16101'],
-    ['an unknown extension', 'c90000000065'], ['an inexact integer', 'cf0020000000000001'], ['deep nesting', `${'91'.repeat(50_000)}00`],
+    ['nothing', ''],
+    ['trailing bytes', '0000'],
+    ['a false count', 'ddffffffff00'],
+    ['a false length', 'c6ffffffff00'],
+    ['invalid UTF-8', 'a3f09f98'],
+    ['a number as a key', '810101'],
+    ['a msgpackr record', 'd4724091a16101'],
+    ['an unknown extension', 'c90000000065'],
+    ['an inexact integer', 'cf0020000000000001'],
+    ['deep nesting', `${'91'.repeat(50_000)}00`],
   ])('is not decoded from %s', (__, hex) => {
     expect(decode(Buffer.from(hex, 'hex'))).toEqual({ ok: false })
   })
 
   it('is refused when truncated, and never throws when corrupted', () => {
-    fc.assert(fc.property(data, fc.nat(), fc.nat(255), (value, position, byte) => {
-      const bytes = bytesOf(encodeData(value))
-      expect(decode(bytes.subarray(0, position % bytes.length))).toEqual({ ok: false })
-      bytes[position % bytes.length] = byte
-      expect(() => decode(bytes)).not.toThrow()
-    }))
+    fc.assert(
+      fc.property(data, fc.nat(), fc.nat(255), (value, position, byte) => {
+        const bytes = bytesOf(encodeData(value))
+        expect(decode(bytes.subarray(0, position % bytes.length))).toEqual({ ok: false })
+        bytes[position % bytes.length] = byte
+        expect(() => decode(bytes)).not.toThrow()
+      }),
+    )
   })
 })
 
@@ -64,12 +86,15 @@ describe('A message', () => {
   it('is decoded as 0.2 decodes it, intact or corrupted', () => {
     // 0.2 knows no 32-bit lengths.
     const corruption = fc.nat(255).filter((byte) => ![0xc6, 0xdb, 0xdd, 0xdf].includes(byte))
-    fc.assert(fc.property(fc.jsonValue({ maxDepth: 2 }), fc.nat(60), corruption, (value, position, byte) => {
-      const encoded = encodeMessagePayload(value)
-      fc.pre(encoded.ok && encoded.bytes.length <= 900)
-      const bytes = bytesOf(encoded).fill(byte, position, position + 1)
-      deepStrictEqual(decodeMessagePayload(bytes), decodePlain(bytes, 900))
-    }), { numRuns: 1000, seed: 1 })
+    fc.assert(
+      fc.property(fc.jsonValue({ maxDepth: 2 }), fc.nat(60), corruption, (value, position, byte) => {
+        const encoded = encodeMessagePayload(value)
+        fc.pre(encoded.ok && encoded.bytes.length <= 900)
+        const bytes = bytesOf(encoded).fill(byte, position, position + 1)
+        deepStrictEqual(decodeMessagePayload(bytes), decodePlain(bytes, 900))
+      }),
+      { numRuns: 1000, seed: 1 },
+    )
   })
 
   it('is deeply frozen, and holds nothing that only topic data may', () => {
@@ -83,18 +108,29 @@ describe('A message', () => {
 
 describe('Topic data', () => {
   it('arrives deeply equal, prototypes included', () => {
-    fc.assert(fc.property(data, (value) => deepStrictEqual(carried(value), value)), { numRuns: 300 })
+    fc.assert(
+      fc.property(data, (value) => deepStrictEqual(carried(value), value)),
+      { numRuns: 300 },
+    )
     expect(carried(nested(DATA_DEPTH_LIMIT))).toEqual(nested(DATA_DEPTH_LIMIT))
     expect(Object.getPrototypeOf(carried(JSON.parse('{"__proto__":{"admin":true}}')))).toBe(Object.prototype)
   })
 
   it('is mutable, and its binary data has memory of its own', () => {
     const received = carried([Uint8Array.of(1, 2, 3).subarray(1)])
-    expect([Object.isFrozen(received), received[0], received[0]?.buffer.byteLength]).toEqual([false, Buffer.of(2, 3), 2])
+    expect([Object.isFrozen(received), received[0], received[0]?.buffer.byteLength]).toEqual([
+      false,
+      Buffer.of(2, 3),
+      2,
+    ])
   })
 
   it('may come from another realm', () => {
-    deepStrictEqual(carried(runInNewContext('[new Date(5), new ArrayBuffer(1), { a: 1 }]')), [new Date(5), Buffer.of(0), { a: 1 }])
+    deepStrictEqual(carried(runInNewContext('[new Date(5), new ArrayBuffer(1), { a: 1 }]')), [
+      new Date(5),
+      Buffer.of(0),
+      { a: 1 },
+    ])
   })
 
   it.each([0, 20])('follows JSON for toJSON and omitted properties, beside %i others', (length) => {
@@ -106,7 +142,10 @@ describe('Topic data', () => {
   it('is refused with the path of what cannot be carried', () => {
     const cycle: unknown[] = []
     cycle.push(cycle)
-    expect(encodeData({ a: [0, { 'b c': new Map() }] })).toMatchObject({ path: 'data.a[1]["b c"]', problem: 'is of class Map' })
+    expect(encodeData({ a: [0, { 'b c': new Map() }] })).toMatchObject({
+      path: 'data.a[1]["b c"]',
+      problem: 'is of class Map',
+    })
     expect(encodeData(cycle)).toMatchObject({ path: 'data[0]', problem: 'contains itself' })
     expect(encodeData(nested(DATA_DEPTH_LIMIT + 1))).toMatchObject({ ok: false, code: 'type' })
     expect(carried('next')).toBe('next')

@@ -17,7 +17,8 @@ describe('Presence', () => {
     expect(a.presence.delete('unknown')).toBe(false)
     b.presence.set('online/ada', 3)
     expect(b.presence.find('online/')).toEqual([
-      { member: b.member('a'), key: 'online/ada', value: 1 }, { member: b.self, key: 'online/ada', value: 3 },
+      { member: b.member('a'), key: 'online/ada', value: 1 },
+      { member: b.self, key: 'online/ada', value: 3 },
     ])
     await sim.run(60)
     for (const log of logs) expect(log).toEqual(['a +online/ada +other', 'b +online/ada'])
@@ -28,7 +29,10 @@ describe('Presence', () => {
     const { sim, a, b } = await started()
     let calls = 0
     const removed = () => (calls += 100)
-    b.presence.on('change', removed).once('change', () => b.presence.set('calls', ++calls)).off('change', removed)
+    b.presence
+      .on('change', removed)
+      .once('change', () => b.presence.set('calls', ++calls))
+      .off('change', removed)
     a.presence.set('x', 1)
     await sim.run(100)
     expect([calls, held(a, 'b')]).toEqual([1, { calls: 1 }])
@@ -45,9 +49,17 @@ describe('Presence', () => {
   })
 
   it.each([
-    ['OPTIONS', 'set', [7, 1]], ['OPTIONS', 'set', ['', 1]], ['OPTIONS', 'set', ['\ud800', 1]], ['OPTIONS', 'delete', [7]],
-    ['OPTIONS', 'of', [{}]], ['OPTIONS', 'find', [/x/]], ['OPTIONS', 'on', ['join', () => {}]], ['OPTIONS', 'on', ['change']],
-    ['LIMIT', 'set', ['é'.repeat(513), 1]], ['LIMIT', 'set', ['x', new Uint8Array(65_537)]], ['MESSAGE', 'set', ['x', new Map()]],
+    ['OPTIONS', 'set', [7, 1]],
+    ['OPTIONS', 'set', ['', 1]],
+    ['OPTIONS', 'set', ['\ud800', 1]],
+    ['OPTIONS', 'delete', [7]],
+    ['OPTIONS', 'of', [{}]],
+    ['OPTIONS', 'find', [/x/]],
+    ['OPTIONS', 'on', ['join', () => {}]],
+    ['OPTIONS', 'on', ['change']],
+    ['LIMIT', 'set', ['é'.repeat(513), 1]],
+    ['LIMIT', 'set', ['x', new Uint8Array(65_537)]],
+    ['MESSAGE', 'set', ['x', new Map()]],
   ])('throws %s from %s() and changes nothing (%#)', (code, method, values) => {
     const a = new Cluster({ name: 'a' })
     a.presence.set('x', 1)
@@ -65,7 +77,9 @@ describe('Presence', () => {
   })
 
   it('treats a value that readPresence rejects as absent', async () => {
-    const { sim, a, b } = await started((name) => (name === 'b' ? { readPresence: (raw, key) => key + raw.toFixed(1) } : {}))
+    const { sim, a, b } = await started((name) =>
+      name === 'b' ? { readPresence: (raw, key) => key + raw.toFixed(1) } : {},
+    )
     const warnings = warningsOf(b)
     expect(() => b.presence.set('x', 'text')).toThrow(withCode('MESSAGE'))
     a.presence.set('x', 1)

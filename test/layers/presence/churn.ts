@@ -11,7 +11,13 @@ const WINDOW = 5
  */
 export async function churn(seed: number, options: object) {
   const network = { loss: 0.2, duplication: 0.05, reordering: { chance: 0.1, byMs: 20 } }
-  const sim = new Simulation({ seed, members: NAMES, warm: true, network, options: () => ({ profile: 'fast', ...options }) })
+  const sim = new Simulation({
+    seed,
+    members: NAMES,
+    warm: true,
+    network,
+    options: () => ({ profile: 'fast', ...options }),
+  })
   const violations = []
   const counters = new Map()
 
@@ -43,17 +49,25 @@ export async function churn(seed: number, options: object) {
   const faults = [
     (name) => sim.partition([name]),
     (name) => sim.restart(name),
-    (name) => sim.cut([name], NAMES.filter((other) => other !== name)),
+    (name) =>
+      sim.cut(
+        [name],
+        NAMES.filter((other) => other !== name),
+      ),
     (name) => sim.partition([name, NAMES.find((other) => other !== name)]),
   ]
-  const draws = fc.sample(fc.tuple(fc.constantFrom(...NAMES), fc.integer({ min: 2, max: 20 })), { seed, numRuns: faults.length })
+  const draws = fc.sample(fc.tuple(fc.constantFrom(...NAMES), fc.integer({ min: 2, max: 20 })), {
+    seed,
+    numRuns: faults.length,
+  })
   for (const [index, [name, rounds]] of draws.entries()) {
     await write(4)
     faults[(seed + index) % faults.length](name)
     await write(rounds)
     sim.heal()
   }
-  const agrees = (reader, owner) => isDeepStrictEqual(sim.cluster(reader).presence.of(owner), sim.cluster(owner).presence.of(owner))
+  const agrees = (reader, owner) =>
+    isDeepStrictEqual(sim.cluster(reader).presence.of(owner), sim.cluster(owner).presence.of(owner))
   const hasConverged = () => NAMES.every((reader) => NAMES.every((owner) => agrees(reader, owner)))
   for (let seconds = 0; seconds < 120 && !hasConverged(); seconds++) await sim.run(1000)
   if (!hasConverged()) violations.push('the entries have not converged')

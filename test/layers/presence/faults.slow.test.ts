@@ -56,7 +56,12 @@ describe.each(KEYS)('Presence, %s,', (_title, keys) => {
   })
 
   it.each([
-    [['a'], ['a -x']], [['b'], ['a -x -kept', 'a +kept']], [['a', 'b'], ['a -x -kept', 'a +kept']],
+    [['a'], ['a -x']],
+    [['b'], ['a -x -kept', 'a +kept']],
+    [
+      ['a', 'b'],
+      ['a -x -kept', 'a +kept'],
+    ],
   ])('recovers from a partition that is noticed by %j', async (noticing, expected) => {
     const { sim, a, b, until } = await start((name) => (noticing.includes(name) ? {} : PATIENT))
     const log = changesOf(b)

@@ -21,14 +21,21 @@ describe('A presence frame', () => {
   })
 
   it('is rejected or read exactly when it is damaged', () => {
-    fc.assert(fc.property(fc.integer({ min: 1, max: 16 }), fc.nat(255), fc.nat(16), (at, byte, cut) => {
-      const damaged = Buffer.from(valid.with(at, byte).subarray(0, valid.length - cut))
-      const records = decodeRecords(damaged)?.map(({ key, value }) => encodeRecord(key, value))
-      if (records !== undefined) expect(encodeFrame('commit', records)).toEqual(damaged)
-    }), { numRuns: 1000 })
+    fc.assert(
+      fc.property(fc.integer({ min: 1, max: 16 }), fc.nat(255), fc.nat(16), (at, byte, cut) => {
+        const damaged = Buffer.from(valid.with(at, byte).subarray(0, valid.length - cut))
+        const records = decodeRecords(damaged)?.map(({ key, value }) => encodeRecord(key, value))
+        if (records !== undefined) expect(encodeFrame('commit', records)).toEqual(damaged)
+      }),
+      { numRuns: 1000 },
+    )
   })
 
-  it.each([[0, 1], [1025, 1], [1, 65_542]])('is malformed with a key of %d bytes and a value of %d', (key, value) => {
+  it.each([
+    [0, 1],
+    [1025, 1],
+    [1, 65_542],
+  ])('is malformed with a key of %d bytes and a value of %d', (key, value) => {
     expect(following().receive(frame('commit', 'k'.repeat(key), value))).toBe('malformed')
   })
 })
@@ -36,7 +43,12 @@ describe('A presence frame', () => {
 describe('A replica', () => {
   it('keeps its entries until a snapshot is complete, and discards an abandoned batch', () => {
     const replica = following()
-    for (const each of [frame('commit', 'old'), frame('part', 'abandoned'), encodeFrame('snapshot'), frame('part', 'x')]) {
+    for (const each of [
+      frame('commit', 'old'),
+      frame('part', 'abandoned'),
+      encodeFrame('snapshot'),
+      frame('part', 'x'),
+    ]) {
       replica.receive(each)
       expect([...replica.entries.values.keys()]).toEqual(['old'])
     }
@@ -46,7 +58,11 @@ describe('A replica', () => {
 
   it.each(['part', 'commit'])('takes at most 16 MiB in %s frames', (type) => {
     const replica = following()
-    expect(range(256).map((index) => replica.receive(frame(type, `${index}`, 65_536))).indexOf('malformed')).toBe(255)
+    expect(
+      range(256)
+        .map((index) => replica.receive(frame(type, `${index}`, 65_536)))
+        .indexOf('malformed'),
+    ).toBe(255)
   })
 
   it.each(['heldBytes', 'stagedBytes'])('respects the total of %s, and returns its share', (total) => {

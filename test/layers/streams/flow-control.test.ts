@@ -7,7 +7,12 @@ import { realSurroundings } from '../../../src/net/surroundings.ts'
 import { FakeSurroundings } from '../../cluster/fakes.ts'
 
 describe('Credit', () => {
-  it.each([[0, 64], [100, 64], [250, 25], [2000, 16]])('for loop iterations of %i ms is %i datagrams', (iterationMs, credit) => {
+  it.each([
+    [0, 64],
+    [100, 64],
+    [250, 25],
+    [2000, 16],
+  ])('for loop iterations of %i ms is %i datagrams', (iterationMs, credit) => {
     const pool = new CreditPool(200)
     pool.onSegment('a', true, 0)
     pool.duties(pool.earliest() + iterationMs)
@@ -59,7 +64,11 @@ it('Work that handlers do after an await counts towards the slice', async () => 
   expect(times).toEqual([5, 15, 20])
 })
 
-it.each([[0, 20], [50, 50], [1000, 150]])('After %i ms of other work, a backlog gets a slice of %i ms', (otherMs, sliceMs) => {
+it.each([
+  [0, 20],
+  [50, 50],
+  [1000, 150],
+])('After %i ms of other work, a backlog gets a slice of %i ms', (otherMs, sliceMs) => {
   const surroundings = new FakeSurroundings()
   const inbox = new Inbox({ surroundings, unref: false, post() {} })
   for (let message = 0; message < 50; message++) inbox.push('a', () => (surroundings.nowMs += 10))
@@ -80,7 +89,8 @@ describe('A channel', () => {
 
   it('bounds each peer and the total, and keeps a reserve for healthy peers', () => {
     const channel = open()
-    const fill = (name) => Array.from({ length: 20 }, () => channel.write(name, large.subarray(), 0)).filter(Boolean).length
+    const fill = (name) =>
+      Array.from({ length: 20 }, () => channel.write(name, large.subarray(), 0)).filter(Boolean).length
     expect(Array.from({ length: 10 }, (_, peer) => fill(`slow${peer}`))).toEqual([15, 15, 15, 15, 15, 15, 15, 15, 7, 0])
     while (channel.write('slow9', large.subarray(0, 1000), 0));
     expect(channel.totalBytes).toBeLessThanOrEqual(TOTAL_QUEUE_LIMIT)

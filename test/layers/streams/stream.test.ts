@@ -64,7 +64,8 @@ class Link {
 
   #carry(arrive) {
     for (let copies = fraction(this.random) < this.duplication ? 2 : 1; copies > 0; copies--) {
-      if (fraction(this.random) >= this.loss) this.#travelling.push({ at: this.now + 1 + this.jitterMs * fraction(this.random), arrive })
+      if (fraction(this.random) >= this.loss)
+        this.#travelling.push({ at: this.now + 1 + this.jitterMs * fraction(this.random), arrive })
     }
   }
 }
@@ -73,21 +74,36 @@ const texts = (messages) => messages.map(({ channel, data }) => `${channel} ${Bu
 
 describe('A stream', () => {
   it('delivers each message once and in order under loss, duplication and reordering, and then falls silent', () => {
-    const faults = fc.record({ seed: fc.nat(), loss: fc.constantFrom(0, 0.05, 0.2, 0.4), duplication: fc.constantFrom(0, 0.3), jitterMs: fc.constantFrom(0, 3, 200) })
+    const faults = fc.record({
+      seed: fc.nat(),
+      loss: fc.constantFrom(0, 0.05, 0.2, 0.4),
+      duplication: fc.constantFrom(0, 0.3),
+      jitterMs: fc.constantFrom(0, 3, 200),
+    })
     const length = fc.oneof(fc.nat(20), fc.integer({ min: CAPACITY - 8, max: CAPACITY + 2 }), fc.nat(20_000))
-    const writes = fc.array(fc.tuple(length, fc.constantFrom(0, 0, 0, 3, 1500), fc.constantFrom(0, 1, 64, 64)), { maxLength: 40, size: 'max' })
-    fc.assert(fc.property(faults, writes, (options, steps) => {
-      const link = new Link(options)
-      for (const [bytes, pauseMs, credit] of steps) {
-        link.credit = credit
-        link.write(bytes)
-        link.run(pauseMs)
-      }
-      link.credit = 64
-      link.run(3_600_000)
-      expect(texts(link.received)).toEqual(texts(link.written))
-      expect([link.confirmed.length, link.sender.deadline, link.receiver.heldBytes]).toEqual([steps.length, Infinity, 0])
-    }), { numRuns: 200 })
+    const writes = fc.array(fc.tuple(length, fc.constantFrom(0, 0, 0, 3, 1500), fc.constantFrom(0, 1, 64, 64)), {
+      maxLength: 40,
+      size: 'max',
+    })
+    fc.assert(
+      fc.property(faults, writes, (options, steps) => {
+        const link = new Link(options)
+        for (const [bytes, pauseMs, credit] of steps) {
+          link.credit = credit
+          link.write(bytes)
+          link.run(pauseMs)
+        }
+        link.credit = 64
+        link.run(3_600_000)
+        expect(texts(link.received)).toEqual(texts(link.written))
+        expect([link.confirmed.length, link.sender.deadline, link.receiver.heldBytes]).toEqual([
+          steps.length,
+          Infinity,
+          0,
+        ])
+      }),
+      { numRuns: 200 },
+    )
   })
 
   it('sends the first messages within the call, and batches the rest', () => {
@@ -131,14 +147,22 @@ describe('A stream', () => {
   it('accepts a bounded amount from a sender that ignores the pause', () => {
     const receiver = new Receiver(1)
     receiver.pause()
-    const segments = Array.from({ length: 1000 }, (_, sequence) => ({ stream: 1, sequence, packet: sequence + 1, payload: Uint8Array.of(8, 0) }))
+    const segments = Array.from({ length: 1000 }, (_, sequence) => ({
+      stream: 1,
+      sequence,
+      packet: sequence + 1,
+      payload: Uint8Array.of(8, 0),
+    }))
     expect(segments.flatMap((segment) => receiver.onSegment(segment, 0))).toHaveLength(WINDOW_SEGMENTS)
   })
 
   it.each([
     ['has forgotten it', (link) => (link.receiver = new Receiver(1))],
     ['has freed its buffers', (link) => link.receiver.reset()],
-    ['has seen a forged packet number', (link) => link.receiver.onSegment({ stream: 1, sequence: 0, packet: 1e9, payload: new Uint8Array() }, 0)],
+    [
+      'has seen a forged packet number',
+      (link) => link.receiver.onSegment({ stream: 1, sequence: 0, packet: 1e9, payload: new Uint8Array() }, 0),
+    ],
     ['gets an oversize message', (link) => link.write(STREAM_MESSAGE_LIMIT + 1)],
   ])('is reset rather than stuck if the receiver %s', (_, disturb) => {
     const link = new Link()

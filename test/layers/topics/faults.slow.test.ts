@@ -85,20 +85,23 @@ describe.each(KEYS)('Topics, %s,', (_title, keys) => {
     expect(log).toEqual(range(25))
   })
 
-  it.each(['known', 'unknown'])('give up after five seconds on a stalled peer whose subscriptions are %s', async (state) => {
-    await start(() => PATIENT)
-    const [stalled, healthy] = [b, c].map((cluster) => record(cluster, 't', INDEX))
-    if (state === 'known') await publish(0, 'other')
-    sim.pause('b', 8000)
-    const tookMs = await sim.settle(flood(20))
-    expect(tookMs).toBeGreaterThanOrEqual(5000)
-    expect(tookMs).toBeLessThan(5500)
-    await sim.run(10_000)
-    expect([healthy, stalled.at(-1)]).toEqual([range(20), 'gap a'])
-    await publish([20])
-    expect(stalled.at(-1)).toBe(20)
-    expect(missingIn(stalled, 21)).toBeGreaterThan(0)
-  })
+  it.each(['known', 'unknown'])(
+    'give up after five seconds on a stalled peer whose subscriptions are %s',
+    async (state) => {
+      await start(() => PATIENT)
+      const [stalled, healthy] = [b, c].map((cluster) => record(cluster, 't', INDEX))
+      if (state === 'known') await publish(0, 'other')
+      sim.pause('b', 8000)
+      const tookMs = await sim.settle(flood(20))
+      expect(tookMs).toBeGreaterThanOrEqual(5000)
+      expect(tookMs).toBeLessThan(5500)
+      await sim.run(10_000)
+      expect([healthy, stalled.at(-1)]).toEqual([range(20), 'gap a'])
+      await publish([20])
+      expect(stalled.at(-1)).toBe(20)
+      expect(missingIn(stalled, 21)).toBeGreaterThan(0)
+    },
+  )
 
   it('do not count the publisher’s own stall against a subscriber', async () => {
     await start(() => PATIENT)
@@ -134,7 +137,10 @@ describe.each(KEYS)('Topics, %s,', (_title, keys) => {
   })
 
   it.each([
-    ['crash', ['gap a']], ['exit', ['gap a']], ['restart', ['gap a']], ['leave', []],
+    ['crash', ['gap a']],
+    ['exit', ['gap a']],
+    ['restart', ['gap a']],
+    ['leave', []],
   ])('after the %s of a member that has not published, report %j', async (how, expected) => {
     await start()
     const log = record(b)
@@ -143,54 +149,66 @@ describe.each(KEYS)('Topics, %s,', (_title, keys) => {
     expect(log).toEqual(expected)
   })
 
-  it.each(['times out', 'is cut short by an exit'])('give a gap only to the unflushed subscriber if a leave %s', async (how) => {
-    await start()
-    const logs = [record(b), record(c)]
-    await publish(1)
-    sim.cut(['a'], ['b'])
-    void a.topic('t').publish(2)
-    void a.leave()
-    await sim.run(200)
-    if (how !== 'times out') sim.exit('a')
-    await sim.run(5000)
-    expect(b.stats().leaves.left).toBe(1)
-    expect(logs).toEqual([[1, 'gap a'], [1, 2]])
-  })
+  it.each(['times out', 'is cut short by an exit'])(
+    'give a gap only to the unflushed subscriber if a leave %s',
+    async (how) => {
+      await start()
+      const logs = [record(b), record(c)]
+      await publish(1)
+      sim.cut(['a'], ['b'])
+      void a.topic('t').publish(2)
+      void a.leave()
+      await sim.run(200)
+      if (how !== 'times out') sim.exit('a')
+      await sim.run(5000)
+      expect(b.stats().leaves.left).toBe(1)
+      expect(logs).toEqual([
+        [1, 'gap a'],
+        [1, 2],
+      ])
+    },
+  )
 
-  it.each([['a'], ['b'], ['a', 'b']].map((names) => [names]))('recover from a partition that is noticed by %j', async (noticing) => {
-    await start((name) => (noticing.includes(name) ? {} : PATIENT), ['a', 'b'])
-    const log = record(b)
-    await publish(0)
-    sim.partition(['a'], ['b'])
-    await publish(1)
-    await until(() => noticing.every((name) => sim.cluster(name).size === 1))
-    expect(a.size + b.size).toBe(4 - noticing.length)
-    const added = record(b, 'added')
-    await publish(2)
-    await publish(0, 'added')
-    const before = log.length
-    sim.heal()
-    await until(() => sim.converged())
-    await sim.run(5000)
-    expect(log.slice(before)).toContain('gap a')
-    await publish(3)
-    await publish(1, 'added')
-    expect([log.at(-1), missingIn(log, 4)]).toEqual([3, noticing.includes('a') ? 2 : 0])
-    expect(added.slice(-2)).toEqual(['gap a', 1])
-  })
+  it.each([['a'], ['b'], ['a', 'b']].map((names) => [names]))(
+    'recover from a partition that is noticed by %j',
+    async (noticing) => {
+      await start((name) => (noticing.includes(name) ? {} : PATIENT), ['a', 'b'])
+      const log = record(b)
+      await publish(0)
+      sim.partition(['a'], ['b'])
+      await publish(1)
+      await until(() => noticing.every((name) => sim.cluster(name).size === 1))
+      expect(a.size + b.size).toBe(4 - noticing.length)
+      const added = record(b, 'added')
+      await publish(2)
+      await publish(0, 'added')
+      const before = log.length
+      sim.heal()
+      await until(() => sim.converged())
+      await sim.run(5000)
+      expect(log.slice(before)).toContain('gap a')
+      await publish(3)
+      await publish(1, 'added')
+      expect([log.at(-1), missingIn(log, 4)]).toEqual([3, noticing.includes('a') ? 2 : 0])
+      expect(added.slice(-2)).toEqual(['gap a', 1])
+    },
+  )
 
-  it.each(['leave', 'exit', 'crash'])('report a publisher whose start and %s fall within the subscriber’s stall', async (how) => {
-    await start()
-    const logs = [record(b), record(c)]
-    sim.pause('c', 2000)
-    sim.add('job')
-    await sim.run(500)
-    void sim.cluster('job').topic('t').publish(1)
-    await sim.run(100)
-    sim[how]('job')
-    await sim.run(how === 'crash' ? 8000 : 2000)
-    expect([logs[0][0], logs[1]]).toEqual([1, ['gap job']])
-  })
+  it.each(['leave', 'exit', 'crash'])(
+    'report a publisher whose start and %s fall within the subscriber’s stall',
+    async (how) => {
+      await start()
+      const logs = [record(b), record(c)]
+      sim.pause('c', 2000)
+      sim.add('job')
+      await sim.run(500)
+      void sim.cluster('job').topic('t').publish(1)
+      await sim.run(100)
+      sim[how]('job')
+      await sim.run(how === 'crash' ? 8000 : 2000)
+      expect([logs[0][0], logs[1]]).toEqual([1, ['gap job']])
+    },
+  )
 
   it.each(['close', 'exit'])('deliver a first message that is followed at once by %s', async (how) => {
     await start()
@@ -225,6 +243,9 @@ describe.each(KEYS)('Topics, %s,', (_title, keys) => {
   })
 })
 
-it.each([0.05, 0.2])('Topics deliver mixed sizes at a loss rate of %d, with duplication and reordering', async (loss) => {
-  expect(await lossyRun(5000, loss)).toEqual({ missing: 0, gaps: 0 })
-})
+it.each([0.05, 0.2])(
+  'Topics deliver mixed sizes at a loss rate of %d, with duplication and reordering',
+  async (loss) => {
+    expect(await lossyRun(5000, loss)).toEqual({ missing: 0, gaps: 0 })
+  },
+)

@@ -21,8 +21,10 @@ describe('Topic frames', () => {
     for (const hex of ['', '07', '00', '0200', '020261', '0201ff', '050161000000', `02${'0161'.repeat(4097)}`]) {
       expect(decodeFrame(Buffer.from(hex, 'hex'))).toBeUndefined()
     }
-    fc.assert(fc.property(fc.uint8Array({ max: 8 }), (bytes) => {
-      expect(() => decodeFrame(bytes)).not.toThrow()
-    }))
+    fc.assert(
+      fc.property(fc.uint8Array({ max: 8 }), (bytes) => {
+        expect(() => decodeFrame(bytes)).not.toThrow()
+      }),
+    )
   })
 })

@@ -19,14 +19,25 @@ export async function lossyRun(count: number, loss: number, seed = 1) {
   }
   const logs = ['b', 'c'].map((name) => record(sim.cluster(name), 't', { read }))
   const topic = sim.cluster('a').topic('t')
-  await sim.settle((async () => {
-    for (let index = 0; index < count; index++) await topic.publish([index, bodyOf(index)])
-  })(), { withinMs: 36_000_000 })
+  await sim.settle(
+    (async () => {
+      for (let index = 0; index < count; index++) await topic.publish([index, bodyOf(index)])
+    })(),
+    { withinMs: 36_000_000 },
+  )
   await sim.run(120_000)
   await sim[Symbol.asyncDispose]()
   if (corrupt > 0) throw new Error(`${corrupt} messages arrived changed`)
   return {
-    missing: logs.reduce((sum, log) => sum + missingIn(log.filter((entry) => !/gap [bc]/.test(entry)), count), 0),
+    missing: logs.reduce(
+      (sum, log) =>
+        sum +
+        missingIn(
+          log.filter((entry) => !/gap [bc]/.test(entry)),
+          count,
+        ),
+      0,
+    ),
     gaps: logs.flat().filter((entry) => typeof entry === 'string').length,
   }
 }

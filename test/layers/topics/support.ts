@@ -1,6 +1,9 @@
 export const MIB = 1024 * 1024
 export const WITH_KEYS = { keys: [Buffer.from(range(32)).toString('base64')] }
-export const KEYS = [['with keys', WITH_KEYS], ['without keys', {}]] as const
+export const KEYS = [
+  ['with keys', WITH_KEYS],
+  ['without keys', {}],
+] as const
 
 export function range(length: number): number[] {
   return Array.from({ length }, (_, index) => index)
@@ -9,7 +12,10 @@ export function range(length: number): number[] {
 /** Subscribes, and logs each message's data and each gap, as `gap a`. */
 export function record(cluster, name = 't', options = {}) {
   const log = []
-  cluster.topic(name, options).on('gap', ({ from }) => log.push(`gap ${from.name}`)).subscribe((data) => log.push(data))
+  cluster
+    .topic(name, options)
+    .on('gap', ({ from }) => log.push(`gap ${from.name}`))
+    .subscribe((data) => log.push(data))
   return log
 }
 

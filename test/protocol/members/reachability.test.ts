@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest'
-import { onAck, onDirectAck, onNoDirectAck, onProbeFailed, REACHABLE } from '../../../src/protocol/members/reachability.ts'
+import {
+  onAck,
+  onDirectAck,
+  onNoDirectAck,
+  onProbeFailed,
+  REACHABLE,
+} from '../../../src/protocol/members/reachability.ts'
 import { Entry } from '../../../src/protocol/members/table.ts'
 
 it('a peer shares the healthy state again only after a direct ack', () => {

@@ -17,16 +17,29 @@ function save(content: unknown) {
 }
 
 async function swarm(flags: string) {
-  const { code, output, errors } = await program(`swarm --members 3 --length 5s --kinds loss --replays 0 --workers 1 --json ${flags}`)
+  const { code, output, errors } = await program(
+    `swarm --members 3 --length 5s --kinds loss --replays 0 --workers 1 --json ${flags}`,
+  )
   return { code, errors, result: JSON.parse(output) }
 }
 
 const COMMON = {
-  tookMs: 100_000, interrupted: false, failures: [], worlds: 10, virtualMs: 5000,
+  tookMs: 100_000,
+  interrupted: false,
+  failures: [],
+  worlds: 10,
+  virtualMs: 5000,
   kinds: [{ kind: 'loss', worlds: 4, times: 9, replayed: 2, changed: 1 }],
   chance: { probes: 100, falseRemovals: 0, expected: 0 },
 }
-const V1 = { ...COMMON, version: '0.1.0', seeds: { first: 11, last: 20 }, added: [], memberMs: 15_000, ratios: { 900: 10 } }
+const V1 = {
+  ...COMMON,
+  version: '0.1.0',
+  seeds: { first: 11, last: 20 },
+  added: [],
+  memberMs: 15_000,
+  ratios: { 900: 10 },
+}
 const V2 = { ...COMMON, seeds: [21, 30], subject: 'protocol' }
 
 describe('swarm --add', () => {
@@ -35,8 +48,16 @@ describe('swarm --add', () => {
     const first = await swarm('--seeds 1..2')
     const second = await swarm(`--seeds 3 --add ${save(first.result)}`)
     const { result } = await swarm(`--seeds 4 --add ${save(second.result)}`)
-    expect(result).toMatchObject({ seeds: [4, 4], added: [{ first: 3, last: 3 }, { first: 1, last: 2 }], worlds: 4 })
-    for (const field of ['virtualMs', 'memberMs', 'ratios', 'kinds', 'waivers']) expect(result[field]).toEqual(whole[field])
+    expect(result).toMatchObject({
+      seeds: [4, 4],
+      added: [
+        { first: 3, last: 3 },
+        { first: 1, last: 2 },
+      ],
+      worlds: 4,
+    })
+    for (const field of ['virtualMs', 'memberMs', 'ratios', 'kinds', 'waivers'])
+      expect(result[field]).toEqual(whole[field])
     expect(result.memberMs).toBeGreaterThanOrEqual(3 * result.virtualMs)
     expect(result.chance.probes).toBe(whole.chance.probes)
     expect(result.convergence.most).toBeCloseTo(whole.convergence.most, 3)
@@ -46,14 +67,22 @@ describe('swarm --add', () => {
     const unlucky = { ...V2, chance: { probes: 100, falseRemovals: 50, expected: 0 } }
     const utf16 = Buffer.from(`\uFEFF${JSON.stringify(V1)}\r\n`, 'utf16le')
     const { code, errors, result } = await swarm(`--seeds 1 --add ${save(utf16)} --add ${save(unlucky)}`)
-    expect(result).toMatchObject({ worlds: 21, waivers: { worlds: 1 }, kinds: [{ replayed: 4, changed: 2 }], convergence: { median: 0.9 } })
+    expect(result).toMatchObject({
+      worlds: 21,
+      waivers: { worlds: 1 },
+      kinds: [{ replayed: 4, changed: 2 }],
+      convergence: { median: 0.9 },
+    })
     expect(result.tookMs).toBeGreaterThanOrEqual(200_000)
     expect(errors).toContain('seeds 11..20 were run by rollcall 0.1.0')
     expect(code).toBe(1)
   })
 
   it('prints the sum of the waivers, and ignores checkers of later releases', async () => {
-    const checkers = [{ checker: 'heal', worlds: 2, times: 7 }, { checker: 'future', worlds: 1, times: 1 }]
+    const checkers = [
+      { checker: 'heal', worlds: 2, times: 7 },
+      { checker: 'future', worlds: 1, times: 1 },
+    ]
     const added = [V1, V2].map((result) => `--add ${save({ ...result, waivers: { worlds: 10, checkers } })}`).join(' ')
     const { output } = await program(`swarm --seeds 1 --members 3 --length 5s --kinds loss --replays 0 ${added}`)
     expect(output).toMatch(/waived because of a fault, in 21 scenarios:.*heal +4 +14\n/s)
@@ -92,7 +121,10 @@ describe('The JSON fields of 0.1', () => {
     const crashed = await investigated({ ...failed({ seed: 1 }), traceHash: '' }, worlds, folder)
     expect(againOf(unrepeatable)).toEqual({ kind: 'differs', where: expect.stringContaining('Two more runs') })
     expect(againOf(crashed)).toEqual({ kind: 'not tried' })
-    expect(againOf({ ...unrepeatable, note: 'Made smaller' })).toEqual({ kind: 'shrunk', scenario: unrepeatable.scenario })
+    expect(againOf({ ...unrepeatable, note: 'Made smaller' })).toEqual({
+      kind: 'shrunk',
+      scenario: unrepeatable.scenario,
+    })
   })
 
   it('include the reason of a leave in the timeline', async () => {

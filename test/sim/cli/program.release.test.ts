@@ -17,10 +17,13 @@ afterAll(() => rmSync(folder, { recursive: true }))
 let files = 0
 function written(source: string) {
   const file = join(folder, `program-${files++}.mjs`)
-  writeFileSync(file, `import { Cluster } from 'rollcall'
+  writeFileSync(
+    file,
+    `import { Cluster } from 'rollcall'
     import { setTimeout as sleep } from 'node:timers/promises'
     const { NAME: name, SEEDS: seeds, ROLLCALL_KEY: keys } = process.env
-    ${source}`)
+    ${source}`,
+  )
   return file
 }
 
@@ -37,11 +40,20 @@ const MEMBER = written('await new Cluster({ name, seeds, keys }).start()')
 describe.concurrent('--program', { timeout: 120_000 }, () => {
   it.each([
     ['creates no member', 'console.log(name)'],
-    ['starts late with its own options', "await sleep(Math.random() * 40_000); await new Cluster({ profile: 'wan', port: 9000, seeds: 'm1:9000' }).start()"],
+    [
+      'starts late with its own options',
+      "await sleep(Math.random() * 40_000); await new Cluster({ profile: 'wan', port: 9000, seeds: 'm1:9000' }).start()",
+    ],
     ['forms two clusters', "await new Cluster({ seeds, cluster: name === 'm1' ? 'a' : 'b' }).start()"],
-    ['outlives its member', "const c = new Cluster({ seeds }); await c.start(); await sleep(Math.random() * 40_000); await c.leave(); await sleep(1e6)"],
+    [
+      'outlives its member',
+      'const c = new Cluster({ seeds }); await c.start(); await sleep(Math.random() * 40_000); await c.leave(); await sleep(1e6)',
+    ],
   ])('passes a program that %s', async (_, source) => {
-    expect(await sim(`swarm --program ${written(source)} ${SHORT}`)).toMatchObject({ code: 0, output: expect.stringContaining('Passed.') })
+    expect(await sim(`swarm --program ${written(source)} ${SHORT}`)).toMatchObject({
+      code: 0,
+      output: expect.stringContaining('Passed.'),
+    })
   })
 
   it('restarts the only seed before it judges convergence', async () => {
@@ -50,8 +62,12 @@ describe.concurrent('--program', { timeout: 120_000 }, () => {
   })
 
   it('shrinks an exception and prints a command that replays it', async () => {
-    const file = written("if (process.env.TEXT) { await sleep(20_000); throw new Error(process.env.TEXT + ' ' + process.argv[2]) }")
-    const { code, output, errors } = await sim(`swarm --program ${file} --env "@m1:TEXT=it's {name}" --arg --x ${SHORT}`)
+    const file = written(
+      "if (process.env.TEXT) { await sleep(20_000); throw new Error(process.env.TEXT + ' ' + process.argv[2]) }",
+    )
+    const { code, output, errors } = await sim(
+      `swarm --program ${file} --env "@m1:TEXT=it's {name}" --arg --x ${SHORT}`,
+    )
     expect(code).toBe(4)
     expect(errors).not.toContain('Warning')
     expect(output).toContain('0 steps; it still fails')
@@ -61,33 +77,59 @@ describe.concurrent('--program', { timeout: 120_000 }, () => {
   })
 
   it('fails a nonzero exit, unless a signal caused it', async () => {
-    const file = written("process.on('SIGTERM', () => process.exit(143)); await sleep(5000); console.error('no database'); process.exit(1)")
-    expect(await sim(`run --program ${file} --members 1`)).toMatchObject({ code: 4, output: expect.stringMatching(/m0 exited with code 1[^]*no database/) })
-    expect(await sim(`run --program ${file} --members 1 --leave m0@1s`)).toMatchObject({ code: 0, output: expect.stringContaining('m0 gets SIGTERM') })
+    const file = written(
+      "process.on('SIGTERM', () => process.exit(143)); await sleep(5000); console.error('no database'); process.exit(1)",
+    )
+    expect(await sim(`run --program ${file} --members 1`)).toMatchObject({
+      code: 4,
+      output: expect.stringMatching(/m0 exited with code 1[^]*no database/),
+    })
+    expect(await sim(`run --program ${file} --members 1 --leave m0@1s`)).toMatchObject({
+      code: 0,
+      output: expect.stringContaining('m0 gets SIGTERM'),
+    })
   })
 
   it('says that members never found each other, and how to pass seeds', async () => {
     const file = written('await new Cluster({ seeds: process.argv.slice(2) }).start()')
-    expect(await sim(`run --program ${file}`)).toMatchObject({ code: 3, output: expect.stringMatching(/never found each other[^]*--arg/) })
+    expect(await sim(`run --program ${file}`)).toMatchObject({
+      code: 3,
+      output: expect.stringMatching(/never found each other[^]*--arg/),
+    })
     expect(await sim(`run --program ${file} --arg '{seeds}'`)).toMatchObject({ code: 0 })
   })
 
   it('takes invariants from a module, which may also name the program', async () => {
     const invariants = 'invariants: { early: (sim) => sim.now < 1000 }'
     const whole = written(`export default { ${invariants}, program: () => ({ entry: new URL('file://${MEMBER}') }) }`)
-    for (const flags of [`--service ${whole}`, `--program ${MEMBER} --service ${written(`export default { ${invariants} }`)}`]) {
+    for (const flags of [
+      `--service ${whole}`,
+      `--program ${MEMBER} --service ${written(`export default { ${invariants} }`)}`,
+    ]) {
       expect(await sim(`run ${flags}`)).toMatchObject({ code: 1, output: expect.stringContaining('not always: early') })
     }
   })
 
   it('gives the same results whether or not workers are recycled', async () => {
-    const workerData = { program: { file: MEMBER, env: [], args: [] }, runsPrograms: true, kinds: ['cut'], constraints: programConstraints({ lengthAtMostMs: 5000 }) }
-    const [kept, recycled] = await Promise.all([Infinity, 0].map(async (recycleAtBytes) => {
-      const thread = new WorkerThread({ script: built('sim/cli/worker.js'), workerData, patienceMs: 100_000, recycleAtBytes })
-      const results = [await thread.play({ seed: 1 }), await thread.play({ seed: 2 })]
-      await thread.end()
-      return results
-    }))
+    const workerData = {
+      program: { file: MEMBER, env: [], args: [] },
+      runsPrograms: true,
+      kinds: ['cut'],
+      constraints: programConstraints({ lengthAtMostMs: 5000 }),
+    }
+    const [kept, recycled] = await Promise.all(
+      [Infinity, 0].map(async (recycleAtBytes) => {
+        const thread = new WorkerThread({
+          script: built('sim/cli/worker.js'),
+          workerData,
+          patienceMs: 100_000,
+          recycleAtBytes,
+        })
+        const results = [await thread.play({ seed: 1 }), await thread.play({ seed: 2 })]
+        await thread.end()
+        return results
+      }),
+    )
     expect(kept).toMatchObject([{ outcome: { ok: true } }, { outcome: { ok: true } }])
     expect(recycled).toEqual(kept)
   })

@@ -20,7 +20,8 @@ function save(content: unknown, extension = 'json') {
 }
 
 const resultOf = async (line: string) => JSON.parse((await program(line)).output)
-const merged = (results: readonly unknown[], flags = '') => said(`merge ${results.map((result) => save(result)).join(' ')}${flags}`)
+const merged = (results: readonly unknown[], flags = '') =>
+  said(`merge ${results.map((result) => save(result)).join(' ')}${flags}`)
 
 let shards: { kinds: object[]; flags: object }[]
 beforeAll(async () => {
@@ -29,13 +30,22 @@ beforeAll(async () => {
 
 describe('swarm --shard', () => {
   it('covers every seed once, in even parts', () => {
-    fc.assert(fc.property(fc.integer({ min: 0, max: 2 ** 40 }), fc.integer({ min: 1, max: 50 }), fc.nat(500), (first, count, more) => {
-      const last = first + count + more - 1
-      const parts = Array.from({ length: count }, (_, index) => seedsOfShard([first, last], { index: index + 1, count }))
-      expect([...parts.map(([from]) => from), last + 1]).toEqual([first, ...parts.map(([, to]) => to + 1)])
-      const lengths = parts.map(([from, to]) => to - from)
-      expect(Math.max(...lengths) - Math.min(...lengths)).toBeLessThanOrEqual(1)
-    }))
+    fc.assert(
+      fc.property(
+        fc.integer({ min: 0, max: 2 ** 40 }),
+        fc.integer({ min: 1, max: 50 }),
+        fc.nat(500),
+        (first, count, more) => {
+          const last = first + count + more - 1
+          const parts = Array.from({ length: count }, (_, index) =>
+            seedsOfShard([first, last], { index: index + 1, count }),
+          )
+          expect([...parts.map(([from]) => from), last + 1]).toEqual([first, ...parts.map(([, to]) => to + 1)])
+          const lengths = parts.map(([from, to]) => to - from)
+          expect(Math.max(...lengths) - Math.min(...lengths)).toBeLessThanOrEqual(1)
+        },
+      ),
+    )
   })
 
   it.each([
@@ -50,12 +60,23 @@ describe('swarm --shard', () => {
   })
 
   it.each([
-    ['github-actions.yaml', (line: string) => line.replaceAll('${{ matrix.shard }}', '1').replace('${{ strategy.job-total }}', '4').replace(/ >.*/, ''), 4],
+    [
+      'github-actions.yaml',
+      (line: string) =>
+        line.replaceAll('${{ matrix.shard }}', '1').replace('${{ strategy.job-total }}', '4').replace(/ >.*/, ''),
+      4,
+    ],
     ['kubernetes-job.yaml', (line: string) => line, 8],
   ])('runs as %s calls it', (file, expand, count) => {
     const [line] = /npx rollcall sim swarm .*/.exec(readFileSync(join(ROOT, 'examples/swarm', file), 'utf8')) ?? ['']
-    const small = expand(line).replace('npx rollcall', `'${process.execPath}' '${join(ROOT, 'dist/src/cli/main.js')}'`).replace('1..10000', '1..8 --members 3 --length 5s --replays 0')
-    const output = execFileSync('sh', ['-c', small], { cwd: folder, env: { JOB_COMPLETION_INDEX: '0' }, encoding: 'utf8' })
+    const small = expand(line)
+      .replace('npx rollcall', `'${process.execPath}' '${join(ROOT, 'dist/src/cli/main.js')}'`)
+      .replace('1..10000', '1..8 --members 3 --length 5s --replays 0')
+    const output = execFileSync('sh', ['-c', small], {
+      cwd: folder,
+      env: { JOB_COMPLETION_INDEX: '0' },
+      encoding: 'utf8',
+    })
     expect(JSON.parse(output).shard).toEqual({ index: 1, count, of: [1, 8] })
   })
 })
@@ -66,13 +87,16 @@ describe('merge', () => {
     const { status, output } = await merged(shards.toReversed(), ' --json')
     const result = JSON.parse(output)
     expect(status).toBe('passed')
-    for (const field of ['worlds', 'virtualMs', 'memberMs', 'ratios', 'kinds', 'waivers']) expect(result[field]).toEqual(whole[field])
+    for (const field of ['worlds', 'virtualMs', 'memberMs', 'ratios', 'kinds', 'waivers'])
+      expect(result[field]).toEqual(whole[field])
     expect(await resultOf(`${SWARM} --seeds 8 --add ${save(result)}`)).toMatchObject({ worlds: 8 })
   })
 
   it('judges the coverage that shards leave open', async () => {
     const never = { kind: 'crash', worlds: 0, times: 0, replayed: 0, changed: 0 }
-    expect((await merged(shards.map((shard) => ({ ...shard, worlds: 40, kinds: [...shard.kinds, never] })))).status).toBe('unproven')
+    expect(
+      (await merged(shards.map((shard) => ({ ...shard, worlds: 40, kinds: [...shard.kinds, never] })))).status,
+    ).toBe('unproven')
     const empty = 'swarm --members 3 --length 5s --kinds loss --with crash --seeds 1..2'
     expect([(await program(empty)).code, (await program(`${empty} --shard 1/2`)).code]).toEqual([5, 0])
   })

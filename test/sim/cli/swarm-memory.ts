@@ -41,7 +41,10 @@ function install(folder: string): void {
 
 function residentMiB(root: number | undefined): number {
   const table = execFileSync('ps', ['-A', '-o', 'pid=,ppid=,rss='], { encoding: 'utf8' })
-  const processes = table.trim().split('\n').map((line) => line.trim().split(/\s+/).map(Number))
+  const processes = table
+    .trim()
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/).map(Number))
   const tree = processes.filter(([pid]) => pid === root)
   for (const [pid] of tree) tree.push(...processes.filter(([, parent]) => parent === pid))
   return Math.ceil(tree.reduce((sum, [, , kib = 0]) => sum + kib, 0) / 1024)
@@ -51,12 +54,23 @@ const [runs = '1000', ...flags] = process.argv.slice(2)
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-swarm-'))
 try {
   install(folder)
-  const words = ['node_modules/.bin/rollcall', 'sim', 'swarm', '--program', 'server.js', '--seeds', `1..${runs}`, ...flags]
+  const words = [
+    'node_modules/.bin/rollcall',
+    'sim',
+    'swarm',
+    '--program',
+    'server.js',
+    '--seeds',
+    `1..${runs}`,
+    ...flags,
+  ]
   const swarm = spawn(process.execPath, words, { cwd: folder, stdio: 'inherit' })
   let peakMiB = 0
   const sampler = setInterval(() => (peakMiB = Math.max(peakMiB, residentMiB(swarm.pid))), SAMPLE_MS)
   const [status] = await once(swarm, 'exit').finally(() => clearInterval(sampler))
-  console.log(`Node ${process.versions.node}, ${runs} runs: exit status ${status}, peak ${peakMiB} MiB resident, limit ${LIMIT_MIB} MiB`)
+  console.log(
+    `Node ${process.versions.node}, ${runs} runs: exit status ${status}, peak ${peakMiB} MiB resident, limit ${LIMIT_MIB} MiB`,
+  )
   if (status !== 0 || peakMiB === 0 || peakMiB >= LIMIT_MIB) process.exitCode = 1
 } finally {
   rmSync(folder, { recursive: true })

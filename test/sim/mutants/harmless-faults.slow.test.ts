@@ -23,23 +23,30 @@ const pauses = (atMs: number) => ['m0', 'm1', 'm2'].map((host): Step => ({ atMs,
 
 const CASES: [checker: string, title: string, Mutant, Partial<Scenario>][] = [
   [
-    'blameless', 'new datagrams rejected as replays, with keys and duplication',
+    'blameless',
+    'new datagrams rejected as replays, with keys and duplication',
     misreading(() => ({ ok: false, reason: 'replayed' })),
     { sealed: true, network: { duplication: 0.05 } },
   ],
   ['blameless', 'probes rejected as an unknown kind', misreading(() => ({ ok: false, reason: 'kind' })), {}],
   [
-    'blameless', 'ignored acks and refutations, after 1 ms pauses',
+    'blameless',
+    'ignored acks and refutations, after 1 ms pauses',
     misreading(({ packet }) => ({ ok: true, packet: { ...packet, message: { kind: 'gossip' }, updates: [] } })),
     { steps: pauses(1000) },
   ],
   [
-    'ended-lives', 'an endless suspicion, after 1 ms pauses',
+    'ended-lives',
+    'an endless suspicion, after 1 ms pauses',
     named('a suspicion that never ends'),
-    { silentPorts: true, steps: [{ atMs: 1000, do: 'crash', host: 'm2' }, ...pauses(5000), { atMs: 90_000, do: 'heal' }] },
+    {
+      silentPorts: true,
+      steps: [{ atMs: 1000, do: 'crash', host: 'm2' }, ...pauses(5000), { atMs: 90_000, do: 'heal' }],
+    },
   ],
   [
-    'answer', 'an unanswered stale claim, with keys',
+    'answer',
+    'an unanswered stale claim, with keys',
     named('a stale claim that is left unanswered'),
     {
       sealed: true,

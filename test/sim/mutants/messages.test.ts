@@ -9,9 +9,10 @@ type Method = 'send' | 'ask' | 'broadcast' | 'publish'
 /** Replaces the first call of a method. */
 function mutate(method: Method, wrong: (original: Call, values: unknown[]) => unknown): void {
   let calls = 0
-  const mutated = (original: Call) => function (this: unknown, ...values: unknown[]) {
-    return calls++ === 0 ? wrong(original.bind(this), values) : original.apply(this, values)
-  }
+  const mutated = (original: Call) =>
+    function (this: unknown, ...values: unknown[]) {
+      return calls++ === 0 ? wrong(original.bind(this), values) : original.apply(this, values)
+    }
   const prototype = Cluster.prototype as unknown as Record<Method | 'topic', Call>
   const { [method]: original, topic } = prototype
   if (method !== 'publish') return void vi.spyOn(prototype, method).mockImplementation(mutated(original))
@@ -33,7 +34,12 @@ afterEach(() => void vi.restoreAllMocks())
 
 it.each<[checker: string, title: string, Method, Parameters<typeof mutate>[1], count?: number]>([
   ['at-most-once', 'a repeated request', 'ask', (ask, values) => Promise.race([ask(...values), ask(...values)])],
-  ['at-most-once', 'a repeated topic message', 'publish', (publish, values) => Promise.all([publish(...values), publish(...values)])],
+  [
+    'at-most-once',
+    'a repeated topic message',
+    'publish',
+    (publish, values) => Promise.all([publish(...values), publish(...values)]),
+  ],
   ['order', 'an overtaken message', 'send', (send, values) => Promise.resolve().then(() => send(...values))],
   ['delivery', 'a dropped message', 'send', () => true],
   ['delivery', 'a refusal with an empty queue', 'send', () => false],

@@ -25,22 +25,28 @@ async function generators() {
   }
 }
 
-bench('mutants caught', async () => {
-  const rows: Record<string, { scenarios: number; catches: number; mutants: number }> = {}
-  for (const mutant of MUTANTS) {
-    await withMutant(mutant, async () => {
-      const { play } = await import('../../../sim/play/play.ts')
-      const kinds = Object.entries(await generators())
-      // The freshly loaded code is compiled first, or the first kind would pay for that.
-      for (const untilMs = cpuMs() + CPU_MS_EACH; cpuMs() < untilMs;) for (const [, generate] of kinds) await play(generate(0))
-      for (const [name, generate] of kinds) {
-        const row = (rows[name] ??= { scenarios: 0, catches: 0, mutants: 0 })
-        const [before, untilMs] = [row.catches, cpuMs() + CPU_MS_EACH]
-        for (let seed = 1; cpuMs() < untilMs; seed++, row.scenarios++) if (!(await play(generate(seed))).outcome.ok) row.catches++
-        if (row.catches > before) row.mutants++
-      }
-    })
-  }
-  console.log(`${MUTANTS.length} mutants, ${CPU_MS_EACH} ms of CPU each`)
-  console.table(rows)
-}, ONCE)
+bench(
+  'mutants caught',
+  async () => {
+    const rows: Record<string, { scenarios: number; catches: number; mutants: number }> = {}
+    for (const mutant of MUTANTS) {
+      await withMutant(mutant, async () => {
+        const { play } = await import('../../../sim/play/play.ts')
+        const kinds = Object.entries(await generators())
+        // The freshly loaded code is compiled first, or the first kind would pay for that.
+        for (const untilMs = cpuMs() + CPU_MS_EACH; cpuMs() < untilMs;)
+          for (const [, generate] of kinds) await play(generate(0))
+        for (const [name, generate] of kinds) {
+          const row = (rows[name] ??= { scenarios: 0, catches: 0, mutants: 0 })
+          const [before, untilMs] = [row.catches, cpuMs() + CPU_MS_EACH]
+          for (let seed = 1; cpuMs() < untilMs; seed++, row.scenarios++)
+            if (!(await play(generate(seed))).outcome.ok) row.catches++
+          if (row.catches > before) row.mutants++
+        }
+      })
+    }
+    console.log(`${MUTANTS.length} mutants, ${CPU_MS_EACH} ms of CPU each`)
+    console.table(rows)
+  },
+  ONCE,
+)

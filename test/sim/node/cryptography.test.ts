@@ -12,7 +12,12 @@ const ec = crypto.generateKeyPairSync('ec', { namedCurve: 'P-256' })
 const rsa = crypto.generateKeyPairSync('rsa', { modulusLength: 1024 })
 
 function loggedTwice(compute: () => unknown) {
-  const make = () => new Simulation({ seed: 1, members: 1, service: async ({ log }) => log(Buffer.from(await compute() as Buffer).toString('hex')) })
+  const make = () =>
+    new Simulation({
+      seed: 1,
+      members: 1,
+      service: async ({ log }) => log(Buffer.from((await compute()) as Buffer).toString('hex')),
+    })
   return playTwice(make, (sim) => sim.run(10))
 }
 
@@ -22,31 +27,58 @@ it('Web Crypto completes in the order of the calls and takes no virtual time', a
   const order: number[] = []
   await sim.call('a', async () => {
     const key = await subtle.importKey('raw', DATA, 'PBKDF2', false, ['deriveBits'])
-    await Promise.all([50_000, 1].map(async (iterations) => {
-      await subtle.deriveBits({ name: 'PBKDF2', hash: 'SHA-256', salt: DATA, iterations }, key, 8)
-      order.push(iterations)
-    }))
+    await Promise.all(
+      [50_000, 1].map(async (iterations) => {
+        await subtle.deriveBits({ name: 'PBKDF2', hash: 'SHA-256', salt: DATA, iterations }, key, 8)
+        order.push(iterations)
+      }),
+    )
   })
   expect([order, sim.now]).toEqual([[50_000, 1], 100])
 })
 
 it.each<[string, () => unknown]>([
   ['generateKeySync', () => crypto.generateKeySync('aes', { length: 128 }).export()],
-  ['generateKey', () => new Promise((resolve) => crypto.generateKey('hmac', { length: 64 }, (_, key) => resolve(key.export())))],
-  ['subtle.generateKey', async () => subtle.exportKey('raw', await subtle.generateKey({ name: 'HMAC', hash: 'SHA-1' }, true, ['sign']))],
-  ['a signature that is only verified', () => String(crypto.verify('sha256', DATA, ec.publicKey, crypto.sign('sha256', DATA, ec.privateKey)))],
+  [
+    'generateKey',
+    () => new Promise((resolve) => crypto.generateKey('hmac', { length: 64 }, (_, key) => resolve(key.export()))),
+  ],
+  [
+    'subtle.generateKey',
+    async () => subtle.exportKey('raw', await subtle.generateKey({ name: 'HMAC', hash: 'SHA-1' }, true, ['sign'])),
+  ],
+  [
+    'a signature that is only verified',
+    () => String(crypto.verify('sha256', DATA, ec.publicKey, crypto.sign('sha256', DATA, ec.privateKey))),
+  ],
 ])('A run with %s repeats', async (_, compute) => {
   await expect(loggedTwice(compute)).resolves.toMatch(/^[\da-f]{16}$/)
 })
 
 it.each<[string, () => unknown]>([
-  ['key pair generation', () => crypto.generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'der' })],
-  ['ECDSA', () => crypto.createSign('sha256').update(DATA).sign(ec.privateKey.export({ type: 'pkcs8', format: 'pem' }))],
-  ['ECDSA', async () => {
-    const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
-    return subtle.sign(algorithm, (await subtle.generateKey(algorithm, false, ['sign'])).privateKey, DATA)
-  }],
-  ['RSA-PSS', () => crypto.sign('sha256', DATA, { key: rsa.privateKey, padding: crypto.constants.RSA_PKCS1_PSS_PADDING })],
+  [
+    'key pair generation',
+    () => crypto.generateKeyPairSync('ed25519').publicKey.export({ type: 'spki', format: 'der' }),
+  ],
+  [
+    'ECDSA',
+    () =>
+      crypto
+        .createSign('sha256')
+        .update(DATA)
+        .sign(ec.privateKey.export({ type: 'pkcs8', format: 'pem' })),
+  ],
+  [
+    'ECDSA',
+    async () => {
+      const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' }
+      return subtle.sign(algorithm, (await subtle.generateKey(algorithm, false, ['sign'])).privateKey, DATA)
+    },
+  ],
+  [
+    'RSA-PSS',
+    () => crypto.sign('sha256', DATA, { key: rsa.privateKey, padding: crypto.constants.RSA_PKCS1_PSS_PADDING }),
+  ],
   ['RSA-OAEP', () => crypto.publicEncrypt(rsa.publicKey, DATA)],
   ['ECDH', () => crypto.createECDH('prime256v1').generateKeys()],
   ['prime generation', () => crypto.generatePrimeSync(64)],

@@ -8,16 +8,24 @@ answersNode()
 describe('DNS on a simulated host', () => {
   it.each<[string, () => Promise<unknown>, unknown]>([
     ['resolves a host', () => promisify(dns.resolve4)('B.'), ['10.0.0.2']],
-    ['has resolvers', () => new dns.promises.Resolver().resolve4('b', { ttl: true }), [{ address: '10.0.0.2', ttl: 0 }]],
+    [
+      'has resolvers',
+      () => new dns.promises.Resolver().resolve4('b', { ttl: true }),
+      [{ address: '10.0.0.2', ttl: 0 }],
+    ],
     ['resolves an address', () => dns.promises.reverse('10.0.0.2'), ['b']],
     ['has address records only', () => dns.promises.resolve('b', 'SRV'), 'querySrv ENODATA b'],
     ['knows no other names', () => dns.promises.resolve6('c'), 'queryAaaa ENOTFOUND c'],
-    ['cancels queries', () => {
-      const resolver = new dns.promises.Resolver()
-      const query = resolver.resolve4('b')
-      resolver.cancel()
-      return query
-    }, 'queryA ECANCELLED b'],
+    [
+      'cancels queries',
+      () => {
+        const resolver = new dns.promises.Resolver()
+        const query = resolver.resolve4('b')
+        resolver.cancel()
+        return query
+      },
+      'queryA ECANCELLED b',
+    ],
   ])('%s', async (_, query, expected) => {
     const sim = hosts({ a: () => {}, b: () => {} })
     await sim.run(10)
@@ -29,7 +37,10 @@ describe('DNS on a simulated host', () => {
     sim.addresses('b', ['10.0.0.2', 'fd00::2'])
     await sim.run(10)
     const found = await sim.call('a', () => dns.promises.lookup('b', { all: true, order: 'ipv6first' }))
-    expect(found).toEqual([{ address: 'fd00::2', family: 6 }, { address: '10.0.0.2', family: 4 }])
+    expect(found).toEqual([
+      { address: 'fd00::2', family: 6 },
+      { address: '10.0.0.2', family: 4 },
+    ])
   })
 
   it('keeps the result order to the process that sets it', async () => {

@@ -15,9 +15,18 @@ async function run<Result>(server: () => http.Server, client: () => Promise<Resu
   return { result: await sim.call('b', client, { withinMs: 400_000 }), hash: sim.traceHash }
 }
 
-it.each([['headers', '', 2], ['body', 'Content-Length: 1\r\n\r\n', 4]])('A server times out missing %s from the start of that request', async (_, rest, seconds) => {
-  const options = { headersTimeout: 2000, requestTimeout: 4000, connectionsCheckingInterval: 100, keepAliveTimeout: 60_000 }
-  const server = () => http.createServer(options, (request, response) => request.resume().on('end', () => response.end()))
+it.each([
+  ['headers', '', 2],
+  ['body', 'Content-Length: 1\r\n\r\n', 4],
+])('A server times out missing %s from the start of that request', async (_, rest, seconds) => {
+  const options = {
+    headersTimeout: 2000,
+    requestTimeout: 4000,
+    connectionsCheckingInterval: 100,
+    keepAliveTimeout: 60_000,
+  }
+  const server = () =>
+    http.createServer(options, (request, response) => request.resume().on('end', () => response.end()))
   const { result } = await run(server, async () => {
     const socket = net.connect(80, 'a')
     socket.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
@@ -37,7 +46,12 @@ it('A server closes idle connections in the order of their arrival', async () =>
   }
   const { result } = await run(server, async () => {
     const closed: number[] = []
-    for (let index = 0; index < 10; index++) net.connect(80, 'a').resume().on('end', () => closed.push(index)).write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
+    for (let index = 0; index < 10; index++)
+      net
+        .connect(80, 'a')
+        .resume()
+        .on('end', () => closed.push(index))
+        .write('GET / HTTP/1.1\r\nHost: a\r\n\r\n')
     await sleep(1000)
     return closed.join('')
   })
@@ -45,32 +59,49 @@ it('A server closes idle connections in the order of their arrival', async () =>
 })
 
 it('More fetches than Node keeps timings for start no real timer', async () => {
-  const { result } = await run(() => http.createServer((_, response) => response.end('x')), () => {
-    return Promise.all(Array.from({ length: 260 }, async () => (await fetch('http://a')).text()))
-  })
+  const { result } = await run(
+    () => http.createServer((_, response) => response.end('x')),
+    () => {
+      return Promise.all(Array.from({ length: 260 }, async () => (await fetch('http://a')).text()))
+    },
+  )
   expect(result.join('')).toHaveLength(260)
 })
 
 it('A FormData upload repeats', async () => {
-  const upload = () => run(() => http.createServer((request, response) => request.pipe(response)), async () => {
-    const body = new FormData()
-    body.append('file', new File(['content'], 'a.txt'))
-    return (await fetch('http://a', { method: 'POST', body })).text()
-  })
+  const upload = () =>
+    run(
+      () => http.createServer((request, response) => request.pipe(response)),
+      async () => {
+        const body = new FormData()
+        body.append('file', new File(['content'], 'a.txt'))
+        return (await fetch('http://a', { method: 'POST', body })).text()
+      },
+    )
   const first = await upload()
   expect(first.result).toContain('filename="a.txt"')
   expect(await upload()).toEqual(first)
 })
 
-it.runIf('WebSocket' in globalThis).each([[0, 2], [5, 2], [300, 4], [70_000, 10]])('WebSocket messages of %i bytes arrive and repeat', async (size, keyOffset) => {
+it.runIf('WebSocket' in globalThis).each([
+  [0, 2],
+  [5, 2],
+  [300, 4],
+  [70_000, 10],
+])('WebSocket messages of %i bytes arrive and repeat', async (size, keyOffset) => {
   const message = 'x'.repeat(size)
   let chunks: Buffer[] = []
-  const server = () => http.createServer().on('upgrade', ({ headers }, socket) => {
-    const accept = createHash('sha1').update(`${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`).digest('base64')
-    socket.write(`HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`)
-    chunks = []
-    socket.on('data', (chunk) => chunks.push(chunk))
-  })
+  const server = () =>
+    http.createServer().on('upgrade', ({ headers }, socket) => {
+      const accept = createHash('sha1')
+        .update(`${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`)
+        .digest('base64')
+      socket.write(
+        `HTTP/1.1 101 OK\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Accept: ${accept}\r\n\r\n`,
+      )
+      chunks = []
+      socket.on('data', (chunk) => chunks.push(chunk))
+    })
   const client = async () => {
     const socket = new WebSocket('ws://a')
     await once(socket, 'open')
@@ -85,6 +116,8 @@ it.runIf('WebSocket' in globalThis).each([[0, 2], [5, 2], [300, 4], [70_000, 10]
   const bytes = Buffer.concat(chunks)
   expect(bytes).toHaveLength(2 * (keyOffset + 4 + size))
   for (const frame of [bytes.subarray(0, bytes.length / 2), bytes.subarray(bytes.length / 2)]) {
-    expect(String(frame.subarray(keyOffset + 4).map((byte, index) => byte ^ frame.readUInt8(keyOffset + index % 4)))).toBe(message)
+    expect(
+      String(frame.subarray(keyOffset + 4).map((byte, index) => byte ^ frame.readUInt8(keyOffset + (index % 4)))),
+    ).toBe(message)
   }
 })

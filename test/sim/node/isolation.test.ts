@@ -52,7 +52,10 @@ async function expectRefused(_: string, use: () => unknown) {
 }
 
 describe('Without rollcall/sim/node', () => {
-  it.each<Case>([...SPAWNS, ['Web Crypto', () => crypto.subtle.digest('SHA-1', new Uint8Array(1))]])('%s is refused', expectRefused)
+  it.each<Case>([...SPAWNS, ['Web Crypto', () => crypto.subtle.digest('SHA-1', new Uint8Array(1))]])(
+    '%s is refused',
+    expectRefused,
+  )
 })
 
 describe('With rollcall/sim/node', () => {
@@ -75,8 +78,15 @@ describe('With rollcall/sim/node', () => {
 
   it('code that runs after its host has ended cannot write either', async () => {
     let refusal: unknown
-    const write = () => void Promise.resolve().then(() => fs.writeFileSync(fresh, '')).catch((error) => (refusal = error))
-    await using sim = new Simulation({ seed: 1, members: 1, service: ({ signal }) => signal.addEventListener('abort', write) })
+    const write = () =>
+      void Promise.resolve()
+        .then(() => fs.writeFileSync(fresh, ''))
+        .catch((error) => (refusal = error))
+    await using sim = new Simulation({
+      seed: 1,
+      members: 1,
+      service: ({ signal }) => signal.addEventListener('abort', write),
+    })
     await sim.run(10)
     sim.crash('m0')
     await sim.run(10)
@@ -84,7 +94,11 @@ describe('With rollcall/sim/node', () => {
   })
 
   it('a program prints through its descriptors, and lives until its pending operations are done', async () => {
-    await using sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry: new URL('./printing-program.mjs', import.meta.url) }) })
+    await using sim = new Simulation({
+      seed: 1,
+      members: 1,
+      program: () => ({ entry: new URL('./printing-program.mjs', import.meta.url) }),
+    })
     await sim.run(1000)
     expect(sim.process('m0')).toMatchObject({ running: false, exitCode: 0, stdout: 'thé 32 67108864', stderr: 'warn' })
   })
@@ -103,7 +117,11 @@ describe('With rollcall/sim/node', () => {
       }))
     }
     const first = await observe()
-    expect(first).toMatchObject({ address: '10.0.0.2', status: expect.stringContaining('VmRSS:\t65536 kB'), hasLoad: false })
+    expect(first).toMatchObject({
+      address: '10.0.0.2',
+      status: expect.stringContaining('VmRSS:\t65536 kB'),
+      hasLoad: false,
+    })
     expect(await observe()).toEqual(first)
   })
 })

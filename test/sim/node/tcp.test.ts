@@ -14,7 +14,8 @@ async function serving(serverOptions = {}, listenOptions = {}) {
   const peers: net.Socket[] = []
   const errors: unknown[] = []
   const watch = (socket: net.Socket) => socket.on('error', ({ message }) => errors.push(message))
-  const a = () => net.createServer(serverOptions, (peer) => peers.push(watch(peer))).listen({ port: 7, ...listenOptions })
+  const a = () =>
+    net.createServer(serverOptions, (peer) => peers.push(watch(peer))).listen({ port: 7, ...listenOptions })
   const sim = hosts({ a, b: () => {} })
   await sim.run(100)
   const connect = async (options = {}) => {
@@ -28,7 +29,10 @@ async function serving(serverOptions = {}, listenOptions = {}) {
 describe('keep-alive', () => {
   const keepAlive = { keepAlive: true, keepAliveInitialDelay: 5000 }
 
-  it.each([['client', 'a', {}, keepAlive], ['server', 'b', keepAlive, {}]])('of a %s gives up after the delay and ten probes', async (_, lost, server, client) => {
+  it.each([
+    ['client', 'a', {}, keepAlive],
+    ['server', 'b', keepAlive, {}],
+  ])('of a %s gives up after the delay and ten probes', async (_, lost, server, client) => {
     const { sim, errors, connect } = await serving(server)
     await connect(client)
     sim.vanish(lost)
@@ -63,7 +67,10 @@ describe('keep-alive', () => {
 })
 
 describe('a connection between hosts', () => {
-  it.each([[false, ['a', 'bc']], [true, ['abc']]])('with noDelay %s delivers three small writes as %j', async (noDelay, wanted) => {
+  it.each([
+    [false, ['a', 'bc']],
+    [true, ['abc']],
+  ])('with noDelay %s delivers three small writes as %j', async (noDelay, wanted) => {
     const { sim, peers, connect } = await serving()
     const client = await connect({ noDelay })
     const chunks: string[] = []
@@ -86,9 +93,13 @@ describe('a connection between hosts', () => {
     const { sim, peers, connect } = await serving()
     const client = await connect()
     await sim.call('a', () => peers[0]!.resume())
-    const first = await sim.call('b', () => new Promise((resolve) => {
-      client.setTimeout(5, () => resolve('timeout')).write(Buffer.alloc(600_000), () => resolve('written'))
-    }))
+    const first = await sim.call(
+      'b',
+      () =>
+        new Promise((resolve) => {
+          client.setTimeout(5, () => resolve('timeout')).write(Buffer.alloc(600_000), () => resolve('written'))
+        }),
+    )
     expect(first).toBe('written')
   })
 
@@ -103,7 +114,11 @@ describe('a connection between hosts', () => {
 
   it('moves on to the next address when an attempt times out', async () => {
     const { sim, connect } = await serving()
-    const lookup = (_name, _options, done) => done(null, [{ address: '10.0.0.99', family: 4 }, { address: '10.0.0.1', family: 4 }])
+    const lookup = (_name, _options, done) =>
+      done(null, [
+        { address: '10.0.0.99', family: 4 },
+        { address: '10.0.0.1', family: 4 },
+      ])
     const client = await connect({ lookup, autoSelectFamilyAttemptTimeout: 100 })
     expect(await sim.settle(once(client, 'connectionAttemptTimeout'))).toEqual(['10.0.0.99', 7, 4])
     await sim.run(10)
@@ -122,8 +137,13 @@ describe('a connection between hosts', () => {
     await connect()
     await connect({ localAddress: '10.0.0.1' })
     expect(errors).toEqual(['connect ECONNREFUSED 10.0.0.1:7', 'bind EADDRNOTAVAIL 10.0.0.1'])
-    await expect(sim.call('b', () => once(net.createServer().listen(7, '10.0.0.1'), 'listening'))).rejects.toMatchObject({
-      code: 'EADDRNOTAVAIL', syscall: 'listen', address: '10.0.0.1', port: 7,
+    await expect(
+      sim.call('b', () => once(net.createServer().listen(7, '10.0.0.1'), 'listening')),
+    ).rejects.toMatchObject({
+      code: 'EADDRNOTAVAIL',
+      syscall: 'listen',
+      address: '10.0.0.1',
+      port: 7,
     })
   })
 })

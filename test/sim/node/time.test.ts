@@ -19,12 +19,21 @@ async function twoHosts() {
 describe('The event loop of a simulated host', () => {
   it.each([false, true])('runs ticks before promises in cluster events (thread: %s)', async (thread) => {
     const order = []
-    await using sim = new Simulation({ seed: 1, members: 2, options: () => ({ thread }), service: ({ cluster }) => cluster })
+    await using sim = new Simulation({
+      seed: 1,
+      members: 2,
+      options: () => ({ thread }),
+      service: ({ cluster }) => cluster,
+    })
     await sim.run(2000)
-    await sim.call('m0', (cluster) => void cluster.on('message', () => {
-      void Promise.resolve().then(() => order.push('promise'))
-      process.nextTick(() => order.push('tick'))
-    }))
+    await sim.call(
+      'm0',
+      (cluster) =>
+        void cluster.on('message', () => {
+          void Promise.resolve().then(() => order.push('promise'))
+          process.nextTick(() => order.push('tick'))
+        }),
+    )
     await sim.call('m1', (cluster) => cluster.send('m0', 'hello'))
     await sim.run(100)
     expect(order).toEqual(['tick', 'promise'])
@@ -65,10 +74,11 @@ describe('The event loop of a simulated host', () => {
   it('finishes the ticks and promises of an event whose ticks throw', async () => {
     let settled = false
     const sim = hosts({
-      a: () => void setTimeout(() => {
-        for (let count = 0; count < 8; count++) process.nextTick(() => JSON.parse('{'))
-        void Promise.resolve().then(() => (settled = true))
-      }, 10),
+      a: () =>
+        void setTimeout(() => {
+          for (let count = 0; count < 8; count++) process.nextTick(() => JSON.parse('{'))
+          void Promise.resolve().then(() => (settled = true))
+        }, 10),
     })
     let settledAtCheck = false
     sim.always('observed', () => {
@@ -91,15 +101,25 @@ describe('The event loop of a simulated host', () => {
 
   it.each(['wait', 'waitAsync'])('refuses to block in Atomics.%s', async (name) => {
     const sim = hosts({ a: () => Atomics[name](new Int32Array(new SharedArrayBuffer(4)), 0, 0, 50) })
-    await expect(sim.run(1)).rejects.toMatchObject({ code: 'SIMULATION_OUTSIDE', message: expect.stringContaining(`a used Atomics.${name},`) })
+    await expect(sim.run(1)).rejects.toMatchObject({
+      code: 'SIMULATION_OUTSIDE',
+      message: expect.stringContaining(`a used Atomics.${name},`),
+    })
   })
 })
 
 describe('A simulated process', () => {
   it('has its own timer ids and performance entries', async () => {
     await using sim = await twoHosts()
-    const observe = () => [Number(setTimeout(() => {}, 10)), performance.mark('own').startTime, performance.getEntries().length]
-    expect([await sim.call('a', observe), await sim.call('b', observe)]).toEqual([[1, 1000, 1], [1, 1000, 1]])
+    const observe = () => [
+      Number(setTimeout(() => {}, 10)),
+      performance.mark('own').startTime,
+      performance.getEntries().length,
+    ]
+    expect([await sim.call('a', observe), await sim.call('b', observe)]).toEqual([
+      [1, 1000, 1],
+      [1, 1000, 1],
+    ])
     expect(performance.getEntriesByName('own')).toEqual([])
   })
 
@@ -111,7 +131,11 @@ describe('A simulated process', () => {
   })
 
   it('exits after its last referenced timer, with clocks that began at its restart', async () => {
-    await using sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry: new URL('time/sleeper.mjs', import.meta.url) }) })
+    await using sim = new Simulation({
+      seed: 1,
+      members: 1,
+      program: () => ({ entry: new URL('time/sleeper.mjs', import.meta.url) }),
+    })
     await sim.run(1000)
     sim.restart('m0')
     await sim.run(1000)
@@ -130,6 +154,11 @@ describe('A simulated process', () => {
       logger.timeEnd('nap')
       return [String(output.read()), event.timeStamp, inspect(event), performance.eventLoopUtilization(before)]
     })
-    expect(seen).toEqual(['nap: 1.500s\n', 1000, expect.stringMatching(/timeStamp: 1000\s/), { idle: 1500, active: 0, utilization: 0 }])
+    expect(seen).toEqual([
+      'nap: 1.500s\n',
+      1000,
+      expect.stringMatching(/timeStamp: 1000\s/),
+      { idle: 1500, active: 0, utilization: 0 },
+    ])
   })
 })

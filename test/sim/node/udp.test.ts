@@ -8,10 +8,14 @@ answersNode()
 /** Host a records what arrives at port 9000. */
 async function pair(options: Partial<dgram.SocketOptions> = {}, network = {}) {
   const received: string[] = []
-  const sim = hosts({
-    a: () => void dgram.createSocket({ type: 'udp4', ...options }, (message) => received.push(String(message))).bind(9000),
-    b: () => {},
-  }, { network: { latencyMs: 1, ...network } })
+  const sim = hosts(
+    {
+      a: () =>
+        void dgram.createSocket({ type: 'udp4', ...options }, (message) => received.push(String(message))).bind(9000),
+      b: () => {},
+    },
+    { network: { latencyMs: 1, ...network } },
+  )
   await sim.run(100)
   const send = async (message: string | Uint8Array, from = 'b', to = 'a', port = 9000) => {
     await sim.call(from, () => dgram.createSocket('udp4').send(message, port, to))
@@ -60,7 +64,10 @@ describe("An application's UDP socket", () => {
     expect(received).toEqual(['late'])
   })
 
-  it.each([[false, ['v4']], [true, []]])('receives IPv4 on udp6 unless ipv6Only is set (%s)', async (ipv6Only, expected) => {
+  it.each([
+    [false, ['v4']],
+    [true, []],
+  ])('receives IPv4 on udp6 unless ipv6Only is set (%s)', async (ipv6Only, expected) => {
     const { received, send } = await pair({ type: 'udp6', ipv6Only })
     await send('v4')
     expect(received).toEqual(expected)
@@ -81,12 +88,16 @@ describe("An application's UDP socket", () => {
     ['UDP multicast', (socket) => socket.setMulticastInterface('127.0.0.1')],
     ['UDP broadcast', (socket) => socket.bind(0, '127.0.0.1', () => socket.setBroadcast(true))],
   ])('refuses %s', async (what, use) => {
-    await expect(hosts({ a: () => use(dgram.createSocket('udp4')) }).run(100)).rejects.toThrow(`a used ${what}, which cannot be simulated`)
+    await expect(hosts({ a: () => use(dgram.createSocket('udp4')) }).run(100)).rejects.toThrow(
+      `a used ${what}, which cannot be simulated`,
+    )
   })
 
   it('is refused before it binds if it was created outside the host', async () => {
     await using socket = dgram.createSocket('udp4')
-    await expect(hosts({ a: () => socket.bind(0, '127.0.0.1') }).run(100)).rejects.toThrow('create the socket on the host')
+    await expect(hosts({ a: () => socket.bind(0, '127.0.0.1') }).run(100)).rejects.toThrow(
+      'create the socket on the host',
+    )
     expect(() => socket.address()).toThrow()
   })
 })

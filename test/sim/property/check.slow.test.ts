@@ -14,7 +14,11 @@ const small = { members: 2, faults: ['partition'], runs: 2, shrinkRuns: 0, repor
 const hasRemoved = (sim) => sim.cluster('m0').departed().length > 0
 const broken = { invariants: { 'no removal': (sim) => !hasRemoved(sim) } }
 const check = (options) => checkProperty({ ...small, ...options })
-const failure = (options) => check(options).then(() => assert.fail('the property passed'), (error) => error)
+const failure = (options) =>
+  check(options).then(
+    () => assert.fail('the property passed'),
+    (error) => error,
+  )
 const pasted = ({ message }) => runInThisContext(`({${/^ +replay: .*$/m.exec(message)[0]}})`)
 
 describe('A passing property', () => {
@@ -33,16 +37,28 @@ describe('A passing property', () => {
     })
     const calls = { made: payloads.length, succeeded: payloads.filter((payload) => payload === 'good').length }
     expect(coverage).toEqual({
-      runs: 2, faults: { partition: 2 }, runsWithRemoval: 2, calls, invariants: { up: 2 }, sometimes: { removal: 2 }, finally: { healed: 2 },
+      runs: 2,
+      faults: { partition: 2 },
+      runsWithRemoval: 2,
+      calls,
+      invariants: { up: 2 },
+      sometimes: { removal: 2 },
+      finally: { healed: 2 },
     })
-    expect(String(coverage)).toContain(`sometimes "removal": 2 runs\n  ${calls.made} calls, ${calls.succeeded} succeeded`)
+    expect(String(coverage)).toContain(
+      `sometimes "removal": 2 runs\n  ${calls.made} calls, ${calls.succeeded} succeeded`,
+    )
   })
 
   it('rejects if a sometimes condition never held, and says why', async () => {
-    const error = await failure({ sometimes: { removal: hasRemoved, never: () => false, typo: (sim) => sim.nope(), silent: () => {} } })
+    const error = await failure({
+      sometimes: { removal: hasRemoved, never: () => false, typo: (sim) => sim.nope(), silent: () => {} },
+    })
     expect(error.code).toBe('PROPERTY_NOT_COVERED')
     expect(error.coverage.sometimes).toEqual({ removal: 2, never: 0, typo: 0, silent: 0 })
-    expect(error.message).toMatch(/"never" was never true in 2 runs\n.*"typo".*nope is not a function\n.*"silent".*returned undefined/)
+    expect(error.message).toMatch(
+      /"never" was never true in 2 runs\n.*"typo".*nope is not a function\n.*"silent".*returned undefined/,
+    )
   })
 })
 
@@ -50,17 +66,27 @@ describe('A failing property', () => {
   it.each([false, true])('reports the smallest failing run, which replays (encrypted: %s)', async (sealed) => {
     const options = { ...broken, sealed, faults: ['partition', 'clock-jump'], shrinkRuns: 12 }
     const error = await failure(options)
-    const { scenario, scenarioFile, reportFile, traceHash, failure: { atMs } } = error.counterexample
+    const {
+      scenario,
+      scenarioFile,
+      reportFile,
+      traceHash,
+      failure: { atMs },
+    } = error.counterexample
     expect(error.code).toBe('PROPERTY_FAILED')
     expect(scenario.steps).toHaveLength(2)
     expect(scenario.sealed ?? false).toBe(sealed)
-    for (const line of [...describeScenario(scenario).split('\n'), 'no removal', reportFile]) expect(error.message).toContain(line)
+    for (const line of [...describeScenario(scenario).split('\n'), 'no removal', reportFile])
+      expect(error.message).toContain(line)
     expect(parseScenario(readFileSync(scenarioFile))).toEqual(scenario)
     expect(readFileSync(reportFile, 'utf8')).toContain(`Failed at ${(atMs / 1000).toFixed(1)} s.`)
     for (const replay of [pasted(error).replay, scenarioFile, pathToFileURL(scenarioFile)]) {
       expect((await failure({ ...options, replay })).counterexample.traceHash).toBe(traceHash)
     }
-    expect(await check({ ...pasted(error), sometimes: { never: () => false } })).toMatchObject({ runs: 1, faults: { partition: 1 } })
+    expect(await check({ ...pasted(error), sometimes: { never: () => false } })).toMatchObject({
+      runs: 1,
+      faults: { partition: 1 },
+    })
   })
 
   it('shrinks for at most shrinkRuns runs, besides the two that check for repeatability', async () => {
@@ -80,14 +106,25 @@ describe('A failing property', () => {
       await sim.run(10)
       assert.equal(calls[0].answer, 2)
     }
-    const error = await failure({ faults: [], service: () => ({}), call: () => 1, calls: [null], shrinkRuns: 10, finally: { first } })
+    const error = await failure({
+      faults: [],
+      service: () => ({}),
+      call: () => 1,
+      calls: [null],
+      shrinkRuns: 10,
+      finally: { first },
+    })
     expect(error.cause).toMatchObject({ actual: 1, expected: 2 })
     expect(error.message).toMatch(/1 !== 2\s+The scenario/)
     expect(error.counterexample.scenario.steps).toMatchObject([{ do: 'call' }])
   })
 
   it('says how to skip a host whose service is not there', async () => {
-    const error = await failure({ faults: ['crash'], service: () => ({ ok: true }), invariants: { ok: (sim) => sim.hosts.every((name) => sim.service(name).ok) } })
+    const error = await failure({
+      faults: ['crash'],
+      service: () => ({ ok: true }),
+      invariants: { ok: (sim) => sim.hosts.every((name) => sim.service(name).ok) },
+    })
     expect(error.message).toContain('sim.services.has(name)')
   })
 
@@ -97,12 +134,16 @@ describe('A failing property', () => {
     const error = await failure({ ...broken, reportDirectory: file })
     expect(error.message).toMatch(/no removal[^]*could not be written.*not-a-folder/)
     expect(error.counterexample.reportFile).toBeUndefined()
-    expect((await failure({ ...broken, ...pasted(error) })).counterexample.traceHash).toBe(error.counterexample.traceHash)
+    expect((await failure({ ...broken, ...pasted(error) })).counterexample.traceHash).toBe(
+      error.counterexample.traceHash,
+    )
   })
 
   it('does not share files with a concurrent test of the same seed', async () => {
     const names = ['apples', 'pears']
-    const errors = await Promise.all(names.map((name) => failure({ service: () => ({}), finally: { [name]: () => false } })))
+    const errors = await Promise.all(
+      names.map((name) => failure({ service: () => ({}), finally: { [name]: () => false } })),
+    )
     for (const [index, { code, counterexample }] of errors.entries()) {
       expect(code).toBe('PROPERTY_FAILED')
       expect(readFileSync(counterexample.reportFile, 'utf8')).toContain(names[index])
@@ -119,7 +160,10 @@ describe('A failing property', () => {
   it('says where two failing runs diverge', async () => {
     let starts = 0
     const error = await failure({ ...broken, service: (host) => host.log(`start ${starts++}`) })
-    expect(error).toMatchObject({ code: 'PROPERTY_FLAKY', message: expect.stringMatching(/differ first in line[^]*start \d/) })
+    expect(error).toMatchObject({
+      code: 'PROPERTY_FLAKY',
+      message: expect.stringMatching(/differ first in line[^]*start \d/),
+    })
   })
 })
 

@@ -6,7 +6,18 @@ import { generateScenario } from '../../../sim/play/property/scenarios.ts'
 import { resolveProperty } from '../../../sim/play/property/options.ts'
 import { PROPERTY_FAULTS } from '../../../sim/scenario/targeted.ts'
 
-const REMOVING = ['partition', 'cut', 'held', 'crash', 'exit', 'vanish', 'pause', 'blocked', 'blocked-service', 'disconnected']
+const REMOVING = [
+  'partition',
+  'cut',
+  'held',
+  'crash',
+  'exit',
+  'vanish',
+  'pause',
+  'blocked',
+  'blocked-service',
+  'disconnected',
+]
 
 const writer = {
   service: () => open('/data/log', 'a'),

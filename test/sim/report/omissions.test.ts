@@ -2,7 +2,11 @@ import { describe, expect, it } from 'vitest'
 import { describeScenario, play, type Scenario, Simulation } from '../../../sim/index.ts'
 import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
 
-const rowOf = (sim: Simulation, host: string) => sim.chart().split('\n').find((line) => line.startsWith(`${host} `))
+const rowOf = (sim: Simulation, host: string) =>
+  sim
+    .chart()
+    .split('\n')
+    .find((line) => line.startsWith(`${host} `))
 
 describe('A report', () => {
   it.each([0, 60_000])('marks a short removal %i ms before the end', async (restMs) => {
@@ -31,20 +35,32 @@ describe('A report', () => {
   })
 
   it('lists the output of services and counts the lines that it has no room for', async () => {
-    await using sim = new Simulation({ seed: 1, members: 1, service: (host) => {
-      for (let line = 1; line <= 2005; line++) host.log(`<${line}>`)
-    } })
+    await using sim = new Simulation({
+      seed: 1,
+      members: 1,
+      service: (host) => {
+        for (let line = 1; line <= 2005; line++) host.log(`<${line}>`)
+      },
+    })
     await sim.run(1000)
     expect(reportHtml(sim.history)).toMatch(/5 more were not recorded[^]*m0: &#60;2000&#62;/)
   })
 
   it('mentions the final heal, however many faults precede it', async () => {
-    const pauses = Array.from({ length: 12 }, (_, index) => ({ atMs: 2000 + index, do: 'pause', host: 'm1', forMs: 7000 - index }) as const)
-    const scenario: Scenario = { seed: 1, members: 3, steps: [{ atMs: 1000, do: 'partition', groups: [['m0']] }, ...pauses] }
+    const pauses = Array.from(
+      { length: 12 },
+      (_, index) => ({ atMs: 2000 + index, do: 'pause', host: 'm1', forMs: 7000 - index }) as const,
+    )
+    const scenario: Scenario = {
+      seed: 1,
+      members: 3,
+      steps: [{ atMs: 1000, do: 'partition', groups: [['m0']] }, ...pauses],
+    }
     let sim!: Simulation
     await play(scenario, { onSimulation: (made) => (sim = made) })
     for (const text of [sim.chart(), reportSvg(sim.history)]) expect(text).toContain('healed, no more faults')
-    for (const text of [describeScenario(scenario), reportHtml(sim.history)]) expect(text).toContain('At 9 s, all faults end and the network heals.')
+    for (const text of [describeScenario(scenario), reportHtml(sim.history)])
+      expect(text).toContain('At 9 s, all faults end and the network heals.')
     const healed = [...scenario.steps, { atMs: 3000, do: 'heal', groups: [['m0'], ['m1', 'm2']] } as const]
     expect(describeScenario({ ...scenario, steps: healed })).not.toContain('heals')
   })

@@ -3,7 +3,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { runInNewContext } from 'node:vm'
 import { afterAll, describe, expect, it } from 'vitest'
-import { DatagramCodec, describeScenario, drawScenario, parseScenario, play, scenarioText, Simulation } from '../../../sim/index.ts'
+import {
+  DatagramCodec,
+  describeScenario,
+  drawScenario,
+  parseScenario,
+  play,
+  scenarioText,
+  Simulation,
+} from '../../../sim/index.ts'
 import { reportSvg } from '../../../sim/report/html.ts'
 import { said } from '../cli/support.ts'
 
@@ -13,26 +21,30 @@ const scenario = { seed: 1, members: 2, steps: [{ atMs: 1500, do: 'metadata', ho
 const text = scenarioText(scenario)
 
 describe('A scenario file', () => {
-  it.each(Object.entries({
-    'a byte order mark': `\ufeff${text}`,
-    'UTF-16LE': Buffer.from(`\ufeff${text}`, 'utf16le'),
-    'UTF-16BE': Buffer.from(text, 'utf16le').swap16(),
-    comments: `# "title\n/* [\n */${text.replaceAll('\n', ' // note\r\n')}`,
-    'trailing commas': text.replace('\n  ]', ', // last\n],'),
-    'durations and capitals': text.replace('1500', '"1s500ms"').replace('"metadata"', '"Metadata"'),
-    'objects of another realm': runInNewContext(`(${text})`),
-  }))('opens with %s', (_, source) => {
+  it.each(
+    Object.entries({
+      'a byte order mark': `\ufeff${text}`,
+      'UTF-16LE': Buffer.from(`\ufeff${text}`, 'utf16le'),
+      'UTF-16BE': Buffer.from(text, 'utf16le').swap16(),
+      comments: `# "title\n/* [\n */${text.replaceAll('\n', ' // note\r\n')}`,
+      'trailing commas': text.replace('\n  ]', ', // last\n],'),
+      'durations and capitals': text.replace('1500', '"1s500ms"').replace('"metadata"', '"Metadata"'),
+      'objects of another realm': runInNewContext(`(${text})`),
+    }),
+  )('opens with %s', (_, source) => {
     expect(parseScenario(source)).toEqual(scenario)
   })
 
   it('is normalised in settings, options, links and clocks', () => {
-    expect(parseScenario({
-      ...scenario,
-      settings: { profile: 'WAN' },
-      options: { m0: { seeds: 'm0, m1' } },
-      network: { latencyMs: ['1ms', '1m30s'] },
-      clocks: { m0: { aheadMs: '-2s' } },
-    })).toMatchObject({
+    expect(
+      parseScenario({
+        ...scenario,
+        settings: { profile: 'WAN' },
+        options: { m0: { seeds: 'm0, m1' } },
+        network: { latencyMs: ['1ms', '1m30s'] },
+        clocks: { m0: { aheadMs: '-2s' } },
+      }),
+    ).toMatchObject({
       settings: { profile: 'wan' },
       options: { m0: { seeds: ['m0', 'm1'] } },
       network: { latencyMs: [1, 90_000] },
@@ -46,7 +58,8 @@ describe('A scenario file', () => {
   })
 
   it.each([String, JSON.parse])('opens up to the nesting limit (%#)', (form) => {
-    const nested = (depth) => form(`{"seed":1,"members":1,"steps":[{"atMs":0,"do":"call","host":"m0","with":
+    const nested = (depth) =>
+      form(`{"seed":1,"members":1,"steps":[{"atMs":0,"do":"call","host":"m0","with":
       ${'['.repeat(depth - 3)}${']'.repeat(depth - 3)}}]}`)
     expect(parseScenario(nested(256)).steps).toHaveLength(1)
     expect(() => parseScenario(nested(257))).toThrow('limit of 256 levels')
@@ -81,7 +94,9 @@ describe('The run command', () => {
   const played = async (line) => JSON.parse((await said(`run --json ${line}`)).output).scenario
 
   it('takes the arguments of 0.1, and a profile in capitals', async () => {
-    expect(await played('--members 2 --profile LAN --set expert.buddy=false --set expert.witnesses=0 --crash m1,@0')).toMatchObject({
+    expect(
+      await played('--members 2 --profile LAN --set expert.buddy=false --set expert.witnesses=0 --crash m1,@0'),
+    ).toMatchObject({
       settings: { profile: 'lan', expert: { buddy: false, witnesses: 0 } },
       steps: [{ atMs: 0, do: 'crash', host: 'm1' }],
     })
@@ -92,21 +107,30 @@ describe('The run command', () => {
     writeFileSync(file, `\ufeff${text}`, 'utf16le')
     expect(await played(`--scenario ${file}`)).toEqual(scenario)
     truncateSync(file, 2 * MAX_BYTES)
-    expect(await said(`run --scenario ${file}`, 500)).toMatchObject({ status: 'usage', errors: expect.stringMatching(/16\s+MiB/) })
+    expect(await said(`run --scenario ${file}`, 500)).toMatchObject({
+      status: 'usage',
+      errors: expect.stringMatching(/16\s+MiB/),
+    })
   })
 })
 
 describe('A simulation', () => {
-  it.each(['api ', 'eu/', 'api:', 'a,', 'a;', '', '0x', '10.9.9.', '::', 'zürich', 'API-', '#'])('joins members named "%s1"', async (stem) => {
-    const sim = new Simulation({ seed: 1, members: [`${stem}1`, `${stem}2`] })
-    await sim.run(2000)
-    expect(sim.cluster(`${stem}1`).size).toBe(2)
-  })
+  it.each(['api ', 'eu/', 'api:', 'a,', 'a;', '', '0x', '10.9.9.', '::', 'zürich', 'API-', '#'])(
+    'joins members named "%s1"',
+    async (stem) => {
+      const sim = new Simulation({ seed: 1, members: [`${stem}1`, `${stem}2`] })
+      await sim.run(2000)
+      expect(sim.cluster(`${stem}1`).size).toBe(2)
+    },
+  )
 
-  it.each(['m0, m1', [' udp://m0 '], () => 'm0, m1', () => [' m0 ', '']].map((seeds) => ({ seeds })))('checks members whose seeds are $seeds', async ({ seeds }) => {
-    const { outcome } = await play(scenario, { options: () => ({ seeds, profile: 'LAN', expert: { buddy: false } }) })
-    expect(outcome).toEqual({ ok: true })
-  })
+  it.each(['m0, m1', [' udp://m0 '], () => 'm0, m1', () => [' m0 ', '']].map((seeds) => ({ seeds })))(
+    'checks members whose seeds are $seeds',
+    async ({ seeds }) => {
+      const { outcome } = await play(scenario, { options: () => ({ seeds, profile: 'LAN', expert: { buddy: false } }) })
+      expect(outcome).toEqual({ ok: true })
+    },
+  )
 
   it.each(['7', 'api 1', 'a,b'])('takes the host name "%s" as a seed', async (name) => {
     const sim = new Simulation({ seed: 1, members: ['first', name], options: () => ({ seeds: [name] }) })

@@ -1,5 +1,14 @@
 import { describe, expect, it } from 'vitest'
-import { describeScenario, parseScenario, play, type Scenario, scenarioText, shrink, type Simulation, type Step } from '../../../sim/index.ts'
+import {
+  describeScenario,
+  parseScenario,
+  play,
+  type Scenario,
+  scenarioText,
+  shrink,
+  type Simulation,
+  type Step,
+} from '../../../sim/index.ts'
 
 const send: Step = { atMs: 1000, do: 'send', host: 'm0', to: 'm1', count: 20, bytes: 3000 }
 const steps: Step[] = [
@@ -12,7 +21,9 @@ const scenario: Scenario = { seed: 1, members: 3, warm: true, steps }
 
 async function waiversOf(fields: Partial<Scenario>) {
   let sim: Simulation | undefined
-  expect((await play({ ...scenario, ...fields }, { onSimulation: (made) => void (sim = made) })).outcome).toEqual({ ok: true })
+  expect((await play({ ...scenario, ...fields }, { onSimulation: (made) => void (sim = made) })).outcome).toEqual({
+    ok: true,
+  })
   return sim?.checks?.waivers
 }
 
@@ -23,12 +34,17 @@ describe('Steps with numbered messages', () => {
   })
 
   it('count waivers when the sender crashes mid-burst', async () => {
-    expect(await waiversOf({ steps: [...steps, { atMs: 1000, do: 'crash', host: 'm0' }] })).toMatchObject({ delivery: 1, topics: 2 })
+    expect(await waiversOf({ steps: [...steps, { atMs: 1000, do: 'crash', host: 'm0' }] })).toMatchObject({
+      delivery: 1,
+      topics: 2,
+    })
   })
 
   it('are invisible to a service', async () => {
     const seen: unknown[] = []
-    const { outcome } = await play(scenario, { service: ({ cluster }) => cluster.on('message', (message) => seen.push(message)) })
+    const { outcome } = await play(scenario, {
+      service: ({ cluster }) => cluster.on('message', (message) => seen.push(message)),
+    })
     expect([outcome, seen]).toEqual([{ ok: true }, []])
   })
 
@@ -40,7 +56,9 @@ describe('Steps with numbered messages', () => {
 
   it('are stored, described and validated', () => {
     expect(parseScenario(scenarioText(scenario))).toEqual(scenario)
-    expect(describeScenario(scenario)).toMatch(/sends m1 20 messages of 3000 bytes.*1 request of.*publishes 30.*broadcasts 5/s)
+    expect(describeScenario(scenario)).toMatch(
+      /sends m1 20 messages of 3000 bytes.*1 request of.*publishes 30.*broadcasts 5/s,
+    )
     const parsing = (fields: object) => () => parseScenario({ ...scenario, steps: [{ ...send, ...fields }] })
     expect(parsing({ to: 'm0' })).toThrow('to must differ from host')
     expect(parsing({ to: 'm9' })).toThrow('to must be the name of a host that exists')
@@ -48,7 +66,9 @@ describe('Steps with numbered messages', () => {
   })
 
   it('shrink in count and size', async () => {
-    const shrunk = await shrink(scenario, (candidate) => candidate.steps.some((step) => step.do === 'send' && step.bytes >= 1000))
+    const shrunk = await shrink(scenario, (candidate) =>
+      candidate.steps.some((step) => step.do === 'send' && step.bytes >= 1000),
+    )
     expect(shrunk.scenario).toMatchObject({ members: 2, steps: [{ do: 'send', count: 1, bytes: 1000 }] })
   })
 })

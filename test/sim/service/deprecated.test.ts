@@ -17,7 +17,10 @@ async function started(options = {}) {
 
 describe('The Host of 0.1', () => {
   it('reads the clocks of its machine', async () => {
-    const { sim, hosts: { m0, m1 } } = await started()
+    const {
+      sim,
+      hosts: { m0, m1 },
+    } = await started()
     sim.leapWallClock('m1', 5000)
     await sim.run(250)
     expect([m0.now(), m1.now(), m1.wallClock() - m0.wallClock()]).toEqual([250, 250, 5000])
@@ -26,11 +29,14 @@ describe('The Host of 0.1', () => {
   it('derives random numbers from the seed and the host', async () => {
     const draw = async (seed) => Object.values((await started({ seed })).hosts).map(({ random }) => random())
     expect(await draw(1)).toEqual(await draw(1))
-    expect(new Set([...await draw(1), ...await draw(2)]).size).toBe(4)
+    expect(new Set([...(await draw(1)), ...(await draw(2))]).size).toBe(4)
   })
 
   it('delays timers during a pause, and cancels them on clear or a crash', async () => {
-    const { sim, hosts: { m0 } } = await started()
+    const {
+      sim,
+      hosts: { m0 },
+    } = await started()
     const times = []
     const record = () => times.push(Math.round(sim.now))
     m0.setTimeout(record, 0)
@@ -51,7 +57,10 @@ describe('The Host of 0.1', () => {
   })
 
   it('sleeps until the time is up or the signal aborts', async () => {
-    const { sim, hosts: { m0 } } = await started()
+    const {
+      sim,
+      hosts: { m0 },
+    } = await started()
     await sim.settle(m0.sleep(40))
     expect(sim.now).toBe(40)
     const sleeping = m0.sleep(40, { signal: m0.signal })
@@ -60,7 +69,10 @@ describe('The Host of 0.1', () => {
   })
 
   it('sends plain data of up to 65,000 bytes by member name', async () => {
-    const { sim, hosts, inbox } = await started({ options: (host) => ({ name: `${host}x` }), network: { latencyMs: 1 } })
+    const { sim, hosts, inbox } = await started({
+      options: (host) => ({ name: `${host}x` }),
+      network: { latencyMs: 1 },
+    })
     const messages = [{ bytes: Uint8Array.of(1, 2) }, 'x'.repeat(64_997), Array.from({ length: 5000 }, () => [])]
     for (const message of messages) hosts.m0x.send('m1x', message)
     hosts.m0x.send('unknown', 1)
@@ -70,7 +82,11 @@ describe('The Host of 0.1', () => {
     expect(() => hosts.m0x.send('m1x', new Map())).toThrow(TypeError)
   })
 
-  it.each([[{ loss: 1 }, 0], [{ corruption: 1 }, 0], [{ duplication: 1 }, 2]])('obeys the link %j', async (network, count) => {
+  it.each([
+    [{ loss: 1 }, 0],
+    [{ corruption: 1 }, 0],
+    [{ duplication: 1 }, 2],
+  ])('obeys the link %j', async (network, count) => {
     const { sim, hosts, inbox } = await started({ network })
     hosts.m0.send('m1', 'hello')
     await sim.run(100)
@@ -78,7 +94,11 @@ describe('The Host of 0.1', () => {
   })
 
   it('reaches a restarted service, and sends nothing from a crashed one', async () => {
-    const { sim, hosts: { m0, m1 }, inbox } = await started()
+    const {
+      sim,
+      hosts: { m0, m1 },
+      inbox,
+    } = await started()
     sim.restart('m1', { newAddress: true })
     m1.send('m0', 'stale')
     m0.send('m1', 'fresh')

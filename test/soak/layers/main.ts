@@ -23,7 +23,9 @@ const RECOVERY_MS = 60_000
 const MEMORY_FROM_SECONDS = 600
 const GROWTH_LIMITS = { liveBytes: 1.15, residentBytes: 1.25 }
 
-const { values } = parseArgs({ options: { seconds: { type: 'string', default: '1200' }, seed: { type: 'string', default: '1' } } })
+const { values } = parseArgs({
+  options: { seconds: { type: 'string', default: '1200' }, seed: { type: 'string', default: '1' } },
+})
 const seconds = Number(values.seconds)
 const dice = new Dice(Number(values.seed), 'soak')
 const key = randomBytes(32).toString('base64')
@@ -49,7 +51,10 @@ class Soak {
     while (performance.now() < endAt) {
       // A second fault on another member overlaps the first in every third round.
       const [one, other] = dice.some(NAMES, 2)
-      await Promise.all([this.#fault(one), dice.chance(1 / 3) && sleep(dice.whole(0, 2000)).then(() => this.#hostFault(other))])
+      await Promise.all([
+        this.#fault(one),
+        dice.chance(1 / 3) && sleep(dice.whole(0, 2000)).then(() => this.#hostFault(other)),
+      ])
       await sleep(dice.whole(500, 4000))
       for (const [name, samples] of this.#samples) samples.push(await this.#snapshot(name))
     }
@@ -61,8 +66,17 @@ class Soak {
   }
 
   async #start(name: string) {
-    const options = { name, host: hostOf(name), seeds: ['a', 'b', 'old-1'].map(hostOf), keys: [key], ...(!INLINE.includes(name) && { thread: true }) }
-    const child = this.#spaces.spawn(SPACE, '../soak/layers/member.js', [rootOf(CURRENT.includes(name) ? 'current' : '0.2'), JSON.stringify(options)])
+    const options = {
+      name,
+      host: hostOf(name),
+      seeds: ['a', 'b', 'old-1'].map(hostOf),
+      keys: [key],
+      ...(!INLINE.includes(name) && { thread: true }),
+    }
+    const child = this.#spaces.spawn(SPACE, '../soak/layers/member.js', [
+      rootOf(CURRENT.includes(name) ? 'current' : '0.2'),
+      JSON.stringify(options),
+    ])
     this.#processes.set(name, child)
     child.on('message', (report: Report) => {
       if (report.type === 'term') this.#terms.set(`${child.pid} ${report.term.token}`, report.term)
@@ -100,7 +114,9 @@ class Soak {
 
   async #hostFault(name: string) {
     const child = this.#processes.get(name) as ChildProcess
-    const fault = dice.one(LONG_LIVED.includes(name) ? ['freezes', 'blocks'] : ['freezes', 'blocks', 'kills', 'kills', 'leaves'])
+    const fault = dice.one(
+      LONG_LIVED.includes(name) ? ['freezes', 'blocks'] : ['freezes', 'blocks', 'kills', 'kills', 'leaves'],
+    )
     const forMs = dice.whole(300, 9000)
     this.#count(fault)
     if (fault === 'blocks') {
@@ -125,7 +141,9 @@ class Soak {
       await sleep(2000)
       const finals = new Map(await Promise.all(NAMES.map(async (name) => [name, await this.#snapshot(name)] as const)))
       const problems = endProblems(new Map([...finals].filter(([name]) => CURRENT.includes(name))), this.#killed)
-      for (const [name, { members, replies }] of finals) if (members !== NAMES.join() || replies === 0) problems.push(`${name} lists ${members}, and got ${replies} replies`)
+      for (const [name, { members, replies }] of finals)
+        if (members !== NAMES.join() || replies === 0)
+          problems.push(`${name} lists ${members}, and got ${replies} replies`)
       if (problems.length > 0 && performance.now() < deadline) continue
       this.problems.push(...problems)
       for (const name of LONG_LIVED) {

@@ -39,7 +39,11 @@ function subscribe(topic: Rollcall.Topic<Published>) {
     const subscription = of(from)
     const { last, hasGap } = subscription
     const isLoss = sequence > last + 1 && previousAtMs > subscribedAtMs && !hasGap
-    if (sequence <= last || isLoss) report({ type: 'violation', text: `got message ${sequence} of ${from.name} after ${last}, ${hasGap ? 'with' : 'without'} a gap` })
+    if (sequence <= last || isLoss)
+      report({
+        type: 'violation',
+        text: `got message ${sequence} of ${from.name} after ${last}, ${hasGap ? 'with' : 'without'} a gap`,
+      })
     Object.assign(subscription, { last: sequence, hasGap: false })
     counts.received++
   })
@@ -75,9 +79,14 @@ function compete() {
 function snapshot(): Snapshot {
   const entries = cluster.presence?.find('') ?? []
   return {
-    ...counts, published, subscriptions,
+    ...counts,
+    published,
+    subscriptions,
     instance: cluster.self.instance,
-    members: cluster.members().map(({ name }) => name).join(),
+    members: cluster
+      .members()
+      .map(({ name }) => name)
+      .join(),
     presence: entries.map(({ member, key, value }) => JSON.stringify([member.name, key, value])).sort(),
     liveBytes: meter.heldBytes(),
     residentBytes: meter.residentBytes(),
@@ -104,4 +113,5 @@ setInterval(async () => {
   for await (const _ of cluster.askAll('ping', { timeoutMs: 900 })) counts.replies++
 }, 1000)
 // leave() refuses further writes before the state changes.
-if (topic !== undefined) await publish(topic).catch((error) => (error.code === 'ROLLCALL_STATE' ? undefined : Promise.reject(error)))
+if (topic !== undefined)
+  await publish(topic).catch((error) => (error.code === 'ROLLCALL_STATE' ? undefined : Promise.reject(error)))

@@ -29,7 +29,10 @@ export interface Snapshot {
   readonly residentBytes: number
 }
 
-export type Command = { readonly type: 'rest' } | { readonly type: 'snapshot' } | { readonly type: 'block'; readonly forMs: number }
+export type Command =
+  | { readonly type: 'rest' }
+  | { readonly type: 'snapshot' }
+  | { readonly type: 'block'; readonly forMs: number }
 
 export type Report =
   | { readonly type: 'started' }
@@ -43,7 +46,10 @@ export function leaseProblems(terms: readonly Term[]): string[] {
   if (ordered.length === 0) return ['the lease never had a holder']
   return ordered.slice(1).flatMap((term, index) => {
     const before = ordered[index]
-    if (term.fromMs < before.untilMs) return [`two lease holders for ${Math.round(before.untilMs - term.fromMs)} ms: tokens ${before.token} and ${term.token}`]
+    if (term.fromMs < before.untilMs)
+      return [
+        `two lease holders for ${Math.round(before.untilMs - term.fromMs)} ms: tokens ${before.token} and ${term.token}`,
+      ]
     return term.token > before.token ? [] : [`the token went from ${before.token} to ${term.token}`]
   })
 }
@@ -53,12 +59,16 @@ export function endProblems(finals: ReadonlyMap<string, Snapshot>, killed: reado
   const problems: string[] = []
   const [first] = finals.values()
   for (const [name, { instance, subscriptions, presence }] of finals) {
-    if (presence.length === 0 || presence.join() !== first.presence.join()) problems.push(`the presence of ${name} is empty or differs`)
+    if (presence.length === 0 || presence.join() !== first.presence.join())
+      problems.push(`the presence of ${name} is empty or differs`)
     for (const [publisher, { instance: from, published }] of finals) {
       const { last = 0, hasGap = false } = subscriptions[from] ?? {}
-      if (from !== instance && last < published && !hasGap) problems.push(`${name} lacks messages ${last + 1} to ${published} of ${publisher}, without a gap`)
+      if (from !== instance && last < published && !hasGap)
+        problems.push(`${name} lacks messages ${last + 1} to ${published} of ${publisher}, without a gap`)
     }
-    for (const from of killed) if (subscriptions[from]?.hasGap === false) problems.push(`${name} had no gap after the instance ${from} was killed`)
+    for (const from of killed)
+      if (subscriptions[from]?.hasGap === false)
+        problems.push(`${name} had no gap after the instance ${from} was killed`)
   }
   return problems
 }

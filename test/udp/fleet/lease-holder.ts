@@ -17,7 +17,8 @@ const lease = cluster.lease('job', { voters: ['a', 'b', 'c'], leaseMs, store })
 function sample(): void {
   const before = machineMs()
   const { token } = lease
-  if (token !== undefined) appendFileSync('reads', `${JSON.stringify({ name, pid: process.pid, token, before, after: machineMs() })}\n`)
+  if (token !== undefined)
+    appendFileSync('reads', `${JSON.stringify({ name, pid: process.pid, token, before, after: machineMs() })}\n`)
 }
 
 setInterval(sample, 5)

@@ -19,7 +19,10 @@ describe('a silent destination', () => {
     expect(afterTrial().socketsForRequest(PEER, 2 * TRIAL_AFTER_MS - 1)).toEqual(['main'])
   })
 
-  it.each([['main', 'spare 1'], ['spare 1', 'main']])('stays direct if it replies to %s, then %s', (...sockets) => {
+  it.each([
+    ['main', 'spare 1'],
+    ['spare 1', 'main'],
+  ])('stays direct if it replies to %s, then %s', (...sockets) => {
     const paths = afterTrial()
     for (const socket of sockets) paths.received(PEER, socket, 600)
     expect(paths.socketFor(PEER)).toBe('main')
@@ -42,7 +45,10 @@ describe('a silent destination', () => {
     expect(paths.socketFor(PEER)).toBe('spare 2')
   })
 
-  it.each([[false, 0], [true, 1]])('with mayCopy %s causes %i fresh ports', async (mayCopy, ports) => {
+  it.each([
+    [false, 0],
+    [true, 1],
+  ])('with mayCopy %s causes %i fresh ports', async (mayCopy, ports) => {
     const [sender, peer] = [await bound(deaf), await bound(deaf)]
     const spares = socketsBoundFromNowOn()
     const clock = vi.spyOn(performance, 'now')

@@ -20,7 +20,10 @@ function blocked(files: Record<string, string | Error>, zone: Record<string, str
   })
   const results: Record<string, unknown> = {}
   const resolve = (name: string) => {
-    void realSurroundings().resolve(name, lifetime.signal).catch(String).then((result) => (results[name] = result))
+    void realSurroundings()
+      .resolve(name, lifetime.signal)
+      .catch(String)
+      .then((result) => (results[name] = result))
   }
   const release = () => hang.reject(systemError('EAI_AGAIN'))
   onTestFinished(() => {

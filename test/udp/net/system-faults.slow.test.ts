@@ -51,21 +51,26 @@ interface Fault {
   readonly steps: number
 }
 
-const faultOf = (...operations: Operation[]) => fc.record({
-  operation: fc.constantFrom(...operations),
-  mode: fc.constantFrom(...MODES),
-  from: fc.nat(STEPS - 1),
-  steps: fc.integer({ min: 1, max: STEPS }),
-})
+const faultOf = (...operations: Operation[]) =>
+  fc.record({
+    operation: fc.constantFrom(...operations),
+    mode: fc.constantFrom(...MODES),
+    from: fc.nat(STEPS - 1),
+    steps: fc.integer({ min: 1, max: STEPS }),
+  })
 
-const interfacesWith = (host: string) => ({ eth0: [{ address: host, family: 'IPv4', internal: false } as os.NetworkInterfaceInfo] })
+const interfacesWith = (host: string) => ({
+  eth0: [{ address: host, family: 'IPv4', internal: false } as os.NetworkInterfaceInfo],
+})
 
 /** A machine whose wildcard address stands for loopback alone. Returns its open sockets. */
 function mockMachine(): Set<dgram.Socket> {
   const open = new Set<dgram.Socket>()
   mockClock()
   // Slow enough that the fallback resolver takes part.
-  mockNames().lookup.mockImplementation(() => new Promise((resolve) => setTimeout(resolve, 500, [{ address: '127.0.0.1' }] as never)))
+  mockNames().lookup.mockImplementation(
+    () => new Promise((resolve) => setTimeout(resolve, 500, [{ address: '127.0.0.1' }] as never)),
+  )
   vi.spyOn(os, 'networkInterfaces').mockReturnValue(interfacesWith('127.0.0.1'))
   vi.spyOn(dgram, 'createSocket').mockImplementation((options) => {
     const socket = createSocket(options)
@@ -115,7 +120,12 @@ async function run(forMs: number, isDone = () => false): Promise<void> {
   }
 }
 
-async function check(faults: readonly Fault[], closeAt: number | null, encrypted: boolean, hits: Set<Operation>): Promise<void> {
+async function check(
+  faults: readonly Fault[],
+  closeAt: number | null,
+  encrypted: boolean,
+  hits: Set<Operation>,
+): Promise<void> {
   const open = mockMachine()
   const exitListeners = process.listenerCount('exit')
   const shared = { port: 0, ...(encrypted && { keys: [Uint8Array.from({ length: 32 }, (_, index) => index * 7)] }) }
@@ -124,7 +134,11 @@ async function check(faults: readonly Fault[], closeAt: number | null, encrypted
   const active = new Map<Fault, () => void>()
   const enter = (step: number) => {
     for (const fault of faults) {
-      if (step === fault.from) active.set(fault, inject(fault, open, () => hits.add(fault.operation)))
+      if (step === fault.from)
+        active.set(
+          fault,
+          inject(fault, open, () => hits.add(fault.operation)),
+        )
       if (step < fault.from + fault.steps) continue
       active.get(fault)?.()
       active.delete(fault)
@@ -146,7 +160,13 @@ async function check(faults: readonly Fault[], closeAt: number | null, encrypted
     enter(0)
     member = start()
     for (let step = 0; step < (closeAt ?? STEPS); step++) {
-      const calls = [member.probe('seed'), member.ask('seed', step), member.broadcast(step), member.setMetadata(step), member.waitFor(3)]
+      const calls = [
+        member.probe('seed'),
+        member.ask('seed', step),
+        member.broadcast(step),
+        member.setMetadata(step),
+        member.waitFor(3),
+      ]
       calls.forEach(track)
       // Short steps fall within the join; the last outlasts the suspicion timeout.
       await run(100 * 3 ** step + 50)
@@ -180,9 +200,17 @@ afterEach(restoreSystem)
 
 it.each(NAMES)('a member outlasts failures of %s, settles every promise and leaks nothing', async (operation) => {
   const hits = new Set<Operation>()
-  const faults = fc.tuple(faultOf(operation), faultOf(...NAMES.filter((name) => name !== operation))) as fc.Arbitrary<Fault[]>
-  const property = fc.asyncProperty(faults, fc.option(fc.nat(STEPS), { freq: 2 }), fc.boolean(), (...drawn) => check(...drawn, hits))
-  const examples = MODES.map((mode): [Fault[], null, boolean] => [[{ operation, mode, from: 0, steps: STEPS }], null, false])
+  const faults = fc.tuple(faultOf(operation), faultOf(...NAMES.filter((name) => name !== operation))) as fc.Arbitrary<
+    Fault[]
+  >
+  const property = fc.asyncProperty(faults, fc.option(fc.nat(STEPS), { freq: 2 }), fc.boolean(), (...drawn) =>
+    check(...drawn, hits),
+  )
+  const examples = MODES.map((mode): [Fault[], null, boolean] => [
+    [{ operation, mode, from: 0, steps: STEPS }],
+    null,
+    false,
+  ])
   const { FAULT_SEED = 1, FAULT_RUNS = 8 } = process.env
   const seed = Number(FAULT_SEED) + NAMES.indexOf(operation)
   await fc.assert(property.afterEach(restoreSystem), { seed, numRuns: Number(FAULT_RUNS), examples })

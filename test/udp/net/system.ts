@@ -10,7 +10,7 @@ export function mockNames(files: Record<string, string | Error> = {}) {
   vi.stubEnv('LOCALDOMAIN', undefined).stubEnv('RES_OPTIONS', undefined)
   vi.spyOn(fs, 'readFileSync').mockImplementation((path, options) => {
     const name = /etc.(hosts|resolv\.conf)$/.exec(String(path))?.[1]
-    const content = name === undefined ? read(path, options) : files[name] ?? ''
+    const content = name === undefined ? read(path, options) : (files[name] ?? '')
     if (content instanceof Error) throw content
     return content
   })

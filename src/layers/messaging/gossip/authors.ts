@@ -66,13 +66,20 @@ export class Authors {
     const { name, instance, number, asks, data } = item
     const entry = members.get(name)
     const isListed = members.member(item) !== undefined
-    const author = entry?.shown?.instance === instance ? { claim: entry.shown, hasDeparted: !isListed } : this.#known.get(instance)
+    const author =
+      entry?.shown?.instance === instance ? { claim: entry.shown, hasDeparted: !isListed } : this.#known.get(instance)
     if (author?.claim.name !== name) return this.#hold(item, now)
     const { claim, hasDeparted } = author
     this.remember(claim, now, hasDeparted)
     if (!isListed && accepts?.(claim) === false) return
     watch?.told(instance, number)
-    const delivery: Delivery = { type: 'message', from: { name, instance }, how: asks ? 'ask' : 'broadcast', number, data }
+    const delivery: Delivery = {
+      type: 'message',
+      from: { name, instance },
+      how: asks ? 'ask' : 'broadcast',
+      number,
+      data,
+    }
     emit(isListed ? delivery : { ...delivery, unlisted: { claim, hasDeparted } })
   }
 

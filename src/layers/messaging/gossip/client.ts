@@ -32,7 +32,10 @@ interface Request<M, D> {
 export interface GossipClientParts<M, D> extends DeliveryParts<M> {
   readonly timeouts: ReplyTimeouts
   /** Has no `data` if the reply could not be sent or read. */
-  readonly readReply: (data: Uint8Array, from: Member<M>) => { readonly data: D } | { readonly cause: unknown } | undefined
+  readonly readReply: (
+    data: Uint8Array,
+    from: Member<M>,
+  ) => { readonly data: D } | { readonly cause: unknown } | undefined
   /** A direct request. */
   readonly ask: (name: string, data: Uint8Array, options: { timeoutMs: number; signal: AbortSignal }) => Promise<D>
 }
@@ -61,14 +64,19 @@ export class GossipClient<M, D> implements Client<M, GossipEvent> {
     return sent.promise
   }
 
-  askAll(data: Uint8Array, { timeoutMs, signal, to }: AskAllOptions<M> & { readonly timeoutMs: number }): ItemStream<Answer<M, D>> {
+  askAll(
+    data: Uint8Array,
+    { timeoutMs, signal, to }: AskAllOptions<M> & { readonly timeoutMs: number },
+  ): ItemStream<Answer<M, D>> {
     const { surroundings, view, post } = this.#parts
     const peers = view.peers().filter((peer) => to === undefined || atOnce(to(peer), 'to'))
     const silent = new Set(peers.map(({ name }) => name))
     const id = this.#nextId++
     const onAbort = (): void => answers.end(signal?.reason)
     const answers = new ItemStream<Answer<M, D>>({
-      beginning: [], mostUnread: Infinity, settled: () => surroundings.handedOver(),
+      beginning: [],
+      mostUnread: Infinity,
+      settled: () => surroundings.handedOver(),
       onEnd: () => {
         cancelTimer()
         signal?.removeEventListener('abort', onAbort)
@@ -77,7 +85,11 @@ export class GossipClient<M, D> implements Client<M, GossipEvent> {
       },
     })
     const request: Request<M, D> = { answers, silent, direct: [] }
-    const cancelTimer = this.#time(timeoutMs, () => post({ type: 'remind', id, names: [...silent] }), () => answers.end())
+    const cancelTimer = this.#time(
+      timeoutMs,
+      () => post({ type: 'remind', id, names: [...silent] }),
+      () => answers.end(),
+    )
     signal?.addEventListener('abort', onAbort, { once: true })
     if (signal?.aborted) onAbort()
     if (silent.size === 0) answers.end()
@@ -130,10 +142,16 @@ export class GossipClient<M, D> implements Client<M, GossipEvent> {
     const { surroundings, timeouts } = this.#parts
     const timers = [timeouts.start(timeoutMs, end)]
     const wait = (partsLeft: number): void => {
-      timers.push(surroundings.timer(timeoutMs / ASKED_AGAIN_PARTS, () => {
-        if (partsLeft > 1) wait(partsLeft - 1)
-        remind()
-      }, { unref: true }))
+      timers.push(
+        surroundings.timer(
+          timeoutMs / ASKED_AGAIN_PARTS,
+          () => {
+            if (partsLeft > 1) wait(partsLeft - 1)
+            remind()
+          },
+          { unref: true },
+        ),
+      )
     }
     wait(ASKED_AGAIN_PARTS - 1)
     return () => {

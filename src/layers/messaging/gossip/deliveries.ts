@@ -96,7 +96,8 @@ export class Deliveries<M> {
   }
 
   #remember(instance: string, member: Member<M> | undefined): void {
-    if (this.#admissions.size >= ADMISSIONS_LIMIT) this.#admissions.delete(this.#admissions.keys().next().value as string)
+    if (this.#admissions.size >= ADMISSIONS_LIMIT)
+      this.#admissions.delete(this.#admissions.keys().next().value as string)
     this.#admissions.set(instance, member)
   }
 }

@@ -122,14 +122,25 @@ export class Digests implements Task {
     const next = this.#page.through === LAST ? FIRST : this.#page.through
     const behind = source === undefined ? next : this.#page.behind
     const forMs = Math.min(KEPT_MS, Math.ceil(now - this.#since))
-    const pull = { credit: opens ? 1 : PULL_CREDIT, pauseMs: overload.pausedMs(now), wanted: authors.takeWanted(PULL_CREDIT / 2) }
+    const pull = {
+      credit: opens ? 1 : PULL_CREDIT,
+      pauseMs: overload.pausedMs(now),
+      wanted: authors.takeWanted(PULL_CREDIT / 2),
+    }
     const lives: Heard[] = []
     const message = (through: Instance): Message => ({ kind: 'heard', forMs, behind, through, lives, opens, pull })
     let through = LAST
     for (const [instance, { items, hasEvicted }] of kept.logsAfter(behind)) {
       // Peers may still have what was evicted here.
       const lowest = hasEvicted ? 0 : (items[0] as Kept).said.number
-      lives.push({ instance, ranges: speakers.get(instance)?.heard.from(lowest).slice(0, 2 * RANGES_PULLED) ?? [] })
+      lives.push({
+        instance,
+        ranges:
+          speakers
+            .get(instance)
+            ?.heard.from(lowest)
+            .slice(0, 2 * RANGES_PULLED) ?? [],
+      })
       if (writer.fits(message(LAST))) continue
       lives.pop()
       through = lives.at(-1)?.instance ?? LAST

@@ -58,7 +58,10 @@ export class Forwarder implements Task {
 
   /** Queues it for those of the peers that accept it now. */
   push(kept: Kept, peers: readonly Entry[], now: Instant): void {
-    this.force(kept, peers.filter((peer) => this.#admits(peer, kept, now)))
+    this.force(
+      kept,
+      peers.filter((peer) => this.#admits(peer, kept, now)),
+    )
   }
 
   /** Like `push`, but also to paused peers. */
@@ -125,7 +128,11 @@ export class Forwarder implements Task {
     const { members } = this.#parts
     if (targets.includes(peer)) return true
     // A request may be a retransmission to particular members.
-    return !said.asks && members.peers.length > 8 * broadcastSends(members.size) && (peer.shown as Claim).instance !== said.instance
+    return (
+      !said.asks &&
+      members.peers.length > 8 * broadcastSends(members.size) &&
+      (peer.shown as Claim).instance !== said.instance
+    )
   }
 }
 

@@ -85,7 +85,14 @@ export class Handover implements Task {
     // An author's digest of nothing but itself makes the peer list what it has above that. 0.2 does so too.
     const { instance } = memberRules.self
     const lives = [{ instance, ranges: [0, 0] }]
-    writer.bare((peer.shown as Claim).address, { kind: 'heard', forMs: 0, behind: instance, through: instance, lives, opens: false })
+    writer.bare((peer.shown as Claim).address, {
+      kind: 'heard',
+      forMs: 0,
+      behind: instance,
+      through: instance,
+      lives,
+      opens: false,
+    })
   }
 
   #retransmit(peer: Entry): void {

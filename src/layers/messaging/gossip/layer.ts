@@ -48,7 +48,11 @@ export class GossipLayer {
       case 'ask-all':
         return this.#broadcasts.say(command.id, command.data, command.type === 'ask-all', now)
       case 'remind':
-        return this.#broadcasts.own.remind(command.id, command.names.flatMap((name) => this.#peer(name) ?? []), now)
+        return this.#broadcasts.own.remind(
+          command.id,
+          command.names.flatMap((name) => this.#peer(name) ?? []),
+          now,
+        )
       case 'cancel':
         return this.#broadcasts.own.cancel(command.id)
       case 'unhandled':
@@ -63,7 +67,8 @@ export class GossipLayer {
 
   receive(message: MessageOf<'heard' | 'broadcast'>, { sender, from, home, replyBytes }: Origin, now: Instant): void {
     // Anti-entropy stays within the amplification limit, so observers may use it although they are no members.
-    if (message.kind === 'heard') return this.#broadcasts.compared(message, { ...sender, from, bytes: replyBytes, home }, now)
+    if (message.kind === 'heard')
+      return this.#broadcasts.compared(message, { ...sender, from, bytes: replyBytes, home }, now)
     if (home !== undefined) return this.#take(message, sender, home, now)
     this.#parts.counters.ignored.stranger++
     if (this.#early.push({ sender: sender.instance, message, at: now }) > UNLISTED_LIMIT) this.#early.shift()

@@ -3,8 +3,12 @@ import type { GossipEvent, Loss } from './commands.ts'
 type Counter = 'dropped' | 'missed' | 'evicted'
 
 const COUNTERS: Readonly<Record<Loss, Counter>> = {
-  overflow: 'dropped', timeout: 'dropped', unconfirmed: 'dropped',
-  expired: 'missed', unidentified: 'missed', unhandled: 'missed',
+  overflow: 'dropped',
+  timeout: 'dropped',
+  unconfirmed: 'dropped',
+  expired: 'missed',
+  unidentified: 'missed',
+  unhandled: 'missed',
   evicted: 'evicted',
 }
 

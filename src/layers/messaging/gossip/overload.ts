@@ -61,7 +61,8 @@ export class Overload implements Task {
     // Reading itself may be what holds up the timer.
     if (now - this.#sampleAt >= SLOW_ITERATION_MS) this.#slowAt = now
     if (pusher !== undefined) this.#sampled++
-    if (this.#sampled >= BACKLOG_DATAGRAMS || now < this.#overloadedUntil) this.#overloadedUntil = this.#slowAt + CALM_MS
+    if (this.#sampled >= BACKLOG_DATAGRAMS || now < this.#overloadedUntil)
+      this.#overloadedUntil = this.#slowAt + CALM_MS
     if (pusher === undefined || now >= this.#overloadedUntil) return
     // The datagrams of the other pushers may be far back in the queue.
     if (this.#notified.size === 0) for (const peer of this.#parts.ring.take(FIRST_NOTICES)) this.#notify(peer, now)
@@ -98,6 +99,14 @@ export class Overload implements Task {
     this.#notified.delete(peer)
     this.#notified.set(peer, now)
     this.#pausedUntil = now + pull.pauseMs
-    this.#parts.writer.bare(address, { kind: 'heard', forMs: 0, behind: instance, through: instance, lives: [], opens: true, pull })
+    this.#parts.writer.bare(address, {
+      kind: 'heard',
+      forMs: 0,
+      behind: instance,
+      through: instance,
+      lives: [],
+      opens: true,
+      pull,
+    })
   }
 }

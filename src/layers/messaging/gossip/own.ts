@@ -95,7 +95,10 @@ export class OwnBroadcasts implements Task {
   }
 
   get queued(): number {
-    return [this.#broadcasts, this.#requests].reduce((sum, { backlog, inFlight }) => sum + backlog.size + inFlight.size, 0)
+    return [this.#broadcasts, this.#requests].reduce(
+      (sum, { backlog, inFlight }) => sum + backlog.size + inFlight.size,
+      0,
+    )
   }
 
   add(id: number, data: Uint8Array, asks: boolean, now: Instant): void {

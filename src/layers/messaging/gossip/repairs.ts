@@ -42,8 +42,15 @@ export class Repairs {
     const { writer } = this.#parts
     const { pull } = digest
     // Only a member's validated address is exempt from the amplification limit.
-    const [to, limit, credit] = pull !== undefined && home !== undefined ? [home, Infinity, pull.credit] : [from, bytes, 1]
-    const empty: Response = { kind: 'broadcast', targetInstance: instance, items: [], hasMore: false, ...(pull && { isRepair: true }) }
+    const [to, limit, credit] =
+      pull !== undefined && home !== undefined ? [home, Infinity, pull.credit] : [from, bytes, 1]
+    const empty: Response = {
+      kind: 'broadcast',
+      targetInstance: instance,
+      items: [],
+      hasMore: false,
+      ...(pull && { isRepair: true }),
+    }
     let response = empty
     let sent = 0
     for (const extend of this.#contents(digest, now)) {
@@ -64,9 +71,11 @@ export class Repairs {
   *#contents(digest: MessageOf<'heard'>, now: Instant): Generator<(response: Response) => Response | undefined> {
     for (const instance of digest.pull?.wanted ?? []) {
       const author = this.#authors.claimOf(instance)
-      if (author !== undefined) yield (response) => (response.author === undefined ? { ...response, author } : undefined)
+      if (author !== undefined)
+        yield (response) => (response.author === undefined ? { ...response, author } : undefined)
     }
-    for (const kept of this.#missing(digest, now)) yield (response) => ({ ...response, items: [...response.items, withAge(kept, now)] })
+    for (const kept of this.#missing(digest, now))
+      yield (response) => ({ ...response, items: [...response.items, withAge(kept, now)] })
   }
 
   #missing({ behind, through, lives, forMs, pull }: MessageOf<'heard'>, now: Instant): Iterable<Kept> {

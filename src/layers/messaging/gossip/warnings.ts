@@ -6,8 +6,9 @@ const REMEDY = 'broadcast less, or use a topic'
 const LOSSES: Readonly<Record<Loss, string>> = {
   overflow: `dropped because the send queue is full: ${REMEDY}`,
   timeout: 'dropped because askAll() ended while its request was still queued: ask less often, or raise timeoutMs',
-  unconfirmed: 'dropped before any peer confirmed receipt, because this member ended or was cut off: '
-    + 'await broadcast(), then leave() with enough timeoutMs',
+  unconfirmed:
+    'dropped before any peer confirmed receipt, because this member ended or was cut off: ' +
+    'await broadcast(), then leave() with enough timeoutMs',
   expired: 'missed, and too old to be repaired: refresh any state that depends on them',
   unidentified: 'missed because no peer could identify the sender: refresh any state that depends on them',
   unhandled: 'missed because the "message" handlers did not keep up: make them faster, or broadcast less',
@@ -15,9 +16,15 @@ const LOSSES: Readonly<Record<Loss, string>> = {
 }
 
 export function lossWarning(loss: Loss, count: number): RollcallError {
-  return new RollcallError('ROLLCALL_LIMIT', `${count === 1 ? 'a broadcast was' : `${count} broadcasts were`} ${LOSSES[loss]}`)
+  return new RollcallError(
+    'ROLLCALL_LIMIT',
+    `${count === 1 ? 'a broadcast was' : `${count} broadcasts were`} ${LOSSES[loss]}`,
+  )
 }
 
 export function backlogWarning(count: number): RollcallError {
-  return new RollcallError('ROLLCALL_LIMIT', `broadcasts wait over a second to be sent, with ${count} in the queue: ${REMEDY}`)
+  return new RollcallError(
+    'ROLLCALL_LIMIT',
+    `broadcasts wait over a second to be sent, with ${count} in the queue: ${REMEDY}`,
+  )
 }

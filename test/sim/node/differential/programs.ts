@@ -10,7 +10,9 @@ const SUBJECTS = new URL('subjects/', import.meta.url)
 /** The programs whose name, `subject: title`, contains all the words. */
 export async function findPrograms(words: readonly string[]): Promise<Map<string, Program>> {
   const found = new Map<string, Program>()
-  for (const file of readdirSync(SUBJECTS).filter((name) => name.endsWith('.js')).sort()) {
+  for (const file of readdirSync(SUBJECTS)
+    .filter((name) => name.endsWith('.js'))
+    .sort()) {
     const { programs } = await import(new URL(file, SUBJECTS).href)
     for (const [title, program] of Object.entries<Program>(programs)) {
       const name = `${file.slice(0, -'.js'.length)}: ${title}`
@@ -28,7 +30,13 @@ export interface Outcome {
 
 export async function outcomeOf(program: Program): Promise<Outcome> {
   try {
-    const text = inspect(await program(), { depth: null, maxArrayLength: null, maxStringLength: null, breakLength: Infinity, compact: true })
+    const text = inspect(await program(), {
+      depth: null,
+      maxArrayLength: null,
+      maxStringLength: null,
+      breakLength: Infinity,
+      compact: true,
+    })
     return { threw: false, text }
   } catch (error) {
     return { threw: true, text: `threw ${inspect(error)}` }

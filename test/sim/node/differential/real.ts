@@ -17,5 +17,6 @@ async function run(program: Program): Promise<unknown> {
 }
 
 const outcomes: Record<string, Outcome> = {}
-for (const [name, program] of await findPrograms(process.argv.slice(2))) outcomes[name] = await outcomeOf(() => run(program))
+for (const [name, program] of await findPrograms(process.argv.slice(2)))
+  outcomes[name] = await outcomeOf(() => run(program))
 process.send?.(outcomes, () => process.exit())

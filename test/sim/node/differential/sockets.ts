@@ -40,11 +40,24 @@ export function stable(value) {
   return Object.fromEntries(fields.map(([key, field]) => [key, stable(field)]))
 }
 
-const EVENTS = ['lookup', 'connectionAttempt', 'connectionAttemptFailed', 'connect', 'ready', 'drain', 'timeout', 'end', 'finish', 'error', 'close']
+const EVENTS = [
+  'lookup',
+  'connectionAttempt',
+  'connectionAttemptFailed',
+  'connect',
+  'ready',
+  'drain',
+  'timeout',
+  'end',
+  'finish',
+  'error',
+  'close',
+]
 
 /** Appends the events of a socket to `log`, and resolves with that once the socket has closed. */
 export function events(socket: net.Socket, log: unknown[] = []): Promise<unknown[]> {
-  for (const name of EVENTS) socket.on(name, (...given) => log.push(given.length === 0 ? name : [name, ...stable(given)]))
+  for (const name of EVENTS)
+    socket.on(name, (...given) => log.push(given.length === 0 ? name : [name, ...stable(given)]))
   return new Promise((resolve) => socket.once('close', () => resolve(log)))
 }
 

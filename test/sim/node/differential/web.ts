@@ -4,7 +4,10 @@ import type http from 'node:http'
 import type { AddressInfo } from 'node:net'
 
 /** Runs `use` while the server listens on loopback. */
-export async function serving<Result>(server: http.Server, use: (url: string, port: number) => Promise<Result>): Promise<Result> {
+export async function serving<Result>(
+  server: http.Server,
+  use: (url: string, port: number) => Promise<Result>,
+): Promise<Result> {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const { port } = server.address() as AddressInfo
   try {

@@ -20,7 +20,7 @@ export const CASES: Record<string, Record<string, string>> = {
     'one.mjs': 'export const ambiguous = 1, first = 1; export default 5',
     'two.cjs': 'exports.ambiguous = 2; exports.second = 2',
   },
-  'cycles': {
+  cycles: {
     'main.mjs': `import './other.mjs'; import './a.cjs'; export function hoisted() { return 1 } export const late = 2`,
     'other.mjs': `import { hoisted, late } from './main.mjs'; try { late } catch (error) { console.log(hoisted(), error.name) }`,
     'a.cjs': `exports.early = 1; require('./b.cjs'); exports.late = 2`,
@@ -55,10 +55,15 @@ export const CASES: Record<string, Record<string, string>> = {
         await import(name).catch((error) => console.log(error.code))
       }
       console.log((await import('data:text/javascript,export default 1')).default)`,
-    'package.json': '{ "name": "app", "type": "module", "exports": "./own.js", "imports": { "#own": { "browser": null, "node": "./own.js" } } }',
+    'package.json':
+      '{ "name": "app", "type": "module", "exports": "./own.js", "imports": { "#own": { "browser": null, "node": "./own.js" } } }',
     'own.js': 'export default {}',
     'node_modules/dual/package.json': JSON.stringify({
-      exports: { '.': { require: './cjs.js', import: ['invalid', './esm.js'] }, './deep/*': './*.js', './deep/priv*': null },
+      exports: {
+        '.': { require: './cjs.js', import: ['invalid', './esm.js'] },
+        './deep/*': './*.js',
+        './deep/priv*': null,
+      },
     }),
     'node_modules/dual/esm.js': `export default 'esm'`,
     'node_modules/dual/cjs.js': `module.exports = 'cjs'`,

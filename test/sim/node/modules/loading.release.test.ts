@@ -12,7 +12,11 @@ answersNode()
 async function simulate(project: Project, files: Record<string, string>, main = Object.keys(files)[0] ?? '') {
   for (const [path, text] of Object.entries(files)) project.write(path, text)
   const entry = join(project.folder, main)
-  await using sim = new Simulation({ seed: 1, members: 2, program: (name) => ({ entry, env: { NAME: name }, argv: [name] }) })
+  await using sim = new Simulation({
+    seed: 1,
+    members: 2,
+    program: (name) => ({ entry, env: { NAME: name }, argv: [name] }),
+  })
   await sim.run(2000)
   return ['m0', 'm1'].map((name) => sim.process(name).stdout)
 }
@@ -44,12 +48,16 @@ it('rollcall is the running copy, however it is reached', async () => {
 
 it('a rewritten file is read again', async () => {
   using project = new Project()
-  for (const value of [1, 22]) expect(await simulate(project, { 'main.mjs': `console.log(${value})` })).toContain(`${value}\n`)
+  for (const value of [1, 22])
+    expect(await simulate(project, { 'main.mjs': `console.log(${value})` })).toContain(`${value}\n`)
 })
 
 it('TypeScript runs where Node strips types, and is refused elsewhere', async () => {
   using project = new Project()
-  const printed = await simulate(project, { 'main.mts': 'export const n: number = 1; console.log(n)' }).then(String, String)
+  const printed = await simulate(project, { 'main.mts': 'export const n: number = 1; console.log(n)' }).then(
+    String,
+    String,
+  )
   expect(printed).toMatch(Reflect.get(process.features, 'typescript') ? '1\n,1\n' : 'compile it to JavaScript')
 })
 

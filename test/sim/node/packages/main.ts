@@ -18,7 +18,9 @@ const { values, positionals } = parseArgs({
   options: { short: { type: 'boolean' }, node: { type: 'string', multiple: true } },
 })
 const programs = positionals.length > 0 ? positionals : Object.keys(values.short ? SHORT : PACKAGES)
-const packages = programs.flatMap((name) => PACKAGES[name] ?? assert.fail(`Unknown program ${name}: choose from ${Object.keys(PACKAGES).join(', ')}`))
+const packages = programs.flatMap(
+  (name) => PACKAGES[name] ?? assert.fail(`Unknown program ${name}: choose from ${Object.keys(PACKAGES).join(', ')}`),
+)
 
 async function repeatedHash(folder: string, node: string, program: string): Promise<string> {
   const printed = await Promise.all(['2', '1'].map((runs) => output(folder, node, 'simulate.mjs', program, runs)))
@@ -30,7 +32,17 @@ async function repeatedHash(folder: string, node: string, program: string): Prom
 
 using project = new Project()
 const { file } = await pack(project.folder)
-await output(project.folder, 'npm', 'install', '--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', file, ...packages)
+await output(
+  project.folder,
+  'npm',
+  'install',
+  '--prefer-offline',
+  '--ignore-scripts',
+  '--no-audit',
+  '--no-fund',
+  file,
+  ...packages,
+)
 cpSync(join(ROOT, 'test/sim/node/packages/programs'), project.folder, { recursive: true })
 
 for (const node of values.node ?? [process.execPath]) {

@@ -19,31 +19,39 @@ async function outputs(source: string) {
 
 describe('A program', () => {
   it('parses its own arguments', async () => {
-    expect(await outputs(`import { parseArgs } from 'node:util'
-      console.log(parseArgs({ options: { name: { type: 'string' } } }).values.name)`)).toEqual(['m0', 'm1'])
+    expect(
+      await outputs(`import { parseArgs } from 'node:util'
+      console.log(parseArgs({ options: { name: { type: 'string' } } }).values.name)`),
+    ).toEqual(['m0', 'm1'])
   })
 
   it('can write to its temporary directory', async () => {
-    expect(await outputs(`import fs from 'node:fs'; import os from 'node:os'
+    expect(
+      await outputs(`import fs from 'node:fs'; import os from 'node:os'
       fs.writeFileSync(os.tmpdir() + '/' + process.argv[3], '')
-      console.log(...fs.readdirSync(os.tmpdir()))`)).toEqual(['m0', 'm1'])
+      console.log(...fs.readdirSync(os.tmpdir()))`),
+    ).toEqual(['m0', 'm1'])
   })
 
   it('gets only its own diagnostics, until it unsubscribes or ends', async () => {
-    expect(await outputs(`import { channel } from 'node:diagnostics_channel'
+    expect(
+      await outputs(`import { channel } from 'node:diagnostics_channel'
       const own = channel('per-process'), print = (message) => console.log(message)
       own.subscribe(print)
       own.subscribe(() => {})
       setTimeout(() => own.publish(process.argv[3]), 100)
-      setTimeout(() => { own.unsubscribe(print); own.publish('late') }, 200)`)).toEqual(['m0', 'm1'])
+      setTimeout(() => { own.unsubscribe(print); own.publish('late') }, 200)`),
+    ).toEqual(['m0', 'm1'])
     expect(hasSubscribers('per-process')).toBe(false)
   })
 
   it('has its own global agent and stack formatter', async () => {
-    expect(await outputs(`import http from 'node:http'
+    expect(
+      await outputs(`import http from 'node:http'
       http.globalAgent.label = process.argv[3]
       Error.prepareStackTrace = ((name) => () => name)(process.argv[3])
-      setTimeout(() => console.log(http.get('http://m0').on('error', () => {}).agent.label, new Error().stack), 100)`)).toEqual(['m0 m0', 'm1 m1'])
+      setTimeout(() => console.log(http.get('http://m0').on('error', () => {}).agent.label, new Error().stack), 100)`),
+    ).toEqual(['m0 m0', 'm1 m1'])
   })
 
   it('leaves no changed defaults to the next run', async () => {
@@ -53,24 +61,30 @@ describe('A program', () => {
   })
 
   it('compiles WebAssembly in no virtual time', async () => {
-    expect(await outputs(`const before = Date.now()
+    expect(
+      await outputs(`const before = Date.now()
       const { module } = await WebAssembly.instantiate(Uint8Array.of(0, 97, 115, 109, 1, 0, 0, 0))
-      console.log(await WebAssembly.instantiate(module) instanceof WebAssembly.Instance, Date.now() - before)`)).toEqual(['true 0', 'true 0'])
+      console.log(await WebAssembly.instantiate(module) instanceof WebAssembly.Instance, Date.now() - before)`),
+    ).toEqual(['true 0', 'true 0'])
   })
 
   it('learns that a rejection was handled late', async () => {
-    expect(await outputs(`process.on('unhandledRejection', (_, promise) => setTimeout(() => promise.catch(() => {}), 5))
+    expect(
+      await outputs(`process.on('unhandledRejection', (_, promise) => setTimeout(() => promise.catch(() => {}), 5))
       process.on('rejectionHandled', () => console.log('handled'))
-      Promise.reject(new Error('late'))`)).toEqual(['handled', 'handled'])
+      Promise.reject(new Error('late'))`),
+    ).toEqual(['handled', 'handled'])
   })
 
   it('exits from a loop that catches every error', async () => {
-    expect(await outputs(`import { setTimeout } from 'node:timers/promises'
+    expect(
+      await outputs(`import { setTimeout } from 'node:timers/promises'
       for (let round = 0; ; round++) {
         try {
           if (round > 0) process.exit()
           console.log(await setTimeout(10, 'polled'))
         } catch (error) { console.log(error) }
-      }`)).toEqual(['polled', 'polled'])
+      }`),
+    ).toEqual(['polled', 'polled'])
   })
 })

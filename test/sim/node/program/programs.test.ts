@@ -13,7 +13,11 @@ const converge = (sim: Simulation<unknown>) => sim.runUntil(() => sim.converged(
 
 function running(source: string, members = 3) {
   const entry = save(`import { Cluster } from 'rollcall'; const seeds = ['m0', 'm1'];\n${source}`)
-  return new Simulation<Record<string, () => unknown>>({ seed: 1, members, program: (name) => ({ entry, env: { NAME: name } }) })
+  return new Simulation<Record<string, () => unknown>>({
+    seed: 1,
+    members,
+    program: (name) => ({ entry, env: { NAME: name } }),
+  })
 }
 
 async function partitionAndRestart(sim: Simulation<unknown>) {
@@ -32,7 +36,10 @@ describe('The examples run unchanged', () => {
   it('deploy/service drains at SIGTERM, and repeats', async () => {
     const env = { SEEDS: 'm0,m1', ROLLCALL_KEY: Buffer.alloc(32, 7).toString('base64') }
     const play = async () => {
-      await using sim = new Simulation({ seed: 1, program: (NAME) => ({ entry: example('deploy/service.js'), env: { ...env, NAME } }) })
+      await using sim = new Simulation({
+        seed: 1,
+        program: (NAME) => ({ entry: example('deploy/service.js'), env: { ...env, NAME } }),
+      })
       await partitionAndRestart(sim)
       sim.signal('m1', 'SIGTERM')
       expect(await sim.call('m0', async () => (await fetch('http://m1:8080/ready')).status)).toBe(503)
@@ -45,7 +52,9 @@ describe('The examples run unchanged', () => {
   })
 
   it('member, without host and port as the README says for separate machines', async () => {
-    const entry = save(readFileSync(example('member.js'), 'utf8').replace("host: '127.0.0.1', port: Number(port), ", ''))
+    const entry = save(
+      readFileSync(example('member.js'), 'utf8').replace("host: '127.0.0.1', port: Number(port), ", ''),
+    )
     await using sim = new Simulation({ seed: 1, program: (name) => ({ entry, argv: [name, '', 'm0', 'm1'] }) })
     await partitionAndRestart(sim)
     sim.signal('m1', 'SIGINT')
@@ -57,26 +66,35 @@ describe('The examples run unchanged', () => {
   })
 
   it('member and quick-start, on loopback', async () => {
-    await using sim = new Simulation({ seed: 1, members: ['member', 'quick-start'], program: (name) => ({ entry: example(`${name}.js`), argv: ['a', '7001'] }) })
+    await using sim = new Simulation({
+      seed: 1,
+      members: ['member', 'quick-start'],
+      program: (name) => ({ entry: example(`${name}.js`), argv: ['a', '7001'] }),
+    })
     sim.partition(['member'])
     await sim.run(100)
     for (const host of sim.hosts) sim.restart(host)
     await sim.run(5000)
     sim.signal('member', 'SIGTERM')
     expect(sim.process('member')).toMatchObject({ stdout: 'a is running\n', signal: 'SIGTERM' })
-    expect(sim.process('quick-start')).toMatchObject({ stdout: expect.stringContaining('worker-1 leave, reason: left'), exitCode: 0 })
+    expect(sim.process('quick-start')).toMatchObject({
+      stdout: expect.stringContaining('worker-1 leave, reason: left'),
+      exitCode: 0,
+    })
   })
 })
 
 describe("A program's cluster is the host's member", () => {
-  it.each(Object.entries({
-    'as a subclass': `class Own extends Cluster { #n = 1; go() { return this.#n && this.start() } }; await new Own({ seeds }).go()`,
-    'late, on its own port': `setTimeout(() => new Cluster({ port: '9000', seeds: () => ['m0:9000', 'm1:9000'] }).start(), 2000 * Math.random())`,
-    'on a thread, after another': `const first = new Cluster({ thread: true }); await first.start(); await first.close()
+  it.each(
+    Object.entries({
+      'as a subclass': `class Own extends Cluster { #n = 1; go() { return this.#n && this.start() } }; await new Own({ seeds }).go()`,
+      'late, on its own port': `setTimeout(() => new Cluster({ port: '9000', seeds: () => ['m0:9000', 'm1:9000'] }).start(), 2000 * Math.random())`,
+      'on a thread, after another': `const first = new Cluster({ thread: true }); await first.start(); await first.close()
       await new Cluster({ seeds, thread: true }).start()`,
-    'beside further members': `await Promise.all([7390, 7391, 7392].map((port) => new Cluster({ seeds, port }).start()))`,
-    'beside another cluster': `await new Cluster({ seeds }).start(); await new Cluster({ cluster: 'b', port: 1, seeds: ['m0:1'] }).start()`,
-  }))('%s', async (_, source) => {
+      'beside further members': `await Promise.all([7390, 7391, 7392].map((port) => new Cluster({ seeds, port }).start()))`,
+      'beside another cluster': `await new Cluster({ seeds }).start(); await new Cluster({ cluster: 'b', port: 1, seeds: ['m0:1'] }).start()`,
+    }),
+  )('%s', async (_, source) => {
     await using sim = running(source)
     await partitionAndRestart(sim)
     expect(sim.checks?.lives.map(({ size }) => size)).toEqual(sim.hosts.map((host) => sim.cluster(host).size))
@@ -87,7 +105,8 @@ describe("A program's cluster is the host's member", () => {
   })
 
   it('and the process outlives it', async () => {
-    await using sim = running(`const cluster = new Cluster({ seeds }); await cluster.start(); export const state = () => cluster.state
+    await using sim =
+      running(`const cluster = new Cluster({ seeds }); await cluster.start(); export const state = () => cluster.state
       process.on('SIGTERM', () => cluster.leave().then(() => setTimeout(() => process.exit(3), 3000)))`)
     await converge(sim)
     sim.leave('m2')
@@ -117,11 +136,21 @@ describe('A program', () => {
   })
 
   it('leaves nothing on the real process, and keeps the tail of its output', async () => {
-    const state = () => [process.listenerCount('exit'), process.listenerCount('SIGINT'), process.title, process.exitCode, process.env['X'], console.log]
+    const state = () => [
+      process.listenerCount('exit'),
+      process.listenerCount('SIGINT'),
+      process.title,
+      process.exitCode,
+      process.env['X'],
+      console.log,
+    ]
     const before = state()
-    await using sim = running(`process.on('exit', () => {}).on('SIGINT', () => {}); process.title = process.env.X = 'x'; process.exitCode = 9
+    await using sim = running(
+      `process.on('exit', () => {}).on('SIGINT', () => {}); process.title = process.env.X = 'x'; process.exitCode = 9
       console.log('x'.repeat(3e6)); try { process.kill(${process.pid}, 0) } catch ({ code }) { console.log(code) }
-      console.log = () => {}; process.abort()`, 1)
+      console.log = () => {}; process.abort()`,
+      1,
+    )
     await sim.run(1)
     const { stdout, signal } = sim.process('m0')
     expect([stdout.length, stdout.slice(-6), signal]).toEqual([1_048_576, 'ESRCH\n', 'SIGABRT'])

@@ -15,21 +15,37 @@ export const programs = {
     class Stamp extends Date {}
     const readers = [() => +new Stamp(), () => new File([], 'a').lastModified]
     const day = new Intl.DateTimeFormat('sv', { timeZone: 'UTC' })
-    const dayReaders = [day.format, () => day.formatToParts().map(({ value }) => value).join('')]
+    const dayReaders = [
+      day.format,
+      () =>
+        day
+          .formatToParts()
+          .map(({ value }) => value)
+          .join(''),
+    ]
     if (globalThis.Temporal) {
       dayReaders.push(
         () => String(Temporal.Now.instant()).slice(0, 10),
-        ...['plainDateISO', 'plainDateTimeISO', 'zonedDateTimeISO'].map((name) => () => String(Temporal.Now[name]('UTC')).slice(0, 10)),
+        ...['plainDateISO', 'plainDateTimeISO', 'zonedDateTimeISO'].map(
+          (name) => () => String(Temporal.Now[name]('UTC')).slice(0, 10),
+        ),
       )
     }
-    return [readers.map((read) => agreesWith(Date.now, read)), dayReaders.map((read) => agreesWith(() => day.format(new Date()), read))]
+    return [
+      readers.map((read) => agreesWith(Date.now, read)),
+      dayReaders.map((read) => agreesWith(() => day.format(new Date()), read)),
+    ]
   },
 
   'monotonic clocks agree'() {
     class Custom extends Event {}
     return [
-      () => new Custom('a').timeStamp, () => new CustomEvent('a').timeStamp, () => new PerformanceMark('a').startTime,
-      () => performance.measure('a').duration, () => performance.nodeTiming.duration, () => performance.toJSON().nodeTiming.duration,
+      () => new Custom('a').timeStamp,
+      () => new CustomEvent('a').timeStamp,
+      () => new PerformanceMark('a').startTime,
+      () => performance.measure('a').duration,
+      () => performance.nodeTiming.duration,
+      () => performance.toJSON().nodeTiming.duration,
     ].map((read) => agreesWith(() => performance.now(), read))
   },
 
@@ -38,8 +54,17 @@ export const programs = {
     const mark = performance.mark('b', { startTime: 9, detail: { n: 1 } })
     performance.mark('a', { startTime: 2 })
     performance.measure('marks', 'a', 'b')
-    for (const options of [{ start: 3, duration: 4 }, { end: 'b', duration: 1 }, { end: 5, detail: 'x' }]) performance.measure('options', options)
-    const listed = JSON.stringify([performance.getEntriesByType('mark'), performance.getEntriesByType('measure'), performance.getEntriesByName('a', 'mark')])
+    for (const options of [
+      { start: 3, duration: 4 },
+      { end: 'b', duration: 1 },
+      { end: 5, detail: 'x' },
+    ])
+      performance.measure('options', options)
+    const listed = JSON.stringify([
+      performance.getEntriesByType('mark'),
+      performance.getEntriesByType('measure'),
+      performance.getEntriesByName('a', 'mark'),
+    ])
     performance.clearMarks('a')
     const left = performance.getEntriesByType('mark').length
     performance.clearMarks()
@@ -48,10 +73,19 @@ export const programs = {
 
   'invalid arguments throw'() {
     return failuresOf(
-      () => performance.mark(), () => performance.mark('nodeStart'), () => performance.mark('a', { startTime: -1 }), () => performance.measure('a', 'unset'),
-      () => performance.measure('a', { start: 1, end: 2, duration: 1 }), () => performance.getEntriesByName(), () => performance.timerify(1),
-      () => new PerformanceObserver(), () => new PerformanceObserver(() => {}).observe({}), () => monitorEventLoopDelay({ resolution: 0 }),
-      () => process.hrtime(1), () => process.hrtime([1]), () => new File([]),
+      () => performance.mark(),
+      () => performance.mark('nodeStart'),
+      () => performance.mark('a', { startTime: -1 }),
+      () => performance.measure('a', 'unset'),
+      () => performance.measure('a', { start: 1, end: 2, duration: 1 }),
+      () => performance.getEntriesByName(),
+      () => performance.timerify(1),
+      () => new PerformanceObserver(),
+      () => new PerformanceObserver(() => {}).observe({}),
+      () => monitorEventLoopDelay({ resolution: 0 }),
+      () => process.hrtime(1),
+      () => process.hrtime([1]),
+      () => new File([]),
     )
   },
 
@@ -72,7 +106,13 @@ export const programs = {
     const monitor = monitorEventLoopDelay({ resolution: 1 })
     const seen = [monitor.count, monitor.mean, monitor.enable(), monitor.enable()]
     while (monitor.count === 0) await sleep(2)
-    return [...seen, monitor.disable(), monitor.disable(), monitor.percentile(99) > 0, Object.keys(performance.eventLoopUtilization())]
+    return [
+      ...seen,
+      monitor.disable(),
+      monitor.disable(),
+      monitor.percentile(99) > 0,
+      Object.keys(performance.eventLoopUtilization()),
+    ]
   },
 
   'console timers print their label and data'() {

@@ -9,9 +9,18 @@ const LONG = Array.from({ length: 30_000 }, (_, index) => index * 7919).join()
 export const programs = {
   async 'every format round-trips through streams with backpressure'() {
     const results = []
-    for (const pair of [['Gzip', 'Unzip'], ['DeflateRaw', 'InflateRaw'], ['BrotliCompress', 'BrotliDecompress'], ['ZstdCompress', 'ZstdDecompress']]) {
+    for (const pair of [
+      ['Gzip', 'Unzip'],
+      ['DeflateRaw', 'InflateRaw'],
+      ['BrotliCompress', 'BrotliDecompress'],
+      ['ZstdCompress', 'ZstdDecompress'],
+    ]) {
       const [pack, unpack] = pair.map((name) => Reflect.get(zlib, `create${name}`)?.())
-      if (pack !== undefined) results.push(await text(Readable.from([LONG, 'end']).pipe(pack).pipe(unpack)) === `${LONG}end`, pack.bytesWritten)
+      if (pack !== undefined)
+        results.push(
+          (await text(Readable.from([LONG, 'end']).pipe(pack).pipe(unpack))) === `${LONG}end`,
+          pack.bytesWritten,
+        )
     }
     return results
   },
@@ -29,12 +38,14 @@ export const programs = {
 
   async 'corrupt, truncated and oversized input fail with their codes'() {
     const packed = zlib.gzipSync(LONG)
-    return Promise.all([
-      buffer(zlib.createGunzip().end('not gzip')),
-      buffer(zlib.createGunzip().end(packed.subarray(0, 50))),
-      buffer(zlib.createBrotliDecompress().end('not brotli')),
-      promisify(zlib.gunzip)(packed, { maxOutputLength: 10 }),
-    ].map((result) => result.catch(({ code, errno }) => [code, errno])))
+    return Promise.all(
+      [
+        buffer(zlib.createGunzip().end('not gzip')),
+        buffer(zlib.createGunzip().end(packed.subarray(0, 50))),
+        buffer(zlib.createBrotliDecompress().end('not brotli')),
+        promisify(zlib.gunzip)(packed, { maxOutputLength: 10 }),
+      ].map((result) => result.catch(({ code, errno }) => [code, errno])),
+    )
   },
 
   async 'a stream destroyed during a write emits no data'() {
@@ -50,6 +61,6 @@ export const programs = {
 
   async 'CompressionStream and DecompressionStream round-trip'() {
     const packed = new Response(LONG).body?.pipeThrough(new CompressionStream('gzip'))
-    return await new Response(packed?.pipeThrough(new DecompressionStream('gzip'))).text() === LONG
+    return (await new Response(packed?.pipeThrough(new DecompressionStream('gzip'))).text()) === LONG
   },
 }

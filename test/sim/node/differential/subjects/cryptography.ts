@@ -21,7 +21,10 @@ export const programs = {
   async 'Web Crypto digests, signs and verifies'() {
     const key = await subtle.importKey('raw', BYTES, HMAC, true, ['sign', 'verify'])
     const signature = await subtle.sign('HMAC', key, BYTES)
-    const verdicts = [await subtle.verify('HMAC', key, signature, BYTES), await subtle.verify('HMAC', key, BYTES, BYTES)]
+    const verdicts = [
+      await subtle.verify('HMAC', key, signature, BYTES),
+      await subtle.verify('HMAC', key, BYTES, BYTES),
+    ]
     return [await subtle.digest('SHA-1', BYTES), signature, verdicts, await subtle.exportKey('jwk', key)]
   },
 
@@ -30,17 +33,31 @@ export const programs = {
     for (const name of ['HKDF', 'PBKDF2']) {
       const base = await subtle.importKey('raw', BYTES, name, false, ['deriveKey'])
       const algorithm = { name, hash: 'SHA-256', salt: BYTES, info: BYTES, iterations: 1000 }
-      const key = await subtle.deriveKey(algorithm, base, { name: 'AES-GCM', length: 128 }, false, ['encrypt', 'decrypt'])
+      const key = await subtle.deriveKey(algorithm, base, { name: 'AES-GCM', length: 128 }, false, [
+        'encrypt',
+        'decrypt',
+      ])
       const encrypted = await subtle.encrypt(GCM, key, BYTES)
-      results.push(encrypted, await subtle.decrypt(GCM, key, encrypted), await subtle.decrypt(GCM, key, BYTES).catch(String))
+      results.push(
+        encrypted,
+        await subtle.decrypt(GCM, key, encrypted),
+        await subtle.decrypt(GCM, key, BYTES).catch(String),
+      )
     }
     return results
   },
 
   async 'generated secret keys have the properties asked for'() {
-    const keys = [await subtle.generateKey(HMAC, false, ['sign']), await subtle.generateKey({ name: 'AES-KW', length: 192 }, true, ['wrapKey'])]
+    const keys = [
+      await subtle.generateKey(HMAC, false, ['sign']),
+      await subtle.generateKey({ name: 'AES-KW', length: 192 }, true, ['wrapKey']),
+    ]
     return [
-      keys.map(({ algorithm, extractable, usages }) => [JSON.stringify(algorithm, ['name', 'length', 'hash']), extractable, usages]),
+      keys.map(({ algorithm, extractable, usages }) => [
+        JSON.stringify(algorithm, ['name', 'length', 'hash']),
+        extractable,
+        usages,
+      ]),
       await subtle.generateKey({ name: 'AES-GCM', length: 1 }, true, ['encrypt']).catch(String),
       crypto.generateKeySync('hmac', { length: 123 }).symmetricKeySize,
       (await promisify(crypto.generateKey)('aes', { length: 256 })).symmetricKeySize,
@@ -50,15 +67,33 @@ export const programs = {
   async 'key pairs sign and verify through callbacks'() {
     const { privateKey, publicKey } = await promisify(crypto.generateKeyPair)('ec', { namedCurve: 'P-256' })
     const signature = await promisify(crypto.sign)('sha256', BYTES, privateKey)
-    return [await promisify(crypto.verify)('sha256', BYTES, publicKey, signature), crypto.diffieHellman({ privateKey, publicKey }).length]
+    return [
+      await promisify(crypto.verify)('sha256', BYTES, publicKey, signature),
+      crypto.diffieHellman({ privateKey, publicKey }).length,
+    ]
   },
 
   async 'key derivation throws at once for invalid arguments'() {
-    return [errorsOf('pbkdf2', ['a', 'b', 0, 8, 'sha1', () => {}], ['a', 'b', 1, 8, 'sha1']), errorsOf('generateKey', ['aes', { length: 1 }, () => {}])]
+    return [
+      errorsOf('pbkdf2', ['a', 'b', 0, 8, 'sha1', () => {}], ['a', 'b', 1, 8, 'sha1']),
+      errorsOf('generateKey', ['aes', { length: 1 }, () => {}]),
+    ]
   },
 
   async 'randomInt validates its range'() {
-    return errorsOf('randomInt', [], [0], [5, 5], [1.5], ['3'], [0, 2 ** 48], [0, 2 ** 48 - 1], [1, 2, 3], [3, 1, () => {}], [3, undefined])
+    return errorsOf(
+      'randomInt',
+      [],
+      [0],
+      [5, 5],
+      [1.5],
+      ['3'],
+      [0, 2 ** 48],
+      [0, 2 ** 48 - 1],
+      [1, 2, 3],
+      [3, 1, () => {}],
+      [3, undefined],
+    )
   },
 
   async 'randomBytes and randomFill validate sizes and callbacks'() {

@@ -5,13 +5,15 @@ import { setImmediate as immediate, setTimeout as sleep } from 'node:timers/prom
 
 /** The order in which everything runs that one callback schedules. */
 function orderIn(register) {
-  return new Promise((resolve) => register(() => {
-    const order = []
-    setImmediate(() => resolve([...order, 'immediate']))
-    void Promise.resolve().then(() => order.push('promise'))
-    queueMicrotask(() => order.push('microtask'))
-    process.nextTick(() => order.push('tick'))
-  }))
+  return new Promise((resolve) =>
+    register(() => {
+      const order = []
+      setImmediate(() => resolve([...order, 'immediate']))
+      void Promise.resolve().then(() => order.push('promise'))
+      queueMicrotask(() => order.push('microtask'))
+      process.nextTick(() => order.push('tick'))
+    }),
+  )
 }
 
 async function listen() {
@@ -22,13 +24,25 @@ async function listen() {
 
 export const programs = {
   'ticks precede promises in timer and file callbacks'() {
-    return Promise.all([setTimeout, setImmediate, (done) => fs.stat('/data/missing', done), (done) => fs.stat(process.execPath, done)].map(orderIn))
+    return Promise.all(
+      [
+        setTimeout,
+        setImmediate,
+        (done) => fs.stat('/data/missing', done),
+        (done) => fs.stat(process.execPath, done),
+      ].map(orderIn),
+    )
   },
 
   async 'ticks precede promises in socket callbacks'() {
     const server = await listen()
     const socket = net.connect(server.address().port, '127.0.0.1')
-    const events = [[server, 'connection'], [socket, 'connect'], [socket, 'data'], [socket, 'close']]
+    const events = [
+      [server, 'connection'],
+      [socket, 'connect'],
+      [socket, 'data'],
+      [socket, 'close'],
+    ]
     const orders = await Promise.all(events.map(([emitter, event]) => orderIn((done) => emitter.once(event, done))))
     server.close()
     return orders
@@ -55,10 +69,12 @@ export const programs = {
 
   async 'an interval restarts behind the timers that its callback sets'() {
     const order = []
-    await new Promise((resolve) => setInterval(function () {
-      if (order.push('interval') === 1) setTimeout(() => order.push('timeout'), 3)
-      else resolve(clearInterval(this))
-    }, 3))
+    await new Promise((resolve) =>
+      setInterval(function () {
+        if (order.push('interval') === 1) setTimeout(() => order.push('timeout'), 3)
+        else resolve(clearInterval(this))
+      }, 3),
+    )
     return order
   },
 
@@ -77,12 +93,14 @@ export const programs = {
 
   async 'long loops of immediates take turns'() {
     let order = ''
-    await Promise.all(['a', 'b', 'c'].map(async (name) => {
-      for (let step = 0; step < 150; step++) {
-        await immediate()
-        order += name
-      }
-    }))
+    await Promise.all(
+      ['a', 'b', 'c'].map(async (name) => {
+        for (let step = 0; step < 150; step++) {
+          await immediate()
+          order += name
+        }
+      }),
+    )
     return order
   },
 }

@@ -11,7 +11,9 @@ function upload(send: (url: string) => Promise<Response>): Promise<string> {
     response.end(`${type} ${Number(length) === body.length} ${String(body)}`)
   })
   // Only newer versions of Node end a form with a line break.
-  return serving(server, async (url) => (await (await send(url)).text()).replace(/undici-\d{12}/g, 'boundary').trimEnd())
+  return serving(server, async (url) =>
+    (await (await send(url)).text()).replace(/undici-\d{12}/g, 'boundary').trimEnd(),
+  )
 }
 
 function form(): FormData {
@@ -25,12 +27,18 @@ function form(): FormData {
 export const programs = {
   'a FormData upload': () => upload((url) => fetch(url, { method: 'POST', body: form() })),
 
-  'FormData in a cloned Request': () => upload((url) => fetch(new Request(url, { method: 'PUT', body: form() }).clone())),
+  'FormData in a cloned Request': () =>
+    upload((url) => fetch(new Request(url, { method: 'PUT', body: form() }).clone())),
 
   async 'FormData through a Response'() {
     const response = new Response(form())
     const file = (await response.formData()).get('file') as File
-    return [response.constructor === Response, file instanceof File, await file.text(), Math.abs(file.lastModified - Date.now()) < 20_000]
+    return [
+      response.constructor === Response,
+      file instanceof File,
+      await file.text(),
+      Math.abs(file.lastModified - Date.now()) < 20_000,
+    ]
   },
 
   async 'Blob and File'() {
@@ -40,25 +48,38 @@ export const programs = {
       Math.abs(file.lastModified - Date.now()) < 20_000,
       new File([], 'old', { lastModified: 5 }).lastModified,
       await text(new Blob([]).stream()),
-      await text(new Blob(['abc'.repeat(50_000), 'd']).stream()) === `${'abc'.repeat(50_000)}d`,
+      (await text(new Blob(['abc'.repeat(50_000), 'd']).stream())) === `${'abc'.repeat(50_000)}d`,
     ]
   },
 
-  'a streamed upload': () => upload((url) => fetch(url, { method: 'POST', body: Readable.from([Buffer.from('a'), Buffer.from('b')]), duplex: 'half' })),
+  'a streamed upload': () =>
+    upload((url) =>
+      fetch(url, { method: 'POST', body: Readable.from([Buffer.from('a'), Buffer.from('b')]), duplex: 'half' }),
+    ),
 
   'compressed responses'() {
-    const bodies = { gzip: zlib.gzipSync('one'), deflate: zlib.deflateSync('two'), br: zlib.brotliCompressSync('three') }
-    return Promise.all(Object.entries(bodies).map(([encoding, body]) => {
-      const server = http.createServer((_, response) => response.setHeader('Content-Encoding', encoding).end(body))
-      return serving(server, async (url) => (await fetch(url)).text())
-    }))
+    const bodies = {
+      gzip: zlib.gzipSync('one'),
+      deflate: zlib.deflateSync('two'),
+      br: zlib.brotliCompressSync('three'),
+    }
+    return Promise.all(
+      Object.entries(bodies).map(([encoding, body]) => {
+        const server = http.createServer((_, response) => response.setHeader('Content-Encoding', encoding).end(body))
+        return serving(server, async (url) => (await fetch(url)).text())
+      }),
+    )
   },
 
-  'aborting a streamed response': () => serving(http.createServer((_, response) => response.write('first')), async (url) => {
-    const controller = new AbortController()
-    const reader = (await fetch(url, { signal: controller.signal })).body!.getReader()
-    const { value } = await reader.read()
-    controller.abort()
-    return [value, await reader.read().catch(({ name }) => name)]
-  }),
+  'aborting a streamed response': () =>
+    serving(
+      http.createServer((_, response) => response.write('first')),
+      async (url) => {
+        const controller = new AbortController()
+        const reader = (await fetch(url, { signal: controller.signal })).body!.getReader()
+        const { value } = await reader.read()
+        controller.abort()
+        return [value, await reader.read().catch(({ name }) => name)]
+      },
+    ),
 }

@@ -9,7 +9,12 @@ function state(socket: net.Socket) {
 
 async function addresses(clientOptions, listenOptions = {}) {
   const { client, peer } = await pair({}, clientOptions, listenOptions)
-  const seen = [state(client), state(peer), client.localPort === peer.remotePort, client.localPort === clientOptions.localPort]
+  const seen = [
+    state(client),
+    state(peer),
+    client.localPort === peer.remotePort,
+    client.localPort === clientOptions.localPort,
+  ]
   await destroy(client, peer)
   return seen
 }
@@ -17,7 +22,8 @@ async function addresses(clientOptions, listenOptions = {}) {
 /** Options for a name that resolves to these addresses. */
 function resolvingTo(...hosts: string[]) {
   const found = hosts.map((address) => ({ address, family: net.isIP(address) }))
-  const lookup = (_name, { all }, done) => setImmediate(() => (all ? done(null, found) : done(null, hosts[0], found[0]?.family)))
+  const lookup = (_name, { all }, done) =>
+    setImmediate(() => (all ? done(null, found) : done(null, hosts[0], found[0]?.family)))
   return { host: 'service.test', lookup, autoSelectFamilyAttemptTimeout: 10_000 }
 }
 
@@ -49,7 +55,10 @@ export const programs = {
   async 'blockList of a client'() {
     const blockList = new net.BlockList()
     blockList.addAddress('127.0.0.2')
-    return [await visit({ blockList, host: '127.0.0.2' }), await visit({ blockList, ...resolvingTo('127.0.0.2', host) })]
+    return [
+      await visit({ blockList, host: '127.0.0.2' }),
+      await visit({ blockList, ...resolvingTo('127.0.0.2', host) }),
+    ]
   },
 
   async 'a localPort that is taken'() {
@@ -100,8 +109,20 @@ export const programs = {
   },
 
   'bad arguments'() {
-    const connects = [{}, { port: -1 }, { port: 1, localAddress: 'x' }, { port: 1, lookup: 1 }, { port: 1, autoSelectFamily: 1 }]
-    const calls = [...connects.map((options) => ['connect', options]), ['setTimeout', -1], ['setTimeout', '5'], ['setTimeout', NaN], ['setTimeout', 5, 5]]
+    const connects = [
+      {},
+      { port: -1 },
+      { port: 1, localAddress: 'x' },
+      { port: 1, lookup: 1 },
+      { port: 1, autoSelectFamily: 1 },
+    ]
+    const calls = [
+      ...connects.map((options) => ['connect', options]),
+      ['setTimeout', -1],
+      ['setTimeout', '5'],
+      ['setTimeout', NaN],
+      ['setTimeout', 5, 5],
+    ]
     return calls.map(([method, ...given]) => {
       const socket = new net.Socket()
       const thrown = thrownBy(() => socket[method as string](...given))

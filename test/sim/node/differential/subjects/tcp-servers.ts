@@ -22,7 +22,7 @@ export const programs = {
     return [seen, await tryListen({ port })]
   },
 
-  async 'reusePort'() {
+  async reusePort() {
     const { server, port } = await listen({}, { reusePort: true })
     const seen = [await tryListen({ port, reusePort: true }), await tryListen({ port })]
     server.close()
@@ -32,7 +32,12 @@ export const programs = {
   async 'listening twice, closing twice and listening again'() {
     const { server, port } = await listen()
     const close = () => new Promise((resolve) => server.close(resolve)).then(stable)
-    const seen = [thrownBy(() => server.listen(0, host)), await close(), await close(), thrownBy(() => server.listen(70_000, host))]
+    const seen = [
+      thrownBy(() => server.listen(0, host)),
+      await close(),
+      await close(),
+      thrownBy(() => server.listen(70_000, host)),
+    ]
     await once(server.listen(port, host), 'listening')
     return [seen, await close()]
   },
@@ -79,9 +84,22 @@ export const programs = {
   },
 
   async 'options reach accepted sockets'() {
-    const options = { highWaterMark: 100, pauseOnConnect: true, allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay: 2000 }
+    const options = {
+      highWaterMark: 100,
+      pauseOnConnect: true,
+      allowHalfOpen: true,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: 2000,
+    }
     const { client, peer } = await pair(options)
-    const seen = [peer.readableHighWaterMark, peer.writableHighWaterMark, peer.isPaused(), peer.allowHalfOpen, peer.unref().ref() === peer]
+    const seen = [
+      peer.readableHighWaterMark,
+      peer.writableHighWaterMark,
+      peer.isPaused(),
+      peer.allowHalfOpen,
+      peer.unref().ref() === peer,
+    ]
     await destroy(client, peer)
     return seen
   },

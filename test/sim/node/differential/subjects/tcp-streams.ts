@@ -108,7 +108,7 @@ export const programs = {
     return [first, client.destroyed, await write(client, 'b'), await closed]
   },
 
-  async 'resetAndDestroy'() {
+  async resetAndDestroy() {
     const { client, peer } = await pair()
     return Promise.all([events(client), events(peer.resetAndDestroy()), events(new net.Socket().resetAndDestroy())])
   },
@@ -126,7 +126,10 @@ export const programs = {
 
   async 'resetAndDestroy while connecting'() {
     const { server, port } = await listen({ pauseOnConnect: true })
-    const [log, [peer]] = await Promise.all([events(net.connect(port, host).resetAndDestroy()), once(server, 'connection')])
+    const [log, [peer]] = await Promise.all([
+      events(net.connect(port, host).resetAndDestroy()),
+      once(server, 'connection'),
+    ])
     server.close()
     return [log, await events(peer.resume())]
   },

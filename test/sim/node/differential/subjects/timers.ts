@@ -8,12 +8,19 @@ export const programs = {
   async 'callbacks get their timer as this, and their arguments'() {
     const seen = []
     for (const [set, ...delay] of [[setTimeout, 1], [setInterval, 1], [setImmediate]]) {
-      seen.push(await new Promise((resolve) => {
-        const timer = set(function (...args) {
-          resolve([this === timer, this.constructor.name, this.hasRef(), args])
-          this[Symbol.dispose]()
-        }, ...delay, 'a', 2)
-      }))
+      seen.push(
+        await new Promise((resolve) => {
+          const timer = set(
+            function (...args) {
+              resolve([this === timer, this.constructor.name, this.hasRef(), args])
+              this[Symbol.dispose]()
+            },
+            ...delay,
+            'a',
+            2,
+          )
+        }),
+      )
     }
     return seen
   },
@@ -29,7 +36,9 @@ export const programs = {
   async 'refresh restarts a fired timer but not a closed one'() {
     const fired = []
     const timer = setTimeout(() => fired.push('open'), 1)
-    setTimeout(() => fired.push('closed'), 1).close().refresh()
+    setTimeout(() => fired.push('closed'), 1)
+      .close()
+      .refresh()
     await sleep(1)
     timer.refresh()
     await sleep(1)
@@ -52,10 +61,12 @@ export const programs = {
     const warnings = []
     const { emitWarning } = process
     process.emitWarning = (...args) => void warnings.push(args)
-    const delays = [undefined, null, '7', [3], true, 0.5, -1, -2, NaN, 'x', 2 ** 31 - 1, 2 ** 31, Infinity].map((ms) => {
-      const timer = setTimeout(() => {}, ms)
-      return [timer._idleTimeout, timer.close()._idleTimeout]
-    })
+    const delays = [undefined, null, '7', [3], true, 0.5, -1, -2, NaN, 'x', 2 ** 31 - 1, 2 ** 31, Infinity].map(
+      (ms) => {
+        const timer = setTimeout(() => {}, ms)
+        return [timer._idleTimeout, timer.close()._idleTimeout]
+      },
+    )
     process.emitWarning = emitWarning
     return { delays, warnings }
   },
@@ -70,32 +81,49 @@ export const programs = {
 
   'invalid arguments reject'() {
     const calls = [null, 1, [], { signal: {} }, { signal: null }, { ref: 1 }].flatMap((options) => [
-      () => sleep(1, 0, options), () => immediate(0, options), () => ticks(1, 0, options).next(), () => scheduler.wait(1, options),
+      () => sleep(1, 0, options),
+      () => immediate(0, options),
+      () => ticks(1, 0, options).next(),
+      () => scheduler.wait(1, options),
     ])
-    return failuresOf(...calls, () => sleep('1'), () => sleep(null))
+    return failuresOf(
+      ...calls,
+      () => sleep('1'),
+      () => sleep(null),
+    )
   },
 
   async 'promises resolve with their value and remove their listeners'() {
     const { signal } = new AbortController()
     const values = await Promise.all([
-      promisify(setTimeout)(2, 'a'), promisify(setImmediate)('b'), sleep(1, 'c', { signal, ref: false }), immediate('d', { signal }),
-      scheduler.wait(1, { signal }), scheduler.yield(),
+      promisify(setTimeout)(2, 'a'),
+      promisify(setImmediate)('b'),
+      sleep(1, 'c', { signal, ref: false }),
+      immediate('d', { signal }),
+      scheduler.wait(1, { signal }),
+      scheduler.yield(),
     ])
     return [values, getEventListeners(signal, 'abort').length]
   },
 
   async 'aborting rejects with the reason as cause'() {
-    const starts = [(options) => sleep(50, 0, options), (options) => immediate(0, options), (options) => ticks(50, 0, options).next()]
-    return failuresOf(...starts.flatMap((start) => [
-      () => start({ signal: AbortSignal.abort('before') }),
-      () => {
-        const controller = new AbortController()
-        controller.signal.addEventListener('abort', (event) => event.stopImmediatePropagation())
-        const waiting = start({ signal: controller.signal })
-        controller.abort('meanwhile')
-        return waiting
-      },
-    ]))
+    const starts = [
+      (options) => sleep(50, 0, options),
+      (options) => immediate(0, options),
+      (options) => ticks(50, 0, options).next(),
+    ]
+    return failuresOf(
+      ...starts.flatMap((start) => [
+        () => start({ signal: AbortSignal.abort('before') }),
+        () => {
+          const controller = new AbortController()
+          controller.signal.addEventListener('abort', (event) => event.stopImmediatePropagation())
+          const waiting = start({ signal: controller.signal })
+          controller.abort('meanwhile')
+          return waiting
+        },
+      ]),
+    )
   },
 
   async 'the interval iterator keeps ticks for a slow consumer'() {

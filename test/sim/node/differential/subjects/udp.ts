@@ -6,12 +6,24 @@ const HOST = '127.0.0.1'
 
 async function bound(options: Partial<dgram.SocketOptions> = {}, port = 0, host = HOST): Promise<dgram.Socket> {
   const socket = dgram.createSocket({ type: 'udp4', ...options })
-  await once(socket.bind(port, host).once('error', () => socket.close()), 'listening')
+  await once(
+    socket.bind(port, host).once('error', () => socket.close()),
+    'listening',
+  )
   return socket.removeAllListeners('error')
 }
 
-function send(from: dgram.Socket, data: string | Uint8Array | unknown[], to: dgram.Socket, host = HOST): Promise<unknown> {
-  return new Promise((resolve) => from.send(data, to.address().port, host, (error: NodeJS.ErrnoException | null, size) => resolve(error?.code ?? size)))
+function send(
+  from: dgram.Socket,
+  data: string | Uint8Array | unknown[],
+  to: dgram.Socket,
+  host = HOST,
+): Promise<unknown> {
+  return new Promise((resolve) =>
+    from.send(data, to.address().port, host, (error: NodeJS.ErrnoException | null, size) =>
+      resolve(error?.code ?? size),
+    ),
+  )
 }
 
 export const programs = {
@@ -38,7 +50,12 @@ export const programs = {
     await using beside = await bound({}, port, '127.0.0.2')
     await using second = await bound({ reuseAddr: true }, port)
     void send(beside, 'a', first)
-    return [conflict, await Promise.race([first, second].map(async (socket, index) => [index, (await once(socket, 'message'))[1].address]))]
+    return [
+      conflict,
+      await Promise.race(
+        [first, second].map(async (socket, index) => [index, (await once(socket, 'message'))[1].address]),
+      ),
+    ]
   },
 
   async 'a connected socket receives from its peer only'() {
@@ -50,7 +67,14 @@ export const programs = {
     const received = once(socket, 'message')
     await send(other, 'other', socket)
     await send(peer, 'peer', socket)
-    return [String((await received)[0]), attempts(() => socket.remoteAddress().address, () => socket.disconnect(), () => socket.remoteAddress())]
+    return [
+      String((await received)[0]),
+      attempts(
+        () => socket.remoteAddress().address,
+        () => socket.disconnect(),
+        () => socket.remoteAddress(),
+      ),
+    ]
   },
 
   async ECONNREFUSED() {
@@ -64,10 +88,18 @@ export const programs = {
   async 'options before and after bind'() {
     await using unbound = new dgram.Socket(...(['udp4'] as unknown as []))
     await using open = await bound({ recvBufferSize: 10_000, sendBufferSize: 1 })
-    return [unbound, open].map((socket) => attempts(
-      () => socket.address().family, () => socket.getRecvBufferSize(), () => socket.getSendBufferSize(), () => socket.getSendQueueCount(),
-      () => socket.setTTL(0), () => socket.setTTL(9), () => socket.setBroadcast(false), () => socket.setMulticastTTL(256),
-    ))
+    return [unbound, open].map((socket) =>
+      attempts(
+        () => socket.address().family,
+        () => socket.getRecvBufferSize(),
+        () => socket.getSendBufferSize(),
+        () => socket.getSendQueueCount(),
+        () => socket.setTTL(0),
+        () => socket.setTTL(9),
+        () => socket.setBroadcast(false),
+        () => socket.setMulticastTTL(256),
+      ),
+    )
   },
 
   async 'close and signal'() {
@@ -76,6 +108,10 @@ export const programs = {
     controller.abort()
     await once(socket, 'close')
     await once(dgram.createSocket({ type: 'udp4', signal: controller.signal }), 'close')
-    return attempts(() => socket.close(), () => socket.address(), () => dgram.createSocket('udp5' as never))
+    return attempts(
+      () => socket.close(),
+      () => socket.address(),
+      () => dgram.createSocket('udp5' as never),
+    )
   },
 }

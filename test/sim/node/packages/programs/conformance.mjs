@@ -6,7 +6,9 @@ import { join } from 'node:path'
 import { compileFunction, SourceTextModule } from 'node:vm'
 import { Simulation } from 'rollcall/sim'
 
-const { compileCommonJs, compileModule } = await import(new URL('modules/compile.js', import.meta.resolve('rollcall/sim/node')))
+const { compileCommonJs, compileModule } = await import(
+  new URL('modules/compile.js', import.meta.resolve('rollcall/sim/node'))
+)
 
 function attempt(compile) {
   try {
@@ -23,12 +25,20 @@ for (const path of files) {
   if (attempt(() => compileFunction(source))) compileCommonJs(source, path)
   else {
     const expected = attempt(() => new SourceTextModule(source).dependencySpecifiers)
-    if (expected) assert.deepEqual(new Set(compileModule(source, path).requests.map(({ specifier }) => specifier)), new Set(expected), path)
+    if (expected)
+      assert.deepEqual(
+        new Set(compileModule(source, path).requests.map(({ specifier }) => specifier)),
+        new Set(expected),
+        path,
+      )
   }
 }
 
 const names = Object.keys(JSON.parse(readFileSync('package.json', 'utf8')).dependencies)
-writeFileSync('names.mjs', 'for (const name of process.argv.slice(2)) console.log(Object.keys(await import(name)).join())')
+writeFileSync(
+  'names.mjs',
+  'for (const name of process.argv.slice(2)) console.log(Object.keys(await import(name)).join())',
+)
 const sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry: 'names.mjs', argv: names }) })
 await sim.run(2000)
 const lines = sim.process('m0').stdout.split('\n')
@@ -38,7 +48,9 @@ await sim[Symbol.asyncDispose]()
 for (const [index, name] of names.entries()) {
   const real = await import(name)
   const simulated = lines[index].split(',')
-  const missing = Object.keys(real).filter((key) => !simulated.includes(key) && real[key] !== undefined && key !== '__esModule')
+  const missing = Object.keys(real).filter(
+    (key) => !simulated.includes(key) && real[key] !== undefined && key !== '__esModule',
+  )
   const extra = simulated.filter((key) => !(key in real) && !(key in Object(real.default)))
   assert.deepEqual({ name, missing, extra }, { name, missing: [], extra: [] })
 }

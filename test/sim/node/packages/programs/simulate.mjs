@@ -8,7 +8,11 @@ const entry = new URL(`${program}.mjs`, import.meta.url)
 const peers = { m0: 'm1', m1: 'm2', m2: 'm0' }
 const results = []
 while (results.length < Number(runs)) {
-  const sim = new Simulation({ seed: 1, members: 3, program: (name) => ({ entry, env: { NAME: name, PEER: peers[name] } }) })
+  const sim = new Simulation({
+    seed: 1,
+    members: 3,
+    program: (name) => ({ entry, env: { NAME: name, PEER: peers[name] } }),
+  })
   await sim.run(8000)
   sim.restart('m2')
   await sim.run(8000)

@@ -16,5 +16,7 @@ await exercise(async () => {
   cache.set('key', 1)
   const ids = await new Queue({ interval: 1000, intervalCap: 1 }).addAll([() => v4(), () => v7(), () => nanoid()])
   assert.equal(cache.get('key'), undefined)
-  return z.object({ ids: z.array(z.string()).length(3), iat: z.number() }).parse(jwt.verify(jwt.sign({ ids }, process.env.SECRET), NAME))
+  return z
+    .object({ ids: z.array(z.string()).length(3), iat: z.number() })
+    .parse(jwt.verify(jwt.sign({ ids }, process.env.SECRET), NAME))
 })
