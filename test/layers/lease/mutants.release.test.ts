@@ -1,10 +1,12 @@
 /** Each mutant removes one safety rule from a copy of the layer's source. Its scenario must pass before and fail after. */
+import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { DatagramCodec } from '../../../sim/index.ts'
 import { LEASE } from '../../../src/layers/lease/layer.ts'
+import { mutateSource } from '../../mutate-source.ts'
 import { ROOT } from '../../repository.ts'
 import { LeaseWorld, ONE_HOLDER, RISING_TOKENS, type WorldOptions } from './world.ts'
 
@@ -228,8 +230,8 @@ const MUTANTS: Mutant[] = [
   [
     'a new token after expiry',
     RISING_TOKENS,
-    'this.#term = term\n',
-    'this.#term = { token, expiry: 1e15, wallExpiry: 1e15 }\n',
+    'this.#term = term',
+    'this.#term = { token, expiry: 1e15, wallExpiry: 1e15 }',
     async (stage) => {
       await takeover(({ sim }) => sim.blockService('x', 20_000))(stage)
       stage.release('y')
@@ -295,29 +297,52 @@ const MUTANTS: Mutant[] = [
   ],
 ]
 
-async function mutate(original: string, mutated: string): Promise<void> {
-  const copy = mkdtempSync(join(tmpdir(), 'rollcall-mutant-'))
-  onTestFinished(() => rmSync(copy, { recursive: true }))
-  let matches = 0
-  for (const file of readdirSync(SOURCE)) {
-    const parts = readFileSync(join(SOURCE, file), 'utf8')
-      .replaceAll(/(?<=from ')\.\.[^']+/g, (to) => join(SOURCE, to))
-      .split(original)
-    matches += parts.length - 1
-    writeFileSync(join(copy, file), parts.join(mutated))
+function readFolder(folder: string): Record<string, string> {
+  return Object.fromEntries(readdirSync(folder).map((file) => [file, readFileSync(join(folder, file), 'utf8')]))
+}
+
+function writeFolder(files: Record<string, string>): string {
+  const folder = mkdtempSync(join(tmpdir(), 'rollcall-mutant-'))
+  for (const [file, text] of Object.entries(files)) writeFileSync(join(folder, file), text)
+  return folder
+}
+
+function reformatted(): Record<string, string> {
+  const style = { printWidth: 50, semi: true, singleQuote: false, useTabs: true, arrowParens: 'avoid' }
+  const folder = writeFolder({ ...readFolder(SOURCE), '.oxfmtrc.json': JSON.stringify(style) })
+  try {
+    execFileSync('npx', ['--yes', 'oxfmt@0.83.0', '.'], { cwd: folder })
+    const files = readFolder(folder)
+    expect(files['voter.ts']).toContain('return "taken";')
+    return files
+  } finally {
+    rmSync(folder, { recursive: true })
   }
-  expect(matches).toBe(1)
+}
+
+async function install(files: Record<string, string>): Promise<void> {
+  const relocate = (text: string) => text.replaceAll(/(?<=from\s*['"])\.\.[^'"]+/g, (to) => join(SOURCE, to))
+  const copy = writeFolder(Object.fromEntries(Object.entries(files).map(([file, text]) => [file, relocate(text)])))
+  onTestFinished(() => rmSync(copy, { recursive: true }))
   const spy = vi.spyOn(LEASE, 'create').mockImplementation((await import(join(copy, 'layer.ts'))).LEASE.create)
   onTestFinished(() => spy.mockRestore())
 }
 
-it.each(MUTANTS)('Without %s, "%s" fails', async (...[, breaks, original, mutated, scenario, options]) => {
-  const play = async () => {
-    await using stage = new Stage(options)
-    await stage.sim.run(4500)
-    await scenario(stage)
-  }
-  await play()
-  await mutate(original, mutated)
-  await expect(play()).rejects.toThrow(breaks)
+describe.each([
+  ['as it is', () => readFolder(SOURCE)],
+  ['formatted in another style', reformatted],
+])('The source %s', (_, read) => {
+  let files: Record<string, string>
+  beforeAll(() => void (files = read()), 120_000)
+
+  it.each(MUTANTS)('Without %s, "%s" fails', async (...[, breaks, original, mutated, scenario, options]) => {
+    const play = async () => {
+      await using stage = new Stage(options)
+      await stage.sim.run(4500)
+      await scenario(stage)
+    }
+    await play()
+    await install(mutateSource(files, original, mutated))
+    await expect(play()).rejects.toThrow(breaks)
+  })
 })
