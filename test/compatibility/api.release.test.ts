@@ -28,7 +28,14 @@ function expectAllKept(before: string[], now: string[]) {
 }
 
 describe.each(RELEASES)('This build keeps from %s', LIMIT, (release) => {
-  it.each(['rollcall', 'rollcall/sim', 'rollcall/sim/arbitraries'])('every export and method of %s', (entry) => {
+  // rollcall/sim/node exports nothing.
+  const entries = [
+    'rollcall',
+    'rollcall/sim',
+    'rollcall/sim/arbitraries',
+    ...(release === '0.3' ? ['rollcall/socket.io'] : []),
+  ]
+  it.each(entries)('every export and method of %s', (entry) => {
     expectAllKept(namesIn(release, entry), namesIn('current', entry))
   })
 
@@ -38,13 +45,18 @@ describe.each(RELEASES)('This build keeps from %s', LIMIT, (release) => {
 })
 
 describe('ownersOf', LIMIT, () => {
-  it('gives the same owners as 0.2 for string keys', () => {
-    const [before, now] = [load('0.2').ownersOf, load('current').ownersOf]
+  const strings = fc.oneof(fc.string({ unit: 'binary' }), fc.string({ size: 'large' }), fc.integer().map(String))
+  const zone = fc.constant(({ cores }: { cores: number }) => cores % 3)
+
+  it.each([
+    ['0.2', 'string keys', strings, {}],
+    ['0.3', 'all keys, and with zones', fc.oneof(strings, fc.maxSafeInteger(), fc.bigInt()), { zone }],
+  ] as const)('gives the same owners as %s for %s', (release, _, keys, more) => {
+    const [before, now] = [load(release).ownersOf, load('current').ownersOf]
     const member = fc.record({ name: fc.string({ unit: 'grapheme', minLength: 1 }), cores: fc.nat(64) })
     const lists = fc.uniqueArray(member, { selector: ({ name }) => name, maxLength: 40, size: 'max' })
-    const keys = fc.oneof(fc.string({ unit: 'binary' }), fc.string({ size: 'large' }), fc.integer().map(String))
     const weight = fc.constant(({ cores }: { cores: number }) => cores / 4)
-    const choices = fc.record({ count: fc.nat(5), weight }, { requiredKeys: [] })
+    const choices = fc.record({ count: fc.nat(5), weight, ...more }, { requiredKeys: [] })
     fc.assert(
       fc.property(lists, keys, choices, (members, key, options) => {
         expect(now(members, key, options)).toEqual(before(members, key, options))
@@ -52,4 +64,13 @@ describe('ownersOf', LIMIT, () => {
       { numRuns: 1000 },
     )
   })
+
+  it.each([{}, [1], new Date(0), true, null, undefined, NaN, Infinity, 2 ** 53].map((key) => [key]))(
+    'refuses the key %o, as the upgrade page says',
+    (key) => {
+      expect(() => load('current').ownersOf([{ name: 'a' }], key)).toThrow(
+        expect.objectContaining({ code: 'ROLLCALL_OPTIONS' }),
+      )
+    },
+  )
 })

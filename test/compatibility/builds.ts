@@ -8,6 +8,7 @@ import { ROOT } from '../repository.ts'
 const COMMITS = {
   '0.1': 'e6f91bfaa02d4f03d79ba76d0a25a2844698b514',
   '0.2': 'c7da9aac4b135d4c77fbbec9f9c96f98d52e54a1',
+  '0.3': 'd3608e23ef4cb06febbb0072a6b857d43393beae',
 } as const
 
 export type Release = keyof typeof COMMITS

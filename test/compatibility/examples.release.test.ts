@@ -1,6 +1,6 @@
 /**
- * Three programs of 0.2 are only type-checked: gateway/lost.ts is a benchmark of several minutes, deploy/service.ts listens
- * on every interface, and workers.ts needs a fixed range of ports.
+ * Some programs are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts and deploy/service.ts
+ * listen on every interface (that of 0.3 runs simulated), and workers.ts and discover.ts need fixed ports.
  */
 import { once } from 'node:events'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
@@ -12,28 +12,52 @@ import { Fleet } from './fleet.ts'
 import { startExample, upgradedProject } from './project.ts'
 import { LIMIT, type Release, RELEASES, TSC } from './releases.ts'
 
-const COMMON = {
+const SINCE_0_1 = {
   'quick-start.js': /joined: true[^]*draining[^]*reason: left/,
   'metrics.js': /departed: worker-1 left[^]*rollcall_members\{/,
   'partition.js': /m0 m1 m2 m3 m4/,
+}
+
+const SINCE_0_2 = {
+  'crash.js': /all is well again/,
+  'flush.js': /api-2 has heard api-1, and keeps 0 entries/,
+  'job.js': /worker-1 cleans up[^]*worker-3 cleans up/,
+  'messages.js': /(?:api-2 answers \{ jobs: 3 \}[^]*){2}/,
+  'shards.js': /cache-3 reads user:2 6/,
+  'stranger.js': /m3 is still gone/,
+  'versions.js': /api-3 is updated, and all write format 2/,
+}
+
+const UNTIL_0_2 = {
   'lease/property.js': /one owner at most/,
   'lease/simulate.js': /ownershipByList: seed \d+ fails[^]*ownershipByLease: \d+ seeds pass/,
 }
 
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
-  '0.1': { ...COMMON, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
+  '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
   '0.2': {
-    ...COMMON,
-    'crash.js': /all is well again/,
-    'flush.js': /api-2 has heard api-1, and keeps 0 entries/,
-    'job.js': /worker-1 cleans up[^]*worker-3 cleans up/,
-    'messages.js': /(?:api-2 answers \{ jobs: 3 \}[^]*){2}/,
-    'shards.js': /cache-3 reads user:2 6/,
-    'stranger.js': /m3 is still gone/,
-    'versions.js': /api-3 is updated, and all write format 2/,
+    ...SINCE_0_1,
+    ...SINCE_0_2,
+    ...UNTIL_0_2,
     'ledger/simulate.js 2': /openFileAndSyncFolder: 2 worlds pass/,
     'orders/simulate.js 2': /keepOnce: 2 worlds pass/,
+  },
+  '0.3': {
+    ...SINCE_0_1,
+    ...SINCE_0_2,
+    'broadcast.js': /cache-1 has \{ entries: 3 \}[^]*job sent \{ flush: 'prices' \}/,
+    'cron.js': /a late write is rejected/,
+    'deploy-test.js': /while draining: 503\nexit code: 0/,
+    'online.js': /\[ 'online\/ada', 'online\/bob' \]\n\[ 'online\/ada' \]/,
+    'partition-property.js': /m0 removes a peer/,
+    'pool.js': /(?:(?:resize|encode) done by b\n){2}/,
+    'reshard.js': /orders is on (?:east-\d and west|west-\d and east)/,
+    'topics.js': /ws-2 \{ room: 'lobby', text: 'hello' \}/,
+    'lease/property.js': /failover/,
+    'lease/simulate.js': /ownershipByList fails[^]*ownershipByLease passes 10 runs/,
+    'ledger/simulate.js 2': /openFileAndSyncFolder passes 2 runs/,
+    'orders/simulate.js 2': /keepOnce passes 2 runs/,
   },
 }
 
@@ -43,14 +67,25 @@ const projects = Object.fromEntries(RELEASES.map((release) => [release, upgraded
 >
 
 // Further passing seeds repeat the same calls, and the lease has its own campaign in test/examples. The search for a
-// failing seed keeps its length.
-for (const project of Object.values(projects)) {
+// failing seed keeps its length, but in 0.3 the failure is hardly shrunk.
+for (const project of [projects['0.1'], projects['0.2']]) {
   rewrite(join(project, 'dist/examples/lease/property.js'), /numRuns: \d+/, 'numRuns: 10')
   rewrite(
     join(project, 'dist/examples/lease/simulate.js'),
     /<= SEEDS/,
     '<= (ownership === ownershipByLease ? 10 : SEEDS)',
   )
+}
+for (const file of ['lease/property.js', 'partition-property.js']) {
+  rewrite(join(projects['0.3'], 'dist/examples', file), /faults:/, 'runs: 10, faults:')
+}
+rewrite(
+  join(projects['0.3'], 'dist/examples/lease/simulate.js'),
+  /runs: SEEDS/,
+  'runs: ownership === ownershipByLease ? 10 : SEEDS',
+)
+for (const example of ['lease', 'ledger', 'orders']) {
+  rewrite(join(projects['0.3'], 'dist/examples', example, 'simulate.js'), /runs:/, 'shrinkRuns: 3, runs:')
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {
@@ -120,16 +155,23 @@ it('The production host of 0.1 runs against this build', LIMIT, async () => {
   expect(await node('0.1', '--input-type=module', '--eval', program)).toBe('a hello\n')
 })
 
-describe('The examples of 0.2', LIMIT, () => {
-  const project = projects['0.2']
+it('The metadata example of 0.3 runs against this build', LIMIT, async () => {
+  const { address } = await new Fleet().start('seed', 'current', { metadata: { status: 'draining' } })
+  await expect(
+    startExample(projects['0.3'], `metadata.js api ${address}`).prints('seed is draining'),
+  ).resolves.toBeUndefined()
+})
+
+describe.each(['0.2', '0.3'] as const)('The examples of %s', LIMIT, (release) => {
+  const project = projects[release]
 
   it('type-check against this build', async () => {
-    expect(await node('0.2', TSC, '--noEmit')).toBe('')
+    expect(await node(release, TSC, '--noEmit')).toBe('')
   })
 
   it('pass their own tests', async () => {
     copyFileSync(join(project, 'examples/testing.ts'), join(project, 'cache.test.ts'))
-    expect(await node('0.2', 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('2 passed')
+    expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('2 passed')
   })
 
   it('leave gracefully on SIGINT', async () => {

@@ -71,11 +71,17 @@ export class Fleet {
     })
   }
 
-  /** Starts a member with the running ones as seeds, and waits until all list each other. */
-  async start(name: string, version: Version, options: MemberOptions = {}): Promise<MemberProcess> {
+  /** Starts a member with the running ones as seeds, and waits until all list each other. `prepare` comes first. */
+  async start(
+    name: string,
+    version: Version,
+    options: MemberOptions = {},
+    prepare?: (member: MemberProcess) => Promise<void>,
+  ): Promise<MemberProcess> {
     const defaults = { host: '127.0.0.1', port: 0, seeds: this.members.map(({ address }) => address) }
     const member = new MemberProcess(name, version, { ...defaults, ...this.#options, ...options })
     this.members = [...this.members, member]
+    await prepare?.(member)
     Object.assign(
       member,
       await member.run(async ({ cluster }) => {

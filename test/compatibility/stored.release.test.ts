@@ -1,6 +1,8 @@
+import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { Fleet } from './fleet.ts'
 import { cli, LIMIT, load, RELEASES, rootOf, temporaryFolder, type Version } from './releases.ts'
 
 const folder = temporaryFolder()
@@ -60,5 +62,69 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
     expect(now.virtualMs).toBeGreaterThan(before.virtualMs)
     // The releases disagree on the shape of `seeds`, and that of 0.2 stands.
     expect(missingFields({ ...before, seeds: [1, 2] }, now)).toEqual([])
+  })
+})
+
+describe('What only 0.3 could store opens in this build:', LIMIT, () => {
+  it('the shards of a swarm, which merge with all JSON fields, also with a shard of this build', async () => {
+    const shard = async (version: Version, part: string) => {
+      const file = join(folder, `shard-${version}-${part[0]}.json`)
+      const swarm = 'swarm --members 3..3 --workers 1 --kinds crash --replays 0 --seeds 1..2 --shard'
+      writeFileSync(file, JSON.stringify(await simulate(version, swarm, part)))
+      return file
+    }
+    const [first, second, own] = await Promise.all([shard('0.3', '1/2'), shard('0.3', '2/2'), shard('current', '2/2')])
+    const before = await simulate('0.3', 'merge', first, second)
+    const { version: _, ...totals } = before
+    expect(await simulate('current', 'merge', first, second)).toMatchObject(totals)
+    const mixed = await simulate('current', 'merge', first, own)
+    expect(mixed).toMatchObject({ worlds: 2, flags: before.flags })
+  })
+
+  it('a scenario with comments and durations, in UTF-16', async () => {
+    const file = join(folder, 'edited.json')
+    const text = `\ufeff{ // edited by hand
+      "seed": 1, "members": 3, "thread": true, "hungAfterMs": "5s", "settings": { "profile": "fast" },
+      "steps": [
+        { "atMs": "1s", "do": "block-service", "host": "m1", "forMs": "2s" },
+        { "atMs": "2s", "do": "publish", "host": "m0", "count": 3, "bytes": 10 }
+      ] }`
+    writeFileSync(file, text, 'utf16le')
+    const [before, now] = await Promise.all([
+      simulate('0.3', 'run --scenario', file),
+      simulate('current', 'run --scenario', file),
+    ])
+    expect(now).toMatchObject({ scenario: before.scenario, report: { outcome: { ok: true } } })
+  })
+
+  it('a key file in each form, with the same keys in the same order', async () => {
+    const made = (await cli('0.3', 'rollcall', 'key')).trim()
+    const other = randomBytes(32)
+    const [base64, hex] = [other.toString('base64'), other.toString('hex')]
+    const files = [
+      `${made}\n${base64}\n`,
+      `# current\r\n${made} # since May\r\n; ${randomBytes(32).toString('base64')}\r\n${hex}\r\n`,
+      `export ROLLCALL_KEY="${made}"\nOLD_KEY=${other.toString('base64url')}\n`,
+      `\ufeff${made},0x${hex}`,
+    ].map((text) => Buffer.from(text))
+    files.push(Buffer.from(`\ufeff${made}\r\n${base64}`, 'utf16le'))
+    const fingerprints = (version: Version, keys: unknown) => new (load(version).Cluster)({ keys }).keys.fingerprints
+    const expected = fingerprints('0.3', [made, base64])
+    expect(expected).toHaveLength(2)
+    for (const version of ['0.3', 'current'] as const) {
+      for (const file of files) expect(fingerprints(version, file), `${version}: ${file.toString()}`).toEqual(expected)
+      expect(fingerprints(version, other)).toEqual(expected.slice(1))
+    }
+
+    const keyFile = join(folder, 'rollcall.key')
+    writeFileSync(keyFile, files[1])
+    const fleet = new Fleet({ keyFile })
+    const { address } = await fleet.start('old', '0.3')
+    await fleet.start('new', 'current')
+    const keys = async (version: Version) =>
+      JSON.parse(await cli(version, 'rollcall', 'keys', address, '--key-file', keyFile, '--wait', '30s', '--json'))
+    const [before, now] = await Promise.all([keys('0.3'), keys('current')])
+    expect([before.ready, now.ready]).toEqual([true, true])
+    expect(missingFields(before, now)).toEqual([])
   })
 })

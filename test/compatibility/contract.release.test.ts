@@ -1,0 +1,84 @@
+/** Each release's own contract suite, taken from git history, against this build. */
+import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeEach, describe } from 'vitest'
+import { simulatedWorld } from './contract/world.ts'
+import { type Release, RELEASES, rootOf, temporaryFolder } from './releases.ts'
+
+/** Replaces source text in a suite, so that the rest of the affected tests still applies. */
+interface Exception {
+  readonly why: string
+  readonly before: RegExp
+  readonly now: string
+}
+
+const EXCEPTIONS: Record<Release, readonly Exception[]> = {
+  '0.1': [
+    {
+      why: 'start() resolves with `size` since 0.2. `members` remains, but is not enumerable, so toEqual cannot see it.',
+      before: /toEqual(\(\{ joined: \w+, members: \d+ \}\))/g,
+      now: 'toMatchObject$1',
+    },
+    {
+      why: 'Since 0.2 the error tells a closed port from a silent one.',
+      before: /\$\{address\}: no answer/g,
+      now: '$${address}: refuses',
+    },
+    {
+      why: 'Since 0.2 `joined` is true only once a peer has reached the member.',
+      before: /(b\.waitFor\('a'\)\))(\s+expect\(b\.joined\))/g,
+      now: "$1; await world.settle(a.waitFor('b'));$2",
+    },
+  ],
+  '0.2': [
+    {
+      why: 'Since 0.3 send() and ask() take 1 MiB instead of 900 bytes.',
+      before: /(send\('b', |ask\('b', )data\)(.*)tooLarge/g,
+      now: "$1data.repeat(2000))$2{ code: 'ROLLCALL_MESSAGE' }",
+    },
+    {
+      why: 'So does reply().',
+      before: /reply\('x'\.repeat\(1000\)\)/g,
+      now: "reply('x'.repeat(2_000_000))",
+    },
+  ],
+  '0.3': [],
+}
+
+/** The suites import nothing else of the package. */
+const ENTRY = JSON.stringify(join(rootOf('current'), 'src/index.ts'))
+
+/** The suites of a release, and the options that it gave to every member. */
+async function suitesOf(release: Release) {
+  const copy = temporaryFolder()
+  // The suites of 0.3 import a helper from the tests of topics.
+  for (const path of ['contract', 'layers/topics']) {
+    const source = join(rootOf(release), 'test', path)
+    if (existsSync(source)) cpSync(source, join(copy, path), { recursive: true })
+  }
+  const folder = join(copy, 'contract')
+  const files = readdirSync(folder).filter((file) => !file.endsWith('.test.ts'))
+  const unused = new Set(EXCEPTIONS[release])
+  for (const file of files) {
+    let text = readFileSync(join(folder, file), 'utf8').replaceAll("'../../src/index.ts'", ENTRY)
+    for (const exception of EXCEPTIONS[release]) {
+      if (text.match(exception.before)) unused.delete(exception)
+      text = text.replaceAll(exception.before, exception.now)
+    }
+    writeFileSync(join(folder, file), text)
+  }
+  for (const { before } of unused) throw new Error(`The contract of ${release} does not contain: ${before}`)
+  const modules = await Promise.all(files.map((file) => import(join(folder, file))))
+  const { QUICK, ...exported } = Object.assign({}, ...modules)
+  const suites = Object.keys(exported).filter((name) => /contract$/i.test(name))
+  return { suites: suites.map((name) => exported[name]), defaults: QUICK }
+}
+
+describe.each(RELEASES)('The contract of %s:', async (release) => {
+  const { suites, defaults } = await suitesOf(release)
+  let world
+  beforeEach(async () => {
+    world = await simulatedWorld(defaults)
+  })
+  for (const suite of suites) suite({ title: 'this build', open: () => world })
+})

@@ -1,0 +1,51 @@
+/** The world that the contract suites of earlier releases expect, made from this build's public simulator alone. */
+import '../../../sim/node/index.ts'
+import { join } from 'node:path'
+import { Simulation } from '../../../sim/index.ts'
+import { Cluster } from '../../../src/index.ts'
+import { ROOT } from '../../repository.ts'
+import type * as Program from './program.ts'
+
+const entry = join(ROOT, 'dist/test/compatibility/contract/program.js')
+
+/** One host for all members, so that ports can be taken and reused. `defaults` are options for every member. */
+export async function simulatedWorld(defaults: object) {
+  const sim = new Simulation<typeof Program>({
+    seed: 1,
+    members: 1,
+    network: { latencyMs: [0.1, 0.5] },
+    checks: false,
+    program: () => ({ entry }),
+  })
+  await sim.run(1)
+  const { onHost, uncaught } = sim.service('m0')
+  // Port 0 could give a member the port of a closed one, where a test expects nobody.
+  let port = 20_000
+  const make = (options = {}) => onHost(() => new Cluster({ port: ++port, ...defaults, ...options }))
+  let isRunning = false
+  function settle(promise: Promise<unknown>, withinMs = 10_000) {
+    // The suites nest these calls, but a simulation has one run at a time.
+    if (isRunning) return promise
+    isRunning = true
+    return sim.settle(promise, { withinMs }).finally(() => (isRunning = false))
+  }
+  return {
+    uncaught,
+    make,
+    settle,
+    kill: (cluster) => cluster.close(),
+    async takenPort() {
+      const holder = make()
+      await settle(holder.start())
+      return holder.self.port
+    },
+    /** Counts leftover timers by letting them fire, once the datagrams in flight have arrived. */
+    async resources() {
+      await sim.run(1)
+      const { events } = sim.stats()
+      await sim.run(3_600_000)
+      return sim.stats().events - events
+    },
+    end: () => sim[Symbol.asyncDispose](),
+  }
+}

@@ -1,0 +1,76 @@
+/** TypeScript that was written for a release still compiles. */
+import { readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { run } from '../package/packed.ts'
+import { upgradedProject } from './project.ts'
+import { LIMIT, load, rootOf, TSC } from './releases.ts'
+
+const project = upgradedProject('0.3')
+
+/** What the compiler reports about a program that imports this build. */
+async function errorsIn(program: string): Promise<string> {
+  writeFileSync(join(project, 'program.ts'), program)
+  const compilerOptions = { noEmit: true, isolatedDeclarations: false, noUnusedLocals: false, skipLibCheck: true }
+  const config = { extends: './tsconfig.json', compilerOptions, include: ['program.ts'] }
+  writeFileSync(join(project, 'program.json'), JSON.stringify(config))
+  const { code, out, errors } = await run(project, process.execPath, TSC, '--project', 'program.json')
+  return code === 0 ? '' : `${out}${errors}exit code ${code}`
+}
+
+/** They contain a class with private fields, of which two builds are never compatible. */
+const NOMINAL = new Set([
+  'Keys',
+  'Host',
+  'PlayOptions',
+  'PropertyOptions',
+  'ServiceModule',
+  'SimulationOptions',
+  'Stranger',
+  'Tape',
+])
+/** A release may add values to these, so a program must expect unknown ones. */
+const OPEN = new Set(['ErrorCode'])
+
+it.each(['.', './sim'])('The types of 0.3 in %s gain no required field and lose none', LIMIT, async (entry) => {
+  const declarations = join(rootOf('0.3'), load('0.3', './package.json').exports[entry].types)
+  const names = [...readFileSync(declarations, 'utf8').matchAll(/export (type )?\{(.*?)\}/g)]
+    .flatMap(([, onlyTypes, list = '']) => list.split(',').filter((item) => onlyTypes ?? item.includes('type ')))
+    .map((item) => item.replace('type ', '').trim())
+    .filter((name) => !NOMINAL.has(name))
+  expect(names.length).toBeGreaterThan(30)
+  const lines = names.flatMap((name) => {
+    const type = ['Admit', 'ClusterEvents', 'MembersTest', 'OwnersOptions'].includes(name) ? `${name}<unknown>` : name
+    const written = `const write${name} = (value: Before.${type}): Now.${type} => value`
+    const read = `const read${name} = (value: Now.${type}): Before.${type} => value`
+    return OPEN.has(name) || /(?:Options|Input|Constraints)$/.test(name) ? [written] : [written, read]
+  })
+  const imports = `
+    import type * as Before from ${JSON.stringify(declarations.replace('.d.ts', '.js'))}
+    import type * as Now from '${join('rollcall', entry)}'`
+  expect(await errorsIn([imports, ...lines].join('\n'))).toBe('')
+})
+
+it('Programs of 0.3 compile that rule out restoring the types of 0.2', LIMIT, async () => {
+  const program = `
+    import { Cluster, type Profile } from 'rollcall'
+    const started: { members: number } = await new Cluster().start()
+    const profile: Profile = 'fast'
+    const options: ConstructorParameters<typeof Cluster>[0] = { port: '7390', seeds: 'a,b' }`
+  expect(await errorsIn(program)).toBe('')
+})
+
+it('The changes that the upgrade page gives for programs of 0.2 compile', LIMIT, async () => {
+  const program = `
+    import { Cluster, type ClusterOptions, type ClusterStats, type ErrorCode, type Profile } from 'rollcall'
+    const stub: Pick<Cluster, 'start'> = { start: async () => ({ joined: true, size: 1, members: 1 }) }
+    const timeouts: Record<Exclude<Profile, 'fast'>, number> = { lan: 1, wan: 2, local: 3 }
+    const advice: Partial<Record<ErrorCode, string>> = { ROLLCALL_KEY: 'check the key file' }
+    const stats: ClusterStats = { ...new Cluster().stats(), localHealth: 3 }
+    function start(options: ClusterOptions) {
+      const port: number | undefined = options.port
+      const seeds: readonly string[] | undefined = typeof options.seeds === 'function' ? [] : options.seeds
+      return new Cluster(options).start()
+    }`
+  expect(await errorsIn(program)).toBe('')
+})
