@@ -2,6 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { AllowList, parseBlock, type AddressBlock } from '../../src/runtime/allow-list.ts'
 import type { Cluster } from '../../src/index.ts'
+import { IS_FULL } from '../full.ts'
 import { Town } from './town.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
@@ -98,7 +99,7 @@ describe('A cluster with an allow-list', () => {
     expect(await built.settled(only.start(), 3000)).toEqual({ joined: true, size: 1 })
   })
 
-  it('joins through a seed most of whose list it does not take: the rest of the list comes all the same', async () => {
+  it.runIf(IS_FULL)('joins through a seed most of whose list it does not take: the rest of the list comes all the same', async () => {
     const built = new Town()
     const names = Array.from({ length: 120 }, (_, number) => `m${number}`)
     const hosts = names.map((name) => built.world.network.add(name).address)

@@ -10,6 +10,7 @@ import { MOST_MEMBERS } from '../../src/protocol/members/rules.ts'
 import { TAKEN_PER_SECOND } from '../../src/layers/messaging/speakers.ts'
 import type { Instance } from '../../src/protocol/types.ts'
 import { instance, STRANGE, update } from '../protocol/support.ts'
+import { IS_FULL } from '../full.ts'
 import { FakeSurroundings, FakeTransport, settle, systemError } from './fakes.ts'
 import { addressOf, claimOf, type Stranger, Town } from './town.ts'
 
@@ -252,7 +253,7 @@ describe('A warning', () => {
     expect(warning?.message).toBe('another process at 192.0.2.7:7 claims this member\'s name "a". While both run, the others list only the one that started first, which is this one: end one of them, or rename it')
     expect(warning).not.toBeInstanceOf(NameConflictError)
   })
-  it('of the kind limit is given once where the list is full; who is on it already is still heard of', { timeout: 120_000 }, async () => {
+  it.runIf(IS_FULL)('of the kind limit is given once where the list is full; who is on it already is still heard of', { timeout: 120_000 }, async () => {
     const town = new Town()
     const cluster = town.make('m0')
     await town.settled(cluster.start())

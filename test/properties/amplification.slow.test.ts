@@ -149,7 +149,7 @@ describe('A1 An address that has proved nothing', () => {
       }
     }), { numRuns: 150 })
     const byKind = [...answered].map(([kind, ratio]) => `${kind} ${ratio.toFixed(2)}`).sort().join(', ')
-    process.stdout.write(`The most that a stranger got for a byte: ${highest.toFixed(2)}. By the kind of its last packet: ${byKind}\n`)
+    console.log(`The most that a stranger got for a byte: ${highest.toFixed(2)}. By the kind of its last packet: ${byKind}`)
     expect(highest).toBeGreaterThan(1)
   })
 

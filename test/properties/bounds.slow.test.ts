@@ -5,6 +5,7 @@ import { below, fraction } from '../../src/protocol/tools/random.ts'
 import { Simulation } from '../../sim/index.ts'
 import { seeded } from '../protocol/support.ts'
 import { Diary, names } from '../scenarios/diary.ts'
+import { IS_FULL, sample } from '../full.ts'
 import { type Options, rested } from './rested.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
@@ -19,7 +20,7 @@ describe.each<[string, Options, [number, number]]>([
   ['wan', { profile: 'wan' }, [20, 80]],
   ['lan with a fan-out of 1', { gossipFanOut: 1 }, [0.2, 1]],
 ])('G3 News, by %s', (_, options, latencyMs) => {
-  it.each([[5, 0.03], [40, 0.2]])('reaches all of %i members within the bound, and needs the share %d of it', async (members, share) => {
+  it.each(sample([[5, 0.03], [40, 0.2]] as const))('reaches all of %i members within the bound, and needs the share %d of it', async (members, share) => {
     await using sim = await rested(3, members, options, { latencyMs })
     const took: number[] = []
     const { spreadMs } = bounds({ members, ...options })
@@ -48,7 +49,7 @@ describe.each<[string, Options]>([
   ['local', { profile: 'local' }],
   ['lan with a short suspicion', { suspicionFactor: 0.75 }],
 ])('S2 A member whose machine is gone, by %s', (_, options) => {
-  it.each([3, 16])('is found out by all of %i members in the mean time and within the usual', async (members) => {
+  it.each(sample([3, 16]))('is found out by all of %i members in the mean time and within the usual', async (members) => {
     await using sim = await rested(5, members, options)
     const diary = new Diary(sim)
     const bound = bounds({ members, ...options })
@@ -110,7 +111,7 @@ async function chaos(seed: number, members: number): Promise<number> {
 }
 
 describe('H2 After the last fault', () => {
-  it.each([[8, 40], [30, 4]])('all of %i members see the same within the bound, and in the worst of %i runs need a hundredth of it', async (members, runs) => {
+  it.each(IS_FULL ? [[8, 40], [30, 4]] : [[8, 4]])('all of %i members see the same within the bound, and in the worst of %i runs need a hundredth of it', async (members, runs) => {
     const took: number[] = []
     for (let seed = 1; seed <= runs; seed++) took.push(await chaos(seed, members))
     const { convergenceMs } = bounds({ members })
@@ -120,7 +121,7 @@ describe('H2 After the last fault', () => {
 })
 
 describe('P1 At rest', () => {
-  it.each([8, 60])('each of %i members sends as many probe packets as reckoned, of as many bytes at most', async (members) => {
+  it.each(sample([8, 60]))('each of %i members sends as many probe packets as reckoned, of as many bytes at most', async (members) => {
     const longest = Array.from({ length: members }, (_, number) => `m${number}`.padEnd(96, '.'))
     // Only probes, and no greetings of seeds.
     const options = { seedIntervalMs: 3_600_000 }

@@ -2,6 +2,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Simulation, type SimulationOptions } from '../../sim/index.ts'
 import { VirtualProcess } from '../../sim/process/process.ts'
+import { IS_FULL, sample } from '../full.ts'
 
 type Options = NonNullable<SimulationOptions['options']>
 
@@ -177,7 +178,7 @@ describe('V4 A member advertises the one of its machine’s addresses that other
 })
 
 describe('V1 Members that one cannot reach', () => {
-  it.each([1, 2, 3, 4, 5, 6])('are back there once at most, however often others tell of them (seed %i)', async (seed) => {
+  it.each(sample([1, 2, 3, 4, 5, 6]))('are back there once at most, however often others tell of them (seed %i)', async (seed) => {
     const seeds = ['10.7.0.1', 'fd00::1']
     const sim = new Simulation({ seed, members: 5, checks: false, options: (name) => ({ seeds, ...(['m0', 'm1', 'm4'].includes(name) ? { host: '::' } : {}) }) })
     for (const number of [0, 1]) sim.addresses(`m${number}`, [`fd00::${number + 1}`, `10.7.0.${number + 1}`])
@@ -309,7 +310,7 @@ describe('H4 Seeds that led to the member itself', () => {
   })
 
   it('join all though a balancer takes its members in turn, and all greet it at the same moments', async () => {
-    for (let seed = 1; seed <= 20; seed++) {
+    for (let seed = 1; seed <= (IS_FULL ? 20 : 1); seed++) {
       const sim = new Simulation({ seed, members: 12, checks: false, options: () => ({ seeds: ['10.96.0.7'] }) })
       sim.forward('10.96.0.7', Array.from({ length: 12 }, (_, number) => `m${number}`))
       await sim.runUntil(() => sim.converged(), { withinMs: 15_000 })
@@ -356,7 +357,7 @@ describe('H3 Where all seeds are down for a while, and start at new addresses', 
 
 describe('N9 Two services with the same options', () => {
   it('stay two where processes of one get the addresses of dead members of the other at once, while those tell much', async () => {
-    for (let seed = 1; seed <= 5; seed++) {
+    for (let seed = 1; seed <= (IS_FULL ? 5 : 1); seed++) {
       const [shop, bank] = [['a0', 'a1', 'a2', 'a3', 'a4', 'a5', 'a6', 'a7'], ['b0', 'b1', 'b2', 'b3']]
       const sim = new Simulation({ seed, members: [...shop, ...bank], options: (name) => ({ seeds: [`${name[0]}0`, `${name[0]}1`] }) })
       await sim.run(8000)
@@ -395,7 +396,7 @@ describe('N9 Two services with the same options', () => {
 })
 
 describe('S10 A member whose address stops working, though it can still send', () => {
-  it.each([1, 2, 3])('leaves once at each other, and joins once when it works again (seed %i)', async (seed) => {
+  it.each(sample([1, 2, 3]))('leaves once at each other, and joins once when it works again (seed %i)', async (seed) => {
     const sim = new Simulation({ seed, members: 4, options: (name) => (name === 'm3' ? { advertise: { host: '203.0.113.1' } } : {}) })
     sim.translate('m3', '203.0.113.1', { 7390: 7390 })
     await sim.run(20_000)

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { IS_FULL, sample } from '../full.ts'
 import { broadcastFor, fullSize, KEYINGS, received, recording, repliesOf } from './broadcasting.ts'
 
 const ALL = ['m0', 'm1', 'm2', 'm3', 'm4']
@@ -8,9 +9,9 @@ async function job(cluster) {
   await cluster.leave()
 }
 
-describe.each(KEYINGS)('A broadcast %s', (_, keying) => {
+describe.each(sample(KEYINGS))('A broadcast %s', (_, keying) => {
   it.each([0, 0.2])('arrives from a member that starts, broadcasts and leaves, at a loss of %d', async (loss) => {
-    for (let seed = 1; seed <= 4; seed++) {
+    for (let seed = 1; seed <= (IS_FULL ? 4 : 1); seed++) {
       const sim = await recording(keying, { seed, job, network: { loss } })
       sim.add('job')
       await sim.run(20_000)
@@ -105,8 +106,8 @@ describe.each(KEYINGS)('A broadcast %s', (_, keying) => {
   })
 })
 
-describe.each(KEYINGS)('askAll %s', (_, keying) => {
-  it.each([5, 12])('overtakes a burst of broadcasts among %i members', async (members) => {
+describe.each(sample(KEYINGS))('askAll %s', (_, keying) => {
+  it.each(sample([5, 12]))('overtakes a burst of broadcasts among %i members', async (members) => {
     const sim = await recording(keying, { members })
     for (let index = 0; index < 2000; index++) void sim.cluster('m0').broadcast(fullSize(index))
     await sim.run(100)

@@ -1,12 +1,13 @@
 /** Members that start together find one another, whatever the size, the seed and a fair amount of loss. */
 import { describe, expect, it, vi } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { sample } from '../full.ts'
 import { seeds } from './diary.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
-describe.each([[3, 10], [10, 10], [30, 3], [100, 1]])('R1 %i members that start at once', (members, seedCount) => {
-  it.each(seeds(seedCount))('see all of one another within 5 s without loss, and nobody is taken for gone (seed %i)', async (seed) => {
+describe.each(sample([[3, 10], [10, 10], [30, 3], [100, 1]] as const, 3))('R1 %i members that start at once', (members, seedCount) => {
+  it.each(sample(seeds(seedCount)))('see all of one another within 5 s without loss, and nobody is taken for gone (seed %i)', async (seed) => {
     await using sim = new Simulation({ seed, members, network: { latencyMs: [0.2, 1] } })
     const left: string[] = []
     sim.on('leave', (observer, member, reason) => left.push(`${observer}: ${member.name} ${reason}`))
@@ -17,7 +18,7 @@ describe.each([[3, 10], [10, 10], [30, 3], [100, 1]])('R1 %i members that start 
     expect(sim.stats().network.lost).toBe(0)
   })
 
-  it.each(seeds(seedCount))('see all of one another within 30 s while three packets of ten are lost (seed %i)', async (seed) => {
+  it.each(sample(seeds(seedCount)))('see all of one another within 30 s while three packets of ten are lost (seed %i)', async (seed) => {
     await using sim = new Simulation({ seed, members, network: { latencyMs: [0.2, 1], loss: 0.3 } })
     await sim.runUntil(() => sim.converged(), { withinMs: 30_000 })
     await sim.run(members < 30 ? 60_000 : 0)

@@ -1,6 +1,7 @@
 /** Crashed members are found out by all the others in bounded time, and nobody else is suspected to the end on the way. */
 import { describe, expect, it, vi } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { IS_FULL, sample } from '../full.ts'
 import { Diary, lines, names, seeds } from './diary.ts'
 
 /** How many seeds each scenario is run with; raise it for a longer search. */
@@ -9,14 +10,14 @@ const SEEDS = seeds(SEED_COUNT)
 
 vi.setConfig({ testTimeout: 60_000 })
 
-describe.each([
+describe.each(sample([
   [8, 0],
   [8, 0.05],
   [8, 0.2],
   [32, 0],
   [32, 0.05],
   [32, 0.2],
-] as const)('S3 One of %i members that dies while the share %f of packets is lost', (members, loss) => {
+] as const, 3))('S3 One of %i members that dies while the share %f of packets is lost', (members, loss) => {
   describe.each(['crash', 'vanish'] as const)('by a %s', (death) => {
     it.each(SEEDS)('is told as failed by all others within 12 s, and nobody else is removed (seed %i)', async (seed) => {
       await using sim = new Simulation({ seed, members, network: { latencyMs: [0.2, 1], loss } })
@@ -35,7 +36,7 @@ describe.each([
   })
 })
 
-describe('S3 Ten of 50 members that crash at once', () => {
+describe.runIf(IS_FULL)('S3 Ten of 50 members that crash at once', () => {
   it.each(SEEDS)('are all told as failed by all others within 20 s, and nobody else is removed (seed %i)', async (seed) => {
     await using sim = new Simulation({ seed, members: 50 })
     const diary = new Diary(sim)

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { IS_FULL, sample } from '../full.ts'
 
 const KEYS = [new Uint8Array(32).fill(7)]
 
@@ -16,8 +17,8 @@ const sum = (sim: Simulation, count: (stats: ReturnType<ReturnType<Simulation['c
   return sim.running.reduce((total, host) => total + count(sim.cluster(host).stats()), 0)
 }
 
-describe.each([{}, { keys: KEYS }])('When many members return (%#)', (options) => {
-  it('all that were outnumbered warn of their removal, and none of the majority', async () => {
+describe.each(sample([{}, { keys: KEYS }]))('When many members return (%#)', (options) => {
+  it.runIf(IS_FULL)('all that were outnumbered warn of their removal, and none of the majority', async () => {
     const { sim, warned, converge } = cluster(60, options)
     const minority = sim.hosts.slice(0, 18)
     sim.partition(minority)
@@ -67,7 +68,7 @@ describe.each([{}, { keys: KEYS }])('When many members return (%#)', (options) =
   })
 })
 
-it('A heal validates few of the returning addresses, and gossip stops once lists agree', async () => {
+it.runIf(IS_FULL)('A heal validates few of the returning addresses, and gossip stops once lists agree', async () => {
   const sim = new Simulation({ seed: 1, members: 100, warm: true, checks: false })
   sim.partition(sim.hosts.slice(0, 50))
   await sim.run(20_000)

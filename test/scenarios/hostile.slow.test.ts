@@ -15,6 +15,7 @@ import { TAIL_LIMIT, UPDATE_LIMIT } from '../../src/wire/limits.ts'
 import { encodeMetadata } from '../../src/wire/metadata.ts'
 import { addressOf, type Caught, claimOf, type Stranger, Town } from '../cluster/town.ts'
 import { claim, CODEC, NO_DIGEST, nonce, sequence, update } from '../protocol/support.ts'
+import { IS_FULL, sample } from '../full.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
@@ -162,7 +163,7 @@ describe('A4 50,000 claims that somebody failed', () => {
   const CLAIMS = 50_000
   const A_DATAGRAM = 25
 
-  it('of whom nobody has heard leave hardly anything to be passed on, and the members as they were', async () => {
+  it.runIf(IS_FULL)('of whom nobody has heard leave hardly anything to be passed on, and the members as they were', async () => {
     const town = new Town()
     const members = await town.members(3)
     const [first] = members
@@ -295,7 +296,7 @@ describe('N5 Two lives of a name that met after a partition', () => {
     }],
   ]
 
-  const cases = [1, 2, 3].flatMap((seed) => cuts.map(([what, cut]) => [seed, what, cut] as const))
+  const cases = sample([1, 2, 3]).flatMap((seed) => cuts.map(([what, cut]) => [seed, what, cut] as const))
 
   it.each(cases)('come to rest over those who reach both (seed %i): %s', async (seed, _what, cut) => {
     const town = new Town(seed)

@@ -6,6 +6,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
+import { IS_FULL } from '../full.ts'
 import { Diary, lines, names, seeds } from './diary.ts'
 
 /** How many seeds each scenario is run with; raise it for a longer search. */
@@ -82,7 +83,7 @@ describe('A rotation of the key across ten members under load, one at a time', (
     expectSealed(sim, newKey)
   })
 
-  it.each(SEEDS)('loses no member while one packet of ten is lost (seed %i)', async (seed) => {
+  it.runIf(IS_FULL).each(SEEDS)('loses no member while one packet of ten is lost (seed %i)', async (seed) => {
     await using sim = new Simulation<undefined, unknown>({ seed, members: MEMBERS, options: withOldKey, network: { loss: 0.1 } })
     const { diary } = await run(sim, ROTATION)
     expect(lines(diary.leaves), diary.where).toEqual([])
@@ -132,7 +133,7 @@ describe('Sealing across ten members under load, one at a time', () => {
   })
 })
 
-describe('Two clusters that list each other as seeds', () => {
+describe.runIf(IS_FULL)('Two clusters that list each other as seeds', () => {
   const HALF = 5
   const isLeft = (name: string): boolean => names(0, HALF).includes(name)
   const both = [`m0`, `m${HALF}`]

@@ -7,6 +7,7 @@ import { DatagramCodec, Simulation, type Stranger } from '../../sim/index.ts'
 import { COMPARED_PER_SECOND } from '../../src/layers/messaging/broadcasts.ts'
 import { REMEMBERED_LIMIT } from '../../src/layers/messaging/remembered.ts'
 import { REPEATED_PER_SECOND, SPEAKERS_LIMIT } from '../../src/layers/messaging/speakers.ts'
+import { IS_FULL } from '../full.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
@@ -145,7 +146,7 @@ describe('M3 Who made up old broadcasts of a member', () => {
   })
 })
 
-describe('M3 Who makes up lives that broadcast', () => {
+describe.runIf(IS_FULL)('M3 Who makes up lives that broadcast', () => {
   it.each([['has others hear again what they have heard', 120_000], ['drives out what somebody has missed', 0]])('never %s', async (_, ageMs) => {
     const { sim, heard, stranger } = await talking(6)
     const others = ['m0', 'm1', 'm2', 'm3', 'm4']
@@ -163,7 +164,7 @@ describe('M3 Who makes up lives that broadcast', () => {
   })
 })
 
-describe('M4 Who says much to a member', () => {
+describe.runIf(IS_FULL)('M4 Who says much to a member', () => {
   it('does not have it forget which questions of others it has heard', async () => {
     const { sim, heard, stranger } = await talking(12)
     void sim.cluster('m1').ask('m0', 'pay', { timeoutMs: 5000 }).catch(() => {})

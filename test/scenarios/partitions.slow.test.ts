@@ -1,6 +1,7 @@
 /** Partitions heal by themselves, and nobody is taken for gone by those who could hear it all the time. */
 import { describe, expect, it, vi } from 'vitest'
 import { Simulation, type SimulationOptions } from '../../sim/index.ts'
+import { IS_FULL } from '../full.ts'
 import { Diary, lines, names, seeds, together } from './diary.ts'
 
 /** How many seeds each scenario is run with; raise it for a longer search. */
@@ -64,7 +65,7 @@ describe('H2 Groups that meet one after the other', () => {
 })
 
 describe('H2 Two sides between which a single link has worked for minutes', () => {
-  it.each(seeds(3))('are one within 20 s of when all do (seed %i)', async (seed) => {
+  it.runIf(IS_FULL).each(seeds(3))('are one within 20 s of when all do (seed %i)', async (seed) => {
     await using sim = (await settled({ seed, members: 16 })).sim
     sim.partition(names(0, 8))
     await sim.run(60_000)

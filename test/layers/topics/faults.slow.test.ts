@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { IS_FULL, sample } from '../../full.ts'
 import { lossyRun } from './lossy-run.ts'
 import { KEYS, MIB, missingIn, range, record } from './support.ts'
 
@@ -7,7 +8,7 @@ import { KEYS, MIB, missingIn, range, record } from './support.ts'
 const PATIENT = { probeIntervalMs: 30_000 }
 const INDEX = { read: ([index]) => index }
 
-describe.each(KEYS)('Topics, %s,', (_title, keys) => {
+describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
   let sim, a, b, c
 
   async function start(options = (_name) => ({}), members = ['a', 'b', 'c']) {
@@ -114,18 +115,21 @@ describe.each(KEYS)('Topics, %s,', (_title, keys) => {
     expect(log).toEqual(range(20))
   })
 
-  it.each(['known', 'unknown'])('bound a burst that is not awaited while subscriptions are %s', async (state) => {
-    await start(undefined, ['a', 'b'])
-    const warnings = []
-    a.on('warning', ({ code }) => warnings.push(code))
-    const log = record(b, 't', INDEX)
-    if (state === 'known') await publish(0, 'other')
-    for (const index of range(20)) void a.topic('t').publish([index, Buffer.alloc(MIB)])
-    expect(a.stats().streams.queuedBytes).toBeLessThanOrEqual(16 * MIB)
-    await sim.run(10_000)
-    expect(log).toEqual([...range(state === 'known' ? 15 : 0), 'gap a'])
-    expect([warnings, a.stats().topics.overflows]).toEqual([['ROLLCALL_OVERFLOW'], 1])
-  })
+  it.runIf(IS_FULL).each(['known', 'unknown'])(
+    'bound a burst that is not awaited while subscriptions are %s',
+    async (state) => {
+      await start(undefined, ['a', 'b'])
+      const warnings = []
+      a.on('warning', ({ code }) => warnings.push(code))
+      const log = record(b, 't', INDEX)
+      if (state === 'known') await publish(0, 'other')
+      for (const index of range(20)) void a.topic('t').publish([index, Buffer.alloc(MIB)])
+      expect(a.stats().streams.queuedBytes).toBeLessThanOrEqual(16 * MIB)
+      await sim.run(10_000)
+      expect(log).toEqual([...range(state === 'known' ? 15 : 0), 'gap a'])
+      expect([warnings, a.stats().topics.overflows]).toEqual([['ROLLCALL_OVERFLOW'], 1])
+    },
+  )
 
   it('release a waiting publisher at close()', async () => {
     await start()
@@ -243,7 +247,7 @@ describe.each(KEYS)('Topics, %s,', (_title, keys) => {
   })
 })
 
-it.each([0.05, 0.2])(
+it.each(sample([0.05, 0.2]))(
   'Topics deliver mixed sizes at a loss rate of %d, with duplication and reordering',
   async (loss) => {
     expect(await lossyRun(5000, loss)).toEqual({ missing: 0, gaps: 0 })

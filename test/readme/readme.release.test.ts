@@ -25,7 +25,12 @@ describe.skipIf(process.platform === 'win32')('The services in the READMEs', () 
   })
 
   it('end in order when they are told to', LIMIT, async () => {
-    await using service = new Terminal(join(ROOT, 'dist/examples/service.js'), [], { NAME: 'one', HOST: '127.0.0.1', PORT: '0', SEEDS: '' })
+    await using service = new Terminal(join(ROOT, 'dist/examples/service.js'), [], {
+      NAME: 'one',
+      HOST: '127.0.0.1',
+      PORT: '0',
+      SEEDS: '',
+    })
     await service.hasPrinted(/^joined one 127\.0\.0\.1:\d+$/m)
     expect(await service.end('SIGTERM')).toBe(0)
   })
