@@ -1,6 +1,7 @@
 import type { Machine } from '../../sim/machine/machine.ts'
 import { VirtualProcess } from '../../sim/process/process.ts'
 import { Cluster, type ClusterOptions } from '../../src/index.ts'
+import { sample } from '../full.ts'
 import { cloningPort } from '../runtime/cloning-port.ts'
 import { VirtualWorld } from '../sim/virtual-world.ts'
 import { contract } from './contract.ts'
@@ -80,7 +81,7 @@ class VirtualContractWorld implements ContractWorld {
 }
 
 // With several seeds: what may be told in either order is told in both, where over UDP one of fifty runs would show it.
-for (let seed = 1; seed <= 5; seed++) {
+for (const seed of sample([5, 1, 2, 3, 4])) {
   const clones = seed === 5
   const title = `the virtual network, seed ${seed}${clones ? ', through a port that clones' : ''}`
   const driver: ContractDriver = { title, open: () => new VirtualContractWorld(seed, clones) }
