@@ -4,8 +4,16 @@ export interface FeatureStats {
   readonly streams: StreamStats
 }
 
-/** Direct messages that did not reach a handler, or may not have. */
+/** Direct messages: `send()`, `ask()` and replies. */
 export interface MessagingStats {
+  /** Messages and requests that were queued, each counted once however many datagrams it took. */
+  readonly sent?: number
+  /** Messages and requests that arrived. */
+  readonly received?: number
+  /** Replies that were queued, including those to `askAll()`. */
+  readonly repliesSent?: number
+  /** Replies that arrived for an open `ask()` or `askAll()`. */
+  readonly repliesReceived?: number
   /** Calls of `send()` that returned false because of a full queue or a rate limit. */
   readonly rejected: number
   /** Messages that `send()` accepted and the peer never acknowledged, and replies dropped at a full queue. */

@@ -11,7 +11,15 @@ const UNHANDLED = {
 
 /** Counts the direct messages that are dropped, and warns about them. */
 export class Losses {
-  readonly stats: Record<keyof MessagingStats, number> = { rejected: 0, lost: 0, unhandled: 0 }
+  readonly stats: Record<keyof MessagingStats, number> = {
+    sent: 0,
+    received: 0,
+    repliesSent: 0,
+    repliesReceived: 0,
+    rejected: 0,
+    lost: 0,
+    unhandled: 0,
+  }
   readonly #warnings: Pick<Warnings, 'warn'>
 
   constructor(warnings: Pick<Warnings, 'warn'>) {

@@ -65,7 +65,7 @@ export class ViewCounters {
   readonly refused = { metadata: 0, messages: 0, members: 0 }
   readonly topics = { subscribed: 0, published: 0, received: 0, gaps: 0, overflows: 0 }
   readonly presence = { ownBytes: 0, heldBytes: 0, stagedBytes: 0, rejected: 0 }
-  messaging: MessagingStats = { rejected: 0, lost: 0, unhandled: 0 }
+  messaging: MessagingStats = { sent: 0, received: 0, repliesSent: 0, repliesReceived: 0, rejected: 0, lost: 0, unhandled: 0 }
   #joins = 0
   readonly #leaves: Record<LeaveReason, number> = { left: 0, failed: 0, replaced: 0 }
 

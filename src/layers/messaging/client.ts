@@ -80,7 +80,10 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
   constructor(parts: MessagesParts<M, D>) {
     this.#parts = parts
     this.losses = new Losses(parts.warnings)
-    this.#queue = new SendQueue(parts.post)
+    this.#queue = new SendQueue((message) => {
+      this.losses.stats[message.type === 'reply' ? 'repliesSent' : 'sent']++
+      parts.post(message)
+    })
     this.#timeouts = new ReplyTimeouts(parts.surroundings, () => parts.post({ type: 'drained' }, true))
     this.#gossip = new GossipClient({
       ...parts,
@@ -139,10 +142,13 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
   onEvent(event: MessagingEvent): void {
     switch (event.type) {
       case 'message':
+        this.losses.stats.received++
         return this.#onMessage(event)
       case 'reply':
+        this.losses.stats.repliesReceived++
         return this.#onReply(event)
       case 'gossip':
+        if (event.event.type === 'reply') this.losses.stats.repliesReceived++
         return this.#gossip.onEvent(event.event)
       case 'drained':
         return this.#timeouts.onDrained()
