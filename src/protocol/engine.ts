@@ -70,7 +70,7 @@ export interface EngineOptions {
 /** Later than any instant. */
 const NEVER = Infinity as Instant
 
-/** The end of a leave's timeout is kept for the announcement, or one dead peer with queued messages would use it all up. */
+/** The end of a leave's timeout is kept for the announcement, or one slow peer with queued messages would use it all up. */
 const LEAVE_RESERVE_MS = 100
 
 /** Probe intervals within which a member that runs again learns that it was removed. */
@@ -383,28 +383,28 @@ export class Engine {
     // This call can overtake the watchdog's report that the loop has resumed.
     if (service.isHung) this.setServiceState('responsive', now)
     layers.onLeave(now)
-    if (!layers.hasUnsent) return this.#depart(timeoutMs, now)
     const deadline = later(now, timeoutMs)
     const flushUntil = later(deadline, -Math.min(LEAVE_RESERVE_MS, timeoutMs / 4))
+    if (!layers.hasUnsent) return this.#depart(deadline, flushUntil, now)
     const flush: Task = {
       earliest: (at) => (layers.hasUnsent ? flushUntil : at),
       duties: (at) => {
         if (layers.hasUnsent && at < flushUntil) return
         this.#schedule.remove([flush])
-        this.#depart(Math.max(0, deadline - at), at)
+        this.#depart(deadline, flushUntil, at)
       },
     }
     this.#schedule.add(flush)
   }
 
-  #depart(timeoutMs: number, now: Instant): void {
+  #depart(deadline: Instant, flushUntil: Instant, now: Instant): void {
     if (this.#departure !== undefined) return
     // Nobody lists an observer. And while a newcomer asks who has its name, its good-bye would be about the name's holder.
     const asksWhoseName = !this.#parts.memberRules.announced && this.#parts.detector.asksNamesake
     if (this.#parts.memberRules.observes || asksWhoseName) return this.#parts.outbox.tell({ type: 'departed', spread: true })
     this.#parts.layers.onDepart(now)
     this.#parts.memberRules.depart(now, this.#parts.layers.leaveBits)
-    this.#departure = new Departure(this.#parts, timeoutMs, now)
+    this.#departure = new Departure(this.#parts, Math.max(0, deadline - now), now, () => (this.#parts.layers.lingers ? flushUntil : undefined))
     this.#incoming.departure = this.#departure
     this.#schedule.remove(this.#memberTasks)
     this.#schedule.add(this.#departure)
@@ -486,6 +486,7 @@ export class Engine {
   /** The address has refused the connected ping of this probe. */
   refused(probe: Sequence, now: Instant): void {
     this.#noticeStall(now)
+    this.#parts.layers.onRefused(probe)
     if (!this.#isActive) return
     this.#parts.detector.refused(probe, now)
     this.#parts.layers.reportChanges(now)

@@ -41,7 +41,7 @@ import {
 /** If one list brings more records than this, they are not gossiped on: the others have lists too. */
 export const PASSED_ON_LIMIT = 32
 
-/** Milliseconds for which a member that has left is still heard. */
+/** Milliseconds for which a member that has left is still heard, from its leave or its latest datagram. */
 export const LAST_WORDS_MS = 1000
 
 /** A stranger is sent at most this many times the bytes that it sent. */
@@ -77,6 +77,8 @@ export class Incoming {
   /** The latest hello that was sent to another address than the advertised one. */
   #helloElsewhere: Nonce | undefined
   readonly #admission: Admission
+  /** Of members that have left: when their latest datagram for a layer arrived. */
+  readonly #lastWordsAt = new WeakMap<Claim, Instant>()
 
   constructor(parts: IncomingParts, now: Instant) {
     this.#parts = parts
@@ -127,6 +129,7 @@ export class Incoming {
     // Whom a stranger speaks of need not be asked if the stranger itself is: once it has answered, it is a member.
     if (!isProven && !proofs.heardFrom(sender, unproven, allowance, now)) for (const update of unproven) proofs.ask(update, allowance, now)
     this.#act(packet, from, { isProven, allowance, size }, now)
+    if (member !== undefined && packet.isLate !== true) this.#parts.layers.onPacket(sender.name, now)
   }
 
   /**
@@ -207,8 +210,11 @@ export class Incoming {
   #homeOf({ sender, isLate }: Packet, now: Instant): Address | undefined {
     const entry = this.#parts.members.get(sender.name)
     if (isLate === true || entry?.shown?.instance !== sender.instance) return undefined
-    const hasJustLeft = entry.claim.state === 'left' && now - entry.heldSince < LAST_WORDS_MS
-    return entry.verdict !== 'gone' || hasJustLeft ? entry.shown.address : undefined
+    if (entry.verdict !== 'gone') return entry.shown.address
+    const { claim, heldSince } = entry
+    if (claim.state !== 'left' || now - (this.#lastWordsAt.get(claim) ?? heldSince) >= LAST_WORDS_MS) return undefined
+    this.#lastWordsAt.set(claim, now)
+    return entry.shown.address
   }
 
   /** A hello may make this member try the address it was sent to. Its duplicate must not then confirm that address, which may be a floating one. */

@@ -13,7 +13,7 @@ import type { PacketWriter } from './packet-writer.ts'
 import type { Task } from './schedule.ts'
 import type { Settings } from './settings/settings.ts'
 import type { Randomness } from './tools/random.ts'
-import type { Address, Claim, Instant, LayerMessage, Life } from './types.ts'
+import type { Address, Claim, Instant, LayerMessage, Life, Sequence } from './types.ts'
 
 /** What the core knows about the sender of a packet. */
 export interface Origin {
@@ -30,7 +30,7 @@ export interface Origin {
 export interface LayerContext<Event = unknown> {
   readonly members: Pick<MemberTable, 'get' | 'member' | 'peers' | 'size'>
   readonly memberRules: Pick<MemberRules, 'self' | 'isOwn' | 'renew'>
-  readonly writer: Pick<PacketWriter, 'fits' | 'bare'>
+  readonly writer: Pick<PacketWriter, 'fits' | 'bare' | 'sendConnected'>
   readonly settings: Settings
   readonly counters: Counters
   readonly sequences: Sequences
@@ -55,8 +55,14 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   receive?(message: Received, origin: Origin, now: Instant): void
   /** The engine was woken `lateMs` after its deadline, so unread datagrams may be that old. */
   onWakeUp?(lateMs: number, now: Instant): void
-  /** A graceful leave waits, within its timeout, until this is false for every layer. */
+  /** A packet of any kind from that member has been handled. */
+  onPacket?(name: string, now: Instant): void
+  /** The port refused a datagram from `sendConnected`, which may be another layer's. */
+  onRefused?(sequence: Sequence): void
+  /** A graceful leave is announced, within its timeout, once this is false for every layer. Silent peers must not count. */
   readonly hasUnsent?: boolean
+  /** After the announcement the member stays open, within the same timeout, until this is false for every layer. */
+  readonly lingers?: boolean
   /** A change of membership. `members` already shows it, and may show later changes from the same input. */
   onPeer?(event: PeerEvent, now: Instant): void
   /** Every layer has seen that peer's `join`. */

@@ -1,7 +1,7 @@
 import type { Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
 import type { Outbox } from './outbox.ts'
 import type { Task } from './schedule.ts'
-import type { Instant, LayerMessage } from './types.ts'
+import type { Instant, LayerMessage, Sequence } from './types.ts'
 
 export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer'> {
   readonly outbox: Outbox
@@ -62,6 +62,10 @@ export class Layers {
     return this.#all.some(({ hasUnsent }) => hasUnsent)
   }
 
+  get lingers(): boolean {
+    return this.#all.some(({ lingers }) => lingers)
+  }
+
   /** Undefined for none. */
   get leaveBits(): number | undefined {
     return this.#all.reduce((bits, { leaveBits = 0 }) => bits | leaveBits, 0) || undefined
@@ -89,6 +93,15 @@ export class Layers {
       for (const layer of this.#all) layer.onPeer?.(event, now)
       if (event.type === 'join') for (const layer of this.#all) layer.afterJoin?.(event.claim, now)
     }
+  }
+
+  onPacket(name: string, now: Instant): void {
+    this.reportChanges(now)
+    for (const layer of this.#all) layer.onPacket?.(name, now)
+  }
+
+  onRefused(sequence: Sequence): void {
+    for (const layer of this.#all) layer.onRefused?.(sequence)
   }
 
   onLeave(now: Instant): void {

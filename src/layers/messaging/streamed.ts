@@ -4,7 +4,7 @@ import type { Task } from '../../protocol/schedule.ts'
 import { type Claim, type Instant, later } from '../../protocol/types.ts'
 import { type Channel, type ChannelHandlers, CHANNELS, costOf } from '../streams/channel.ts'
 import { STREAMS, type Streams } from '../streams/layer.ts'
-import { MESSAGE_OVERHEAD } from '../streams/limits.ts'
+import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import { CallNumbers } from './call-numbers.ts'
 import type { MessagingEvent, Outbound, Sender } from './commands.ts'
 import { decodeFrame, encodeFrame, frameType } from './frames.ts'
@@ -20,6 +20,8 @@ export interface StreamedParts extends LayerContext<MessagingEvent> {
 }
 
 export class StreamedMessages implements ChannelHandlers, Task {
+  /** `send()` has no promise to await, so a program may end right after a burst. */
+  readonly lastBurst: number = LAST_BURST_LIMIT
   readonly #parts: StreamedParts
   readonly #streams: Streams
   readonly #channel: Channel

@@ -8,14 +8,23 @@ import type { StreamStats } from '../../cluster/feature-stats.ts'
 import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
+import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import { Deadlines } from '../../protocol/tools/deadlines.ts'
-import { type Claim, hasFeature, type Instance, type Instant, later } from '../../protocol/types.ts'
+import {
+  type Claim,
+  hasFeature,
+  type Instance,
+  type Instant,
+  later,
+  saysBusy,
+  type Sequence,
+} from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
 import { type Carrier, Channel, type ChannelHandlers, type Outgoing } from './channel.ts'
 import { hasChunkOf } from './chunks.ts'
 import { type Ack, type Segment, segmentCapacity, STREAM_BODIES, type StreamMessage, successor } from './codec.ts'
 import { CreditPool } from './credit.ts'
-import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, REASSEMBLY_LIMIT } from './limits.ts'
+import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, REASSEMBLY_LIMIT } from './limits.ts'
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
 import { UnlistedSegments } from './unlisted.ts'
@@ -34,12 +43,19 @@ const NEVER = Infinity as Instant
 /** The share of the probe timeout that a probe may spend queued behind data. */
 const QUEUEING_SHARE = 0.4
 
+/** Early probes that leave from a connected socket. The failure detector needs most of those sockets. */
+const PORT_CHECKS_PER_SECOND = 20
+const PORT_CHECK_BURST = 2
+
+/** Probe intervals of silence after which a leave gives up on a peer, which the failure detector no longer watches. */
+const LINGER_INTERVALS = 5
+
 export const STREAMS: LayerDefinition<Streams> = {
   name: 'streams',
   bodies: STREAM_BODIES,
   featureBit: FEATURES.streams,
   initialStats: NO_STATS,
-  create: (context) => new Streams(context),
+  create: (context, now) => new Streams(context, now),
 }
 
 type UnlistedWatcher = (origin: Origin, now: Instant) => void
@@ -54,12 +70,15 @@ interface Connection {
   wakeAt: Instant
   /** For a departed peer: when its incomplete messages are dropped. */
   releaseAt: Instant
+  /** Identifies the refusal of an early probe. */
+  portCheck?: Sequence
 }
 
 export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carrier {
   readonly tasks: readonly Task[]
   readonly #context: LayerContext
   readonly #credit: CreditPool
+  readonly #portChecks: TokenBucket
   readonly #unlisted = new UnlistedSegments()
   /** Key: number. Bound: `CHANNELS`. */
   readonly #channels = new Map<number, Channel>()
@@ -74,20 +93,31 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
   readonly #held = new Set<Connection>()
   #pausesAll = false
   #isBlocked = false
+  #isLeaving = false
   readonly #deadlines = new Deadlines<Connection>()
   readonly #counts = { ...NO_STATS }
   /** A new connection numbers its streams from here, above those of any that has been forgotten. */
   #streamsOpened = 0
 
-  constructor(context: LayerContext) {
+  constructor(context: LayerContext, now: Instant) {
     this.#context = context
     this.#credit = new CreditPool(QUEUEING_SHARE * context.settings.probeTimeoutMs)
+    this.#portChecks = new TokenBucket(PORT_CHECKS_PER_SECOND, PORT_CHECK_BURST, now)
     this.tasks = [this.#credit, this]
   }
 
   /** Also true while the service has not seen all that was acknowledged on its behalf. */
   get hasUnsent(): boolean {
-    return this.#sending.size > 0 || this.#paused.size > 0 || this.#pausesAll
+    for (const { peer } of this.#sending) if (!this.isSilent(peer.name)) return true
+    return this.#paused.size > 0 || this.#pausesAll
+  }
+
+  get lingers(): boolean {
+    const limitMs = LINGER_INTERVALS * this.#context.settings.probeIntervalMs
+    for (const { sender } of this.#sending) {
+      if (sender?.backoff.isRefused === false && sender.backoff.silentMs < limitMs) return true
+    }
+    return false
   }
 
   get stats(): StreamStats {
@@ -113,6 +143,12 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     return sender?.isIdle === false ? sender.progressAt : undefined
   }
 
+  /** Whether the peer ignores its stream, and has not announced that its service is blocked. */
+  isSilent(name: string): boolean {
+    const connection = this.#connections.get(name)
+    return connection?.sender?.backoff.isSilent === true && !saysBusy(connection.peer)
+  }
+
   enqueue(name: string, message: Outgoing, now: Instant): boolean {
     const { members, memberRules } = this.#context
     const entry = members.get(name)
@@ -127,6 +163,7 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
       connection.sender = new Sender(connection.stream, segmentCapacity(memberRules.self.name), entry.roundTrip, now)
     }
     connection.sender.write(message, now)
+    if (this.#isLeaving) connection.sender.backoff.hint(NEVER)
     this.#flush(connection, now)
     return true
   }
@@ -192,9 +229,20 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
       this.#departed.delete(connection.peer.instance)
       connection.peer = claim
       connection.releaseAt = NEVER
-      if (type === 'recover' || type === 'update') connection.sender?.onPeerAlive()
+      if (type === 'recover' || type === 'update') connection.sender?.backoff.onPeerAlive(now)
     }
     this.#flush(connection, now)
+  }
+
+  onPacket(name: string, now: Instant): void {
+    const connection = this.#sending.size === 0 ? undefined : this.#connections.get(name)
+    if (connection?.sender === undefined || connection.sender.backoff.unanswered === 0) return
+    connection.sender.backoff.onPeerAlive(now)
+    this.#flush(connection, now)
+  }
+
+  onRefused(sequence: Sequence): void {
+    for (const { portCheck, sender } of this.#sending) if (portCheck === sequence) sender?.backoff.onRefused()
   }
 
   /** Delivers a newcomer's early segments, now that every layer knows of it. */
@@ -206,6 +254,15 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     this.#flush(connection, now)
   }
 
+  /** Little time is left, so probes no longer back off. */
+  onLeave(now: Instant): void {
+    this.#isLeaving = true
+    for (const connection of this.#sending) {
+      connection.sender?.backoff.hint(NEVER)
+      this.#flush(connection, now)
+    }
+  }
+
   /** Peers stop waiting for acknowledgements once they know of the leave, and would count those messages as lost. */
   onDepart(now: Instant): void {
     for (const connection of this.#connections.values()) this.#transmit(connection, undefined, now)
@@ -213,10 +270,9 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
 
   onEnd(now: Instant): void {
     for (const connection of this.#sending) {
-      const { sender } = connection
-      for (let segment = sender?.pollLast(now); segment !== undefined; segment = sender?.pollLast(now)) {
-        this.#transmit(connection, segment, now)
-      }
+      const inUse = [...this.#channels.values()].filter((channel) => channel.queuedBytes(connection.peer.name) > 0)
+      const limit = Math.max(MAX_CREDIT, ...inUse.map(({ handlers }) => handlers.lastBurst ?? 0))
+      for (const segment of connection.sender?.lastBurst(limit, now) ?? []) this.#transmit(connection, segment, now)
     }
     this.onDepart(now)
   }
@@ -288,7 +344,7 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
   }
 
   #onSegment(connection: Connection, segment: Segment, now: Instant): void {
-    const { peer, sender } = connection
+    const { peer } = connection
     const receiver = (connection.receiver ??= new Receiver(segment.stream))
     if (this.#pausesAll) this.#held.add(connection)
     const isPaused = this.#pausesAll || this.#paused.has(peer.name)
@@ -300,7 +356,6 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     this.#counts.reassemblyBytes += receiver.heldBytes - heldBefore
     if (this.#counts.reassemblyBytes > REASSEMBLY_LIMIT) this.#releaseIncomplete(connection)
     this.#credit.onSegment(peer.name, segment.urgent, now)
-    if (messages.length > 0) sender?.onPeerAlive()
     for (const { channel, data } of messages) this.#channels.get(channel)?.handlers.onMessage(peer, data, now)
   }
 
@@ -312,6 +367,8 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
       if (segment.sequence < firstNew) this.#counts.retransmissions++
       this.#transmit(connection, segment, now)
     }
+    const earlyProbe = sender?.pollEarlyProbe(now)
+    if (earlyProbe !== undefined) this.#probeEarly(connection, earlyProbe, now)
     if (receiver !== undefined && receiver.ackAt <= now) this.#transmit(connection, undefined, now)
     if (sender?.isIdle === false) this.#sending.add(connection)
     else this.#sending.delete(connection)
@@ -335,6 +392,16 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     if (segment === undefined || ack === undefined || writer.fits(message)) return writer.bare(peer.address, message)
     writer.bare(peer.address, { ...message, segment: undefined })
     writer.bare(peer.address, { ...message, ack: undefined })
+  }
+
+  /** Only a connected socket learns that the peer's port is closed. */
+  #probeEarly(connection: Connection, segment: Segment, now: Instant): void {
+    const { settings, sequences, writer } = this.#context
+    this.#counts.retransmissions++
+    if (!settings.rules.refusals || !this.#portChecks.take(now)) return this.#transmit(connection, segment, now)
+    const { address, instance: targetInstance } = connection.peer
+    connection.portCheck ??= sequences.next()
+    writer.sendConnected(address, { kind: 'stream', targetInstance, segment, ack: undefined }, connection.portCheck, [])
   }
 
   #abort(connection: Connection, now: Instant): void {

@@ -33,6 +33,9 @@ export const INITIAL_CREDIT = 4
  */
 export const MAX_CREDIT = 64
 
+/** The most datagrams that a member sends one peer as it ends. They hold 500 direct messages of 900 bytes. */
+export const LAST_BURST_LIMIT = 512
+
 /** Credit that goes unused for this long falls back to {@link INITIAL_CREDIT}. */
 export const CREDIT_LIFETIME_MS = 1000
 

@@ -27,6 +27,12 @@ export class LossDetection {
     this.#roundTrip = roundTrip
   }
 
+  /** How long an acknowledgement may take before the first probe. */
+  get probeTimeoutMs(): number {
+    const { smoothedMs, variationMs } = this.#roundTrip ?? INITIAL_ROUND_TRIP
+    return Math.max(MIN_PROBE_TIMEOUT_MS, smoothedMs + Math.max(GRANULARITY_MS, 4 * variationMs) + MAX_ACK_DELAY_MS)
+  }
+
   onSample(sampleMs: number, ackDelayMs: number): void {
     this.#latestMs = sampleMs
     this.#roundTrip = withSample(this.#roundTrip, Math.max(0, sampleMs - Math.min(ackDelayMs, MAX_ACK_DELAY_MS)))
@@ -56,12 +62,8 @@ export class LossDetection {
    * sends each peer only six ICMP errors at once, and the failure detector needs them to find a crash quickly.
    */
   probeAt(lastSentAt: Instant, unansweredProbes: number): Instant {
-    const { smoothedMs, variationMs } = this.#roundTrip ?? INITIAL_ROUND_TRIP
     const isLossy = lastSentAt - this.#lastLossAt < LOSSY_MS
-    let timeoutMs = Math.max(
-      MIN_PROBE_TIMEOUT_MS,
-      smoothedMs + Math.max(GRANULARITY_MS, 4 * variationMs) + MAX_ACK_DELAY_MS,
-    )
+    let timeoutMs = this.probeTimeoutMs
     const limitMs = Math.min(
       MAX_PROBE_TIMEOUT_MS,
       isLossy ? Math.max(MAX_LOSSY_PROBE_TIMEOUT_MS, 2 * timeoutMs) : Infinity,

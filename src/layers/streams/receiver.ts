@@ -3,7 +3,7 @@ import { type Instant, later } from '../../protocol/types.ts'
 import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { type ChannelMessage, Reassembler } from './chunks.ts'
 import { type Ack, isNewer, type Segment, successor } from './codec.ts'
-import { MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
+import { LAST_BURST_LIMIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
 
 const NONE_RECEIVED = new Uint8Array(0)
 const NEVER = Infinity as Instant
@@ -11,13 +11,13 @@ const NEVER = Infinity as Instant
 export class Receiver {
   #stream: number
   #next = 0
-  /** Key: sequence. Bound: {@link WINDOW_SEGMENTS}. */
+  /** Key: sequence. Bound: {@link LAST_BURST_LIMIT}. */
   readonly #outOfOrder = new Map<number, Uint8Array>()
   #reassembler = new Reassembler()
   #largestPacket = 0
   #largestPacketAt = 0
   #ackAt = NEVER
-  /** While paused: how many more segments are accepted, for those that were in flight. */
+  /** While paused: how many more segments are accepted, for those in flight and for a last burst. */
   #allowance = Infinity
 
   constructor(stream: number) {
@@ -44,7 +44,7 @@ export class Receiver {
       this.#largestPacket = packet
       this.#largestPacketAt = now
     }
-    const isInWindow = sequence >= this.#next && sequence < this.#next + WINDOW_SEGMENTS
+    const isInWindow = sequence >= this.#next && sequence < this.#next + LAST_BURST_LIMIT
     if (!isInWindow || payload.length === 0 || this.#allowance <= 0) return messages
     this.#allowance--
     if (sequence === this.#next) this.#advance(payload, messages)
@@ -66,7 +66,7 @@ export class Receiver {
 
   /** Grants no credit until {@link Receiver.resume}. */
   pause(): void {
-    this.#allowance = Math.min(this.#allowance, WINDOW_SEGMENTS)
+    this.#allowance = Math.min(this.#allowance, LAST_BURST_LIMIT)
   }
 
   /** Until the next segment, or {@link Receiver.resume}. */
@@ -109,6 +109,7 @@ export class Receiver {
       const offset = sequence - this.#next
       bits[offset >> 3] = (bits[offset >> 3] as number) | (1 << (offset & 7))
     }
-    return bits
+    // Only a last burst goes beyond the sender's window, and its sender reads no acknowledgement.
+    return bits.subarray(0, WINDOW_SEGMENTS / 8)
   }
 }

@@ -1,10 +1,11 @@
 /** The sending half of a stream: decides which segment may leave next, and keeps each until it is acknowledged. */
 import type { RoundTrip } from '../../protocol/detection/round-trip.ts'
 import { type Instant, later } from '../../protocol/types.ts'
+import { Backoff } from './backoff.ts'
 import { type ChannelMessage, Segmenter } from './chunks.ts'
 import { type Ack, isNewer, type Segment } from './codec.ts'
 import { NewReno } from './congestion.ts'
-import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_CREDIT, WINDOW_SEGMENTS } from './limits.ts'
+import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, WINDOW_SEGMENTS } from './limits.ts'
 import { LossDetection } from './loss-detection.ts'
 
 /** With this many datagrams in flight, a segment that is not full waits up to {@link BATCH_MS} for more messages. */
@@ -33,6 +34,7 @@ interface Outstanding<Message> {
 }
 
 export class Sender<Message extends ChannelMessage> {
+  readonly backoff: Backoff
   readonly #stream: number
   readonly #segmenter: Segmenter<Message>
   readonly #lossDetection: LossDetection
@@ -46,7 +48,7 @@ export class Sender<Message extends ChannelMessage> {
   #lastUrgentPacket = 0
   #largestAcknowledged = 0
   #credit = INITIAL_CREDIT
-  #unansweredProbes = 0
+  /** Not counting early probes, which leave the regular schedule as it is. */
   #lastSentAt: Instant
   #progressAt: Instant
   #nextLossAt = NEVER
@@ -56,6 +58,7 @@ export class Sender<Message extends ChannelMessage> {
     this.#stream = stream
     this.#segmenter = new Segmenter(capacity)
     this.#lossDetection = new LossDetection(roundTrip)
+    this.backoff = new Backoff(this.#lossDetection)
     this.#lastSentAt = this.#progressAt = now
   }
 
@@ -75,12 +78,13 @@ export class Sender<Message extends ChannelMessage> {
 
   /** When {@link Sender.poll} must be called again; infinite while the stream is idle. */
   get deadline(): Instant {
-    return Math.min(this.#probeAt, this.#nextLossAt, this.#batchUntil) as Instant
+    return Math.min(this.#probeAt, this.#earlyProbeAt, this.#nextLossAt, this.#batchUntil) as Instant
   }
 
   write(message: Message, now: Instant): void {
     if (this.isIdle) this.#resume(now)
     this.#segmenter.push(message)
+    this.backoff.hint(now)
   }
 
   discard(matches: (message: Message) => boolean): readonly Message[] {
@@ -92,37 +96,25 @@ export class Sender<Message extends ChannelMessage> {
     return [...this.#outstanding.splice(0).flatMap(({ completes }) => completes), ...this.#segmenter.drain()]
   }
 
-  /** The peer has shown that it runs, so the backoff starts over. */
-  onPeerAlive(): void {
-    this.#unansweredProbes = Math.min(this.#unansweredProbes, 1)
-  }
-
   /** The next segment to send, if one may leave now. */
   poll(now: Instant): Segment | undefined {
-    if (now >= this.#nextLossAt) this.#detectLosses(now)
-    const batchUntil = this.#batchUntil
-    this.#batchUntil = NEVER
-    if (now >= this.#probeAt) return this.#probe(now)
-    const inFlight = this.#count['in-flight']
-    const window = Math.min(this.#congestion.window, this.#credit)
-    // A silent peer gets nothing but probes.
-    if (inFlight >= window || this.#unansweredProbes > 0) return undefined
-    const lost = this.#count.unsent > 0 ? this.#outstanding.find(({ state }) => state === 'unsent') : undefined
-    if (lost !== undefined) return this.#transmit(lost, true, now)
-    if (!this.#canCut) return undefined
-    if (inFlight >= BATCH_FROM && !this.#segmenter.fillsSegment && now < batchUntil) {
-      this.#batchUntil = Math.min(batchUntil, now + BATCH_MS) as Instant
-      return undefined
-    }
-    // Once half the window is in use, four acknowledgements per window keep it moving.
-    const urgent = 2 * (inFlight + 1) > window && 4 * (this.#lastPacket + 1 - this.#lastUrgentPacket) >= window
-    return this.#transmit(this.#cut(now), urgent, now)
+    const segment = this.#next(now)
+    if (segment !== undefined) this.#lastSentAt = now
+    return segment
   }
 
-  /** For a member that is ending and cannot wait for credit: the next segment of one last burst. */
-  pollLast(now: Instant): Segment | undefined {
-    const maySend = this.#canCut && this.#count['in-flight'] < MAX_CREDIT
-    return maySend ? this.#transmit(this.#cut(now), false, now) : undefined
+  pollEarlyProbe(now: Instant): Segment | undefined {
+    return now >= this.#earlyProbeAt ? this.#probe('early', now) : undefined
+  }
+
+  /** For a member that is ending and cannot wait for credit: what seems lost, and new segments up to `limit` in flight. */
+  *lastBurst(limit: number, now: Instant): Generator<Segment> {
+    for (const segment of this.#outstanding) {
+      const seemsLost = segment.state === 'unsent' || (segment.state === 'in-flight' && this.backoff.unanswered > 0)
+      if (seemsLost) yield this.#transmit(segment, false, now)
+    }
+    while (!this.#segmenter.isEmpty && this.#count['in-flight'] < limit)
+      yield this.#transmit(this.#cut(now), false, now)
   }
 
   /** Returns the messages that have now been delivered, or `reset` if the receiver no longer follows this stream. */
@@ -141,8 +133,8 @@ export class Sender<Message extends ChannelMessage> {
       else if (isFresh && segment.state === 'acknowledged') this.#setState(segment, 'unsent')
     }
     if (isFresh) {
-      if (this.#unansweredProbes >= PERSISTENT_CONGESTION_PROBES) this.#congestion.onPersistentCongestion()
-      this.#unansweredProbes = 0
+      if (this.backoff.unanswered >= PERSISTENT_CONGESTION_PROBES) this.#congestion.onPersistentCongestion()
+      this.backoff.reset()
       this.#progressAt = now
     }
     const delivered: Message[] = []
@@ -159,17 +151,42 @@ export class Sender<Message extends ChannelMessage> {
   }
 
   get #probeAt(): Instant {
-    const isWaiting = this.#outstanding.length > 0 || this.#credit === 0 || this.#unansweredProbes > 0
+    const isWaiting = this.#outstanding.length > 0 || this.#credit === 0 || this.backoff.unanswered > 0
     if (this.isIdle || !isWaiting) return NEVER
-    const at = this.#lossDetection.probeAt(this.#lastSentAt, this.#unansweredProbes)
+    const at = this.#lossDetection.probeAt(this.#lastSentAt, this.backoff.unanswered)
     // With nothing in flight, a retransmission that has credit goes first.
     if (this.#count['in-flight'] > 0) return at
     return Math.max(at, later(Math.max(this.#lastSentAt, this.#progressAt) as Instant, CREDIT_PROBE_MS)) as Instant
   }
 
+  get #earlyProbeAt(): Instant {
+    return this.#outstanding.length === 0 ? NEVER : this.backoff.earlyProbeAt
+  }
+
+  #next(now: Instant): Segment | undefined {
+    if (now >= this.#nextLossAt) this.#detectLosses(now)
+    const batchUntil = this.#batchUntil
+    this.#batchUntil = NEVER
+    if (now >= this.#probeAt) return this.#probe('regular', now)
+    const inFlight = this.#count['in-flight']
+    const window = Math.min(this.#congestion.window, this.#credit)
+    // A silent peer gets nothing but probes.
+    if (inFlight >= window || this.backoff.unanswered > 0) return undefined
+    const lost = this.#count.unsent > 0 ? this.#outstanding.find(({ state }) => state === 'unsent') : undefined
+    if (lost !== undefined) return this.#transmit(lost, true, now)
+    if (!this.#canCut) return undefined
+    if (inFlight >= BATCH_FROM && !this.#segmenter.fillsSegment && now < batchUntil) {
+      this.#batchUntil = Math.min(batchUntil, now + BATCH_MS) as Instant
+      return undefined
+    }
+    // Once half the window is in use, four acknowledgements per window keep it moving.
+    const urgent = 2 * (inFlight + 1) > window && 4 * (this.#lastPacket + 1 - this.#lastUrgentPacket) >= window
+    return this.#transmit(this.#cut(now), urgent, now)
+  }
+
   #resume(now: Instant): void {
     this.#progressAt = now
-    this.#unansweredProbes = 0
+    this.backoff.reset()
     if (now - this.#lastSentAt < CREDIT_LIFETIME_MS) return
     this.#credit = INITIAL_CREDIT
     this.#congestion.onIdle()
@@ -193,25 +210,22 @@ export class Sender<Message extends ChannelMessage> {
     return segment
   }
 
-  #probe(now: Instant): Segment {
-    this.#unansweredProbes++
+  #probe(kind: 'regular' | 'early', now: Instant): Segment {
+    this.backoff.onProbe(kind, now)
     const [oldest] = this.#outstanding
-    return oldest === undefined
-      ? this.#packet(this.#nextSequence, NO_PAYLOAD, true, now)
-      : this.#transmit(oldest, true, now)
+    return oldest === undefined ? this.#packet(this.#nextSequence, NO_PAYLOAD, true) : this.#transmit(oldest, true, now)
   }
 
   #transmit(segment: Outstanding<Message>, urgent: boolean, now: Instant): Segment {
-    const sent = this.#packet(segment.sequence, segment.payload, urgent, now)
+    const sent = this.#packet(segment.sequence, segment.payload, urgent)
     this.#setState(segment, 'in-flight')
     segment.packet = sent.packet
     segment.sentAt = now
     return sent
   }
 
-  #packet(sequence: number, payload: Uint8Array, urgent: boolean, now: Instant): Segment {
+  #packet(sequence: number, payload: Uint8Array, urgent: boolean): Segment {
     const packet = ++this.#lastPacket
-    this.#lastSentAt = now
     if (urgent) this.#lastUrgentPacket = packet
     return { stream: this.#stream, sequence, packet, urgent, payload }
   }
@@ -221,7 +235,7 @@ export class Sender<Message extends ChannelMessage> {
     if (segment.packet === ack.packet) {
       this.#lossDetection.onSample(now - segment.sentAt, ack.delayMs)
       // Only the probe got through.
-      if (this.#unansweredProbes > 0 && ack.packet === this.#lastPacket) this.#lossDetection.onLoss(now)
+      if (this.backoff.unanswered > 0 && ack.packet === this.#lastPacket) this.#lossDetection.onLoss(now)
     } else if (segment.firstPacket === ack.packet) {
       // Once the round trip exceeds the probe timeout, every segment is sent again, and only this sample can tell.
       this.#lossDetection.onSample(now - segment.firstSentAt, ack.delayMs)

@@ -7,6 +7,7 @@ import { FEATURES } from '../features.ts'
 import { type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
 import { STREAMS } from '../streams/layer.ts'
 import type { TopicsCommand, TopicsEvent } from './commands.ts'
+import { PublisherEnds } from './ends.ts'
 import { decodeFrame } from './frames.ts'
 import { CHECK_INTERVAL_MS } from './limits.ts'
 import { Publisher } from './publisher.ts'
@@ -29,8 +30,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
   readonly #publisher: Publisher
   readonly #subscriptions: Subscriptions
   readonly #unlisted: UnlistedPublishers
-  /** The topics in the `end` frame of each publisher that is leaving. Key: name. Bound: the members. */
-  readonly #flushed = new Map<string, readonly string[]>()
+  readonly #ends: PublisherEnds
   #intervalStart: Instant | undefined
 
   constructor(context: LayerContext<TopicsEvent>) {
@@ -40,6 +40,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     this.#publisher = new Publisher(channel, streams, context.emit)
     this.#subscriptions = new Subscriptions(channel)
     this.#unlisted = new UnlistedPublishers(context)
+    this.#ends = new PublisherEnds(context.emit)
     streams.watchUnlisted(CHANNELS.topics, (origin, now) => this.#unlisted.add(origin, now))
   }
 
@@ -65,6 +66,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
   onMessage({ name, instance }: Claim, data: Uint8Array, now: Instant): void {
     const frame = decodeFrame(data)
     if (frame === undefined) return
+    this.#ends.onFrame(name, now)
     switch (frame.type) {
       case 'data':
         return this.#context.emit({
@@ -80,8 +82,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
         if (this.#isGone(name)) this.#subscriptions.onLeave(name)
         return
       case 'end':
-        if (!this.#isGone(name)) this.#flushed.set(name, frame.topics)
-        return
+        return this.#ends.onEndFrame(name, frame.topics, !this.#isGone(name))
       default:
         return this.#publisher.onSubscriptions(name, frame, now)
     }
@@ -99,12 +100,13 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
   onPeer(event: PeerEvent, now: Instant): void {
     const { name, instance } = event.claim
     this.#unlisted.onListed(instance)
+    if (event.type === 'join') this.#ends.onJoin(name)
     if (event.type === 'join' && hasFeature(event.claim, FEATURES.topics)) {
       this.#subscriptions.onJoin(name, now)
       if (this.#publisher.hasPublished) this.#publisher.add(name, now)
     } else if (event.type === 'leave') {
-      if (event.reason === 'left' && hasFeature(event.claim, FEATURES.topics)) this.#onLeft(event.claim)
-      this.#flushed.delete(name)
+      if (event.reason === 'left' && hasFeature(event.claim, FEATURES.topics)) this.#onLeft(event.claim, now)
+      this.#ends.onRemoved(name)
       this.#publisher.remove(name)
       this.#subscriptions.onLeave(name)
     }
@@ -114,13 +116,18 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     this.#publisher.leave(now)
   }
 
+  onDepart(now: Instant): void {
+    this.#publisher.end(now)
+  }
+
   onEnd(now: Instant): void {
     this.#publisher.end(now)
   }
 
   /** The engine calls this after every input, so the interval starts as soon as there is something to check. */
   earliest(now: Instant): Instant | undefined {
-    const needsCheck = this.#publisher.needsCheck || this.#subscriptions.needsCheck || this.#unlisted.needsCheck
+    const needsCheck =
+      this.#publisher.needsCheck || this.#subscriptions.needsCheck || this.#unlisted.needsCheck || this.#ends.needsCheck
     this.#intervalStart = needsCheck ? (this.#intervalStart ?? now) : undefined
     return this.#intervalStart === undefined ? undefined : later(this.#intervalStart, CHECK_INTERVAL_MS)
   }
@@ -130,15 +137,15 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     this.#publisher.check(Math.min(now - this.#intervalStart, LONGEST_INTERVAL_MS), now)
     this.#subscriptions.check(now)
     this.#unlisted.check(now)
+    this.#ends.check(now)
     this.#intervalStart = now
   }
 
-  #onLeft({ name, instance }: Claim): void {
+  #onLeft({ name, instance }: Claim, now: Instant): void {
     // The table may already hold a successor's claim, which proves nothing about this instance.
     const last = this.#context.members.get(name)?.claim
     const neverPublished = last?.instance === instance && !hasFeature(last, FEATURES.topics) && last.state === 'left'
-    if (neverPublished) return
-    this.#context.emit({ type: 'left', from: { name, instance }, flushed: this.#flushed.get(name) ?? [] })
+    if (!neverPublished && !this.#subscriptions.isEmpty) this.#ends.onLeft({ name, instance }, now)
   }
 
   /** Frames can arrive just after their sender's removal. */

@@ -36,7 +36,7 @@ interface Congestion {
 
 export class Publisher {
   readonly #channel: Channel
-  readonly #streams: Pick<Streams, 'progressAt'>
+  readonly #streams: Pick<Streams, 'progressAt' | 'isSilent'>
   readonly #emit: (event: TopicsEvent) => void
   readonly #history = new PublishHistory()
   /** Key: name. Bound: the members, as for the two below. */
@@ -48,7 +48,7 @@ export class Publisher {
   readonly #draining = new Set<string>()
   #isLeaving = false
 
-  constructor(channel: Channel, streams: Pick<Streams, 'progressAt'>, emit: (event: TopicsEvent) => void) {
+  constructor(channel: Channel, streams: Pick<Streams, 'progressAt' | 'isSilent'>, emit: (event: TopicsEvent) => void) {
     this.#channel = channel
     this.#streams = streams
     this.#emit = emit
@@ -59,7 +59,9 @@ export class Publisher {
   }
 
   get awaitsSubscriptions(): boolean {
-    for (const { topics } of this.#recipients.values()) if (topics === undefined) return true
+    for (const { name, topics } of this.#recipients.values()) {
+      if (topics === undefined && !this.#streams.isSilent(name)) return true
+    }
     return false
   }
 

@@ -22,6 +22,10 @@ export class Subscriptions {
     this.#channel = channel
   }
 
+  get isEmpty(): boolean {
+    return this.#topics.size === 0
+  }
+
   get needsCheck(): boolean {
     return this.#stale.size > 0
   }

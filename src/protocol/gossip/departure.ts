@@ -42,6 +42,8 @@ export interface EndParts extends Pick<DepartureParts, 'members' | 'outbox' | 'r
 export class Departure {
   readonly #parts: DepartureParts
   readonly #deadline: Instant
+  /** Until when the member stays open although its leave has spread, if it does. */
+  readonly #lingersUntil: () => Instant | undefined
   /** Key: sequence; value: the name that was told. Bound: {@link GOOD_BYES_LIMIT}. */
   readonly #asked = new Map<Sequence, string>()
   /** Key: name. Bound: the members. */
@@ -50,7 +52,8 @@ export class Departure {
   #nextAt: Instant
   #over = false
 
-  constructor(parts: DepartureParts, timeoutMs: number, now: Instant) {
+  constructor(parts: DepartureParts, timeoutMs: number, now: Instant, lingersUntil: () => Instant | undefined = () => undefined) {
+    this.#lingersUntil = lingersUntil
     this.#parts = parts
     this.#deadline = later(now, timeoutMs)
     this.#nextAt = now
@@ -65,7 +68,7 @@ export class Departure {
 
   duties(now: Instant): void {
     if (this.#over) return
-    if (this.#hasSpread()) return this.#end(true)
+    if (this.#hasSpread()) return now < (this.#lingersUntil() ?? now) ? undefined : this.#end(true)
     // At least one group is told, however short the time.
     if (now >= this.#deadline && this.#sends > 0) return this.#end(false)
     if (now < this.#nextAt) return
@@ -78,7 +81,7 @@ export class Departure {
 
   earliest(): Instant | undefined {
     if (this.#over) return undefined
-    return this.#hasSpread() ? this.#nextAt : (Math.min(this.#nextAt, this.#deadline) as Instant)
+    return this.#hasSpread() ? this.#lingersUntil() ?? this.#nextAt : (Math.min(this.#nextAt, this.#deadline) as Instant)
   }
 
   #tell(peer: Entry, now: Instant): void {

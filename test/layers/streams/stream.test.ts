@@ -2,7 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isChunked } from '../../../src/layers/streams/chunks.ts'
-import { INITIAL_CREDIT, STREAM_MESSAGE_LIMIT, WINDOW_SEGMENTS } from '../../../src/layers/streams/limits.ts'
+import { INITIAL_CREDIT, LAST_BURST_LIMIT, STREAM_MESSAGE_LIMIT } from '../../../src/layers/streams/limits.ts'
 import { Receiver } from '../../../src/layers/streams/receiver.ts'
 import { Sender } from '../../../src/layers/streams/sender.ts'
 import { fraction } from '../../../src/protocol/tools/random.ts'
@@ -48,7 +48,8 @@ class Link {
   }
 
   #flush() {
-    for (let segment = this.sender.poll(this.now); segment !== undefined; segment = this.sender.poll(this.now)) {
+    const poll = () => this.sender.poll(this.now) ?? this.sender.pollEarlyProbe(this.now)
+    for (let segment = poll(); segment !== undefined; segment = poll()) {
       if (segment.payload.length > CAPACITY || !isChunked(segment.payload)) throw new Error('malformed payload')
       this.sentAt.push(this.now)
       this.#carry(() => this.received.push(...this.receiver.onSegment(segment, this.now)))
@@ -122,13 +123,24 @@ describe('A stream', () => {
     expect(link.sentAt.length).toBeLessThan(1000)
   })
 
-  it('backs off from a silent peer, however much is written', () => {
+  it('backs off from a silent peer, and starts over with each message', () => {
+    const link = new Link({ loss: 1 })
+    link.write(10)
+    link.run(5000)
+    expect(link.sentAt.splice(0)).toEqual([0, 25, 75, 125, 250, 500, 525, 1050, 2100, 2125, 4125])
+    link.write(10)
+    link.run(500)
+    expect(link.sentAt).toEqual([5000, 5050, 5100, 5200, 5400])
+  })
+
+  it('backs off from a closed port, however much is written', () => {
     const link = new Link({ loss: 1 })
     for (let count = 0; count < 100; count++) {
       link.write(10)
       link.run(50)
+      if (count === 1) link.sender.backoff.onRefused()
     }
-    expect(link.sentAt).toEqual([0, 25, 125, 525, 2125, 4125])
+    expect(link.sentAt).toEqual([0, 25, 75, 425, 2025, 4025])
   })
 
   it('stops while the receiver is paused, and resumes even if the new credit is lost', () => {
@@ -153,7 +165,7 @@ describe('A stream', () => {
       packet: sequence + 1,
       payload: Uint8Array.of(8, 0),
     }))
-    expect(segments.flatMap((segment) => receiver.onSegment(segment, 0))).toHaveLength(WINDOW_SEGMENTS)
+    expect(segments.flatMap((segment) => receiver.onSegment(segment, 0))).toHaveLength(LAST_BURST_LIMIT)
   })
 
   it.each([
