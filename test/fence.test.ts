@@ -134,12 +134,13 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   // Addresses are parsed and compared, no socket is opened.
   'src/runtime/allow-list.ts': ['src/protocol/', 'node:net'],
   'src/runtime/own-address.ts': ['src/protocol/', 'src/errors.ts', 'src/surroundings.ts', 'node:net'],
-  'src/cluster/settled/difference.ts': ['src/cluster/', 'node:util'],
-  'src/cluster/diagnostics.ts': ['src/errors.ts', 'node:diagnostics_channel', 'node:util'],
+  'src/cluster/settled/difference.ts': ['src/client/', 'src/cluster/', 'node:util'],
+  'src/cluster/diagnostics.ts': ['src/client/', 'src/errors.ts', 'node:diagnostics_channel', 'node:util'],
   'src/runtime/': ['src/input/', 'src/deprecated.ts', 'src/protocol/', 'src/wire/', 'src/characters.ts', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts'],
   // Only the facade, cluster.ts, and src/thread import layers.
-  'src/layers/': ['src/cluster/', 'src/input/', 'src/protocol/', 'src/wire/', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
-  'src/cluster/': ['src/runtime/', 'src/input/', 'src/deprecated.ts', 'src/protocol/', 'src/wire/', 'src/characters.ts', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
+  'src/client/': ['src/cluster/', 'src/layers/', 'src/runtime/', 'src/protocol/', 'src/wire/', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
+  'src/layers/': ['src/client/', 'src/cluster/', 'src/input/', 'src/protocol/', 'src/wire/', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
+  'src/cluster/': ['src/client/', 'src/layers/', 'src/runtime/', 'src/input/', 'src/deprecated.ts', 'src/protocol/', 'src/wire/', 'src/characters.ts', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
   'src/adapters/': ['src/index.ts', 'node:crypto'],
   'src/cli/': ['src/', 'node:'],
   'src/index.ts': ['src/'],

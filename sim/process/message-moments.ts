@@ -1,5 +1,5 @@
 /** Finds the `send` and `answer` moments in the datagrams that one socket sends. Protocol traffic has none. */
-import { frameType } from '../../src/layers/messaging/frames.ts'
+import { frameType } from '../../src/layers/direct/frames.ts'
 import { CHANNELS } from '../../src/layers/streams/channel.ts'
 import { type ChannelMessage, Reassembler } from '../../src/layers/streams/chunks.ts'
 import type { Segment } from '../../src/layers/streams/codec.ts'

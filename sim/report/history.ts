@@ -3,7 +3,7 @@
  * cluster, and how much was sent. A few numbers for each event, so it is kept in every run, and anybody can ask for a report of
  * a run that has just failed. Nothing here acts on the run.
  */
-import type { Member } from '../../src/cluster/member.ts'
+import type { Member } from '../../src/client/member.ts'
 import type { LeaveReason } from '../../src/protocol/outbox.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 import type { MembershipKind } from '../kernel/trace.ts'

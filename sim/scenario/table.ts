@@ -3,7 +3,7 @@ import {
   arrayOf, type Check, type Field, type Fields, flag, isObject, number, objectOf, oneOf, optional, problem, required, single,
 } from '../../src/checks.ts'
 import { ADDRESS_FIELDS, PROTOCOL_FIELDS } from '../../src/cluster/options.ts'
-import { encodeMessage } from '../../src/layers/messaging/payload.ts'
+import { encodeMessage } from '../../src/layers/direct/payload.ts'
 import { BUSY_AFTER_MS } from '../../src/protocol/service-state.ts'
 import { encodeMetadata } from '../../src/wire/metadata.ts'
 import { nameFault } from '../../src/wire/text.ts'

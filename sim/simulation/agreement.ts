@@ -7,7 +7,7 @@
  * only if it agrees does the search go on, from the same observer and the same subject.
  */
 import { isDeepStrictEqual } from 'node:util'
-import type { Member } from '../../src/cluster/member.ts'
+import type { Member } from '../../src/client/member.ts'
 
 /** What is needed of a simulated host to compare views. */
 export interface HostView {

@@ -4,8 +4,8 @@
  * member that cannot start, fails the run.
  */
 import { types } from 'node:util'
-import type { Member } from '../../src/cluster/member.ts'
-import type { Message } from '../../src/cluster/message.ts'
+import type { Member } from '../../src/client/member.ts'
+import type { Message } from '../../src/client/message.ts'
 import type { RollcallError } from '../../src/errors.ts'
 import type { LeaveReason } from '../../src/protocol/outbox.ts'
 import { isPlainObject } from '../../src/input/realm.ts'

@@ -3,7 +3,7 @@
  * less than people do: who answers at which address, how long a datagram may be, and which of the shared options differs.
  */
 import { randomBytes } from 'node:crypto'
-import type { Member } from '../cluster/member.ts'
+import type { Member } from '../client/member.ts'
 import { newRing } from '../cluster/keys.ts'
 import { resolveOptions } from '../cluster/options.ts'
 import { sharedText } from '../runtime/seeds.ts'

@@ -1,7 +1,7 @@
 /** The commands `members` and `key`. */
 import { randomBytes } from 'node:crypto'
 import { escaped } from '../characters.ts'
-import type { DepartedMember, Member } from '../cluster/member.ts'
+import type { DepartedMember, Member } from '../client/member.ts'
 import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, SEEDS } from './observer.ts'
 import { columns, duration, print, widthOf } from './text.ts'

@@ -1,8 +1,8 @@
 /** The command `watch`: a live table on a terminal; elsewhere a line for each event, as text or JSON. */
 import { escaped } from '../characters.ts'
 import type { Cluster } from '../cluster/cluster.ts'
-import type { Member } from '../cluster/member.ts'
-import type { MemberEvent } from '../cluster/view.ts'
+import type { Member } from '../client/member.ts'
+import type { MemberEvent } from '../client/view.ts'
 import { type Command, command } from './command.ts'
 import { metadataText } from './live.ts'
 import { ARGUMENTS, observing, SEEDS } from './observer.ts'

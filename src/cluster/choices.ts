@@ -8,7 +8,7 @@ import { RollcallError } from '../errors.ts'
 import { naturalLogarithm } from '../protocol/tools/arithmetic.ts'
 import { hashText } from '../protocol/tools/hash.ts'
 import { UINT32_MAX } from '../wire/limits.ts'
-import type { Member } from './member.ts'
+import type { Member } from '../client/member.ts'
 import { refused } from './options.ts'
 
 /** How the owners of a key are chosen: see {@link ownersOf}. */

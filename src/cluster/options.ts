@@ -23,7 +23,7 @@ import { type AddressBlock, parseBlock } from '../runtime/allow-list.ts'
 import { DISCOVER_SCOPES, type DiscoverScope } from '../runtime/port.ts'
 import { DISCOVERY_FIELDS, discoveryConflicts, type DiscoveryOptions, fileLocation, MACHINE_HOST } from './discovery-options.ts'
 import { type KeyOptions, keyOptionsOf, type KeySource, type ResolvedKeyOptions } from './keys.ts'
-import type { Member } from './member.ts'
+import type { Member } from '../client/member.ts'
 import { DEFAULT_PORT, parseSeed, type Seed, seedFault, type SeedSource } from '../runtime/seeds.ts'
 
 /** The options that set the protocol's numbers. All are optional; `undefined` counts as left out. */

@@ -1,5 +1,5 @@
 import type { Surroundings, Timer } from '../surroundings.ts'
-import type { View } from './view.ts'
+import type { View } from '../client/view.ts'
 
 interface PendingProbe {
   readonly promise: Promise<boolean>

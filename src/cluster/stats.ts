@@ -4,7 +4,7 @@ import type { LeaveReason } from '../protocol/outbox.ts'
 import type { RuntimeStats, TrafficStats } from '../runtime/traffic.ts'
 import type { FeatureStats, MessagingStats } from './feature-stats.ts'
 import type { Keys } from './keys.ts'
-import type { MemberEvent } from './view.ts'
+import type { MemberEvent } from '../client/view.ts'
 
 /** The numbers of a cluster. Each datagram received is counted in `received.accepted` or in exactly one of `received.dropped`. */
 export interface ClusterStats extends Condition, TrafficStats, FeatureStats {

@@ -2,8 +2,8 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
-import { Early, EARLY_LIMIT, EARLY_MS } from '../../src/cluster/early.ts'
-import type { Message } from '../../src/cluster/message.ts'
+import { Early, EARLY_LIMIT, EARLY_MS } from '../../src/client/early.ts'
+import type { Message } from '../../src/client/message.ts'
 import { Town } from './town.ts'
 
 const wordsOf = ({ from, data }: Message): string => `${from.name} ${String(data)}`

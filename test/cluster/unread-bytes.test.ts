@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { ItemStream, UNREAD_BYTES_LIMIT } from '../../src/cluster/stream.ts'
+import { ItemStream, UNREAD_BYTES_LIMIT } from '../../src/client/stream.ts'
 
 it('A reader loses its unread messages beyond the byte limit, and keeps other events', async () => {
   const dropped = []

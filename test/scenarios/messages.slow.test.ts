@@ -4,9 +4,9 @@
  */
 import { describe, expect, it, vi } from 'vitest'
 import { DatagramCodec, Simulation, type Stranger } from '../../sim/index.ts'
-import { COMPARED_PER_SECOND } from '../../src/layers/messaging/broadcasts.ts'
-import { REMEMBERED_LIMIT } from '../../src/layers/messaging/remembered.ts'
-import { REPEATED_PER_SECOND, SPEAKERS_LIMIT } from '../../src/layers/messaging/speakers.ts'
+import { COMPARED_PER_SECOND } from '../../src/layers/broadcast/broadcasts.ts'
+import { REMEMBERED_LIMIT } from '../../src/layers/direct/legacy/remembered.ts'
+import { REPEATED_PER_SECOND, SPEAKERS_LIMIT } from '../../src/layers/broadcast/speakers.ts'
 import { IS_FULL } from '../full.ts'
 
 vi.setConfig({ testTimeout: 60_000 })

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Agreement, type HostView } from '../../sim/simulation/agreement.ts'
-import type { Member, MemberState } from '../../src/cluster/member.ts'
+import type { Member, MemberState } from '../../src/client/member.ts'
 
 /** A host whose view is written by hand. */
 class WrittenHost implements HostView {

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { KINDS } from '../../src/layers/index.ts'
-import { RANGES_LISTED } from '../../src/layers/messaging/gossip/digests.ts'
+import { RANGES_LISTED } from '../../src/layers/broadcast/digests.ts'
 import { MESSAGE_LIMIT } from '../../src/layers/messaging/limits.ts'
 import { segmentCapacity } from '../../src/layers/streams/codec.ts'
 import type {

@@ -1,7 +1,7 @@
 /** The iterators of `Cluster.settled()`. They follow the local member list and send nothing. */
-import type { Member } from '../member.ts'
-import { ItemStream } from '../stream.ts'
-import type { MemberEvent } from '../view.ts'
+import type { Member } from '../../client/member.ts'
+import { ItemStream } from '../../client/stream.ts'
+import type { MemberEvent } from '../../client/view.ts'
 import { viewAfter } from './difference.ts'
 import { Settler, type SettlerContext } from './settler.ts'
 import type { SettledOptions, SettledView } from './types.ts'

@@ -1,6 +1,6 @@
 /** The client of the lease layer: hands out handles, calls the user's stores and words the warnings. */
 import { printed } from '../../checks.ts'
-import type { Client, ClientContext } from '../../cluster/client.ts'
+import type { Client, ClientContext } from '../../client/client.ts'
 import { RollcallError } from '../../errors.ts'
 import { numeric } from '../../input/normalize.ts'
 import { isSafeUint } from '../../wire/fields.ts'

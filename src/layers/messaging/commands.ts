@@ -1,7 +1,7 @@
 /** What the messaging client and its layer exchange. The client chooses the `id` that ties events to a call. */
 import type { Life } from '../../protocol/types.ts'
-import type { GossipCommand, GossipEvent } from './gossip/commands.ts'
-import type { Question } from './remembered.ts'
+import type { GossipCommand, GossipEvent } from '../broadcast/commands.ts'
+import type { Question } from '../direct/legacy/remembered.ts'
 
 export type Sender = Pick<Life, 'name' | 'instance'>
 

@@ -5,12 +5,12 @@ import type { Task } from '../../protocol/schedule.ts'
 import type { Claim, Instant } from '../../protocol/types.ts'
 import { MESSAGING_BODIES, type MessagingMessage } from './codec.ts'
 import type { MessagingCommand, MessagingEvent } from './commands.ts'
-import { Direct } from './direct.ts'
-import { GossipLayer } from './gossip/layer.ts'
-import { type BroadcastStats, NO_BROADCAST_STATS } from './gossip/stats.ts'
-import { Router } from './router.ts'
-import { Speakers } from './speakers.ts'
-import { StreamedMessages } from './streamed.ts'
+import { Direct } from '../direct/legacy/direct.ts'
+import { GossipLayer } from '../broadcast/layer.ts'
+import { type BroadcastStats, NO_BROADCAST_STATS } from '../broadcast/stats.ts'
+import { Router } from '../direct/router.ts'
+import { Speakers } from '../broadcast/speakers.ts'
+import { StreamedMessages } from '../direct/streamed.ts'
 
 export const MESSAGING: LayerDefinition<Layer<MessagingCommand, MessagingMessage>> = {
   name: 'messaging',

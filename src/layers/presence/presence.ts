@@ -1,5 +1,5 @@
 /** The public types of presence. */
-import type { Member } from '../../cluster/member.ts'
+import type { Member } from '../../client/member.ts'
 
 /** A result of {@link Presence.find}. */
 export interface PresenceEntry<P = unknown, M = unknown> {

@@ -1,4 +1,4 @@
-import type { ClientContext } from '../../cluster/client.ts'
+import type { ClientContext } from '../../client/client.ts'
 import type { Timer } from '../../surroundings.ts'
 import type { TopicsCommand } from './commands.ts'
 import { PUBLISH_WINDOW } from './limits.ts'

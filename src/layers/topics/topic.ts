@@ -1,5 +1,5 @@
 /** The public types of topics. */
-import type { Member } from '../../cluster/member.ts'
+import type { Member } from '../../client/member.ts'
 
 /** Options of `Cluster.topic`. */
 export interface TopicOptions<T = unknown> {

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
-import { Deliveries, UNHANDLED_BYTES } from '../../../src/layers/messaging/gossip/deliveries.ts'
-import { costOf } from '../../../src/layers/messaging/kept.ts'
+import { Deliveries, UNHANDLED_BYTES } from '../../../src/layers/broadcast/deliveries.ts'
+import { costOf } from '../../../src/layers/broadcast/kept.ts'
 
 it('bounds and reports the broadcasts that wait for slow handlers, and lets requests overtake them', () => {
   const [turns, posted, handled] = [[], [], []]

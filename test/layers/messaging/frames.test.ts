@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { decodeFrame, encodeFrame, frameCost } from '../../../src/layers/messaging/frames.ts'
+import { decodeFrame, encodeFrame, frameCost } from '../../../src/layers/direct/frames.ts'
 import { costOf } from '../../../src/layers/streams/channel.ts'
 
 const data = Uint8Array.of(0xc0)

@@ -1,7 +1,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { costOf, type Kept, KEPT_BYTES, KEPT_MS, KeptBroadcasts } from '../../../src/layers/messaging/kept.ts'
-import { isWithin } from '../../../src/layers/messaging/speakers.ts'
+import { costOf, type Kept, KEPT_BYTES, KEPT_MS, KeptBroadcasts } from '../../../src/layers/broadcast/kept.ts'
+import { isWithin } from '../../../src/layers/broadcast/speakers.ts'
 import type { Instance } from '../../../src/protocol/types.ts'
 import { at } from '../../protocol/support.ts'
 

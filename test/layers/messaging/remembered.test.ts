@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest'
-import { Remembered, REMEMBERED_LIMIT, RETRANSMITTED_MS } from '../../../src/layers/messaging/remembered.ts'
+import { Remembered, REMEMBERED_LIMIT, RETRANSMITTED_MS } from '../../../src/layers/direct/legacy/remembered.ts'
 
 const request = (instance, number) => ({ asker: { name: instance, instance }, number, toAll: false })
 const REPLY = Uint8Array.of(1)

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { COPIED_MS, GAPS_LIMIT, HeardNumbers } from '../../../src/layers/messaging/speakers.ts'
+import { COPIED_MS, GAPS_LIMIT, HeardNumbers } from '../../../src/layers/broadcast/speakers.ts'
 import { at } from '../../protocol/support.ts'
 
 describe('The numbers that were heard of a life', () => {

@@ -1,5 +1,5 @@
-import { TokenBucket } from '../../protocol/tools/bucket.ts'
-import type { Instant } from '../../protocol/types.ts'
+import { TokenBucket } from '../../../protocol/tools/bucket.ts'
+import type { Instant } from '../../../protocol/types.ts'
 
 /** New messages to one 0.2 peer in a second, and at once; half of what it accepts. */
 export const SENT_PER_SECOND = 500

@@ -10,15 +10,15 @@
  *
  * B tells its service once, however often the message arrives, and remembers its answer for as long as the question may come again.
  */
-import type { LayerContext } from '../../protocol/layer.ts'
-import type { Entry } from '../../protocol/members/table.ts'
-import { Deadlines } from '../../protocol/tools/deadlines.ts'
-import { type Claim, type Instance, type Instant, later, type Life, type Message } from '../../protocol/types.ts'
-import { CallNumbers } from './call-numbers.ts'
-import type { MessagingEvent } from './commands.ts'
+import type { LayerContext } from '../../../protocol/layer.ts'
+import type { Entry } from '../../../protocol/members/table.ts'
+import { Deadlines } from '../../../protocol/tools/deadlines.ts'
+import { type Claim, type Instance, type Instant, later, type Life, type Message } from '../../../protocol/types.ts'
+import { CallNumbers } from '../call-numbers.ts'
+import type { MessagingEvent } from '../../messaging/commands.ts'
 import { DatagramQueue } from './datagram-queue.ts'
 import { type Question, Remembered } from './remembered.ts'
-import type { Speakers } from './speakers.ts'
+import type { Speakers } from '../../broadcast/speakers.ts'
 
 /** Milliseconds until a question is sent again, the first time; the wait doubles up to {@link MOST_WAIT_MS}. */
 export const FIRST_WAIT_MS = 100

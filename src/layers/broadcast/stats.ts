@@ -1,4 +1,4 @@
-import type { BroadcastStats } from '../../../cluster/feature-stats.ts'
+import type { BroadcastStats } from '../../cluster/feature-stats.ts'
 
 export type { BroadcastStats }
 

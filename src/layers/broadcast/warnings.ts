@@ -1,4 +1,4 @@
-import { RollcallError } from '../../../errors.ts'
+import { RollcallError } from '../../errors.ts'
 import type { Loss } from './commands.ts'
 
 const REMEDY = 'broadcast less, or use a topic'

@@ -2,11 +2,11 @@
  * Gossip delivers each broadcast several times, and Node reads only 32 datagrams per loop iteration. So a member whose
  * loop is slow asks its peers to pause their pushes, or probes would queue behind them. It pulls instead (digests.ts).
  */
-import type { Entry } from '../../../protocol/members/table.ts'
-import type { Task } from '../../../protocol/schedule.ts'
-import { TokenBucket } from '../../../protocol/tools/bucket.ts'
-import { type Claim, hasFeature, type Instant, later } from '../../../protocol/types.ts'
-import { FEATURES } from '../../features.ts'
+import type { Entry } from '../../protocol/members/table.ts'
+import type { Task } from '../../protocol/schedule.ts'
+import { TokenBucket } from '../../protocol/tools/bucket.ts'
+import { type Claim, hasFeature, type Instant, later } from '../../protocol/types.ts'
+import { FEATURES } from '../features.ts'
 import type { SharedParts } from './parts.ts'
 
 export const SLOW_ITERATION_MS = 40

@@ -9,7 +9,7 @@ import { firstWhere } from '../protocol/tools/lists.ts'
 import { addressText, type Claim } from '../protocol/types.ts'
 import { claimedMetadata } from '../wire/metadata.ts'
 import { changed, forgetMember, type Member, memberOf, type MemberState } from './member.ts'
-import type { ResolvedOptions } from './options.ts'
+import type { ResolvedOptions } from '../cluster/options.ts'
 import type { Warnings } from '../runtime/warnings.ts'
 
 /** What happened to another member. */

@@ -2,7 +2,7 @@
 import type { LayerContext } from '../../protocol/layer.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import type { Instance, Instant } from '../../protocol/types.ts'
-import type { MessagingEvent } from './commands.ts'
+import type { MessagingEvent } from '../messaging/commands.ts'
 
 /** Messages of one life that are taken in a second, and at once. A member sends half as many, so only a flood is refused. */
 export const TAKEN_PER_SECOND = 1000

@@ -2,10 +2,10 @@
  * Gives each broadcast its sender. An author can come and go unseen, so members remember the claims of recent authors
  * and hand them out on request. A broadcast waits here until its author is known.
  */
-import type { PeerEvent } from '../../../protocol/outbox.ts'
-import type { Claim, Instance, Instant } from '../../../protocol/types.ts'
-import type { AuthorClaim, Broadcast } from '../codec.ts'
-import { costOf, KEPT_MS } from '../kept.ts'
+import type { PeerEvent } from '../../protocol/outbox.ts'
+import type { Claim, Instance, Instant } from '../../protocol/types.ts'
+import type { AuthorClaim, Broadcast } from '../messaging/codec.ts'
+import { costOf, KEPT_MS } from './kept.ts'
 import type { Author, Delivery } from './commands.ts'
 import type { SharedParts } from './parts.ts'
 

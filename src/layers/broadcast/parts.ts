@@ -1,8 +1,8 @@
-import type { GossipRing } from '../../../protocol/gossip/gossip.ts'
-import type { LayerContext } from '../../../protocol/layer.ts'
-import type { TokenBucket } from '../../../protocol/tools/bucket.ts'
-import type { KeptBroadcasts } from '../kept.ts'
-import type { Speakers } from '../speakers.ts'
+import type { GossipRing } from '../../protocol/gossip/gossip.ts'
+import type { LayerContext } from '../../protocol/layer.ts'
+import type { TokenBucket } from '../../protocol/tools/bucket.ts'
+import type { KeptBroadcasts } from './kept.ts'
+import type { Speakers } from './speakers.ts'
 import type { GossipEvent } from './commands.ts'
 import type { Losses } from './losses.ts'
 

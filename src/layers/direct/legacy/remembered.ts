@@ -1,5 +1,5 @@
 /** What members have said to this one alone, and what they have asked it: so that its service hears none of it twice, and answers once. */
-import type { Instance, Instant, Life } from '../../protocol/types.ts'
+import type { Instance, Instant, Life } from '../../../protocol/types.ts'
 
 /** How many sends, open requests and replies are remembered: this many of each, so that no kind pushes out another. */
 export const REMEMBERED_LIMIT = 16_384

@@ -1,11 +1,11 @@
 /** Pushes new broadcasts to a few peers each, in batches and within a packet budget. */
-import type { Entry } from '../../../protocol/members/table.ts'
-import type { Task } from '../../../protocol/schedule.ts'
-import { broadcastSends } from '../../../protocol/settings/formulas.ts'
-import { TokenBucket } from '../../../protocol/tools/bucket.ts'
-import type { Claim, Instance, Instant } from '../../../protocol/types.ts'
-import type { Broadcast } from '../codec.ts'
-import { type Kept, withAge } from '../kept.ts'
+import type { Entry } from '../../protocol/members/table.ts'
+import type { Task } from '../../protocol/schedule.ts'
+import { broadcastSends } from '../../protocol/settings/formulas.ts'
+import { TokenBucket } from '../../protocol/tools/bucket.ts'
+import type { Claim, Instance, Instant } from '../../protocol/types.ts'
+import type { Broadcast } from '../messaging/codec.ts'
+import { type Kept, withAge } from './kept.ts'
 import type { SharedParts } from './parts.ts'
 
 /** Packets with broadcasts that a member sends in a second, and at once. */

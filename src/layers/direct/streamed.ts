@@ -6,7 +6,7 @@ import { type Channel, type ChannelHandlers, CHANNELS, costOf } from '../streams
 import { STREAMS, type Streams } from '../streams/layer.ts'
 import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import { CallNumbers } from './call-numbers.ts'
-import type { MessagingEvent, Outbound, Sender } from './commands.ts'
+import type { MessagingEvent, Outbound, Sender } from '../messaging/commands.ts'
 import { decodeFrame, encodeFrame, frameType } from './frames.ts'
 
 /** Withdrawing requests scans the queues, so the pause between two sweeps grows with them. */

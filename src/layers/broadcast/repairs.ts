@@ -1,8 +1,8 @@
 /** The responding side of anti-entropy: sends what a digest shows to be missing. */
-import { TokenBucket } from '../../../protocol/tools/bucket.ts'
-import type { Address, Instance, Instant } from '../../../protocol/types.ts'
-import type { MessageOf } from '../../../wire/body.ts'
-import { type Kept, KEPT_MS, MISSED_AFTER_MS, withAge } from '../kept.ts'
+import { TokenBucket } from '../../protocol/tools/bucket.ts'
+import type { Address, Instance, Instant } from '../../protocol/types.ts'
+import type { MessageOf } from '../../wire/body.ts'
+import { type Kept, KEPT_MS, MISSED_AFTER_MS, withAge } from './kept.ts'
 import type { Authors } from './authors.ts'
 import type { SharedParts } from './parts.ts'
 

@@ -1,13 +1,13 @@
 /** Runs the service's handlers for the broadcasts of admitted senders, in the inbox's time slices. */
-import type { ClientContext } from '../../../cluster/client.ts'
-import { Early } from '../../../cluster/early.ts'
-import { changed, type Member } from '../../../cluster/member.ts'
-import type { MemberEvent } from '../../../cluster/view.ts'
-import type { PeerEvent } from '../../../protocol/outbox.ts'
-import { Queue } from '../../../protocol/tools/queue.ts'
-import type { Inbox } from '../../streams/inbox.ts'
-import type { AuthorClaim } from '../codec.ts'
-import { costOf } from '../kept.ts'
+import type { ClientContext } from '../../client/client.ts'
+import { Early } from '../../client/early.ts'
+import { changed, type Member } from '../../client/member.ts'
+import type { MemberEvent } from '../../client/view.ts'
+import type { PeerEvent } from '../../protocol/outbox.ts'
+import { Queue } from '../../protocol/tools/queue.ts'
+import type { Inbox } from '../../client/inbox.ts'
+import type { AuthorClaim } from '../messaging/codec.ts'
+import { costOf } from './kept.ts'
 import type { Author, Delivery, GossipCommand } from './commands.ts'
 
 /** Memory for broadcasts that wait for slow handlers. Gossip has no backpressure, so any more are dropped. */

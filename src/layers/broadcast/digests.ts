@@ -2,11 +2,11 @@
  * The asking side of anti-entropy: a digest to a random peer each second, and pulls while this member is behind. One pull
  * is outstanding at a time, so a catch-up runs no faster than this member reads.
  */
-import type { Task } from '../../../protocol/schedule.ts'
-import { type Address, type Instance, type Instant, later, type Message } from '../../../protocol/types.ts'
-import type { MessageOf } from '../../../wire/body.ts'
-import { type Heard, PULL_CREDIT } from '../codec.ts'
-import { type Kept, KEPT_MS } from '../kept.ts'
+import type { Task } from '../../protocol/schedule.ts'
+import { type Address, type Instance, type Instant, later, type Message } from '../../protocol/types.ts'
+import type { MessageOf } from '../../wire/body.ts'
+import { type Heard, PULL_CREDIT } from '../messaging/codec.ts'
+import { type Kept, KEPT_MS } from './kept.ts'
 import type { Authors } from './authors.ts'
 import { type Overload, SLOW_ITERATION_MS } from './overload.ts'
 import type { SharedParts } from './parts.ts'

@@ -1,4 +1,4 @@
-import type { Surroundings, Timer } from '../../surroundings.ts'
+import type { Surroundings, Timer } from '../surroundings.ts'
 
 /** How often the event loop is observed while a call is open. A tick that is as much too late shows a stall. */
 const TICK_MS = 50

@@ -1,4 +1,4 @@
-import type { Member } from '../../../cluster/member.ts'
+import type { Member } from '../../client/member.ts'
 
 /** Options of `Cluster.askAll`. */
 export interface AskAllOptions<M = unknown> {

@@ -1,6 +1,6 @@
-import { RollcallError } from '../errors.ts'
-import type { Warnings } from '../runtime/warnings.ts'
-import type { MessagingStats } from './feature-stats.ts'
+import { RollcallError } from '../../errors.ts'
+import type { Warnings } from '../../runtime/warnings.ts'
+import type { MessagingStats } from '../../cluster/feature-stats.ts'
 
 const UNHANDLED = {
   'no-handler': 'there is no handler of "message"; add one before start()',

@@ -1,7 +1,7 @@
-import type { Client, ClientContext } from '../../cluster/client.ts'
-import { Queue } from '../../protocol/tools/queue.ts'
-import type { Timer } from '../../surroundings.ts'
-import type { StreamsCommand } from './layer.ts'
+import type { Client, ClientContext } from './client.ts'
+import { Queue } from '../protocol/tools/queue.ts'
+import type { Timer } from '../surroundings.ts'
+import type { StreamsCommand } from '../layers/streams/layer.ts'
 
 /** How long message handlers may run before the event loop gets to read the socket again. */
 export const SLICE_MS = 20

@@ -1,11 +1,11 @@
 /** Keeps a leaving member until each of its broadcasts is in some peer's digest. Nobody else could repair a lost one. */
-import type { Entry } from '../../../protocol/members/table.ts'
-import type { PeerEvent } from '../../../protocol/outbox.ts'
-import type { Task } from '../../../protocol/schedule.ts'
-import { type Claim, type Instant, later } from '../../../protocol/types.ts'
-import type { Heard } from '../codec.ts'
-import type { Kept } from '../kept.ts'
-import { isWithin } from '../speakers.ts'
+import type { Entry } from '../../protocol/members/table.ts'
+import type { PeerEvent } from '../../protocol/outbox.ts'
+import type { Task } from '../../protocol/schedule.ts'
+import { type Claim, type Instant, later } from '../../protocol/types.ts'
+import type { Heard } from '../messaging/codec.ts'
+import type { Kept } from './kept.ts'
+import { isWithin } from './speakers.ts'
 import type { Forwarder } from './forwarder.ts'
 import type { SharedParts } from './parts.ts'
 
