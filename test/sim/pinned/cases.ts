@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { appendFile, readFile } from 'node:fs/promises'
 import { fileURLToPath } from 'node:url'
 import { drawScenario, parseScenario, type Host, type PlayOptions, type Scenario } from '../../../sim/index.ts'
+import { type FeatureService, featureService } from './features.ts'
 
 export interface Case {
   readonly name: string
@@ -41,6 +42,11 @@ async function keep({ cluster }: Host, what: unknown): Promise<void> {
   await cluster.broadcast(kept)
 }
 
+const FEATURES: PlayOptions<unknown> = {
+  service: featureService,
+  call: (service, what) => (service as FeatureService)[what as keyof FeatureService](),
+}
+
 /** Key: name of the scenario. */
 const OPTIONS: Readonly<Record<string, PlayOptions<unknown>>> = {
   calls: {
@@ -49,6 +55,10 @@ const OPTIONS: Readonly<Record<string, PlayOptions<unknown>>> = {
     finally: { 'all that was said is heard': (_sim, calls) => calls.every(({ error }) => error === undefined) },
   },
   disks: { service: (host) => host, call: (host, what) => keep(host as Host, what) },
+  'features-endings': FEATURES,
+  'features-endings-thread': FEATURES,
+  'features-faults': FEATURES,
+  'features-faults-thread': FEATURES,
   sealed: { options: () => ({ keys: KEYS }) },
   service: { service: talkative },
 }
