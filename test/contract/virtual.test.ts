@@ -6,6 +6,7 @@ import { cloningPort } from '../runtime/cloning-port.ts'
 import { VirtualWorld } from '../sim/virtual-world.ts'
 import { contract } from './contract.ts'
 import { furtherContract } from './further.ts'
+import { leaseContract } from './lease.ts'
 import { messagesContract } from './messages.ts'
 import { presenceContract } from './presence.ts'
 import { topicsContract } from './topics.ts'
@@ -90,4 +91,5 @@ for (const seed of sample([5, 1, 2, 3, 4])) {
   messagesContract(driver)
   topicsContract(driver)
   presenceContract(driver)
+  leaseContract(driver)
 }

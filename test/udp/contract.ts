@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { vi } from 'vitest'
 import { contract } from '../contract/contract.ts'
 import { furtherContract } from '../contract/further.ts'
+import { leaseContract } from '../contract/lease.ts'
 import { messagesContract } from '../contract/messages.ts'
 import { presenceContract } from '../contract/presence.ts'
 import { topicsContract } from '../contract/topics.ts'
@@ -74,4 +75,5 @@ export function udpContract({ thread }: { readonly thread: boolean }): void {
   messagesContract(driver)
   topicsContract(driver)
   presenceContract(driver)
+  leaseContract(driver)
 }
