@@ -54,7 +54,7 @@ export function presenceContract(driver: ContractDriver): void {
     b.presence.set('room/1', 'of b')
     for (const cluster of [a, b]) {
       await until(cluster, () => cluster.presence.find().length === 3)
-      const found = cluster.presence.find('room/').map(({ member, value }) => `${member.name}: ${value}`)
+      const found = cluster.presence.find('room/').map(({ member, value }) => `${member.name}: ${String(value)}`)
       expect(found.sort()).toEqual(['a: of a', 'b: of b'])
     }
   })

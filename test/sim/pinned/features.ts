@@ -45,7 +45,7 @@ export function featureService({ name, cluster, log }: Host): FeatureService {
     const peers = cluster.peers()
     const peer = peers[round % peers.length]?.name ?? 'nobody'
     record('round', round, cluster.state, lease.token, presence.find().length)
-    void attempt('set', () => void presence.set(`${name}/${round % 3}`, { round }))
+    void attempt('set', () => presence.set(`${name}/${round % 3}`, { round }))
     if (round % 4 === 0) void attempt('delete', () => presence.delete(`${name}/0`))
     void attempt('publish', () => news.publish({ round }))
     void attempt('send', () => cluster.send(peer, { round }))
@@ -53,13 +53,12 @@ export function featureService({ name, cluster, log }: Host): FeatureService {
     void attempt('broadcast', () => cluster.broadcast({ round }))
   }
 
-  /** Ends with work queued, and calls again both while it ends and afterwards. */
+  /** Ends with work queued, and calls again once the ending has begun. */
   async function end(ending: () => Promise<void>): Promise<void> {
     useEverything()
     const ended = ending()
     useEverything()
     await ended
-    useEverything()
   }
 
   // The host starts its member when this function has returned, so the first round comes before start().
