@@ -10,7 +10,7 @@ import v8 from 'node:v8'
 import workerThreads from 'node:worker_threads'
 import { checked, type Escape, PROCESSES_AND_THREADS } from '../service/escapes.ts'
 import { answer, presentNode } from './answers.ts'
-import { UMASK } from './files.ts'
+import { UMASK } from './fs/files.ts'
 import { patchConstructor } from './patching.ts'
 
 export function patchRefusals(): void {

@@ -4,7 +4,7 @@ import { runHandler } from '../../service/outside.ts'
 import { SUBTLE, SUBTLE_METHODS } from '../../service/escapes.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { traceOpenSslRandomness } from './openssl-randomness.ts'
-import { fill } from '../randomness.ts'
+import { fill } from './randomness.ts'
 import { type Callback, computeCallingBack, computePromised } from '../thread-pool.ts'
 
 /** These use the thread pool when they are given a callback. */

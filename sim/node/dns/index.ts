@@ -2,9 +2,9 @@
 import dns from 'node:dns'
 import { isIP } from 'node:net'
 import os from 'node:os'
-import { isLoopback } from '../machine/machine.ts'
-import { constants } from './private-parts.ts'
-import { answer, type SimulatedNode } from './answers.ts'
+import { isLoopback } from '../../machine/machine.ts'
+import { constants } from '../private-parts.ts'
+import { answer, type SimulatedNode } from '../answers.ts'
 import { addressesOf } from './resolvers.ts'
 
 type Found = readonly [dns.LookupAddress, ...dns.LookupAddress[]]
@@ -36,11 +36,13 @@ export function answerNames(): void {
     if (!isHostName(name)) return original(name, given)
     original(LOOPBACK, given)
     const options = optionsOf(given)
-    return new Promise((resolve, reject) => node.soon(() => {
-      const found = lookUp(node, name, options)
-      if (found instanceof Error) reject(found)
-      else resolve(options.all === true ? found : found[0])
-    }))
+    return new Promise((resolve, reject) =>
+      node.soon(() => {
+        const found = lookUp(node, name, options)
+        if (found instanceof Error) reject(found)
+        else resolve(options.all === true ? found : found[0])
+      }),
+    )
   })
   const realOrder = dns.getDefaultResultOrder
   for (const holder of [dns, dns.promises]) {

@@ -3,7 +3,7 @@
  * out and comes in, so it knows the requests of all libraries that speak HTTP. `fetch` says nothing to a connection before that is open, so
  * its requests are told when it is called, and then found again on their connection.
  */
-import type { SimulatedNode } from './answers.ts'
+import type { SimulatedNode } from '../answers.ts'
 
 /** Enough for the line of a request and the host behind it. */
 const MOST_READ = 1000

@@ -1,12 +1,12 @@
 /** Every way to read a clock gives that of the host: the wall clock may be wrong, and no two hosts agree. */
 import os from 'node:os'
-import { answer, presentNode, type SimulatedNode } from './answers.ts'
-import { patchCalendars } from './time/calendar.ts'
-import { patchConsoleTimers } from './time/console.ts'
-import { patchLoopMetrics } from './time/loop-metrics.ts'
-import { patchTimeline } from './time/timeline.ts'
-import { patchUptime } from './time/uptime.ts'
-import { patchUserTiming } from './time/user-timing.ts'
+import { answer, presentNode, type SimulatedNode } from '../answers.ts'
+import { patchCalendars } from './calendar.ts'
+import { patchConsoleTimers } from './console.ts'
+import { patchLoopMetrics } from './loop-metrics.ts'
+import { patchTimeline } from './timeline.ts'
+import { patchUptime } from './uptime.ts'
+import { patchUserTiming } from './user-timing.ts'
 
 export function answerClocks(): void {
   answerDate()
@@ -23,13 +23,17 @@ export function answerClocks(): void {
 function patchMachineClock(): void {
   answer(os, 'uptime', (node) => monotonic(node) / 1000)
   answer(process.hrtime, 'bigint', nanoseconds)
-  answer<unknown, [since?: readonly [seconds: number, nanoseconds: number]]>(process, 'hrtime', (node, [since = [0, 0]], _, validate) => {
-    validate(since)
-    const now = nanoseconds(node)
-    const seconds = Number(now / SECOND) - since[0]
-    const rest = Number(now % SECOND) - since[1]
-    return rest < 0 ? [seconds - 1, rest + Number(SECOND)] : [seconds, rest]
-  })
+  answer<unknown, [since?: readonly [seconds: number, nanoseconds: number]]>(
+    process,
+    'hrtime',
+    (node, [since = [0, 0]], _, validate) => {
+      validate(since)
+      const now = nanoseconds(node)
+      const seconds = Number(now / SECOND) - since[0]
+      const rest = Number(now % SECOND) - since[1]
+      return rest < 0 ? [seconds - 1, rest + Number(SECOND)] : [seconds, rest]
+    },
+  )
 }
 
 /** These wait in real time. Calls that return at once are allowed. */
@@ -61,7 +65,11 @@ function answerDate(): void {
     apply: () => new replacement().toString(),
     construct: (target, given, maker) => {
       const node = given.length === 0 ? presentNode() : undefined
-      return Reflect.construct(target, node === undefined ? given : [node.wallClock()], maker === replacement ? target : maker) as object
+      return Reflect.construct(
+        target,
+        node === undefined ? given : [node.wallClock()],
+        maker === replacement ? target : maker,
+      ) as object
     },
   })
   answer(real, 'now', (node) => node.wallClock())

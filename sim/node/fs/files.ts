@@ -1,17 +1,17 @@
 /**
  * What `node:fs` does below `/data`, on the disk of the simulated machine: each host has its own, and finds it again when its process starts
- * anew. Each function of Node has up to three forms (file-calls.ts) of which {@link Files} has one: a generator that yields the calls to the
+ * anew. Each function of Node has up to three forms (index.ts) of which {@link Files} has one: a generator that yields the calls to the
  * system, one after the other.
  */
 import fs from 'node:fs'
 import { sep } from 'node:path'
-import { type Disk, DiskDirectory, type DiskEntry, DiskError, DiskFile, type DiskPath } from '../machine/disk.ts'
-import type { SimulatedNode } from './answers.ts'
+import { type Disk, DiskDirectory, type DiskEntry, DiskError, DiskFile, type DiskPath } from '../../machine/disk.ts'
+import type { SimulatedNode } from '../answers.ts'
 import {
   bytesOf, decoded, direntOf, fileError, flagsOf, type Mode, modeOf, named, O_SYNC, type Options, optionsOf, type Path, pathTo, placeOf, type ReadOptions, setTimes, type StatOptions, statsOf,
   textOfPath, type Time, transferOf, type WriteOptions, writtenBy,
-} from './file-values.ts'
-import { abortError } from './time/promises.ts'
+} from './values.ts'
+import { abortError } from '../time/promises.ts'
 
 /** One call to the system. It `takes` nothing if it is about a real file. */
 export interface SystemCall {

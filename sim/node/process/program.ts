@@ -1,5 +1,5 @@
 /** What belongs to the whole program, of which a simulated process is only a part: its end, and its working directory. */
-import { answer } from './answers.ts'
+import { answer } from '../answers.ts'
 
 let exit: unknown
 

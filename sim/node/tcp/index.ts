@@ -9,16 +9,23 @@
 import net from 'node:net'
 import { PassThrough } from 'node:stream'
 import tls from 'node:tls'
-import { runHandler } from '../service/outside.ts'
-import { answer, presentNode, replace, type SimulatedNode } from './answers.ts'
-import type { PrivateParts, PrivateServer, PrivateSocket } from './private-parts.ts'
-import { withAutoSelect } from './tcp/auto-select.ts'
-import { patchIdleTimeout } from './tcp/idle-timeout.ts'
-import { ServerHandle } from './tcp/server-handle.ts'
-import { SocketHandle, type WriteCallback } from './tcp/socket-handle.ts'
+import { runHandler } from '../../service/outside.ts'
+import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
+import type { PrivateParts, PrivateServer, PrivateSocket } from '../private-parts.ts'
+import { withAutoSelect } from './auto-select.ts'
+import { patchIdleTimeout } from './idle-timeout.ts'
+import { ServerHandle } from './server-handle.ts'
+import { SocketHandle, type WriteCallback } from './socket-handle.ts'
 
 type ConnectArguments = [options: net.TcpSocketConnectOpts & { readonly path?: unknown }, listener: unknown]
-type ListenArguments = [address: string | null, port: number, family: number, backlog: unknown, fd: unknown, flags: number | undefined]
+type ListenArguments = [
+  address: string | null,
+  port: number,
+  family: number,
+  backlog: unknown,
+  fd: unknown,
+  flags: number | undefined,
+]
 
 export function answerSockets(parts: PrivateParts): void {
   patchConnect(parts)
@@ -61,15 +68,22 @@ function patchListen(parts: PrivateParts): void {
   answer<PrivateServer, unknown[]>(net.Server.prototype, 'listen', ({ host }, given, server, original) => {
     if (server instanceof tls.Server) return host.refuse('TLS')
     const { _handle, handle, fd } = Object(given[0]) as Readonly<Record<string, unknown>>
-    const isAdopted = Boolean(_handle ?? handle) || given[0] instanceof ServerHandle || (typeof fd === 'number' && fd >= 0)
-    return isAdopted ? host.refuse('a server on an existing handle or file descriptor', 'listen on a port') : original(...given)
+    const isAdopted =
+      Boolean(_handle ?? handle) || given[0] instanceof ServerHandle || (typeof fd === 'number' && fd >= 0)
+    return isAdopted
+      ? host.refuse('a server on an existing handle or file descriptor', 'listen on a port')
+      : original(...given)
   })
-  answer<PrivateServer, ListenArguments>(net.Server.prototype, '_listen2', (node, [address, port, family, backlog, fd, flags], server, original) => {
-    if (family === -1) return node.host.refuse('a pipe')
-    const host = address ?? '::'
-    server._handle ??= new ServerHandle(node, parts, { host, port }, flags ?? 0)
-    return original(host, port, address === null ? 6 : family, backlog, fd, flags)
-  })
+  answer<PrivateServer, ListenArguments>(
+    net.Server.prototype,
+    '_listen2',
+    (node, [address, port, family, backlog, fd, flags], server, original) => {
+      if (family === -1) return node.host.refuse('a pipe')
+      const host = address ?? '::'
+      server._handle ??= new ServerHandle(node, parts, { host, port }, flags ?? 0)
+      return original(host, port, address === null ? 6 : family, backlog, fd, flags)
+    },
+  )
 }
 
 function patchWrite(): void {
@@ -77,7 +91,9 @@ function patchWrite(): void {
     const socket = self as PrivateSocket
     const [isMany, data, encoding, done] = given as [boolean, WrittenData, BufferEncoding, WriteCallback]
     if (!(socket._handle instanceof SocketHandle)) return Reflect.apply(original, self, given)
-    const bytes = isMany ? Buffer.concat((data as readonly WrittenPart[]).map((part) => bytesOf(part.chunk, part.encoding))) : bytesOf(data as string | Buffer, encoding)
+    const bytes = isMany
+      ? Buffer.concat((data as readonly WrittenPart[]).map((part) => bytesOf(part.chunk, part.encoding)))
+      : bytesOf(data as string | Buffer, encoding)
     if (socket.connecting) {
       socket._handle.requests?.written(bytes)
       return Reflect.apply(original, self, given)
@@ -101,19 +117,28 @@ function patchReset(): void {
 
 /** Constructors that would make a real handle. Only recent versions of Node have `BoundSocket`. */
 function refuseRealHandles(): void {
-  answer<{ _tlsOptions: tls.TLSSocketOptions }, unknown[]>(tls.TLSSocket.prototype, '_wrapHandle', ({ host }, given, socket, original) => {
-    // Loading `got` wraps a PassThrough, only to obtain an internal class of Node. That socket never reaches a peer.
-    const isProbe = Reflect.get(Object(given[0]), 'stream') instanceof PassThrough && socket._tlsOptions.isServer !== true
-    return isProbe ? runHandler(() => original(...given)) : host.refuse('TLS')
-  })
+  answer<{ _tlsOptions: tls.TLSSocketOptions }, unknown[]>(
+    tls.TLSSocket.prototype,
+    '_wrapHandle',
+    ({ host }, given, socket, original) => {
+      // Loading `got` wraps a PassThrough, only to obtain an internal class of Node. That socket never reaches a peer.
+      const isProbe =
+        Reflect.get(Object(given[0]), 'stream') instanceof PassThrough && socket._tlsOptions.isServer !== true
+      return isProbe ? runHandler(() => original(...given)) : host.refuse('TLS')
+    },
+  )
   const BoundSocket: unknown = Reflect.get(net, 'BoundSocket')
   if (typeof BoundSocket !== 'function') return
-  Reflect.set(net, 'BoundSocket', new Proxy(BoundSocket, {
-    construct: (target, given, newTarget) => {
-      presentNode()?.host.refuse('net.BoundSocket', 'pass the address to listen() or connect()')
-      return Reflect.construct(target, given, newTarget) as object
-    },
-  }))
+  Reflect.set(
+    net,
+    'BoundSocket',
+    new Proxy(BoundSocket, {
+      construct: (target, given, newTarget) => {
+        presentNode()?.host.refuse('net.BoundSocket', 'pass the address to listen() or connect()')
+        return Reflect.construct(target, given, newTarget) as object
+      },
+    }),
+  )
 }
 
 interface WrittenPart {

@@ -1,9 +1,9 @@
 /** `Math.random` and the random bytes of `node:crypto` come from the seed of the run. Each life of each host has a stream of its own. */
 import crypto from 'node:crypto'
-import { fraction53 } from '../kernel/random.ts'
-import { runHandler } from '../service/outside.ts'
-import { answer, type SimulatedNode } from './answers.ts'
-import type { Callback } from './thread-pool.ts'
+import { fraction53 } from '../../kernel/random.ts'
+import { runHandler } from '../../service/outside.ts'
+import { answer, type SimulatedNode } from '../answers.ts'
+import type { Callback } from '../thread-pool.ts'
 
 type Fillable = NodeJS.ArrayBufferView | ArrayBuffer
 
@@ -34,8 +34,18 @@ export function answerRandomness(): void {
 }
 
 /** The real function runs first, so that invalid arguments get Node's own errors. Then `draw` replaces its result. */
-function seed<Given extends readonly unknown[]>(holder: object, name: string, draw: (node: SimulatedNode, given: Given, real: unknown) => unknown): void {
-  answer<unknown, Given>(holder, name, (node, given, _, original) => draw(node, given, runHandler(() => original(...given))))
+function seed<Given extends readonly unknown[]>(
+  holder: object,
+  name: string,
+  draw: (node: SimulatedNode, given: Given, real: unknown) => unknown,
+): void {
+  answer<unknown, Given>(holder, name, (node, given, _, original) =>
+    draw(
+      node,
+      given,
+      runHandler(() => original(...given)),
+    ),
+  )
 }
 
 /** Builds the callback form of a function on its synchronous form. `noError` is what Node passes to the callback on success. */
@@ -56,7 +66,9 @@ function fraction({ host }: SimulatedNode): number {
 /** In a typed array, Node counts `offset` and `size` in elements. */
 function partOf(view: Fillable, offset: number = 0, size?: number): Uint8Array {
   const unit = 'BYTES_PER_ELEMENT' in view ? view.BYTES_PER_ELEMENT : 1
-  const bytes = ArrayBuffer.isView(view) ? new Uint8Array(view.buffer, view.byteOffset, view.byteLength) : new Uint8Array(view)
+  const bytes = ArrayBuffer.isView(view)
+    ? new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
+    : new Uint8Array(view)
   return bytes.subarray(offset * unit).subarray(0, size === undefined ? undefined : size * unit)
 }
 

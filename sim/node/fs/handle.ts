@@ -3,7 +3,7 @@ import { EventEmitter } from 'node:events'
 import fs from 'node:fs'
 import { createInterface, type Interface } from 'node:readline'
 import { Readable } from 'node:stream'
-import { fileError, transferOf } from './file-values.ts'
+import { fileError, transferOf } from './values.ts'
 import type { FileCall } from './files.ts'
 
 /** Does what a function of `node:fs/promises` does, or one of `node:fs` that is given a descriptor. */

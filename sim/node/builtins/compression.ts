@@ -3,7 +3,7 @@
  * synchronously instead, and completes as a virtual event.
  */
 import zlib from 'node:zlib'
-import { answer, replace, type SimulatedNode } from './answers.ts'
+import { answer, replace, type SimulatedNode } from '../answers.ts'
 
 /** The native half of a stream. */
 interface Handle {

@@ -5,9 +5,9 @@
 import fs from 'node:fs'
 import { posix } from 'node:path'
 import { StringDecoder } from 'node:string_decoder'
-import { isBytes } from '../../src/input/realm.ts'
-import { runHandler } from '../service/outside.ts'
-import type { SimulatedNode } from './answers.ts'
+import { isBytes } from '../../../src/input/realm.ts'
+import { runHandler } from '../../service/outside.ts'
+import type { SimulatedNode } from '../answers.ts'
 import {
   bytesOf,
   decoded,
@@ -19,9 +19,9 @@ import {
   textOfPath,
   type WriteOptions,
   writtenBy,
-} from './file-values.ts'
+} from './values.ts'
 import { type FileCall, MOST_OPEN, READING, refuseReal } from './files.ts'
-import { MEMORY } from './system.ts'
+import { MEMORY } from '../builtins/system.ts'
 
 type Standard = 0 | 1 | 2
 

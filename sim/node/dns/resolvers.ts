@@ -4,12 +4,12 @@
  */
 import dns from 'node:dns'
 import { isIP } from 'node:net'
-import { isLoopback } from '../machine/machine.ts'
-import { addressesFor } from '../process/process.ts'
-import { runHandler } from '../service/outside.ts'
-import { answer, type SimulatedNode } from './answers.ts'
-import { patchConstructor } from './patching.ts'
-import { constants } from './private-parts.ts'
+import { isLoopback } from '../../machine/machine.ts'
+import { addressesFor } from '../../process/process.ts'
+import { runHandler } from '../../service/outside.ts'
+import { answer, type SimulatedNode } from '../answers.ts'
+import { patchConstructor } from '../patching.ts'
+import { constants } from '../private-parts.ts'
 
 /** Addresses can change at any moment, so records must not be cached. */
 const TTL_SECONDS = 0

@@ -1,9 +1,9 @@
 /** The timers of Node, on the clock of the host: global, from `node:timers` and `node:timers/promises`, and `AbortSignal.timeout`. */
 import timers from 'node:timers'
-import { answer, presentNode, replace, type SimulatedNode } from './answers.ts'
-import { Immediate } from './time/immediate.ts'
-import { patchTimerPromises } from './time/promises.ts'
-import { delayOf, Timeout, timeoutWithId } from './time/timeout.ts'
+import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
+import { Immediate } from './immediate.ts'
+import { patchTimerPromises } from './promises.ts'
+import { delayOf, Timeout, timeoutWithId } from './timeout.ts'
 
 type Callback = (...given: readonly unknown[]) => void
 
@@ -40,20 +40,31 @@ class SharedTick {
 
 export function answerTimers(): void {
   for (const holder of [globalThis, timers]) {
-    patchSetter(holder, 'setTimeout', (node, then, [ms, ...given]) => new Timeout(node, calls(then, given), delayOf(node, ms)))
+    patchSetter(
+      holder,
+      'setTimeout',
+      (node, then, [ms, ...given]) => new Timeout(node, calls(then, given), delayOf(node, ms)),
+    )
     replace(holder, 'setTimeout', (original, self, given) => {
       const [then, ms] = given
       const start = (): NodeJS.Timeout => Reflect.apply(original, self, given) as NodeJS.Timeout
-      return ms === TICK_MS && typeof then === 'function' && then.name === TICK ? new SharedTick(() => start().unref()) : start()
+      return ms === TICK_MS && typeof then === 'function' && then.name === TICK
+        ? new SharedTick(() => start().unref())
+        : start()
     })
-    patchSetter(holder, 'setInterval', (node, then, [ms, ...given]) => new Timeout(node, calls(then, given), delayOf(node, ms), true))
+    patchSetter(
+      holder,
+      'setInterval',
+      (node, then, [ms, ...given]) => new Timeout(node, calls(then, given), delayOf(node, ms), true),
+    )
     patchSetter(holder, 'setImmediate', (node, then, given) => new Immediate(node, calls(then, given)))
     for (const name of ['clearTimeout', 'clearInterval']) {
       replace(holder, name, (original, self, [timer]) => {
         const node = presentNode()
         if (timer instanceof Timeout || timer instanceof SharedTick) timer.close()
         // Ids belong to a process, so one from a host must never cancel a real timer.
-        else if (node !== undefined && (typeof timer === 'number' || typeof timer === 'string')) timeoutWithId(node, timer)?.close()
+        else if (node !== undefined && (typeof timer === 'number' || typeof timer === 'string'))
+          timeoutWithId(node, timer)?.close()
         else original.call(self, timer)
       })
     }
@@ -66,13 +77,21 @@ export function answerTimers(): void {
   answer<unknown, [ms: number]>(AbortSignal, 'timeout', (node, [ms], _, original) => {
     if (!Number.isInteger(ms) || ms < 0 || ms > 0xffff_ffff) return original(ms)
     const controller = new AbortController()
-    new Timeout(node, () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')), delayOf(node, ms)).unref()
+    new Timeout(
+      node,
+      () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
+      delayOf(node, ms),
+    ).unref()
     return controller.signal
   })
 }
 
 /** A call without a callback goes to the original, which throws Node's own error. */
-function patchSetter(holder: object, name: string, start: (node: SimulatedNode, then: Callback, rest: unknown[]) => object): void {
+function patchSetter(
+  holder: object,
+  name: string,
+  start: (node: SimulatedNode, then: Callback, rest: unknown[]) => object,
+): void {
   answer<unknown, unknown[]>(holder, name, (node, [then, ...rest], _, original) => {
     return typeof then === 'function' ? start(node, then as Callback, rest) : original(then)
   })

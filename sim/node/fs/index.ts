@@ -7,12 +7,12 @@
  */
 import fs from 'node:fs'
 import { pipeline } from 'node:stream/promises'
-import { answer, type SimulatedNode } from './answers.ts'
-import { FileHandle } from './file-handle.ts'
-import { OutsideFiles } from './file-outside.ts'
-import { optionsOf, transferOf, type WriteOptions } from './file-values.ts'
+import { answer, type SimulatedNode } from '../answers.ts'
+import { FileHandle } from './handle.ts'
+import { OutsideFiles } from './outside.ts'
+import { optionsOf, transferOf, type WriteOptions } from './values.ts'
 import { type FileCall, Files, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
-import { Timeout } from './time/timeout.ts'
+import { Timeout } from '../time/timeout.ts'
 
 type Done = (error: unknown, ...results: readonly unknown[]) => void
 

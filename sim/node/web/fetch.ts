@@ -4,12 +4,12 @@
  */
 import net from 'node:net'
 import { Duplex } from 'node:stream'
-import { runHandler } from '../service/outside.ts'
-import { answer, presentNode, type SimulatedNode } from './answers.ts'
-import { patchBodies, withEncodedForm } from './web/bodies.ts'
+import { runHandler } from '../../service/outside.ts'
+import { answer, presentNode, type SimulatedNode } from '../answers.ts'
+import { patchBodies, withEncodedForm } from './bodies.ts'
 import { toldFetch } from './requests.ts'
-import { hasReadLast } from './sockets.ts'
-import { patchMaskPool, remaskFrames } from './web/websocket-masks.ts'
+import { hasReadLast } from '../tcp/index.ts'
+import { patchMaskPool, remaskFrames } from './websocket-masks.ts'
 
 const CONNECT_MS = 10_000
 const SILENCE_MS = 300_000

@@ -6,9 +6,9 @@ import http from 'node:http'
 import http2 from 'node:http2'
 import https from 'node:https'
 import tls from 'node:tls'
-import { answer, type SimulatedNode } from './answers.ts'
-import { trackConnections } from './web/http-connections.ts'
-import { privateState } from './private-state.ts'
+import { answer, type SimulatedNode } from '../answers.ts'
+import { trackConnections } from './http-connections.ts'
+import { privateState } from '../private-state.ts'
 
 export function answerHttp(): void {
   // An agent keeps connections under a name: a process must not find those of another.

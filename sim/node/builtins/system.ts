@@ -3,7 +3,7 @@ import { isIPv6 } from 'node:net'
 import os from 'node:os'
 import v8 from 'node:v8'
 import workerThreads from 'node:worker_threads'
-import { answer, presentNode, type SimulatedNode } from './answers.ts'
+import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB

@@ -3,8 +3,8 @@ import fs from 'node:fs'
 import { parse, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { getSystemErrorMap } from 'node:util'
-import { isBytes } from '../../src/input/realm.ts'
-import { DISK_FOLDER, DiskDirectory, type DiskEntry, DiskFile, type DiskPath } from '../machine/disk.ts'
+import { isBytes } from '../../../src/input/realm.ts'
+import { DISK_FOLDER, DiskDirectory, type DiskEntry, DiskFile, type DiskPath } from '../../machine/disk.ts'
 
 export type Path = string | URL | Uint8Array
 
