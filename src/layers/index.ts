@@ -1,9 +1,10 @@
 /** The layers that every member runs, each after those that it builds on. */
 import type { LayerDefinition } from '../protocol/layer.ts'
 import { KindTable } from '../wire/kinds.ts'
+import type { BroadcastMessage } from './broadcast/codec.ts'
+import type { DirectMessage } from './direct/legacy/codec.ts'
 import type { LeaseMessage } from './lease/codec.ts'
 import { LEASE } from './lease/layer.ts'
-import type { MessagingMessage } from './messaging/codec.ts'
 import { MESSAGING } from './messaging/layer.ts'
 import { PRESENCE } from './presence/layer.ts'
 import type { StreamMessage } from './streams/codec.ts'
@@ -13,7 +14,7 @@ import { TOPICS } from './topics/layer.ts'
 declare module '../protocol/types.ts' {
   interface LayerMessages {
     readonly lease: LeaseMessage
-    readonly messaging: MessagingMessage
+    readonly messaging: DirectMessage | BroadcastMessage
     readonly streams: StreamMessage
   }
 }

@@ -2,7 +2,7 @@ import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
 import { KINDS } from '../../src/layers/index.ts'
 import { RANGES_LISTED } from '../../src/layers/broadcast/digests.ts'
-import { MESSAGE_LIMIT } from '../../src/layers/messaging/limits.ts'
+import { MESSAGE_LIMIT } from '../../src/layers/payload/datagram.ts'
 import { segmentCapacity } from '../../src/layers/streams/codec.ts'
 import type {
   Incarnation, Instance, Life, Message, MessageKind, Nonce, OutgoingPacket, Packet, Sequence, Update,

@@ -4,7 +4,7 @@
  */
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Claim, Instance, Instant } from '../../protocol/types.ts'
-import type { AuthorClaim, Broadcast } from '../messaging/codec.ts'
+import type { AuthorClaim, Broadcast } from './codec.ts'
 import { costOf, KEPT_MS } from './kept.ts'
 import type { Author, Delivery } from './commands.ts'
 import type { SharedParts } from './parts.ts'

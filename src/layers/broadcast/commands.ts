@@ -1,6 +1,6 @@
 /** What the two halves of `broadcast` and `askAll` exchange. The client chooses the `id` that ties events to a call. */
 import type { Life } from '../../protocol/types.ts'
-import type { AuthorClaim } from '../messaging/codec.ts'
+import type { AuthorClaim } from './codec.ts'
 
 export type Author = Pick<Life, 'name' | 'instance'>
 

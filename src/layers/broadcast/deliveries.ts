@@ -6,7 +6,7 @@ import type { MemberEvent } from '../../client/view.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { Inbox } from '../../client/inbox.ts'
-import type { AuthorClaim } from '../messaging/codec.ts'
+import type { AuthorClaim } from './codec.ts'
 import { costOf } from './kept.ts'
 import type { Author, Delivery, GossipCommand } from './commands.ts'
 

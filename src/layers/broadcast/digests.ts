@@ -5,7 +5,7 @@
 import type { Task } from '../../protocol/schedule.ts'
 import { type Address, type Instance, type Instant, later, type Message } from '../../protocol/types.ts'
 import type { MessageOf } from '../../wire/body.ts'
-import { type Heard, PULL_CREDIT } from '../messaging/codec.ts'
+import { type Heard, PULL_CREDIT } from './codec.ts'
 import { type Kept, KEPT_MS } from './kept.ts'
 import type { Authors } from './authors.ts'
 import { type Overload, SLOW_ITERATION_MS } from './overload.ts'

@@ -4,7 +4,7 @@ import type { Task } from '../../protocol/schedule.ts'
 import { broadcastSends } from '../../protocol/settings/formulas.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import type { Claim, Instance, Instant } from '../../protocol/types.ts'
-import type { Broadcast } from '../messaging/codec.ts'
+import type { Broadcast } from './codec.ts'
 import { type Kept, withAge } from './kept.ts'
 import type { SharedParts } from './parts.ts'
 

@@ -6,7 +6,7 @@ import { LONG_PARTITION_MS } from '../../protocol/members/rules.ts'
 import type { Entry } from '../../protocol/members/table.ts'
 import { firstWhere } from '../../protocol/tools/lists.ts'
 import type { Instance, Instant } from '../../protocol/types.ts'
-import type { Broadcast } from '../messaging/codec.ts'
+import type { Broadcast } from './codec.ts'
 
 /** Milliseconds for which a broadcast is kept: longer than a member can be cut off and still hear it. */
 export const KEPT_MS: number = LONG_PARTITION_MS

@@ -2,7 +2,7 @@ import { RollcallError } from '../../errors.ts'
 import { type EncodedMetadata, encodePlain } from '../../wire/metadata.ts'
 import type { Encoded } from '../payload/format.ts'
 import { encodeMessagePayload } from '../payload/message.ts'
-import { MESSAGE_LIMIT } from '../messaging/limits.ts'
+import { MESSAGE_LIMIT } from '../payload/datagram.ts'
 
 /** Stands for a reply that cannot be sent. All data takes a byte at least. */
 export const NO_REPLY: Uint8Array = new Uint8Array()

@@ -8,7 +8,7 @@ import { UNLISTED_MS } from '../streams/limits.ts'
 import type { MessagingEvent, Outbound } from '../messaging/commands.ts'
 import type { Direct } from './legacy/direct.ts'
 import { frameCost } from './frames.ts'
-import { MESSAGE_LIMIT } from '../messaging/limits.ts'
+import { MESSAGE_LIMIT } from '../payload/datagram.ts'
 import { NO_REPLY } from './payload.ts'
 import type { StreamedMessages } from './streamed.ts'
 

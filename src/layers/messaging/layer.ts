@@ -3,7 +3,8 @@ import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protoco
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import type { Claim, Instant } from '../../protocol/types.ts'
-import { MESSAGING_BODIES, type MessagingMessage } from './codec.ts'
+import { BROADCAST_BODIES, type BroadcastMessage } from '../broadcast/codec.ts'
+import { DIRECT_BODIES, type DirectMessage } from '../direct/legacy/codec.ts'
 import type { MessagingCommand, MessagingEvent } from './commands.ts'
 import { Direct } from '../direct/legacy/direct.ts'
 import { GossipLayer } from '../broadcast/layer.ts'
@@ -12,9 +13,11 @@ import { Router } from '../direct/router.ts'
 import { Speakers } from '../broadcast/speakers.ts'
 import { StreamedMessages } from '../direct/streamed.ts'
 
+type MessagingMessage = DirectMessage | BroadcastMessage
+
 export const MESSAGING: LayerDefinition<Layer<MessagingCommand, MessagingMessage>> = {
   name: 'messaging',
-  bodies: MESSAGING_BODIES,
+  bodies: { ...DIRECT_BODIES, ...BROADCAST_BODIES },
   initialStats: { broadcasts: NO_BROADCAST_STATS },
   create: (context, now) => new MessagingLayer(context, now),
 }

@@ -1,4 +1,4 @@
-/** The datagrams of the messaging layer, and their wire format. */
+/** The datagrams of broadcasts, and their wire format. */
 import { isBytes } from '../../input/realm.ts'
 import type { Claim, Instance, Life } from '../../protocol/types.ts'
 import {
@@ -14,11 +14,14 @@ import {
   ZEROS,
 } from '../../wire/body.ts'
 import { type Fields, idBytes, idOf, isUint32 } from '../../wire/fields.ts'
-import { HEADER_BYTES } from '../../wire/limits.ts'
+import { DATAGRAM_LIMIT, HEADER_BYTES } from '../../wire/limits.ts'
 import { Reader } from '../../wire/msgpack.ts'
 import { isName } from '../../wire/text.ts'
 import { encodeUpdate, readUpdates } from '../../wire/update.ts'
-import { HEARD_MIN_BYTES, MESSAGE_LIMIT } from './limits.ts'
+import { readDatagramPayload } from '../payload/datagram.ts'
+
+/** The shortest `heard` in bytes that asks for what its sender has missed: the answer has three times as many at most, a full datagram. */
+const HEARD_MIN_BYTES: number = Math.ceil(DATAGRAM_LIMIT / 3)
 
 /** Something that a service has said to all members, named by the life that said it and its number. */
 export interface Broadcast extends Pick<Life, 'name' | 'instance'> {
@@ -56,21 +59,7 @@ export interface AuthorClaim {
   readonly hasDeparted: boolean
 }
 
-export type MessagingMessage =
-  | {
-      readonly kind: 'message'
-      readonly number: number
-      readonly targetInstance: Instance
-      readonly asks: boolean
-      readonly data: Uint8Array
-    }
-  | {
-      readonly kind: 'answer'
-      readonly number: number
-      readonly targetInstance: Instance
-      readonly toAll: boolean
-      readonly data: Uint8Array
-    }
+export type BroadcastMessage =
   /** `hasMore`: the sender of `heard` lacks more than could be sent. */
   | {
       readonly kind: 'broadcast'
@@ -95,32 +84,7 @@ export type MessagingMessage =
       readonly pull?: Pull
     }
 
-export const MESSAGING_BODIES: Bodies<MessagingMessage['kind']> = {
-  message: {
-    number: 14,
-    width: (sender, { data }) =>
-      ARRAY_WIDTH + textWidth(sender) + UINT32_WIDTH + ID_WIDTH + BYTE_WIDTH + bytesWidth(data.length),
-    fields: (sender, { number, targetInstance, asks, data }) => [sender, number, idBytes(targetInstance), asks, data],
-    read: ([, number, instance, asks, data]) => {
-      const digits = idOf(instance)
-      const said = saidOf(data)
-      if (!isUint32(number) || digits === undefined || typeof asks !== 'boolean' || said === undefined) return undefined
-      return { kind: 'message', number, targetInstance: digits as Instance, asks, data: said }
-    },
-  },
-  answer: {
-    number: 15,
-    width: (sender, { data }) =>
-      ARRAY_WIDTH + textWidth(sender) + UINT32_WIDTH + ID_WIDTH + BYTE_WIDTH + bytesWidth(data.length),
-    fields: (sender, { number, targetInstance, toAll, data }) => [sender, number, idBytes(targetInstance), toAll, data],
-    read: ([, number, instance, toAll, data]) => {
-      const digits = idOf(instance)
-      const said = saidOf(data)
-      if (!isUint32(number) || digits === undefined || typeof toAll !== 'boolean' || said === undefined)
-        return undefined
-      return { kind: 'answer', number, targetInstance: digits as Instance, toAll, data: said }
-    },
-  },
+export const BROADCAST_BODIES: Bodies<BroadcastMessage['kind']> = {
   broadcast: {
     number: 16,
     width: (sender, { items, isRepair, author }) =>
@@ -199,18 +163,13 @@ export const MESSAGING_BODIES: Bodies<MessagingMessage['kind']> = {
   },
 }
 
-/** What a service has said, copied: it outlives the datagram. */
-function saidOf(value: unknown): Uint8Array | undefined {
-  return isBytes(value) && value.length <= MESSAGE_LIMIT ? value.slice() : undefined
-}
-
 function itemWidth({ name, data }: Broadcast): number {
   return ARRAY_WIDTH + textWidth(name) + ID_WIDTH + UINT32_WIDTH + UINT32_WIDTH + BYTE_WIDTH + bytesWidth(data.length)
 }
 
 function readItem([name, instance, number, ageMs, asks, data]: Fields): Broadcast | undefined {
   const digits = idOf(instance)
-  const said = saidOf(data)
+  const said = readDatagramPayload(data)
   if (
     !isName(name) ||
     digits === undefined ||
