@@ -7,7 +7,6 @@
  */
 import type { Incarnation, Instance, Life } from '../protocol/types.ts'
 import { readId, uint48At } from './bytes.ts'
-import { isName } from './text.ts'
 
 /** Places of each kind: enough that few of several thousand members share one. A power of two. */
 const PLACES = 16_384
@@ -47,31 +46,6 @@ export function knownName(name: string): string {
   const held = names[place]
   if (held === name) return held
   return (names[place] = interned(name))
-}
-
-/** The name of `length` bytes at `at`; undefined unless all of them are printable ASCII and make a valid name. */
-export function nameAt(bytes: Uint8Array, at: number, length: number): string | undefined {
-  let place = length
-  for (let index = at; index < at + length; index++) {
-    const byte = bytes[index] as number
-    if (byte < 0x20 || byte > 0x7e) return undefined
-    place = Math.imul(place, 31) + byte
-  }
-  place &= PLACES - 1
-  const held = names[place]
-  if (held !== undefined && isWrittenAt(held, bytes, at, length)) return held
-  const name = asciiAt(bytes, at, length)
-  return isName(name) ? (names[place] = interned(name)) : undefined
-}
-
-function isWrittenAt(name: string, bytes: Uint8Array, at: number, length: number): boolean {
-  if (name.length !== length) return false
-  for (let index = 0; index < length; index++) if (name.charCodeAt(index) !== bytes[at + index]) return false
-  return true
-}
-
-function asciiAt(bytes: Uint8Array, at: number, length: number): string {
-  return String.fromCharCode(...bytes.subarray(at, at + length))
 }
 
 /** The sixteen digits of the eight bytes at `at`. Most ids are random, so some of their bits make a good place. */

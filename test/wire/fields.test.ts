@@ -2,7 +2,6 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { bytesWidth, textWidth } from '../../src/wire/body.ts'
 import { idBytes, idOf, isHost } from '../../src/wire/fields.ts'
-import { nameAt } from '../../src/wire/interned.ts'
 import { NAME_LIMIT } from '../../src/wire/limits.ts'
 import { pack } from '../../src/wire/msgpack.ts'
 import { isName, nameFault, utf8Length } from '../../src/wire/text.ts'
@@ -54,12 +53,6 @@ describe('A name', () => {
     ['with an accent of its own', 'gro\u0308ße'], ['with a syllable taken apart', '\u1112\u1161\u11ab'], ['with a sign that stands for a letter', '\u212b'],
   ])('is not %s', (_what, name) => {
     expect(isName(name)).toBe(false)
-  })
-
-  it('follows the same rules where it is read from a ping', () => {
-    const read = (name: string): string | undefined => nameAt(Buffer.from(name), 0, name.length)
-    for (const name of ['', ' ', ' a', 'a ', '__proto__', 'a\nb', 'n'.repeat(NAME_LIMIT + 1)]) expect(read(name)).toBeUndefined()
-    for (const name of ['a', 'a b', '_', '__proto_']) expect(read(name)).toBe(name)
   })
 
   it('has no character that cannot be seen, and the fault says which and where', () => {
