@@ -3,6 +3,7 @@
  * and hand them out on request. A broadcast waits here until its author is known.
  */
 import type { PeerEvent } from '../../protocol/outbox.ts'
+import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import type { Claim, Instance, Instant } from '../../protocol/types.ts'
 import type { AuthorClaim, Broadcast } from './codec.ts'
 import { costOf, KEPT_MS } from './kept.ts'
@@ -17,8 +18,8 @@ export const UNIDENTIFIED_BYTES: number = 16 * 1024 * 1024
 
 export class Authors {
   readonly #parts: SharedParts
-  /** Least recently used first. Bound: {@link AUTHORS_LIMIT}. */
-  readonly #known = new Map<Instance, AuthorClaim & { readonly at: Instant }>()
+  /** Least recently used first. */
+  readonly #known = new BoundedMap<Instance, AuthorClaim & { readonly at: Instant }>(AUTHORS_LIMIT)
   /** In the order in which to ask for them. Bound: {@link UNIDENTIFIED_BYTES}. */
   readonly #held = new Map<Instance, { readonly since: Instant; readonly items: Broadcast[] }>()
   #heldBytes = 0
@@ -56,7 +57,6 @@ export class Authors {
 
   remember(claim: Claim, now: Instant, hasDeparted: boolean = false): void {
     this.#known.delete(claim.instance)
-    if (this.#known.size >= AUTHORS_LIMIT) this.#known.delete(this.#known.keys().next().value as Instance)
     this.#known.set(claim.instance, { claim, hasDeparted, at: now })
   }
 

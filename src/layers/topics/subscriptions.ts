@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import type { Instant } from '../../protocol/types.ts'
 import type { Channel } from '../streams/channel.ts'
 import { DEPARTED_LIMIT } from '../streams/limits.ts'
@@ -12,11 +13,8 @@ export class Subscriptions {
   readonly #watchers = new Set<string>()
   /** The watchers that have missed a change, and are owed the whole set. */
   readonly #stale = new Set<string>()
-  /**
-   * Names, longest gone first. Removal can be one-sided, so a watcher that returns may see no reason to ask again.
-   * Bound: {@link DEPARTED_LIMIT}.
-   */
-  readonly #departed = new Set<string>()
+  /** Key: name. Removal can be one-sided, so a watcher that returns may see no reason to ask again. */
+  readonly #departed = new BoundedMap<string, true>(DEPARTED_LIMIT)
 
   constructor(channel: Channel) {
     this.#channel = channel
@@ -57,8 +55,7 @@ export class Subscriptions {
   onLeave(name: string): void {
     if (!this.#watchers.delete(name)) return
     this.#stale.delete(name)
-    const [oldest] = this.#departed.add(name)
-    if (oldest !== undefined && this.#departed.size > DEPARTED_LIMIT) this.#departed.delete(oldest)
+    this.#departed.set(name, true)
   }
 
   check(now: Instant): void {
