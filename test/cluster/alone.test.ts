@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Town } from './town.ts'
+import { Town } from './virtual-clusters.ts'
 
 /** A name that stands for all members there are, as that of a headless service of Kubernetes does. */
 function pods(): { readonly town: Town; readonly names: string[]; readonly seeds: () => readonly string[] } {

@@ -6,7 +6,7 @@ import { departedMembers } from '../../src/client/member.ts'
 import type { Traffic } from '../../src/runtime/traffic.ts'
 import type { Instant } from '../../src/protocol/types.ts'
 import { claim } from '../protocol/support.ts'
-import { addressOf, claimOf, Town } from './town.ts'
+import { addressOf, claimOf, Town } from './virtual-clusters.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 

@@ -6,7 +6,7 @@ import { memberOf } from '../../src/client/member.ts'
 import { RollcallError } from '../../src/errors.ts'
 import { Simulation } from '../../sim/index.ts'
 import { claim } from '../protocol/support.ts'
-import { Town } from './town.ts'
+import { Town } from './virtual-clusters.ts'
 
 const TYPES = ['join', 'leave', 'update', 'suspect', 'recover', 'warning', 'close'] as const
 

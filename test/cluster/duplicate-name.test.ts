@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Town } from './town.ts'
+import { Town } from './virtual-clusters.ts'
 
 describe.each([
   ['without keys', []],

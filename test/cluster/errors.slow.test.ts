@@ -12,7 +12,7 @@ import type { Instance } from '../../src/protocol/types.ts'
 import { instance, STRANGE, update } from '../protocol/support.ts'
 import { IS_FULL } from '../full.ts'
 import { FakeSurroundings, FakeTransport, settle, systemError } from './fakes.ts'
-import { addressOf, claimOf, type Stranger, Town } from './town.ts'
+import { addressOf, claimOf, type Stranger, Town } from './virtual-clusters.ts'
 
 type Options = Partial<ClusterOptions<unknown>>
 

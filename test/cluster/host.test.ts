@@ -2,7 +2,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { Cluster } from '../../src/cluster/cluster.ts'
 import { parseSeed, type Seed, SeedLookUps } from '../../src/runtime/seeds.ts'
 import { FakeSurroundings, FakeTransport, settle, systemError } from './fakes.ts'
-import { Town } from './town.ts'
+import { Town } from './virtual-clusters.ts'
 
 describe('Many seeds', () => {
   async function lookUp(hanging?: string) {

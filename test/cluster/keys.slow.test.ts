@@ -5,7 +5,7 @@ import type { RollcallError } from '../../src/errors.ts'
 import type { Incarnation, Instance, Message } from '../../src/protocol/types.ts'
 import { RingKey } from '../../src/wire/key-ring.ts'
 import { claim, NO_DIGEST, nonce, sequence } from '../protocol/support.ts'
-import { addressOf, claimOf, Town } from './town.ts'
+import { addressOf, claimOf, Town } from './virtual-clusters.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 

@@ -7,7 +7,7 @@ import { type ClusterOptions, resolveOptions } from '../../src/cluster/options.t
 import { type ProfileSettings, SETTING_NAMES } from '../../src/protocol/settings/settings.ts'
 import { isSealed } from '../../src/wire/header.ts'
 import { FakeSurroundings, type FakeTransport, outcome, settle } from './fakes.ts'
-import { Town } from './town.ts'
+import { Town } from './virtual-clusters.ts'
 
 type Options = Partial<ClusterOptions<unknown>>
 /** Every name that there is must have an effect. */

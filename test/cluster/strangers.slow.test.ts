@@ -11,7 +11,7 @@ import { GONE_ROOM } from '../../src/protocol/members/table.ts'
 import { hashText } from '../../src/protocol/tools/hash.ts'
 import { MOST_BUCKET_BITS, type Wanted } from '../../src/protocol/types.ts'
 import { FakeSurroundings, type FakeTransport, settle } from './fakes.ts'
-import { addressOf, Town } from './town.ts'
+import { addressOf, Town } from './virtual-clusters.ts'
 import { Member } from '../protocol/member.ts'
 import { addressOf as placeOf, at, claim, CODEC, LAN, nonce, packet, sequence, STRANGE, tables, update } from '../protocol/support.ts'
 

@@ -1,5 +1,5 @@
 import { describe, expect, it, vi } from 'vitest'
-import { type Meter, machineMeter } from '../bench/meter.ts'
+import { type Meter, machineMeter } from '../programs/bench/meter.ts'
 import { findingText, fuzz } from './fuzz.ts'
 
 vi.setConfig({ testTimeout: 600_000 })

@@ -1,6 +1,6 @@
 /** Sends members made-up datagrams: `npm run fuzz -- --inputs 1e7 --seed 1`. Ends with 1 and what did harm, if something does. */
 import { parseArgs } from 'node:util'
-import { machineMeter } from '../bench/meter.ts'
+import { machineMeter } from '../programs/bench/meter.ts'
 import { findingText, fuzz } from './fuzz.ts'
 
 /** Datagrams between two lines of progress. */

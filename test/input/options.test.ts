@@ -3,7 +3,7 @@ import { seedsOf } from '../../src/cli/observer.ts'
 import { resolveOptions } from '../../src/cluster/options.ts'
 import { bounds, Cluster, ownersOf } from '../../src/index.ts'
 import { parseDuration } from '../../src/input/duration.ts'
-import { Town } from '../cluster/town.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
 
 const refusal = (cause) =>
   expect.objectContaining({ code: 'ROLLCALL_OPTIONS', message: expect.stringContaining(cause) })

@@ -1,7 +1,7 @@
 import { runInNewContext as foreign } from 'node:vm'
 import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../src/index.ts'
-import { Town } from '../cluster/town.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
 
 describe('Values of another realm', () => {
   it('arrive as metadata and as messages', async () => {

@@ -4,7 +4,7 @@ import { Cluster } from '../../src/index.ts'
 import { LAYERS } from '../../src/layers/index.ts'
 import { hasFeature } from '../../src/protocol/types.ts'
 import { textWidth } from '../../src/wire/body.ts'
-import { Town } from '../cluster/town.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
 import { cloningPort } from '../runtime/cloning-port.ts'
 
 /** Knocks at every peer after a delay. */

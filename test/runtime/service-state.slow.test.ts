@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Cluster, prometheusText, suspectsLast } from '../../src/index.ts'
 import { LAYERS } from '../../src/layers/index.ts'
-import { Town } from '../cluster/town.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
 import { KEYS, range } from '../layers/topics/support.ts'
 import { cloningPort } from './cloning-port.ts'
 

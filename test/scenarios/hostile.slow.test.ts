@@ -13,7 +13,7 @@ import {
 } from '../../src/protocol/types.ts'
 import { TAIL_LIMIT, UPDATE_LIMIT } from '../../src/wire/limits.ts'
 import { encodeMetadata } from '../../src/wire/metadata.ts'
-import { addressOf, type Caught, claimOf, type Stranger, Town } from '../cluster/town.ts'
+import { addressOf, type Caught, claimOf, type Stranger, Town } from '../cluster/virtual-clusters.ts'
 import { claim, CODEC, NO_DIGEST, nonce, sequence, update } from '../protocol/support.ts'
 import { IS_FULL, sample } from '../full.ts'
 

@@ -6,7 +6,7 @@ import type { Machine } from '../../sim/machine/machine.ts'
 import { Dice } from '../../sim/scenario/draw.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
-import { Town } from '../cluster/town.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
 import { Diary, lines, seeds } from './diary.ts'
 
 /** How many seeds each is run with; raise it for a longer search. */

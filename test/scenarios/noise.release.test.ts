@@ -2,7 +2,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { below, type Random } from '../../src/protocol/tools/random.ts'
-import { addressOf, type Stranger, Town } from '../cluster/town.ts'
+import { addressOf, type Stranger, Town } from '../cluster/virtual-clusters.ts'
 import { seeded } from '../protocol/support.ts'
 
 vi.setConfig({ testTimeout: 60_000 })

@@ -4,7 +4,7 @@ import type { Cluster } from '../../src/cluster/cluster.ts'
 import { MOST_AHEAD_MS } from '../../src/protocol/members/admission.ts'
 import { hashText } from '../../src/protocol/tools/hash.ts'
 import { type Incarnation, INCARNATION_LIMIT, type Instance, type Update } from '../../src/protocol/types.ts'
-import { addressOf, claimOf, Town } from '../cluster/town.ts'
+import { addressOf, claimOf, Town } from '../cluster/virtual-clusters.ts'
 import { claim, update } from '../protocol/support.ts'
 
 vi.setConfig({ testTimeout: 60_000 })

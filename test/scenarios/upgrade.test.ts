@@ -12,7 +12,7 @@ import { uint16At } from '../../src/wire/bytes.ts'
 import { writeChecksum } from '../../src/wire/header.ts'
 import { DATAGRAM_LIMIT, HEADER_BYTES } from '../../src/wire/limits.ts'
 import { pack, valueEnd } from '../../src/wire/msgpack.ts'
-import { Town } from '../cluster/town.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
 
 const [MINOR_AT, KIND_AT, FLAGS_AT, CHECKSUM_AT] = [3, 4, 5, 24]
 const NEW = Uint8Array.from(pack({ zone: 'b', since: 17 }))

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { Damping } from '../../../src/cluster/settled/damping.ts'
 import { range, WITH_KEYS } from '../../layers/topics/support.ts'
-import { Town } from '../town.ts'
+import { Town } from '../virtual-clusters.ts'
 import { Cluster } from '../../../src/index.ts'
 import { collect } from './bursts.ts'
 

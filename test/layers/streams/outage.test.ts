@@ -51,7 +51,9 @@ it('Requests to a crashed peer cause at most four datagrams in the first two sec
   await using sim = await started(3)
   await sim.settle(sim.cluster('m0').probe('m1'))
   let datagrams = 0
-  sim.on('packet', ({ kind }) => void (kind === 'stream' && datagrams++))
+  sim.on('packet', ({ kind }) => {
+    if (kind === 'stream') datagrams++
+  })
   sim.crash('m1')
   for (let ms = 0; ms < 2000; ms += 50) {
     sim

@@ -1,5 +1,5 @@
 /** What scenarios print: a table of measurements over seeds that fits into 80 columns. */
-import { median } from '../../bench/figures.ts'
+import { median } from '../../programs/bench/figures.ts'
 
 const LABEL_WIDTH = 44
 const NUMBER_WIDTH = 11

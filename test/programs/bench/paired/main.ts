@@ -1,0 +1,68 @@
+/**
+ * Measures this build beside release 0.2, or beside a bare process, in one run: `node dist/test/programs/bench/paired/main.js MEASURE [SIZE]`.
+ * Each measurement has a process of its own. Run nothing else meanwhile.
+ */
+import { execFile } from 'node:child_process'
+import { promisify } from 'node:util'
+import { load, type Version } from '../../../compatibility/builds.ts'
+import { CHANGES, LOSSES, measureAgreement } from '../agreement.ts'
+import { measureIdle, measureImport } from './member-process.ts'
+import { measurePartition } from './partition.ts'
+import { measureScenarios } from './scenarios.ts'
+
+type Row = Record<string, number>
+
+/** Run once for each version. */
+const SIMULATED: Record<string, (version: Version, size?: number) => Promise<Row>> = {
+  partition: (version, members = 500) => measurePartition(load(version, 'rollcall/sim').Simulation, members),
+  async agreement(version, members = 150) {
+    const row: Row = {}
+    for (const loss of LOSSES) {
+      const { medianMs, removedAlive } = await measureAgreement(
+        { members, loss, seeds: 9 },
+        load(version, 'rollcall/sim').Simulation,
+      )
+      for (const change of CHANGES) row[`${100 * loss}% loss: ${change}, ms`] = medianMs[change]
+      row[`${100 * loss}% loss: false removals`] = removedAlive
+    }
+    return row
+  },
+  scenarios: (version, runs = 200) => measureScenarios(version, runs),
+}
+
+/** Interleave their own samples, and return this build's row and the baseline's. */
+const REAL: Record<string, (size?: number) => Promise<readonly [Row, Row]>> = {
+  idle: measureIdle,
+  import: measureImport,
+}
+
+async function inProcess(measure: string, size: string, version: Version): Promise<Row> {
+  const { stdout } = await promisify(execFile)(process.execPath, [
+    '--max-old-space-size=8192',
+    import.meta.filename,
+    measure,
+    size,
+    version,
+  ])
+  return JSON.parse(stdout)
+}
+
+function print([own, baseline]: readonly [Row, Row], baselineName: string) {
+  const text = (value: number) =>
+    Number.isFinite(value) ? value.toLocaleString('en-US', { maximumFractionDigits: value < 100 ? 2 : 0 }) : ''
+  console.log(`| | This build | ${baselineName} | Ratio |\n|---|---:|---:|---:|`)
+  for (const [name, value] of Object.entries(own))
+    console.log(`| ${name} | ${[value, baseline[name], value / baseline[name]].map(text).join(' | ')} |`)
+}
+
+const [measure = '', sizeText = '', version] = process.argv.slice(2)
+const size = sizeText === '' ? undefined : Number(sizeText)
+if (size !== undefined && !(Number.isSafeInteger(size) && size > 0))
+  throw new Error(`SIZE must be a positive whole number; got ${sizeText}`)
+if (measure in REAL) print(await REAL[measure](size), measure === 'idle' ? 'Bare UDP' : '0.2')
+else if (!(measure in SIMULATED))
+  throw new Error(`MEASURE must be one of ${Object.keys({ ...SIMULATED, ...REAL }).join(', ')}`)
+else if (version !== undefined) console.log(JSON.stringify(await SIMULATED[measure](version as Version, size)))
+else if (measure === 'agreement')
+  print(await Promise.all([inProcess(measure, sizeText, 'current'), inProcess(measure, sizeText, '0.2')]), '0.2')
+else print([await inProcess(measure, sizeText, 'current'), await inProcess(measure, sizeText, '0.2')], '0.2')

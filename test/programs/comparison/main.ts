@@ -1,0 +1,180 @@
+/**
+ * Prints the comparison table of src/docs/benchmarks.md, which describes the method. After a build:
+ *
+ *     node dist/test/programs/comparison/main.js [--rounds 5] [--idle 30] [--wait 80] [--cache FOLDER] [WORD]
+ *
+ * WORD selects libraries by title. Needs Debian 12, npm, `ip` and `unshare`.
+ */
+import { spawn, spawnSync } from 'node:child_process'
+import { once } from 'node:events'
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { cpus, tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { median } from '../bench/figures.ts'
+import { HEAD, type Load, type Round, rowOf } from './figures.ts'
+import { type Other, OTHERS } from './libraries.ts'
+
+const CLUSTER = fileURLToPath(new URL('cluster.js', import.meta.url))
+const NETWORK =
+  'hostname localhost && ip link set lo up multicast on && ip route add 224.0.0.0/4 dev lo && exec "$0" "$@"'
+const ISOLATED = [
+  '--map-root-user',
+  '--net',
+  '--uts',
+  '--pid',
+  '--fork',
+  '--kill-child',
+  '--mount-proc',
+  'sh',
+  '-c',
+  NETWORK,
+]
+/** A cluster that has not noticed a paused member by then is idle, waiting for a long timeout. */
+const DETECTION_MS = 12_000
+/** By then a cluster's processes have loaded, and any remaining wait is for timers. */
+const STARTUP_MS = 5000
+/** Caps `--wait` for clusters that take turns, since their waits add up. */
+const TURN_WAIT_MS = 20_000
+
+const {
+  values,
+  positionals: [word = ''],
+} = parseArgs({
+  allowPositionals: true,
+  options: {
+    rounds: { type: 'string', default: '5' },
+    /** Seconds of idle load to sample: rollcall and serf have tasks that run every 30. */
+    idle: { type: 'string', default: '30' },
+    /** Seconds until something counts as never noticed: Erlang may take 75. */
+    wait: { type: 'string', default: '80' },
+    /** Keeps the installed libraries for the next run. */
+    cache: { type: 'string' },
+  },
+})
+const [rounds, idleMs, waitMs] = [Number(values.rounds), Number(values.idle) * 1000, Number(values.wait) * 1000]
+if (!(Number.isInteger(rounds) && rounds > 0 && idleMs > 0 && waitMs > 0)) {
+  throw new Error('--rounds must be a positive integer, and --idle and --wait positive numbers of seconds')
+}
+const chosen = OTHERS.filter(({ title }) => title.includes(word))
+if (chosen.length === 0) throw new Error(`no library has "${word}" in its title`)
+
+const cache = values.cache ?? mkdtempSync(join(tmpdir(), 'others-'))
+if (values.cache === undefined) process.once('exit', () => rmSync(cache, { recursive: true, force: true }))
+
+/** The profiles of one library share an installation. */
+function folderOf(library: Other): string {
+  const { title } = OTHERS.find((other) => other.install === library.install) ?? library
+  return join(cache, title.replaceAll(/\W+/g, '-'))
+}
+
+function install(library: Other): boolean {
+  const cwd = folderOf(library)
+  if (existsSync(join(cwd, 'installed'))) return true
+  mkdirSync(cwd, { recursive: true })
+  const { status, stderr } = spawnSync('sh', ['-c', library.install], { cwd, encoding: 'utf8' })
+  if (status === 0) writeFileSync(join(cwd, 'installed'), '')
+  else fail(`${library.title} cannot be installed: ${stderr}`)
+  return status === 0
+}
+
+function fail(message: string): void {
+  console.error(message)
+  process.exitCode = 1
+}
+
+const waitOf = ({ turn }: Other): number => (turn === undefined ? waitMs : Math.min(waitMs, TURN_WAIT_MS))
+const atMost = (ms: number, work: Promise<unknown>): Promise<unknown> =>
+  Promise.race([work, sleep(ms, undefined, { ref: false })])
+
+type Result = Round & Load
+
+/** The phases of one cluster. Once it has failed, each resolves at once, without a result. */
+interface Run {
+  readonly library: Other
+  readonly formed: Promise<unknown>
+  sample(): Promise<unknown>
+  finish(): Promise<Result | undefined>
+}
+
+function start(library: Other, sampleMs: number): Run {
+  const child = spawn(
+    'unshare',
+    [...ISOLATED, process.execPath, CLUSTER, library.title, `${sampleMs}`, `${waitOf(library)}`],
+    {
+      cwd: folderOf(library),
+      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+      serialization: 'advanced', // JSON has no Infinity
+    },
+  )
+  const exited = once(child, 'exit').then(([code]) => {
+    if (code !== 0) fail(`a cluster of ${library.title} failed`)
+  })
+  const reply = (): Promise<unknown> => Promise.race([exited, once(child, 'message').then(([message]) => message)])
+  const nextPhase = (): Promise<unknown> => {
+    child.send('next', () => {}) // `exited` reports a cluster that is gone
+    return reply()
+  }
+  return {
+    library,
+    formed: reply(),
+    sample: nextPhase,
+    async finish() {
+      const result = (await nextPhase()) as Result | undefined
+      if (child.connected) child.disconnect()
+      return result
+    },
+  }
+}
+
+function printRow(library: Other, results: readonly (Result | undefined)[]): void {
+  const own = results.filter((result) => result !== undefined)
+  if (own.length === 0) return console.log(`| ${library.title} | failed |`)
+  const title = own.length === rounds ? library.title : `${library.title} (${own.length} of ${rounds} clusters)`
+  const load = (of: keyof Load): number => median(own.map((result) => result[of]))
+  console.log(
+    rowOf(title, { packets: load('packets'), bytes: load('bytes'), cpuMs: load('cpuMs') }, own, waitOf(library)),
+  )
+}
+
+async function measureInTurn(library: Other): Promise<void> {
+  const results: (Result | undefined)[] = []
+  while (results.length < rounds) {
+    const run = start(library, idleMs / 10)
+    await run.formed
+    await run.sample()
+    results.push(await run.finish())
+  }
+  printRow(library, results)
+}
+
+const installed = chosen.filter(install)
+const withTurn = (turn: Other['turn']): readonly Other[] => installed.filter((library) => library.turn === turn)
+
+console.log(HEAD)
+for (const library of withTurn('first')) await measureInTurn(library)
+
+// Startup is CPU-bound, so clusters start one at a time. The other phases wait for timers and can overlap.
+const runs: Run[] = []
+for (const library of withTurn(undefined)) {
+  for (let round = 0; round < rounds; round++) {
+    const run = start(library, idleMs)
+    runs.push(run)
+    await atMost(STARTUP_MS, run.formed)
+  }
+}
+await Promise.all(runs.map(({ formed }) => formed))
+await Promise.all(runs.map((run) => run.sample()))
+const finished = Promise.all(
+  withTurn(undefined).map(async (library) => {
+    printRow(library, await Promise.all(runs.filter((run) => run.library === library).map((run) => run.finish())))
+  }),
+)
+await atMost(DETECTION_MS, finished)
+for (const library of withTurn('last')) await measureInTurn(library)
+await finished
+
+const hardware = `${cpus()[0]?.model}, ${cpus().length} cores, Node ${process.versions.node}`
+console.log(`\nMedian (maximum) of ${rounds} clusters each on ${hardware}.`)

@@ -1,0 +1,183 @@
+/**
+ * Real processes use topics, presence, a lease and the thread together, beside members of 0.2, under kills, freezes, blocked event
+ * loops and partitions: `node dist/test/programs/soak/layers/main.js [--seconds 1200] [--seed 1]`. It needs root, for a network namespace.
+ */
+import type { ChildProcess } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import { Dice } from '../../../../sim/scenario/draw.ts'
+import { rootOf } from '../../../compatibility/builds.ts'
+import { Namespaces, obstacle, removeOnSignal } from '../../hosts/namespaces.ts'
+import { endProblems, leaseProblems, memoryTrend, type Report, type Snapshot, type Term } from './reports.ts'
+
+const CURRENT = ['a', 'b', 'c', 'd', 'e']
+const NAMES = [...CURRENT, 'old-1', 'old-2']
+/** Never restarted, so that their memory can be followed. The first has a thread. */
+const LONG_LIVED = ['a', 'e']
+const INLINE = ['e', 'old-1', 'old-2']
+const SPACE = 'soak'
+const RECOVERY_MS = 60_000
+/** Shorter runs are all warm-up, so their memory is not judged. */
+const MEMORY_FROM_SECONDS = 600
+const GROWTH_LIMITS = { liveBytes: 1.15, residentBytes: 1.25 }
+
+const { values } = parseArgs({
+  options: { seconds: { type: 'string', default: '1200' }, seed: { type: 'string', default: '1' } },
+})
+const seconds = Number(values.seconds)
+const dice = new Dice(Number(values.seed), 'soak')
+const key = randomBytes(32).toString('base64')
+const hostOf = (name: string) => `127.0.0.${NAMES.indexOf(name) + 2}`
+
+class Soak {
+  readonly problems: string[] = []
+  readonly #spaces: Namespaces
+  readonly #processes = new Map<string, ChildProcess>()
+  /** Key: process ID and token. */
+  readonly #terms = new Map<string, Term>()
+  readonly #killed: string[] = []
+  readonly #tally: Record<string, number> = {}
+  readonly #samples = new Map<string, Snapshot[]>(LONG_LIVED.map((name) => [name, []]))
+
+  constructor(spaces: Namespaces) {
+    this.#spaces = spaces
+  }
+
+  async run() {
+    for (const name of NAMES) await this.#start(name)
+    const endAt = performance.now() + 1000 * seconds
+    while (performance.now() < endAt) {
+      // A second fault on another member overlaps the first in every third round.
+      const [one, other] = dice.some(NAMES, 2)
+      await Promise.all([
+        this.#fault(one),
+        dice.chance(1 / 3) && sleep(dice.whole(0, 2000)).then(() => this.#hostFault(other)),
+      ])
+      await sleep(dice.whole(500, 4000))
+      for (const [name, samples] of this.#samples) samples.push(await this.#snapshot(name))
+    }
+    for (const child of this.#processes.values()) child.send({ type: 'rest' })
+    await this.#judgeEnd()
+    this.#judgeMemory()
+    this.problems.push(...leaseProblems([...this.#terms.values()]))
+    console.log(`${this.#terms.size} lease terms;`, this.#tally)
+  }
+
+  async #start(name: string) {
+    const options = {
+      name,
+      host: hostOf(name),
+      seeds: ['a', 'b', 'old-1'].map(hostOf),
+      keys: [key],
+      ...(!INLINE.includes(name) && { thread: true }),
+    }
+    const child = this.#spaces.spawn(SPACE, '../soak/layers/member.js', [
+      rootOf(CURRENT.includes(name) ? 'current' : '0.2'),
+      JSON.stringify(options),
+    ])
+    this.#processes.set(name, child)
+    child.on('message', (report: Report) => {
+      if (report.type === 'term') this.#terms.set(`${child.pid} ${report.term.token}`, report.term)
+      else if (report.type === 'violation') this.problems.push(`${name} ${report.text}`)
+      else if (report.type === 'warning') this.#count(report.code)
+      else child.emit(report.type, report)
+    })
+    child.on('exit', (code) => child.killed || this.problems.push(`${name} exited by itself with ${code}`))
+    await once(child, 'started', { signal: AbortSignal.timeout(RECOVERY_MS) })
+  }
+
+  async #snapshot(name: string): Promise<Snapshot> {
+    const child = this.#processes.get(name) as ChildProcess
+    child.send({ type: 'snapshot' })
+    return (await once(child, 'snapshot', { signal: AbortSignal.timeout(RECOVERY_MS) }))[0].snapshot
+  }
+
+  #count(what: string) {
+    this.#tally[what] = (this.#tally[what] ?? 0) + 1
+  }
+
+  async #fault(name: string) {
+    if (!dice.chance(0.3)) return this.#hostFault(name)
+    this.#count('partitions')
+    const side = `{ ${[...new Set([name, ...dice.some(NAMES, dice.whole(0, 2))])].map(hostOf).join(', ')} }`
+    this.#spaces.rules(SPACE, [
+      'add table ip split',
+      'add chain ip split in { type filter hook input priority 0; }',
+      `add rule ip split in ip saddr ${side} ip daddr != ${side} drop`,
+      `add rule ip split in ip saddr != ${side} ip daddr ${side} drop`,
+    ])
+    await sleep(dice.whole(1000, 15_000))
+    this.#spaces.rules(SPACE, ['delete table ip split'])
+  }
+
+  async #hostFault(name: string) {
+    const child = this.#processes.get(name) as ChildProcess
+    const fault = dice.one(
+      LONG_LIVED.includes(name) ? ['freezes', 'blocks'] : ['freezes', 'blocks', 'kills', 'kills', 'leaves'],
+    )
+    const forMs = dice.whole(300, 9000)
+    this.#count(fault)
+    if (fault === 'blocks') {
+      child.send({ type: 'block', forMs })
+      return sleep(forMs)
+    }
+    if (fault === 'freezes') {
+      // Unlike child.kill(), this leaves `killed` false.
+      process.kill(child.pid as number, 'SIGSTOP')
+      await sleep(forMs)
+      return void process.kill(child.pid as number, 'SIGCONT')
+    }
+    if (fault === 'kills') this.#killed.push((await this.#snapshot(name)).instance)
+    child.kill(fault === 'kills' ? 'SIGKILL' : 'SIGTERM')
+    await Promise.all([once(child, 'exit'), sleep(forMs)])
+    await this.#start(name)
+  }
+
+  async #judgeEnd() {
+    const deadline = performance.now() + RECOVERY_MS
+    for (;;) {
+      await sleep(2000)
+      const finals = new Map(await Promise.all(NAMES.map(async (name) => [name, await this.#snapshot(name)] as const)))
+      const problems = endProblems(new Map([...finals].filter(([name]) => CURRENT.includes(name))), this.#killed)
+      for (const [name, { members, replies }] of finals)
+        if (members !== NAMES.join() || replies === 0)
+          problems.push(`${name} lists ${members}, and got ${replies} replies`)
+      if (problems.length > 0 && performance.now() < deadline) continue
+      this.problems.push(...problems)
+      for (const name of LONG_LIVED) {
+        const { received, gaps, presence } = finals.get(name) as Snapshot
+        console.log(`${name}: ${received} messages, ${gaps} gaps, ${presence.length} presence entries`)
+      }
+      return
+    }
+  }
+
+  #judgeMemory() {
+    for (const [name, samples] of seconds < MEMORY_FROM_SECONDS ? [] : this.#samples) {
+      for (const kind of ['liveBytes', 'residentBytes'] as const) {
+        const [early, late] = memoryTrend(samples.map((sample) => sample[kind] / 2 ** 20))
+        const trend = `${name}: ${kind} went from ${early.toFixed(1)} to ${late.toFixed(1)} MiB`
+        console.log(trend)
+        if (late > GROWTH_LIMITS[kind] * early) this.problems.push(trend)
+      }
+    }
+  }
+}
+
+const reason = obstacle()
+if (reason === undefined) {
+  removeOnSignal()
+  const spaces = new Namespaces(0)
+  const soak = new Soak(spaces)
+  try {
+    spaces.add(SPACE)
+    await soak.run()
+  } finally {
+    await spaces.close()
+    console.log(soak.problems.map((problem) => `FAILED: ${problem}`).join('\n'))
+  }
+  if (soak.problems.length > 0) process.exitCode = 1
+  else console.log('Passed.')
+} else console.log(`skipped: ${reason}`)

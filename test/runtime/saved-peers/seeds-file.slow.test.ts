@@ -1,0 +1,146 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import {
+  lstatSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  utimesSync,
+  writeFileSync,
+} from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { pathToFileURL } from 'node:url'
+import { describe, expect, it, onTestFinished } from 'vitest'
+import { Cluster } from '../../../src/index.ts'
+import { formatPeers, parsePeers } from '../../../src/runtime/saved-peers/format.ts'
+import { ROOT } from '../../repository.ts'
+
+const PATIENT = { timeout: 20_000 }
+
+function temporaryFile() {
+  const folder = mkdtempSync(join(tmpdir(), 'rollcall-peers-'))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }))
+  return { folder, file: join(folder, 'peers.json') }
+}
+
+async function member(options: object = {}) {
+  const cluster = new Cluster({ cluster: 'shop', host: '127.0.0.1', port: 0, ...options })
+  const warnings: string[] = []
+  cluster.on('warning', ({ code, message }) => code === 'ROLLCALL_SEEDS_FILE' && warnings.push(message))
+  onTestFinished(() => cluster.close())
+  await cluster.start({ joinTimeoutMs: 20_000 })
+  return { cluster, warnings, address: cluster.self.address }
+}
+
+const savedPorts = (file: string) =>
+  parsePeers('shop', readFileSync(file, 'utf8')).peers.map(({ address }) => address.port)
+
+describe('seedsFile', () => {
+  it('reads format 1', () => {
+    const text = readFileSync(join(ROOT, 'test/compatibility/peers-format-1.json'), 'utf8')
+    expect(parsePeers('shop', text)).toEqual({
+      peers: [
+        { address: { host: '10.0.0.1', port: 7390 }, seenAtMs: 1798221600000 },
+        { address: { host: 'fd00::2', port: 7001 }, seenAtMs: 1798218000000 },
+      ],
+    })
+  })
+
+  it('rejoins a member whose seed is gone, given as a URL of a symbolic link', async () => {
+    const { folder, file } = temporaryFile()
+    const link = join(folder, 'link')
+    writeFileSync(file, '')
+    symlinkSync(file, link)
+    const seed = await member()
+    const other = await member({ seeds: [seed.address] })
+    const options = { name: 'returning', seeds: [seed.address], seedsFile: pathToFileURL(link) }
+    const first = await member(options)
+    await expect.poll(() => savedPorts(file), PATIENT).toHaveLength(2)
+    await Promise.all([first.cluster.leave(), seed.cluster.leave()])
+    const second = await member(options)
+    expect([second.cluster.joined, second.cluster.member(other.cluster.self.name)?.address]).toEqual([
+      true,
+      other.address,
+    ])
+    expect([first.warnings, second.warnings, lstatSync(link).isSymbolicLink()]).toEqual([[], [], true])
+  })
+
+  it.each([
+    ['truncated', '{\n  "type": "rollcall-peers",\n  "for'],
+    ['zero-filled', '\0'.repeat(200)],
+    [
+      'wrongly edited',
+      '{ "type": "rollcall-peers", "format": 1, "cluster": "shop", "peers": [{ "address": "a.example" }, null] }',
+    ],
+  ])('warns of a %s file and rewrites it', async (_, text) => {
+    const { file } = temporaryFile()
+    writeFileSync(file, text)
+    const seed = await member()
+    const { warnings } = await member({ seeds: [seed.address], seedsFile: file })
+    await expect.poll(() => savedPorts(file), PATIENT).toEqual([seed.cluster.self.port])
+    expect(warnings).toEqual([expect.stringMatching(/damaged.*will be rewritten/)])
+  })
+
+  it.each([
+    ['another name', formatPeers('other', [])],
+    ['format 2', '{ "type": "rollcall-peers", "format": 2 }'],
+    ['not a file of saved peers', '{ "name": "my-service" }'],
+    ['not a file of saved peers', 'PORT=80\n'],
+  ])('warns "%s" and leaves that file alone', async (problem, text) => {
+    const { file } = temporaryFile()
+    writeFileSync(file, text)
+    const { cluster, warnings } = await member({ seeds: [(await member()).address], seedsFile: file })
+    await expect.poll(() => warnings, PATIENT).toEqual([expect.stringContaining(problem)])
+    await cluster.leave()
+    expect(readFileSync(file, 'utf8')).toBe(text)
+  })
+
+  it.each([
+    ['missing/peers.json', 'cannot be written (ENOENT)'],
+    ['.', 'cannot be read (not a regular file)'],
+  ])('joins despite the path %s', async (path, problem) => {
+    const { cluster, warnings } = await member({
+      seeds: [(await member()).address],
+      seedsFile: join(temporaryFile().folder, path),
+    })
+    await expect.poll(() => warnings, PATIENT).toEqual([expect.stringContaining(problem)])
+    expect(cluster.size).toBe(2)
+  })
+
+  it('is readable after its writer is killed while it saves, and leftovers are removed', async () => {
+    const { folder, file } = temporaryFile()
+    const seed = await member()
+    const text = formatPeers('shop', [
+      { address: { host: '127.0.0.1', port: seed.cluster.self.port }, seenAtMs: Date.now() },
+    ])
+    // A member saves at most once a second, so its writer runs in a loop instead.
+    const writer = `
+      const { storedFile } = await import(${JSON.stringify(pathToFileURL(join(ROOT, 'dist/src/net/stored-file.js')))})
+      const file = storedFile(${JSON.stringify(file)})
+      for (let saves = 0; ; saves++) {
+        await file.replace(${JSON.stringify(text)})
+        if (saves === 0) console.log('saved')
+      }`
+    const leftovers = () => readdirSync(folder).filter((name) => name !== 'peers.json')
+    for (let kills = 0; kills < 60 && leftovers().length < 3; kills++) {
+      const child = spawn(process.execPath, ['--input-type=module', '--eval', writer], {
+        stdio: ['ignore', 'pipe', 'inherit'],
+      })
+      await once(child.stdout, 'data')
+      await sleep(kills % 7)
+      child.kill('SIGKILL')
+      await once(child, 'exit')
+      expect(readFileSync(file, 'utf8')).toBe(text)
+    }
+    expect(leftovers().length).toBe(3)
+    for (const name of leftovers()) utimesSync(join(folder, name), 0, 0)
+    await member({ seeds: [seed.address] })
+    const { cluster, warnings } = await member({ seedsFile: file })
+    await expect.poll(leftovers, PATIENT).toEqual([])
+    expect([cluster.size, warnings]).toEqual([3, []])
+  })
+})

@@ -1,3 +1,0 @@
-import { udpContract } from './contract.ts'
-
-udpContract({ thread: true })
