@@ -93,7 +93,7 @@ const BANS: readonly Ban[] = [
     pattern: new RegExp(`${GLOBAL}(?:setTimeout|setInterval|setImmediate|performance|Date\\.now)\\b|new Date\\(\\)|vi\\.waitFor|expect\\.poll|AbortSignal\\.timeout`),
     example: 'await vi.waitFor(test)', within: ['test/'],
     except: [
-      'test/adapters/', 'test/compatibility/contract/program.ts', 'test/compatibility/features.release.test.ts', 'test/compatibility/hung.release.test.ts', 'test/compatibility/keys.release.test.ts', 'test/net/', 'test/thread/real-thread.release.test.ts', 'test/cli/command.release.test.ts', 'test/layers/lease/signals.release.test.ts', 'test/layers/lease/holder-process.ts', 'test/examples/lease-udp.slow.test.ts', 'test/runtime/saved-peers/seeds-file.slow.test.ts', 'test/examples/alerts.release.test.ts', 'test/examples/gateway.release.test.ts', 'test/programs/', 'test/fence.test.ts',
+      'test/adapters/', 'test/compatibility/contract/program.ts', 'test/compatibility/features.release.test.ts', 'test/compatibility/hung.release.test.ts', 'test/compatibility/keys.release.test.ts', 'test/net/', 'test/thread/real-thread.release.test.ts', 'test/cli/command.release.test.ts', 'test/layers/lease/signals.release.test.ts', 'test/layers/lease/holder-process.ts', 'test/examples/lease-udp.slow.test.ts', 'test/runtime/saved-peers/seeds-file.slow.test.ts', 'test/examples/alerts.release.test.ts', 'test/examples/gateway.release.test.ts', 'test/programs/', 'test/processes/blocking.ts', 'test/fence.test.ts',
       // Their simulated services have these functions answered in virtual time.
       'test/sim/node/', 'test/sim/service/', 'test/sim/pinned/cases.ts', 'test/sim/pinned/features.ts', 'test/sim/play/calls.test.ts', 'test/package/',
       'test/sim/cli/program.release.test.ts',

@@ -1,7 +1,7 @@
 /** A voter that logs each read of its token, between two readings of the machine's clock. */
 import { appendFileSync, existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { Cluster } from '../../../src/index.ts'
-import { machineMs } from '../../programs/soak/clock.ts'
+import { machineMs } from '../../processes/clock.ts'
 
 const { name, seeds, thread, leaseMs } = JSON.parse(process.argv[2]!)
 const cluster = new Cluster({ name, seeds, thread, host: '127.0.0.1', port: 0, profile: 'local' })

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { it, vi } from 'vitest'
 import { ROOT } from '../../repository.ts'
-import { machineMs } from '../../programs/soak/clock.ts'
+import { machineMs } from '../../processes/clock.ts'
 
 const LEASE_MS = 1000
 const PATIENCE = { timeout: 30_000, interval: 100 }

@@ -1,9 +1,11 @@
 /** Measures one cluster inside its own namespaces. main.ts starts it and paces it over IPC. */
-import { type ChildProcess, spawn } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
+import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { launch } from '../../processes/launch.ts'
 import { BLOCKS, type Load, toldBy } from './figures.ts'
 import { type Other, OTHERS, runsInNode } from './libraries.ts'
 
@@ -32,14 +34,14 @@ class Group {
 
   start(number: number): void {
     const [command = '', ...words] = this.#other.start(number)
-    const child = spawn(command, words, { cwd: this.#folder, stdio: ['pipe', 'pipe', 'inherit'] })
+    const child = launch(command, words, { cwd: this.#folder, stdio: ['pipe', 'pipe', 'inherit'] })
     const sees = new Set<string>()
     this.#running.set(`m${number}`, { process: child, sees })
     child.once('exit', () => {
       if (this.#running.get(`m${number}`)?.process === child)
         throw new Error(`a member of ${this.#other.title} has ended by itself`)
     })
-    createInterface({ input: child.stdout }).on('line', (line) => {
+    createInterface({ input: child.stdout as Readable }).on('line', (line) => {
       const told = toldBy(line)
       if (told?.what === 'join') sees.add(told.about)
       else if (told !== undefined) sees.delete(told.about)

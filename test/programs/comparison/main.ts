@@ -5,7 +5,7 @@
  *
  * WORD selects libraries by title. Needs Debian 12, npm, `ip` and `unshare`.
  */
-import { spawn, spawnSync } from 'node:child_process'
+import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { cpus, tmpdir } from 'node:os'
@@ -14,6 +14,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { median } from '../bench/figures.ts'
+import { launchNode } from '../../processes/launch.ts'
 import { HEAD, type Load, type Round, rowOf } from './figures.ts'
 import { type Other, OTHERS } from './libraries.ts'
 
@@ -100,15 +101,10 @@ interface Run {
 }
 
 function start(library: Other, sampleMs: number): Run {
-  const child = spawn(
-    'unshare',
-    [...ISOLATED, process.execPath, CLUSTER, library.title, `${sampleMs}`, `${waitOf(library)}`],
-    {
-      cwd: folderOf(library),
-      stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
-      serialization: 'advanced', // JSON has no Infinity
-    },
-  )
+  const child = launchNode(CLUSTER, [library.title, `${sampleMs}`, `${waitOf(library)}`], {
+    cwd: folderOf(library),
+    wrapper: ['unshare', ...ISOLATED],
+  })
   const exited = once(child, 'exit').then(([code]) => {
     if (code !== 0) fail(`a cluster of ${library.title} failed`)
   })

@@ -1,7 +1,7 @@
 /** A member of one of the libraries for Node, with its defaults: `node member.js KIND FOLDER NUMBER`. Prints who comes and goes. */
 import { createRequire } from 'node:module'
 import { resolve } from 'node:path'
-import { block } from '../soak/blocking.ts'
+import { block } from '../../processes/blocking.ts'
 
 const [kind = '', folder = '', number = '0'] = process.argv.slice(2)
 const name = `m${number}`

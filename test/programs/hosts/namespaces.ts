@@ -1,7 +1,8 @@
 /** Linux network namespaces around a switch, with no link to the machine's own network. Needs root, `ip` and `nft`. */
-import { type ChildProcess, execFileSync, spawn } from 'node:child_process'
+import { type ChildProcess, execFileSync } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
+import { kill, launchNode } from '../../processes/launch.ts'
 
 const SWITCH = 'switch'
 
@@ -51,21 +52,14 @@ export class Namespaces {
 
   /** Runs a script, given relative to this folder, with an IPC channel. */
   spawn(space: string, script: string, words: readonly string[]): ChildProcess {
-    const command = [
-      'netns',
-      'exec',
-      this.nameOf(space),
-      process.execPath,
-      fileURLToPath(new URL(script, import.meta.url)),
-      ...words,
-    ]
-    const child = spawn('ip', command, { stdio: ['ignore', 'ignore', 'inherit', 'ipc'] })
+    const wrapper = ['ip', 'netns', 'exec', this.nameOf(space)]
+    const child = launchNode(fileURLToPath(new URL(script, import.meta.url)), words, { wrapper })
     this.#children.push(child)
     return child
   }
 
   async close(): Promise<void> {
-    for (const child of this.#children) child.kill('SIGKILL')
+    await Promise.all(this.#children.map(kill))
     // A namespace lasts until the last process in it has ended.
     await sleep(200)
     for (const space of this.#spaces) execFileSync('ip', ['netns', 'del', this.nameOf(space)])

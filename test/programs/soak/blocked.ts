@@ -5,7 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
-import { machineMs } from './clock.ts'
+import { machineMs } from '../../processes/clock.ts'
 import { startFastFleet, until } from './fast-fleet.ts'
 import type { Told } from './findings.ts'
 
@@ -50,8 +50,7 @@ function check(passed: boolean, text: string): void {
 async function checkBursts(): Promise<void> {
   const fromMs = machineMs()
   for (const [index, name] of fleet.names.entries()) {
-    fleet.order(name, {
-      type: 'bursts',
+    fleet.blockInBursts(name, {
       totalMs,
       longestMs: LONGEST_BURST_MS,
       burnsCpu: index < Number(values.burning),
@@ -69,7 +68,7 @@ async function checkBursts(): Promise<void> {
 async function checkHang(): Promise<void> {
   await until('all members to be listed', () => fleet.isWhole)
   const fromMs = machineMs()
-  fleet.order(HUNG, { type: 'block', ms: hungAfterMs + toleranceMs })
+  fleet.block(HUNG, hungAfterMs + toleranceMs)
   await sleep(hungAfterMs + toleranceMs)
   await until('the hung member to return', () => fleet.isWhole)
   const removals = removalsSince(fromMs)

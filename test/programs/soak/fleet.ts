@@ -1,13 +1,22 @@
 /** Members of one build, each in a process of its own. */
-import { type ChildProcess, fork } from 'node:child_process'
-import { once } from 'node:events'
-import { fileURLToPath } from 'node:url'
 import type { ClusterOptions } from '../../../src/index.ts'
-import { machineMs } from './clock.ts'
+import type { Bursts } from '../../processes/blocking.ts'
+import { machineMs } from '../../processes/clock.ts'
+import { MemberProcess } from '../../processes/member-process.ts'
+import type { Context } from '../../processes/member.ts'
 import { type Findings, findingsOf, type Told } from './findings.ts'
-import type { Order, Report } from './member.ts'
 
-const MEMBER = fileURLToPath(new URL('./member.js', import.meta.url))
+/** What a member tells; `atMs` is by the clock that all processes of a machine share. */
+type Report =
+  | { readonly type: 'join' | 'leave'; readonly about: string; readonly atMs: number }
+  | {
+      readonly type: 'condition'
+      readonly localHealth: number
+      readonly timesLate: number
+      readonly residentBytes: number
+    }
+
+const CONDITION_EVERY_MS = 5000
 
 /**
  * How a process ends: by SIGKILL, by SIGSTOP, by itself, or by SIGKILL, which another's service notices at once and asks for it. Version 0.1 knows
@@ -19,9 +28,15 @@ export type Death = (typeof DEATHS)[number]
 /** A newcomer greets so many of those that run. */
 const SEEDS = 3
 
-interface Running {
-  readonly process: ChildProcess
-  address: string | undefined
+/** Runs in each member. */
+function reportAll({ cluster, report, machineMs }: Context, conditionEveryMs: number): void {
+  for (const type of ['join', 'leave'] as const)
+    cluster.on(type, ({ name }) => report({ type, about: name, atMs: machineMs() }))
+  setInterval(() => {
+    if (cluster.state !== 'running') return
+    const { localHealth, loop } = cluster.stats()
+    report({ type: 'condition', localHealth, timesLate: loop.timesLate, residentBytes: process.memoryUsage.rss() })
+  }, conditionEveryMs)
 }
 
 export class Fleet {
@@ -29,12 +44,12 @@ export class Fleet {
   readonly build: string
   /** The latest report of each member, by name. */
   readonly residentBytes: Map<string, number> = new Map()
-  /** How many `bursts` orders have been carried out. */
+  /** How many calls of `blockInBursts` have been carried out. */
   finishedBursts = 0
   readonly #options: ClusterOptions
-  readonly #frozen: ChildProcess[] = []
+  readonly #frozen: MemberProcess[] = []
   /** Key: name; in the order in which they started. */
-  readonly #running = new Map<string, Running>()
+  readonly #running = new Map<string, MemberProcess>()
   readonly #killed = new Map<string, number>()
   readonly #told: Told[] = []
   /** Each that a member has reported. */
@@ -59,18 +74,11 @@ export class Fleet {
   /** Starts one more under a new name. Resolves when it has joined. */
   async start(): Promise<void> {
     const name = `m${this.#started++}`
-    const seeds = [...this.#running.values()].flatMap(({ address }) => address ?? []).slice(0, SEEDS)
-    const child = fork(MEMBER, [this.build, name, JSON.stringify(this.#options), ...seeds])
-    const running: Running = { process: child, address: undefined }
-    this.#running.set(name, running)
-    const joined = new Promise<void>((resolve) => {
-      child.on('message', (message) => {
-        this.#take(name, message as Report)
-        if (running.address !== undefined) resolve()
-      })
-    })
-    await Promise.race([joined, once(child, 'exit')])
-    if (running.address === undefined && !this.#killed.has(name)) throw new Error(`${name} of ${this.build} has ended before it joined`)
+    const seeds = [...this.#running.values()].flatMap(({ address }) => address || []).slice(0, SEEDS)
+    const member = new MemberProcess(name, this.build, { ...this.#options, seeds })
+    this.#running.set(name, member)
+    member.onReport((report: Report) => this.#take(name, report))
+    await this.#unlessEnded(name, Promise.all([member.run(reportAll, CONDITION_EVERY_MS), member.start()]))
   }
 
   /** Whether each lists all others. */
@@ -83,19 +91,40 @@ export class Fleet {
     return [...joined.values()].every((others) => others.size === joined.size - 1)
   }
 
-  order(name: string, order: Order): void {
-    this.#running.get(name)?.process.send(order)
+  block(name: string, ms: number): void {
+    void this.#unlessEnded(
+      name,
+      this.#running.get(name)?.run(({ block }, ms) => block(ms), ms),
+    )
+  }
+
+  blockInBursts(name: string, bursts: Bursts): void {
+    const blocked = this.#running.get(name)?.run(({ blockInBursts }, bursts) => blockInBursts(bursts), bursts)
+    void this.#unlessEnded(
+      name,
+      blocked?.then(() => this.finishedBursts++),
+    )
   }
 
   end(name: string, death: Death): void {
-    const running = this.#running.get(name)
+    const member = this.#running.get(name)
+    if (member === undefined) return
     this.#running.delete(name)
     this.#killed.set(name, machineMs())
-    if (death === 'ended') running?.process.send({ type: 'exit' } satisfies Order)
-    else running?.process.kill(death === 'frozen' ? 'SIGSTOP' : 'SIGKILL')
-    if (death === 'frozen' && running !== undefined) this.#frozen.push(running.process)
+    if (death === 'ended')
+      void this.#unlessEnded(
+        name,
+        member.run(() => process.exit(1)),
+      )
+    else if (death === 'frozen') member.signal('SIGSTOP')
+    else void member.kill()
+    if (death === 'frozen') this.#frozen.push(member)
     const [witness] = this.#running.values()
-    if (death === 'probed') witness?.process.send({ type: 'probe', about: name } satisfies Order)
+    if (death === 'probed' && witness !== undefined)
+      void this.#unlessEnded(
+        witness.name,
+        witness.run(({ cluster }, about) => void cluster.probe(about), name),
+      )
   }
 
   findings(): Findings {
@@ -105,28 +134,33 @@ export class Fleet {
   /** Local health on the average, and how many wake-ups were late in all. */
   get condition(): { readonly localHealth: number; readonly timesLate: number } {
     const sum = (values: Iterable<number>): number => [...values].reduce((before, value) => before + value, 0)
-    return { localHealth: sum(this.#healths) / Math.max(1, this.#healths.length), timesLate: sum(this.#timesLate.values()) }
+    return {
+      localHealth: sum(this.#healths) / Math.max(1, this.#healths.length),
+      timesLate: sum(this.#timesLate.values()),
+    }
   }
 
   killFrozen(): void {
-    for (const child of this.#frozen.splice(0)) child.kill('SIGKILL')
+    for (const member of this.#frozen.splice(0)) void member.kill()
   }
 
   endAll(): void {
     this.killFrozen()
-    for (const { process } of this.#running.values()) process.kill('SIGKILL')
+    for (const name of this.names) this.end(name, 'killed')
+  }
+
+  /** A call into a member that was ended on purpose may fail. */
+  async #unlessEnded(name: string, call: Promise<unknown> | undefined): Promise<void> {
+    await call?.catch((error: unknown) => {
+      if (!this.#killed.has(name)) throw error
+    })
   }
 
   #take(name: string, report: Report): void {
-    const running = this.#running.get(name)
-    if (report.type === 'started') {
-      if (running !== undefined) running.address = report.address
-    } else if (report.type === 'condition') {
+    if (report.type === 'condition') {
       this.#healths.push(report.localHealth)
       this.#timesLate.set(name, report.timesLate)
       this.residentBytes.set(name, report.residentBytes)
-    } else if (report.type === 'finished-bursts') {
-      this.finishedBursts++
     } else this.#told.push({ observer: name, about: report.about, what: report.type, atMs: report.atMs })
   }
 }

@@ -5,11 +5,11 @@
  *
  * `--members 8 --kills 20 --busy 0 --death ended` tells the same of eight processes on a machine that is not busy, which end by themselves.
  */
-import { type ChildProcess, spawn } from 'node:child_process'
 import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { launch } from '../../processes/launch.ts'
 import { type Death, DEATHS, Fleet } from './fleet.ts'
 
 const HERE = fileURLToPath(new URL('../../../..', import.meta.url))
@@ -43,11 +43,6 @@ const [members, kills, loops] = [values.members, values.kills, values.busy].map(
 const say = (text: string): void => void process.stdout.write(`${text}\n`)
 
 const fleets = [HERE, ...values.compare.map((folder) => resolve(folder))].map((build) => new Fleet(build))
-const busy: ChildProcess[] = []
-process.once('exit', () => {
-  for (const child of busy) child.kill('SIGKILL')
-  for (const fleet of fleets) fleet.endAll()
-})
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 
 const isDeath = (word: string): word is Death => (DEATHS as readonly string[]).includes(word)
@@ -68,7 +63,7 @@ for (const fleet of fleets) {
   }
 }
 say(`${members} processes of each build run; ${kills} are ${death}, one each ${KILL_EVERY_MS / 1000} s, beside ${loops} endless loops`)
-for (let count = 0; count < loops; count++) busy.push(spawn(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' }))
+for (let count = 0; count < loops; count++) launch(process.execPath, ['-e', 'for (;;);'], { stdio: 'ignore' })
 await sleep(KILL_EVERY_MS)
 for (let count = 0; count < kills; count++) {
   // The same place in each build: over time all have their turn, also the seeds.

@@ -1,6 +1,6 @@
 /** A publisher or subscriber in a process of its own. trio.ts calls its methods over IPC. */
 import { setTimeout as sleep } from 'node:timers/promises'
-import { burn } from '../../soak/blocking.ts'
+import { burn } from '../../../processes/blocking.ts'
 import { type Bus, type BusOptions, type Incidents, openBus } from './bus.ts'
 
 export interface Report extends Incidents {

@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type * as Rollcall from '../../../../src/index.ts'
 import { machineMeter } from '../../bench/meter.ts'
-import { machineMs } from '../clock.ts'
+import { machineMs } from '../../../processes/clock.ts'
 import type { Command, Report, Snapshot, Subscription, Term } from './reports.ts'
 
 const MESSAGES_PER_TICK = 5

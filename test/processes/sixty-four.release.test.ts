@@ -1,10 +1,10 @@
-import { type ChildProcess, fork } from 'node:child_process'
-import { once } from 'node:events'
+import type { ChildProcess } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { afterAll, describe, expect, it, vi } from 'vitest'
 import type { EightReport } from './eight.ts'
+import { launchNode, nextMessage } from './launch.ts'
 
-const EIGHT = fileURLToPath(new URL('../../../dist/test/cluster/processes/eight.js', import.meta.url))
+const EIGHT = fileURLToPath(new URL('../../dist/test/processes/eight.js', import.meta.url))
 
 type Started = Extract<EightReport, { type: 'started' }>
 type Whole = Extract<EightReport, { type: 'whole' }>
@@ -15,13 +15,9 @@ const children: ChildProcess[] = []
 
 /** Both reports of a process, whenever they come. */
 function startEight(number: number, ...seeds: readonly string[]): { readonly started: Promise<Started>; readonly whole: Promise<Whole> } {
-  const child = fork(EIGHT, [`${number}`, ...seeds])
+  const child = launchNode(EIGHT, [`${number}`, ...seeds])
   children.push(child)
-  const died = once(child, 'exit').then(([code]) => Promise.reject(new Error(`process ${number} ended with ${code}`)))
-  died.catch(() => {})
-  const next = <Report extends EightReport>(type: Report['type']): Promise<Report> =>
-    Promise.race([died, new Promise<Report>((resolve) => child.on('message', (report: EightReport) => report.type === type && resolve(report as Report)))])
-  return { started: next<Started>('started'), whole: next<Whole>('whole') }
+  return { started: nextMessage<Started>(child, ({ type }) => type === 'started'), whole: nextMessage<Whole>(child, ({ type }) => type === 'whole') }
 }
 
 describe('64 members, eight in each of eight processes', () => {

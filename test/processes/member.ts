@@ -5,6 +5,8 @@ import { resolve } from 'node:path'
 import { inspect } from 'node:util'
 import { runInThisContext } from 'node:vm'
 import type * as Rollcall from '../../src/index.ts'
+import { block, blockInBursts } from './blocking.ts'
+import { machineMs } from './clock.ts'
 
 export interface Context {
   readonly rollcall: typeof Rollcall
@@ -14,12 +16,27 @@ export interface Context {
   readonly leaves: { name: string; reason: string }[]
   /** For whatever a test keeps between calls, such as a subscription. */
   readonly state: Record<string, unknown>
+  /** Sends a value to the parent's `onReport` handlers. */
+  readonly report: (report: unknown) => void
+  readonly machineMs: typeof machineMs
+  readonly block: typeof block
+  readonly blockInBursts: typeof blockInBursts
 }
 
 const rollcall: typeof Rollcall = createRequire(resolve('package.json'))('rollcall')
 const { keyFile, ...options } = JSON.parse(process.argv[2] ?? '{}')
 const cluster = new rollcall.Cluster(keyFile === undefined ? options : { ...options, keys: () => readFile(keyFile) })
-const context: Context = { rollcall, cluster, messages: [], leaves: [], state: {} }
+const context: Context = {
+  rollcall,
+  cluster,
+  messages: [],
+  leaves: [],
+  state: {},
+  report: (report) => void process.send?.({ report }),
+  machineMs,
+  block,
+  blockInBursts,
+}
 
 cluster.on('leave', ({ name }, reason) => context.leaves.push({ name, reason }))
 cluster.on('message', ({ from, how, data, reply }) => {

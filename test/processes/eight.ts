@@ -1,5 +1,5 @@
 /** Eight members in one process: `node eight.js NUMBER [SEED ...]`. Tells its parent when they have started, and when each of them sees 64. */
-import { Cluster } from '../../../src/index.ts'
+import { Cluster } from '../../src/index.ts'
 
 /** What a member sees, a line a member. */
 export type View = readonly string[]
