@@ -25,7 +25,7 @@ describe('What cannot be simulated ends the run, with the line that used it', ()
   ])('%s', async (what, use) => {
     const sim = hosts({ a: () => void setTimeout(() => void use(), 10), b: () => {} })
     await expect(sim.run(1000)).rejects.toMatchObject({
-      code: 'SIMULATION_OUTSIDE', message: expect.stringContaining(`a used ${what}, which cannot be simulated`), cause: { stack: expect.stringMatching(/^Error: .*\n +at .*refused\.test|undici/) },
+      code: 'SIMULATION_OUTSIDE', message: expect.stringContaining(`a used ${what}, which cannot be simulated`), cause: { stack: expect.stringMatching(/^Error: .*\n +at .*refusals\.test|undici/) },
     })
   })
 

@@ -72,7 +72,7 @@ describe('A scenario that is played', () => {
     // Thrown by Node, and by the cluster.
     for (const broken of [() => new URL('nowhere'), ({ cluster }: Host) => cluster.on('joined' as 'join', () => {})]) {
       const inService = await play(QUIET, { service: (host) => void host.cluster.on('join', () => void broken(host)) })
-      expect(inService.outcome).toMatchObject({ kind: 'crash', stack: expect.stringMatching(/^\w+Error.*\n +at .*play\.slow/) })
+      expect(inService.outcome).toMatchObject({ kind: 'crash', stack: expect.stringMatching(/^\w+Error.*\n +at .*play\.release/) })
     }
     const inInvariant = await play(QUIET, { invariants: { never: () => false } })
     expect(inInvariant.outcome).toMatchObject({ kind: 'safety' })
