@@ -122,7 +122,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'src/protocol/': [],
   'src/wire/': ['src/input/', 'src/protocol/', 'src/characters.ts', 'msgpackr/pack', 'node:crypto', 'node:zlib', 'node:net'],
   'src/net/': ['src/protocol/', 'src/wire/', 'src/thread/', 'src/surroundings.ts', 'node:'],
-  'src/thread/': ['src/layers/', 'src/runtime/', 'src/protocol/', 'src/errors.ts', 'src/surroundings.ts'],
+  'src/thread/': ['src/layers/index.ts', 'src/runtime/', 'src/protocol/', 'src/errors.ts', 'src/surroundings.ts'],
   'src/characters.ts': [],
   'src/input/': ['src/checks.ts', 'src/errors.ts'],
   'src/deprecated.ts': ['src/checks.ts', 'src/errors.ts'],
@@ -130,17 +130,17 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'src/surroundings.ts': ['src/protocol/'],
   'src/checks.ts': ['src/characters.ts', 'src/errors.ts'],
   // Where production's surroundings come in.
-  'src/cluster/cluster.ts': ['src/', 'eventemitter3'],
+  'src/cluster/cluster.ts': ['src/'],
   // Addresses are parsed and compared, no socket is opened.
   'src/runtime/allow-list.ts': ['src/protocol/', 'node:net'],
   'src/runtime/own-address.ts': ['src/protocol/', 'src/errors.ts', 'src/surroundings.ts', 'node:net'],
   'src/cluster/settled/difference.ts': ['src/client/', 'src/cluster/', 'node:util'],
   'src/cluster/diagnostics.ts': ['src/client/', 'src/errors.ts', 'node:diagnostics_channel', 'node:util'],
   'src/runtime/': ['src/input/', 'src/deprecated.ts', 'src/protocol/', 'src/wire/', 'src/characters.ts', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts'],
-  // Only the facade, cluster.ts, and src/thread import layers.
-  'src/client/': ['src/cluster/', 'src/layers/', 'src/runtime/', 'src/protocol/', 'src/wire/', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
-  'src/layers/': ['src/client/', 'src/cluster/', 'src/input/', 'src/protocol/', 'src/wire/', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
-  'src/cluster/': ['src/client/', 'src/layers/', 'src/runtime/', 'src/input/', 'src/deprecated.ts', 'src/protocol/', 'src/wire/', 'src/characters.ts', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
+  // The base of the features, below both them and the facade.
+  'src/client/': ['src/runtime/', 'src/protocol/', 'src/wire/', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts', 'eventemitter3'],
+  'src/layers/': ['src/client/', 'src/input/', 'src/protocol/', 'src/wire/', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts'],
+  'src/cluster/': ['src/client/', 'src/layers/', 'src/runtime/', 'src/input/', 'src/deprecated.ts', 'src/protocol/', 'src/wire/', 'src/characters.ts', 'src/errors.ts', 'src/surroundings.ts', 'src/checks.ts'],
   'src/adapters/': ['src/index.ts', 'node:crypto'],
   'src/cli/': ['src/', 'node:'],
   'src/index.ts': ['src/'],

@@ -1,17 +1,29 @@
 /** The half of a feature that runs beside the user's code. The other half is its layer (src/protocol/layer.ts). */
 import type { RollcallError } from '../errors.ts'
+import type { LayerDefinition } from '../protocol/layer.ts'
 import type { PeerEvent } from '../protocol/outbox.ts'
 import type { Warnings } from '../runtime/warnings.ts'
 import type { Surroundings } from '../surroundings.ts'
+import type { Inbox } from './inbox.ts'
+import type { Lifecycle } from './lifecycle.ts'
+import type { Message } from './message.ts'
+import type { StatRule } from './metrics.ts'
 import type { MemberEvent, View } from './view.ts'
 
 export interface ClientContext<M, Command> {
   readonly view: View<M>
   readonly surroundings: Surroundings
+  readonly lifecycle: Lifecycle
+  readonly inbox: Inbox
   readonly unref: boolean
+  /** The user's validators, from the cluster's options. */
+  readonly readMessage: ((raw: unknown) => unknown) | undefined
+  readonly readPresence: ((raw: unknown, key: string) => unknown) | undefined
   /** Counts received data that could not be read. */
   readonly refused: { messages: number }
   readonly warnings: Pick<Warnings, 'warn'>
+  /** Emits the cluster's `message` event. `bytes` is the encoded size. */
+  readonly emitMessage: (message: Message<M>, bytes: number) => void
   /** Keeps the process alive until the promise settles, even with `unref`. */
   readonly keepAlive: <Value>(wait: Promise<Value>) => Promise<Value>
   /**
@@ -22,11 +34,26 @@ export interface ClientContext<M, Command> {
 }
 
 export interface Client<M, Event = unknown> {
-  onEvent(event: Event): void
+  /** Plain numbers, shown in `stats()` under the layer's name and added to the layer's own. */
+  readonly stats?: object
+  /** The layer takes commands from now on. Earlier ones were dropped. */
+  onBound?(): void
+  onEvent?(event: Event): void
+  /** Called while the view still lists that peer. */
+  beforePeerLeaves?(name: string): void
   /** Called after the user's handlers. `shown` is undefined if the view hides the change. */
   onPeer?(event: PeerEvent, shown: MemberEvent<M> | undefined): void
-  /** The cluster has closed: settles every open call. */
-  end(failure: RollcallError): void
+  /** The user has called leave() or close(), and the layer has not been told yet. */
+  beforeEnd?(): void
+  /** The cluster has closed: rejects every open call with `failure`. `reason` is the error that closed it, if one did. */
+  end?(failure: RollcallError, reason: RollcallError | undefined): void
   /** An event that was in transit at the end. It may be counted as a loss, but not delivered. */
   onLateEvent?(event: Event): void
+}
+
+export interface ClientDefinition<Created extends Client<unknown> = Client<unknown>> {
+  readonly layer: Pick<LayerDefinition, 'name'>
+  /** A rule for each number in the `stats` of the client and its layer. */
+  readonly metrics?: readonly StatRule[]
+  create(context: ClientContext<unknown, unknown>): Created
 }

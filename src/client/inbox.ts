@@ -1,7 +1,5 @@
-import type { Client, ClientContext } from './client.ts'
 import { Queue } from '../protocol/tools/queue.ts'
-import type { Timer } from '../surroundings.ts'
-import type { StreamsCommand } from '../layers/streams/layer.ts'
+import type { Surroundings, Timer } from '../surroundings.ts'
 
 /** How long message handlers may run before the event loop gets to read the socket again. */
 export const SLICE_MS = 20
@@ -9,7 +7,17 @@ export const SLICE_MS = 20
 /** A backlog gets as long as the service's other work has just taken, up to this, so a busy loop cannot starve it. */
 const LONGEST_SLICE_MS = 150
 
-type InboxContext = Pick<ClientContext<unknown, StreamsCommand>, 'surroundings' | 'unref' | 'post'>
+/** For the streams: the service is behind with that peer's messages, or has caught up. */
+export interface InboxCommand {
+  readonly type: 'pause' | 'resume'
+  readonly name: string
+}
+
+interface InboxContext {
+  readonly surroundings: Surroundings
+  readonly unref: boolean
+  readonly post: (command: InboxCommand) => void
+}
 
 /**
  * Runs the service's handlers for messages from streams, in time slices.
@@ -20,7 +28,7 @@ type InboxContext = Pick<ClientContext<unknown, StreamsCommand>, 'surroundings' 
  * Async handlers and readers of `events()` work in microtasks, after the delivery has returned. Each delivery is
  * charged an estimate for that, which is corrected once they have run.
  */
-export class Inbox implements Client<unknown, never> {
+export class Inbox {
   readonly #context: InboxContext
   /** Key: name, in the order of their turns. Bound: what each peer had in flight when it was paused. */
   readonly #backlogs = new Map<string, Queue<() => void>>()
@@ -46,8 +54,6 @@ export class Inbox implements Client<unknown, never> {
     this.#backlogs.set(name, backlog)
     this.#context.post({ type: 'pause', name })
   }
-
-  onEvent(): void {}
 
   end(): void {
     this.#hasEnded = true

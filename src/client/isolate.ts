@@ -7,8 +7,7 @@ export function isolate<Values extends unknown[]>(
   handler: (...values: Values) => unknown,
   surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>,
 ): (...values: Values) => void {
-  if (typeof handler !== 'function')
-    throw new RollcallError('ROLLCALL_OPTIONS', `a handler must be a function; got ${printed(handler)}`)
+  checkHandler(handler)
   const uncaught = (error: unknown): void => surroundings.uncaught(error)
   return (...values) => {
     surroundings.handedOver()
@@ -19,4 +18,10 @@ export function isolate<Values extends unknown[]>(
       uncaught(error)
     }
   }
+}
+
+export function checkHandler<Handler>(handler: Handler): Handler {
+  if (typeof handler !== 'function')
+    throw new RollcallError('ROLLCALL_OPTIONS', `a handler must be a function; got ${printed(handler)}`)
+  return handler
 }

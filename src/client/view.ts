@@ -9,8 +9,12 @@ import { firstWhere } from '../protocol/tools/lists.ts'
 import { addressText, type Claim } from '../protocol/types.ts'
 import { claimedMetadata } from '../wire/metadata.ts'
 import { changed, forgetMember, type Member, memberOf, type MemberState } from './member.ts'
-import type { ResolvedOptions } from '../cluster/options.ts'
 import type { Warnings } from '../runtime/warnings.ts'
+
+interface AdmissionOptions<M> {
+  readonly readMetadata: ((raw: unknown) => M) | undefined
+  readonly admit: ((member: Member<M>) => boolean) | undefined
+}
 
 /** What happened to another member. */
 export type MemberEvent<M = unknown> =
@@ -150,13 +154,13 @@ export class View<M> {
  * `readMetadata` throws at its metadata, or if `admit` does not admit it. Both are counted and warned about.
  */
 export class Admission<M> {
-  readonly #options: Pick<ResolvedOptions<M>, 'readMetadata' | 'admit'>
+  readonly #options: AdmissionOptions<M>
   readonly #refused: { metadata: number; members: number }
   readonly #warnings: Pick<Warnings, 'warn'>
 
   /** What is refused is counted in `refused`. */
   constructor(
-    options: Pick<ResolvedOptions<M>, 'readMetadata' | 'admit'>,
+    options: AdmissionOptions<M>,
     refused: { metadata: number; members: number },
     warnings: Pick<Warnings, 'warn'>,
   ) {

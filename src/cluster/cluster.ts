@@ -1,31 +1,26 @@
 /**
  * The facade that a service embeds. It checks arguments, keeps the user's view of the members and calls the user's code. The
- * protocol runs behind a port (src/runtime/port.ts), and each feature has a client (client.ts).
+ * protocol runs behind a port (src/runtime/port.ts), and each feature has a client (src/client/client.ts).
  */
-import { printed } from '../checks.ts'
+import { type ClusterState, Lifecycle } from '../client/lifecycle.ts'
+import type { Message } from '../client/message.ts'
 import { withMembersAlias } from '../deprecated.ts'
 import { INSPECT, reasonOf, RollcallError } from '../errors.ts'
 // Keeps the layers' message kinds in the emitted declarations, which drop imports that only the implementation uses.
 import '../layers/index.ts'
 import { LAYERS } from '../layers/index.ts'
-import { LeaseClient } from '../layers/lease/client.ts'
-import { LEASE } from '../layers/lease/layer.ts'
+import { LEASE_CLIENT } from '../layers/lease/client.ts'
 import type { Lease, LeaseOptions } from '../layers/lease/lease.ts'
-import { type Answer, type AskOptions, encoded, MessagingClient } from '../layers/messaging/client.ts'
+import type { Answer } from '../layers/broadcast/client.ts'
+import type { AskOptions } from '../layers/direct/client.ts'
+import { MESSAGING_CLIENT, type MessagingClient } from '../layers/messaging/client.ts'
 import type { AskAllOptions } from '../layers/broadcast/options.ts'
-import { MESSAGING } from '../layers/messaging/layer.ts'
-import { encodedDirect } from '../layers/direct/payload.ts'
-import { PresenceClient } from '../layers/presence/client.ts'
-import { PRESENCE } from '../layers/presence/layer.ts'
+import { PRESENCE_CLIENT } from '../layers/presence/client.ts'
 import type { Presence } from '../layers/presence/presence.ts'
-import { Inbox } from '../client/inbox.ts'
-import { STREAMS } from '../layers/streams/layer.ts'
-import { TopicsClient } from '../layers/topics/client.ts'
-import { TOPICS } from '../layers/topics/layer.ts'
+import { TOPICS_CLIENT } from '../layers/topics/client.ts'
 import type { Topic, TopicOptions } from '../layers/topics/topic.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import type { RoundTrip } from '../protocol/detection/round-trip.ts'
-import type { LayerDefinition } from '../protocol/layer.ts'
 import type { PeerEvent } from '../protocol/outbox.ts'
 import type { Claim, Incarnation } from '../protocol/types.ts'
 import { fromPlain, startFailure, toPlain } from '../runtime/plain-error.ts'
@@ -36,7 +31,7 @@ import { Warnings } from '../runtime/warnings.ts'
 import type { Surroundings } from '../surroundings.ts'
 import { type ThreadEvent, ThreadPort } from '../thread/port.ts'
 import type { KeyRing, RingKey } from '../wire/key-ring.ts'
-import type { Client, ClientContext } from '../client/client.ts'
+import { Clients } from './clients.ts'
 import type { ClusterEvent } from './diagnostics.ts'
 import { initialSelf, type OwnMetadata, ownMetadata } from './identity.ts'
 import { KeyReloader } from './key-reloader.ts'
@@ -51,9 +46,6 @@ import { type Placement, simulatedPlacement } from './simulated.ts'
 import { cutShort, PendingStart, type Started, type StartOptions } from './start.ts'
 import { type ClusterStats, ViewCounters } from './stats.ts'
 import { Admission, View } from '../client/view.ts'
-
-/** `idle` until start() is called, `starting` until it settles, `running`, `leaving` once leave() is called, `closed` for good. */
-export type ClusterState = 'idle' | 'starting' | 'running' | 'leaving' | 'closed'
 
 /** Options of {@link Cluster.leave}. */
 export interface LeaveOptions {
@@ -104,20 +96,15 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   readonly #view: View<M>
   readonly #listeners: Listeners<M, D>
   readonly #settled: SettledViews<M>
-  /** Key: the name of a layer. Bound: the layers. */
-  readonly #clients = new Map<string, Client<M>>()
+  readonly #lifecycle: Lifecycle
+  readonly #clients: Clients<M>
   readonly #messages: MessagingClient<M, D>
-  readonly #topics: TopicsClient<M>
-  readonly #presence: PresenceClient<M>
-  readonly #leases: LeaseClient<M>
   readonly #announcements: Announcements
   readonly #probes: PendingProbes
   /** Calls that the runtime has yet to confirm, oldest first. Bound: the user's own calls. */
   readonly #metadataCalls: { readonly own: OwnMetadata<M>; readonly announcement: Announcement }[] = []
   readonly #forgetCalls: ((existed: boolean) => void)[] = []
-  #state: ClusterState = 'idle'
   #own: OwnMetadata<M>
-  #isBound = false
   /** Takes back what would happen if the process ended. */
   #unhookProcess: () => void = () => {}
   /** Until start() settles. */
@@ -136,14 +123,15 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     const surroundings = given ?? this.#placement?.surroundings ?? realSurroundings()
     this.#options = resolveOptions<M, D>(this.#placement?.options ?? options)
     this.#surroundings = surroundings
+    this.#lifecycle = new Lifecycle(this.#options.observe)
     this.#own = ownMetadata(this.#options.metadata, this.#options.readMetadata)
     this.#warnings = new Warnings(surroundings, (warning) => this.#listeners.tell({ type: 'warning', warning }))
     const admission = new Admission<M>(this.#options, this.#counters.refused, this.#warnings)
     this.#view = new View<M>(initialSelf(this.#options, surroundings, this.#own.value), admission, { observes: this.#options.observe })
-    this.#listeners = new Listeners<M, D>(this.#view, surroundings, this.#warnings, { unref: this.#options.unref })
+    this.#listeners = new Listeners<M, D>(this.#view, surroundings, this.#warnings, { unref: this.#options.unref, losses: () => this.#messages.direct.losses })
     this.#settled = new SettledViews<M>({ view: this.#view, surroundings, unref: this.#options.unref })
     const ring = (this.#ring = newRing(this.#options, surroundings))
-    const { host, port, advertise, cluster, seeds, discover, seedsFile, allow, settings, unref, observe, thread, readMessage, keySource } = this.#options
+    const { host, port, advertise, cluster, seeds, discover, seedsFile, allow, settings, unref, observe, thread, readMessage, readPresence, keySource } = this.#options
     const runtimeOptions: RuntimeOptions = {
       host, port, advertise, cluster, discover, seedsFile, allow, settings, unref, observe, thread,
       name: this.self.name, instance: this.self.instance, metadata: this.#own.bytes, keys: ring.state,
@@ -153,25 +141,18 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#port = openPort?.(runtimeOptions, onEvent) ?? (thread
       ? new ThreadPort({ options: runtimeOptions, hungAfterMs: this.#options.hungAfterMs }, surroundings, onEvent)
       : new Runtime(runtimeOptions, LAYERS, surroundings, onEvent))
-    const inbox = this.attach(STREAMS, (context) => new Inbox(context))
-    this.#messages = this.attach(MESSAGING, (context) => new MessagingClient<M, D>({
-      ...context, inbox, readMessage, tell: (message, bytes) => this.#listeners.tell({ type: 'message', member: message.from, message }, bytes),
-    }))
-    this.#topics = this.attach(TOPICS, (context) => new TopicsClient<M>({
-      ...context, inbox, observes: observe, counts: this.#counters.topics, checkState: () => this.#checkCanPublish(),
-    }))
-    this.#presence = this.attach(PRESENCE, (context) => new PresenceClient<M>({
-      ...context, inbox, read: this.#options.readPresence, counts: this.#counters.presence, checkState: () => this.#checkCanSetPresence(),
-    }))
-    this.presence = this.#presence.presence as Presence<P, M>
-    this.#leases = this.attach(LEASE, (context) => new LeaseClient<M>(context))
-    this.#counters.messaging = this.#messages.losses.stats
-    this.#listeners.losses = this.#messages.losses
+    this.#clients = new Clients<M>(this.#port, {
+      view: this.#view, lifecycle: this.#lifecycle, surroundings, unref, readMessage, readPresence, refused: this.#counters.refused, warnings: this.#warnings,
+      keepAlive: (wait) => this.#awaited(wait),
+      emitMessage: (message, bytes) => this.#listeners.tell({ type: 'message', member: message.from, message: message as Message<M, D> }, bytes),
+    })
+    this.#messages = this.#clients.get(MESSAGING_CLIENT) as MessagingClient<M, D>
+    this.presence = this.#clients.get(PRESENCE_CLIENT).presence as Presence<P, M>
     this.#announcements = new Announcements(surroundings)
     const patienceMs = PROBE_INTERVALS * settings.probeIntervalMs
     this.#probes = new PendingProbes(this.#view, surroundings, patienceMs, (name) => this.#port.post({ type: 'probe', name }))
     const onChange = (): void => this.#port.post({ type: 'set-keys', keys: ring.state })
-    const ended = (): RollcallError | undefined => (this.#state === 'closed' ? this.#wrongState('its keys can no longer be changed') : undefined)
+    const ended = (): RollcallError | undefined => (this.#lifecycle.state === 'closed' ? this.#lifecycle.error('its keys can no longer be changed') : undefined)
     this.keys = new Keys(ring, this.#options, ended, onChange)
     this.#keyReloader = keySource && new KeyReloader({ source: keySource, ring, surroundings, unref, onChange, warnings: this.#warnings })
     this.closed = new Promise((resolve) => (this.#resolveClosed = resolve))
@@ -180,7 +161,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /** How far it has come in its life: see {@link ClusterState}. */
   get state(): ClusterState {
-    return this.#state
+    return this.#lifecycle.state
   }
 
   /**
@@ -188,7 +169,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * it observes. Members that `admit` or `readMetadata` hides count, as they do for start(). False also once it has ended.
    */
   get joined(): boolean {
-    return this.#state !== 'closed' && this.#port.joined
+    return this.#lifecycle.state !== 'closed' && this.#port.joined
   }
 
   /** This member as others see it. Its address is final once start() has bound the socket. */
@@ -218,7 +199,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /** What was counted since the start, and how things stand now: a frozen copy. `prometheusText` formats it for Prometheus. */
   stats(): ClusterStats {
-    return this.#counters.snapshot(this.#port.stats(), this.keys, this.joined, this.#options.observe)
+    return this.#counters.snapshot(this.#port.stats(), this.keys, this.joined, this.#options.observe, this.#clients.stats)
   }
 
   /** The smoothed round-trip time to a member and its variation, as in RFC 6298; undefined until it has answered a probe. */
@@ -239,7 +220,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * `ROLLCALL_STATE` after the end.
    */
   async forget(name: string): Promise<boolean> {
-    if (this.#state === 'closed') throw this.#wrongState('it can no longer forget a member')
+    if (this.#lifecycle.state === 'closed') throw this.#lifecycle.error('it can no longer forget a member')
     if (typeof name !== 'string') return false
     return this.#awaited(new Promise((resolve) => {
       this.#forgetCalls.push(resolve)
@@ -256,8 +237,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    */
   async probe(name: string): Promise<boolean> {
     const isMember = this.#view.get(name) !== undefined
-    const canAsk = this.#state === 'starting' || this.#state === 'running'
-    return isMember && canAsk ? this.#probes.add(name) : isMember
+    return isMember && this.#lifecycle.isActive ? this.#probes.add(name) : isMember
   }
 
   /** Calls the handler at each event of that name, once `members()` reflects it. What the handler throws is an uncaught error. */
@@ -299,16 +279,16 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * changes anything.
    */
   async start(options: StartOptions = {}): Promise<Started> {
-    if (this.#state !== 'idle') throw this.#wrongState('only an idle one can be started; make a new Cluster')
+    if (this.#lifecycle.state !== 'idle') throw this.#lifecycle.error('only an idle one can be started; make a new Cluster')
     const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false } = checkArguments('start', options)
     this.#placement?.onStart(this)
     const close = (): void => this.#port.post({ type: 'close' })
     const start = (this.#start = new PendingStart(this.#surroundings, signal, close))
-    this.#state = 'starting'
+    this.#lifecycle.state = 'starting'
     const open = (): void => {
       this.#port.post({ type: 'start', joinTimeoutMs, required })
       // A thread joins without waiting for this event loop to see `bound`.
-      if (this.#options.thread && this.#canSpeak) this.#prepareToJoin()
+      if (this.#options.thread && this.#lifecycle.isActive) this.#prepareToJoin()
     }
     if (signal?.aborted) close()
     else if (this.#keyReloader === undefined) open()
@@ -322,7 +302,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * That is when gossip has sent it as often as it sends an update. Rejects with `ROLLCALL_METADATA_SIZE`, `ROLLCALL_METADATA_TYPE`, or `ROLLCALL_STATE` after leave() or the end.
    */
   async setMetadata(metadata: M): Promise<void> {
-    if (this.#state === 'leaving' || this.#state === 'closed') throw this.#wrongState('its metadata can no longer be changed')
+    if (this.#lifecycle.state === 'leaving' || this.#lifecycle.state === 'closed') throw this.#lifecycle.error('its metadata can no longer be changed')
     const own = ownMetadata(metadata, this.#options.readMetadata)
     const announcement = this.#announcements.add()
     this.#metadataCalls.push({ own, announcement })
@@ -336,7 +316,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * promise, or `ROLLCALL_STATE` at the end.
    */
   async waitFor(test: string | number | MembersTest<M>, options: WaitOptions = {}): Promise<readonly Member<M>[]> {
-    if (this.#state === 'closed') throw this.#wrongState('its members no longer change')
+    if (this.#lifecycle.state === 'closed') throw this.#lifecycle.error('its members no longer change')
     return this.#awaited(this.#listeners.waits.add(test, checkArguments('waitFor', options)))
   }
 
@@ -347,7 +327,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   events(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<ClusterEvent<M, D>> {
     checkArguments('events', options)
     const stream = this.#listeners.events(options.signal)
-    if (this.#state === 'closed') stream.end()
+    if (this.#lifecycle.state === 'closed') stream.end()
     return stream
   }
 
@@ -369,10 +349,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * Throws `ROLLCALL_MESSAGE` for data that cannot be sent, and `ROLLCALL_STATE` for an observer, which nobody listens to.
    */
   send(name: string, data: D): boolean {
-    checkName(name)
-    const bytes = encodedDirect(data)
-    if (this.#options.observe) throw this.#silentObserver()
-    return this.#canSpeak && this.#messages.send(name, bytes)
+    return this.#messages.direct.send(name, data)
   }
 
   /**
@@ -382,9 +359,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * for an observer.
    */
   async broadcast(data: D): Promise<void> {
-    const bytes = encoded(data)
-    this.#mustSpeak()
-    await this.#awaited(this.#messages.broadcast(bytes))
+    await this.#messages.broadcasts.broadcast(data)
   }
 
   /**
@@ -393,11 +368,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * or it is gone before it has answered, the signal's reason, or like {@link Cluster.broadcast}.
    */
   async ask(name: string, data: D, options: AskOptions = {}): Promise<D> {
-    checkName(name)
-    const checked = checkArguments('ask', options)
-    const bytes = encodedDirect(data)
-    this.#mustSpeak()
-    return this.#awaited(this.#messages.ask(name, bytes, checked))
+    return this.#messages.direct.ask(name, data, checkArguments('ask', options))
   }
 
   /**
@@ -406,10 +377,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * reading throws the signal's reason.
    */
   askAll(data: D, options: AskAllOptions<M> = {}): AsyncIterableIterator<Answer<M, D>> {
-    const checked = checkArguments('askAll', options)
-    const bytes = encoded(data)
-    this.#mustSpeak()
-    return this.#messages.askAll(bytes, checked)
+    return this.#messages.broadcasts.askAll(data, checkArguments('askAll', options))
   }
 
   /**
@@ -424,7 +392,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * ```
    */
   topic<T = unknown>(name: string, options: TopicOptions<T> = {}): Topic<T, M> {
-    return this.#topics.topic(name, options)
+    return this.#clients.get(TOPICS_CLIENT).topic(name, options) as Topic<T, M>
   }
 
   /**
@@ -438,8 +406,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * ```
    */
   lease(name: string, options: LeaseOptions): Lease {
-    if (this.#options.observe) throw this.#silentObserver()
-    return this.#leases.lease(name, options)
+    return this.#clients.get(LEASE_CLIENT).lease(name, options)
   }
 
   /**
@@ -451,7 +418,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   leave(options: LeaveOptions = {}): Promise<{ readonly spread: boolean }> {
     try {
       const { timeoutMs = LEAVE_TIMEOUT_MS, signal } = checkArguments('leave', options)
-      this.#leases.releaseAll()
+      for (const client of this.#clients) client.beforeEnd?.()
+      this.#lifecycle.isLeaveCalled = true
       return (this.#leaving ??= this.#awaited(this.#leave(timeoutMs, signal)))
     } catch (wrongArguments) {
       return Promise.reject(wrongArguments as RollcallError)
@@ -460,7 +428,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /** Ends without a good-bye: the others will find this member failed. Resolves when the port is free. Cuts a leave() short. */
   async close(): Promise<void> {
-    this.#leases.releaseAll()
+    for (const client of this.#clients) client.beforeEnd?.()
     this.#port.post({ type: 'close' })
     await this.#awaited(this.closed)
   }
@@ -472,7 +440,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /** @internal What `console.log` shows. */
   [INSPECT](_depth: number, options: unknown, inspect: (value: unknown, options: unknown) => string): string {
-    return `Cluster ${inspect({ name: this.self.name, state: this.#state, address: this.self.address, size: this.size }, options)}`
+    return `Cluster ${inspect({ name: this.self.name, state: this.#lifecycle.state, address: this.self.address, size: this.size }, options)}`
   }
 
   /** @internal For the simulator: see {@link Listeners.overhears}. */
@@ -485,46 +453,10 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     return this.#ring.keys
   }
 
-  /** @internal Connects a client to its layer. */
-  attach<Created extends Client<M>>({ name: layer }: Pick<LayerDefinition, 'name'>, create: (context: ClientContext<M, unknown>) => Created): Created {
-    const client = create({
-      view: this.#view, surroundings: this.#surroundings, unref: this.#options.unref, refused: this.#counters.refused, warnings: this.#warnings,
-      keepAlive: (wait) => this.#awaited(wait),
-      post: (command, afterDrain) => this.#port.post({ type: 'layer', layer, command, afterDrain }),
-    })
-    this.#clients.set(layer, client)
-    return client
-  }
-
-  /** Others take this member's word for as long as they list it. */
-  get #canSpeak(): boolean {
-    return this.#state === 'starting' || this.#state === 'running'
-  }
-
   /** A thread confirms setMetadata() later, but its caller must see the change at once. */
   get #shownMetadata(): M {
     const unconfirmed = this.#options.thread ? this.#metadataCalls.at(-1) : undefined
     return (unconfirmed?.own ?? this.#own).value
-  }
-
-  #mustSpeak(): void {
-    if (this.#options.observe) throw this.#silentObserver()
-    if (!this.#canSpeak || !this.#isBound) throw this.#wrongState('it can say something once start() has resolved, and until leave()')
-  }
-
-  #checkCanPublish(): void {
-    this.#mustSpeak()
-    // The state changes only when the runtime confirms the leave, and by then subscribers have been told that nothing follows.
-    if (this.#leaving !== undefined) throw this.#wrongState('leave() has been called, so it can no longer publish')
-  }
-
-  #checkCanSetPresence(): void {
-    if (this.#options.observe) throw this.#silentObserver()
-    if (this.#leaving !== undefined || this.#state === 'closed') throw this.#wrongState('presence entries can be set only until leave() or close()')
-  }
-
-  #silentObserver(): RollcallError {
-    return new RollcallError('ROLLCALL_STATE', 'an observer only listens, because the others do not know it')
   }
 
   /** Keeps the process alive for a call that somebody waits for, even if the cluster does not keep it (`unref`). */
@@ -544,8 +476,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   #onEvent(event: ThreadEvent): void {
     switch (event.type) {
       case 'layer':
-        if (this.#state === 'closed') return this.#clients.get(event.layer)?.onLateEvent?.(event.event)
-        return this.#clients.get(event.layer)?.onEvent(event.event)
+        if (this.#lifecycle.state === 'closed') return this.#clients.ofLayer(event.layer)?.onLateEvent?.(event.event)
+        return this.#clients.ofLayer(event.layer)?.onEvent?.(event.event)
       case 'join':
       case 'leave':
       case 'update':
@@ -555,7 +487,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       case 'bound':
         return this.#onBound(event.claim)
       case 'started':
-        this.#state = 'running'
+        this.#lifecycle.state = 'running'
         this.#settled.onStarted()
         return this.#takeStart()?.resolve(withMembersAlias({ joined: event.joined, size: this.size }))
       case 'self':
@@ -579,7 +511,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       case 'warning':
         return this.#listeners.tell({ type: 'warning', warning: fromPlain(event.warning) })
       case 'leaving':
-        this.#state = 'leaving'
+        this.#lifecycle.state = 'leaving'
         return this.#takeStart()?.reject(cutShort('leave'))
       case 'ended':
         return this.#onEnded(event.reason && fromPlain(event.reason), event.spread)
@@ -594,7 +526,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   #onPeer(event: PeerEvent): void {
-    if (event.type === 'leave') this.#presence.beforeLeave(event.claim.name)
+    if (event.type === 'leave') for (const client of this.#clients) client.beforePeerLeaves?.(event.claim.name)
     const shown = this.#view.take(event)
     // After `replaced`, another instance of that name is about to join.
     if (event.type === 'join' || (event.type === 'leave' && event.reason !== 'replaced')) this.#probes.settle(event.claim.name)
@@ -603,19 +535,17 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       this.#settled.onEvent(shown)
       this.#listeners.tell(shown)
     }
-    for (const client of this.#clients.values()) client.onPeer?.(event, shown)
+    for (const client of this.#clients) client.onPeer?.(event, shown)
   }
 
   #onBound(claim: Claim): void {
-    this.#isBound = true
+    this.#lifecycle.isBound = true
     if (!this.#options.thread) this.#prepareToJoin()
-    if (this.#state !== 'closed') this.#showSelf(memberOf(claim, 'alive', this.#shownMetadata))
+    if (this.#lifecycle.state !== 'closed') this.#showSelf(memberOf(claim, 'alive', this.#shownMetadata))
   }
 
   #prepareToJoin(): void {
-    this.#topics.onBound()
-    this.#leases.onBound()
-    this.#presence.onBound()
+    for (const client of this.#clients) client.onBound?.()
     try {
       this.#unhookProcess = this.#hookProcess()
     } catch (error) {
@@ -674,7 +604,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   #onEnded(reason: RollcallError | undefined, spread: boolean): void {
-    this.#state = 'closed'
+    this.#lifecycle.state = 'closed'
     this.#endReason = reason
     this.#spread = spread
     this.#unhookProcess()
@@ -683,13 +613,10 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#announcements.end()
     this.#probes.end()
     this.#settled.end()
-    const failure = this.#wrongState('nobody will answer any more')
-    for (const client of this.#clients.values()) client.end(failure)
-    this.#listeners.end(this.#wrongState('its members no longer change'))
-  }
-
-  #wrongState(problem: string): RollcallError {
-    return new RollcallError('ROLLCALL_STATE', `the cluster is ${this.#state}: ${problem}`)
+    const failure = this.#lifecycle.error('nobody will answer any more')
+    this.#clients.inbox.end()
+    for (const client of this.#clients) client.end?.(failure, reason)
+    this.#listeners.end(this.#lifecycle.error('its members no longer change'))
   }
 }
 
@@ -700,8 +627,4 @@ async function callSeedSource(source: SeedSource): Promise<SeedsReply> {
   } catch (cause) {
     return { failure: reasonOf(cause) }
   }
-}
-
-function checkName(name: unknown): void {
-  if (typeof name !== 'string') throw new RollcallError('ROLLCALL_OPTIONS', `the first argument must be the name of a member, such as member.name; got ${printed(name)}`)
 }

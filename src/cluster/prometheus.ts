@@ -1,6 +1,8 @@
 /** The numbers of `stats()` in Prometheus' text exposition format, version 0.0.4. The table at the end says what each means. */
 import { escapedLines } from '../characters.ts'
 import { printed } from '../checks.ts'
+import { counter, gauge, type StatRule, sum } from '../client/metrics.ts'
+import { CLIENTS } from '../layers/index.ts'
 import { refused } from './options.ts'
 import type { ClusterStats } from './stats.ts'
 
@@ -83,7 +85,7 @@ export function metricFamilies(options: PrometheusOptions = {}): readonly Metric
   const { prefix = PREFIX, labels = {} } = options
   const problems = [...prefixProblems(prefix), ...labelProblems(labels)]
   if (problems.length > 0) throw refused(problems)
-  return STAT_RULES.flatMap((rule) => (rule.metric === undefined ? [] : familyOf(rule, prefix + rule.metric, { ...labels })))
+  return statRules().flatMap((rule) => (rule.metric === undefined ? [] : familyOf(rule, prefix + rule.metric, { ...labels })))
 }
 
 function familyOf(rule: StatRule, name: string, common: MetricSample['labels']): MetricFamily {
@@ -154,42 +156,18 @@ function labelProblems(labels: unknown): readonly string[] {
   const problems: string[] = []
   for (const [name, value] of Object.entries(labels)) {
     if (!LABEL_NAME.test(name)) problems.push(`labels.${name} is not a valid label name: it must begin with a letter or a single _, followed by letters, digits and _`)
-    else if (OWN_LABELS.has(name)) problems.push(`labels.${name} is a label that rollcall sets itself`)
+    else if (statRules().some(({ label }) => label === name)) problems.push(`labels.${name} is a label that rollcall sets itself`)
     if (typeof value !== 'string') problems.push(`labels.${name} must be a string; got ${printed(value)}`)
   }
   return problems
 }
 
-/**
- * What a number of `stats()` means, and its name in Prometheus. A star in a path stands for all keys there: each is a sample of its
- * own, labelled with its key. A number without a metric is the sum of others that have one.
- */
-interface StatRule {
-  /** Path in `ClusterStats`: `sent.byKind.*.packets`. */
-  readonly path: string
-  /** Name in Prometheus, without the prefix; undefined for a sum of others. */
-  readonly metric: string | undefined
-  /** A counter only rises; its metric ends in `_total`. */
-  readonly type: 'counter' | 'gauge'
-  /** Name of the label that holds the star's key; undefined if there is no star. */
-  readonly label: string | undefined
-  readonly help: string
-}
-
-function sum(path: string, help: string): StatRule {
-  return { path, metric: undefined, type: 'counter', label: undefined, help }
-}
-
-function counter(path: string, metric: string, help: string, label?: string): StatRule {
-  return { path, metric: `${metric}_total`, type: 'counter', label, help }
-}
-
-function gauge(path: string, metric: string, help: string, label?: string): StatRule {
-  return { path, metric, type: 'gauge', label, help }
-}
-
 /** Each number of `stats()` has exactly one rule. */
-export const STAT_RULES: readonly StatRule[] = [
+export function statRules(): readonly StatRule[] {
+  return [...CORE_RULES, ...CLIENTS.flatMap(({ metrics = [] }) => metrics)]
+}
+
+const CORE_RULES: readonly StatRule[] = [
   sum('sent.packets', 'all datagrams sent'),
   sum('sent.bytes', 'all bytes sent, without the headers of IP and UDP'),
   counter('sent.byKind.*.packets', 'sent_packets', 'datagrams sent, by kind of message', 'kind'),
@@ -238,33 +216,4 @@ export const STAT_RULES: readonly StatRule[] = [
     + 'but remembered. Hidden members count too', 'state'),
   gauge('localHealth', 'local_health', 'how far this member has fallen behind: 0 is healthy; probe interval and timeout are multiplied by this plus one'),
   gauge('incarnation', 'incarnation', 'incarnation of this member; rises when it changes or refutes'),
-  counter('messaging.sent', 'messages_sent', 'direct messages and requests sent'),
-  counter('messaging.received', 'messages_received', 'direct messages and requests received'),
-  counter('messaging.repliesSent', 'replies_sent', 'replies sent'),
-  counter('messaging.repliesReceived', 'replies_received', 'replies received for open requests'),
-  counter('messaging.rejected', 'messages_rejected', 'calls of send() that returned false because of a full queue or a rate limit'),
-  counter('messaging.lost', 'messages_lost', 'sent messages that were never acknowledged, and replies dropped at a full queue'),
-  counter('messaging.unhandled', 'messages_unhandled', 'received messages that were dropped before the service got them'),
-  gauge('messaging.broadcasts.queued', 'broadcasts_queued', 'own broadcasts that wait to be sent'),
-  gauge('messaging.broadcasts.undelivered', 'broadcasts_undelivered', 'received broadcasts that wait to be delivered'),
-  gauge('messaging.broadcasts.retainedBytes', 'broadcasts_retained_bytes', 'memory of the broadcasts that are retained for anti-entropy'),
-  counter('messaging.broadcasts.dropped', 'broadcasts_dropped', 'own broadcasts that were dropped unsent'),
-  counter('messaging.broadcasts.missed', 'broadcasts_missed', 'broadcasts of other members that were never delivered here'),
-  counter('messaging.broadcasts.evicted', 'broadcasts_evicted', 'broadcasts that were evicted before the end of their retention'),
-  gauge('topics.subscribed', 'topics_subscribed', 'topics that this member subscribes to'),
-  counter('topics.published', 'topic_messages_published', 'messages published on topics'),
-  counter('topics.received', 'topic_messages_received', 'messages received for subscriptions'),
-  counter('topics.gaps', 'topic_gaps', 'gaps in subscriptions'),
-  counter('topics.overflows', 'topic_overflows', 'times that a stalled or overloaded peer began to miss topic messages'),
-  gauge('presence.ownBytes', 'presence_own_bytes', 'size of the presence entries of this member'),
-  gauge('presence.heldBytes', 'presence_held_bytes', 'size of the presence entries of its peers'),
-  gauge('presence.stagedBytes', 'presence_staged_bytes', 'size of the presence batches that have arrived in part'),
-  counter('presence.rejected', 'presence_rejected', 'unreadable presence values, and batches that were malformed or did not fit'),
-  gauge('streams.queuedBytes', 'stream_queued_bytes', 'bytes on streams that peers have not acknowledged'),
-  gauge('streams.reassemblyBytes', 'stream_reassembly_bytes', 'memory held for messages that have arrived in part or out of order'),
-  counter('streams.retransmissions', 'stream_retransmissions', 'stream datagrams that were sent again'),
-  counter('streams.resets', 'stream_resets', 'streams abandoned because the receiver no longer followed them'),
 ]
-
-/** Labels that users cannot set. */
-const OWN_LABELS: ReadonlySet<string | undefined> = new Set(STAT_RULES.map(({ label }) => label))

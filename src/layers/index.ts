@@ -1,15 +1,25 @@
-/** The layers that every member runs, each after those that it builds on. */
+/** The features that every member has, each after those that it builds on. */
+import type { ClientDefinition } from '../client/client.ts'
 import type { LayerDefinition } from '../protocol/layer.ts'
 import { KindTable } from '../wire/kinds.ts'
 import type { BroadcastMessage } from './broadcast/codec.ts'
+import type { BroadcastStats } from './broadcast/stats.ts'
 import type { DirectMessage } from './direct/legacy/codec.ts'
+import type { MessagingStats } from './direct/stats.ts'
+import { LEASE_CLIENT } from './lease/client.ts'
 import type { LeaseMessage } from './lease/codec.ts'
 import { LEASE } from './lease/layer.ts'
+import { MESSAGING_CLIENT } from './messaging/client.ts'
 import { MESSAGING } from './messaging/layer.ts'
+import { PRESENCE_CLIENT } from './presence/client.ts'
 import { PRESENCE } from './presence/layer.ts'
+import type { PresenceStats } from './presence/stats.ts'
 import type { StreamMessage } from './streams/codec.ts'
 import { STREAMS } from './streams/layer.ts'
+import { STREAM_METRICS, type StreamStats } from './streams/stats.ts'
+import { TOPICS_CLIENT } from './topics/client.ts'
 import { TOPICS } from './topics/layer.ts'
+import type { TopicStats } from './topics/stats.ts'
 
 declare module '../protocol/types.ts' {
   interface LayerMessages {
@@ -21,5 +31,25 @@ declare module '../protocol/types.ts' {
 
 export const LAYERS: readonly LayerDefinition[] = [STREAMS, MESSAGING, TOPICS, LEASE, PRESENCE]
 
+export const CLIENTS: readonly ClientDefinition[] = [
+  MESSAGING_CLIENT,
+  TOPICS_CLIENT,
+  LEASE_CLIENT,
+  PRESENCE_CLIENT,
+  { layer: STREAMS, metrics: STREAM_METRICS, create: () => ({}) },
+]
+
+/** The features' share of `stats()`, by the name of the layer. */
+export interface FeatureStats {
+  readonly messaging: MessagingStats & { readonly broadcasts: BroadcastStats }
+  readonly streams: StreamStats
+  readonly topics: TopicStats
+  readonly presence: PresenceStats
+}
+
 /** The message kinds of the core and of these layers. */
 export const KINDS: KindTable = new KindTable(LAYERS)
+
+export function layerNamed(name: string): LayerDefinition | undefined {
+  return LAYERS.find((layer) => layer.name === name)
+}

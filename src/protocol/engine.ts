@@ -27,7 +27,7 @@ import { Departure, tellEnd } from './gossip/departure.ts'
 import { Gossip, type GossipParts } from './gossip/gossip.ts'
 import { GossipQueue } from './gossip/queue.ts'
 import { Incoming, type IncomingParts } from './incoming.ts'
-import type { LayerDefinition } from './layer.ts'
+import type { Backpressure, LayerDefinition } from './layer.ts'
 import { Layers } from './layers.ts'
 import { Greetings, type GreetingParts } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
@@ -372,6 +372,10 @@ export class Engine {
   /** Hands a layer a command from its client. */
   command(layer: string, command: unknown, now: Instant): void {
     this.#parts.layers.command(layer, command, now)
+  }
+
+  setBackpressure(backpressure: Backpressure, now: Instant): void {
+    this.#parts.layers.onBackpressure(backpressure, now)
   }
 
   /**

@@ -47,6 +47,16 @@ export interface LayerContext<Event = unknown> {
   readonly layer: <Other extends Layer>(definition: LayerDefinition<Other>) => Other
 }
 
+/** How far a service is behind the protocol thread. Inline, none of this ever holds. */
+export interface Backpressure {
+  /** Its event loop does not run. */
+  readonly isBlocked: boolean
+  /** Peers must be told to stop sending. */
+  readonly isPaused: boolean
+  /** Messages that cannot be stopped must be dropped. */
+  readonly isShedding: boolean
+}
+
 export interface Layer<Command = unknown, Received = LayerMessage> {
   /** Entered into the engine's schedule. */
   readonly tasks: readonly Task[]
@@ -63,6 +73,7 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   readonly hasUnsent?: boolean
   /** After the announcement the member stays open, within the same timeout, until this is false for every layer. */
   readonly lingers?: boolean
+  onBackpressure?(backpressure: Backpressure, now: Instant): void
   /** A change of membership. `members` already shows it, and may show later changes from the same input. */
   onPeer?(event: PeerEvent, now: Instant): void
   /** Every layer has seen that peer's `join`. */
@@ -91,6 +102,10 @@ export interface LayerDefinition<Created extends Layer = Layer> {
   readonly featureBit?: number
   /** The layer's `stats` before the socket is bound. */
   readonly initialStats?: object
+  /** The user's data in one of the layer's events, which counts towards {@link Backpressure}. */
+  payloadOf?(event: unknown): Uint8Array | undefined
+  /** Whether the command must have taken effect when its call returns, even on the protocol thread. */
+  isBarrier?(command: unknown): boolean
   create(context: LayerContext, now: Instant): Created
 }
 

@@ -1,4 +1,4 @@
-import type { Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
+import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
 import type { Outbox } from './outbox.ts'
 import type { Task } from './schedule.ts'
 import type { Instant, LayerMessage, Sequence } from './types.ts'
@@ -98,6 +98,10 @@ export class Layers {
   onPacket(name: string, now: Instant): void {
     this.reportChanges(now)
     for (const layer of this.#all) layer.onPacket?.(name, now)
+  }
+
+  onBackpressure(backpressure: Backpressure, now: Instant): void {
+    for (const layer of this.#all) layer.onBackpressure?.(backpressure, now)
   }
 
   onRefused(sequence: Sequence): void {

@@ -3,6 +3,7 @@
  * of address. Everything that crosses it survives `structuredClone`. Inline, posting is a direct call.
  */
 import type { RoundTrip } from '../protocol/detection/round-trip.ts'
+import type { Backpressure } from '../protocol/layer.ts'
 import type { EngineEvent, PeerEvent } from '../protocol/outbox.ts'
 import type { ServiceState } from '../protocol/service-state.ts'
 import type { Settings } from '../protocol/settings/settings.ts'
@@ -54,8 +55,9 @@ export type Command =
       readonly command: unknown
       readonly afterDrain?: boolean | undefined
     }
-  /** From the watchdog, which runs on the runtime's side of the port. */
+  /** These two come from the protocol thread, on the runtime's side of the port. */
   | { readonly type: 'service-state'; readonly state: ServiceState }
+  | { readonly type: 'backpressure'; readonly backpressure: Backpressure }
   /** Comes back as the event `turn`, once the commands before it have taken effect. */
   | { readonly type: 'turn' }
   | { readonly type: 'leave'; readonly timeoutMs: number }

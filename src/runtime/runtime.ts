@@ -118,6 +118,8 @@ export class Runtime implements Port {
       case 'service-state':
         this.#serviceState = command.state
         return driver?.input((engine, now) => engine.setServiceState(command.state, now))
+      case 'backpressure':
+        return driver?.inputAtOnce((engine, now) => engine.setBackpressure(command.backpressure, now))
       case 'turn':
         return this.#inTurn(() => this.#emit({ type: 'turn' }))
       case 'leave':

@@ -36,7 +36,6 @@ export class ThreadHost {
   receive(message: ToHost): void {
     // A command is itself no heartbeat: an endless loop can send too.
     this.#watchdog?.poll()
-    this.#pressure.reportDrops()
     if (message.type === 'ack') {
       this.#backlog.onAck()
       this.#onBacklogChanged()
@@ -68,7 +67,6 @@ export class ThreadHost {
 
   #onEvent(event: RuntimeEvent): void {
     if (this.#lastEvents !== undefined) return void this.#lastEvents.push(event)
-    if (this.#pressure.sheds(event)) return
     this.#backlog.push(event)
     if (event.type === 'bound') this.#onBound()
     else if (event.type === 'join') this.#peers.add(event.claim.name)

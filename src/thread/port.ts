@@ -1,6 +1,4 @@
-import { LAYERS } from '../layers/index.ts'
-import type { TopicsCommand } from '../layers/topics/commands.ts'
-import { TOPICS } from '../layers/topics/layer.ts'
+import { layerNamed, LAYERS } from '../layers/index.ts'
 import type { RoundTrip } from '../protocol/detection/round-trip.ts'
 import { later } from '../protocol/types.ts'
 import type { Command, Gone, Port, RuntimeEvent } from '../runtime/port.ts'
@@ -171,8 +169,8 @@ export class ThreadPort implements Port {
   }
 }
 
-/** Once the call returns, its caller may tell a peer by other means to use that key, or to publish. After close() it may exit. */
+/** Once the call returns, its caller may tell a peer by other means to use that key. After close() it may exit. */
 function mustTakeEffect(command: Command): boolean {
   if (command.type !== 'layer') return command.type === 'set-keys' || command.type === 'close'
-  return command.layer === TOPICS.name && (command.command as TopicsCommand).type === 'subscribe'
+  return layerNamed(command.layer)?.isBarrier?.(command.command) === true
 }

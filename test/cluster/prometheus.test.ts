@@ -1,16 +1,14 @@
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { prometheusText, STAT_RULES } from '../../src/cluster/prometheus.ts'
-import { type ClusterStats, ViewCounters } from '../../src/cluster/stats.ts'
+import { prometheusText, statRules } from '../../src/cluster/prometheus.ts'
+import type { ClusterStats } from '../../src/cluster/stats.ts'
 import { RollcallError } from '../../src/errors.ts'
-import { KINDS, LAYERS } from '../../src/layers/index.ts'
-import { initialStatsOf } from '../../src/protocol/layer.ts'
-import { TrafficCounters } from '../../src/runtime/traffic.ts'
+import { Cluster } from '../../src/index.ts'
 import { parseExposition } from './exposition.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
-const EMPTY = new ViewCounters().snapshot(new TrafficCounters(KINDS.names).stats(undefined, initialStatsOf(LAYERS)), { fingerprints: ['0a1b2c3d'], sealing: 'accept' })
+const EMPTY = { ...new Cluster({ host: '127.0.0.1' }).stats(), joined: 0, keys: { '0a1b2c3d': 0 } }
 
 /** Paths of all numbers: `queues.probes`. */
 function pathsOf(value: unknown, path = ''): readonly string[] {
@@ -38,15 +36,15 @@ function samplesOf(text: string, name: string): readonly unknown[] {
 
 describe('The rules of the statistics', () => {
   it.each(PATHS)('say of %s what it is, once', (path) => {
-    expect(STAT_RULES.filter((rule) => ruleFits(path, rule.path))).toHaveLength(1)
+    expect(statRules().filter((rule) => ruleFits(path, rule.path))).toHaveLength(1)
   })
 
   it('say nothing of what is not there', () => {
-    expect(STAT_RULES.filter((rule) => !PATHS.some((path) => ruleFits(path, rule.path)))).toEqual([])
+    expect(statRules().filter((rule) => !PATHS.some((path) => ruleFits(path, rule.path)))).toEqual([])
   })
 
   it('name each part that stands behind a star, but for kinds, keys and the reasons of the format', () => {
-    const named = STAT_RULES.filter(({ label, path }) => label !== undefined && label !== 'kind' && label !== 'fingerprint' && path !== 'received.dropped.*')
+    const named = statRules().filter(({ label, path }) => label !== undefined && label !== 'kind' && label !== 'fingerprint' && path !== 'received.dropped.*')
     for (const { path, help } of named) {
       const parts = PATHS.filter((each) => ruleFits(each, path)).map((each) => each.split('.').at(-1) as string)
       expect(parts.filter((part) => !help.includes(`\`${part}\``)), path).toEqual([])
@@ -54,16 +52,16 @@ describe('The rules of the statistics', () => {
   })
 
   it('call each metric once, counters by a name that ends in _total and no other', () => {
-    const metrics = STAT_RULES.flatMap(({ metric }) => metric ?? [])
+    const metrics = statRules().flatMap(({ metric }) => metric ?? [])
     expect(new Set(metrics).size).toBe(metrics.length)
-    for (const { metric, type } of STAT_RULES) if (metric !== undefined) expect(metric.endsWith('_total')).toBe(type === 'counter')
+    for (const { metric, type } of statRules()) if (metric !== undefined) expect(metric.endsWith('_total')).toBe(type === 'counter')
   })
 })
 
 describe('The text for Prometheus', () => {
   it('follows its grammar, with HELP and TYPE for each family', () => {
     const families = parseExposition(prometheusText(distinct()))
-    expect(families.size).toBe(STAT_RULES.filter(({ metric }) => metric !== undefined).length)
+    expect(families.size).toBe(statRules().filter(({ metric }) => metric !== undefined).length)
     for (const [name, { help, type, samples }] of families) {
       expect(name).toMatch(/^rollcall_/)
       expect(help.length, name).toBeGreaterThan(10)

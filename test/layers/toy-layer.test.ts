@@ -1,13 +1,16 @@
 /** A whole feature in one file: its message kind, its layer and its client. */
-import { expect, it } from 'vitest'
-import { Cluster } from '../../src/index.ts'
-import { LAYERS } from '../../src/layers/index.ts'
+import { beforeAll, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { counter } from '../../src/client/metrics.ts'
+import { Cluster, prometheusText } from '../../src/index.ts'
+import { CLIENTS, LAYERS } from '../../src/layers/index.ts'
 import { hasFeature } from '../../src/protocol/types.ts'
+import { PAUSE_BYTES } from '../../src/thread/pressure.ts'
 import { textWidth } from '../../src/wire/body.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
 import { cloningPort } from '../runtime/cloning-port.ts'
 
-/** Knocks at every peer after a delay. */
+/** Knocks at every peer after a delay. One knock weighs enough to cause backpressure. */
 const KNOCK = {
   name: 'knock',
   featureBit: 1 << 20,
@@ -19,8 +22,11 @@ const KNOCK = {
       read: () => ({ kind: 'knock' }),
     },
   },
+  payloadOf: () => new Uint8Array(PAUSE_BYTES),
   create({ members, writer, emit }) {
     let dueAt
+    let isPaused = false
+    const stats = { dropped: 0 }
     const duties = (now) => {
       if (dueAt === undefined || now < dueAt) return
       dueAt = undefined
@@ -30,7 +36,9 @@ const KNOCK = {
     return {
       tasks: [{ duties, earliest: () => dueAt }],
       command: ({ afterMs }, now) => (dueAt = now + afterMs),
-      receive: (_, { sender }) => emit(sender.name),
+      stats,
+      receive: (_, { sender }) => (isPaused ? stats.dropped++ : emit(sender.name)),
+      onBackpressure: (backpressure) => (isPaused = backpressure.isPaused),
       get hasUnsent() {
         return dueAt !== undefined
       },
@@ -38,17 +46,39 @@ const KNOCK = {
   },
 }
 
+/** Key: the member's name. */
+const clients = new Map()
+
+const KNOCK_CLIENT = {
+  layer: KNOCK,
+  metrics: [counter('knock.heard', 'knocks_heard', 'knocks that reached the service')],
+  create({ view, post }) {
+    const knocks = []
+    const client = {
+      knocks,
+      post,
+      get stats() {
+        return { heard: knocks.length }
+      },
+      onBound: () => client.pending && post(client.pending),
+      onEvent: (from) => knocks.push(from),
+    }
+    clients.set(view.self.name, client)
+    return client
+  },
+}
+
+beforeAll(() => {
+  LAYERS.push(KNOCK)
+  CLIENTS.push(KNOCK_CLIENT)
+  return () => void [LAYERS.pop(), CLIENTS.pop()]
+})
+
 async function start(town, name, seeds) {
   const surroundings = town.process(name)
-  const cluster = new Cluster({ name, seeds }, surroundings, cloningPort(surroundings, [...LAYERS, KNOCK]))
-  const knocks = []
-  const { post } = cluster.attach(KNOCK, (context) => ({
-    post: context.post,
-    onEvent: (from) => knocks.push(from),
-    end() {},
-  }))
+  const cluster = new Cluster({ name, seeds }, surroundings, cloningPort(surroundings))
   await town.settled(cluster.start())
-  return { cluster, knocks, post }
+  return { cluster, ...clients.get(name) }
 }
 
 it('A layer gets commands, deadlines, datagrams, statistics and a flush on leave without a change to the core', async () => {
@@ -80,4 +110,27 @@ it('Feature bits survive relaying and new incarnations, and are not credited to 
   await town.run(300)
   expect(a.knocks).toEqual(['via-old', 'via-a'])
   expect(old.stats().received.dropped.kind).toBe(0)
+})
+
+it('On the thread it gets a bind hook, stats, metrics and backpressure', async () => {
+  await using sim = new Simulation({
+    seed: 1,
+    members: 2,
+    checks: false,
+    options: () => ({ thread: true }),
+    service: ({ name }) => {
+      if (name === 'm0') clients.get(name).pending = { afterMs: 3000 }
+    },
+  })
+  await sim.run(5000)
+  expect(clients.get('m1').knocks).toEqual(['m0'])
+  sim.blockService('m1', 900)
+  for (let knock = 0; knock < 3; knock++) {
+    clients.get('m0').post({ afterMs: 0 })
+    await sim.run(100)
+  }
+  await sim.run(1000)
+  const stats = sim.cluster('m1').stats()
+  expect(stats.knock).toEqual({ heard: 2, dropped: 2 })
+  expect(prometheusText(stats)).toContain('rollcall_knocks_heard_total 2\n')
 })

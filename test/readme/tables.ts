@@ -14,7 +14,7 @@ import { STATUSES } from '../../src/cli/command.ts'
 import type { Program } from '../../src/cli/program.ts'
 import { ROLLCALL } from '../../src/cli/rollcall.ts'
 import { type Bounds, bounds } from '../../src/cluster/bounds.ts'
-import { STAT_RULES } from '../../src/cluster/prometheus.ts'
+import { statRules } from '../../src/cluster/prometheus.ts'
 import { PROFILES, SETTING_RULES } from '../../src/protocol/settings/settings.ts'
 import { repositoryFiles, ROOT } from '../repository.ts'
 
@@ -119,7 +119,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'settled-options': () => options('SettledOptions'),
   keys: () => calls('Keys'),
   errors: () => codes('ErrorCode'),
-  stats: () => STAT_RULES.map(({ path, metric, label }) => [path, metric, label].filter((value) => value !== undefined)),
+  stats: () => statRules().map(({ path, metric, label }) => [path, metric, label].filter((value) => value !== undefined)),
   settings: () => partsOf('ProfileSettings').map(({ name }) => {
     return [name, ...PROFILES.map((profile) => `${SETTING_RULES[name as keyof typeof SETTING_RULES].profiles[profile]}`)]
   }),

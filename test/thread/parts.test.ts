@@ -1,9 +1,9 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { Ring, ringMemory } from '../../src/net/thread/ring.ts'
-import type { Command, RuntimeEvent } from '../../src/runtime/port.ts'
+import type { RuntimeEvent } from '../../src/runtime/port.ts'
 import { Backlog, COALESCE_EVERY, PEER_EVENTS_LIMIT } from '../../src/thread/backlog.ts'
-import { Pressure, SHED_BYTES } from '../../src/thread/pressure.ts'
+import { PAUSE_BYTES, Pressure, SHED_BYTES } from '../../src/thread/pressure.ts'
 import { HEARTBEAT_MS, startWatchdog } from '../../src/thread/watchdog.ts'
 
 describe('The ring', () => {
@@ -86,23 +86,15 @@ describe('For a blocked service', () => {
     expect(backlog.hasOverflowed).toBe(true)
   })
 
-  it('only messages without flow control are dropped, and those are counted', () => {
-    const posted: Command[] = []
-    const pressure = new Pressure({ post: (command) => void posted.push(command) })
-    const direct = { type: 'message', from: { name: 'old' } }
-    const offer = () =>
-      [{ type: 'gossip', event: direct }, direct, { ...direct, streamed: true }, { type: 'reply' }].map((event) =>
-        pressure.sheds({ type: 'layer', layer: 'messaging', event }),
-      )
-    pressure.update(SHED_BYTES)
-    expect(offer()).not.toContain(true)
-    pressure.update(SHED_BYTES + 1)
-    expect(offer()).toEqual([true, true, false, false])
-    pressure.reportDrops()
-    expect(posted).toMatchObject([
-      { command: { type: 'pause-all' } },
-      { command: { command: { type: 'overrun', count: 1 } } },
-      { command: { type: 'overrun', name: 'old', count: 1 } },
+  it('the layers learn when to pause and when to drop', () => {
+    const posted = []
+    const pressure = new Pressure({ post: ({ backpressure }) => void posted.push(backpressure) })
+    for (const bytes of [PAUSE_BYTES, SHED_BYTES, SHED_BYTES + 1, PAUSE_BYTES, PAUSE_BYTES / 2]) pressure.update(bytes)
+    expect(posted.map(({ isPaused, isShedding }) => [isPaused, isShedding])).toEqual([
+      [true, false],
+      [true, true],
+      [true, false],
+      [false, false],
     ])
   })
 })

@@ -7,9 +7,10 @@ import { ItemStream } from '../../client/stream.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { ReplyTimeouts } from '../../client/reply-timeouts.ts'
-import type { GossipEvent, Loss } from './commands.ts'
+import type { BroadcastEvent, Loss } from './commands.ts'
 import { Deliveries, type DeliveryParts } from './deliveries.ts'
 import type { AskAllOptions } from './options.ts'
+import type { BroadcastStats } from './stats.ts'
 import { backlogWarning, lossWarning } from './warnings.ts'
 
 /** One answer to `Cluster.askAll`. */
@@ -29,8 +30,10 @@ interface Request<M, D> {
   readonly direct: AbortController[]
 }
 
-export interface GossipClientParts<M, D> extends DeliveryParts<M> {
+export interface BroadcastClientParts<M, D> extends DeliveryParts<M> {
   readonly timeouts: ReplyTimeouts
+  readonly defaultTimeoutMs: number
+  readonly encode: (value: unknown) => Uint8Array
   /** Has no `data` if the reply could not be sent or read. */
   readonly readReply: (
     data: Uint8Array,
@@ -40,22 +43,33 @@ export interface GossipClientParts<M, D> extends DeliveryParts<M> {
   readonly ask: (name: string, data: Uint8Array, options: { timeoutMs: number; signal: AbortSignal }) => Promise<D>
 }
 
-export class GossipClient<M, D> implements Client<M, GossipEvent> {
-  readonly #parts: GossipClientParts<M, D>
+export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
+  readonly #parts: BroadcastClientParts<M, D>
   readonly #deliveries: Deliveries<M>
   /** Key: id. Bound: the service's own calls. */
   readonly #requests = new Map<number, Request<M, D>>()
   /** Key: id. Bound: the layer's backlog. */
   readonly #broadcasts = new Map<number, Pending<void>>()
   #nextId = 0
+  #missed = 0
 
-  constructor(parts: GossipClientParts<M, D>) {
+  constructor(parts: BroadcastClientParts<M, D>) {
     this.#parts = parts
-    this.#deliveries = new Deliveries(parts)
+    this.#deliveries = new Deliveries(parts, () => this.#onUnhandled(1))
+  }
+
+  get stats(): Pick<BroadcastStats, 'undelivered' | 'missed'> {
+    return { undelivered: this.#deliveries.size, missed: this.#missed }
   }
 
   /** Resolves when enough members have been sent it. */
-  async broadcast(data: Uint8Array): Promise<void> {
+  broadcast(value: D): Promise<void> {
+    const data = this.#parts.encode(value)
+    this.#parts.lifecycle.checkCanSend()
+    return this.#parts.keepAlive(this.#send(data))
+  }
+
+  async #send(data: Uint8Array): Promise<void> {
     const id = this.#nextId++
     const sent = new Pending<void>(this.#parts.surroundings, { unref: this.#parts.unref })
     this.#broadcasts.set(id, sent)
@@ -65,10 +79,12 @@ export class GossipClient<M, D> implements Client<M, GossipEvent> {
   }
 
   askAll(
-    data: Uint8Array,
-    { timeoutMs, signal, to }: AskAllOptions<M> & { readonly timeoutMs: number },
+    value: D,
+    { timeoutMs = this.#parts.defaultTimeoutMs, signal, to }: AskAllOptions<M>,
   ): ItemStream<Answer<M, D>> {
-    const { surroundings, view, post } = this.#parts
+    const { surroundings, lifecycle, view, post, encode } = this.#parts
+    const data = encode(value)
+    lifecycle.checkCanSend()
     const peers = view.peers().filter((peer) => to === undefined || atOnce(to(peer), 'to'))
     const silent = new Set(peers.map(({ name }) => name))
     const id = this.#nextId++
@@ -101,7 +117,7 @@ export class GossipClient<M, D> implements Client<M, GossipEvent> {
     return answers
   }
 
-  onEvent(event: GossipEvent): void {
+  onEvent(event: BroadcastEvent): void {
     switch (event.type) {
       case 'message':
         return this.#deliveries.add(event)
@@ -118,9 +134,9 @@ export class GossipClient<M, D> implements Client<M, GossipEvent> {
     }
   }
 
-  onLateEvent(event: GossipEvent): void {
+  onLateEvent(event: BroadcastEvent): void {
     if (event.type === 'lost') this.#warn(event.loss, event.count)
-    else if (event.type === 'message') this.#warn('unhandled', 1)
+    else if (event.type === 'message') this.#onUnhandled(1)
   }
 
   onPeer(event: PeerEvent, shown: MemberEvent<M> | undefined): void {
@@ -131,8 +147,7 @@ export class GossipClient<M, D> implements Client<M, GossipEvent> {
 
   end(): void {
     this.#warn('unconfirmed', this.#broadcasts.size)
-    this.#warn('unhandled', this.#deliveries.size)
-    this.#deliveries.end()
+    this.#onUnhandled(this.#deliveries.end())
     for (const sent of this.#broadcasts.values()) sent.resolve()
     for (const { answers } of this.#requests.values()) answers.end()
   }
@@ -169,12 +184,17 @@ export class GossipClient<M, D> implements Client<M, GossipEvent> {
     )
   }
 
-  #onReply({ id, from: author, data }: Extract<GossipEvent, { type: 'reply' }>): void {
+  #onReply({ id, from: author, data }: Extract<BroadcastEvent, { type: 'reply' }>): void {
     const request = this.#requests.get(id)
     const from = this.#parts.memberOf(author)
     if (from === undefined || request?.silent.has(from.name) !== true) return
     const read = this.#parts.readReply(data, from)
     settle(request, from.name, read !== undefined && 'data' in read ? { from, data: read.data } : undefined)
+  }
+
+  #onUnhandled(count: number): void {
+    this.#missed += count
+    this.#warn('unhandled', count)
   }
 
   #warn(loss: Loss, count: number): void {

@@ -17,18 +17,14 @@ export interface Delivery {
 /** Why broadcasts were given up. */
 export type Loss = 'overflow' | 'timeout' | 'unconfirmed' | 'expired' | 'unidentified' | 'unhandled' | 'evicted'
 
-export type GossipCommand =
+export type BroadcastCommand =
   | { readonly type: 'broadcast' | 'ask-all'; readonly id: number; readonly data: Uint8Array }
   /** Retransmits an `ask-all` to members that have not replied. */
   | { readonly type: 'remind'; readonly id: number; readonly names: readonly string[] }
   /** The caller no longer waits for replies. */
   | { readonly type: 'cancel'; readonly id: number }
-  /** How many deliveries wait for the service's handlers. */
-  | { readonly type: 'unhandled'; readonly count: number }
-  /** So many more did not fit behind them. */
-  | { readonly type: 'overrun'; readonly count: number }
 
-export type GossipEvent =
+export type BroadcastEvent =
   | Delivery
   | { readonly type: 'reply'; readonly id: number; readonly from: Author; readonly data: Uint8Array }
   /** A broadcast has been sent to its first recipients, or dropped. */

@@ -5,10 +5,9 @@ import { changed, type Member } from '../../client/member.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
-import type { Inbox } from '../../client/inbox.ts'
 import type { AuthorClaim } from './codec.ts'
 import { costOf } from './kept.ts'
-import type { Author, Delivery, GossipCommand } from './commands.ts'
+import type { Author, Delivery, BroadcastCommand } from './commands.ts'
 
 /** Memory for broadcasts that wait for slow handlers. Gossip has no backpressure, so any more are dropped. */
 export const UNHANDLED_BYTES: number = 32 * 1024 * 1024
@@ -19,8 +18,7 @@ const ADMISSIONS_LIMIT = 1024
 /** All broadcasts share one turn in the inbox. No member has this name, so no stream is paused for them. */
 const INBOX_NAME = ''
 
-export interface DeliveryParts<M> extends ClientContext<M, GossipCommand> {
-  readonly inbox: Inbox
+export interface DeliveryParts<M> extends ClientContext<M, BroadcastCommand> {
   /** The member, if it is listed or has recently departed. */
   readonly memberOf: (author: Author) => Member<M> | undefined
   /** A broadcast was dropped because its sender is not admitted. */
@@ -33,6 +31,7 @@ type Queued<M> = readonly [Delivery, Member<M>]
 
 export class Deliveries<M> {
   readonly #parts: DeliveryParts<M>
+  readonly #onOverflow: () => void
   /** From hidden members, which an update of their metadata may yet admit. */
   readonly #hidden: Early<Delivery>
   /** Key: instance, oldest first; undefined if refused. Bound: {@link ADMISSIONS_LIMIT}. */
@@ -41,9 +40,9 @@ export class Deliveries<M> {
   readonly #requests = new Queue<Queued<M>>()
   readonly #broadcasts = new Queue<Queued<M>>()
   #bytes = 0
-  #reportedSize = 0
 
-  constructor(parts: DeliveryParts<M>) {
+  constructor(parts: DeliveryParts<M>, onOverflow: () => void) {
+    this.#onOverflow = onOverflow
     this.#parts = parts
     this.#hidden = new Early(parts.surroundings, ({ from }) => parts.onHidden(from.name))
   }
@@ -53,15 +52,14 @@ export class Deliveries<M> {
   }
 
   add(delivery: Delivery): void {
-    const { inbox, memberOf, post } = this.#parts
+    const { inbox, memberOf } = this.#parts
     const from = memberOf(delivery.from) ?? (delivery.unlisted && this.#admitted(delivery.unlisted))
     if (from === undefined) return this.#hidden.add(delivery)
-    if (this.#bytes + costOf(delivery) > UNHANDLED_BYTES) return post({ type: 'overrun', count: 1 })
+    if (this.#bytes + costOf(delivery) > UNHANDLED_BYTES) return this.#onOverflow()
     const queue = delivery.how === 'ask' ? this.#requests : this.#broadcasts
     queue.push([delivery, from])
     this.#bytes += costOf(delivery)
     inbox.push(INBOX_NAME, this.#deliverNext)
-    this.#report()
   }
 
   onPeer({ type, claim: { instance } }: PeerEvent, shown: MemberEvent<M> | undefined): void {
@@ -71,21 +69,16 @@ export class Deliveries<M> {
     for (const delivery of this.#hidden.all(({ from }) => from.instance === instance)) this.add(delivery)
   }
 
-  end(): void {
+  /** Returns how many deliveries it has dropped. */
+  end(): number {
     this.#hidden.end()
+    return this.#requests.drain().length + this.#broadcasts.drain().length
   }
 
   readonly #deliverNext = (): void => {
     const [delivery, from] = (this.#requests.size > 0 ? this.#requests : this.#broadcasts).shift() as Queued<M>
     this.#bytes -= costOf(delivery)
     this.#parts.deliver(delivery, this.#parts.memberOf(delivery.from) ?? from)
-    this.#report()
-  }
-
-  #report(): void {
-    if (this.size === this.#reportedSize) return
-    this.#reportedSize = this.size
-    this.#parts.post({ type: 'unhandled', count: this.size })
   }
 
   #admitted({ claim, hasDeparted }: AuthorClaim): Member<M> | undefined {

@@ -7,26 +7,25 @@ import type { Address, Instance, Instant, Life } from '../../protocol/types.ts'
 import type { MessageOf } from '../../wire/body.ts'
 import { UNLISTED_LIMIT, UNLISTED_MS } from '../streams/limits.ts'
 import { Broadcasts } from './broadcasts.ts'
-import type { Author, GossipCommand } from './commands.ts'
+import type { Author, BroadcastCommand } from './commands.ts'
 import { Losses } from './losses.ts'
 import type { BroadcastParts } from './parts.ts'
 import type { BroadcastStats } from './stats.ts'
 
-export interface GossipParts extends BroadcastParts {
+export interface BroadcastLayerParts extends BroadcastParts {
   /** The author has retransmitted a request, so the reply may have been lost. */
   readonly onRepeatedRequest: (asker: Author, number: number, now: Instant) => void
 }
 
-export class GossipLayer {
+export class BroadcastLayer {
   readonly tasks: readonly Task[]
-  readonly #parts: GossipParts
+  readonly #parts: BroadcastLayerParts
   readonly #losses: Losses
   readonly #broadcasts: Broadcasts
   /** A newcomer lists its peers a moment before they list it. Oldest first. Bound: {@link UNLISTED_LIMIT}. */
   #early: { readonly sender: Instance; readonly message: MessageOf<'broadcast'>; readonly at: Instant }[] = []
-  #unhandled = 0
 
-  constructor(parts: GossipParts, now: Instant) {
+  constructor(parts: BroadcastLayerParts, now: Instant) {
     this.#parts = parts
     this.#losses = new Losses(parts.emit)
     this.#broadcasts = new Broadcasts(parts, this.#losses, now)
@@ -38,11 +37,10 @@ export class GossipLayer {
   }
 
   get stats(): BroadcastStats {
-    const { stats } = this.#broadcasts
-    return { ...stats, undelivered: stats.undelivered + this.#unhandled }
+    return this.#broadcasts.stats
   }
 
-  command(command: GossipCommand, now: Instant): void {
+  command(command: BroadcastCommand, now: Instant): void {
     switch (command.type) {
       case 'broadcast':
       case 'ask-all':
@@ -55,11 +53,6 @@ export class GossipLayer {
         )
       case 'cancel':
         return this.#broadcasts.own.cancel(command.id)
-      case 'unhandled':
-        this.#unhandled = command.count
-        return
-      case 'overrun':
-        return this.#losses.add('unhandled', command.count)
       default:
         command satisfies never
     }
@@ -96,12 +89,15 @@ export class GossipLayer {
 
   onEnd(now: Instant): void {
     this.#broadcasts.onEnd(now)
-    this.#losses.add('unhandled', this.#unhandled)
-    this.#unhandled = 0
   }
 
   onWakeUp(lateMs: number, now: Instant): void {
     this.#broadcasts.stalled(lateMs, now)
+  }
+
+  /** So many were dropped on their way to a blocked service. */
+  onShed(count: number): void {
+    this.#losses.add('unhandled', count)
   }
 
   onReply(number: number, from: Author, data: Uint8Array): void {

@@ -1,4 +1,4 @@
-import type { GossipEvent, Loss } from './commands.ts'
+import type { BroadcastEvent, Loss } from './commands.ts'
 
 type Counter = 'dropped' | 'missed' | 'evicted'
 
@@ -15,9 +15,9 @@ const COUNTERS: Readonly<Record<Loss, Counter>> = {
 /** Counts the broadcasts that are given up, and has the client warn about them. */
 export class Losses {
   readonly counts: Record<Counter, number> = { dropped: 0, missed: 0, evicted: 0 }
-  readonly #emit: (event: GossipEvent) => void
+  readonly #emit: (event: BroadcastEvent) => void
 
-  constructor(emit: (event: GossipEvent) => void) {
+  constructor(emit: (event: BroadcastEvent) => void) {
     this.#emit = emit
   }
 

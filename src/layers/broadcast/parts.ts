@@ -3,10 +3,10 @@ import type { LayerContext } from '../../protocol/layer.ts'
 import type { TokenBucket } from '../../protocol/tools/bucket.ts'
 import type { KeptBroadcasts } from './kept.ts'
 import type { Speakers } from './speakers.ts'
-import type { GossipEvent } from './commands.ts'
+import type { BroadcastEvent } from './commands.ts'
 import type { Losses } from './losses.ts'
 
-export interface BroadcastParts extends LayerContext<GossipEvent> {
+export interface BroadcastParts extends LayerContext<BroadcastEvent> {
   readonly speakers: Speakers
 }
 

@@ -1,6 +1,8 @@
+import type { ClientContext } from '../../client/client.ts'
 import { RollcallError } from '../../errors.ts'
-import type { Warnings } from '../../runtime/warnings.ts'
-import type { MessagingStats } from '../../cluster/feature-stats.ts'
+import type { MessagingStats } from './stats.ts'
+
+type Warnings = ClientContext<unknown, never>['warnings']
 
 const UNHANDLED = {
   'no-handler': 'there is no handler of "message"; add one before start()',
@@ -20,9 +22,9 @@ export class Losses {
     lost: 0,
     unhandled: 0,
   }
-  readonly #warnings: Pick<Warnings, 'warn'>
+  readonly #warnings: Warnings
 
-  constructor(warnings: Pick<Warnings, 'warn'>) {
+  constructor(warnings: Warnings) {
     this.#warnings = warnings
   }
 
@@ -51,6 +53,11 @@ export class Losses {
   onUnhandled(name: string, why: keyof typeof UNHANDLED, count: number = 1): void {
     this.stats.unhandled += count
     this.#warn('unhandled', why, `a message from ${JSON.stringify(name)} was dropped: ${UNHANDLED[why]}`)
+  }
+
+  /** A reader of `events()` has fallen behind, which has a warning of its own. */
+  onUnread(count: number): void {
+    this.stats.unhandled += count
   }
 
   #warn(kind: 'lost' | 'unhandled', about: string, message: string): void {

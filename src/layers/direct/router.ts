@@ -5,7 +5,7 @@ import { Deadlines } from '../../protocol/tools/deadlines.ts'
 import { hasFeature, type Instant, later } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
 import { UNLISTED_MS } from '../streams/limits.ts'
-import type { MessagingEvent, Outbound } from '../messaging/commands.ts'
+import type { DirectEvent, Outbound } from './commands.ts'
 import type { Direct } from './legacy/direct.ts'
 import { frameCost } from './frames.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
@@ -14,14 +14,14 @@ import type { StreamedMessages } from './streamed.ts'
 
 /** Puts each outgoing message on a stream or, for a peer without streams, into a datagram of its own. */
 export class Router implements Task {
-  readonly #context: LayerContext<MessagingEvent>
+  readonly #context: LayerContext<DirectEvent>
   readonly #streamed: StreamedMessages
   readonly #datagrams: Direct
   /** Replies to members that are not listed yet, by name. Bound: the client's byte accounting, as they are not released. */
   readonly #held = new Map<string, Outbound[]>()
   readonly #heldUntil = new Deadlines<string>()
 
-  constructor(context: LayerContext<MessagingEvent>, streamed: StreamedMessages, datagrams: Direct) {
+  constructor(context: LayerContext<DirectEvent>, streamed: StreamedMessages, datagrams: Direct) {
     this.#context = context
     this.#streamed = streamed
     this.#datagrams = datagrams

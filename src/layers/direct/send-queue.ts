@@ -1,5 +1,5 @@
 import { PEER_QUEUE_LIMIT, PEER_QUEUE_RESERVE, TOTAL_QUEUE_LIMIT } from '../streams/limits.ts'
-import type { Outbound } from '../messaging/commands.ts'
+import type { Outbound } from './commands.ts'
 import { frameCost } from './frames.ts'
 
 /** Bytes of replies, to all peers together, that may wait for room on a stream. */

@@ -6,7 +6,7 @@ import { type Channel, type ChannelHandlers, CHANNELS, costOf } from '../streams
 import { STREAMS, type Streams } from '../streams/layer.ts'
 import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import { CallNumbers } from './call-numbers.ts'
-import type { MessagingEvent, Outbound, Sender } from '../messaging/commands.ts'
+import type { DirectEvent, Outbound, Sender } from './commands.ts'
 import { decodeFrame, encodeFrame, frameType } from './frames.ts'
 
 /** Withdrawing requests scans the queues, so the pause between two sweeps grows with them. */
@@ -15,7 +15,7 @@ const SWEPT_BYTES_PER_MS = 2000 * MESSAGE_OVERHEAD
 /** A request's number is a counter, which keeps it unique, and a random part, so that other members cannot guess it. */
 const NUMBER_HALF = 0x100_0000
 
-export interface StreamedParts extends LayerContext<MessagingEvent> {
+export interface StreamedParts extends LayerContext<DirectEvent> {
   readonly onReplyToAll: (number: number, from: Sender, data: Uint8Array) => void
 }
 

@@ -1,11 +1,12 @@
 /** The client of the lease layer: hands out handles, calls the user's stores and words the warnings. */
 import { printed } from '../../checks.ts'
-import type { Client, ClientContext } from '../../client/client.ts'
+import type { Client, ClientContext, ClientDefinition } from '../../client/client.ts'
 import { RollcallError } from '../../errors.ts'
 import { numeric } from '../../input/normalize.ts'
 import { isSafeUint } from '../../wire/fields.ts'
 import type { LeaseCommand, LeaseEvent } from './commands.ts'
 import { LeaseHandle } from './handle.ts'
+import { LEASE } from './layer.ts'
 import type { Lease, LeaseOptions, LeaseStore } from './lease.ts'
 import { LEASES_LIMIT, type LeaseSettings, resolveSettings } from './settings.ts'
 import { mismatch, noMajority, storeFailed } from './warnings.ts'
@@ -14,6 +15,11 @@ interface Entry {
   readonly settings: LeaseSettings
   readonly store: LeaseStore | undefined
   handle?: LeaseHandle
+}
+
+export const LEASE_CLIENT: ClientDefinition<LeaseClient<unknown>> = {
+  layer: LEASE,
+  create: (context) => new LeaseClient(context),
 }
 
 export class LeaseClient<M> implements Client<M, LeaseEvent> {
@@ -32,6 +38,7 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
   }
 
   lease(name: string, options: LeaseOptions): Lease {
+    this.#context.lifecycle.checkIsMember()
     const settings = resolveSettings(name, options)
     if (this.#state !== 'open') {
       throw new RollcallError('ROLLCALL_STATE', 'the cluster is leaving or closed: it can no longer hold a lease')
@@ -53,8 +60,7 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     this.#early = undefined
   }
 
-  /** The member is about to leave or close. */
-  releaseAll(): void {
+  beforeEnd(): void {
     if (this.#state === 'open') this.#state = 'closing'
     for (const { handle } of this.#entries.values()) void handle?.release()
   }
@@ -91,9 +97,10 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     }
   }
 
-  end(): void {
+  end(_failure: RollcallError, reason: RollcallError | undefined): void {
     this.#state = 'ended'
-    this.releaseAll()
+    this.beforeEnd()
+    if (reason !== undefined) for (const { handle } of this.#entries.values()) handle?.onError(reason)
     for (const candidacy of this.#releases.keys()) this.#onReleased(candidacy)
   }
 

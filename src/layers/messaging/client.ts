@@ -1,346 +1,65 @@
-/** The client of the messaging layer: converts between the user's data and bytes, and holds the promises of open calls. */
-import { atOnce } from '../../checks.ts'
-import type { Client, ClientContext } from '../../client/client.ts'
-import { Early } from '../../client/early.ts'
-import { Losses } from '../direct/losses.ts'
-import type { Member } from '../../client/member.ts'
-import type { Message } from '../../client/message.ts'
-import { Pending } from '../../client/pending.ts'
-import type { ItemStream } from '../../client/stream.ts'
+/** Joins the clients of direct messages and broadcasts, which share the `message` event and the way of replies. */
+import type { Client, ClientContext, ClientDefinition } from '../../client/client.ts'
 import type { MemberEvent } from '../../client/view.ts'
-import { messageOf, RollcallError } from '../../errors.ts'
-import type { LeaveReason, PeerEvent } from '../../protocol/outbox.ts'
-import { TokenBucket } from '../../protocol/tools/bucket.ts'
-import type { Instant } from '../../protocol/types.ts'
-import { decodeMessagePayload } from '../payload/message.ts'
-import type { Inbox } from '../../client/inbox.ts'
-import type { MessagingCommand, MessagingEvent, Outbound } from './commands.ts'
-import { SENT_PER_SECOND } from '../direct/legacy/datagram-queue.ts'
-import { type Answer, GossipClient } from '../broadcast/client.ts'
-import type { AskAllOptions } from '../broadcast/options.ts'
-import { MESSAGE_LIMIT } from '../payload/datagram.ts'
-import { encodedDirect, NO_REPLY, oversizeError } from '../direct/payload.ts'
-import { ReplyTimeouts } from '../../client/reply-timeouts.ts'
-import { SendQueue } from '../direct/send-queue.ts'
-import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
+import type { RollcallError } from '../../errors.ts'
+import type { PeerEvent } from '../../protocol/outbox.ts'
+import { BroadcastClient } from '../broadcast/client.ts'
+import { BROADCAST_METRICS } from '../broadcast/stats.ts'
+import { ASK_TIMEOUT_MS, DirectClient } from '../direct/client.ts'
+import { encoded } from '../direct/payload.ts'
+import { DIRECT_METRICS } from '../direct/stats.ts'
+import type { MessagingCommand, MessagingEvent } from './commands.ts'
+import { MESSAGING } from './layer.ts'
 
-export type { Answer }
-export { encoded } from '../direct/payload.ts'
-
-/** Options of `Cluster.ask` and `Cluster.askAll`. */
-export interface AskOptions {
-  /** How long to wait for answers, 0 to 2^31 - 1 ms. Default: 1000. */
-  readonly timeoutMs?: number | undefined
-  /** When aborted, the wait ends with the signal's reason. */
-  readonly signal?: AbortSignal | undefined
-}
-
-/** Tens of round trips of a local network, and some resends. */
-export const ASK_TIMEOUT_MS = 1000
-
-/** Messages from one 0.2 peer that may wait for slow handlers. Unlike a stream, it cannot be paused. */
-const DATAGRAM_BACKLOG_LIMIT = 4096
-
-/** Members that are gone and whose last words may still come. */
-const DEPARTED_LIMIT = 256
-
-type MessageEvent = Extract<MessagingEvent, { type: 'message' }>
-type AnswerEvent = Extract<MessagingEvent, { type: 'reply' }>
-
-/** A question to one member. */
-interface Asked<D> {
-  readonly name: string
-  readonly answer: Pending<D>
-}
-
-interface MessagesParts<M, D> extends ClientContext<M, MessagingCommand> {
-  readonly inbox: Inbox
-  readonly readMessage: ((raw: unknown) => D) | undefined
-  readonly tell: (message: Message<M, D>, bytes: number) => void
+export const MESSAGING_CLIENT: ClientDefinition<MessagingClient<unknown, unknown>> = {
+  layer: MESSAGING,
+  metrics: [...DIRECT_METRICS, ...BROADCAST_METRICS],
+  create: (context) => new MessagingClient(context),
 }
 
 export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
-  readonly losses: Losses
-  readonly #parts: MessagesParts<M, D>
-  /** Key: id. Bound: the service's own calls. */
-  readonly #asked = new Map<number, Asked<D>>()
-  #nextId = 0
-  readonly #gossip: GossipClient<M, D>
-  readonly #queue: SendQueue
-  readonly #timeouts: ReplyTimeouts
-  /** Key: the name of a 0.2 peer. Bound: the members. */
-  readonly #sendTokens = new Map<string, TokenBucket>()
-  /** How many messages wait in the inbox. Key: name. Bound: the inbox's. */
-  readonly #backlogs = new Map<string, number>()
-  /** Of lives that are not on the list here: many are about to join, others are hidden. */
-  readonly #early: Early<MessageEvent>
-  /** Key: instance, longest gone first. Bound: {@link DEPARTED_LIMIT}. */
-  readonly #departed = new Map<string, Member<M>>()
+  readonly direct: DirectClient<M, D>
+  readonly broadcasts: BroadcastClient<M, D>
 
-  constructor(parts: MessagesParts<M, D>) {
-    this.#parts = parts
-    this.losses = new Losses(parts.warnings)
-    this.#queue = new SendQueue((message) => {
-      this.losses.stats[message.type === 'reply' ? 'repliesSent' : 'sent']++
-      parts.post(message)
+  constructor(context: ClientContext<M, MessagingCommand>) {
+    const direct = new DirectClient<M, D>(context)
+    this.direct = direct
+    this.broadcasts = new BroadcastClient({
+      ...context,
+      timeouts: direct.timeouts,
+      defaultTimeoutMs: ASK_TIMEOUT_MS,
+      encode: encoded,
+      onHidden: (name) => direct.losses.onUnhandled(name, 'hidden'),
+      post: (command) => context.post({ type: 'broadcast', command }),
+      ask: (name, data, options) => direct.request(name, data, options),
+      memberOf: (sender) => direct.memberOf(sender),
+      readReply: (data, from) => (data.length === 0 ? undefined : direct.read(data, from, 'an answer')),
+      deliver: (event, from) => direct.deliver({ ...event, type: 'message', toAll: true }, from),
     })
-    this.#timeouts = new ReplyTimeouts(parts.surroundings, () => parts.post({ type: 'drained' }, true))
-    this.#gossip = new GossipClient({
-      ...parts,
-      timeouts: this.#timeouts,
-      onHidden: (name) => this.losses.onUnhandled(name, 'hidden'),
-      post: (command) => parts.post({ type: 'gossip', command }),
-      ask: (name, data, options) => this.ask(name, data, options),
-      memberOf: (sender) => this.#memberOf(sender),
-      readReply: (data, from) => (data.length === 0 ? undefined : this.#read(data, from, 'an answer')),
-      deliver: (event, from) => this.#deliver({ ...event, type: 'message', toAll: true }, from),
-    })
-    this.#early = new Early(parts.surroundings, ({ from }) => this.losses.onUnhandled(from.name, 'hidden'))
   }
 
-  send(name: string, data: Uint8Array): boolean {
-    if (this.#parts.view.peer(name) === undefined) return false
-    this.#checkSize(name, data)
-    const isAccepted = this.#takeSendToken(name) && this.#queue.add({ type: 'send', name, data })
-    if (!isAccepted) this.losses.stats.rejected++
-    return isAccepted
-  }
-
-  broadcast(data: Uint8Array): Promise<void> {
-    return this.#gossip.broadcast(data)
-  }
-
-  async ask(name: string, bytes: Uint8Array, { timeoutMs = ASK_TIMEOUT_MS, signal }: AskOptions): Promise<D> {
-    const { surroundings, unref, view, post } = this.#parts
-    const late = (): RollcallError =>
-      new RollcallError(
-        'ROLLCALL_TIMEOUT',
-        `${JSON.stringify(name)} has not answered within ${timeoutMs} ms: it may be slow, or its service does not call reply() when it gets this "message"`,
-      )
-    this.#checkSize(name, bytes)
-    const answer = new Pending<D>(surroundings, { signal, unref })
-    if (view.peer(name) === undefined)
-      answer.reject(noMember(name, 'there is no other member of that name on the list'))
-    if (answer.isSettled) return answer.promise
-    const id = this.#nextId++
-    this.#asked.set(id, { name, answer })
-    const request: Outbound = { type: 'ask', id, name, data: bytes }
-    const timeout = this.#timeouts.start(timeoutMs, () => answer.reject(late()))
-    answer.onSettled = () => {
-      this.#asked.delete(id)
-      timeout.cancel()
-      if (!this.#queue.withdraw(request)) post({ type: 'cancel', id })
-    }
-    this.#queue.add(request)
-    return answer.promise
-  }
-
-  askAll(bytes: Uint8Array, options: AskAllOptions<M>): ItemStream<Answer<M, D>> {
-    return this.#gossip.askAll(bytes, { ...options, timeoutMs: options.timeoutMs ?? ASK_TIMEOUT_MS })
+  get stats(): object {
+    return { ...this.direct.losses.stats, broadcasts: this.broadcasts.stats }
   }
 
   onEvent(event: MessagingEvent): void {
-    switch (event.type) {
-      case 'message':
-        this.losses.stats.received++
-        return this.#onMessage(event)
-      case 'reply':
-        this.losses.stats.repliesReceived++
-        return this.#onReply(event)
-      case 'gossip':
-        if (event.event.type === 'reply') this.losses.stats.repliesReceived++
-        return this.#gossip.onEvent(event.event)
-      case 'drained':
-        return this.#timeouts.onDrained()
-      case 'released':
-        return this.#queue.release(event.name, event.bytes)
-      case 'lost':
-        return this.losses.onUnacknowledged(event.name, event.count)
-      case 'overrun':
-        return this.losses.onUnhandled(event.name, 'backlog', event.count)
-      case 'oversize-reply':
-        return this.#warnOfReply(event.name, oversizeError(event.name, event.bytes))
-      case 'flood':
-        return this.#parts.warnings.warn(
-          { kind: 'flood' },
-          () =>
-            new RollcallError(
-              'ROLLCALL_LIMIT',
-              `${JSON.stringify(event.name)} says more than ${TAKEN_PER_SECOND} things a second: the rest is not taken`,
-            ),
-        )
-      default:
-        event satisfies never
-    }
+    if (event.type !== 'broadcast') return this.direct.onEvent(event)
+    if (event.event.type === 'reply') this.direct.losses.stats.repliesReceived++
+    this.broadcasts.onEvent(event.event)
   }
 
   onLateEvent(event: MessagingEvent): void {
-    if (event.type === 'message') this.losses.onUnhandled(event.from.name, 'closed')
-    else if (event.type === 'lost' || event.type === 'overrun') this.onEvent(event)
-    else if (event.type === 'gossip') this.#gossip.onLateEvent(event.event)
+    if (event.type === 'broadcast') this.broadcasts.onLateEvent(event.event)
+    else this.direct.onLateEvent(event)
   }
 
   onPeer(change: PeerEvent, shown: MemberEvent<M> | undefined): void {
-    const { type, claim } = change
-    // It is back, perhaps hidden this time, so its messages no longer count as those of a departed member.
-    if (type === 'join') this.#departed.delete(claim.instance)
-    if (shown?.type === 'leave') this.#onLeave(shown.member, shown.reason)
-    if (shown?.type === 'update' && shown.previous.instance !== shown.member.instance) this.#remember(shown.previous)
-    if (shown?.type === 'join')
-      for (const event of this.#early.all(({ from }) => from.instance === claim.instance)) this.#onMessage(event)
-    this.#gossip.onPeer(change, shown)
+    this.direct.onPeer(change, shown)
+    this.broadcasts.onPeer(change, shown)
   }
 
-  #checkSize(name: string, { length }: Uint8Array): void {
-    if (length > MESSAGE_LIMIT && this.#parts.view.isLegacy(name)) throw oversizeError(name, length)
-  }
-
-  /** Only a peer without flow control needs a rate limit. */
-  #takeSendToken(name: string): boolean {
-    if (!this.#parts.view.isLegacy(name)) return true
-    // Whole milliseconds, or rounding could cost a burst its last token.
-    const now = Math.floor(this.#parts.surroundings.now()) as Instant
-    const tokens = this.#sendTokens.get(name) ?? new TokenBucket(SENT_PER_SECOND, SENT_PER_SECOND, now)
-    this.#sendTokens.set(name, tokens)
-    return tokens.take(now)
-  }
-
-  #onMessage(event: MessageEvent): void {
-    const from = this.#memberOf(event.from)
-    if (from === undefined) return this.#early.add(event)
-    const { name } = from
-    const backlog = this.#backlogs.get(name) ?? 0
-    if (!event.streamed && backlog >= DATAGRAM_BACKLOG_LIMIT) return this.losses.onUnhandled(name, 'backlog')
-    this.#backlogs.set(name, backlog + 1)
-    this.#parts.inbox.push(name, () => {
-      const left = (this.#backlogs.get(name) ?? 0) - 1
-      if (left > 0) this.#backlogs.set(name, left)
-      else this.#backlogs.delete(name)
-      this.#deliver(event, this.#memberOf(event.from) ?? from)
-    })
-  }
-
-  #deliver(event: MessageEvent, from: Member<M>): void {
-    const read = this.#read(event.data, from, 'a message')
-    if ('cause' in read) return
-    const { how, number, toAll, streamed = false, from: asker } = event
-    let mayReply = how === 'ask'
-    // Never throws: what is asked, and by whom, is up to others, and must not end this process.
-    const reply = (data: D): void => {
-      if (!mayReply) return
-      mayReply = false
-      const { name } = from
-      const message: Outbound = {
-        type: 'reply',
-        name,
-        request: { asker, number, toAll },
-        streamed,
-        data: this.#answerOf(data, from),
-      }
-      if (!this.#queue.add(message)) this.losses.onReplyOverflow(name)
-    }
-    this.#parts.tell(Object.freeze({ from, data: read.data, how, reply }), event.data.length)
-  }
-
-  #onReply({ id, from, data }: AnswerEvent): void {
-    const asked = this.#asked.get(id)
-    const member = this.#memberOf(from)
-    if (member === undefined || asked === undefined) return
-    const refused = (problem: string, options?: { readonly cause: unknown }): void =>
-      asked.answer.reject(
-        new RollcallError(
-          'ROLLCALL_MESSAGE',
-          `the answer of ${JSON.stringify(from.name)} cannot be ${problem}`,
-          options,
-        ),
-      )
-    const read = data.length === 0 ? undefined : this.#read(data, member, 'an answer')
-    if (read === undefined) refused('sent, as the warnings there say')
-    else if ('cause' in read) refused(`read (${messageOf(read.cause)})`, read)
-    else asked.answer.resolve(read.data)
-  }
-
-  /** Nobody waits for its answers any more. */
-  #onLeave(member: Member<M>, reason: LeaveReason): void {
-    this.#remember(member)
-    this.#sendTokens.delete(member.name)
-    this.#queue.withdrawAll(member.name)
-    for (const { name, answer } of [...this.#asked.values()]) {
-      if (name === member.name)
-        answer.reject(noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without an answer`))
-    }
-  }
-
-  /** It has another instance now: what it has said as the last one may still be on its way. */
-  #remember(previous: Member<M>): void {
-    if (this.#departed.size >= DEPARTED_LIMIT) this.#departed.delete(this.#departed.keys().next().value as string)
-    this.#departed.set(previous.instance, previous)
-  }
-
-  /** Nothing more is said or heard. */
   end(failure: RollcallError): void {
-    this.#gossip.end()
-    for (const { answer } of [...this.#asked.values()]) answer.reject(failure)
-    this.#early.end()
-    for (const [name, count] of this.#backlogs) this.losses.onUnhandled(name, 'closed', count)
+    this.broadcasts.end()
+    this.direct.end(failure)
   }
-
-  #memberOf({ name, instance }: MessageEvent['from']): Member<M> | undefined {
-    const member = this.#parts.view.get(name)
-    return member?.instance === instance ? member : this.#departed.get(instance)
-  }
-
-  /** Empty if it cannot be sent. */
-  #answerOf(data: unknown, { name }: Member<M>): Uint8Array {
-    try {
-      return encodedDirect(data)
-    } catch (cause) {
-      this.#warnOfReply(name, cause)
-      return NO_REPLY
-    }
-  }
-
-  #warnOfReply(name: string, cause: unknown): void {
-    this.#parts.warnings.warn(
-      { kind: 'message', about: 'answer' },
-      () =>
-        new RollcallError(
-          'ROLLCALL_MESSAGE',
-          `what this service answers ${JSON.stringify(name)} cannot be sent: ${messageOf(cause)}`,
-          { cause },
-        ),
-    )
-  }
-
-  /** As the user's type. If it cannot be read, that is counted and warned about. */
-  #read(
-    bytes: Uint8Array,
-    { name, address }: Member<M>,
-    what: string,
-  ): { readonly data: D } | { readonly cause: unknown } {
-    const { readMessage, refused, warnings } = this.#parts
-    try {
-      const decoded = decodeMessagePayload(bytes)
-      if (!decoded.ok) throw new RollcallError('ROLLCALL_MESSAGE', 'the bytes are no valid data')
-      return {
-        data: readMessage === undefined ? (decoded.value as D) : atOnce(readMessage(decoded.value), 'readMessage'),
-      }
-    } catch (cause) {
-      refused.messages++
-      warnings.warn(
-        { kind: 'message', about: name },
-        () =>
-          new RollcallError(
-            'ROLLCALL_MESSAGE',
-            `${what} of ${JSON.stringify(name)} at ${address} cannot be read (${messageOf(cause)}), and is ignored`,
-            { cause },
-          ),
-      )
-      return { cause }
-    }
-  }
-}
-
-function noMember(name: string, problem: string): RollcallError {
-  return new RollcallError('ROLLCALL_NO_MEMBER', `${JSON.stringify(name)} cannot be asked: ${problem}`)
 }

@@ -1,50 +1,6 @@
-/** What the messaging client and its layer exchange. The client chooses the `id` that ties events to a call. */
-import type { Life } from '../../protocol/types.ts'
-import type { GossipCommand, GossipEvent } from '../broadcast/commands.ts'
-import type { Question } from '../direct/legacy/remembered.ts'
+import type { BroadcastCommand, BroadcastEvent } from '../broadcast/commands.ts'
+import type { DirectCommand, DirectEvent } from '../direct/commands.ts'
 
-export type Sender = Pick<Life, 'name' | 'instance'>
+export type MessagingCommand = DirectCommand | { readonly type: 'broadcast'; readonly command: BroadcastCommand }
 
-/** The client charges each against its byte limits, until the layer has `released` it. */
-export type Outbound = { readonly name: string; readonly data: Uint8Array } & (
-  | { readonly type: 'send' }
-  | { readonly type: 'ask'; readonly id: number }
-  | { readonly type: 'reply'; readonly request: Question; readonly streamed: boolean }
-)
-
-/** Messages of 0.2 peers were dropped on their way to a blocked service. Comes back as an event. */
-interface Overrun {
-  readonly type: 'overrun'
-  readonly name: string
-  readonly count: number
-}
-
-export type MessagingCommand =
-  | Outbound
-  | Overrun
-  | { readonly type: 'gossip'; readonly command: GossipCommand }
-  /** The caller no longer waits for replies. */
-  | { readonly type: 'cancel'; readonly id: number }
-  /** Comes back as an event, behind the replies that were read before it. */
-  | { readonly type: 'drained' }
-
-export type MessagingEvent =
-  | Overrun
-  /** `number` and `toAll` identify the request, if it is one. */
-  | {
-      readonly type: 'message'
-      readonly from: Sender
-      readonly how: 'send' | 'broadcast' | 'ask'
-      readonly number: number
-      readonly toAll: boolean
-      readonly streamed?: boolean
-      readonly data: Uint8Array
-    }
-  | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
-  | { readonly type: 'gossip'; readonly event: GossipEvent }
-  | { readonly type: 'drained' }
-  | { readonly type: 'released' | 'oversize-reply'; readonly name: string; readonly bytes: number }
-  /** Messages from `send()` will never be acknowledged. There is no name if this member is ending. */
-  | { readonly type: 'lost'; readonly name: string | undefined; readonly count: number }
-  /** A member exceeds the rate limit. */
-  | { readonly type: 'flood'; readonly name: string }
+export type MessagingEvent = DirectEvent | { readonly type: 'broadcast'; readonly event: BroadcastEvent }

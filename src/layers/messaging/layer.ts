@@ -1,13 +1,14 @@
-/** The layer behind `send`, `ask`, `broadcast` and `askAll`. */
-import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
+/** Joins direct messages, the datagrams for 0.2 peers and broadcasts, which share replies and a rate limit. */
+import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import type { Claim, Instant } from '../../protocol/types.ts'
 import { BROADCAST_BODIES, type BroadcastMessage } from '../broadcast/codec.ts'
 import { DIRECT_BODIES, type DirectMessage } from '../direct/legacy/codec.ts'
 import type { MessagingCommand, MessagingEvent } from './commands.ts'
+import { Shedder } from './shedder.ts'
 import { Direct } from '../direct/legacy/direct.ts'
-import { GossipLayer } from '../broadcast/layer.ts'
+import { BroadcastLayer } from '../broadcast/layer.ts'
 import { type BroadcastStats, NO_BROADCAST_STATS } from '../broadcast/stats.ts'
 import { Router } from '../direct/router.ts'
 import { Speakers } from '../broadcast/speakers.ts'
@@ -19,43 +20,52 @@ export const MESSAGING: LayerDefinition<Layer<MessagingCommand, MessagingMessage
   name: 'messaging',
   bodies: { ...DIRECT_BODIES, ...BROADCAST_BODIES },
   initialStats: { broadcasts: NO_BROADCAST_STATS },
+  payloadOf: (outer: MessagingEvent) => {
+    const event = outer.type === 'broadcast' ? outer.event : outer
+    return event.type === 'message' || event.type === 'reply' ? event.data : undefined
+  },
   create: (context, now) => new MessagingLayer(context, now),
 }
 
 class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
   readonly tasks: readonly Task[]
   readonly #context: LayerContext<MessagingEvent>
-  readonly #gossip: GossipLayer
+  readonly #broadcasts: BroadcastLayer
   readonly #direct: Direct
   readonly #streamed: StreamedMessages
   readonly #router: Router
+  readonly #shedder = new Shedder()
 
-  constructor(context: LayerContext<MessagingEvent>, now: Instant) {
+  constructor(core: LayerContext<MessagingEvent>, now: Instant) {
+    const emit = (event: MessagingEvent): void => {
+      if (!this.#shedder.sheds(event)) core.emit(event)
+    }
+    const context = { ...core, emit }
     const parts = { ...context, speakers: new Speakers(context) }
     this.#context = context
-    this.#gossip = new GossipLayer(
+    this.#broadcasts = new BroadcastLayer(
       {
         ...parts,
-        emit: (event) => context.emit({ type: 'gossip', event }),
+        emit: (event) => context.emit({ type: 'broadcast', event }),
         onRepeatedRequest: (asker, number, at) => this.#direct.answerAgain({ asker, number, toAll: true }, at),
       },
       now,
     )
     this.#direct = new Direct(parts)
     this.#streamed = new StreamedMessages(
-      { ...context, onReplyToAll: (number, from, data) => this.#gossip.onReply(number, from, data) },
+      { ...context, onReplyToAll: (number, from, data) => this.#broadcasts.onReply(number, from, data) },
       now,
     )
     this.#router = new Router(context, this.#streamed, this.#direct)
-    this.tasks = [...this.#gossip.tasks, this.#direct, this.#streamed, this.#router]
+    this.tasks = [...this.#broadcasts.tasks, this.#direct, this.#streamed, this.#router]
   }
 
   get hasUnsent(): boolean {
-    return this.#gossip.hasUnsent || this.#direct.hasUnsent
+    return this.#broadcasts.hasUnsent || this.#direct.hasUnsent
   }
 
   get stats(): { readonly broadcasts: BroadcastStats } {
-    return { broadcasts: this.#gossip.stats }
+    return { broadcasts: this.#broadcasts.stats }
   }
 
   command(command: MessagingCommand, now: Instant): void {
@@ -64,13 +74,12 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
       case 'ask':
       case 'reply':
         return this.#router.route(command, now)
-      case 'gossip':
-        return this.#gossip.command(command.command, now)
+      case 'broadcast':
+        return this.#broadcasts.command(command.command, now)
       case 'cancel':
         this.#direct.giveUp(command.id)
         return this.#streamed.cancel(command.id)
       case 'drained':
-      case 'overrun':
         return this.#context.emit(command)
       default:
         command satisfies never
@@ -79,23 +88,28 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
 
   receive(message: MessagingMessage, origin: Origin, now: Instant): void {
     const { counters, memberRules } = this.#context
-    if (message.kind === 'heard' || message.kind === 'broadcast') return this.#gossip.receive(message, origin, now)
+    if (message.kind === 'heard' || message.kind === 'broadcast') return this.#broadcasts.receive(message, origin, now)
     const { sender, home } = origin
     if (home === undefined) counters.ignored.stranger++
     // A message for another instance is a replay.
     else if (!memberRules.isOwn(message.targetInstance)) counters.ignored.misdirected++
     else if (message.kind === 'message') this.#direct.take(message, sender, now)
     else if (message.toAll)
-      this.#gossip.onReply(message.number, { name: sender.name, instance: sender.instance }, message.data)
+      this.#broadcasts.onReply(message.number, { name: sender.name, instance: sender.instance }, message.data)
     else this.#direct.answered(message, sender)
   }
 
   onWakeUp(lateMs: number, now: Instant): void {
-    this.#gossip.onWakeUp(lateMs, now)
+    this.#broadcasts.onWakeUp(lateMs, now)
+  }
+
+  onBackpressure({ isShedding }: Backpressure): void {
+    this.#shedder.isActive = isShedding
+    this.#reportShed()
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
-    this.#gossip.onPeer(event, now)
+    this.#broadcasts.onPeer(event, now)
   }
 
   afterJoin(peer: Claim, now: Instant): void {
@@ -103,16 +117,23 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
   }
 
   onLeave(now: Instant): void {
-    this.#gossip.onLeave(now)
+    this.#broadcasts.onLeave(now)
   }
 
   onDepart(): void {
-    this.#gossip.onDepart()
+    this.#broadcasts.onDepart()
   }
 
   onEnd(now: Instant): void {
-    this.#gossip.onEnd(now)
+    this.#broadcasts.onEnd(now)
     this.#direct.onEnd(now)
     this.#streamed.onEnd(now)
+    this.#reportShed()
+  }
+
+  #reportShed(): void {
+    const { broadcasts, direct } = this.#shedder.take()
+    this.#broadcasts.onShed(broadcasts)
+    if (direct !== undefined) this.#context.emit({ type: 'overrun', ...direct })
   }
 }

@@ -8,7 +8,6 @@ export type PresenceCommand =
   | { readonly type: 'fetch'; readonly name: string }
 
 export type PresenceEvent =
-  /** The protocol thread counts a `payload` towards its backpressure. */
   | { readonly type: 'frame'; readonly name: string; readonly payload: Uint8Array }
   /** That peer is listed, but does not acknowledge. */
   | { readonly type: 'stale'; readonly name: string }

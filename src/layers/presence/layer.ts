@@ -19,6 +19,7 @@ export const PRESENCE: LayerDefinition = {
   name: 'presence',
   bodies: {},
   featureBit: FEATURES.presence,
+  payloadOf: (event: PresenceEvent) => (event.type === 'frame' ? event.payload : undefined),
   create: (context) => new PresenceLayer(context),
 }
 

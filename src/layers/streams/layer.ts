@@ -4,8 +4,8 @@
  * Each direction is a stream of its own. It opens with its first segment, without a handshake, is silent while idle,
  * and ends when the peer is removed.
  */
-import type { StreamStats } from '../../cluster/feature-stats.ts'
-import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
+import type { InboxCommand } from '../../client/inbox.ts'
+import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
@@ -27,15 +27,8 @@ import { CreditPool } from './credit.ts'
 import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, REASSEMBLY_LIMIT } from './limits.ts'
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
+import type { StreamStats } from './stats.ts'
 import { UnlistedSegments } from './unlisted.ts'
-
-export type StreamsCommand =
-  /** From the inbox (inbox.ts): the service is behind with that peer's messages, or has caught up. */
-  | { readonly type: 'pause' | 'resume'; readonly name: string }
-  /** From the protocol thread: the same for all peers. Each kind of pause holds until its own resume. */
-  | { readonly type: 'pause-all' | 'resume-all' }
-  /** From the protocol thread: whether the service's event loop is blocked. */
-  | { readonly type: 'blocked'; readonly isBlocked: boolean }
 
 const NO_STATS: StreamStats = { queuedBytes: 0, reassemblyBytes: 0, retransmissions: 0, resets: 0 }
 const NEVER = Infinity as Instant
@@ -74,7 +67,7 @@ interface Connection {
   portCheck?: Sequence
 }
 
-export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carrier {
+export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrier {
   readonly tasks: readonly Task[]
   readonly #context: LayerContext
   readonly #credit: CreditPool
@@ -89,7 +82,7 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
   readonly #departed = new Map<Instance, Connection>()
   readonly #sending = new Set<Connection>()
   readonly #paused = new Set<string>()
-  /** Those that wait for `resume-all`. Idle connections are left alone, so resuming sends them nothing. */
+  /** Those that wait for the backpressure to end. Idle connections are left alone, so resuming sends them nothing. */
   readonly #held = new Set<Connection>()
   #pausesAll = false
   #isBlocked = false
@@ -176,25 +169,23 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     return discarded
   }
 
-  command(command: StreamsCommand, now: Instant): void {
-    switch (command.type) {
-      case 'pause':
-        this.#paused.add(command.name)
-        return this.#connections.get(command.name)?.receiver?.pause()
-      case 'resume':
-        this.#paused.delete(command.name)
-        return this.#resume(this.#connections.get(command.name), now)
-      case 'blocked':
-        this.#isBlocked = command.isBlocked
-        return
-      case 'pause-all':
-        this.#pausesAll = true
-        return
-      case 'resume-all':
-        this.#pausesAll = false
-        for (const connection of this.#held) this.#resume(connection, now)
-        return this.#held.clear()
+  command({ type, name }: InboxCommand, now: Instant): void {
+    const connection = this.#connections.get(name)
+    if (type === 'pause') {
+      this.#paused.add(name)
+      return connection?.receiver?.pause()
     }
+    this.#paused.delete(name)
+    this.#resume(connection, now)
+  }
+
+  /** Pauses all peers. That is independent of the inbox's pauses. */
+  onBackpressure({ isBlocked, isPaused }: Backpressure, now: Instant): void {
+    this.#isBlocked = isBlocked
+    this.#pausesAll = isPaused
+    if (isPaused) return
+    for (const connection of this.#held) this.#resume(connection, now)
+    this.#held.clear()
   }
 
   receive({ targetInstance, segment, ack }: StreamMessage, origin: Origin, now: Instant): void {

@@ -18,6 +18,9 @@ export const TOPICS: LayerDefinition = {
   name: 'topics',
   bodies: {},
   featureBit: FEATURES.topics,
+  payloadOf: (event: TopicsEvent) => (event.type === 'message' ? event.payload : undefined),
+  // Once subscribe() returns, its caller may tell a peer by other means to publish.
+  isBarrier: ({ type }: TopicsCommand) => type === 'subscribe',
   create: (context) => new Topics(context),
 }
 

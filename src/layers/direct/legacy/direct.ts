@@ -15,7 +15,7 @@ import type { Entry } from '../../../protocol/members/table.ts'
 import { Deadlines } from '../../../protocol/tools/deadlines.ts'
 import { type Claim, type Instance, type Instant, later, type Life, type Message } from '../../../protocol/types.ts'
 import { CallNumbers } from '../call-numbers.ts'
-import type { MessagingEvent } from '../../messaging/commands.ts'
+import type { DirectEvent } from '../commands.ts'
 import { DatagramQueue } from './datagram-queue.ts'
 import { type Question, Remembered } from './remembered.ts'
 import type { Speakers } from '../../broadcast/speakers.ts'
@@ -24,7 +24,7 @@ import type { Speakers } from '../../broadcast/speakers.ts'
 export const FIRST_WAIT_MS = 100
 export const MOST_WAIT_MS = 1000
 
-export interface DirectParts extends LayerContext<MessagingEvent> {
+export interface DirectParts extends LayerContext<DirectEvent> {
   readonly speakers: Speakers
 }
 

@@ -1,0 +1,118 @@
+import { EventEmitter } from 'eventemitter3'
+import type { Surroundings } from '../surroundings.ts'
+import { isolate } from './isolate.ts'
+
+/** A function of the user's, with any parameters. */
+export type Handler = (...values: never[]) => unknown
+
+type Call = (...values: unknown[]) => void
+
+interface Registrations {
+  /** A handler has one call for each time that it was added. */
+  readonly calls: Map<Handler, Set<Call>>
+  /** Still in the emitter, which takes linear time for each removal. They are swept together. */
+  readonly removed: Set<Call>
+}
+
+/**
+ * The user's event handlers. What one throws or rejects with is an uncaught error, and the next one still runs.
+ * An event reaches the handlers that were registered when it began, in their order.
+ */
+export class Emitter {
+  readonly #surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>
+  readonly #emitter = new EventEmitter()
+  /** Key: an event that has handlers. Bound: the service's own calls. */
+  readonly #events = new Map<string, Registrations>()
+
+  constructor(surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>) {
+    this.#surroundings = surroundings
+  }
+
+  has(event: string): boolean {
+    return this.#events.has(event)
+  }
+
+  on(event: string, handler: Handler): void {
+    this.#add(event, handler, isolate(handler as Call, this.#surroundings))
+  }
+
+  once(event: string, handler: Handler): void {
+    const isolated = isolate(handler as Call, this.#surroundings)
+    let hasRun = false
+    const call: Call = (...values) => {
+      // An earlier handler may have caused the same event again.
+      if (hasRun) return
+      hasRun = true
+      this.#remove(event, handler, call)
+      isolated(...values)
+    }
+    this.#add(event, handler, call)
+  }
+
+  /** Removes the handler, however often it was added. */
+  off(event: string, handler: Handler): void {
+    for (const call of this.#events.get(event)?.calls.get(handler) ?? []) this.#remove(event, handler, call)
+  }
+
+  emit(event: string, ...values: unknown[]): void {
+    this.#sweep(event)
+    this.#emitter.emit(event, ...values)
+  }
+
+  /** For an event that may stop applying between two handlers. */
+  calls(event: string): readonly Call[] {
+    this.#sweep(event)
+    return this.#emitter.listeners(event)
+  }
+
+  #add(event: string, handler: Handler, call: Call): void {
+    const registrations = this.#events.get(event) ?? { calls: new Map<Handler, Set<Call>>(), removed: new Set<Call>() }
+    registrations.calls.set(handler, (registrations.calls.get(handler) ?? new Set<Call>()).add(call))
+    this.#events.set(event, registrations)
+    this.#emitter.on(event, call)
+  }
+
+  #remove(event: string, handler: Handler, call: Call): void {
+    const registrations = this.#events.get(event)
+    const calls = registrations?.calls.get(handler)
+    if (registrations === undefined || calls?.delete(call) !== true) return
+    if (calls.size === 0) registrations.calls.delete(handler)
+    if (2 * registrations.removed.add(call).size > this.#emitter.listenerCount(event)) this.#sweep(event)
+    if (registrations.calls.size > 0) return
+    this.#sweep(event)
+    this.#events.delete(event)
+  }
+
+  #sweep(event: string): void {
+    const removed = this.#events.get(event)?.removed
+    if (removed === undefined || removed.size === 0) return
+    const calls = this.#emitter.listeners(event)
+    this.#emitter.removeAllListeners(event)
+    for (const call of calls) if (!removed.has(call)) this.#emitter.on(event, call)
+    removed.clear()
+  }
+}
+
+/** What `once()` and `on()` of `node:events` need of an object. */
+export type EventMethods<Self> = Record<
+  'on' | 'once' | 'off' | 'removeListener',
+  (event: string, handler: Handler) => Self
+>
+
+/**
+ * The event methods of a feature's public object. They also accept `error`, as `node:events` requires.
+ * `keyOf` checks any other name, and returns the emitter's event for it.
+ */
+export function eventMethods<Self>(
+  emitter: Emitter,
+  self: () => Self,
+  keyOf: (event: string) => string,
+): EventMethods<Self> {
+  const method =
+    (name: 'on' | 'once' | 'off') =>
+    (event: string, handler: Handler): Self => {
+      emitter[name](event === 'error' ? event : keyOf(event), handler)
+      return self()
+    }
+  return { on: method('on'), once: method('once'), off: method('off'), removeListener: method('off') }
+}

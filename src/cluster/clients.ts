@@ -1,0 +1,44 @@
+import type { Client, ClientContext, ClientDefinition } from '../client/client.ts'
+import { Inbox } from '../client/inbox.ts'
+import { CLIENTS } from '../layers/index.ts'
+import { STREAMS } from '../layers/streams/layer.ts'
+import type { Port } from '../runtime/port.ts'
+
+/** The clients of one cluster, in the order of the list of features. */
+export class Clients<M> implements Iterable<Client<M>> {
+  readonly inbox: Inbox
+  /** Key: the name of a layer. Bound: the features. */
+  readonly #byLayer = new Map<string, Client<M>>()
+
+  constructor(port: Port, shared: Omit<ClientContext<M, unknown>, 'post' | 'inbox'>) {
+    const postTo =
+      (layer: string) =>
+      (command: unknown, afterDrain?: boolean): void =>
+        port.post({ type: 'layer', layer, command, afterDrain })
+    this.inbox = new Inbox({ ...shared, post: postTo(STREAMS.name) })
+    for (const definition of CLIENTS) {
+      const { name } = definition.layer
+      const context = { ...shared, inbox: this.inbox, post: postTo(name) }
+      this.#byLayer.set(name, definition.create(context as ClientContext<unknown, unknown>))
+    }
+  }
+
+  /** By the name of the layer. */
+  get stats(): object {
+    return Object.fromEntries(
+      [...this.#byLayer].flatMap(([name, { stats }]) => (stats === undefined ? [] : [[name, stats]])),
+    )
+  }
+
+  get<Created extends Client<unknown>>({ layer }: ClientDefinition<Created>): Created {
+    return this.#byLayer.get(layer.name) as Created
+  }
+
+  ofLayer(name: string): Client<M> | undefined {
+    return this.#byLayer.get(name)
+  }
+
+  [Symbol.iterator](): Iterator<Client<M>> {
+    return this.#byLayer.values()
+  }
+}

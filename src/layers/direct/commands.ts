@@ -1,0 +1,40 @@
+/** What the two halves of direct messages exchange. The client chooses the `id` that ties events to a call. */
+import type { Life } from '../../protocol/types.ts'
+import type { Flood } from '../broadcast/speakers.ts'
+import type { Question } from './legacy/remembered.ts'
+
+export type Sender = Pick<Life, 'name' | 'instance'>
+
+/** The client charges each against its byte limits, until the layer has `released` it. */
+export type Outbound = { readonly name: string; readonly data: Uint8Array } & (
+  | { readonly type: 'send' }
+  | { readonly type: 'ask'; readonly id: number }
+  | { readonly type: 'reply'; readonly request: Question; readonly streamed: boolean }
+)
+
+export type DirectCommand =
+  | Outbound
+  /** The caller no longer waits for replies. */
+  | { readonly type: 'cancel'; readonly id: number }
+  /** Comes back as an event, behind the replies that were read before it. */
+  | { readonly type: 'drained' }
+
+export type DirectEvent =
+  /** `number` and `toAll` identify the request, if it is one. */
+  | {
+      readonly type: 'message'
+      readonly from: Sender
+      readonly how: 'send' | 'broadcast' | 'ask'
+      readonly number: number
+      readonly toAll: boolean
+      readonly streamed?: boolean
+      readonly data: Uint8Array
+    }
+  | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
+  /** Messages of 0.2 peers were dropped on their way to a blocked service. `name` is the latest sender. */
+  | { readonly type: 'overrun'; readonly name: string; readonly count: number }
+  | { readonly type: 'drained' }
+  | { readonly type: 'released' | 'oversize-reply'; readonly name: string; readonly bytes: number }
+  /** Messages from `send()` will never be acknowledged. There is no name if this member is ending. */
+  | { readonly type: 'lost'; readonly name: string | undefined; readonly count: number }
+  | Flood
