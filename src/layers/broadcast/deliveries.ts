@@ -4,6 +4,7 @@ import { Early } from '../../client/early.ts'
 import { changed, type Member } from '../../client/member.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
+import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
 import type { AuthorClaim } from './codec.ts'
 import { costOf } from './kept.ts'
@@ -34,8 +35,8 @@ export class Deliveries<M> {
   readonly #onOverflow: () => void
   /** From hidden members, which an update of their metadata may yet admit. */
   readonly #hidden: Early<Delivery>
-  /** Key: instance, oldest first; undefined if refused. Bound: {@link ADMISSIONS_LIMIT}. */
-  readonly #admissions = new Map<string, Member<M> | undefined>()
+  /** Key: instance, oldest first; undefined if refused. */
+  readonly #admissions = new BoundedMap<string, Member<M> | undefined>(ADMISSIONS_LIMIT)
   /** Requests go first, because their callers wait. Bound of both: {@link UNHANDLED_BYTES}. */
   readonly #requests = new Queue<Queued<M>>()
   readonly #broadcasts = new Queue<Queued<M>>()
@@ -63,7 +64,7 @@ export class Deliveries<M> {
   }
 
   onPeer({ type, claim: { instance } }: PeerEvent, shown: MemberEvent<M> | undefined): void {
-    if (type === 'leave' && shown === undefined) this.#remember(instance, undefined)
+    if (type === 'leave' && shown === undefined) this.#admissions.set(instance, undefined)
     if (shown?.type !== 'join') return
     this.#admissions.delete(instance)
     for (const delivery of this.#hidden.all(({ from }) => from.instance === instance)) this.add(delivery)
@@ -83,14 +84,8 @@ export class Deliveries<M> {
 
   #admitted({ claim, hasDeparted }: AuthorClaim): Member<M> | undefined {
     const { instance } = claim
-    if (!this.#admissions.has(instance)) this.#remember(instance, this.#parts.view.admitted(claim, 'alive'))
+    if (!this.#admissions.has(instance)) this.#admissions.set(instance, this.#parts.view.admitted(claim, 'alive'))
     const member = this.#admissions.get(instance)
     return member !== undefined && hasDeparted ? changed(member, { state: 'left' }) : member
-  }
-
-  #remember(instance: string, member: Member<M> | undefined): void {
-    if (this.#admissions.size >= ADMISSIONS_LIMIT)
-      this.#admissions.delete(this.#admissions.keys().next().value as string)
-    this.#admissions.set(instance, member)
   }
 }

@@ -3,9 +3,9 @@ import type { Origin } from '../../protocol/layer.ts'
 import type { Entry } from '../../protocol/members/table.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
-import type { Address, Instance, Instant, Life } from '../../protocol/types.ts'
+import type { Address, Instant, Life } from '../../protocol/types.ts'
 import type { MessageOf } from '../../wire/body.ts'
-import { UNLISTED_LIMIT, UNLISTED_MS } from '../streams/limits.ts'
+import { UnlistedDatagrams } from '../streams/unlisted.ts'
 import { Broadcasts } from './broadcasts.ts'
 import type { Author, BroadcastCommand } from './commands.ts'
 import { Losses } from './losses.ts'
@@ -22,8 +22,7 @@ export class BroadcastLayer {
   readonly #parts: BroadcastLayerParts
   readonly #losses: Losses
   readonly #broadcasts: Broadcasts
-  /** A newcomer lists its peers a moment before they list it. Oldest first. Bound: {@link UNLISTED_LIMIT}. */
-  #early: { readonly sender: Instance; readonly message: MessageOf<'broadcast'>; readonly at: Instant }[] = []
+  readonly #unlisted = new UnlistedDatagrams<MessageOf<'broadcast'>>()
 
   constructor(parts: BroadcastLayerParts, now: Instant) {
     this.#parts = parts
@@ -64,16 +63,15 @@ export class BroadcastLayer {
       return this.#broadcasts.compared(message, { ...sender, from, bytes: replyBytes, home }, now)
     if (home !== undefined) return this.#take(message, sender, home, now)
     this.#parts.counters.ignored.stranger++
-    if (this.#early.push({ sender: sender.instance, message, at: now }) > UNLISTED_LIMIT) this.#early.shift()
+    this.#unlisted.add(sender.instance, message, now)
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
     this.#broadcasts.onPeer(event, now)
-    if (event.type !== 'join' || this.#early.length === 0) return
+    if (event.type !== 'join') return
     const { claim } = event
-    const recent = this.#early.filter(({ at }) => now - at <= UNLISTED_MS)
-    this.#early = recent.filter(({ sender }) => sender !== claim.instance)
-    for (const { message, at } of recent.filter(({ sender }) => sender === claim.instance)) {
+    this.#unlisted.expire(now)
+    for (const { datagram: message, at } of this.#unlisted.take(claim.instance)) {
       const items = message.items.map((item) => ({ ...item, ageMs: item.ageMs + now - at }))
       this.#take({ ...message, items }, claim, claim.address, now)
     }

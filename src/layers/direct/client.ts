@@ -8,6 +8,7 @@ import { Pending } from '../../client/pending.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import { messageOf, RollcallError } from '../../errors.ts'
 import type { LeaveReason, PeerEvent } from '../../protocol/outbox.ts'
+import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import type { Instant } from '../../protocol/types.ts'
 import { decodeMessagePayload } from '../payload/message.ts'
@@ -59,8 +60,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   readonly #backlogs = new Map<string, number>()
   /** Of lives that are not on the list here: many are about to join, others are hidden. */
   readonly #early: Early<MessageEvent>
-  /** Key: instance, longest gone first. Bound: {@link DEPARTED_LIMIT}. */
-  readonly #departed = new Map<string, Member<M>>()
+  /** Instances whose messages may still be in transit. */
+  readonly #departed = new BoundedMap<string, Member<M>>(DEPARTED_LIMIT)
 
   constructor(parts: ClientContext<M, DirectCommand>) {
     this.#parts = parts
@@ -159,7 +160,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     // It is back, perhaps hidden this time, so its messages no longer count as those of a departed member.
     if (type === 'join') this.#departed.delete(claim.instance)
     if (shown?.type === 'leave') this.#onLeave(shown.member, shown.reason)
-    if (shown?.type === 'update' && shown.previous.instance !== shown.member.instance) this.#remember(shown.previous)
+    if (shown?.type === 'update' && shown.previous.instance !== shown.member.instance)
+      this.#departed.set(shown.previous.instance, shown.previous)
     if (shown?.type === 'join')
       for (const event of this.#early.all(({ from }) => from.instance === claim.instance)) this.#onMessage(event)
   }
@@ -235,19 +237,13 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   /** Nobody waits for its answers any more. */
   #onLeave(member: Member<M>, reason: LeaveReason): void {
-    this.#remember(member)
+    this.#departed.set(member.instance, member)
     this.#sendTokens.delete(member.name)
     this.#queue.withdrawAll(member.name)
     for (const { name, answer } of [...this.#asked.values()]) {
       if (name === member.name)
         answer.reject(noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without an answer`))
     }
-  }
-
-  /** It has another instance now: what it has said as the last one may still be on its way. */
-  #remember(previous: Member<M>): void {
-    if (this.#departed.size >= DEPARTED_LIMIT) this.#departed.delete(this.#departed.keys().next().value as string)
-    this.#departed.set(previous.instance, previous)
   }
 
   /** Nothing more is said or heard. */

@@ -1,3 +1,4 @@
+import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import type { Instance, Life } from '../../protocol/types.ts'
 import type { LeaseMessage, LeaseRequest, LeaseVerdict } from './codec.ts'
 import type { LeaseNotice } from './commands.ts'
@@ -27,8 +28,8 @@ export class Voter {
   readonly #record: TokenRecord | undefined
   /** By then, any vote that an earlier instance of this voter gave has expired. */
   readonly #readyAt: number
-  /** The latest refused candidates. Key: name. Bound: {@link WAITERS_LIMIT}. */
-  readonly #waiters = new Map<string, Instance>()
+  /** The latest refused candidates. Key: name. */
+  readonly #waiters = new BoundedMap<string, Instance>(WAITERS_LIMIT)
   #vote: Vote | undefined
   #highestToken = 0
   #hasTokenFloor = false
@@ -88,9 +89,7 @@ export class Voter {
     const token = this.#highestToken
     this.#context.send(name, { kind: 'lease-reply', targetInstance: instance, lease, round, verdict, token, waitMs })
     this.#waiters.delete(name)
-    if (!isWaiting) return
-    const [oldest = name] = this.#waiters.set(name, instance).keys()
-    if (this.#waiters.size > WAITERS_LIMIT) this.#waiters.delete(oldest)
+    if (isWaiting) this.#waiters.set(name, instance)
   }
 
   #takeBack(vote: Vote, now: number): void {

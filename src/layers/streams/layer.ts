@@ -8,6 +8,7 @@ import type { InboxCommand } from '../../client/inbox.ts'
 import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
+import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import { Deadlines } from '../../protocol/tools/deadlines.ts'
 import {
@@ -28,7 +29,7 @@ import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, REASSEMBLY_LIMIT } 
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
 import type { StreamStats } from './stats.ts'
-import { UnlistedSegments } from './unlisted.ts'
+import { UnlistedDatagrams } from './unlisted.ts'
 
 const NO_STATS: StreamStats = { queuedBytes: 0, reassemblyBytes: 0, retransmissions: 0, resets: 0 }
 const NEVER = Infinity as Instant
@@ -72,14 +73,14 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   readonly #context: LayerContext
   readonly #credit: CreditPool
   readonly #portChecks: TokenBucket
-  readonly #unlisted = new UnlistedSegments()
+  readonly #unlisted = new UnlistedDatagrams<Segment>()
   /** Key: number. Bound: `CHANNELS`. */
   readonly #channels = new Map<number, Channel>()
   readonly #unlistedWatchers = new Map<number, UnlistedWatcher>()
   /** Key: name. Bound: the members and {@link DEPARTED_LIMIT}, as for the collections below. */
   readonly #connections = new Map<string, Connection>()
   /** Longest gone first. Includes replaced instances, which may take their name back and retransmit. */
-  readonly #departed = new Map<Instance, Connection>()
+  readonly #departed = new BoundedMap<Instance, Connection>(DEPARTED_LIMIT, (oldest) => this.#forget(oldest))
   readonly #sending = new Set<Connection>()
   readonly #paused = new Set<string>()
   /** Those that wait for the backpressure to end. Idle connections are left alone, so resuming sends them nothing. */
@@ -241,7 +242,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     const segments = this.#unlisted.take(peer.instance)
     if (segments.length === 0) return
     const connection = this.#connectionTo(peer)
-    for (const segment of segments) this.#onSegment(connection, segment, now)
+    for (const { datagram: segment } of segments) this.#onSegment(connection, segment, now)
     this.#flush(connection, now)
   }
 
@@ -411,8 +412,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
 
   #markDeparted(connection: Connection, now: Instant): void {
     connection.releaseAt = later(now, DEPARTED_REASSEMBLY_MS)
-    const [oldest] = this.#departed.set(connection.peer.instance, connection).values()
-    if (oldest !== undefined && this.#departed.size > DEPARTED_LIMIT) this.#forget(oldest)
+    this.#departed.set(connection.peer.instance, connection)
   }
 
   #releaseIncomplete(connection: Connection): void {
@@ -425,10 +425,9 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
 
   #forget(connection: Connection): void {
     this.#releaseIncomplete(connection)
-    const { name, instance } = connection.peer
+    const { name } = connection.peer
     if (this.#connections.get(name) === connection) this.#connections.delete(name)
     this.#held.delete(connection)
-    this.#departed.delete(instance)
     this.#sending.delete(connection)
     this.#deadlines.delete(connection)
   }
