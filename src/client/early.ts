@@ -4,6 +4,9 @@ import type { Surroundings, Timer } from '../surroundings.ts'
 /** Most that are kept. Beyond that the oldest is dropped. */
 export const EARLY_LIMIT = 256
 
+/** The same for their encoded size. */
+export const EARLY_BYTES_LIMIT: number = 16 * 1024 * 1024
+
 /**
  * Milliseconds for which a message is kept: long enough for a member to be listed here, or for a service to get ready after start().
  * Whoever said it does not expect that it is acted on later.
@@ -11,10 +14,11 @@ export const EARLY_LIMIT = 256
 export const EARLY_MS = 5000
 
 export class Early<Item> {
-  /** Oldest first. Bound: {@link EARLY_LIMIT}. */
-  readonly #kept: { readonly item: Item; readonly cameAt: number }[] = []
+  /** Oldest first. Bound: {@link EARLY_LIMIT} and {@link EARLY_BYTES_LIMIT}. */
+  readonly #kept: { readonly item: Item; readonly bytes: number; readonly cameAt: number }[] = []
   readonly #clock: Pick<Surroundings, 'now' | 'timer'>
   readonly #onDrop: (item: Item) => void
+  #bytes = 0
   #expiry: Timer | undefined
 
   constructor(clock: Pick<Surroundings, 'now' | 'timer'>, onDrop: (item: Item) => void = () => {}) {
@@ -26,9 +30,10 @@ export class Early<Item> {
     return this.#kept.length === 0
   }
 
-  add(item: Item): void {
-    if (this.#kept.length >= EARLY_LIMIT) this.#dropOldest()
-    this.#kept.push({ item, cameAt: this.#clock.now() })
+  add(item: Item, bytes: number): void {
+    this.#kept.push({ item, bytes, cameAt: this.#clock.now() })
+    this.#bytes += bytes
+    while (this.#kept.length > EARLY_LIMIT || this.#bytes > EARLY_BYTES_LIMIT) this.#dropOldest()
     this.#armExpiry()
   }
 
@@ -42,7 +47,7 @@ export class Early<Item> {
   next(isWanted: (item: Item) => boolean = () => true): Item | undefined {
     this.#dropOutdated()
     const index = this.#kept.findIndex(({ item }) => isWanted(item))
-    return index === -1 ? undefined : this.#kept.splice(index, 1)[0]?.item
+    return index === -1 ? undefined : this.#remove(index)
   }
 
   /** Takes out all that are wanted, as `next` does. What is added while they are gone through waits for another time. */
@@ -55,11 +60,15 @@ export class Early<Item> {
   #armExpiry(): void {
     const [oldest] = this.#kept
     if (oldest === undefined) return
-    this.#expiry ??= this.#clock.timer(Math.max(0, oldest.cameAt + EARLY_MS - this.#clock.now()) + 1, () => {
-      this.#expiry = undefined
-      this.#dropOutdated()
-      this.#armExpiry()
-    }, { unref: true })
+    this.#expiry ??= this.#clock.timer(
+      Math.max(0, oldest.cameAt + EARLY_MS - this.#clock.now()) + 1,
+      () => {
+        this.#expiry = undefined
+        this.#dropOutdated()
+        this.#armExpiry()
+      },
+      { unref: true },
+    )
   }
 
   #dropOutdated(): void {
@@ -68,7 +77,13 @@ export class Early<Item> {
   }
 
   #dropOldest(): void {
-    const oldest = this.#kept.shift()
-    if (oldest !== undefined) this.#onDrop(oldest.item)
+    const oldest = this.#remove(0)
+    if (oldest !== undefined) this.#onDrop(oldest)
+  }
+
+  #remove(index: number): Item | undefined {
+    const [removed] = this.#kept.splice(index, 1)
+    this.#bytes -= removed?.bytes ?? 0
+    return removed?.item
   }
 }

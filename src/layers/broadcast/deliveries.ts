@@ -55,7 +55,7 @@ export class Deliveries<M> {
   add(delivery: Delivery): void {
     const { inbox, memberOf } = this.#parts
     const from = memberOf(delivery.from) ?? (delivery.unlisted && this.#admitted(delivery.unlisted))
-    if (from === undefined) return this.#hidden.add(delivery)
+    if (from === undefined) return this.#hidden.add(delivery, delivery.data.length)
     if (this.#bytes + costOf(delivery) > UNHANDLED_BYTES) return this.#onOverflow()
     const queue = delivery.how === 'ask' ? this.#requests : this.#broadcasts
     queue.push([delivery, from])

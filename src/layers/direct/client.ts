@@ -182,7 +182,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   #onMessage(event: MessageEvent): void {
     const from = this.memberOf(event.from)
-    if (from === undefined) return this.#early.add(event)
+    if (from === undefined) return this.#early.add(event, event.data.length)
     const { name } = from
     const backlog = this.#backlogs.get(name) ?? 0
     if (!event.streamed && backlog >= DATAGRAM_BACKLOG_LIMIT) return this.losses.onUnhandled(name, 'backlog')
