@@ -1,5 +1,5 @@
 /** The half of a feature that runs beside the user's code. The other half is its layer (src/protocol/layer.ts). */
-import type { RollcallError } from '../errors.ts'
+import type { ErrorCode, RollcallError } from '../errors.ts'
 import type { LayerDefinition } from '../protocol/layer.ts'
 import type { PeerEvent } from '../protocol/outbox.ts'
 import type { Warnings } from '../runtime/warnings.ts'
@@ -9,6 +9,14 @@ import type { Lifecycle } from './lifecycle.ts'
 import type { Message } from './message.ts'
 import type { StatRule } from './metrics.ts'
 import type { MemberEvent, View } from './view.ts'
+
+/** Emits a warning, unless one with the same key was emitted recently. */
+export type Warn = (
+  key: Parameters<Warnings['warn']>[0],
+  code: ErrorCode,
+  message: string,
+  options?: ErrorOptions,
+) => void
 
 export interface ClientContext<M, Command> {
   readonly view: View<M>
@@ -22,6 +30,7 @@ export interface ClientContext<M, Command> {
   /** Counts received data that could not be read. */
   readonly refused: { messages: number }
   readonly warnings: Pick<Warnings, 'warn'>
+  readonly warn: Warn
   /** Emits the cluster's `message` event. `bytes` is the encoded size. */
   readonly emitMessage: (message: Message<M>, bytes: number) => void
   /** Keeps the process alive until the promise settles, even with `unref`. */

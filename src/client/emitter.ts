@@ -93,11 +93,7 @@ export class Emitter {
   }
 }
 
-/** What `once()` and `on()` of `node:events` need of an object. */
-export type EventMethods<Self> = Record<
-  'on' | 'once' | 'off' | 'removeListener',
-  (event: string, handler: Handler) => Self
->
+export type EventMethod<Self> = (event: string, handler: Handler) => Self
 
 /**
  * The event methods of a feature's public object. They also accept `error`, as `node:events` requires.
@@ -107,12 +103,12 @@ export function eventMethods<Self>(
   emitter: Emitter,
   self: () => Self,
   keyOf: (event: string) => string,
-): EventMethods<Self> {
-  const method =
-    (name: 'on' | 'once' | 'off') =>
-    (event: string, handler: Handler): Self => {
+): Record<'on' | 'once' | 'off' | 'removeListener', EventMethod<Self>> {
+  function method(name: 'on' | 'once' | 'off'): EventMethod<Self> {
+    return (event, handler) => {
       emitter[name](event === 'error' ? event : keyOf(event), handler)
       return self()
     }
+  }
   return { on: method('on'), once: method('once'), off: method('off'), removeListener: method('off') }
 }

@@ -143,6 +143,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       : new Runtime(runtimeOptions, LAYERS, surroundings, onEvent))
     this.#clients = new Clients<M>(this.#port, {
       view: this.#view, lifecycle: this.#lifecycle, surroundings, unref, readMessage, readPresence, refused: this.#counters.refused, warnings: this.#warnings,
+      warn: (key, code, message, options) => this.#warnings.warn(key, () => new RollcallError(code, message, options)),
       keepAlive: (wait) => this.#awaited(wait),
       emitMessage: (message, bytes) => this.#listeners.tell({ type: 'message', member: message.from, message: message as Message<M, D> }, bytes),
     })

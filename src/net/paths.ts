@@ -13,6 +13,7 @@
  * Requests are copied rather than moved, because a firewall may admit replies to the main port only. The
  * protocol chooses which may be (`mayCopy`): a copy of one that an unverified sender caused would amplify its traffic.
  */
+import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import { type Address, addressText } from '../protocol/types.ts'
 
 /** The silence before a request is copied from a fresh port, and the minimum time between copies. */
@@ -42,10 +43,9 @@ interface Detour<Socket> {
 export class Paths<Socket> {
   readonly #main: Socket
   readonly #spares: Spares<Socket>
-  /** Destinations that owe a reply. Key: address text. Bound: {@link PATHS_LIMIT}. */
-  readonly #silent = new Map<string, Silence>()
-  /** Key and bound: the same. */
-  readonly #detours = new Map<string, Detour<Socket>>()
+  /** Destinations that owe a reply. Key: address text. */
+  readonly #silent = new BoundedMap<string, Silence>(PATHS_LIMIT)
+  readonly #detours = new BoundedMap<string, Detour<Socket>>(PATHS_LIMIT)
 
   constructor(main: Socket, spares: Spares<Socket>) {
     this.#main = main
@@ -74,14 +74,14 @@ export class Paths<Socket> {
     const key = addressText(from)
     if (socket === this.#main) this.#detours.delete(key)
     else if (this.#silent.get(key)?.tried === true && this.#spares.retain(socket, FLOW_EXPIRY_MS)) {
-      setBounded(this.#detours, key, { socket, retryMainAt: now + FLOW_EXPIRY_MS })
+      this.#detours.set(key, { socket, retryMainAt: now + FLOW_EXPIRY_MS })
     }
     this.#silent.delete(key)
   }
 
   #trial(key: string, now: number): Socket | undefined {
     const silence = this.#silent.get(key)
-    if (silence === undefined) setBounded(this.#silent, key, { nextTrialAt: now + TRIAL_AFTER_MS, tried: false })
+    if (silence === undefined) this.#silent.set(key, { nextTrialAt: now + TRIAL_AFTER_MS, tried: false })
     if (silence === undefined || now < silence.nextTrialAt) return undefined
     silence.nextTrialAt = now + TRIAL_AFTER_MS
     silence.tried = true
@@ -96,9 +96,4 @@ export class Paths<Socket> {
     this.#detours.delete(key)
     return undefined
   }
-}
-
-function setBounded<Value>(map: Map<string, Value>, key: string, value: Value): void {
-  map.set(key, value)
-  if (map.size > PATHS_LIMIT) map.delete(map.keys().next().value as string)
 }

@@ -15,39 +15,15 @@ export class Layers {
   readonly #byKind = new Map<string, Layer>()
 
   constructor(definitions: readonly LayerDefinition[], parts: LayersParts, now: Instant) {
-    const {
-      members,
-      memberRules,
-      writer,
-      settings,
-      counters,
-      sequences,
-      randomness,
-      observes,
-      accepts,
-      watch,
-      outbox,
-    } = parts
+    const { outbox } = parts
     this.#outbox = outbox
     for (const definition of definitions) {
-      const layer = definition.create(
-        {
-          members,
-          memberRules,
-          writer,
-          settings,
-          counters,
-          sequences,
-          randomness,
-          observes,
-          accepts,
-          watch,
-          wallClock: parts.wallClock,
-          emit: (event) => outbox.tell({ type: 'layer', layer: definition.name, event }),
-          layer: <Other extends Layer>({ name }: LayerDefinition<Other>) => this.#byName.get(name) as Other,
-        },
-        now,
-      )
+      const context: LayerContext = {
+        ...parts,
+        emit: (event) => outbox.tell({ type: 'layer', layer: definition.name, event }),
+        layer: <Other extends Layer>({ name }: LayerDefinition<Other>) => this.#byName.get(name) as Other,
+      }
+      const layer = definition.create(context, now)
       this.#all.push(layer)
       this.#byName.set(definition.name, layer)
       for (const kind of Object.keys(definition.bodies)) this.#byKind.set(kind, layer)

@@ -71,7 +71,10 @@ const KNOCK_CLIENT = {
 beforeAll(() => {
   LAYERS.push(KNOCK)
   CLIENTS.push(KNOCK_CLIENT)
-  return () => void [LAYERS.pop(), CLIENTS.pop()]
+  return () => {
+    LAYERS.pop()
+    CLIENTS.pop()
+  }
 })
 
 async function start(town, name, seeds) {

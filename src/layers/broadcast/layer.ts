@@ -2,7 +2,6 @@
 import type { Origin } from '../../protocol/layer.ts'
 import type { Entry } from '../../protocol/members/table.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
-import type { Task } from '../../protocol/schedule.ts'
 import type { Address, Instant, Life } from '../../protocol/types.ts'
 import type { MessageOf } from '../../wire/body.ts'
 import { UnlistedDatagrams } from '../streams/unlisted.ts'
@@ -10,7 +9,6 @@ import { Broadcasts } from './broadcasts.ts'
 import type { Author, BroadcastCommand } from './commands.ts'
 import { Losses } from './losses.ts'
 import type { BroadcastParts } from './parts.ts'
-import type { BroadcastStats } from './stats.ts'
 
 export interface BroadcastLayerParts extends BroadcastParts {
   /** The author has retransmitted a request, so the reply may have been lost. */
@@ -18,40 +16,30 @@ export interface BroadcastLayerParts extends BroadcastParts {
 }
 
 export class BroadcastLayer {
-  readonly tasks: readonly Task[]
+  readonly protocol: Broadcasts
   readonly #parts: BroadcastLayerParts
   readonly #losses: Losses
-  readonly #broadcasts: Broadcasts
   readonly #unlisted = new UnlistedDatagrams<MessageOf<'broadcast'>>()
 
   constructor(parts: BroadcastLayerParts, now: Instant) {
     this.#parts = parts
     this.#losses = new Losses(parts.emit)
-    this.#broadcasts = new Broadcasts(parts, this.#losses, now)
-    this.tasks = [this.#broadcasts]
-  }
-
-  get hasUnsent(): boolean {
-    return this.#broadcasts.hasUnsent
-  }
-
-  get stats(): BroadcastStats {
-    return this.#broadcasts.stats
+    this.protocol = new Broadcasts(parts, this.#losses, now)
   }
 
   command(command: BroadcastCommand, now: Instant): void {
     switch (command.type) {
       case 'broadcast':
       case 'ask-all':
-        return this.#broadcasts.say(command.id, command.data, command.type === 'ask-all', now)
+        return this.protocol.say(command.id, command.data, command.type === 'ask-all', now)
       case 'remind':
-        return this.#broadcasts.own.remind(
+        return this.protocol.own.remind(
           command.id,
           command.names.flatMap((name) => this.#peer(name) ?? []),
           now,
         )
       case 'cancel':
-        return this.#broadcasts.own.cancel(command.id)
+        return this.protocol.own.cancel(command.id)
       default:
         command satisfies never
     }
@@ -60,14 +48,14 @@ export class BroadcastLayer {
   receive(message: MessageOf<'heard' | 'broadcast'>, { sender, from, home, replyBytes }: Origin, now: Instant): void {
     // Anti-entropy stays within the amplification limit, so observers may use it although they are no members.
     if (message.kind === 'heard')
-      return this.#broadcasts.compared(message, { ...sender, from, bytes: replyBytes, home }, now)
+      return this.protocol.compared(message, { ...sender, from, bytes: replyBytes, home }, now)
     if (home !== undefined) return this.#take(message, sender, home, now)
     this.#parts.counters.ignored.stranger++
     this.#unlisted.add(sender.instance, message, now)
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
-    this.#broadcasts.onPeer(event, now)
+    this.protocol.onPeer(event, now)
     if (event.type !== 'join') return
     const { claim } = event
     this.#unlisted.expire(now)
@@ -77,29 +65,13 @@ export class BroadcastLayer {
     }
   }
 
-  onLeave(now: Instant): void {
-    this.#broadcasts.onLeave(now)
-  }
-
-  onDepart(): void {
-    this.#broadcasts.onDepart()
-  }
-
-  onEnd(now: Instant): void {
-    this.#broadcasts.onEnd(now)
-  }
-
-  onWakeUp(lateMs: number, now: Instant): void {
-    this.#broadcasts.stalled(lateMs, now)
-  }
-
   /** So many were dropped on their way to a blocked service. */
   onShed(count: number): void {
     this.#losses.add('unhandled', count)
   }
 
   onReply(number: number, from: Author, data: Uint8Array): void {
-    const id = this.#broadcasts.own.idOf(number)
+    const id = this.protocol.own.idOf(number)
     if (id !== undefined) this.#parts.emit({ type: 'reply', id, from, data })
   }
 
@@ -109,7 +81,7 @@ export class BroadcastLayer {
       counters.ignored.misdirected++
       return
     }
-    for (const { name, instance, number, asks } of this.#broadcasts.take(message, sender, home, now)) {
+    for (const { name, instance, number, asks } of this.protocol.take(message, sender, home, now)) {
       if (asks && name === sender.name) onRepeatedRequest({ name, instance }, number, now)
     }
   }

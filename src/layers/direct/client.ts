@@ -65,7 +65,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   constructor(parts: ClientContext<M, DirectCommand>) {
     this.#parts = parts
-    this.losses = new Losses(parts.warnings)
+    this.losses = new Losses(parts.warn)
     this.#queue = new SendQueue((message) => {
       this.losses.stats[message.type === 'reply' ? 'repliesSent' : 'sent']++
       parts.post(message)
@@ -95,11 +95,6 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   async request(name: string, bytes: Uint8Array, { timeoutMs = ASK_TIMEOUT_MS, signal }: AskOptions): Promise<D> {
     const { surroundings, unref, view, post } = this.#parts
-    const late = (): RollcallError =>
-      new RollcallError(
-        'ROLLCALL_TIMEOUT',
-        `${JSON.stringify(name)} has not answered within ${timeoutMs} ms: it may be slow, or its service does not call reply() when it gets this "message"`,
-      )
     this.#checkSize(name, bytes)
     const answer = new Pending<D>(surroundings, { signal, unref })
     if (view.peer(name) === undefined)
@@ -108,7 +103,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const id = this.#nextId++
     this.#asked.set(id, { name, answer })
     const request: Outbound = { type: 'ask', id, name, data: bytes }
-    const timeout = this.timeouts.start(timeoutMs, () => answer.reject(late()))
+    const timeout = this.timeouts.start(timeoutMs, () => answer.reject(timedOut(name, timeoutMs)))
     answer.onSettled = () => {
       this.#asked.delete(id)
       timeout.cancel()
@@ -137,14 +132,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       case 'oversize-reply':
         return this.#warnOfReply(event.name, oversizeError(event.name, event.bytes))
       case 'flood':
-        return this.#parts.warnings.warn(
-          { kind: 'flood' },
-          () =>
-            new RollcallError(
-              'ROLLCALL_LIMIT',
-              `${JSON.stringify(event.name)} says more than ${TAKEN_PER_SECOND} things a second: the rest is not taken`,
-            ),
-        )
+        return this.#warnOfFlood(event.name)
       default:
         event satisfies never
     }
@@ -270,15 +258,13 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   }
 
   #warnOfReply(name: string, cause: unknown): void {
-    this.#parts.warnings.warn(
-      { kind: 'message', about: 'answer' },
-      () =>
-        new RollcallError(
-          'ROLLCALL_MESSAGE',
-          `what this service answers ${JSON.stringify(name)} cannot be sent: ${messageOf(cause)}`,
-          { cause },
-        ),
-    )
+    const message = `what this service answers ${JSON.stringify(name)} cannot be sent: ${messageOf(cause)}`
+    this.#parts.warn({ kind: 'message', about: 'answer' }, 'ROLLCALL_MESSAGE', message, { cause })
+  }
+
+  #warnOfFlood(name: string): void {
+    const problem = `${JSON.stringify(name)} says more than ${TAKEN_PER_SECOND} things a second`
+    this.#parts.warn({ kind: 'flood' }, 'ROLLCALL_LIMIT', `${problem}: the rest is not taken`)
   }
 
   /** As the user's type. If it cannot be read, that is counted and warned about. */
@@ -287,7 +273,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     { name, address }: Member<M>,
     what: string,
   ): { readonly data: D } | { readonly cause: unknown } {
-    const { readMessage, refused, warnings } = this.#parts
+    const { readMessage, refused, warn } = this.#parts
     try {
       const decoded = decodeMessagePayload(bytes)
       if (!decoded.ok) throw new RollcallError('ROLLCALL_MESSAGE', 'the bytes are no valid data')
@@ -296,18 +282,17 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       }
     } catch (cause) {
       refused.messages++
-      warnings.warn(
-        { kind: 'message', about: name },
-        () =>
-          new RollcallError(
-            'ROLLCALL_MESSAGE',
-            `${what} of ${JSON.stringify(name)} at ${address} cannot be read (${messageOf(cause)}), and is ignored`,
-            { cause },
-          ),
-      )
+      const problem = `${what} of ${JSON.stringify(name)} at ${address} cannot be read (${messageOf(cause)})`
+      warn({ kind: 'message', about: name }, 'ROLLCALL_MESSAGE', `${problem}, and is ignored`, { cause })
       return { cause }
     }
   }
+}
+
+function timedOut(name: string, timeoutMs: number): RollcallError {
+  const causes = 'it may be slow, or its service does not call reply() when it gets this "message"'
+  const problem = `${JSON.stringify(name)} has not answered within ${timeoutMs} ms`
+  return new RollcallError('ROLLCALL_TIMEOUT', `${problem}: ${causes}`)
 }
 
 function noMember(name: string, problem: string): RollcallError {

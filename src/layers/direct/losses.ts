@@ -1,8 +1,5 @@
-import type { ClientContext } from '../../client/client.ts'
-import { RollcallError } from '../../errors.ts'
+import type { Warn } from '../../client/client.ts'
 import type { MessagingStats } from './stats.ts'
-
-type Warnings = ClientContext<unknown, never>['warnings']
 
 const UNHANDLED = {
   'no-handler': 'there is no handler of "message"; add one before start()',
@@ -22,10 +19,10 @@ export class Losses {
     lost: 0,
     unhandled: 0,
   }
-  readonly #warnings: Warnings
+  readonly #warn: (kind: 'lost' | 'unhandled', about: string, message: string) => void
 
-  constructor(warnings: Warnings) {
-    this.#warnings = warnings
+  constructor(warn: Warn) {
+    this.#warn = (kind, about, message) => warn({ kind, about }, 'ROLLCALL_OVERFLOW', message)
   }
 
   /** Without a name, it is this member that has ended. */
@@ -58,9 +55,5 @@ export class Losses {
   /** A reader of `events()` has fallen behind, which has a warning of its own. */
   onUnread(count: number): void {
     this.stats.unhandled += count
-  }
-
-  #warn(kind: 'lost' | 'unhandled', about: string, message: string): void {
-    this.#warnings.warn({ kind, about }, () => new RollcallError('ROLLCALL_OVERFLOW', message))
   }
 }

@@ -57,15 +57,15 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
       now,
     )
     this.#router = new Router(context, this.#streamed, this.#direct)
-    this.tasks = [...this.#broadcasts.tasks, this.#direct, this.#streamed, this.#router]
+    this.tasks = [this.#broadcasts.protocol, this.#direct, this.#streamed, this.#router]
   }
 
   get hasUnsent(): boolean {
-    return this.#broadcasts.hasUnsent || this.#direct.hasUnsent
+    return this.#broadcasts.protocol.hasUnsent || this.#direct.hasUnsent
   }
 
   get stats(): { readonly broadcasts: BroadcastStats } {
-    return { broadcasts: this.#broadcasts.stats }
+    return { broadcasts: this.#broadcasts.protocol.stats }
   }
 
   command(command: MessagingCommand, now: Instant): void {
@@ -100,7 +100,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
   }
 
   onWakeUp(lateMs: number, now: Instant): void {
-    this.#broadcasts.onWakeUp(lateMs, now)
+    this.#broadcasts.protocol.stalled(lateMs, now)
   }
 
   onBackpressure({ isShedding }: Backpressure): void {
@@ -117,15 +117,15 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
   }
 
   onLeave(now: Instant): void {
-    this.#broadcasts.onLeave(now)
+    this.#broadcasts.protocol.onLeave(now)
   }
 
   onDepart(): void {
-    this.#broadcasts.onDepart()
+    this.#broadcasts.protocol.onDepart()
   }
 
   onEnd(now: Instant): void {
-    this.#broadcasts.onEnd(now)
+    this.#broadcasts.protocol.onEnd(now)
     this.#direct.onEnd(now)
     this.#streamed.onEnd(now)
     this.#reportShed()

@@ -14,7 +14,7 @@ const names = (count: number): [string, ...string[]] => Array.from({ length: cou
 const data = (byte: number): Uint8Array => Uint8Array.of(byte)
 
 let nextId = 0
-const broadcastOf = (bytes) => ({ type: 'gossip', command: { type: 'broadcast', id: nextId++, data: bytes } })
+const broadcastOf = (bytes) => ({ type: 'broadcast', command: { type: 'broadcast', id: nextId++, data: bytes } })
 const eventsIn = (log, type) => log.flatMap(({ event }) => (event.event?.event?.type === type ? [event.event.event] : []))
 const messagesIn = (log) => eventsIn(log, 'message')
 
