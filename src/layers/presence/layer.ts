@@ -13,7 +13,7 @@ import { ChangedKeys } from './changed-keys.ts'
 import type { PresenceCommand, PresenceEvent } from './commands.ts'
 import { Feed } from './feed.ts'
 import { FRAME, type WireRecord } from './frames.ts'
-import { CHECK_INTERVAL_MS, STALE_AFTER_MS } from './limits.ts'
+import { CHECK_INTERVAL_MS, PAUSE_LIMIT_MS, PAUSE_MS_PER_PEER, STALE_AFTER_MS } from './limits.ts'
 
 export const PRESENCE: LayerDefinition = {
   name: 'presence',
@@ -29,7 +29,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
   readonly #channel: Channel
   /** This member's entries. Bound: the client's limit. */
   readonly #records = new Map<string, WireRecord>()
-  /** Since the last wake-up. Collecting them here keeps the cost of a write independent of the cluster's size. */
+  /** Since the last batch. Collecting them here keeps the cost of a write independent of the cluster's size. */
   readonly #changed = new ChangedKeys(this.#records)
   /** Key: name. Bound: the members, as for the two below. */
   readonly #feeds = new Map<string, Feed>()
@@ -39,6 +39,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
   #hasWritten = false
   #isLeaving = false
   #checkAt = 0 as Instant
+  #distributeAt = -Infinity
 
   constructor(context: LayerContext<PresenceEvent>) {
     this.#context = context
@@ -94,14 +95,18 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
   }
 
   earliest(now: Instant): Instant | undefined {
-    if (this.#due.size > 0 || !this.#changed.isEmpty) return now
-    return this.#unacknowledged.size > 0 ? this.#checkAt : undefined
+    if (this.#due.size > 0) return now
+    const checkAt = this.#unacknowledged.size > 0 ? this.#checkAt : undefined
+    return this.#changed.isEmpty
+      ? checkAt
+      : (Math.min(Math.max(now, this.#distributeAt), checkAt ?? Infinity) as Instant)
   }
 
   duties(now: Instant): void {
     if (this.earliest(now) === undefined) return
     if (this.#unacknowledged.size === 0 || now >= this.#checkAt) this.#check(now)
-    if (!this.#changed.isEmpty) this.#distributeChanges()
+    // A batch holds current values, so it must have every changed key, or the peer would see a state that never was.
+    if (!this.#changed.isEmpty && (now >= this.#distributeAt || this.#due.size > 0)) this.#distributeChanges(now)
     for (const feed of this.#due) {
       feed.flush(now)
       this.#unacknowledged.add(feed)
@@ -109,7 +114,8 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
     this.#due.clear()
   }
 
-  #distributeChanges(): void {
+  #distributeChanges(now: Instant): void {
+    this.#distributeAt = now + Math.min(PAUSE_LIMIT_MS, PAUSE_MS_PER_PEER * this.#feeds.size)
     const keys = this.#changed.take()
     for (const feed of this.#feeds.values()) {
       feed.changed.add(keys)

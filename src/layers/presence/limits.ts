@@ -24,6 +24,10 @@ export const WINDOW_BYTES: number = 128 * KIB
 /** A snapshot replaces the changed keys once they outnumber the entries by this many. */
 export const SPARE_CHANGES = 1024
 
+/** After a batch, further changes collect for this long per peer, up to the limit. So an owner sends about 500 batches a second. */
+export const PAUSE_MS_PER_PEER = 2
+export const PAUSE_LIMIT_MS = 200
+
 /** While anything is unacknowledged: how often refused writes are retried, and progress is checked. */
 export const CHECK_INTERVAL_MS = 1000
 
