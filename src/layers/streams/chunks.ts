@@ -35,6 +35,11 @@ export function isChunked(payload: Uint8Array): boolean {
   return at === payload.length
 }
 
+/** Whether its sender had more to send than fits. */
+export function isFull(payload: Uint8Array, capacity: number): boolean {
+  return payload.length + HEADER_BYTES >= capacity
+}
+
 export function hasChunkOf(channel: number, payload: Uint8Array): boolean {
   for (let at = 0; at < payload.length; at += HEADER_BYTES + (uint16At(payload, at) & LENGTH_MASK)) {
     if (uint16At(payload, at) >>> CHANNEL_SHIFT === channel) return true

@@ -11,11 +11,12 @@ const READS_PER_ITERATION = 32
 /** However slow the loop is, this leaves half of each iteration's reads for everything else. */
 const MIN_CREDIT = READS_PER_ITERATION / 2
 
-/** What was observed during one {@link CREDIT_LIFETIME_MS}. Bound of the sets: the members. */
+/** What was observed during one {@link CREDIT_LIFETIME_MS}. Bound of both: the members. */
 class Period {
   slowestIterationMs = 0
-  readonly senders = new Set<string>()
-  /** Those that ran short of window. */
+  /** Value: how many full segments it has sent in a row. */
+  readonly senders = new Map<string, number>()
+  /** Those that ran short of window with a backlog. */
   readonly busy = new Set<string>()
 }
 
@@ -33,10 +34,12 @@ export class CreditPool implements Task {
     this.#maxQueueingMs = maxQueueingMs
   }
 
-  onSegment(name: string, urgent: boolean, now: Instant): void {
+  /** With little credit every segment is urgent, but only a sender with a backlog fills one after the other. */
+  onSegment(name: string, urgent: boolean, isFull: boolean, now: Instant): void {
     this.#rotate(now)
-    this.#current.senders.add(name)
-    if (urgent) this.#current.busy.add(name)
+    const run = isFull ? (this.#current.senders.get(name) ?? this.#previous.senders.get(name) ?? 0) + 1 : 0
+    this.#current.senders.set(name, run)
+    if (urgent && run >= INITIAL_CREDIT) this.#current.busy.add(name)
     this.#sampleAt ??= later(now, MAX_ACK_DELAY_MS)
   }
 
@@ -66,6 +69,8 @@ export class CreditPool implements Task {
     if (now < this.#periodEndsAt) return
     this.#previous = this.#current
     this.#current = new Period()
+    // The loop may still be slow after a pause, but those peers have no credit left.
+    if (now >= this.#periodEndsAt + CREDIT_LIFETIME_MS) this.#previous.busy.clear()
     this.#periodEndsAt = now + CREDIT_LIFETIME_MS
   }
 }

@@ -22,7 +22,7 @@ import {
 } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
 import { type Carrier, Channel, type ChannelHandlers, type Outgoing } from './channel.ts'
-import { hasChunkOf } from './chunks.ts'
+import { hasChunkOf, isFull } from './chunks.ts'
 import { type Ack, type Segment, segmentCapacity, STREAM_BODIES, type StreamMessage, successor } from './codec.ts'
 import { CreditPool } from './credit.ts'
 import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, REASSEMBLY_LIMIT } from './limits.ts'
@@ -347,7 +347,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     if (isPaused && this.#isBlocked && segment.payload.length === 0) receiver.withholdAck()
     this.#counts.reassemblyBytes += receiver.heldBytes - heldBefore
     if (this.#counts.reassemblyBytes > REASSEMBLY_LIMIT) this.#releaseIncomplete(connection)
-    this.#credit.onSegment(peer.name, segment.urgent, now)
+    this.#credit.onSegment(peer.name, segment.urgent, isFull(segment.payload, segmentCapacity(peer.name)), now)
     for (const { channel, data } of messages) this.#channels.get(channel)?.handlers.onMessage(peer, data, now)
   }
 

@@ -7,6 +7,10 @@ import { realSurroundings } from '../../../src/net/surroundings.ts'
 import { FakeSurroundings } from '../../cluster/fakes.ts'
 
 describe('Credit', () => {
+  const sendBacklog = (pool, name) => {
+    for (let segment = 0; segment < 4; segment++) pool.onSegment(name, true, true, 0)
+  }
+
   it.each([
     [0, 64],
     [100, 64],
@@ -14,16 +18,17 @@ describe('Credit', () => {
     [2000, 16],
   ])('for loop iterations of %i ms is %i datagrams', (iterationMs, credit) => {
     const pool = new CreditPool(200)
-    pool.onSegment('a', true, 0)
+    sendBacklog(pool, 'a')
     pool.duties(pool.earliest() + iterationMs)
     expect([pool.creditFor('a'), pool.earliest()]).toEqual([credit, undefined])
   })
 
   it('is shared by the busy peers, and never falls below one datagram', () => {
     const pool = new CreditPool(200)
-    for (const name of ['a', 'b', 'quiet']) pool.onSegment(name, name !== 'quiet', 0)
+    for (const name of ['a', 'b']) sendBacklog(pool, name)
+    for (const isFull of [true, false, true, true, false]) pool.onSegment('quiet', true, isFull, 0)
     expect(['a', 'b', 'quiet'].map((name) => pool.creditFor(name))).toEqual([32, 32, 4])
-    for (let peer = 0; peer < 200; peer++) pool.onSegment(`m${peer}`, true, 0)
+    for (let peer = 0; peer < 200; peer++) sendBacklog(pool, `m${peer}`)
     expect([pool.creditFor('a'), pool.creditFor('quiet')]).toEqual([1, 1])
   })
 })
