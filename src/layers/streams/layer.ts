@@ -20,6 +20,7 @@ import {
   saysBusy,
   type Sequence,
 } from '../../protocol/types.ts'
+import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { FEATURES } from '../features.ts'
 import { type Carrier, Channel, type ChannelHandlers, type Outgoing } from './channel.ts'
 import { hasChunkOf, isFull } from './chunks.ts'
@@ -135,6 +136,11 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   progressAt(name: string): Instant | undefined {
     const sender = this.#connections.get(name)?.sender
     return sender?.isIdle === false ? sender.progressAt : undefined
+  }
+
+  /** An upper bound. */
+  inFlightBytes(name: string): number {
+    return (this.#connections.get(name)?.sender?.inFlight ?? 0) * DATAGRAM_LIMIT
   }
 
   /** Whether the peer ignores its stream, and has not announced that its service is blocked. */

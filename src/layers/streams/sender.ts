@@ -66,6 +66,11 @@ export class Sender<Message extends ChannelMessage> {
     return this.#outstanding.length === 0 && this.#segmenter.isEmpty
   }
 
+  /** In datagrams. Those of a peer that has missed two probes are in no queue any more, and do not count. */
+  get inFlight(): number {
+    return this.backoff.unanswered >= 2 ? 0 : this.#count['in-flight']
+  }
+
   /** When the peer last acknowledged a new packet, or the stream last stopped being idle. */
   get progressAt(): Instant {
     return this.#progressAt

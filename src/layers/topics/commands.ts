@@ -17,8 +17,8 @@ export type TopicsEvent =
   | { readonly type: 'left'; readonly from: Source; readonly flushed: readonly string[] }
   /** A publisher has tried to reach this member, which never came to list it. */
   | { readonly type: 'unlisted'; readonly from: Life & Pick<Claim, 'address'>; readonly state: 'left' | 'failed' }
-  /** `all`: no subscriber of any other topic is congested either. */
-  | { readonly type: 'drained'; readonly topic: string; readonly all: boolean }
+  /** `all`: no subscriber of any other topic is congested either. `window`: the bytes to publish before asking again. */
+  | { readonly type: 'drained'; readonly topic: string; readonly all: boolean; readonly window: number }
   | { readonly type: 'dropped'; readonly name: string; readonly reason: DropReason }
 
 export type DropReason = 'overflow' | 'stall'

@@ -56,7 +56,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
   }
 
   command(command: TopicsCommand, now: Instant): void {
-    if (command.type === 'drain') return this.#publisher.drain(command.topic)
+    if (command.type === 'drain') return this.#publisher.drain(command.topic, now)
     if (command.type !== 'publish') return this.#subscriptions.change(command.type, command.topics, now)
     if (!this.#publisher.hasPublished) {
       for (const { shown } of this.#context.members.peers) {
@@ -91,8 +91,8 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     }
   }
 
-  onDelivered({ name }: Claim): void {
-    this.#publisher.onDelivered(name)
+  onDelivered({ name }: Claim, frames: readonly Uint8Array[], now: Instant): void {
+    this.#publisher.onDelivered(name, frames, now)
   }
 
   onLost({ name }: Claim, _messages: readonly Uint8Array[], now: Instant): void {
@@ -110,7 +110,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     } else if (event.type === 'leave') {
       if (event.reason === 'left' && hasFeature(event.claim, FEATURES.topics)) this.#onLeft(event.claim, now)
       this.#ends.onRemoved(name)
-      this.#publisher.remove(name)
+      this.#publisher.remove(name, now)
       this.#subscriptions.onLeave(name)
     }
   }

@@ -9,10 +9,17 @@ export const SUBSCRIPTIONS_LIMIT = 4096
 /** Topics whose latest publish is remembered individually. */
 export const HISTORY_LIMIT = 4096
 
-/** Bytes queued for one subscriber above which `publish()` waits. */
+/**
+ * `publish()` waits while a subscriber's queue takes longer than this to drain. Requests share that stream, so it is
+ * a fraction of their timeout.
+ */
+export const BACKLOG_MS = 200
+
+/** The bounds of that queue in bytes. */
+export const LOW_WATER_MARK: number = 16 * 1024
 export const HIGH_WATER_MARK: number = 1024 * 1024
 
-/** Bytes that a client publishes before it asks the layer about backpressure. */
+/** The most bytes that a client publishes before it asks the layer about backpressure. */
 export const PUBLISH_WINDOW: number = 256 * 1024
 
 /** How long a subscriber that makes no progress may delay a publisher. */

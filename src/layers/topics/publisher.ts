@@ -10,9 +10,10 @@ import { type Channel, costOf } from '../streams/channel.ts'
 import type { Streams } from '../streams/layer.ts'
 import { PEER_QUEUE_LIMIT, TOTAL_QUEUE_LIMIT } from '../streams/limits.ts'
 import type { DropReason, TopicsEvent } from './commands.ts'
+import { DrainRate } from './drain-rate.ts'
 import { encodeControl, isData, type ListFrame } from './frames.ts'
 import { PublishHistory } from './history.ts'
-import { HIGH_WATER_MARK, STALL_TIMEOUT_MS, SUBSCRIPTIONS_LIMIT } from './limits.ts'
+import { HIGH_WATER_MARK, LOW_WATER_MARK, PUBLISH_WINDOW, STALL_TIMEOUT_MS, SUBSCRIPTIONS_LIMIT } from './limits.ts'
 
 interface Publication {
   readonly topic: string
@@ -23,6 +24,7 @@ interface Publication {
 
 interface Recipient {
   readonly name: string
+  readonly drainRate: DrainRate
   /** Undefined until the peer answers the `watch`. Bound: {@link SUBSCRIPTIONS_LIMIT}. */
   topics: Set<string> | undefined
   /** Everything published while a new peer's answer is awaited. Bound: {@link PEER_QUEUE_LIMIT}. */
@@ -36,7 +38,7 @@ interface Congestion {
 
 export class Publisher {
   readonly #channel: Channel
-  readonly #streams: Pick<Streams, 'progressAt' | 'isSilent'>
+  readonly #streams: Pick<Streams, 'progressAt' | 'isSilent' | 'inFlightBytes'>
   readonly #emit: (event: TopicsEvent) => void
   readonly #history = new PublishHistory()
   /** Key: name. Bound: the members, as for the two below. */
@@ -48,7 +50,11 @@ export class Publisher {
   readonly #draining = new Set<string>()
   #isLeaving = false
 
-  constructor(channel: Channel, streams: Pick<Streams, 'progressAt' | 'isSilent'>, emit: (event: TopicsEvent) => void) {
+  constructor(
+    channel: Channel,
+    streams: Pick<Streams, 'progressAt' | 'isSilent' | 'inFlightBytes'>,
+    emit: (event: TopicsEvent) => void,
+  ) {
     this.#channel = channel
     this.#streams = streams
     this.#emit = emit
@@ -71,17 +77,22 @@ export class Publisher {
 
   add(name: string, now: Instant): void {
     if (this.#recipients.has(name)) return
-    const recipient: Recipient = { name, topics: undefined, held: { publications: [], bytes: 0 } }
+    const recipient: Recipient = {
+      name,
+      drainRate: new DrainRate(),
+      topics: undefined,
+      held: { publications: [], bytes: 0 },
+    }
     this.#recipients.set(name, recipient)
     this.#watch(recipient, now)
   }
 
-  remove(name: string): void {
+  remove(name: string, now: Instant): void {
     const recipient = this.#recipients.get(name)
     if (recipient === undefined) return
     this.#recipients.delete(name)
     this.#unwatched.delete(recipient)
-    if (this.#congested.delete(recipient)) this.#release()
+    if (this.#congested.delete(recipient)) this.#release(now)
   }
 
   publish(topic: string, frame: Uint8Array, now: Instant): void {
@@ -92,14 +103,18 @@ export class Publisher {
       if (recipient.held === undefined) this.#write(recipient, frame, now)
       else if ((recipient.held.bytes += costOf(frame)) > PEER_QUEUE_LIMIT) this.#drop(recipient, 'overflow', now)
       else recipient.held.publications.push(publication)
-      this.#updateCongestion(recipient)
+      this.#updateCongestion(recipient, now)
     }
   }
 
-  drain(topic: string): void {
+  drain(topic: string, now: Instant): void {
     for (const recipient of this.#congested.keys()) if (wants(recipient, topic)) return void this.#draining.add(topic)
     this.#draining.delete(topic)
-    this.#emit({ type: 'drained', topic, all: this.#congested.size === 0 })
+    let window = PUBLISH_WINDOW
+    for (const recipient of this.#recipients.values()) {
+      if (wants(recipient, topic)) window = Math.min(window, this.#markOf(recipient, now) / 2)
+    }
+    this.#emit({ type: 'drained', topic, all: this.#congested.size === 0, window })
   }
 
   /** Nothing is published after this. */
@@ -135,13 +150,17 @@ export class Publisher {
       for (const topic of added) known.add(topic)
       this.#catchUp(recipient, added, now)
     }
-    this.#updateCongestion(recipient)
-    this.#release()
+    this.#updateCongestion(recipient, now)
+    this.#release(now)
   }
 
-  onDelivered(name: string): void {
+  onDelivered(name: string, frames: readonly Uint8Array[], now: Instant): void {
     const recipient = this.#recipients.get(name)
-    if (recipient !== undefined) this.#updateCongestion(recipient)
+    if (recipient === undefined) return
+    let bytes = 0
+    for (const frame of frames) bytes += costOf(frame)
+    recipient.drainRate.add(bytes, now)
+    this.#updateCongestion(recipient, now)
   }
 
   onLost(name: string, now: Instant): void {
@@ -156,7 +175,8 @@ export class Publisher {
       const progressAt = this.#streams.progressAt(recipient.name)
       congestion.stalledMs = progressAt === congestion.progressAt ? congestion.stalledMs + elapsedMs : 0
       congestion.progressAt = progressAt
-      if (congestion.stalledMs < STALL_TIMEOUT_MS) continue
+      this.#updateCongestion(recipient, now)
+      if (congestion.stalledMs < STALL_TIMEOUT_MS || !this.#congested.has(recipient)) continue
       this.#channel.discard(recipient.name, isData, now)
       this.#drop(recipient, 'stall', now)
     }
@@ -199,23 +219,31 @@ export class Publisher {
     recipient.topics = undefined
     if (this.#channel.write(recipient.name, encodeControl({ type: 'watch' }), now)) this.#unwatched.delete(recipient)
     else this.#unwatched.add(recipient)
-    this.#updateCongestion(recipient)
+    this.#updateCongestion(recipient, now)
   }
 
-  #updateCongestion(recipient: Recipient): void {
+  /** The backlog above which `publish()` waits for that subscriber. */
+  #markOf({ name, drainRate }: Recipient, now: Instant): number {
+    // No request to a silent peer can be answered, and a short backlog for it would only hold back the others.
+    if (this.#streams.isSilent(name)) return HIGH_WATER_MARK
+    const mark = drainRate.bytes(now) + this.#streams.inFlightBytes(name)
+    return Math.min(HIGH_WATER_MARK, Math.max(LOW_WATER_MARK, mark))
+  }
+
+  #updateCongestion(recipient: Recipient, now: Instant): void {
     const { name, held, topics } = recipient
     const backlog = held?.bytes ?? (topics === undefined ? 0 : this.#channel.queuedBytes(name))
     // Many subscribers of different topics could exhaust the total while each stays below its own mark.
-    const mark = this.#channel.totalBytes > TOTAL_QUEUE_LIMIT / 2 ? 0 : HIGH_WATER_MARK
+    const mark = this.#channel.totalBytes > TOTAL_QUEUE_LIMIT / 2 ? 0 : this.#markOf(recipient, now)
     if (backlog <= mark) {
-      if (this.#congested.delete(recipient)) this.#release()
+      if (this.#congested.delete(recipient)) this.#release(now)
     } else if (!this.#congested.has(recipient)) {
       this.#congested.set(recipient, { progressAt: this.#streams.progressAt(name), stalledMs: 0 })
     }
   }
 
-  #release(): void {
-    for (const topic of this.#draining) this.drain(topic)
+  #release(now: Instant): void {
+    for (const topic of this.#draining) this.drain(topic, now)
   }
 }
 

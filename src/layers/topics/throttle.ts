@@ -1,7 +1,7 @@
 import type { ClientContext } from '../../client/client.ts'
 import type { Timer } from '../../surroundings.ts'
-import type { TopicsCommand } from './commands.ts'
-import { PUBLISH_WINDOW } from './limits.ts'
+import type { TopicsCommand, TopicsEvent } from './commands.ts'
+import { LOW_WATER_MARK, PUBLISH_WINDOW } from './limits.ts'
 
 /** How long a loop that awaits `publish()` runs before the event loop gets a turn. */
 const BURST_MS = 5
@@ -28,6 +28,7 @@ export class Throttle {
   readonly #draining = new Map<string, Gate>()
   /** Published since the layer last reported that no subscriber is congested. */
   #uncheckedBytes = 0
+  #window = LOW_WATER_MARK
   #burst: Burst | undefined
   #hasEnded = false
 
@@ -40,11 +41,12 @@ export class Throttle {
     if (this.#hasEnded) return undefined
     const turn = this.#extendBurst(bytes)
     this.#uncheckedBytes += bytes
-    if (this.#uncheckedBytes <= PUBLISH_WINDOW) return turn
+    if (this.#uncheckedBytes <= this.#window) return turn
     return this.#drain(topic).then(() => turn)
   }
 
-  onDrained(topic: string, all: boolean): void {
+  onDrained({ topic, all, window }: Extract<TopicsEvent, { type: 'drained' }>): void {
+    this.#window = window
     if (all) this.#uncheckedBytes = 0
     this.#draining.get(topic)?.open()
     this.#draining.delete(topic)
@@ -53,7 +55,8 @@ export class Throttle {
   end(): void {
     this.#hasEnded = true
     this.#endBurst()
-    for (const topic of this.#draining.keys()) this.onDrained(topic, true)
+    for (const gate of this.#draining.values()) gate.open()
+    this.#draining.clear()
   }
 
   #drain(topic: string): Promise<void> {
