@@ -8,7 +8,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { readFileSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
-import type { Address } from '../protocol/types.ts'
+import type { Address, Message } from '../protocol/types.ts'
 import { type BindOptions, CONNECTED_SENDS_LIMIT, type Transport, type TransportHandlers } from '../surroundings.ts'
 import { canonicalIp, mapped, takeAsIs, unmapped } from './ip.ts'
 import { Paths } from './paths.ts'
@@ -103,8 +103,10 @@ class UdpTransport implements Transport {
     socket.on('error', (cause) => this.#receiveFailed(cause))
   }
 
-  send(to: Address, bytes: Uint8Array, _message?: unknown, mayCopy = false): void {
+  send(to: Address, bytes: Uint8Array, message?: Message, mayCopy = false): void {
     if (this.#closed !== undefined) return
+    // A full send buffer must hold back data, which would otherwise fill the interface's queue ahead of probes.
+    if (message?.kind === 'stream') return this.#send(this.#paths.socketFor(to), to, bytes, 0)
     if (!mayCopy) return this.#sendOrOverflow(this.#paths.socketFor(to), to, bytes)
     for (const socket of this.#paths.socketsForRequest(to, performance.now())) this.#sendOrOverflow(socket, to, bytes)
   }

@@ -29,6 +29,7 @@ import { CreditPool } from './credit.ts'
 import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, REASSEMBLY_LIMIT } from './limits.ts'
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
+import { SharedWindow } from './shared-window.ts'
 import type { StreamStats } from './stats.ts'
 import { UnlistedDatagrams } from './unlisted.ts'
 
@@ -37,6 +38,10 @@ const NEVER = Infinity as Instant
 
 /** The share of the probe timeout that a probe may spend queued behind data. */
 const QUEUEING_SHARE = 0.4
+
+/** The same for the queue that this member's own data builds up, and its limit, which leaves a request most of its timeout. */
+const UPLINK_QUEUEING_SHARE = 0.25
+const UPLINK_QUEUEING_LIMIT_MS = 250
 
 /** Early probes that leave from a connected socket. The failure detector needs most of those sockets. */
 const PORT_CHECKS_PER_SECOND = 20
@@ -73,6 +78,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   readonly tasks: readonly Task[]
   readonly #context: LayerContext
   readonly #credit: CreditPool
+  readonly #window: SharedWindow<Connection>
   readonly #portChecks: TokenBucket
   readonly #unlisted = new UnlistedDatagrams<Segment>()
   /** Key: number. Bound: `CHANNELS`. */
@@ -97,6 +103,9 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   constructor(context: LayerContext, now: Instant) {
     this.#context = context
     this.#credit = new CreditPool(QUEUEING_SHARE * context.settings.probeTimeoutMs)
+    this.#window = new SharedWindow(
+      Math.min(UPLINK_QUEUEING_LIMIT_MS, UPLINK_QUEUEING_SHARE * context.settings.probeTimeoutMs),
+    )
     this.#portChecks = new TokenBucket(PORT_CHECKS_PER_SECOND, PORT_CHECK_BURST, now)
     this.tasks = [this.#credit, this]
   }
@@ -134,8 +143,10 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
 
   /** Since when the peer has owed an acknowledgement without giving any; undefined if it owes none. */
   progressAt(name: string): Instant | undefined {
-    const sender = this.#connections.get(name)?.sender
-    return sender?.isIdle === false ? sender.progressAt : undefined
+    const connection = this.#connections.get(name)
+    if (connection?.sender?.isIdle !== false) return undefined
+    // Waiting for its turn is not the peer's fault.
+    return this.#window.isWaiting(connection) ? this.#window.progressAt : connection.sender.progressAt
   }
 
   /** An upper bound. */
@@ -334,7 +345,10 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   }
 
   #onAck(connection: Connection, ack: Ack, now: Instant): void {
-    const outcome = connection.sender?.onAck(ack, now) ?? []
+    const { sender } = connection
+    if (sender === undefined) return
+    const outcome = sender.onAck(ack, now)
+    this.#window.onAcknowledged(connection, sender.inFlight, sender.takeSample(), now)
     if (outcome !== 'reset') return this.#settle(connection, outcome, 'onDelivered', now)
     this.#counts.resets++
     connection.stream = ack.stream
@@ -357,14 +371,24 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     for (const { channel, data } of messages) this.#channels.get(channel)?.handlers.onMessage(peer, data, now)
   }
 
-  /** Sends what may leave now, and registers the connection's next deadline. */
+  /** Serves the connection, and then those that wait for the room that it may have freed. */
   #flush(connection: Connection, now: Instant): void {
+    for (let next: Connection | undefined = connection; next !== undefined; next = this.#window.next)
+      this.#serve(next, now)
+  }
+
+  /** Sends what may leave now, and registers the connection's next deadline. */
+  #serve(connection: Connection, now: Instant): void {
     const { sender, receiver } = connection
     const firstNew = sender?.nextSequence ?? 0
-    for (let segment = sender?.poll(now); segment !== undefined; segment = sender?.poll(now)) {
+    const allowance = this.#window.allowance(connection, now)
+    for (let left = allowance; ; left--) {
+      const segment = sender?.poll(now, left)
+      if (segment === undefined) break
       if (segment.sequence < firstNew) this.#counts.retransmissions++
       this.#transmit(connection, segment, now)
     }
+    this.#window.update(connection, sender?.inFlight ?? 0, sender?.isReady ?? false, allowance > 0)
     const earlyProbe = sender?.pollEarlyProbe(now)
     if (earlyProbe !== undefined) this.#probeEarly(connection, earlyProbe, now)
     if (receiver !== undefined && receiver.ackAt <= now) this.#transmit(connection, undefined, now)
@@ -395,7 +419,6 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   /** Only a connected socket learns that the peer's port is closed. */
   #probeEarly(connection: Connection, segment: Segment, now: Instant): void {
     const { settings, sequences, writer } = this.#context
-    this.#counts.retransmissions++
     if (!settings.rules.refusals || !this.#portChecks.take(now)) return this.#transmit(connection, segment, now)
     const { address, instance: targetInstance } = connection.peer
     connection.portCheck ??= sequences.next()
@@ -435,6 +458,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     if (this.#connections.get(name) === connection) this.#connections.delete(name)
     this.#held.delete(connection)
     this.#sending.delete(connection)
+    this.#window.update(connection, 0, false, false)
     this.#deadlines.delete(connection)
   }
 }

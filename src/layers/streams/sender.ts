@@ -5,8 +5,9 @@ import { Backoff } from './backoff.ts'
 import { type ChannelMessage, Segmenter } from './chunks.ts'
 import { type Ack, isNewer, type Segment } from './codec.ts'
 import { NewReno } from './congestion.ts'
-import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, WINDOW_SEGMENTS } from './limits.ts'
+import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
 import { LossDetection } from './loss-detection.ts'
+import type { DelaySample } from './shared-window.ts'
 
 /** With this many datagrams in flight, a segment that is not full waits up to {@link BATCH_MS} for more messages. */
 const BATCH_FROM = INITIAL_CREDIT
@@ -53,11 +54,14 @@ export class Sender<Message extends ChannelMessage> {
   #progressAt: Instant
   #nextLossAt = NEVER
   #batchUntil = NEVER
+  #fastestMs: number
+  #sample: DelaySample | undefined
 
   constructor(stream: number, capacity: number, roundTrip: RoundTrip | undefined, now: Instant) {
     this.#stream = stream
     this.#segmenter = new Segmenter(capacity)
     this.#lossDetection = new LossDetection(roundTrip)
+    this.#fastestMs = roundTrip?.smoothedMs ?? Infinity
     this.backoff = new Backoff(this.#lossDetection)
     this.#lastSentAt = this.#progressAt = now
   }
@@ -69,6 +73,11 @@ export class Sender<Message extends ChannelMessage> {
   /** In datagrams. Those of a peer that has missed two probes are in no queue any more, and do not count. */
   get inFlight(): number {
     return this.backoff.unanswered >= 2 ? 0 : this.#count['in-flight']
+  }
+
+  /** Whether a segment could leave, given room in the shared window. */
+  get isReady(): boolean {
+    return this.#hasWindow && (this.#count.unsent > 0 || this.#canCut) && this.#batchUntil === NEVER
   }
 
   /** When the peer last acknowledged a new packet, or the stream last stopped being idle. */
@@ -101,13 +110,14 @@ export class Sender<Message extends ChannelMessage> {
     return [...this.#outstanding.splice(0).flatMap(({ completes }) => completes), ...this.#segmenter.drain()]
   }
 
-  /** The next segment to send, if one may leave now. */
-  poll(now: Instant): Segment | undefined {
-    const segment = this.#next(now)
+  /** The next segment to send, if one may leave now. All but probes need an `allowance` from the shared window. */
+  poll(now: Instant, allowance: number = Infinity): Segment | undefined {
+    const segment = this.#next(now, allowance)
     if (segment !== undefined) this.#lastSentAt = now
     return segment
   }
 
+  /** It is empty, because these probes are frequent and the silence may come from a full uplink. */
   pollEarlyProbe(now: Instant): Segment | undefined {
     return now >= this.#earlyProbeAt ? this.#probe('early', now) : undefined
   }
@@ -120,6 +130,13 @@ export class Sender<Message extends ChannelMessage> {
     }
     while (!this.#segmenter.isEmpty && this.#count['in-flight'] < limit)
       yield this.#transmit(this.#cut(now), false, now)
+  }
+
+  /** The delay that the latest acknowledgement has shown, if any. */
+  takeSample(): DelaySample | undefined {
+    const sample = this.#sample
+    this.#sample = undefined
+    return sample
   }
 
   /** Returns the messages that have now been delivered, or `reset` if the receiver no longer follows this stream. */
@@ -151,6 +168,11 @@ export class Sender<Message extends ChannelMessage> {
     return delivered
   }
 
+  /** A silent peer gets nothing but probes. */
+  get #hasWindow(): boolean {
+    return this.#count['in-flight'] < Math.min(this.#congestion.window, this.#credit) && this.backoff.unanswered === 0
+  }
+
   get #canCut(): boolean {
     return !this.#segmenter.isEmpty && this.#outstanding.length < WINDOW_SEGMENTS
   }
@@ -168,15 +190,14 @@ export class Sender<Message extends ChannelMessage> {
     return this.#outstanding.length === 0 ? NEVER : this.backoff.earlyProbeAt
   }
 
-  #next(now: Instant): Segment | undefined {
+  #next(now: Instant, allowance: number): Segment | undefined {
     if (now >= this.#nextLossAt) this.#detectLosses(now)
     const batchUntil = this.#batchUntil
     this.#batchUntil = NEVER
     if (now >= this.#probeAt) return this.#probe('regular', now)
     const inFlight = this.#count['in-flight']
     const window = Math.min(this.#congestion.window, this.#credit)
-    // A silent peer gets nothing but probes.
-    if (inFlight >= window || this.backoff.unanswered > 0) return undefined
+    if (allowance <= 0 || !this.#hasWindow) return undefined
     const lost = this.#count.unsent > 0 ? this.#outstanding.find(({ state }) => state === 'unsent') : undefined
     if (lost !== undefined) return this.#transmit(lost, true, now)
     if (!this.#canCut) return undefined
@@ -186,7 +207,7 @@ export class Sender<Message extends ChannelMessage> {
     }
     // Once half the window is in use, four acknowledgements per window keep it moving.
     const urgent = 2 * (inFlight + 1) > window && 4 * (this.#lastPacket + 1 - this.#lastUrgentPacket) >= window
-    return this.#transmit(this.#cut(now), urgent, now)
+    return this.#transmit(this.#cut(now), urgent || allowance === 1, now)
   }
 
   #resume(now: Instant): void {
@@ -217,7 +238,7 @@ export class Sender<Message extends ChannelMessage> {
 
   #probe(kind: 'regular' | 'early', now: Instant): Segment {
     this.backoff.onProbe(kind, now)
-    const [oldest] = this.#outstanding
+    const oldest = kind === 'regular' ? this.#outstanding[0] : undefined
     return oldest === undefined ? this.#packet(this.#nextSequence, NO_PAYLOAD, true) : this.#transmit(oldest, true, now)
   }
 
@@ -237,6 +258,7 @@ export class Sender<Message extends ChannelMessage> {
 
   #onAcknowledged(segment: Outstanding<Message>, ack: Ack, inFlight: number, now: Instant): void {
     if (segment.state === 'acknowledged') return
+    this.#sampleDelay(segment, ack, now)
     if (segment.packet === ack.packet) {
       this.#lossDetection.onSample(now - segment.sentAt, ack.delayMs)
       // Only the probe got through.
@@ -252,6 +274,18 @@ export class Sender<Message extends ChannelMessage> {
     }
     this.#congestion.onAcknowledged(segment.sentAt, inFlight)
     this.#setState(segment, 'acknowledged')
+  }
+
+  /** Behind a long queue every segment is probed for, so an acknowledgement of a later packet counts too. */
+  #sampleDelay(
+    { firstPacket, firstSentAt, packet, wasDeclaredLost }: Outstanding<Message>,
+    ack: Ack,
+    now: Instant,
+  ): void {
+    if (firstPacket !== ack.packet && (wasDeclaredLost || packet !== firstPacket)) return
+    const tookMs = now - firstSentAt - Math.min(ack.delayMs, MAX_ACK_DELAY_MS)
+    this.#fastestMs = Math.max(0, Math.min(this.#fastestMs, tookMs))
+    this.#sample = { sentAt: firstSentAt, queuedMs: tookMs - this.#fastestMs }
   }
 
   #detectLosses(now: Instant): void {
