@@ -1,0 +1,74 @@
+/** A process of `uplink.ts`: `node uplink-host.js publisher|subscribers SETTINGS`. It answers each command with its counts. */
+import { Cluster, type ClusterOptionsInput } from '../../../src/index.ts'
+
+export interface Settings {
+  readonly profile: ClusterOptionsInput['profile']
+  readonly host: string
+  /** The host of the subscribers, whose first is the seed. */
+  readonly seedHost: string
+  readonly subscribers: number
+}
+
+export type Command = 'start' | 'publish' | 'count'
+
+/** Sums over the members of one process. */
+export interface Counts {
+  suspicions: number
+  removals: number
+  lostTerms: number
+  gaps: number
+  deliveredBytes: number
+  retransmissions: number
+}
+
+const FIRST_PORT = 7400
+const VOTERS = ['s0', 's1', 's2']
+/** Small, because a message that has arrived in part does not count as delivered. */
+const MESSAGE_BYTES = 4000
+
+const [role, json = ''] = process.argv.slice(2)
+const { profile, host, seedHost, subscribers }: Settings = JSON.parse(json)
+const counts = { suspicions: 0, removals: 0, lostTerms: 0, gaps: 0, deliveredBytes: 0 }
+const names = role === 'publisher' ? [role] : Array.from({ length: subscribers }, (_, index) => `s${index}`)
+const clusters = names.map((name, index) =>
+  new Cluster({ name, profile, host, port: FIRST_PORT + index, seeds: `${seedHost}:${FIRST_PORT}` })
+    .on('suspect', () => counts.suspicions++)
+    .on('leave', () => counts.removals++),
+)
+
+/** Resolves when the publisher holds the lease. */
+async function startPublisher(cluster: Cluster): Promise<void> {
+  await cluster.start()
+  await cluster.waitFor(subscribers + 1)
+  await new Promise<void>((resolve) => {
+    cluster.lease('job', { voters: VOTERS }).on('gain', ({ signal }) => {
+      signal.addEventListener('abort', () => counts.lostTerms++)
+      resolve()
+    })
+  })
+}
+
+/** Resolves when the subscriber lists all members, the publisher included. */
+async function startSubscriber(cluster: Cluster): Promise<void> {
+  const topic = cluster.topic<Buffer>('load')
+  topic.on('gap', () => counts.gaps++)
+  topic.subscribe((data) => (counts.deliveredBytes += data.length))
+  await cluster.start()
+  // A voter that has released the lease keeps voting, so the publisher is the only candidate.
+  if (VOTERS.includes(cluster.self.name)) await cluster.lease('job', { voters: VOTERS }).release()
+  await cluster.waitFor(subscribers + 1)
+}
+
+async function saturate(cluster: Cluster): Promise<never> {
+  const topic = cluster.topic<Buffer>('load')
+  const message = Buffer.alloc(MESSAGE_BYTES)
+  for (;;) await topic.publish(message)
+}
+
+process.on('disconnect', () => process.exit())
+process.on('message', async (command: Command) => {
+  if (command === 'start') await Promise.all(clusters.map(role === 'publisher' ? startPublisher : startSubscriber))
+  if (command === 'publish') for (const cluster of clusters) void saturate(cluster)
+  const retransmissions = clusters.reduce((sum, cluster) => sum + (cluster.stats().streams?.retransmissions ?? 0), 0)
+  process.send?.({ ...counts, retransmissions } satisfies Counts)
+})
