@@ -69,8 +69,6 @@ export class CreditPool implements Task {
     if (now < this.#periodEndsAt) return
     this.#previous = this.#current
     this.#current = new Period()
-    // The loop may still be slow after a pause, but those peers have no credit left.
-    if (now >= this.#periodEndsAt + CREDIT_LIFETIME_MS) this.#previous.busy.clear()
     this.#periodEndsAt = now + CREDIT_LIFETIME_MS
   }
 }

@@ -80,7 +80,7 @@ export class Sender<Message extends ChannelMessage> {
     return this.#hasWindow && (this.#count.unsent > 0 || this.#canCut) && this.#batchUntil === NEVER
   }
 
-  /** When the peer last acknowledged a new packet, or the stream last stopped being idle. */
+  /** When the peer last acknowledged data or asked for a pause, or the stream last stopped being idle. */
   get progressAt(): Instant {
     return this.#progressAt
   }
@@ -148,7 +148,7 @@ export class Sender<Message extends ChannelMessage> {
     if (ack.packet > this.#lastPacket || ack.next > this.#nextSequence || (isFresh && ack.next < oldest)) return 'reset'
     this.#largestAcknowledged = ack.packet
     this.#credit = ack.credit
-    const inFlight = this.#count['in-flight']
+    const { 'in-flight': inFlight, acknowledged } = this.#count
     for (const segment of this.#outstanding) {
       if (covers(ack, segment.sequence)) this.#onAcknowledged(segment, ack, inFlight, now)
       // An earlier selective acknowledgement was forged or has been withdrawn.
@@ -157,7 +157,9 @@ export class Sender<Message extends ChannelMessage> {
     if (isFresh) {
       if (this.backoff.unanswered >= PERSISTENT_CONGESTION_PROBES) this.#congestion.onPersistentCongestion()
       this.backoff.reset()
-      this.#progressAt = now
+      // A path that carries only the empty probes makes no progress, unlike a peer that is busy with what it has.
+      const isStuck = ack.credit > 0 && this.#outstanding.length > 0 && this.#count.acknowledged <= acknowledged
+      if (!isStuck) this.#progressAt = now
     }
     const delivered: Message[] = []
     for (const { completes } of this.#outstanding.splice(0, ack.next - oldest)) {
