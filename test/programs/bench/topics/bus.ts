@@ -1,13 +1,14 @@
 /** A topic and a Redis channel behind one interface, so that both carry the same load. */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
-import { Cluster } from '../../../../src/index.ts'
+import { load, type Version } from '../../../compatibility/builds.ts'
 
 interface TopicOptions {
   readonly kind: 'rollcall'
   readonly key: string
   readonly seeds: readonly string[]
   readonly thread: boolean
+  readonly version: Version
 }
 
 export type BusOptions = TopicOptions | { readonly kind: 'redis'; readonly port: number; readonly folder: string }
@@ -31,7 +32,8 @@ export function openBus(options: BusOptions, incidents: Incidents): Bus | Promis
   return options.kind === 'redis' ? openRedis(options.port, options.folder) : openTopic(options, incidents)
 }
 
-async function openTopic({ key, seeds, thread }: TopicOptions, incidents: Incidents): Promise<Bus> {
+async function openTopic({ key, seeds, thread, version }: TopicOptions, incidents: Incidents): Promise<Bus> {
+  const { Cluster } = load(version)
   const cluster = new Cluster({ name: `m${seeds.length}`, host: '127.0.0.1', port: 0, seeds, keys: [key], thread })
   const topic = cluster.topic(NAME, { read: String })
   cluster.on('suspect', () => incidents.suspicions++)

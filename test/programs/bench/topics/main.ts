@@ -1,7 +1,7 @@
 /**
- * Topics beside Redis pub/sub, or on the protocol thread beside inline. src/docs/benchmarks.md has the method.
+ * Topics beside Redis pub/sub, beside release 0.3, or on the protocol thread beside inline. src/docs/benchmarks.md has the method.
  *
- *     node dist/test/programs/bench/topics/main.js [--thread]
+ *     node dist/test/programs/bench/topics/main.js [--thread | --previous]
  */
 import { cpus } from 'node:os'
 import { parseArgs } from 'node:util'
@@ -39,14 +39,20 @@ function compare<Result>(title: string, results: readonly Result[], figure: (res
 }
 
 const {
-  values: { thread },
-} = parseArgs({ options: { thread: { type: 'boolean', default: false } } })
-const redis = thread ? undefined : await startRedis()
+  values: { thread, previous },
+} = parseArgs({
+  options: { thread: { type: 'boolean', default: false }, previous: { type: 'boolean', default: false } },
+})
+const redis = thread || previous ? undefined : await startRedis()
 const trios = [new Trio(), new Trio()] as const
-await Promise.all([trios[0].open({ thread }), trios[1].open(redis === undefined ? {} : { redis: redis.options })])
+await Promise.all([
+  trios[0].open({ thread }),
+  trios[1].open(redis === undefined ? { version: previous ? '0.3' : 'current' } : { redis: redis.options }),
+])
 
 console.log(`Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]?.model}\n`)
-printHeader('Measure', ...(redis === undefined ? ['Thread', 'Inline'] : ['rollcall, encrypted', redis.title]), 'Ratio')
+const builds = previous ? ['This build', '0.3'] : ['Thread', 'Inline']
+printHeader('Measure', ...(redis === undefined ? builds : ['rollcall, encrypted', redis.title]), 'Ratio')
 for (const [size, bytes] of [
   ['100 B', 100],
   ['5 kB', 5000],

@@ -3,6 +3,7 @@ import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import type { Version } from '../../../compatibility/builds.ts'
 import type { BusOptions } from './bus.ts'
 import type { Participant, Report } from './participant.ts'
 
@@ -43,12 +44,20 @@ export class Trio {
   #published = 0
 
   /** Connects the processes through that Redis, or else as an encrypted cluster. */
-  async open({ redis, thread = false }: { readonly redis?: BusOptions; readonly thread?: boolean }): Promise<void> {
+  async open({
+    redis,
+    thread = false,
+    version = 'current',
+  }: {
+    readonly redis?: BusOptions
+    readonly thread?: boolean
+    readonly version?: Version
+  }): Promise<void> {
     const key = randomBytes(32).toString('hex')
     const seeds: string[] = []
     for (const remote of this.all) {
       const role = remote === this.publisher ? 'publisher' : 'subscriber'
-      seeds.push(await remote.call('open', redis ?? { kind: 'rollcall', key, seeds, thread }, role))
+      seeds.push(await remote.call('open', redis ?? { kind: 'rollcall', key, seeds, thread, version }, role))
     }
     await sleep(SETTLE_MS)
   }
