@@ -169,7 +169,7 @@ class Burst {
  * The bottleneck of a directed link: bytes leave at a fixed rate, packets that come faster wait in order, and a packet that the
  * queue has no room for is dropped (tail drop). The state is a single number: the time at which the last waiting byte leaves.
  */
-class Bottleneck {
+export class Bottleneck {
   readonly #bytesPerMs: number
   readonly #roomBytes: number
   #emptyAtMs = 0

@@ -17,9 +17,11 @@ import { TCP_PORTS } from '../machine/tcp.ts'
 import { Barriers } from './barriers.ts'
 import { MulticastGroups } from './groups.ts'
 import { dnsName } from './host-names.ts'
+import { IcmpLimit } from './icmp-limit.ts'
 import { type LinkOptions, Links, type Passage } from './links.ts'
 import { type HostAddress, type Route, Routes, type SendFailure } from './routes.ts'
-import { HeldPackets, type PacketVerdict, simulatedPacket, type SimulatedPacket } from './packets.ts'
+import { HeldPackets, packetKind, type PacketVerdict, simulatedPacket, type SimulatedPacket } from './packets.ts'
+import { NO_DELAY, Uplink, type UplinkDelay, type UplinkOptions } from './uplink.ts'
 
 /**
  * How many datagrams met which fate. The fates add up to `sent` plus `duplicated`, less the datagrams in flight or held.
@@ -66,6 +68,9 @@ export class Network {
   readonly #taps = new Set<Tap>()
   #strangers = 0
   readonly #held = new HeldPackets()
+  /** Bound: one per host. */
+  readonly #uplinks = new Map<Machine, Uplink>()
+  readonly #icmpLimit = new IcmpLimit()
   readonly #faults: Faults
   /** A datagram that takes longer than this is noted as late. */
   lateAfterMs: number = Infinity
@@ -247,13 +252,23 @@ export class Network {
     // Called before the link draws, because a handler may send too.
     const verdict = this.#inspectors.length === 0 ? undefined : this.#verdict(simulatedPacket(number, from.name, to.name, bytes))
     const nowMs = this.#scheduler.nowMs
+    const queued = this.#enterUplink(from, to, bytes.length, !isApplication && packetKind(bytes) === 'stream')
+    if (queued.ms === Infinity) return this.#end('overflowed', number)
     const passage = this.#links.draw(from.number, to.number, bytes.length, nowMs)
     const fate = this.#fate(passage, from, to, verdict)
     if (fate !== undefined) return this.#end(fate, number)
     // A Buffer, as from a real socket. Small ones come from a pool, which is several times faster than a new array.
     const delivery = new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused, isApplication)
+    delivery.queued = queued
     if (passage.more !== undefined || verdict !== undefined) return this.#divert(delivery, passage, verdict)
     this.#schedule(delivery, passage.latencyMs)
+  }
+
+  #enterUplink(from: Machine, to: Machine, length: number, isStream: boolean): UplinkDelay {
+    const { nowMs } = this.#scheduler
+    const queued = (from === to ? undefined : this.#uplinks.get(from)?.enter(length, isStream, nowMs)) ?? NO_DELAY
+    if (queued.ms === Infinity && queued.withoutStreamsMs === Infinity) this.#faults.noteDatagram('bandwidth', nowMs, from.name, to.name)
+    return queued
   }
 
   /** A datagram has reached its destination address. */
@@ -265,7 +280,9 @@ export class Network {
     this.#end(fate, number, changed ? bytes : undefined)
     if (fate === 'refused') {
       this.#faults.note('refused', this.#scheduler.nowMs)
-      if (delivery.refused !== undefined) this.#sendBack(delivery, delivery.refused)
+      // An error takes a token even if no socket will report it. TCP refuses with a reset, which has no limit.
+      const isSent = destination.port >= TCP_PORTS || this.#icmpLimit.allows(to, delivery.from, this.#scheduler.nowMs)
+      if (isSent && delivery.refused !== undefined) this.#sendBack(delivery, delivery.refused)
     }
     // A member that cannot decode what an application sent to its port has found no bug in another member.
     if (delivery.isApplication && listener !== undefined && listener.isApplication !== true) this.#faults.noteStranger(this.#scheduler.nowMs, to.name)
@@ -274,6 +291,12 @@ export class Network {
 
   link(from: Machine, to: Machine, options: LinkOptions): void {
     this.#links.set(from.number, to.number, options)
+  }
+
+  /** Replaces the host's uplink. Datagrams in the old queue leave as they would have. */
+  uplink(host: Machine, { bytesPerSecond, queueBytes }: UplinkOptions): void {
+    if (bytesPerSecond === undefined) this.#uplinks.delete(host)
+    else this.#uplinks.set(host, new Uplink(bytesPerSecond, queueBytes))
   }
 
   linkAll(options: LinkOptions): void {
@@ -349,16 +372,20 @@ export class Network {
 
   #schedule(delivery: Delivery, takesMs: number): void {
     const nowMs = this.#scheduler.nowMs
-    if (takesMs > this.lateAfterMs) this.#faults.noteDatagram('late', nowMs + takesMs, delivery.from.name, delivery.to.name)
-    this.#scheduler.schedule(delivery, nowMs + takesMs)
+    const { queued, from, to } = delivery
+    const arrivesMs = nowMs + takesMs + queued.ms
+    if (takesMs + queued.withoutStreamsMs > this.lateAfterMs) this.#faults.noteDatagram('late', arrivesMs, from.name, to.name)
+    this.#scheduler.schedule(delivery, arrivesMs)
   }
 
   #sendBack({ from, to, isApplication }: Delivery, refused: () => void): void {
     const { nowMs } = this.#scheduler
     const hear = (latencyMs: number): void => this.#scheduler.schedule(new HostCall(from.name, refused), nowMs + latencyMs)
     if (to.number < 0 || (isApplication && to === from)) return hear(STRANGER_MS)
+    const queued = this.#enterUplink(to, from, REFUSAL_BYTES, false)
+    if (queued.ms === Infinity) return
     const passage = this.#links.draw(to.number, from.number, REFUSAL_BYTES, nowMs)
-    if (!passage.lost && !this.#barriers.blocked(to.number, from.number)) hear(passage.latencyMs)
+    if (!passage.lost && !this.#barriers.blocked(to.number, from.number)) hear(passage.latencyMs + queued.ms)
   }
 
   /** `changed` are the bytes that it arrives with, if they differ from those sent. */
@@ -382,6 +409,8 @@ class Delivery extends Task {
   readonly isApplication: boolean
   /** The bytes differ from those sent. */
   changed = false
+  /** Its wait in the sender's uplink. */
+  queued: UplinkDelay = NO_DELAY
 
   constructor(
     network: Network, sentMs: number, number: number, from: Machine, source: Address, to: Machine, destination: Address,
@@ -405,6 +434,7 @@ class Delivery extends Task {
     const { from, source, to, destination } = this
     const copy = new Delivery(this.#network, this.#sentMs, this.number, from, source, to, destination, Buffer.from(this.bytes), undefined, this.isApplication)
     copy.changed = this.changed
+    copy.queued = this.queued
     return copy
   }
 
