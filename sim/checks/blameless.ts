@@ -2,6 +2,8 @@
  * No running member is removed without a cause: a datagram to or from the observer or the removed member was lost, cut off or
  * late since the suspicion can have arisen, one of the two stalled for long enough, or the address held does not lead to it. So crashes, joins,
  * leaves, standstills of third parties and faults between third parties never cost anybody else its place.
+ *
+ * Rollcall's own traffic is no cause, whether it fills an uplink or the socket of a service that works in short slices.
  */
 import type { CheckedWorld, Checker, Transition, WatchedLife } from './checker.ts'
 import { couldNotRead, failuresExcuse, isFound, stallsExcuse, windowFromMs } from './excuses.ts'

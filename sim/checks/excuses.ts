@@ -47,12 +47,14 @@ export function isFound(world: Pick<CheckedWorld, 'hostsAt'>, observer: WatchedL
 }
 
 /** The total length of the member's stalls that ended at `sinceMs` or later; Infinity if one cannot be measured. */
-export function stalledMs({ faults }: CheckedWorld, { host, hangs, hasThread }: WatchedLife, sinceMs: number): number {
+export function stalledMs({ faults }: CheckedWorld, { host, hangs, hasThread, settings }: WatchedLife, sinceMs: number): number {
   let totalMs = 0
   // A blocked service stalls the protocol thread only once it is hung.
   for (const { fromMs, untilMs } of hangs) if (untilMs >= sinceMs) totalMs += untilMs - fromMs
-  for (const { kind, fromMs, untilMs } of faults.of(host)) {
-    if (hasThread && kind === 'slow-disk') continue
+  for (const { kind, fromMs, untilMs, sliceMs = 0 } of faults.of(host)) {
+    if (hasThread && (kind === 'slow-disk' || kind === 'blocked-service')) continue
+    // Between shorter slices the member answers every probe in time, so they do not add up.
+    if (untilMs >= sinceMs && sliceMs > settings.probeTimeoutMs / 2) totalMs += untilMs - fromMs
     if (untilMs >= sinceMs && STALLS.has(kind)) totalMs += TIMED_STALLS.has(kind) ? untilMs - fromMs : Infinity
   }
   return totalMs
@@ -81,9 +83,10 @@ function anyStalled(world: CheckedWorld, sinceMs: number): boolean {
 }
 
 /** Whether no host has stalled, however briefly. */
-export function isStallFree({ faults, lives }: CheckedWorld, sinceMs: number): boolean {
+export function isStallFree(world: CheckedWorld, sinceMs: number): boolean {
+  const { faults, lives } = world
   for (const kind of STALLS) if (faults.lastMs(kind) >= sinceMs) return false
-  return faults.lastMs('blocked-service') < sinceMs || lives.every(({ hangs }) => hangs.every(({ untilMs }) => untilMs < sinceMs))
+  return faults.lastMs('blocked-service') < sinceMs || lives.every((life) => stalledMs(world, life, sinceMs) === 0)
 }
 
 /** Pings of a member before it declares another failed: the first, its repetition, and the last question. */

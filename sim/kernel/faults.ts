@@ -68,6 +68,8 @@ interface HostFault {
   readonly kind: FaultKind
   readonly fromMs: number
   readonly untilMs: number
+  /** Present if the service was blocked in slices of this length. */
+  readonly sliceMs?: number
 }
 
 /**
@@ -103,10 +105,19 @@ export class Faults {
   note(kind: FaultKind, atMs: number, host?: string, untilMs: number = atMs): void {
     this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
     this.#lastMs.set(kind, Math.max(this.lastMs(kind), untilMs))
-    if (host === undefined) return
+    if (host !== undefined) this.#add(host, { kind, fromMs: atMs, untilMs })
+  }
+
+  /** Notes that a host's service works in slices. */
+  noteWork(fromMs: number, host: string, untilMs: number, sliceMs: number): void {
+    this.note('blocked-service', fromMs, undefined, untilMs)
+    this.#add(host, { kind: 'blocked-service', fromMs, untilMs, sliceMs })
+  }
+
+  #add(host: string, fault: HostFault): void {
     const known = this.#ofHosts.get(host)
-    if (known === undefined) this.#ofHosts.set(host, [{ kind, fromMs: atMs, untilMs }])
-    else known.push({ kind, fromMs: atMs, untilMs })
+    if (known === undefined) this.#ofHosts.set(host, [fault])
+    else known.push(fault)
   }
 
   /** Notes a fault of a host whose end is not known yet. The returned function sets it. */

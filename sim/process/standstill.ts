@@ -43,6 +43,7 @@ export class Standstill {
   /** Called when a stall begins or, if it is not new, is extended. */
   onStall: ((untilMs: number, isNew: boolean) => void) | undefined
   #hasRun = true
+  #work = { untilMs: -Infinity, sliceMs: 0 }
   /** Whether ticks and promises run between the callbacks that catch up, as in Node. Only application code needs the extra events. */
   settlesBetweenCallbacks = false
 
@@ -80,6 +81,20 @@ export class Standstill {
     this.#scheduler.schedule(this.#wakeUp, untilMs)
   }
 
+  /** Until then, stands still for `sliceMs` before each turn of the loop. */
+  work(untilMs: number, sliceMs: number): void {
+    this.#work = { untilMs, sliceMs }
+    this.#beginSlice()
+  }
+
+  get #isWorking(): boolean {
+    return this.#scheduler.nowMs < this.#work.untilMs
+  }
+
+  #beginSlice(): void {
+    this.begin(Math.min(this.#work.untilMs, this.#scheduler.nowMs + this.#work.sliceMs))
+  }
+
   /** Ends the present stall now, as SIGCONT does. */
   resume(): void {
     if (this.#wakeUp.place === -1) return
@@ -101,7 +116,11 @@ export class Standstill {
   open(): SocketQueue {
     const queue: SocketQueue = new SocketQueue(this.#bufferBytes, {
       // A fault of this host alone: to the sender it looks like any process that stands still, which does not answer.
-      dropped: () => this.#faults.noteDatagram('buffer', this.#scheduler.nowMs, this.#machine.name, this.#machine.name),
+      dropped: () => {
+        // Work alone is no fault: a buffer of the usual size overflows then only if the member invites more than it reads.
+        if (this.#isWorking && this.#bufferBytes >= GRANTED_BUFFER_BYTES) return
+        this.#faults.noteDatagram('buffer', this.#scheduler.nowMs, this.#machine.name, this.#machine.name)
+      },
       closed: () => void this.#queues.delete(queue),
     })
     this.#queues.add(queue)
@@ -157,6 +176,7 @@ export class Standstill {
     }
     if (!this.#active) return // it ended meanwhile
     if (this.#wakeUp.place !== -1) return // what it did has made it stand still again
+    if (this.#isWorking) return this.#beginSlice()
     const isFull = read.some(({ queue, isEmpty }) => !isEmpty && this.#queues.has(queue))
     const { load } = this.#machine
     const tookMs = (load?.lasts === true ? load.datagramMs : 0) * read.reduce((sum, { count }) => sum + count, 0)
