@@ -194,6 +194,8 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
       return sim.link(step.from, step.to, step.options)
     case 'network':
       return sim.network(step.options)
+    case 'uplink':
+      return sim.uplink(step.host, { bytesPerSecond: step.bytesPerSecond, queueBytes: step.queueBytes })
     case 'crash':
       return sim.crash(step.host)
     case 'exit':
@@ -212,6 +214,8 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
       return sim.block(step.host, step.forMs)
     case 'block-service':
       return sim.blockService(step.host, step.forMs)
+    case 'work':
+      return sim.work(step.host, step.forMs, step.sliceMs)
     case 'busy':
       return sim.busy(step.host, step.forMs, { lateMs: step.lateMs, datagramMs: step.datagramMs })
     case 'full-disk':
@@ -238,6 +242,7 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
     case 'ask':
     case 'publish':
     case 'broadcasts':
+    case 'fan-out':
       return traffic.begin(step)
     case 'call':
       return calls.begin(step)
@@ -340,6 +345,7 @@ function endFaults<S, M>(sim: Simulation<S, M>, scenario: Scenario): void {
   sim.heal()
   for (const step of scenario.steps) {
     if (step.do === 'link') sim.link(step.from, step.to, {})
+    if (step.do === 'uplink') sim.uplink(step.host, {})
     if (step.do === 'drift') sim.driftClock(step.host, 0)
     if (step.do === 'forward') sim.forward(step.address, sim.running)
     if (step.do !== 'translate') continue

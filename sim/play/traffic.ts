@@ -11,16 +11,19 @@ const TOPIC = 'rollcall-sim'
 /** Requests outlast every fault, so that a timeout cannot hide a lost reply. */
 const ASK_TIMEOUT_MS = 0x7fff_ffff
 
+type FanOut = Extract<Step, { readonly do: 'fan-out' }>
+
 export class Traffic<S, M> {
   readonly #sim: Simulation<S, M>
   /** The kinds of step to play. Handlers are added only for these, so other scenarios run undisturbed. */
-  readonly #kinds: ReadonlySet<TrafficStep['do']>
-  /** Index: id. Bound: the counts of the scenario's steps. Payloads are not kept. */
+  readonly #kinds: ReadonlySet<string>
+  /** Index: id. Bound: the calls of the scenario's steps. Payloads are not kept. */
   readonly #messages: TrackedMessage[] = []
+  #updates = 0
 
   constructor(sim: Simulation<S, M>, steps: readonly Step[]) {
     this.#sim = sim
-    this.#kinds = new Set(steps.filter(isTraffic).map((step) => step.do))
+    this.#kinds = new Set(steps.filter(isTraffic).map(kindOf))
     for (const host of sim.hosts) this.listen(host)
   }
 
@@ -38,28 +41,48 @@ export class Traffic<S, M> {
   }
 
   begin(step: TrafficStep): void {
-    if (!this.#kinds.has(step.do)) return
+    if (!this.#kinds.has(kindOf(step))) return
+    if (step.do === 'fan-out') return this.#fanOut(step, this.#sim.cluster(step.host))
     const call = step.do === 'broadcasts' ? 'broadcast' : step.do
     const to = 'to' in step ? this.#sim.cluster(step.to).self.name : undefined
     this.#sim.tell(step.host, (cluster) => {
-      const { name, instance } = cluster.self
-      if (cluster.state !== 'running' || isObserver(cluster)) return
-      for (let left = step.count; left > 0; left--) {
-        const message = {
-          id: this.#messages.length,
-          call,
-          from: { name, instance },
-          to,
-          bytes: step.bytes,
-          atMs: this.#sim.now,
-        } as const
-        this.#messages.push(message)
-        this.#call(cluster, message)
-      }
+      if (!canSend(cluster)) return
+      for (let left = step.count; left > 0; left--) void this.#call(cluster, call, to, step.bytes)
     })
   }
 
-  #call(cluster: Cluster<M>, message: TrackedMessage): void {
+  /** Plays one round and schedules the next, until the step's time is over or its process has ended. */
+  #fanOut(step: FanOut, sender: Cluster<M>): void {
+    const sim = this.#sim
+    const untilMs = step.atMs + step.forMs
+    const round = async (): Promise<void> => {
+      for (let left = step.count; left > 0 && sim.now < untilMs && canSend(sender); left--) {
+        await this.#callAll(sender, step)
+      }
+      if (sim.now + step.everyMs < untilMs) sim.at(sim.now + step.everyMs, () => this.#fanOut(step, sender))
+    }
+    sim.tell(step.host, (cluster) => {
+      if (cluster === sender) void round()
+    })
+  }
+
+  async #callAll(cluster: Cluster<M>, { via, bytes }: FanOut): Promise<void> {
+    if (via === 'publish') await this.#call(cluster, via, undefined, bytes)
+    else if (via === 'presence') cluster.presence.set(TOPIC, `${++this.#updates}`.padEnd(bytes, '.'))
+    else await Promise.all(cluster.peers().map(({ name }) => this.#call(cluster, via, name, bytes)))
+  }
+
+  /** Never rejects: failures go to the checkers. */
+  #call(
+    cluster: Cluster<M>,
+    call: TrackedMessage['call'],
+    recipient: string | undefined,
+    bytes: number,
+  ): Promise<unknown> | void {
+    const { name, instance } = cluster.self
+    const id = this.#messages.length
+    const message = { id, call, from: { name, instance }, to: recipient, bytes, atMs: this.#sim.now }
+    this.#messages.push(message)
     const data = { simulated: message.id, padding: paddingOf(message) }
     const { to = '' } = message
     const failed = (cause: unknown): void =>
@@ -71,11 +94,11 @@ export class Traffic<S, M> {
       case 'send':
         return cluster.send(to, data) ? undefined : failed('send() returned false')
       case 'ask':
-        return void cluster.ask(to, data, { timeoutMs: ASK_TIMEOUT_MS }).then(replied, failed)
+        return cluster.ask(to, data, { timeoutMs: ASK_TIMEOUT_MS }).then(replied, failed)
       case 'publish':
-        return void cluster.topic(TOPIC).publish(data).catch(failed)
+        return cluster.topic(TOPIC).publish(data).catch(failed)
       case 'broadcast':
-        return void cluster.broadcast(data).catch(failed)
+        return cluster.broadcast(data).catch(failed)
       default:
         return message.call satisfies never
     }
@@ -93,6 +116,14 @@ export class Traffic<S, M> {
   #report(cluster: Cluster<M>, event: ApiEvent): void {
     this.#sim.checks?.observe(cluster, event)
   }
+}
+
+function kindOf(step: TrafficStep): string {
+  return step.do === 'fan-out' ? step.via : step.do
+}
+
+function canSend<M>(cluster: Cluster<M>): boolean {
+  return cluster.state === 'running' && !isObserver(cluster)
 }
 
 /** An observer is not on its own list, and can neither send nor subscribe. */

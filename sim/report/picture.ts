@@ -192,6 +192,12 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
       case 'block-service':
         add('still', 'computing', step.atMs + step.forMs, step.host)
         break
+      case 'work':
+        add('link', 'working in slices', step.atMs + step.forMs, step.host)
+        break
+      case 'uplink':
+        if (step.bytesPerSecond !== undefined) add('link', 'slow uplink', until((later) => later.do === 'uplink' && later.host === step.host), step.host)
+        break
       case 'busy':
         add('link', 'busy', step.atMs + step.forMs, step.host)
         break

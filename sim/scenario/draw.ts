@@ -19,6 +19,7 @@ import { type Moment, MOMENTS } from '../kernel/moments.ts'
 import type { LatencyOptions } from '../kernel/latency.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
+import { drawLoad } from './heavy-load.ts'
 import { isSpan, LINK_FAULTS, type LinkRange, type Ranges, SETTING_RANGES, type Span } from './ranges.ts'
 import { normalizeFields } from './normalize.ts'
 import { aimOf, endsProcess, firstHosts, hostsOf, type JsonData, latestMs, type Scenario, type Step } from './scenario.ts'
@@ -39,7 +40,7 @@ export interface DrawConstraints {
   readonly membersAtMost?: number | undefined
   /** The virtual time by which every fault has begun, in milliseconds. Default: depends on size and profile, at most 600,000. */
   readonly lengthAtMostMs?: number | undefined
-  /** The profiles to draw from. Default: `lan`, `wan` and `local`. */
+  /** The profiles to draw from. Default: `lan`, `wan` and `local`, and `fast` in scenarios of heavy load. */
   readonly profiles?: readonly Profile[] | undefined
   /**
    * The kinds of faults that may happen. Each is left out of about half of the scenarios, also if you name it, so that the others show what
@@ -120,6 +121,8 @@ export function drawScenario(seed: number, constraints: DrawConstraints = {}): S
     throw new SimulationError('SIMULATION_OPTIONS', `membersAtLeast must not exceed membersAtMost; got ${membersAtLeast} and ${membersAtMost}`)
   }
   const hasService = (constraints.calls ?? constraints.moments) !== undefined
+  const loaded = hasService ? undefined : drawLoad(new Dice(seed, 'load'), { ...constraints, membersAtLeast, membersAtMost, lengthAtMostMs })
+  if (loaded !== undefined) return { seed, ...loaded }
   const members = drawMembers(new Dice(seed, 'size'), membersAtLeast, membersAtMost, hasService)
   const settings = drawSettings(seed, constraints.profiles)
   const scale = scaleOf(settings)

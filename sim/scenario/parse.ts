@@ -110,10 +110,16 @@ function hostProblems(scenario: Scenario): readonly string[] {
 /** All messages of a step are in memory at once. */
 const BURST_BYTES = 64 * 1024 * 1024
 
+/** The limit of one presence value. */
+const PRESENCE_BYTES = 64 * 1024
+
 function trafficProblems(steps: readonly Step[]): readonly string[] {
   return steps.flatMap((step, index) => {
     if (!isTraffic(step)) return []
     if ('to' in step && step.to === step.host) return [problem(`steps[${index}].to`, 'must differ from host', step.to)]
+    if (step.do === 'fan-out' && step.via === 'presence' && step.bytes > PRESENCE_BYTES) {
+      return [problem(`steps[${index}].bytes`, `must be at most ${PRESENCE_BYTES} for presence`, step.bytes)]
+    }
     const limit = Math.floor(BURST_BYTES / step.bytes)
     return step.count > limit ? [problem(`steps[${index}].count`, `must be at most ${limit} for messages of that size`, step.count)] : []
   })

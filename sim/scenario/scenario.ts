@@ -9,6 +9,7 @@ import type { LoadOptions } from '../machine/load.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
+import type { UplinkOptions } from '../network/uplink.ts'
 
 /** A world, and what happens to it when. `play` plays it; two plays of the same one are identical to the last bit. */
 export interface Scenario {
@@ -72,6 +73,8 @@ export type Step = { readonly atMs: number } & (
   | { readonly do: 'link'; readonly from: string; readonly to: string; readonly options: LinkOptions }
   /** How every link without options of its own behaves from now on. */
   | { readonly do: 'network'; readonly options: LinkOptions }
+  /** One rate and one queue for all that the host sends from now on; without a rate, no limit. */
+  | ({ readonly do: 'uplink'; readonly host: string } & UplinkOptions)
   | { readonly do: 'crash' | 'exit' | 'vanish' | 'leave'; readonly host: string; readonly after?: Aim | undefined }
   /** One more host. With `as`, its member takes the name of that other host, as when two are deployed under one name. */
   | { readonly do: 'add'; readonly host: string; readonly as?: string | undefined }
@@ -80,6 +83,8 @@ export type Step = { readonly atMs: number } & (
   | { readonly do: 'pause' | 'block'; readonly host: string; readonly forMs: number; readonly after?: Aim | undefined }
   /** The service's event loop is blocked, while the protocol thread runs, if there is one. */
   | { readonly do: 'block-service'; readonly host: string; readonly forMs: number; readonly after?: Aim | undefined }
+  /** The service works in slices, with one iteration of its event loop between them. */
+  | { readonly do: 'work'; readonly host: string; readonly forMs: number; readonly sliceMs: number }
   /** Its machine is busy with something else. */
   | ({ readonly do: 'busy'; readonly host: string; readonly forMs: number } & LoadOptions)
   /** Its disk has no room for more. */
@@ -104,6 +109,11 @@ export type Step = { readonly atMs: number } & (
   | { readonly do: 'send' | 'ask'; readonly host: string; readonly to: string; readonly count: number; readonly bytes: number }
   /** The same for `publish()`, on a topic that all members subscribe to, and for `broadcast()`. */
   | { readonly do: 'publish' | 'broadcasts'; readonly host: string; readonly count: number; readonly bytes: number }
+  /** Sustained traffic to all peers: rounds of `count` awaited calls, each round `everyMs` after the last has finished. */
+  | {
+      readonly do: 'fan-out'; readonly host: string; readonly via: 'publish' | 'send' | 'ask' | 'presence'
+      readonly forMs: number; readonly everyMs: number; readonly count: number; readonly bytes: number
+    }
   /** A client on this host asks for something: `PlayOptions.call` says what that means. */
   | { readonly do: 'call'; readonly host: string; readonly with: JsonData }
   /** A stranger sends what it has heard once more, to anybody and in anybody's name, up to so many datagrams a second. */
@@ -185,6 +195,9 @@ export function namedIn(step: Step): readonly NamedHost[] {
     case 'pause':
     case 'block':
     case 'block-service':
+    case 'work':
+    case 'uplink':
+    case 'fan-out':
     case 'busy':
     case 'full-disk':
     case 'slow-disk':

@@ -115,6 +115,10 @@ function clause(step: Step): string {
     }
     case 'network':
       return everyLink(step.options)
+    case 'uplink': {
+      if (step.bytesPerSecond === undefined) return `the uplink of ${step.host} is unlimited`
+      return `the uplink of ${step.host} ${linkText({ bytesPerSecond: step.bytesPerSecond, queueBytes: step.queueBytes })}`
+    }
     case 'crash':
       return `the process of ${step.host} crashes`
     case 'exit':
@@ -131,6 +135,8 @@ function clause(step: Step): string {
       return `${step.host} is paused for ${lengthText(step.forMs)}`
     case 'block-service':
       return `the service of ${step.host} is blocked for ${lengthText(step.forMs)}`
+    case 'work':
+      return `the service of ${step.host} works in slices of ${lengthText(step.sliceMs)} for ${lengthText(step.forMs)}`
     case 'block':
       return `${step.host} neither sends nor receives for ${lengthText(step.forMs)} while its timers run`
     case 'busy': {
@@ -170,6 +176,8 @@ function clause(step: Step): string {
       return `${step.host} sends ${step.to} ${burstWords(step, 'request')}`
     case 'publish':
       return `${step.host} publishes ${burstWords(step, 'message')}`
+    case 'fan-out':
+      return `${step.host} sends all peers ${burstWords(step, 'message')} by ${step.via} every ${lengthText(step.everyMs)} for ${lengthText(step.forMs)}`
     case 'call':
       return `${step.host} is called with ${escaped(JSON.stringify(step.with))}`
     case 'replay':

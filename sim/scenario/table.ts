@@ -12,6 +12,7 @@ import { MOST_HOSTS } from '../machine/machine.ts'
 import { MOMENTS } from '../kernel/moments.ts'
 import { linkCheck } from '../network/link-options.ts'
 import { addressCheck, addressesCheck, portsCheck } from '../network/routes.ts'
+import { UPLINK_FIELDS } from '../network/uplink.ts'
 import type { Scenario, Step } from './scenario.ts'
 
 /** A year: no run and no fault lasts longer. */
@@ -24,6 +25,8 @@ export const FARTHEST_LEAP_MS: number = 10 * LONGEST_MS
 export const MOST_DRIFT = 100_000
 
 const time = required(number({ whole: false, atLeast: 0, atMost: LONGEST_MS }))
+
+const period = required(number({ whole: false, atLeast: 1, atMost: LONGEST_MS }))
 
 const host: Check = single((value) => (typeof value === 'string' && value !== '' ? undefined : 'must be the name of a host'))
 
@@ -81,6 +84,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   heal: { groups: optional(groups(2)) },
   link: { from: required(host), to: required(host), options: required(linkCheck) },
   network: { options: required(linkCheck) },
+  uplink: { host: required(host), ...UPLINK_FIELDS },
   crash: { host: required(host), after: aim },
   exit: { host: required(host), after: aim },
   vanish: { host: required(host), after: aim },
@@ -90,6 +94,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   pause: { host: required(host), forMs: time, after: aim },
   block: { host: required(host), forMs: time, after: aim },
   'block-service': { host: required(host), forMs: time, after: aim },
+  work: { host: required(host), forMs: time, sliceMs: period },
   busy: { host: required(host), forMs: time, ...LOAD_FIELDS },
   'full-disk': { host: required(host), forMs: time },
   'slow-disk': { host: required(host), forMs: time, byMs: time },
@@ -105,6 +110,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   send: { host: required(host), to: required(host), ...burst(1_048_000) },
   ask: { host: required(host), to: required(host), ...burst(1_048_000) },
   publish: { host: required(host), ...burst(1_048_000) },
+  'fan-out': { host: required(host), via: required(oneOf(['publish', 'send', 'ask', 'presence'])), forMs: time, everyMs: period, ...burst(1_048_000) },
   call: { host: required(host), with: required(json) },
   replay: { forMs: time, perSecond: required(number({ whole: false, atLeast: 0.001, atMost: 1_000_000 })) },
 }

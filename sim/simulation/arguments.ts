@@ -10,6 +10,7 @@ import { refuseIf } from '../kernel/errors.ts'
 import { LOAD_FIELDS } from '../machine/load.ts'
 import { isLoop } from '../network/links.ts'
 import { addressCheck, addressesCheck, portsCheck } from '../network/routes.ts'
+import { UPLINK_FIELDS } from '../network/uplink.ts'
 import { SIGNALS } from '../process/signals.ts'
 
 /** The events of {@link Simulation.on}. */
@@ -55,7 +56,7 @@ const bytes: Check = single((value) => {
 export type Call =
   | 'run' | 'runUntil' | 'settle' | 'call' | 'always' | 'at' | 'on' | 'release' | 'partition' | 'cut' | 'heal' | 'link' | 'network' | 'add' | 'restart'
   | 'pause' | 'block' | 'blockService' | 'busy' | 'fillDisk' | 'slowDisk' | 'setWallClock' | 'addresses' | 'disconnect' | 'translate' | 'forward' | 'report' | 'chart'
-  | 'signal' | 'stranger' | 'send' | 'record' | 'onDatagram'
+  | 'uplink' | 'work' | 'signal' | 'stranger' | 'send' | 'record' | 'onDatagram'
 
 /** Key: call, then argument. */
 const CALLS: Readonly<Record<Call, Fields>> = {
@@ -72,12 +73,14 @@ const CALLS: Readonly<Record<Call, Fields>> = {
   heal: { groups: required(healed) },
   link: { options: linkOptions },
   network: { options: linkOptions },
+  uplink: { options: required(objectOf(UPLINK_FIELDS)) },
   add: { name: required(newName) },
   restart: { options: required(objectOf({ newAddress: optional(flag) })) },
   signal: { signal: required(oneOf(SIGNALS)) },
   pause: { forMs: ms },
   block: { forMs: ms },
   blockService: { forMs: ms },
+  work: { forMs: ms, sliceMs: required(single((value) => lengthProblem(value, 1))) },
   busy: { forMs: ms, load: required(objectOf(LOAD_FIELDS)) },
   fillDisk: { forMs: ms },
   slowDisk: { forMs: ms, byMs: ms },

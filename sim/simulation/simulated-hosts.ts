@@ -197,6 +197,14 @@ class SimulatedHost<M> {
     if (member?.hasThread !== true) this.#noteFault('pause', forMs)
   }
 
+  work(forMs: number, sliceMs: number): void {
+    const { process } = this.#life
+    if (process.ended) return
+    const { scheduler, faults } = this.#world
+    process.standstill.work(scheduler.nowMs + forMs, sliceMs)
+    faults.noteWork(scheduler.nowMs, this.name, scheduler.nowMs + forMs, sliceMs)
+  }
+
   /** For this time the machine is busy with something else. */
   busy(forMs: number, options: LoadOptions): void {
     const { scheduler, streams } = this.#world

@@ -31,6 +31,7 @@ import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/links.ts'
 import { Network, NOBODY } from '../network/network.ts'
 import type { HostAddress } from '../network/routes.ts'
+import type { UplinkOptions } from '../network/uplink.ts'
 import { checkedVerdict, type PacketHandler, type SimulatedPacket } from '../network/packets.ts'
 import { type DatagramHandler, type JoinHandler, type LeaveHandler, type MomentHandler, Observations, type SimulationStats, type SuspectHandler } from './observations.ts'
 import { checkedMs, checkOptions, type SimulationOptions } from './options.ts'
@@ -330,6 +331,14 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     this.#command('link', `${from} -> ${to} ${JSON.stringify(options)}`, { do: 'link', from, to, options })
   }
 
+  /** Gives a host one rate and one queue for all that it sends to other hosts, ahead of the links. Empty options remove the limit. */
+  uplink(name: string, options: UplinkOptions): void {
+    const { machine } = this.#hosts.named(name)
+    checkArguments('uplink', { options })
+    this.#command('uplink', `${name} ${JSON.stringify(options)}`, { do: 'uplink', host: name, ...options })
+    this.#network.uplink(machine, options)
+  }
+
   /** Sets how links without options of their own behave. What is not given has its default. Replaces the options given before. */
   network(options: LinkOptions): void {
     checkArguments('network', { options })
@@ -517,6 +526,17 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     checkArguments('blockService', { forMs })
     this.#command('block the service of', `${name} for ${forMs} ms`, { do: 'block-service', host: name, forMs })
     host.blockService(forMs)
+  }
+
+  /**
+   * For this time the service works in slices: its event loop is blocked for `sliceMs`, runs one iteration, and is blocked again.
+   * Slices of up to half a probe timeout excuse no removal.
+   */
+  work(name: string, forMs: number, sliceMs: number): void {
+    const host = this.#hosts.named(name)
+    checkArguments('work', { forMs, sliceMs })
+    this.#command('work', `${name} in slices of ${sliceMs} ms for ${forMs} ms`, { do: 'work', host: name, forMs, sliceMs })
+    host.work(forMs, sliceMs)
   }
 
   /**

@@ -10,6 +10,8 @@ import { bounds } from '../../../src/index.ts'
 
 const DRAWN: readonly Scenario[] = Array.from({ length: 300 }, (_, seed) => drawScenario(seed))
 
+const isHeavy = (scenario: Scenario): boolean => doing('fan-out', scenario).length > 0
+
 /** Enough to see how often something is drawn. */
 const SEEDS = Array.from({ length: 300 }, (_, seed) => seed)
 
@@ -39,9 +41,16 @@ describe('A drawn scenario', () => {
     expect(Math.max(...sizes)).toBeGreaterThan(32)
     expect(sizes.filter((size) => size <= 8).length).toBeGreaterThan(DRAWN.length / 2)
     expect(Math.max(...DRAWN.filter(({ settings }) => settings?.profile === 'lan').map(endMs))).toBeLessThanOrEqual(120_000)
-    expect(new Set(DRAWN.map(({ settings }) => settings?.profile))).toEqual(new Set(['lan', 'wan', 'local']))
+    expect(new Set(DRAWN.map(({ settings }) => settings?.profile))).toEqual(new Set(['lan', 'wan', 'local', 'fast']))
     // Clients are drawn for those who say what they ask for, and faults of disks for those who name them.
     expect(STEP_KINDS.filter((kind) => !DRAWN.some((scenario) => doing(kind, scenario).length > 0))).toEqual(['full-disk', 'slow-disk', 'call'])
+  })
+
+  it('is one of heavy load for a few seeds, with up to 50 peers and no other fault', () => {
+    const heavy = DRAWN.filter(isHeavy)
+    expect(heavy.length).toBeLessThan(DRAWN.length / 20)
+    expect(Math.max(...heavy.map(({ members }) => members))).toBeGreaterThan(40)
+    expect(new Set(heavy.map(({ steps }) => steps.map((step) => step.do).join()))).toEqual(new Set(['uplink,fan-out', 'work,fan-out']))
   })
 
   it('has times and numbers that read well', () => {
@@ -95,7 +104,7 @@ describe('A drawn scenario', () => {
   })
 
   it('leaves to a service what members say and what metadata they have', () => {
-    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, ...world } of DRAWN.slice(0, 50)) {
+    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, ...world } of DRAWN.slice(0, 50).filter((one) => !isHeavy(one))) {
       const { seed } = world
       const { steps, ...drawn } = drawScenario(seed, { calls: [] })
       expect(steps.filter((step) => step.do === 'metadata' || step.do === 'broadcast' || 'bytes' in step)).toEqual([])
