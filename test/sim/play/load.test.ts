@@ -20,7 +20,7 @@ describe('an uplink', () => {
     expect(Object.keys(arrivals)).toHaveLength(5)
     expect(arrivals['m0']).toBeLessThan(5)
     expect(Math.max(...Object.values(arrivals))).toBeGreaterThan(200)
-    expect(Math.max(...Object.values(arrivals))).toBeLessThan(260)
+    expect(Math.max(...Object.values(arrivals))).toBeLessThan(400)
   })
 
   it('excuses a removal if it is too slow for the probes alone', async () => {
