@@ -69,7 +69,7 @@ export class Traffic<S, M> {
   async #callAll(cluster: Cluster<M>, { via, bytes }: FanOut): Promise<void> {
     if (via === 'publish') await this.#call(cluster, via, undefined, bytes)
     else if (via === 'presence') cluster.presence.set(TOPIC, `${++this.#updates}`.padEnd(bytes, '.'))
-    else await Promise.all(cluster.peers().map(({ name }) => this.#call(cluster, via, name, bytes)))
+    else await Promise.all(cluster.peers().map(async ({ name }) => this.#call(cluster, via, name, bytes)))
   }
 
   /** Never rejects: failures go to the checkers. */

@@ -38,7 +38,9 @@ describe('work in slices', () => {
     await using sim = new Simulation({ seed: 1, members: 2, warm: true })
     await sim.run(1000)
     const times = new Set<number>()
-    sim.on('datagram', (from) => void (from === 'm0' && times.add(sim.now)))
+    sim.on('datagram', (from) => {
+      if (from === 'm0') times.add(sim.now)
+    })
     sim.work('m0', 5000, 250)
     await sim.run(5000)
     expect(times.size).toBeGreaterThan(4)
