@@ -1,5 +1,6 @@
 /** Crashed members are found out by all the others in bounded time, and nobody else is suspected to the end on the way. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { IcmpLimit } from '../../sim/network/icmp-limit.ts'
 import { Simulation } from '../../sim/index.ts'
 import { IS_FULL, sample } from '../full.ts'
 import { Diary, lines, names, seeds } from './diary.ts'
@@ -54,6 +55,9 @@ describe.runIf(IS_FULL)('S3 Ten of 50 members that crash at once', () => {
 
 describe('L1 Of two members, one that crashes ten times in a row', () => {
   it.each(SEEDS)('is found within 5 s each time: refusals say nothing against the health of the one that asks (seed %i)', async (seed) => {
+    // The rule is about refusals that arrive, as with `icmp_ratelimit=0`.
+    const unlimited = vi.spyOn(IcmpLimit.prototype, 'allows').mockReturnValue(true)
+    onTestFinished(() => unlimited.mockRestore())
     await using sim = new Simulation({ seed, members: 2 })
     const tookMs: number[] = []
     for (let crashes = 0; crashes < 10; crashes++) {
@@ -66,5 +70,16 @@ describe('L1 Of two members, one that crashes ten times in a row', () => {
       sim.restart('m1')
     }
     expect(Math.max(...tookMs)).toBeLessThan(5_000)
+  })
+
+  it.each(SEEDS)('is found as fast under the ICMP rate limit if it runs for 6 s in between (seed %i)', async (seed) => {
+    await using sim = new Simulation({ seed, members: 2 })
+    for (let crashes = 0; crashes < 10; crashes++) {
+      await sim.run(6000)
+      sim.crash('m1')
+      await sim.run(5000)
+      expect(sim.cluster('m0').member('m1')).toBeUndefined()
+      sim.restart('m1')
+    }
   })
 })
