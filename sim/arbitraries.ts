@@ -133,7 +133,7 @@ export function step(hosts: readonly string[], constraints: StepConstraints | nu
     blocked: fc.record({ atMs, do: what('block'), host, forMs }),
     'blocked-service': fc.oneof(
       fc.record({ atMs, do: what('block-service'), host, forMs }),
-      fc.record({ atMs, do: what('work'), host, forMs, sliceMs: fc.integer({ min: 10, max: 100 }) }),
+      fc.record({ atMs, do: what('block-service'), host, forMs, sliceMs: fc.integer({ min: 10, max: 100 }) }),
     ),
     busy: fc.record({ atMs, do: what('busy'), host, forMs, lateMs: fc.integer({ min: 1, max: 300 }) }),
     'clock-jump': fc.record({ atMs, do: what('leap'), host, byMs: fc.integer({ min: -DAYS, max: DAYS }).map((days) => days * DAY_MS) }),
@@ -162,7 +162,7 @@ export function step(hosts: readonly string[], constraints: StepConstraints | nu
       fc.record({ atMs, do: what('network'), options: linkOptions(faults) }),
       fc.record({ atMs, do: what('link'), from: host, to: host, options: linkOptions(faults) }),
     ] : []),
-    ...(faults.includes('bandwidth') ? [fc.record({ atMs, do: what('uplink'), host, bytesPerSecond: multiple({ atLeast: 1_000_000, atMost: 10_000_000, step: 1_000_000 }) })] : []),
+    ...(faults.includes('bandwidth') ? [fc.record({ atMs, do: what('network'), uplink: host, options: fc.record({ bytesPerSecond: multiple({ atLeast: 1_000_000, atMost: 10_000_000, step: 1_000_000 }) }) })] : []),
     ...aimed,
     ...(calls !== undefined && calls.length > 0 ? [fc.record({ atMs, do: what('call'), host, with: fc.constantFrom(...calls) })] : []),
     ...(calls === undefined && constraints.moments === undefined
@@ -177,7 +177,7 @@ function traffic(hosts: readonly string[], atMs: fc.Arbitrary<number>): fc.Arbit
   return fc.oneof(
     fc.record({ ...burst, do: fc.constant('publish') }),
     fc.record({ ...burst, do: fc.constant('broadcasts'), bytes: fc.nat(100) }),
-    fc.record({ ...burst, do: fc.constant('fan-out'), via: fc.constantFrom('publish', 'send', 'ask', 'presence'), forMs: roundMs(ROUND_MS, 3000), everyMs: roundMs(ROUND_MS, 1000), bytes: fc.nat(500) }),
+    fc.record({ ...burst, do: fc.constant('publish'), fanOut: fc.record({ via: fc.constantFrom('publish', 'send', 'ask', 'presence'), forMs: roundMs(ROUND_MS, 3000), everyMs: roundMs(ROUND_MS, 1000) }), bytes: fc.nat(500) }),
     ...(new Set(hosts).size > 1 ? [direct] : []),
   )
 }

@@ -177,7 +177,7 @@ function phaseRows(scenario: Scenario, { quietFromMs, convergedAfterMs = Infinit
   const row = (atMs: number, text: string): Row => ({ atMs, time: seconds(atMs), text: `= ${text}` })
   const { network = {}, steps } = scenario
   // Nothing else says which faults of links end then.
-  const ended = linkFaultNouns(steps.findLast((step) => step.do === 'network')?.options ?? network)
+  const ended = linkFaultNouns(steps.filter((step) => step.do === 'network').findLast(({ uplink }) => uplink === undefined)?.options ?? network)
   const heal = needsFinalHeal(scenario) ? 'the network heals; ' : ''
   const agreedAtMs = quietFromMs + convergedAfterMs
   return [

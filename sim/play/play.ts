@@ -193,9 +193,7 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
     case 'link':
       return sim.link(step.from, step.to, step.options)
     case 'network':
-      return sim.network(step.options)
-    case 'uplink':
-      return sim.uplink(step.host, { bytesPerSecond: step.bytesPerSecond, queueBytes: step.queueBytes })
+      return step.uplink === undefined ? sim.network(step.options) : sim.uplink(step.uplink, step.options)
     case 'crash':
       return sim.crash(step.host)
     case 'exit':
@@ -213,9 +211,7 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
     case 'block':
       return sim.block(step.host, step.forMs)
     case 'block-service':
-      return sim.blockService(step.host, step.forMs)
-    case 'work':
-      return sim.work(step.host, step.forMs, step.sliceMs)
+      return step.sliceMs === undefined ? sim.blockService(step.host, step.forMs) : sim.work(step.host, step.forMs, step.sliceMs)
     case 'busy':
       return sim.busy(step.host, step.forMs, { lateMs: step.lateMs, datagramMs: step.datagramMs })
     case 'full-disk':
@@ -242,7 +238,6 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
     case 'ask':
     case 'publish':
     case 'broadcasts':
-    case 'fan-out':
       return traffic.begin(step)
     case 'call':
       return calls.begin(step)
@@ -345,7 +340,7 @@ function endFaults<S, M>(sim: Simulation<S, M>, scenario: Scenario): void {
   sim.heal()
   for (const step of scenario.steps) {
     if (step.do === 'link') sim.link(step.from, step.to, {})
-    if (step.do === 'uplink') sim.uplink(step.host, {})
+    if (step.do === 'network' && step.uplink !== undefined) sim.uplink(step.uplink, {})
     if (step.do === 'drift') sim.driftClock(step.host, 0)
     if (step.do === 'forward') sim.forward(step.address, sim.running)
     if (step.do !== 'translate') continue
@@ -357,7 +352,7 @@ function endFaults<S, M>(sim: Simulation<S, M>, scenario: Scenario): void {
 }
 
 function latencyAtEnd({ network, steps }: Scenario): LinkOptions['latencyMs'] {
-  const last = steps.findLast((step) => step.do === 'network')
+  const last = steps.filter((step) => step.do === 'network').findLast(({ uplink }) => uplink === undefined)
   return last === undefined ? network?.latencyMs : last.options.latencyMs
 }
 

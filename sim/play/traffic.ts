@@ -3,7 +3,7 @@ import { isObject } from '../../src/checks.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { messageOf } from '../../src/errors.ts'
 import type { ApiEvent, TrackedMessage } from '../checks/messages/events.ts'
-import { isTraffic, type Step, type TrafficStep } from '../scenario/scenario.ts'
+import { type FanOut, isTraffic, type Step, type TrafficStep } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 
 const TOPIC = 'rollcall-sim'
@@ -11,7 +11,7 @@ const TOPIC = 'rollcall-sim'
 /** Requests outlast every fault, so that a timeout cannot hide a lost reply. */
 const ASK_TIMEOUT_MS = 0x7fff_ffff
 
-type FanOut = Extract<Step, { readonly do: 'fan-out' }>
+type FanOutStep = TrafficStep & FanOut
 
 export class Traffic<S, M> {
   readonly #sim: Simulation<S, M>
@@ -42,7 +42,8 @@ export class Traffic<S, M> {
 
   begin(step: TrafficStep): void {
     if (!this.#kinds.has(kindOf(step))) return
-    if (step.do === 'fan-out') return this.#fanOut(step, this.#sim.cluster(step.host))
+    if (step.do === 'publish' && step.fanOut !== undefined)
+      return this.#fanOut({ ...step, ...step.fanOut }, this.#sim.cluster(step.host))
     const call = step.do === 'broadcasts' ? 'broadcast' : step.do
     const to = 'to' in step ? this.#sim.cluster(step.to).self.name : undefined
     this.#sim.tell(step.host, (cluster) => {
@@ -52,7 +53,7 @@ export class Traffic<S, M> {
   }
 
   /** Plays one round and schedules the next, until the step's time is over or its process has ended. */
-  #fanOut(step: FanOut, sender: Cluster<M>): void {
+  #fanOut(step: FanOutStep, sender: Cluster<M>): void {
     const sim = this.#sim
     const untilMs = step.atMs + step.forMs
     const round = async (): Promise<void> => {
@@ -66,7 +67,7 @@ export class Traffic<S, M> {
     })
   }
 
-  async #callAll(cluster: Cluster<M>, { via, bytes }: FanOut): Promise<void> {
+  async #callAll(cluster: Cluster<M>, { via, bytes }: FanOutStep): Promise<void> {
     if (via === 'publish') await this.#call(cluster, via, undefined, bytes)
     else if (via === 'presence') cluster.presence.set(TOPIC, `${++this.#updates}`.padEnd(bytes, '.'))
     else await Promise.all(cluster.peers().map(async ({ name }) => this.#call(cluster, via, name, bytes)))
@@ -119,7 +120,7 @@ export class Traffic<S, M> {
 }
 
 function kindOf(step: TrafficStep): string {
-  return step.do === 'fan-out' ? step.via : step.do
+  return step.do === 'publish' ? (step.fanOut?.via ?? step.do) : step.do
 }
 
 function canSend<M>(cluster: Cluster<M>): boolean {

@@ -106,7 +106,7 @@ function scaleOf({ hosts, steps, words, requests, losses }: History, events: rea
 function factsOf({ steps, hosts }: History, endMs: number): readonly Fact[] {
   const numbers = new Map(hosts.map(({ name }, number) => [name, number]))
   const numbered = (names: readonly string[]): readonly number[] => names.flatMap((name) => numbers.get(name) ?? [])
-  const stills = steps.flatMap((step) => (step.do === 'pause' || step.do === 'block' || step.do === 'block-service'
+  const stills = steps.flatMap((step) => (step.do === 'pause' || step.do === 'block' || (step.do === 'block-service' && step.sliceMs === undefined)
     ? [{ fromMs: step.atMs, toMs: step.atMs + step.forMs, host: numbers.get(step.host) ?? 0 }] : []))
   const barriers = new Barriers()
   for (const _ of hosts) barriers.add()
@@ -181,7 +181,8 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
         add('link', brief(`${step.from} → ${step.to} ${linkText(step.options)}`), until((later) => later.do === 'link' && later.from === step.from && later.to === step.to))
         break
       case 'network':
-        if (linkText(step.options) !== '') add('link', brief(`every link ${linkText(step.options)}`), until((later) => later.do === 'network'))
+        if (linkText(step.options) === '') break
+        add('link', step.uplink === undefined ? brief(`every link ${linkText(step.options)}`) : 'slow uplink', until((later) => later.do === 'network' && later.uplink === step.uplink), step.uplink)
         break
       case 'pause':
         add('still', 'paused', step.atMs + step.forMs, step.host)
@@ -190,13 +191,8 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
         add('still', 'blocked', step.atMs + step.forMs, step.host)
         break
       case 'block-service':
-        add('still', 'computing', step.atMs + step.forMs, step.host)
-        break
-      case 'work':
-        add('link', 'working in slices', step.atMs + step.forMs, step.host)
-        break
-      case 'uplink':
-        if (step.bytesPerSecond !== undefined) add('link', 'slow uplink', until((later) => later.do === 'uplink' && later.host === step.host), step.host)
+        if (step.sliceMs === undefined) add('still', 'computing', step.atMs + step.forMs, step.host)
+        else add('link', 'working in slices', step.atMs + step.forMs, step.host)
         break
       case 'busy':
         add('link', 'busy', step.atMs + step.forMs, step.host)

@@ -3,8 +3,7 @@
  * They have no other fault, so nothing excuses a removal.
  */
 import { type Profile, profileSettings } from '../../src/protocol/settings/settings.ts'
-import { COMMON_FAULTS } from '../kernel/faults.ts'
-import type { Dice, DrawConstraints } from './draw.ts'
+import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
 import type { Scenario, Step } from './scenario.ts'
 
 /** The share of seeds. It is small because each of these scenarios costs as much as several others. */
@@ -19,7 +18,17 @@ const PROBE_INTERVALS = 20
 /** What the slowest uplink carries within one probe timeout: 3 Mbit/s under `lan`, 25 under `fast`. */
 const BYTES_PER_TIMEOUT = 187_500
 
-interface Limits extends DrawConstraints {
+interface Dice {
+  chance(probability: number): boolean
+  whole(atLeast: number, atMost: number): number
+  round(atLeast: number, atMost: number, step: number): number
+  one<Item>(items: readonly Item[]): Item
+}
+
+interface Limits {
+  readonly profiles?: readonly Profile[] | undefined
+  readonly faults?: readonly FaultKind[] | undefined
+  readonly sealed?: boolean | undefined
   readonly membersAtLeast: number
   readonly membersAtMost: number
   readonly lengthAtMostMs: number
@@ -45,7 +54,7 @@ export function drawLoad(dice: Dice, limits: Limits): Omit<Scenario, 'seed'> | u
   const period = { atMs, host: `m${dice.whole(0, members - 1)}`, forMs }
   const load = { period, peers: members - 1, probeTimeoutMs }
   const steps = (dice.chance(0.5) ? behindUplink(dice, load) : betweenSlices(dice, load)).filter(
-    (step) => step.do === 'fan-out' || faults.includes(step.do === 'uplink' ? 'bandwidth' : 'blocked-service'),
+    (step) => step.do === 'publish' || faults.includes(step.do === 'network' ? 'bandwidth' : 'blocked-service'),
   )
   return {
     members,
@@ -59,21 +68,15 @@ export function drawLoad(dice: Dice, limits: Limits): Omit<Scenario, 'seed'> | u
 
 /** Offers the uplink twice what it carries. */
 function behindUplink(dice: Dice, { period, peers, probeTimeoutMs }: Load): readonly Step[] {
-  const { atMs, host } = period
+  const { atMs, host, forMs } = period
   const slowest = (1000 * BYTES_PER_TIMEOUT) / probeTimeoutMs
   const bytesPerSecond = dice.round(slowest, 1.2 * slowest, 5000)
   const bytes = dice.round(2000, 8000, 1000)
   const everyMs = Math.ceil((1000 * bytes * peers) / (2 * bytesPerSecond))
+  const via = dice.one(['publish', 'publish', 'publish', 'send', 'ask'] as const)
   return [
-    { atMs, do: 'uplink', host, bytesPerSecond },
-    {
-      ...period,
-      do: 'fan-out',
-      via: dice.one(['publish', 'publish', 'publish', 'send', 'ask']),
-      everyMs,
-      count: 1,
-      bytes,
-    },
+    { atMs, do: 'network', uplink: host, options: { bytesPerSecond } },
+    { atMs, do: 'publish', host, count: 1, bytes, fanOut: { via, forMs, everyMs } },
   ]
 }
 
@@ -81,8 +84,10 @@ function behindUplink(dice: Dice, { period, peers, probeTimeoutMs }: Load): read
 function betweenSlices(dice: Dice, { period, probeTimeoutMs }: Load): readonly Step[] {
   const sliceMs = dice.round(0.3 * probeTimeoutMs, 0.5 * probeTimeoutMs, 10)
   const via = dice.one(['publish', 'publish', 'publish', 'send', 'ask', 'presence'] as const)
+  const { atMs, host, forMs } = period
+  const fanOut = { via, forMs, everyMs: sliceMs / 2 }
   return [
-    { ...period, do: 'work', sliceMs },
-    { ...period, do: 'fan-out', via, everyMs: sliceMs / 2, count: dice.whole(3, 6), bytes: dice.round(200, 500, 100) },
+    { ...period, do: 'block-service', sliceMs },
+    { atMs, do: 'publish', host, count: dice.whole(3, 6), bytes: dice.round(200, 500, 100), fanOut },
   ]
 }

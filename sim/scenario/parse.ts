@@ -3,6 +3,7 @@ import { type Fields, isObject, problem } from '../../src/checks.ts'
 import { settingProblems } from '../../src/cluster/options.ts'
 import { withoutExpert } from '../../src/deprecated.ts'
 import { isLoop } from '../network/links.ts'
+import { UPLINK_FIELDS } from '../network/uplink.ts'
 import { readScenarioData } from './json.ts'
 import { normalizeScenario } from './normalize.ts'
 import { firstProblems, invalidScenario } from './problems.ts'
@@ -115,9 +116,13 @@ const PRESENCE_BYTES = 64 * 1024
 
 function trafficProblems(steps: readonly Step[]): readonly string[] {
   return steps.flatMap((step, index) => {
+    if (step.do === 'network' && step.uplink !== undefined) {
+      const others = Object.keys(step.options).filter((key) => !(key in UPLINK_FIELDS))
+      return others.map((key) => problem(`steps[${index}].options`, 'must have only bytesPerSecond and queueBytes for an uplink', key))
+    }
     if (!isTraffic(step)) return []
     if ('to' in step && step.to === step.host) return [problem(`steps[${index}].to`, 'must differ from host', step.to)]
-    if (step.do === 'fan-out' && step.via === 'presence' && step.bytes > PRESENCE_BYTES) {
+    if (step.do === 'publish' && step.fanOut?.via === 'presence' && step.bytes > PRESENCE_BYTES) {
       return [problem(`steps[${index}].bytes`, `must be at most ${PRESENCE_BYTES} for presence`, step.bytes)]
     }
     const limit = Math.floor(BURST_BYTES / step.bytes)

@@ -9,7 +9,6 @@ import type { LoadOptions } from '../machine/load.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
-import type { UplinkOptions } from '../network/uplink.ts'
 
 /** A world, and what happens to it when. `play` plays it; two plays of the same one are identical to the last bit. */
 export interface Scenario {
@@ -59,6 +58,13 @@ export interface Aim {
   readonly withinMs: number
 }
 
+/** Makes a `publish` step sustained: rounds of `count` awaited calls to all peers, each round `everyMs` after the last has finished. */
+export interface FanOut {
+  readonly via: 'publish' | 'send' | 'ask' | 'presence'
+  readonly forMs: number
+  readonly everyMs: number
+}
+
 /**
  * One action. `atMs` is in virtual milliseconds from the start. Most are commands of `Simulation`, under the same or a similar
  * name.
@@ -71,20 +77,16 @@ export type Step = { readonly atMs: number } & (
   | { readonly do: 'hold'; readonly from: readonly string[]; readonly to: readonly string[]; readonly forMs: number }
   /** How one directed link behaves from now on; without options, like all others. */
   | { readonly do: 'link'; readonly from: string; readonly to: string; readonly options: LinkOptions }
-  /** How every link without options of its own behaves from now on. */
-  | { readonly do: 'network'; readonly options: LinkOptions }
-  /** One rate and one queue for all that the host sends from now on; without a rate, no limit. */
-  | ({ readonly do: 'uplink'; readonly host: string } & UplinkOptions)
+  /** How every link without options of its own behaves from now on. With `uplink`, only that host's uplink changes. */
+  | { readonly do: 'network'; readonly options: LinkOptions; readonly uplink?: string | undefined }
   | { readonly do: 'crash' | 'exit' | 'vanish' | 'leave'; readonly host: string; readonly after?: Aim | undefined }
   /** One more host. With `as`, its member takes the name of that other host, as when two are deployed under one name. */
   | { readonly do: 'add'; readonly host: string; readonly as?: string | undefined }
   | { readonly do: 'restart'; readonly host: string; readonly newAddress?: boolean | undefined; readonly after?: Aim | undefined }
   /** The process stands still, or its sends and receives are blocked while its timers run. */
   | { readonly do: 'pause' | 'block'; readonly host: string; readonly forMs: number; readonly after?: Aim | undefined }
-  /** The service's event loop is blocked, while the protocol thread runs, if there is one. */
-  | { readonly do: 'block-service'; readonly host: string; readonly forMs: number; readonly after?: Aim | undefined }
-  /** The service works in slices, with one iteration of its event loop between them. */
-  | { readonly do: 'work'; readonly host: string; readonly forMs: number; readonly sliceMs: number }
+  /** The service's event loop is blocked, while the protocol thread runs, if there is one. With `sliceMs` it runs once after each slice. */
+  | { readonly do: 'block-service'; readonly host: string; readonly forMs: number; readonly sliceMs?: number | undefined; readonly after?: Aim | undefined }
   /** Its machine is busy with something else. */
   | ({ readonly do: 'busy'; readonly host: string; readonly forMs: number } & LoadOptions)
   /** Its disk has no room for more. */
@@ -108,12 +110,7 @@ export type Step = { readonly atMs: number } & (
   /** Makes `count` calls at once, each with a numbered message padded by `bytes`. Skipped if the play has a service. */
   | { readonly do: 'send' | 'ask'; readonly host: string; readonly to: string; readonly count: number; readonly bytes: number }
   /** The same for `publish()`, on a topic that all members subscribe to, and for `broadcast()`. */
-  | { readonly do: 'publish' | 'broadcasts'; readonly host: string; readonly count: number; readonly bytes: number }
-  /** Sustained traffic to all peers: rounds of `count` awaited calls, each round `everyMs` after the last has finished. */
-  | {
-      readonly do: 'fan-out'; readonly host: string; readonly via: 'publish' | 'send' | 'ask' | 'presence'
-      readonly forMs: number; readonly everyMs: number; readonly count: number; readonly bytes: number
-    }
+  | { readonly do: 'publish' | 'broadcasts'; readonly host: string; readonly count: number; readonly bytes: number; readonly fanOut?: FanOut | undefined }
   /** A client on this host asks for something: `PlayOptions.call` says what that means. */
   | { readonly do: 'call'; readonly host: string; readonly with: JsonData }
   /** A stranger sends what it has heard once more, to anybody and in anybody's name, up to so many datagrams a second. */
@@ -154,7 +151,12 @@ export function latestMs(step: Step): number {
 
 /** When the last step has been carried out and every fault with a duration is over: the quiet begins then. */
 export function endMs({ steps }: Pick<Scenario, 'steps'>): number {
-  return steps.reduce((latest, step) => Math.max(latest, latestMs(step) + ('forMs' in step ? step.forMs : 0)), 0)
+  return steps.reduce((latest, step) => Math.max(latest, latestMs(step) + lengthOf(step)), 0)
+}
+
+function lengthOf(step: Step): number {
+  if (step.do === 'publish') return step.fanOut?.forMs ?? 0
+  return 'forMs' in step ? step.forMs : 0
 }
 
 /** A host name in a step, with its path within the step. */
@@ -185,6 +187,7 @@ export function namedIn(step: Step): readonly NamedHost[] {
     case 'forward':
       return listed('hosts', step.hosts)
     case 'network':
+      return step.uplink === undefined ? [] : [{ path: 'uplink', host: step.uplink }]
     case 'replay':
       return []
     case 'crash':
@@ -195,9 +198,6 @@ export function namedIn(step: Step): readonly NamedHost[] {
     case 'pause':
     case 'block':
     case 'block-service':
-    case 'work':
-    case 'uplink':
-    case 'fan-out':
     case 'busy':
     case 'full-disk':
     case 'slow-disk':
@@ -251,7 +251,11 @@ export function withOtherHosts(step: Step, name: (host: string) => string | unde
       const hosts = all(step.hosts)
       return hosts.length === 0 && step.hosts.length > 0 ? undefined : { ...step, hosts }
     }
-    case 'network':
+    case 'network': {
+      if (step.uplink === undefined) return step
+      const uplink = name(step.uplink)
+      return uplink === undefined ? undefined : { ...step, uplink }
+    }
     case 'replay':
       return step
     case 'add': {

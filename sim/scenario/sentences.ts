@@ -114,11 +114,8 @@ function clause(step: Step): string {
       return `the link from ${step.from} to ${step.to} ${text === '' ? 'is like all others again' : text}`
     }
     case 'network':
-      return everyLink(step.options)
-    case 'uplink': {
-      if (step.bytesPerSecond === undefined) return `the uplink of ${step.host} is unlimited`
-      return `the uplink of ${step.host} ${linkText({ bytesPerSecond: step.bytesPerSecond, queueBytes: step.queueBytes })}`
-    }
+      if (step.uplink === undefined) return everyLink(step.options)
+      return `the uplink of ${step.uplink} ${step.options.bytesPerSecond === undefined ? 'is unlimited' : linkText(step.options)}`
     case 'crash':
       return `the process of ${step.host} crashes`
     case 'exit':
@@ -134,9 +131,8 @@ function clause(step: Step): string {
     case 'pause':
       return `${step.host} is paused for ${lengthText(step.forMs)}`
     case 'block-service':
+      if (step.sliceMs !== undefined) return `the service of ${step.host} works in slices of ${lengthText(step.sliceMs)} for ${lengthText(step.forMs)}`
       return `the service of ${step.host} is blocked for ${lengthText(step.forMs)}`
-    case 'work':
-      return `the service of ${step.host} works in slices of ${lengthText(step.sliceMs)} for ${lengthText(step.forMs)}`
     case 'block':
       return `${step.host} neither sends nor receives for ${lengthText(step.forMs)} while its timers run`
     case 'busy': {
@@ -175,9 +171,8 @@ function clause(step: Step): string {
     case 'ask':
       return `${step.host} sends ${step.to} ${burstWords(step, 'request')}`
     case 'publish':
-      return `${step.host} publishes ${burstWords(step, 'message')}`
-    case 'fan-out':
-      return `${step.host} sends all peers ${burstWords(step, 'message')} by ${step.via} every ${lengthText(step.everyMs)} for ${lengthText(step.forMs)}`
+      if (step.fanOut === undefined) return `${step.host} publishes ${burstWords(step, 'message')}`
+      return `${step.host} sends all peers ${burstWords(step, 'message')} by ${step.fanOut.via} every ${lengthText(step.fanOut.everyMs)} for ${lengthText(step.fanOut.forMs)}`
     case 'call':
       return `${step.host} is called with ${escaped(JSON.stringify(step.with))}`
     case 'replay':

@@ -12,7 +12,6 @@ import { MOST_HOSTS } from '../machine/machine.ts'
 import { MOMENTS } from '../kernel/moments.ts'
 import { linkCheck } from '../network/link-options.ts'
 import { addressCheck, addressesCheck, portsCheck } from '../network/routes.ts'
-import { UPLINK_FIELDS } from '../network/uplink.ts'
 import type { Scenario, Step } from './scenario.ts'
 
 /** A year: no run and no fault lasts longer. */
@@ -26,7 +25,9 @@ export const MOST_DRIFT = 100_000
 
 const time = required(number({ whole: false, atLeast: 0, atMost: LONGEST_MS }))
 
-const period = required(number({ whole: false, atLeast: 1, atMost: LONGEST_MS }))
+const period = number({ whole: false, atLeast: 1, atMost: LONGEST_MS })
+
+const fanOut = objectOf({ via: required(oneOf(['publish', 'send', 'ask', 'presence'])), forMs: time, everyMs: required(period) })
 
 const host: Check = single((value) => (typeof value === 'string' && value !== '' ? undefined : 'must be the name of a host'))
 
@@ -83,8 +84,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   hold: { from: required(hosts), to: required(hosts), forMs: time },
   heal: { groups: optional(groups(2)) },
   link: { from: required(host), to: required(host), options: required(linkCheck) },
-  network: { options: required(linkCheck) },
-  uplink: { host: required(host), ...UPLINK_FIELDS },
+  network: { options: required(linkCheck), uplink: optional(host) },
   crash: { host: required(host), after: aim },
   exit: { host: required(host), after: aim },
   vanish: { host: required(host), after: aim },
@@ -93,8 +93,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   restart: { host: required(host), newAddress: optional(flag), after: aim },
   pause: { host: required(host), forMs: time, after: aim },
   block: { host: required(host), forMs: time, after: aim },
-  'block-service': { host: required(host), forMs: time, after: aim },
-  work: { host: required(host), forMs: time, sliceMs: period },
+  'block-service': { host: required(host), forMs: time, sliceMs: optional(period), after: aim },
   busy: { host: required(host), forMs: time, ...LOAD_FIELDS },
   'full-disk': { host: required(host), forMs: time },
   'slow-disk': { host: required(host), forMs: time, byMs: time },
@@ -109,8 +108,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   broadcasts: { host: required(host), ...burst(850) },
   send: { host: required(host), to: required(host), ...burst(1_048_000) },
   ask: { host: required(host), to: required(host), ...burst(1_048_000) },
-  publish: { host: required(host), ...burst(1_048_000) },
-  'fan-out': { host: required(host), via: required(oneOf(['publish', 'send', 'ask', 'presence'])), forMs: time, everyMs: period, ...burst(1_048_000) },
+  publish: { host: required(host), ...burst(1_048_000), fanOut: optional(fanOut) },
   call: { host: required(host), with: required(json) },
   replay: { forMs: time, perSecond: required(number({ whole: false, atLeast: 0.001, atMost: 1_000_000 })) },
 }

@@ -335,7 +335,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   uplink(name: string, options: UplinkOptions): void {
     const { machine } = this.#hosts.named(name)
     checkArguments('uplink', { options })
-    this.#command('uplink', `${name} ${JSON.stringify(options)}`, { do: 'uplink', host: name, ...options })
+    this.#command('uplink', `${name} ${JSON.stringify(options)}`, { do: 'network', uplink: name, options })
     this.#network.uplink(machine, options)
   }
 
@@ -535,7 +535,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   work(name: string, forMs: number, sliceMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('work', { forMs, sliceMs })
-    this.#command('work', `${name} in slices of ${sliceMs} ms for ${forMs} ms`, { do: 'work', host: name, forMs, sliceMs })
+    this.#command('work', `${name} in slices of ${sliceMs} ms for ${forMs} ms`, { do: 'block-service', host: name, forMs, sliceMs })
     host.work(forMs, sliceMs)
   }
 

@@ -177,7 +177,7 @@ describe('A scenario with the thread', () => {
     expect(threaded).toBeGreaterThan(3)
     expect(threaded).toBeLessThan(20)
     for (const { thread: _thread, hungAfterMs: _hungAfterMs, steps, ...rest } of generated) {
-      expect({ ...rest, steps: steps.filter((step) => step.do !== 'block-service' && step.do !== 'work') }).toEqual(
+      expect({ ...rest, steps: steps.filter((step) => step.do !== 'block-service') }).toEqual(
         drawScenario(rest.seed, { faults }),
       )
     }

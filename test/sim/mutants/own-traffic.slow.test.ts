@@ -17,20 +17,21 @@ const UNBOUNDED = mutant<typeof Window>(
 )
 
 // These use send(), because the backpressure of publish() alone reduces both faults to suspicions.
-const period = { atMs: 1000, host: 'm0', forMs: 20_000 }
+const period = { atMs: 1000, host: 'm0' }
+const fanOut = { via: 'send', forMs: 20_000, everyMs: 100 } as const
 
 it.each<[title: string, members: number, ...steps: Step[]]>([
   [
     'a sender that works in slices',
     41,
-    { ...period, do: 'work', sliceMs: 250 },
-    { ...period, do: 'fan-out', via: 'send', everyMs: 100, count: 3, bytes: 600 },
+    { ...period, do: 'block-service', forMs: 20_000, sliceMs: 250 },
+    { ...period, do: 'publish', fanOut, count: 3, bytes: 600 },
   ],
   [
     'a sender behind an uplink of 3 Mbit/s',
     25,
-    { atMs: 1000, do: 'uplink', host: 'm0', bytesPerSecond: 375_000 },
-    { ...period, do: 'fan-out', via: 'send', everyMs: 100, count: 1, bytes: 4000 },
+    { atMs: 1000, do: 'network', uplink: 'm0', options: { bytesPerSecond: 375_000 } },
+    { ...period, do: 'publish', fanOut, count: 1, bytes: 4000 },
   ],
 ])('blameless catches an unbounded window with %s', async (_title, members, ...steps) => {
   const scenario: Scenario = { seed: 1, members, warm: true, steps }

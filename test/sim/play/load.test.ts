@@ -25,7 +25,7 @@ describe('an uplink', () => {
 
   it('excuses a removal if it is too slow for the probes alone', async () => {
     const { outcome, waived } = await played(
-      { atMs: 1000, do: 'uplink', host: 'm3', bytesPerSecond: 10, queueBytes: 100 },
+      { atMs: 1000, do: 'network', uplink: 'm3', options: { bytesPerSecond: 10, queueBytes: 100 } },
       { atMs: 20_000, do: 'heal' },
     )
     expect(outcome).toEqual({ ok: true })
@@ -48,21 +48,34 @@ describe('work in slices', () => {
   })
 
   it('excuses a removal if the slices are long', async () => {
-    const { outcome, waived } = await played({ atMs: 1000, do: 'work', host: 'm3', forMs: 30_000, sliceMs: 15_000 })
+    const { outcome, waived } = await played({
+      atMs: 1000,
+      do: 'block-service',
+      host: 'm3',
+      forMs: 30_000,
+      sliceMs: 15_000,
+    })
     expect(outcome).toEqual({ ok: true })
     expect(waived).toBeGreaterThan(0)
   })
 })
 
 describe('a fan-out', () => {
-  const step = { atMs: 1000, do: 'fan-out', host: 'm0', forMs: 2000, everyMs: 500, count: 2, bytes: 10_000 } as const
+  const stepOf = ({ bytes = 10_000, ...fanOut }) => ({
+    atMs: 1000,
+    do: 'publish',
+    host: 'm0',
+    count: 2,
+    bytes,
+    fanOut: { forMs: 2000, everyMs: 500, ...fanOut },
+  })
 
   it.each(['publish', 'send', 'ask', 'presence'] as const)('by %s sends in rounds to all peers', async (via) => {
-    const [idle, { outcome, stats }] = [await played({ atMs: 3000, do: 'heal' }), await played({ ...step, via })]
+    const [idle, { outcome, stats }] = [await played({ atMs: 3000, do: 'heal' }), await played(stepOf({ via }))]
     expect(outcome).toEqual({ ok: true })
     // Presence may coalesce the two values of a round, and a reply is as large as its request.
     const copies = { publish: 2, send: 2, ask: 4, presence: 1 }[via]
-    const share = (stats.network.sentBytes - idle.stats.network.sentBytes) / (4 * 3 * copies * step.bytes)
+    const share = (stats.network.sentBytes - idle.stats.network.sentBytes) / (4 * 3 * copies * 10_000)
     expect(share).toBeGreaterThan(1)
     expect(share).toBeLessThan(via === 'presence' ? 2.5 : 1.25)
   })
@@ -72,6 +85,6 @@ describe('a fan-out', () => {
     [{ via: 'send', everyMs: 0 }, 'everyMs must be'],
     [{ via: 'shout' }, 'via must be one of'],
   ])('is refused with %j', (fields, text) => {
-    expect(() => parseScenario({ seed: 1, members: 2, steps: [{ ...step, ...fields }] })).toThrow(text)
+    expect(() => parseScenario({ seed: 1, members: 2, steps: [stepOf(fields)] })).toThrow(text)
   })
 })

@@ -10,7 +10,7 @@ import { bounds } from '../../../src/index.ts'
 
 const DRAWN: readonly Scenario[] = Array.from({ length: 300 }, (_, seed) => drawScenario(seed))
 
-const isHeavy = (scenario: Scenario): boolean => doing('fan-out', scenario).length > 0
+const isHeavy = (scenario: Scenario): boolean => scenario.steps.some((step) => 'fanOut' in step)
 
 /** Enough to see how often something is drawn. */
 const SEEDS = Array.from({ length: 300 }, (_, seed) => seed)
@@ -50,7 +50,7 @@ describe('A drawn scenario', () => {
     const heavy = DRAWN.filter(isHeavy)
     expect(heavy.length).toBeLessThan(DRAWN.length / 20)
     expect(Math.max(...heavy.map(({ members }) => members))).toBeGreaterThan(40)
-    expect(new Set(heavy.map(({ steps }) => steps.map((step) => step.do).join()))).toEqual(new Set(['uplink,fan-out', 'work,fan-out']))
+    expect(new Set(heavy.map(({ steps }) => steps.map((step) => step.do).join()))).toEqual(new Set(['network,publish', 'block-service,publish']))
   })
 
   it('has times and numbers that read well', () => {
