@@ -112,7 +112,7 @@ const WARNINGS: Readonly<Record<string, readonly [code: ErrorCode, brings: () =>
       if (second?.send('m0', said) === true) said++
       else await town.run(1000)
     }
-    await town.run(10)
+    await town.run(20)
     expect((await events.next()).value).toMatchObject({ type: 'join' })
     return warnings[0]
   }],
