@@ -83,6 +83,7 @@ class UdpTransport implements Transport {
   /** Bound: {@link CONNECTED_SENDS_LIMIT}. */
   readonly #connectedSends = new Set<ConnectedSend>()
   #closed: Promise<void> | undefined
+  #isFullOfData = false
 
   constructor(socket: Socket, handlers: TransportHandlers, unref: boolean) {
     const { address, port, family } = socket.address()
@@ -105,10 +106,19 @@ class UdpTransport implements Transport {
 
   send(to: Address, bytes: Uint8Array, message?: Message, mayCopy = false): void {
     if (this.#closed !== undefined) return
-    // A full send buffer must hold back data, which would otherwise fill the interface's queue ahead of probes.
-    if (message?.kind === 'stream') return this.#send(this.#paths.socketFor(to), to, bytes, 0)
+    if (message?.kind === 'stream') return this.#sendData(this.#paths.socketFor(to), to, bytes)
     if (!mayCopy) return this.#sendOrOverflow(this.#paths.socketFor(to), to, bytes)
     for (const socket of this.#paths.socketsForRequest(to, performance.now())) this.#sendOrOverflow(socket, to, bytes)
+  }
+
+  /**
+   * Stream data waits if it has filled the send buffer itself, or it would fill the interface's queue ahead of probes. It overflows
+   * only from a buffer that other datagrams hold.
+   */
+  #sendData(socket: Socket, to: Address, bytes: Uint8Array): void {
+    if (isBlocked(socket) && !this.#isFullOfData) return this.#sendOrOverflow(socket, to, bytes)
+    this.#send(socket, to, bytes, 0)
+    this.#isFullOfData = isBlocked(socket)
   }
 
   /**
@@ -121,7 +131,7 @@ class UdpTransport implements Transport {
       const spare = this.#spares.writable()
       if (spare === undefined) return this.#send(socket, to, bytes, 0)
       socket = spare
-    }
+    } else this.#isFullOfData = false
     this.#send(socket, to, bytes, 0)
     const next = isBlocked(socket) ? this.#spares.writable() : undefined
     if (next !== undefined) this.#send(next, to, bytes, 0)

@@ -81,6 +81,19 @@ describe('spare sockets', () => {
     await replies.until(() => replies.datagrams.length === 1)
   })
 
+  it('take stream data only if other datagrams have filled the send buffer', async () => {
+    const sockets = socketsBoundFromNowOn()
+    const [sender, peer] = [await bound(deaf), await bound(deaf)]
+    const sendData = () => sender.send(peer.bound, bytesOf('x'), { kind: 'stream' })
+    const queued = vi.spyOn(sockets[0]!, 'getSendQueueCount').mockReturnValueOnce(0).mockReturnValue(1)
+    for (let sent = 0; sent < 3; sent++) sendData()
+    expect(sockets).toHaveLength(2)
+    queued.mockReturnValueOnce(0).mockReturnValueOnce(0)
+    sender.send(peer.bound, bytesOf('ping'))
+    sendData()
+    expect(sockets).toHaveLength(3)
+  })
+
   it('are bounded, and close with the transport', async () => {
     const [sender, peer] = [await bound(deaf), await bound(deaf)]
     const spares = socketsBoundFromNowOn()
