@@ -30,8 +30,10 @@ const [role, json = ''] = process.argv.slice(2)
 const { profile, host, seedHost, subscribers }: Settings = JSON.parse(json)
 const counts = { suspicions: 0, removals: 0, lostTerms: 0, gaps: 0, deliveredBytes: 0 }
 const names = role === 'publisher' ? [role] : Array.from({ length: subscribers }, (_, index) => `s${index}`)
+// A protocol thread for each subscriber would overload a small machine, and the test would measure that, not the uplink.
+const thread = role === 'publisher' && profile === 'fast'
 const clusters = names.map((name, index) =>
-  new Cluster({ name, profile, host, port: FIRST_PORT + index, seeds: `${seedHost}:${FIRST_PORT}` })
+  new Cluster({ name, profile, thread, host, port: FIRST_PORT + index, seeds: `${seedHost}:${FIRST_PORT}` })
     .on('suspect', () => counts.suspicions++)
     .on('leave', () => counts.removals++),
 )
