@@ -1,10 +1,10 @@
 /**
  * The clocks of one machine, derived from virtual time. Both run on one oscillator, so they drift together. Only the wall clock
- * can be set.
+ * can be set, and only the monotonic one stops while the machine is suspended.
  *
  * ```
  *   monotonic = upForMs at the start, then virtual time × (1 + millionths)     never goes back
- *   wall      = 2026-01-01 + the time that the monotonic one has counted + how far it was set ahead, in whole milliseconds
+ *   wall      = 2026-01-01 + the time that the monotonic one has counted or skipped + how far it was set ahead, in whole milliseconds
  * ```
  *
  * The clock of a machine without clock options or commands is virtual time itself, to the last bit.
@@ -37,8 +37,12 @@ export class MachineClock {
   /** A moment of virtual time, and how much the monotonic clock had counted by then, without `#upForMs`. */
   #sinceMs = 0
   #countedMs = 0
+  /** The virtual time until which the monotonic clock stands still. */
+  #stoppedUntilMs = 0
+  /** What the wall clock had counted during suspends by `#sinceMs`. */
+  #skippedMs = 0
   #rate = 1
-  /** The monotonic clock is virtual time: it started at 0 and has never drifted. */
+  /** The monotonic clock is virtual time: it started at 0 and has never drifted or stopped. */
   #isTrue = true
   #upForMs = 0
   #aheadMs = 0
@@ -77,24 +81,50 @@ export class MachineClock {
 
   /** Both clocks go on from where they are, at this speed. */
   drift(perMillion: number): void {
-    this.#countedMs = this.#counted()
-    this.#sinceMs = this.#scheduler.nowMs
+    this.#rebase()
     this.#rate = 1 + perMillion / 1_000_000
     this.#isTrue &&= perMillion === 0
+  }
+
+  /** The virtual time from which the monotonic clock runs: the present, unless it is stopped. */
+  get runsFromMs(): number {
+    return Math.max(this.#scheduler.nowMs, this.#stoppedUntilMs)
+  }
+
+  /** Stops the monotonic clock until that virtual time, which replaces the end of a present stop. */
+  stop(untilMs: number): void {
+    this.#rebase()
+    this.#stoppedUntilMs = untilMs
+    this.#isTrue &&= untilMs <= this.#scheduler.nowMs
   }
 
   /** The virtual time at which `afterMs` milliseconds will have passed on this machine. */
   dueMs(afterMs: number): number {
     const { nowMs } = this.#scheduler
-    return this.#isTrue || afterMs <= 0 ? nowMs + Math.max(0, afterMs) : nowMs + afterMs / this.#rate + ROUNDING_MS
+    return this.#isTrue || afterMs <= 0 ? nowMs + Math.max(0, afterMs) : this.runsFromMs + afterMs / this.#rate + ROUNDING_MS
+  }
+
+  #rebase(): void {
+    this.#countedMs = this.#counted()
+    this.#skippedMs = this.#skipped()
+    this.#sinceMs = this.#scheduler.nowMs
+  }
+
+  /** The virtual time since `#sinceMs` in which the monotonic clock stood still. */
+  #stoppedMs(): number {
+    return Math.max(0, Math.min(this.#scheduler.nowMs, this.#stoppedUntilMs) - this.#sinceMs)
   }
 
   #counted(): number {
-    return this.#countedMs + (this.#scheduler.nowMs - this.#sinceMs) * this.#rate
+    return this.#countedMs + (this.#scheduler.nowMs - this.#sinceMs - this.#stoppedMs()) * this.#rate
+  }
+
+  #skipped(): number {
+    return this.#skippedMs + this.#stoppedMs() * this.#rate
   }
 
   #unset(): number {
-    return WALL_CLOCK_AT_START_MS + Math.floor(this.#counted())
+    return WALL_CLOCK_AT_START_MS + Math.floor(this.#counted() + this.#skipped())
   }
 }
 

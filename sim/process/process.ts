@@ -172,6 +172,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
     for (const { standstill } of loops) standstill.begin(Number.MAX_SAFE_INTEGER)
     return () => {
       endFault(scheduler.nowMs)
+      this.stopClock(scheduler.nowMs)
       this.standstill.onStall?.(scheduler.nowMs, false)
       for (const { standstill } of loops) standstill.resume()
     }
@@ -211,8 +212,21 @@ export class VirtualProcess implements Surroundings, TcpUser {
     const before = clock.rate
     clock.drift(perMillion)
     this.onDrift?.(clock.rate / before)
+    this.#retime(before, clock.runsFromMs)
+  }
+
+  /** The machine's monotonic clock stands still until that virtual time, and the waiting timers are moved accordingly. */
+  stopClock(untilMs: number): void {
+    const { clock } = this.machine
+    const { runsFromMs } = clock
+    if (untilMs === runsFromMs) return
+    clock.stop(untilMs)
+    this.#retime(clock.rate, runsFromMs)
+  }
+
+  #retime(rate: number, runsFromMs: number): void {
     for (const loop of this.loops) {
-      for (let timer = loop.#timers.first; timer !== undefined; timer = timer.behind) timer.retime(before)
+      for (let timer = loop.#timers.first; timer !== undefined; timer = timer.behind) timer.retime(rate, runsFromMs)
     }
   }
 
@@ -390,11 +404,11 @@ class ProcessTimer extends Task implements Timer, Link<ProcessTimer> {
     scheduler.schedule(this, machine.clock.dueMs(afterMs))
   }
 
-  /** Moves the timer to the new speed of the clock; until now it ran at `rate`. A timer that has come due stays due. */
-  retime(rate: number): void {
+  /** Moves the timer after a change to the clock, which was to run at `rate` from `runsFromMs`. A timer that has come due stays due. */
+  retime(rate: number, runsFromMs: number): void {
     const { scheduler, machine } = this.#process
     if (this.place === -1) return
-    const remainingMs = (this.dueMs - scheduler.nowMs) * rate
+    const remainingMs = (this.dueMs - runsFromMs) * rate
     scheduler.cancel(this)
     scheduler.schedule(this, machine.clock.dueMs(remainingMs))
   }

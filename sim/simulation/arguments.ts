@@ -56,7 +56,7 @@ const bytes: Check = single((value) => {
 export type Call =
   | 'run' | 'runUntil' | 'settle' | 'call' | 'always' | 'at' | 'on' | 'release' | 'partition' | 'cut' | 'heal' | 'link' | 'network' | 'add' | 'restart'
   | 'pause' | 'block' | 'blockService' | 'busy' | 'fillDisk' | 'slowDisk' | 'setWallClock' | 'addresses' | 'disconnect' | 'translate' | 'forward' | 'report' | 'chart'
-  | 'uplink' | 'work' | 'signal' | 'stranger' | 'send' | 'record' | 'onDatagram'
+  | 'uplink' | 'suspend' | 'work' | 'signal' | 'stranger' | 'send' | 'record' | 'onDatagram'
 
 /** Key: call, then argument. */
 const CALLS: Readonly<Record<Call, Fields>> = {
@@ -78,6 +78,7 @@ const CALLS: Readonly<Record<Call, Fields>> = {
   restart: { options: required(objectOf({ newAddress: optional(flag) })) },
   signal: { signal: required(oneOf(SIGNALS)) },
   pause: { forMs: ms },
+  suspend: { forMs: ms },
   block: { forMs: ms },
   blockService: { forMs: ms },
   work: { forMs: ms, sliceMs: required(single((value) => lengthProblem(value, 1))) },

@@ -158,6 +158,8 @@ class SimulatedHost<M> {
 
   /** Makes a new process with the same options. It is not started yet. */
   renew(): void {
+    // A suspended machine resumes to start it.
+    this.#life.process.stopClock(this.#world.scheduler.nowMs)
     this.#life = this.#spawn(++this.#lives)
     this.#context.onMembersChanged()
   }
@@ -178,6 +180,14 @@ class SimulatedHost<M> {
     if (process.ended) return
     for (const { standstill } of process.loops) standstill.begin(this.#world.scheduler.nowMs + forMs)
     this.#noteFault('pause', forMs)
+  }
+
+  /** A pause during which the machine's monotonic clock stands still. */
+  suspend(forMs: number): void {
+    const { process } = this.#life
+    if (process.ended) return
+    process.stopClock(Math.max(this.machine.clock.runsFromMs, this.#world.scheduler.nowMs + forMs))
+    this.pause(forMs)
   }
 
   /** For this time nothing that the process sends leaves, and it reads nothing. Its timers run. */

@@ -507,6 +507,17 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   }
 
   /**
+   * Suspends the machine, as when a laptop sleeps: a {@link Simulation.pause} during which the monotonic clock stands still
+   * while the wall clock goes on, so no timer is late afterwards. A restart resumes the machine early.
+   */
+  suspend(name: string, forMs: number): void {
+    const host = this.#hosts.named(name)
+    checkArguments('suspend', { forMs })
+    this.#command('suspend', `${name} for ${forMs} ms`, { do: 'pause', host: name, forMs })
+    host.suspend(forMs)
+  }
+
+  /**
    * For this time, nothing that the process sends leaves and it reads nothing, while its timers run: Lifeguard's fault. Then the
    * waiting datagrams are sent, and those received meanwhile are read.
    */
@@ -671,7 +682,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
 
 /** The commands that may spoil what services are doing. One that restarts a process that runs is another. */
 const DISTURBING: ReadonlySet<string> = new Set([
-  'partition', 'cut', 'disconnect', 'crash', 'exit', 'vanish', 'leave', 'pause', 'block', 'busy', 'fill the disk of', 'slow down the disk of',
+  'partition', 'cut', 'disconnect', 'crash', 'exit', 'vanish', 'leave', 'pause', 'suspend', 'block', 'busy', 'fill the disk of', 'slow down the disk of',
   'block the service of', 'signal',
 ])
 
