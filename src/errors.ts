@@ -29,6 +29,8 @@ import { isError } from './input/realm.ts'
  * | `ROLLCALL_LEASE` | the reason of a term's aborted signal; as a warning: a lease has no majority, differing settings or a failing store |
  * | `ROLLCALL_SEEDS_FILE` | only as a warning: `seedsFile` is damaged, is not this cluster's, or cannot be read or written |
  * | `ROLLCALL_PROFILE` | only as a warning: round trips persistently reach `probeTimeoutMs` |
+ * | `ROLLCALL_RELAYED` | only as a warning: the direct link to a peer is broken, and messages go through a relay |
+ * | `ROLLCALL_NO_PATH` | only as a warning: messages to a listed peer are stuck on every path |
  */
 export type ErrorCode =
   | 'ROLLCALL_OPTIONS'
@@ -53,6 +55,8 @@ export type ErrorCode =
   | 'ROLLCALL_LEASE'
   | 'ROLLCALL_SEEDS_FILE'
   | 'ROLLCALL_PROFILE'
+  | 'ROLLCALL_RELAYED'
+  | 'ROLLCALL_NO_PATH'
 
 /** Node, Deno and Bun call the method of this name for `console.log` and `util.inspect`. */
 export const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom')

@@ -4,4 +4,5 @@ export const FEATURES = {
   topics: 0x2,
   lease: 0x4,
   presence: 0x8,
+  relay: 0x10,
 } as const

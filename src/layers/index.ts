@@ -14,9 +14,10 @@ import { MESSAGING } from './messaging/layer.ts'
 import { PRESENCE_CLIENT } from './presence/client.ts'
 import { PRESENCE } from './presence/layer.ts'
 import type { PresenceStats } from './presence/stats.ts'
+import { STREAMS_CLIENT } from './streams/client.ts'
 import type { StreamMessage } from './streams/codec.ts'
 import { STREAMS } from './streams/layer.ts'
-import { STREAM_METRICS, type StreamStats } from './streams/stats.ts'
+import type { StreamStats } from './streams/stats.ts'
 import { TOPICS_CLIENT } from './topics/client.ts'
 import { TOPICS } from './topics/layer.ts'
 import type { TopicStats } from './topics/stats.ts'
@@ -36,7 +37,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
   TOPICS_CLIENT,
   LEASE_CLIENT,
   PRESENCE_CLIENT,
-  { layer: STREAMS, metrics: STREAM_METRICS, create: () => ({}) },
+  STREAMS_CLIENT,
 ]
 
 /** The features' share of `stats()`, by the name of the layer. */

@@ -487,6 +487,11 @@ export class Engine {
     this.#tellJoined()
   }
 
+  /** Where to pass on a datagram that is meant for another member. Undefined for one that {@link Engine.receive} must get. */
+  forwardTo(packet: Packet, from: Address, now: Instant): Address | undefined {
+    return this.#parts.service.isHung ? undefined : this.#parts.layers.forwardTo(packet, from, now)
+  }
+
   /** The address has refused the connected ping of this probe. */
   refused(probe: Sequence, now: Instant): void {
     this.#noticeStall(now)

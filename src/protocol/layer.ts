@@ -13,7 +13,7 @@ import type { PacketWriter } from './packet-writer.ts'
 import type { Task } from './schedule.ts'
 import type { Settings } from './settings/settings.ts'
 import type { Randomness } from './tools/random.ts'
-import type { Address, Claim, Instant, LayerMessage, Life, Sequence } from './types.ts'
+import type { Address, Claim, Instant, LayerMessage, Life, Packet, Sequence } from './types.ts'
 
 /** What the core knows about the sender of a packet. */
 export interface Origin {
@@ -28,7 +28,7 @@ export interface Origin {
 
 /** What the core offers a layer. */
 export interface LayerContext<Event = unknown> {
-  readonly members: Pick<MemberTable, 'get' | 'member' | 'peers' | 'size'>
+  readonly members: Pick<MemberTable, 'get' | 'member' | 'peers' | 'left' | 'size'>
   readonly memberRules: Pick<MemberRules, 'self' | 'isOwn' | 'renew'>
   readonly writer: Pick<PacketWriter, 'fits' | 'bare' | 'sendConnected'>
   readonly settings: Settings
@@ -63,6 +63,8 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   command(command: Command, now: Instant): void
   /** Handles a message of one of the layer's kinds. */
   receive?(message: Received, origin: Origin, now: Instant): void
+  /** Where this datagram is to be passed on unchanged, instead of being handled here. Only one layer may define this. */
+  forwardTo?(packet: Packet, from: Address, now: Instant): Address | undefined
   /** The engine was woken `lateMs` after its deadline, so unread datagrams may be that old. */
   onWakeUp?(lateMs: number, now: Instant): void
   /** A packet of any kind from that member has been handled. */
@@ -96,7 +98,7 @@ export interface LayerDefinition<Created extends Layer = Layer> {
   /** The message kinds that the layer receives, each with its wire format. */
   readonly bodies: object
   /**
-   * A power of two, advertised in this member's claim. The layer must send only to members that have it (`hasFeature`).
+   * One bit or more, advertised in this member's claim. The layer must send only to members that have it (`hasFeature`).
    * A layer that 0.2 understands has none.
    */
   readonly featureBit?: number

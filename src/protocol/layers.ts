@@ -1,7 +1,7 @@
 import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
 import type { Outbox } from './outbox.ts'
 import type { Task } from './schedule.ts'
-import type { Instant, LayerMessage, Sequence } from './types.ts'
+import type { Address, Instant, LayerMessage, Packet, Sequence } from './types.ts'
 
 export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer'> {
   readonly outbox: Outbox
@@ -13,6 +13,7 @@ export class Layers {
   readonly #all: Layer[] = []
   readonly #byName = new Map<string, Layer>()
   readonly #byKind = new Map<string, Layer>()
+  readonly #forwarder: Layer | undefined
 
   constructor(definitions: readonly LayerDefinition[], parts: LayersParts, now: Instant) {
     const { outbox } = parts
@@ -28,6 +29,7 @@ export class Layers {
       this.#byName.set(definition.name, layer)
       for (const kind of Object.keys(definition.bodies)) this.#byKind.set(kind, layer)
     }
+    this.#forwarder = this.#all.find((layer) => layer.forwardTo !== undefined)
   }
 
   get tasks(): readonly Task[] {
@@ -55,6 +57,10 @@ export class Layers {
 
   command(layer: string, command: unknown, now: Instant): void {
     this.#byName.get(layer)?.command(command, now)
+  }
+
+  forwardTo(packet: Packet, from: Address, now: Instant): Address | undefined {
+    return this.#forwarder?.forwardTo?.(packet, from, now)
   }
 
   receive(message: LayerMessage, origin: Origin, now: Instant): void {

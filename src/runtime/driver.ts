@@ -13,7 +13,7 @@
 import type { Engine } from '../protocol/engine.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import { mayCopy } from '../protocol/packet-writer.ts'
-import type { Address, Instant, Sequence } from '../protocol/types.ts'
+import type { Address, Instant, Packet, Sequence } from '../protocol/types.ts'
 import type { Surroundings, Timer, Transport } from '../surroundings.ts'
 import type { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
@@ -110,7 +110,17 @@ export class Driver {
     }
     this.#counters.countAccepted(decoded.packet.message.kind, bytes.length)
     const size = this.#codec.creditedBytes(bytes)
-    this.input((engine, now) => engine.receive(decoded.packet, from, size, now))
+    this.input((engine, now) => {
+      const next = engine.forwardTo(decoded.packet, from, now)
+      if (next === undefined) engine.receive(decoded.packet, from, size, now)
+      else this.#forward(next, bytes, decoded.packet)
+    })
+  }
+
+  #forward(to: Address, bytes: Uint8Array, { message }: Packet): void {
+    if (this.#transport.waits?.(this.#passable) === true) return
+    this.#counters.countSent(message.kind, bytes.length)
+    this.#transport.send(to, bytes, message, false)
   }
 
   /**

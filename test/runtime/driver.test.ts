@@ -40,6 +40,7 @@ class ScriptedEngine implements Pick<Engine, Used> {
     for (const name of names) this.#events.push({ type: 'join', claim: claim(name), returns: 0 })
   }
 
+  forwardTo: () => undefined,
   receive({ message }: Packet, from: Address, size: number, now: Instant): void {
     this.#log.push(`receive ${message.kind} of ${size} from ${from.port} at ${now}`)
   }

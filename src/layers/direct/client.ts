@@ -19,6 +19,7 @@ import { encodedDirect, NO_REPLY, oversizeError } from './payload.ts'
 import { ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
+import { STALL_ADVICE, type StallCause } from '../streams/stall.ts'
 
 /** Options of `Cluster.ask` and `Cluster.askAll`. */
 export interface AskOptions {
@@ -62,6 +63,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   readonly #early: Early<MessageEvent>
   /** Instances whose messages may still be in transit. */
   readonly #departed = new BoundedMap<string, Member<M>>(DEPARTED_LIMIT)
+  /** As of the latest timeout. Key: name. Bound: the members. */
+  #stalls: ReadonlyMap<string, StallCause> = new Map()
 
   constructor(parts: ClientContext<M, DirectCommand>) {
     this.#parts = parts
@@ -103,7 +106,9 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const id = this.#nextId++
     this.#asked.set(id, { name, answer })
     const request: Outbound = { type: 'ask', id, name, data: bytes }
-    const timeout = this.timeouts.start(timeoutMs, () => answer.reject(timedOut(name, timeoutMs)))
+    const timeout = this.timeouts.start(timeoutMs, () =>
+      answer.reject(timedOut(name, timeoutMs, this.#stalls.get(name))),
+    )
     answer.onSettled = () => {
       this.#asked.delete(id)
       timeout.cancel()
@@ -122,6 +127,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
         this.losses.stats.repliesReceived++
         return this.#onReply(event)
       case 'drained':
+        this.#stalls = new Map(event.stalls)
         return this.timeouts.onDrained()
       case 'released':
         return this.#queue.release(event.name, event.bytes)
@@ -289,8 +295,11 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   }
 }
 
-function timedOut(name: string, timeoutMs: number): RollcallError {
-  const causes = 'it may be slow, or its service does not call reply() when it gets this "message"'
+function timedOut(name: string, timeoutMs: number, stall: StallCause | undefined): RollcallError {
+  const causes =
+    stall === undefined
+      ? 'it may be slow, or its service does not call reply() when it gets this "message"'
+      : STALL_ADVICE[stall]
   const problem = `${JSON.stringify(name)} has not answered within ${timeoutMs} ms`
   return new RollcallError('ROLLCALL_TIMEOUT', `${problem}: ${causes}`)
 }

@@ -1,6 +1,7 @@
 /** What the two halves of direct messages exchange. The client chooses the `id` that ties events to a call. */
 import type { Life } from '../../protocol/types.ts'
 import type { Flood } from '../broadcast/speakers.ts'
+import type { StallCause } from '../streams/stall.ts'
 import type { Question } from './legacy/remembered.ts'
 
 export type Sender = Pick<Life, 'name' | 'instance'>
@@ -33,7 +34,8 @@ export type DirectEvent =
   | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
   /** Messages of 0.2 peers were dropped on their way to a blocked service. `name` is the latest sender. */
   | { readonly type: 'overrun'; readonly name: string; readonly count: number }
-  | { readonly type: 'drained' }
+  /** `stalls` are the peers that do not acknowledge their stream. */
+  | { readonly type: 'drained'; readonly stalls: readonly (readonly [name: string, cause: StallCause])[] }
   | { readonly type: 'released' | 'oversize-reply'; readonly name: string; readonly bytes: number }
   /** Messages from `send()` will never be acknowledged. There is no name if this member is ending. */
   | { readonly type: 'lost'; readonly name: string | undefined; readonly count: number }

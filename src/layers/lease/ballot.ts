@@ -7,7 +7,7 @@ const RETRANSMISSIONS_PER_LEASE = 25
 export type Proposal = Pick<LeaseRequest, 'round' | 'action' | 'token'>
 
 /** Sends a voter a request, or returns why it cannot. */
-export type RequestVote = (voter: string, proposal: Proposal) => 'absent' | 'outdated' | undefined
+export type RequestVote = (voter: string, proposal: Proposal, now: number) => 'absent' | 'outdated' | undefined
 
 interface Seat {
   status: LeaseVerdict | Obstacle
@@ -67,7 +67,7 @@ export class Ballot {
     for (const [name, seat] of this.#seats) {
       if (now < seat.sendAt) continue
       seat.sendAt = now + this.#settings.leaseMs / RETRANSMISSIONS_PER_LEASE
-      seat.status = request(name, this.proposal) ?? (seat.status === 'absent' ? 'silent' : seat.status)
+      seat.status = request(name, this.proposal, now) ?? (seat.status === 'absent' ? 'silent' : seat.status)
     }
   }
 

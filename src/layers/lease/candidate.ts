@@ -173,7 +173,7 @@ export class Candidate {
     const { settings, request } = this.#context
     const release = this.#release
     if (release === undefined || now < release.sendAt) return
-    for (const voter of settings.voters) request(voter, { round: release.round, action: 'release', token: 0 })
+    for (const voter of settings.voters) request(voter, { round: release.round, action: 'release', token: 0 }, now)
     release.sendAt = now + RELEASE_INTERVAL_MS
     if (--release.copies === 0) this.#release = undefined
   }

@@ -1,8 +1,12 @@
 /** Majority leases (src/docs/lease.md). The member list supplies addresses, and has no bearing on safety. */
 import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
+import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import { type Claim, hasFeature, type Instant, type Life } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
+import { STREAMS } from '../streams/layer.ts'
+import type { Routes } from '../streams/routes.ts'
+import { Stall } from '../streams/stall.ts'
 import type { Proposal, RequestVote } from './ballot.ts'
 import { Candidate } from './candidate.ts'
 import { LEASE_BODIES, type LeaseMessage, type LeaseRequest } from './codec.ts'
@@ -15,7 +19,7 @@ export const LEASE: LayerDefinition = {
   name: 'lease',
   bodies: LEASE_BODIES,
   featureBit: FEATURES.lease,
-  create: (context) => new Leases(context),
+  create: (context, now) => new Leases(context, now),
 }
 
 interface OpenLease {
@@ -29,6 +33,9 @@ interface OpenLease {
 class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
   readonly tasks: readonly Task[] = [this]
   readonly #context: LayerContext<LeaseEvent>
+  readonly #routes: Routes
+  /** The voters that owe a reply. Key: name. Bound: the members. */
+  readonly #stalls = new Map<string, Stall>()
   /** Key: name. Bound: `LEASES_LIMIT`, which the client enforces. */
   readonly #leases = new Map<string, OpenLease>()
   /** Messages between this member's own candidates and voters. Bound: what one input causes. */
@@ -37,8 +44,11 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
   #clockOffset = -Infinity
   #dueAt = Infinity
 
-  constructor(context: LayerContext<LeaseEvent>) {
+  constructor(context: LayerContext<LeaseEvent>, now: Instant) {
+    const streams = context.layer(STREAMS)
+    streams.relay(['lease-request', 'lease-reply', 'lease-vacancy'], now)
     this.#context = context
+    this.#routes = streams.routes
   }
 
   command(command: LeaseCommand, now: Instant): void {
@@ -48,10 +58,17 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     this.#flush(now)
   }
 
-  receive(message: LeaseMessage, { sender, home }: Origin, now: Instant): void {
+  receive(message: LeaseMessage, origin: Origin, now: Instant): void {
+    const { sender, home } = origin
     if (home === undefined || message.targetInstance !== this.#context.memberRules.self.instance) return
+    if (message.kind === 'lease-request') this.#routes.onRequest(origin)
+    else this.#endStall(sender.name)
     this.#dispatch(message, sender, now)
     this.#flush(now)
+  }
+
+  onPeer({ type, claim }: PeerEvent): void {
+    if (type === 'leave') this.#endStall(claim.name)
   }
 
   earliest(): Instant | undefined {
@@ -80,7 +97,7 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
       emit,
       random: randomness('messages'),
       toServiceTime: (at) => at + this.#clockOffset,
-      request: (to, proposal) => this.#request(to, settings, proposal),
+      request: (to, proposal, at) => this.#request(to, settings, proposal, at as Instant),
     })
     this.#leases.set(settings.name, { settings, voter, candidate, mismatchReportedAt: -Infinity })
     emit({ type: 'opened' })
@@ -130,19 +147,39 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     this.#context.emit({ type: 'mismatch', lease: lease.settings.name, member: name })
   }
 
-  #request(to: string, { name, fingerprint }: LeaseSettings, proposal: Proposal): ReturnType<RequestVote> {
+  #request(
+    to: string,
+    { name, fingerprint }: LeaseSettings,
+    proposal: Proposal,
+    now: Instant,
+  ): ReturnType<RequestVote> {
     const claim = this.#claimOf(to)
     if (claim === undefined) return 'absent'
     if (!hasFeature(claim, FEATURES.lease)) return 'outdated'
     this.#send(to, { kind: 'lease-request', targetInstance: claim.instance, lease: name, fingerprint, ...proposal })
+    if (proposal.action !== 'release' && claim !== this.#context.memberRules.self) this.#awaitReply(claim, now)
     return undefined
+  }
+
+  #awaitReply(voter: Claim, now: Instant): void {
+    const roundTripMs = this.#context.members.get(voter.name)?.roundTrip?.smoothedMs ?? 0
+    const stall = this.#stalls.get(voter.name) ?? new Stall(2 * roundTripMs, now)
+    this.#stalls.set(voter.name, stall)
+    stall.onRetry(now)
+    this.#routes.search(voter, stall, 0, now)
+  }
+
+  #endStall(name: string): void {
+    this.#stalls.get(name)?.end()
+    this.#stalls.delete(name)
   }
 
   #send(to: string, message: LeaseMessage): void {
     const claim = this.#claimOf(to)
     if (claim?.instance !== message.targetInstance || !hasFeature(claim, FEATURES.lease)) return
-    if (claim === this.#context.memberRules.self) this.#loopback.push(message)
-    else this.#context.writer.bare(claim.address, message)
+    if (claim === this.#context.memberRules.self) return void this.#loopback.push(message)
+    const hop = message.kind === 'lease-request' ? this.#routes.nextHop(claim) : this.#routes.returnHop(claim)
+    this.#context.writer.bare(hop, message)
   }
 
   #claimOf(name: string): Claim | undefined {

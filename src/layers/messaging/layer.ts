@@ -13,6 +13,7 @@ import { type BroadcastStats, NO_BROADCAST_STATS } from '../broadcast/stats.ts'
 import { Router } from '../direct/router.ts'
 import { Speakers } from '../broadcast/speakers.ts'
 import { StreamedMessages } from '../direct/streamed.ts'
+import { STREAMS } from '../streams/layer.ts'
 
 type MessagingMessage = DirectMessage | BroadcastMessage
 
@@ -80,7 +81,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
         this.#direct.giveUp(command.id)
         return this.#streamed.cancel(command.id)
       case 'drained':
-        return this.#context.emit(command)
+        return this.#context.emit({ ...command, stalls: this.#context.layer(STREAMS).stalls })
       default:
         command satisfies never
     }

@@ -12,8 +12,6 @@ export class Feed {
   readonly name: string
   readonly changed: ChangedKeys
   owesFetch = false
-  /** Time without an acknowledgement, counted in checks so that this member's own stalls add little. */
-  silentMs = 0
   readonly #channel: Channel
   readonly #records: ReadonlyMap<string, WireRecord>
   /** The rest of the current batch. */

@@ -13,7 +13,7 @@ import { ChangedKeys } from './changed-keys.ts'
 import type { PresenceCommand, PresenceEvent } from './commands.ts'
 import { Feed } from './feed.ts'
 import { FRAME, type WireRecord } from './frames.ts'
-import { CHECK_INTERVAL_MS, PAUSE_LIMIT_MS, PAUSE_MS_PER_PEER, STALE_AFTER_MS } from './limits.ts'
+import { CHECK_INTERVAL_MS, PAUSE_LIMIT_MS, PAUSE_MS_PER_PEER } from './limits.ts'
 
 export const PRESENCE: LayerDefinition = {
   name: 'presence',
@@ -70,7 +70,6 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
   onDelivered({ name }: Claim): void {
     const feed = this.#feeds.get(name)
     if (feed === undefined) return
-    feed.silentMs = 0
     if (feed.hasUnsent) this.#due.add(feed)
     else if (this.#channel.queuedBytes(name) === 0) this.#unacknowledged.delete(feed)
   }
@@ -78,6 +77,10 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
   onLost({ name }: Claim, frames: readonly Uint8Array[]): void {
     if (frames.some(([type]) => type === FRAME.fetch)) this.#fetch(name)
     this.#sendSnapshot(name)
+  }
+
+  onNoPath({ name }: Claim): void {
+    this.#context.emit({ type: 'stale', name })
   }
 
   onPeer({ type, claim }: PeerEvent): void {
@@ -125,11 +128,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
 
   #check(now: Instant): void {
     this.#checkAt = later(now, CHECK_INTERVAL_MS)
-    for (const feed of this.#unacknowledged) {
-      if (feed.hasUnsent) this.#due.add(feed)
-      feed.silentMs += CHECK_INTERVAL_MS
-      if (feed.silentMs === STALE_AFTER_MS) this.#context.emit({ type: 'stale', name: feed.name })
-    }
+    for (const feed of this.#unacknowledged) if (feed.hasUnsent) this.#due.add(feed)
   }
 
   #sendSnapshot(name: string): void {

@@ -28,11 +28,8 @@ export const SPARE_CHANGES = 1024
 export const PAUSE_MS_PER_PEER = 2
 export const PAUSE_LIMIT_MS = 200
 
-/** While anything is unacknowledged: how often refused writes are retried, and progress is checked. */
+/** While anything is unacknowledged: how often refused writes are retried. */
 export const CHECK_INTERVAL_MS = 1000
-
-/** The owner warns about a peer that has acknowledged nothing for this long. */
-export const STALE_AFTER_MS = 10_000
 
 /** How long a reader waits before it fetches entries that it had to drop. */
 export const REFETCH_MS = 30_000

@@ -12,11 +12,15 @@ import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import { Deadlines } from '../../protocol/tools/deadlines.ts'
 import {
+  type Address,
   type Claim,
   hasFeature,
   type Instance,
   type Instant,
   later,
+  type MessageKind,
+  type Packet,
+  sameAddress,
   saysBusy,
   type Sequence,
 } from '../../protocol/types.ts'
@@ -26,14 +30,27 @@ import { type Carrier, Channel, type ChannelHandlers, type Outgoing } from './ch
 import { hasChunkOf, isFull } from './chunks.ts'
 import { type Ack, type Segment, segmentCapacity, STREAM_BODIES, type StreamMessage, successor } from './codec.ts'
 import { CreditPool } from './credit.ts'
-import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, REASSEMBLY_LIMIT } from './limits.ts'
+import type { StreamsEvent } from './events.ts'
+import { Forwarder } from './forwarder.ts'
+import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
 import { Receiver } from './receiver.ts'
+import { Routes } from './routes.ts'
 import { Sender } from './sender.ts'
-import { SharedWindow } from './shared-window.ts'
+import { RELAYED_SIZES, SharedWindow } from './shared-window.ts'
+import type { StallCause } from './stall.ts'
+import { causeOf, StallWatch } from './stall-watch.ts'
 import type { StreamStats } from './stats.ts'
 import { UnlistedDatagrams } from './unlisted.ts'
 
-const NO_STATS: StreamStats = { queuedBytes: 0, reassemblyBytes: 0, retransmissions: 0, resets: 0 }
+const NO_STATS: Required<StreamStats> = {
+  queuedBytes: 0,
+  reassemblyBytes: 0,
+  retransmissions: 0,
+  resets: 0,
+  relayedPeers: 0,
+  unreachablePeers: 0,
+  forwarded: 0,
+}
 const NEVER = Infinity as Instant
 
 /** The share of the probe timeout that a probe may spend queued behind data. */
@@ -53,7 +70,7 @@ const LINGER_INTERVALS = 5
 export const STREAMS: LayerDefinition<Streams> = {
   name: 'streams',
   bodies: STREAM_BODIES,
-  featureBit: FEATURES.streams,
+  featureBit: FEATURES.streams | FEATURES.relay,
   initialStats: NO_STATS,
   create: (context, now) => new Streams(context, now),
 }
@@ -64,6 +81,8 @@ interface Connection {
   peer: Claim
   sender: Sender<Outgoing> | undefined
   receiver: Receiver | undefined
+  /** That of its path. */
+  window: SharedWindow<Connection>
   /** The id of the latest outgoing stream. */
   stream: number
   /** Its entry in the deadlines, which may be early. */
@@ -76,9 +95,16 @@ interface Connection {
 
 export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrier {
   readonly tasks: readonly Task[]
-  readonly #context: LayerContext
+  /** Leases use them too. */
+  readonly routes: Routes
+  readonly #context: LayerContext<StreamsEvent>
+  readonly #forwarder: Forwarder
+  readonly #stalls: StallWatch
   readonly #credit: CreditPool
-  readonly #window: SharedWindow<Connection>
+  readonly #queueingTargetMs: number
+  readonly #directWindow: SharedWindow<Connection>
+  /** Key: the relay's name. Bound: the members. */
+  readonly #relayWindows = new Map<string, SharedWindow<Connection>>()
   readonly #portChecks: TokenBucket
   readonly #unlisted = new UnlistedDatagrams<Segment>()
   /** Key: number. Bound: `CHANNELS`. */
@@ -100,14 +126,17 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   /** A new connection numbers its streams from here, above those of any that has been forgotten. */
   #streamsOpened = 0
 
-  constructor(context: LayerContext, now: Instant) {
+  constructor(context: LayerContext<StreamsEvent>, now: Instant) {
     this.#context = context
     this.#credit = new CreditPool(QUEUEING_SHARE * context.settings.probeTimeoutMs)
-    this.#window = new SharedWindow(
-      Math.min(UPLINK_QUEUEING_LIMIT_MS, UPLINK_QUEUEING_SHARE * context.settings.probeTimeoutMs),
-    )
+    this.#queueingTargetMs = Math.min(UPLINK_QUEUEING_LIMIT_MS, UPLINK_QUEUEING_SHARE * context.settings.probeTimeoutMs)
+    this.#directWindow = new SharedWindow(this.#queueingTargetMs)
+    this.routes = new Routes(context, (name, at) => this.#onNewPath(name, at), now)
+    this.#stalls = new StallWatch(context, this.routes, this.#channels)
+    this.#forwarder = new Forwarder(context)
+    this.relay(['stream'], now)
     this.#portChecks = new TokenBucket(PORT_CHECKS_PER_SECOND, PORT_CHECK_BURST, now)
-    this.tasks = [this.#credit, this]
+    this.tasks = [this.#credit, this.routes, this]
   }
 
   /** Also true while the service has not seen all that was acknowledged on its behalf. */
@@ -127,7 +156,26 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   get stats(): StreamStats {
     let queuedBytes = 0
     for (const { totalBytes } of this.#channels.values()) queuedBytes += totalBytes
-    return { ...this.#counts, queuedBytes }
+    let unreachablePeers = 0
+    for (const { sender } of this.#sending) if ((sender?.stall?.elapsedMs ?? 0) >= NO_PATH_MS) unreachablePeers++
+    const { forwarded } = this.#forwarder
+    return { ...this.#counts, queuedBytes, relayedPeers: this.routes.detours, unreachablePeers, forwarded }
+  }
+
+  /** The peers that have ignored several retries, and why. */
+  get stalls(): readonly (readonly [name: string, cause: StallCause])[] {
+    return [...this.#sending].flatMap(({ peer, sender }) =>
+      sender?.stall?.isSuspicious === true ? [[peer.name, causeOf(peer, sender)] as const] : [],
+    )
+  }
+
+  /** This member passes on other members' messages of these kinds. */
+  relay(kinds: readonly MessageKind[], now: Instant): void {
+    this.#forwarder.carry(kinds, now)
+  }
+
+  forwardTo(packet: Packet, from: Address, now: Instant): Address | undefined {
+    return this.#forwarder.nextHop(packet, from, now)
   }
 
   open(number: number, handlers: ChannelHandlers): Channel {
@@ -146,7 +194,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     const connection = this.#connections.get(name)
     if (connection?.sender?.isIdle !== false) return undefined
     // Waiting for its turn is not the peer's fault.
-    return this.#window.isWaiting(connection) ? this.#window.progressAt : connection.sender.progressAt
+    return connection.window.isWaiting(connection) ? connection.window.progressAt : connection.sender.progressAt
   }
 
   /** An upper bound. */
@@ -206,7 +254,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     this.#held.clear()
   }
 
-  receive({ targetInstance, segment, ack }: StreamMessage, origin: Origin, now: Instant): void {
+  receive({ targetInstance, segment, ack, signal }: StreamMessage, origin: Origin, now: Instant): void {
     const { sender, home } = origin
     const { members, memberRules, counters } = this.#context
     if (!memberRules.isOwn(targetInstance)) {
@@ -218,29 +266,27 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
       counters.ignored.stranger++
       return
     }
-    const connection = this.#connectionTo(members.get(sender.name)?.shown as Claim)
+    const peer = members.get(sender.name)?.shown as Claim
+    if (signal?.type === 'stuck') return this.#stalls.onNotice(peer, signal, now)
+    if (signal !== undefined) return this.routes.onProbe(signal, origin, peer, now)
+    const connection = this.#connectionTo(peer)
     if (ack !== undefined) this.#onAck(connection, ack, now)
-    if (segment !== undefined) this.#onSegment(connection, segment, now)
+    if (segment !== undefined) {
+      this.routes.onRequest(origin)
+      this.#onSegment(connection, segment, now)
+    }
     // Its exit notice has overtaken this datagram.
     if (members.member(sender) === undefined) this.#markDeparted(connection, now)
     this.#flush(connection, now)
   }
 
-  onPeer({ type, claim }: PeerEvent, now: Instant): void {
-    if (type === 'join') this.#switchTo(claim, now)
-    const connection = this.#connections.get(claim.name)
-    if (connection === undefined) return
-    if (type === 'leave') {
-      this.#markDeparted(connection, now)
-      this.#abort(connection, now)
-    } else {
-      // An update may bring a new address, or a new instance of the same process. The streams continue.
-      this.#departed.delete(connection.peer.instance)
-      connection.peer = claim
-      connection.releaseAt = NEVER
-      if (type === 'recover' || type === 'update') connection.sender?.backoff.onPeerAlive(now)
-    }
-    this.#flush(connection, now)
+  onPeer(event: PeerEvent, now: Instant): void {
+    this.#updateConnection(event, now)
+    this.#forwarder.onPeer()
+    this.routes.onPeer(event, now)
+    if (event.type !== 'leave') return
+    this.#stalls.onLeave(event.claim.name)
+    this.#relayWindows.delete(event.claim.name)
   }
 
   onPacket(name: string, now: Instant): void {
@@ -299,6 +345,23 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     }
   }
 
+  #updateConnection({ type, claim }: PeerEvent, now: Instant): void {
+    if (type === 'join') this.#switchTo(claim, now)
+    const connection = this.#connections.get(claim.name)
+    if (connection === undefined) return
+    if (type === 'leave') {
+      this.#markDeparted(connection, now)
+      this.#abort(connection, now)
+    } else {
+      // An update may bring a new address, or a new instance of the same process. The streams continue.
+      this.#departed.delete(connection.peer.instance)
+      connection.peer = claim
+      connection.releaseAt = NEVER
+      if (type === 'recover' || type === 'update') connection.sender?.backoff.onPeerAlive(now)
+    }
+    this.#flush(connection, now)
+  }
+
   #connectionTo(peer: Claim): Connection {
     let connection = this.#connections.get(peer.name)
     if (connection === undefined) {
@@ -306,6 +369,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
         peer,
         sender: undefined,
         receiver: undefined,
+        window: this.#windowFor(peer.name),
         stream: this.#streamsOpened,
         wakeAt: NEVER,
         releaseAt: NEVER,
@@ -313,6 +377,25 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
       this.#connections.set(peer.name, connection)
     }
     return connection
+  }
+
+  #windowFor(name: string): SharedWindow<Connection> {
+    const relay = this.routes.relayOf(name)
+    if (relay === undefined) return this.#directWindow
+    const window = this.#relayWindows.get(relay) ?? new SharedWindow(this.#queueingTargetMs, RELAYED_SIZES)
+    this.#relayWindows.set(relay, window)
+    return window
+  }
+
+  #onNewPath(name: string, now: Instant): void {
+    const connection = this.#connections.get(name)
+    if (connection === undefined) return
+    const former = connection.window
+    former.update(connection, 0, false, false)
+    connection.window = this.#windowFor(name)
+    connection.sender?.onNewPath()
+    this.#flush(connection, now)
+    if (former.next !== undefined) this.#flush(former.next, now)
   }
 
   /** Sets aside the connection to another instance of that name, and restores this instance's if it has had one. */
@@ -348,7 +431,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     const { sender } = connection
     if (sender === undefined) return
     const outcome = sender.onAck(ack, now)
-    this.#window.onAcknowledged(connection, sender.inFlight, sender.takeSample(), now)
+    connection.window.onAcknowledged(connection, sender.inFlight, sender.takeSample(), now)
     if (outcome !== 'reset') return this.#settle(connection, outcome, 'onDelivered', now)
     this.#counts.resets++
     connection.stream = ack.stream
@@ -373,24 +456,27 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
 
   /** Serves the connection, and then those that wait for the room that it may have freed. */
   #flush(connection: Connection, now: Instant): void {
-    for (let next: Connection | undefined = connection; next !== undefined; next = this.#window.next)
+    for (let next: Connection | undefined = connection; next !== undefined; next = connection.window.next)
       this.#serve(next, now)
   }
 
   /** Sends what may leave now, and registers the connection's next deadline. */
   #serve(connection: Connection, now: Instant): void {
-    const { sender, receiver } = connection
+    const { sender, receiver, window } = connection
     const firstNew = sender?.nextSequence ?? 0
-    const allowance = this.#window.allowance(connection, now)
+    const stalledMs = sender?.stall?.elapsedMs ?? 0
+    const allowance = window.allowance(connection, now)
     for (let left = allowance; ; left--) {
       const segment = sender?.poll(now, left)
       if (segment === undefined) break
       if (segment.sequence < firstNew) this.#counts.retransmissions++
       this.#transmit(connection, segment, now)
     }
-    this.#window.update(connection, sender?.inFlight ?? 0, sender?.isReady ?? false, allowance > 0)
+    window.update(connection, sender?.inFlight ?? 0, sender?.isReady ?? false, allowance > 0)
     const earlyProbe = sender?.pollEarlyProbe(now)
     if (earlyProbe !== undefined) this.#probeEarly(connection, earlyProbe, now)
+    if (sender?.stall !== undefined && sender.stall.elapsedMs > stalledMs)
+      this.#stalls.onRetry(connection.peer, sender, sender.stall, now)
     if (receiver !== undefined && receiver.ackAt <= now) this.#transmit(connection, undefined, now)
     if (sender?.isIdle === false) this.#sending.add(connection)
     else this.#sending.delete(connection)
@@ -402,7 +488,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     else this.#deadlines.set(connection, wakeAt)
   }
 
-  /** Sends the segment and any acknowledgement that is owed, in one datagram if they fit. */
+  /** Sends the segment and any acknowledgement that is owed, in one datagram if they fit and take the same path. */
   #transmit({ peer, receiver }: Connection, segment: Segment | undefined, now: Instant): void {
     const { writer } = this.#context
     const ack =
@@ -411,16 +497,21 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
         : receiver.takeAck(this.#credit.creditFor(peer.name), now)
     if (segment === undefined && ack === undefined) return
     const message: StreamMessage = { kind: 'stream', targetInstance: peer.instance, segment, ack }
-    if (segment === undefined || ack === undefined || writer.fits(message)) return writer.bare(peer.address, message)
-    writer.bare(peer.address, { ...message, segment: undefined })
-    writer.bare(peer.address, { ...message, ack: undefined })
+    if (ack === undefined) return writer.bare(this.routes.nextHop(peer), message)
+    const back = this.routes.returnHop(peer)
+    if (segment === undefined) return writer.bare(back, message)
+    const to = this.routes.nextHop(peer)
+    if (sameAddress(to, back) && writer.fits(message)) return writer.bare(to, message)
+    writer.bare(back, { ...message, segment: undefined })
+    writer.bare(to, { ...message, ack: undefined })
   }
 
   /** Only a connected socket learns that the peer's port is closed. */
   #probeEarly(connection: Connection, segment: Segment, now: Instant): void {
     const { settings, sequences, writer } = this.#context
-    if (!settings.rules.refusals || !this.#portChecks.take(now)) return this.#transmit(connection, segment, now)
-    const { address, instance: targetInstance } = connection.peer
+    const { name, address, instance: targetInstance } = connection.peer
+    const checksPort = settings.rules.refusals && this.routes.relayOf(name) === undefined && this.#portChecks.take(now)
+    if (!checksPort) return this.#transmit(connection, segment, now)
     connection.portCheck ??= sequences.next()
     writer.sendConnected(address, { kind: 'stream', targetInstance, segment, ack: undefined }, connection.portCheck, [])
   }
@@ -458,7 +549,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     if (this.#connections.get(name) === connection) this.#connections.delete(name)
     this.#held.delete(connection)
     this.#sending.delete(connection)
-    this.#window.update(connection, 0, false, false)
+    connection.window.update(connection, 0, false, false)
     this.#deadlines.delete(connection)
   }
 }

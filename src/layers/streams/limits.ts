@@ -51,3 +51,6 @@ export const DEPARTED_LIMIT = 4096
 
 /** How long the incomplete messages of a departed peer are kept. */
 export const DEPARTED_REASSEMBLY_MS = 5000
+
+/** A stream that has made no progress for this long is reported. Retries are up to 2 s apart, so that is within 10 s. */
+export const NO_PATH_MS = 7000

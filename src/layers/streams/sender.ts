@@ -8,6 +8,7 @@ import { NewReno } from './congestion.ts'
 import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
 import { LossDetection } from './loss-detection.ts'
 import type { DelaySample } from './shared-window.ts'
+import { Stall } from './stall.ts'
 
 /** With this many datagrams in flight, a segment that is not full waits up to {@link BATCH_MS} for more messages. */
 const BATCH_FROM = INITIAL_CREDIT
@@ -16,6 +17,9 @@ const BATCH_MS = 1
 const PERSISTENT_CONGESTION_PROBES = 3
 /** The interval of probes while there is no credit, in case the grant was lost. */
 const CREDIT_PROBE_MS = 250
+
+/** Every IPv4 path carries a datagram with this payload. */
+const SMALL_PAYLOAD = 400
 
 const NO_PAYLOAD = new Uint8Array(0)
 const NEVER = Infinity as Instant
@@ -56,6 +60,8 @@ export class Sender<Message extends ChannelMessage> {
   #batchUntil = NEVER
   #fastestMs: number
   #sample: DelaySample | undefined
+  #stall: Stall | undefined
+  #acksDuringStall = 0
 
   constructor(stream: number, capacity: number, roundTrip: RoundTrip | undefined, now: Instant) {
     this.#stream = stream
@@ -85,6 +91,21 @@ export class Sender<Message extends ChannelMessage> {
     return this.#progressAt
   }
 
+  /** Defined from the first probe until the peer has the oldest segment, or asks for a pause. */
+  get stall(): Stall | undefined {
+    return this.#stall
+  }
+
+  /** The payload of the segment that all others wait behind. */
+  get oldestBytes(): number {
+    return this.#outstanding[0]?.payload.length ?? 0
+  }
+
+  /** Whether the peer keeps answering during a stall, so that the size of that segment is the likely cause. */
+  get losesOnlyData(): boolean {
+    return this.#acksDuringStall >= 2 && this.oldestBytes > SMALL_PAYLOAD
+  }
+
   /** The sequence number of the next new segment. */
   get nextSequence(): number {
     return this.#nextSequence
@@ -107,7 +128,14 @@ export class Sender<Message extends ChannelMessage> {
 
   /** Gives up, and returns the messages that may not have arrived. */
   abort(): readonly Message[] {
+    this.#endStall()
     return [...this.#outstanding.splice(0).flatMap(({ completes }) => completes), ...this.#segmenter.drain()]
+  }
+
+  /** What the old path has shown no longer holds. */
+  onNewPath(): void {
+    this.backoff.reset()
+    this.#fastestMs = Infinity
   }
 
   /** The next segment to send, if one may leave now. All but probes need an `allowance` from the shared window. */
@@ -160,7 +188,9 @@ export class Sender<Message extends ChannelMessage> {
       // A path that carries only the empty probes makes no progress, unlike a peer that is busy with what it has.
       const isStuck = ack.credit > 0 && this.#outstanding.length > 0 && this.#count.acknowledged <= acknowledged
       if (!isStuck) this.#progressAt = now
+      if (this.#stall !== undefined) this.#acksDuringStall++
     }
+    if (ack.next > oldest || (isFresh && (ack.credit === 0 || this.#outstanding.length === 0))) this.#endStall()
     const delivered: Message[] = []
     for (const { completes } of this.#outstanding.splice(0, ack.next - oldest)) {
       this.#count.acknowledged--
@@ -215,9 +245,16 @@ export class Sender<Message extends ChannelMessage> {
   #resume(now: Instant): void {
     this.#progressAt = now
     this.backoff.reset()
+    this.#endStall()
     if (now - this.#lastSentAt < CREDIT_LIFETIME_MS) return
     this.#credit = INITIAL_CREDIT
     this.#congestion.onIdle()
+  }
+
+  #endStall(): void {
+    this.#stall?.end()
+    this.#stall = undefined
+    this.#acksDuringStall = 0
   }
 
   #cut(now: Instant): Outstanding<Message> {
@@ -240,6 +277,8 @@ export class Sender<Message extends ChannelMessage> {
 
   #probe(kind: 'regular' | 'early', now: Instant): Segment {
     this.backoff.onProbe(kind, now)
+    this.#stall ??= new Stall(this.#lossDetection.probeTimeoutMs, now)
+    this.#stall.onRetry(now)
     const oldest = kind === 'regular' ? this.#outstanding[0] : undefined
     return oldest === undefined ? this.#packet(this.#nextSequence, NO_PAYLOAD, true) : this.#transmit(oldest, true, now)
   }

@@ -1,10 +1,17 @@
 import type { Instant } from '../../protocol/types.ts'
 import { CREDIT_LIFETIME_MS } from './limits.ts'
 
-const INITIAL_SIZE = 64
+/** In datagrams. */
+export interface WindowSizes {
+  readonly initial: number
+  readonly minimum: number
+}
 
-/** Their acknowledgements take half of what Node reads in one loop iteration. */
-const MINIMUM_SIZE = 16
+/** The acknowledgements of the minimum take half of what Node reads in one loop iteration. */
+const DIRECT_SIZES: WindowSizes = { initial: 64, minimum: 16 }
+
+/** Many members may share one relay, and none of them knows how many. */
+export const RELAYED_SIZES: WindowSizes = { initial: 4, minimum: 2 }
 
 /** The most datagrams that one stream sends while others wait. */
 const TURN = 8
@@ -21,22 +28,26 @@ export interface DelaySample {
  *
  * As in LEDBAT (RFC 6817), the signal is queueing delay, which a full uplink and a slow event loop both cause. They
  * delay every peer, so only the smallest delay of a round trip can shrink the window, and one slow peer cannot.
+ * The streams through one relay have a window of their own, which protects the relay's probes in the same way.
  */
 export class SharedWindow<Stream> {
   readonly #targetMs: number
+  readonly #sizes: WindowSizes
   /** Streams with datagrams in flight, and how many. Bound: the members, as below. */
   readonly #flights = new Map<Stream, number>()
   /** In the order of their turns. */
   readonly #waiting = new Set<Stream>()
-  #size = INITIAL_SIZE
+  #size: number
   #inFlight = 0
   #roundStart = -Infinity
   #roundMinimumMs = Infinity
   #roundPeak = 0
   #progressAt = -Infinity as Instant
 
-  constructor(targetMs: number) {
+  constructor(targetMs: number, sizes: WindowSizes = DIRECT_SIZES) {
     this.#targetMs = targetMs
+    this.#sizes = sizes
+    this.#size = sizes.initial
   }
 
   /** In datagrams. */
@@ -62,7 +73,7 @@ export class SharedWindow<Stream> {
   allowance(stream: Stream, now: Instant): number {
     // The event loop may have turned slow, or the uplink busy, while nothing measured them.
     if (this.#inFlight === 0 && now - this.#progressAt > CREDIT_LIFETIME_MS)
-      this.#size = Math.min(this.#size, INITIAL_SIZE)
+      this.#size = Math.min(this.#size, this.#sizes.initial)
     const room = Math.max(0, this.size - this.#inFlight)
     if (this.#waiting.size === 0) return room
     return this.next === stream ? Math.min(room, TURN) : 0
@@ -93,7 +104,7 @@ export class SharedWindow<Stream> {
   #endRound(now: Instant): void {
     if (this.#roundMinimumMs > this.#targetMs) {
       const factor = Math.max(1 / 4, this.#targetMs / this.#roundMinimumMs)
-      this.#size = Math.max(MINIMUM_SIZE, Math.floor(factor * Math.min(this.#size, this.#roundPeak)))
+      this.#size = Math.max(this.#sizes.minimum, Math.floor(factor * Math.min(this.#size, this.#roundPeak)))
     }
     this.#roundStart = now
     this.#roundMinimumMs = Infinity

@@ -1,0 +1,25 @@
+/** Streams have no API of their own. Their client warns about broken paths. */
+import type { Client, ClientContext, ClientDefinition } from '../../client/client.ts'
+import type { StreamsEvent } from './events.ts'
+import { STREAMS } from './layer.ts'
+import { NO_PATH_MS } from './limits.ts'
+import { STALL_ADVICE } from './stall.ts'
+import { STREAM_METRICS } from './stats.ts'
+
+export const STREAMS_CLIENT: ClientDefinition<Client<unknown, StreamsEvent>> = {
+  layer: STREAMS,
+  metrics: STREAM_METRICS,
+  create: (context) => ({ onEvent: (event) => warnAbout(event, context) }),
+}
+
+function warnAbout(event: StreamsEvent, { view, warn }: ClientContext<unknown, unknown>): void {
+  const key = { kind: event.type, about: event.name }
+  const peer = JSON.stringify(event.name)
+  if (event.type === 'no-path') {
+    const problem = `messages to ${peer} have been stuck for ${NO_PATH_MS / 1000} s, and stay queued`
+    return warn(key, 'ROLLCALL_NO_PATH', `${problem}: ${STALL_ADVICE[event.cause]}`)
+  }
+  const problem = `the direct link between ${JSON.stringify(view.self.name)} and ${peer} is broken`
+  const remedy = 'check the firewalls, routes and MTU between the two'
+  warn(key, 'ROLLCALL_RELAYED', `${problem}, so messages go through ${JSON.stringify(event.relay)}; ${remedy}`)
+}

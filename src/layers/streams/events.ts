@@ -1,0 +1,8 @@
+import type { StallCause } from './stall.ts'
+
+/** What the layer tells its client. */
+export type StreamsEvent =
+  /** The direct path to that peer has stayed broken. */
+  | { readonly type: 'relayed'; readonly name: string; readonly relay: string }
+  /** Nothing has reached that peer on any path for `NO_PATH_MS`. */
+  | { readonly type: 'no-path'; readonly name: string; readonly cause: StallCause }

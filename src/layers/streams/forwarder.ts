@@ -1,0 +1,81 @@
+/**
+ * The relay's part in a detour (routes.ts). A datagram names its target, so the relay passes on the same bytes,
+ * encrypted or not.
+ */
+import type { LayerContext } from '../../protocol/layer.ts'
+import type { Entry } from '../../protocol/members/table.ts'
+import { TokenBucket } from '../../protocol/tools/bucket.ts'
+import {
+  type Address,
+  hasFeature,
+  type Instance,
+  type Instant,
+  type MessageKind,
+  type Packet,
+  sameAddress,
+} from '../../protocol/types.ts'
+import { FEATURES } from '../features.ts'
+
+/** For each kind of message, so that bulk data cannot crowd out a lease. */
+const DATAGRAMS_PER_SECOND = 3000
+const BURST = 256
+
+export class Forwarder {
+  readonly #context: Pick<LayerContext, 'members' | 'memberRules'>
+  /** Bound: the kinds. */
+  readonly #tokens = new Map<MessageKind, TokenBucket>()
+  /** Built on demand, since most members never need it. Bound: the members, listed or left. */
+  #byInstance: Map<Instance, Address> | undefined
+  #forwarded = 0
+
+  constructor(context: Pick<LayerContext, 'members' | 'memberRules'>) {
+    this.#context = context
+  }
+
+  get forwarded(): number {
+    return this.#forwarded
+  }
+
+  carry(kinds: readonly MessageKind[], now: Instant): void {
+    for (const kind of kinds) this.#tokens.set(kind, new TokenBucket(DATAGRAMS_PER_SECOND, BURST, now))
+  }
+
+  onPeer(): void {
+    this.#byInstance = undefined
+  }
+
+  /**
+   * The target's address, if the datagram is to be passed on. It must come from its sender's own validated address,
+   * so it is never relayed twice.
+   */
+  nextHop({ sender, message, updates, isLate }: Packet, from: Address, now: Instant): Address | undefined {
+    const { members, memberRules } = this.#context
+    const target = 'targetInstance' in message ? message.targetInstance : undefined
+    if (target === undefined || memberRules.isOwn(target) || updates.length > 0 || isLate === true) return undefined
+    const source = members.get(sender.name)
+    if (source?.shown?.instance !== sender.instance || !sameAddress(source.shown.address, from)) return undefined
+    if (!isEndpoint(source) || target === sender.instance) return undefined
+    const to = this.#addressOf(target)
+    if (to === undefined || sameAddress(to, memberRules.self.address)) return undefined
+    if (this.#tokens.get(message.kind)?.take(now) !== true) return undefined
+    this.#forwarded++
+    return to
+  }
+
+  #addressOf(instance: Instance): Address | undefined {
+    const { members } = this.#context
+    if (this.#byInstance === undefined) {
+      this.#byInstance = new Map()
+      for (const entry of [...members.left.values(), ...members.peers]) {
+        if (entry.shown !== undefined && isEndpoint(entry))
+          this.#byInstance.set(entry.shown.instance, entry.shown.address)
+      }
+    }
+    return this.#byInstance.get(instance)
+  }
+}
+
+/** A member that has announced its leave may still be delivering its last messages. */
+function isEndpoint({ shown, verdict, claim }: Entry): boolean {
+  return shown !== undefined && hasFeature(shown, FEATURES.relay) && (verdict !== 'gone' || claim.state === 'left')
+}

@@ -1,0 +1,218 @@
+/**
+ * The path to each peer: direct, or through one relay (forwarder.ts) while the direct link is broken.
+ *
+ * A path is used only once a probe along it has been answered. A peer that has crashed or stalled answers on none, so
+ * it gets a few probes and no second copy of its data.
+ */
+import type { LayerContext, Origin } from '../../protocol/layer.ts'
+import type { PeerEvent } from '../../protocol/outbox.ts'
+import type { Task } from '../../protocol/schedule.ts'
+import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
+import { TokenBucket } from '../../protocol/tools/bucket.ts'
+import { Deadlines } from '../../protocol/tools/deadlines.ts'
+import {
+  type Address,
+  addressText,
+  type Claim,
+  hasFeature,
+  type Instant,
+  later,
+  sameAddress,
+  type Sequence,
+} from '../../protocol/types.ts'
+import { FEATURES } from '../features.ts'
+import type { PathProbe, PathSignal } from './codec.ts'
+import type { StreamsEvent } from './events.ts'
+import type { Stall } from './stall.ts'
+
+/** The first searches try one relay each. A peer that is still not suspected after those is reachable for others. */
+const NARROW_SEARCHES = 3
+const WIDE_SEARCH_RELAYS = 8
+
+/** For all searches together. */
+const PROBES_PER_SECOND = 16
+const PROBE_BURST = 32
+const OPEN_PROBES_LIMIT = 256
+
+/** The direct path is checked often at first, so that packet loss is not reported as a broken link. */
+const QUICK_CHECKS = 10
+const QUICK_CHECK_MS = 500
+const CHECK_MS = 5000
+
+/** Exists while the direct path to a peer counts as broken. */
+interface Detour {
+  readonly name: string
+  /** Undefined if it has left, and none has been found since. */
+  relay: string | undefined
+  /** The payload that the direct path has failed to carry. */
+  bytes: number
+  checks: number
+}
+
+interface OpenProbe {
+  readonly name: string
+  /** Undefined for a check of the direct path. */
+  readonly search: { readonly relay: string; readonly stall: Stall; readonly bytes: number } | undefined
+}
+
+export class Routes implements Task {
+  readonly #context: LayerContext<StreamsEvent>
+  readonly #onChange: (name: string, now: Instant) => void
+  readonly #tokens: TokenBucket
+  /** Key: name. Bound: the members, as below. */
+  readonly #detours = new Map<string, Detour>()
+  /** The relay through which a peer's latest request came. Key: name. */
+  readonly #returnRelays = new Map<string, string>()
+  readonly #checks = new Deadlines<Detour>()
+  readonly #open = new BoundedMap<Sequence, OpenProbe>(OPEN_PROBES_LIMIT)
+  /** The names of possible relays by address. Built on demand, since most members never need it. */
+  #byAddress: Map<string, string> | undefined
+  #latestRelay: string | undefined
+  #rotation: number | undefined
+
+  constructor(context: LayerContext<StreamsEvent>, onChange: (name: string, now: Instant) => void, now: Instant) {
+    this.#context = context
+    this.#onChange = onChange
+    this.#tokens = new TokenBucket(PROBES_PER_SECOND, PROBE_BURST, now)
+  }
+
+  /** How many peers have a broken direct path. */
+  get detours(): number {
+    return this.#detours.size
+  }
+
+  relayOf(name: string): string | undefined {
+    return this.#detours.get(name)?.relay
+  }
+
+  /** Where a request for that peer goes. */
+  nextHop({ name, address }: Claim): Address {
+    return this.#addressOf(this.relayOf(name)) ?? address
+  }
+
+  /** Where a reply to that peer goes. */
+  returnHop(peer: Claim): Address {
+    return this.#addressOf(this.#returnRelays.get(peer.name)) ?? this.nextHop(peer)
+  }
+
+  /** Notes the path of a request, for its reply. */
+  onRequest(origin: Origin): void {
+    const relay = this.#relayBehind(origin)
+    if (relay === undefined) this.#returnRelays.delete(origin.sender.name)
+    else this.#returnRelays.set(origin.sender.name, relay)
+  }
+
+  /** To be called at each retry. Looks for a relay that carries a payload of `bytes`, if the stall is due for that. */
+  search(peer: Claim, stall: Stall, bytes: number, now: Instant): void {
+    if (!stall.isSearchDue || !hasFeature(peer, FEATURES.relay) || this.#tokens.readyAt(now) > now) return
+    for (const relay of this.#chooseRelays(peer.name, stall)) {
+      if (this.#tokens.take(now)) this.#probe(peer, bytes, { relay, stall, bytes })
+    }
+    stall.onSearch()
+  }
+
+  onProbe({ type, nonce }: PathProbe, origin: Origin, peer: Claim, now: Instant): void {
+    if (type === 'probe') {
+      const to = this.#addressOf(this.#relayBehind(origin)) ?? this.nextHop(peer)
+      return this.signal(to, peer, { type: 'answer', nonce, padding: 0 })
+    }
+    const probe = this.#open.get(nonce)
+    if (probe?.name !== peer.name) return
+    this.#open.delete(nonce)
+    if (probe.search === undefined) this.#endDetour(peer.name, now)
+    else if (!probe.search.stall.isOver) this.#adopt(peer.name, probe.search, now)
+  }
+
+  signal(to: Address, { instance: targetInstance }: Claim, signal: PathSignal): void {
+    this.#context.writer.bare(to, { kind: 'stream', targetInstance, segment: undefined, ack: undefined, signal })
+  }
+
+  onPeer({ type, claim: { name } }: PeerEvent, now: Instant): void {
+    this.#byAddress = undefined
+    if (type === 'join') this.#returnRelays.delete(name)
+    if (type !== 'leave') return
+    this.#endDetour(name, now)
+    this.#returnRelays.delete(name)
+    for (const detour of this.#detours.values()) {
+      if (detour.relay !== name) continue
+      detour.relay = undefined
+      this.#onChange(detour.name, now)
+    }
+  }
+
+  earliest(): Instant | undefined {
+    return this.#checks.earliest()
+  }
+
+  duties(now: Instant): void {
+    for (let due = this.#checks.takeDue(now); due !== undefined; due = this.#checks.takeDue(now)) {
+      const { name, relay, bytes } = due
+      if (due.checks++ === QUICK_CHECKS && relay !== undefined) this.#context.emit({ type: 'relayed', name, relay })
+      this.#probe(this.#context.members.get(name)?.shown as Claim, bytes, undefined)
+      this.#checks.set(due, later(now, due.checks > QUICK_CHECKS ? CHECK_MS : QUICK_CHECK_MS))
+    }
+  }
+
+  /** A relay that has worked comes first. After that, all take turns. */
+  #chooseRelays(name: string, { searches }: Stall): readonly string[] {
+    const { members, sequences } = this.#context
+    const current = this.relayOf(name)
+    const candidates = members.peers
+      .filter(({ claim, verdict }) => verdict !== 'suspect' && hasFeature(claim, FEATURES.relay))
+      .map(({ claim }) => claim.name)
+      .filter((other) => other !== name && other !== current && !this.#detours.has(other))
+    const known = this.#returnRelays.get(name) ?? this.#latestRelay
+    if (searches === 0 && known !== undefined && candidates.includes(known)) return [known]
+    const isWide = searches >= NARROW_SEARCHES && members.get(name)?.verdict !== 'suspect'
+    const count = Math.min(candidates.length, isWide ? WIDE_SEARCH_RELAYS : 1)
+    const first = this.#rotation ?? sequences.next()
+    this.#rotation = first + count
+    return Array.from({ length: count }, (_, index) => candidates[(first + index) % candidates.length] as string)
+  }
+
+  #probe(peer: Claim, padding: number, search: OpenProbe['search']): void {
+    const nonce = this.#context.sequences.next()
+    this.#open.set(nonce, { name: peer.name, search })
+    this.signal(this.#addressOf(search?.relay) ?? peer.address, peer, { type: 'probe', nonce, padding })
+  }
+
+  #adopt(name: string, { relay, bytes }: NonNullable<OpenProbe['search']>, now: Instant): void {
+    if (this.#addressOf(name) === undefined || this.#addressOf(relay) === undefined) return
+    // The first answer wins.
+    for (const [nonce, other] of this.#open) if (other.name === name) this.#open.delete(nonce)
+    let detour = this.#detours.get(name)
+    if (detour === undefined) {
+      detour = { name, relay, bytes, checks: 0 }
+      this.#detours.set(name, detour)
+      this.#checks.set(detour, later(now, QUICK_CHECK_MS))
+    }
+    detour.relay = this.#latestRelay = relay
+    this.#onChange(name, now)
+  }
+
+  #endDetour(name: string, now: Instant): void {
+    const detour = this.#detours.get(name)
+    if (detour === undefined) return
+    this.#detours.delete(name)
+    this.#checks.delete(detour)
+    this.#onChange(name, now)
+  }
+
+  /** Behind NAT, or from a connected socket, a sender's address differs too, but it is no other member's. */
+  #relayBehind({ from, home, sender }: Origin): string | undefined {
+    if (home === undefined || sameAddress(from, home)) return undefined
+    this.#byAddress ??= new Map(
+      this.#context.members.peers
+        .filter(({ claim }) => hasFeature(claim, FEATURES.relay))
+        .map(({ claim }) => [addressText(claim.address), claim.name]),
+    )
+    const relay = this.#byAddress.get(addressText(from))
+    return relay === sender.name ? undefined : relay
+  }
+
+  /** Undefined unless a listed peer has that name. */
+  #addressOf(name: string | undefined): Address | undefined {
+    const entry = name === undefined ? undefined : this.#context.members.get(name)
+    return entry?.verdict === 'gone' ? undefined : entry?.shown?.address
+  }
+}

@@ -1,0 +1,75 @@
+/** Why a peer that is listed does not get its messages. */
+export type StallCause =
+  /** Nothing comes back, on any path. */
+  | 'silent'
+  /** Small datagrams are answered, but a large one is lost every time. */
+  | 'large-datagrams'
+  /** The peer has announced that its service is blocked. */
+  | 'blocked'
+
+/** Retries come at least this often. A longer pause is this member's own stall, which says nothing about the path. */
+const LONGEST_PAUSE_MS = 2000
+
+/** An ordinary loss has been repaired by then. */
+const FIRST_SEARCH_MS = 200
+const FIRST_SEARCH_PAUSE_MS = 250
+
+/** A run of retries without progress. It paces the search for another path, and ends with the first progress. */
+export class Stall {
+  #isOver = false
+  #elapsedMs = 0
+  #lastRetryAt: number
+  #searchAtMs: number
+  #searches = 0
+
+  /** `timeoutMs` is how long an answer normally takes at most. */
+  constructor(timeoutMs: number, now: number) {
+    this.#lastRetryAt = now
+    this.#searchAtMs = Math.max(FIRST_SEARCH_MS, 2 * timeoutMs)
+  }
+
+  get isOver(): boolean {
+    return this.#isOver
+  }
+
+  /** From the first retry to the latest. */
+  get elapsedMs(): number {
+    return this.#elapsedMs
+  }
+
+  /** Whether it has lasted longer than the repair of an ordinary loss. */
+  get isSuspicious(): boolean {
+    return this.#searches > 0 || this.isSearchDue
+  }
+
+  get searches(): number {
+    return this.#searches
+  }
+
+  get isSearchDue(): boolean {
+    return this.#elapsedMs >= this.#searchAtMs
+  }
+
+  onRetry(now: number): void {
+    this.#elapsedMs += Math.min(now - this.#lastRetryAt, LONGEST_PAUSE_MS)
+    this.#lastRetryAt = now
+  }
+
+  end(): void {
+    this.#isOver = true
+  }
+
+  onSearch(): void {
+    const doublings = Math.min(this.#searches++, 3)
+    this.#searchAtMs = this.#elapsedMs + Math.min(LONGEST_PAUSE_MS, FIRST_SEARCH_PAUSE_MS << doublings)
+  }
+}
+
+/** The likely cause and its remedy, to follow a sentence that names the peer. */
+export const STALL_ADVICE: Readonly<Record<StallCause, string>> = {
+  silent:
+    'nothing comes back from it, directly or through a relay; check its event loop, and that firewalls let UDP pass both ways',
+  'large-datagrams':
+    'small datagrams reach it but large ones are lost; check the MTU of the path, which must carry packets of 1,280 bytes',
+  blocked: 'its event loop is blocked; split up the blocking work there',
+}

@@ -1,0 +1,214 @@
+/** Broken links between members that stay listed, at the public API. */
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../../sim/index.ts'
+import { range, WITH_KEYS } from '../topics/support.ts'
+
+async function started(members, options = {}, more = {}) {
+  const sim = new Simulation({ seed: 1, members, warm: true, options: () => options, ...more })
+  await sim.run(2000)
+  const warnings = []
+  for (const name of sim.hosts)
+    sim.cluster(name).on('warning', ({ code, message }) => warnings.push({ name, code, message }))
+  return Object.assign(sim, { warnings })
+}
+
+function inboxOf(cluster) {
+  const received = []
+  cluster.on('message', ({ data, reply }) => {
+    received.push(data)
+    reply(data)
+  })
+  return received
+}
+
+function breakLink(sim, one = 'm0', other = 'm1') {
+  sim.cut([one], [other])
+  sim.cut([other], [one])
+}
+
+const streamsOf = (sim, name) => sim.cluster(name).stats().streams
+const relaysOf = (sim) => sim.hosts.filter((name) => streamsOf(sim, name).forwarded > 0)
+
+const FAULTS = {
+  'both ways': (sim) => breakLink(sim),
+  'towards the receiver': (sim) => sim.cut(['m0'], ['m1']),
+  'towards the sender': (sim) => sim.cut(['m1'], ['m0']),
+  'for large datagrams': (sim) => sim.link('m0', 'm1', { mtu: 1000 }),
+}
+
+describe.each([
+  ['3 members', 3, {}],
+  ['5 members with keys and the thread', 5, { ...WITH_KEYS, thread: true }],
+  ['50 members with keys', 50, WITH_KEYS],
+])('Among %s, over a link that is broken', (_title, members, options) => {
+  it.each(Object.keys(FAULTS))('%s, messages arrive, the first within a second', async (fault) => {
+    await using sim = await started(members, options)
+    const [sender, receiver] = [sim.cluster('m0'), sim.cluster('m1')]
+    const received = inboxOf(receiver)
+    const published = []
+    receiver
+      .topic('t')
+      .on('gap', () => published.push('gap'))
+      .subscribe((data) => published.push(data))
+    await sim.run(100)
+
+    FAULTS[fault](sim)
+    sender.send('m1', 'x'.repeat(2000))
+    await sim.runUntil(() => received.length === 1, { withinMs: 1000 })
+    expect(await sim.settle(sender.ask('m1', 'y'.repeat(100_000)))).toHaveLength(100_000)
+    for (const number of range(7)) {
+      void sender.topic('t').publish(number)
+      sender.presence.set('latest', number)
+      await sim.run(1000)
+    }
+
+    expect(published).toEqual(range(7))
+    expect(receiver.presence.of('m0').get('latest')).toBe(6)
+    // Each end whose own datagrams are lost says so once.
+    const ends = { 'both ways': ['m0', 'm1'], 'towards the sender': ['m1'] }[fault] ?? ['m0']
+    expect(sim.hosts.filter((name) => streamsOf(sim, name).relayedPeers === 1)).toEqual(ends)
+    expect(sim.warnings.toSorted((a, b) => a.name.localeCompare(b.name))).toEqual(
+      ends.map((name) => ({ name, code: 'ROLLCALL_RELAYED', message: expect.stringMatching(/"m[01]" and "m[01]"/) })),
+    )
+  })
+})
+
+it('A lease keeps its term through a relay when its holder is cut off from the other voters', async () => {
+  await using sim = await started(4)
+  const options = { voters: ['m0', 'm1', 'm2'], leaseMs: 2000 }
+  for (const name of ['m1', 'm2']) void sim.cluster(name).lease('job', options).release()
+  const lease = sim.cluster('m0').lease('job', options)
+  await sim.runUntil(() => lease.token !== undefined, { withinMs: 5000 })
+  const { token } = lease
+  for (const voter of ['m1', 'm2']) breakLink(sim, 'm0', voter)
+  await sim.run(10_000)
+  expect(lease.token).toBe(token)
+})
+
+it.each(['crash', 'vanish', 'leave'])('A relay is replaced within two seconds after a %s', async (fault) => {
+  await using sim = await started(5)
+  inboxOf(sim.cluster('m1'))
+  breakLink(sim)
+  await sim.settle(sim.cluster('m0').ask('m1', 1))
+  void sim[fault](relaysOf(sim)[0])
+  await sim.run(50)
+  expect(await sim.settle(sim.cluster('m0').ask('m1', 2, { timeoutMs: 2000 }))).toBe(2)
+})
+
+it('The direct path is used again within six seconds of its repair, and is then not probed', async () => {
+  await using sim = await started(5)
+  const received = inboxOf(sim.cluster('m1'))
+  breakLink(sim)
+  sim.cluster('m0').send('m1', 1)
+  await sim.run(90_000)
+  expect(sim.warnings).toHaveLength(1)
+
+  sim.heal()
+  await sim.runUntil(() => streamsOf(sim, 'm0').relayedPeers === 0, { withinMs: 6000 })
+  const kinds = []
+  sim.on('packet', ({ kind, from, to }) => void (kind === 'stream' && kinds.push(`${from}>${to}`)))
+  sim.cluster('m0').send('m1', 2)
+  await sim.run(20_000)
+  expect(received).toEqual([1, 2])
+  expect(kinds).toEqual(['m0>m1', 'm1>m0'])
+})
+
+it('A member that joins behind a broken link is reached', async () => {
+  await using sim = new Simulation({ seed: 1, members: 5 })
+  breakLink(sim, 'm3', 'm4')
+  await sim.runUntil(() => sim.converged(), { withinMs: 60_000 })
+  inboxOf(sim.cluster('m4'))
+  expect(await sim.settle(sim.cluster('m3').ask('m4', 'hello'))).toBe('hello')
+})
+
+it('What a member sends just before it leaves crosses a broken link', async () => {
+  await using sim = await started(5)
+  const received = inboxOf(sim.cluster('m1'))
+  breakLink(sim)
+  sim.cluster('m0').send('m1', 'last')
+  await sim.settle(sim.cluster('m0').leave())
+  expect(received).toEqual(['last'])
+})
+
+it.each(['crash', 'vanish', 'pause'])(
+  'A %s of a peer that 49 others send to causes few relayed probes',
+  async (fault) => {
+    await using sim = await started(50)
+    sim[fault]('m0', 3000)
+    for (const _ of range(15)) {
+      for (const name of sim.hosts.slice(1)) sim.cluster(name).send('m0', 'x')
+      await sim.run(100)
+    }
+    const forwarded = sim.hosts.slice(1).reduce((sum, name) => sum + streamsOf(sim, name).forwarded, 0)
+    expect(forwarded).toBeLessThanOrEqual(3 * 49)
+  },
+)
+
+it.each([
+  ['a slow uplink', (sim) => sim.uplink('m2', { bytesPerSecond: 375_000 })],
+  ['a service that works in slices', (sim) => sim.work('m2', 15_000, 250)],
+])('A relay with %s is not suspected while it carries a saturating publisher', async (_title, slow) => {
+  await using sim = await started(3)
+  const seen = { bytes: 0, suspicions: 0 }
+  sim
+    .cluster('m1')
+    .topic('t')
+    .subscribe((data) => (seen.bytes += data.length))
+  for (const name of sim.hosts) sim.cluster(name).on('suspect', ({ name }) => name === 'm2' && seen.suspicions++)
+  breakLink(sim)
+  slow(sim)
+  void (async () => {
+    for (;;) await sim.cluster('m0').topic('t').publish(new Uint8Array(4000))
+  })().catch(({ code }) => expect(code).toBe('ROLLCALL_STATE'))
+  await sim.run(15_000)
+  expect(seen.suspicions).toBe(0)
+  expect(seen.bytes).toBeGreaterThan(100_000)
+})
+
+describe('Where no path works', () => {
+  it.each([2, 5])('among %i members, the sender and ask() name the peer and the MTU', async (members) => {
+    await using sim = await started(members, {}, { checks: false })
+    const received = inboxOf(sim.cluster('m1'))
+    sim.network({ mtu: 1000 })
+    sim.cluster('m0').send('m1', 'x'.repeat(2000))
+    await expect(sim.settle(sim.cluster('m0').ask('m1', 1))).rejects.toThrow(/"m1" has not answered.*MTU/)
+    for (const number of range(9)) {
+      sim.cluster('m0').send('m1', number)
+      await sim.run(1000)
+    }
+    expect(sim.warnings).toEqual([
+      { name: 'm0', code: 'ROLLCALL_NO_PATH', message: expect.stringMatching(/"m1".*MTU/) },
+    ])
+    expect(streamsOf(sim, 'm0').unreachablePeers).toBe(1)
+
+    sim.network({ mtu: 1500 })
+    await sim.run(3000)
+    expect(received.slice(-9)).toEqual(range(9))
+    expect(streamsOf(sim, 'm0').unreachablePeers).toBe(0)
+  })
+
+  it('a subscriber that small datagrams reach gets gaps for as long as that lasts', async () => {
+    await using sim = await started(2, {}, { checks: false })
+    let gaps = 0
+    sim
+      .cluster('m1')
+      .topic('t')
+      .on('gap', () => gaps++)
+      .subscribe(() => {})
+    sim.network({ mtu: 1000 })
+    void sim.cluster('m0').topic('t').publish('x'.repeat(2000))
+    await sim.runUntil(() => gaps === 1, { withinMs: 12_000 })
+    await sim.runUntil(() => gaps === 2, { withinMs: 8000 })
+  })
+
+  it('the sender does not blame a peer for its own stall', async () => {
+    await using sim = await started(2, { profile: 'wan' })
+    inboxOf(sim.cluster('m1'))
+    sim.pause('m1', 300)
+    sim.cluster('m0').send('m1', 1)
+    await sim.run(200)
+    sim.pause('m0', 8000)
+    await sim.run(10_000)
+    expect(sim.warnings).toEqual([])
+  })
+})
