@@ -13,7 +13,7 @@ import { FakeSurroundings, FakeTransport } from '../cluster/fakes.ts'
 const TO: Address = { host: '10.0.0.2', port: 2 }
 const GOSSIP = { sender: claim('b'), message: { kind: 'gossip' }, updates: [] } as const
 
-type Used = 'receive' | 'refused' | 'duties' | 'judge' | 'hasVerdictsDue' | 'wakesAt' | 'takeTransmits' | 'takeEvents'
+type Used = 'forwardTo' | 'receive' | 'refused' | 'duties' | 'judge' | 'hasVerdictsDue' | 'wakesAt' | 'takeTransmits' | 'takeEvents'
 
 /** What the driver uses of an engine; it does what a test says and writes down what it was asked. */
 class ScriptedEngine implements Pick<Engine, Used> {
@@ -40,7 +40,10 @@ class ScriptedEngine implements Pick<Engine, Used> {
     for (const name of names) this.#events.push({ type: 'join', claim: claim(name), returns: 0 })
   }
 
-  forwardTo: () => undefined,
+  forwardTo(): undefined {
+    return undefined
+  }
+
   receive({ message }: Packet, from: Address, size: number, now: Instant): void {
     this.#log.push(`receive ${message.kind} of ${size} from ${from.port} at ${now}`)
   }

@@ -106,7 +106,9 @@ it('The direct path is used again within six seconds of its repair, and is then 
   sim.heal()
   await sim.runUntil(() => streamsOf(sim, 'm0').relayedPeers === 0, { withinMs: 6000 })
   const kinds = []
-  sim.on('packet', ({ kind, from, to }) => void (kind === 'stream' && kinds.push(`${from}>${to}`)))
+  sim.on('packet', ({ kind, from, to }) => {
+    if (kind === 'stream') kinds.push(`${from}>${to}`)
+  })
   sim.cluster('m0').send('m1', 2)
   await sim.run(20_000)
   expect(received).toEqual([1, 2])
