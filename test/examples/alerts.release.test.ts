@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
 import { Cluster, type ClusterOptions, prometheusText } from '../../src/index.ts'
 import { freePort } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
@@ -96,3 +97,15 @@ it.each<[Record<string, string>, string[]]>([
   [{ rollcall_loop_late_total: '0+3x15' }, ['ProcessStandsStill']],
   [{ 'rollcall_dropped_packets_total{reason="seal"}': '0+2x15' }, ['StrangersOrWrongKeys']],
 ])('%j fires %j', (series, alerts) => expectAlerts(series, alerts))
+
+it.each([
+  ['a broken link', 'LinkBroken', (sim) => sim.cut(['m0'], ['m1'])],
+  ['a small MTU', 'PeerUnreachable', (sim) => sim.network({ mtu: 1000 })],
+])('%s fires %s', async (_title, alert, fault) => {
+  await using sim = new Simulation({ seed: 1, members: 3, warm: true })
+  await sim.run(100)
+  fault(sim)
+  sim.cluster('m0').send('m1', 'x'.repeat(2000))
+  await sim.run(10_000)
+  expectAlerts(steady(page(sim.hosts.map((name) => sim.cluster(name)))), [alert])
+})
