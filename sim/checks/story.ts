@@ -32,12 +32,12 @@ export function storyChecker(): Checker {
   }
   return {
     name: 'story',
-    take(transition) {
+    take(transition, world) {
       const { life } = transition
       if (transition.kind === 'verdict' && transition.after === 'gone' && life.hasThread) removed.set(life, (removed.get(life) ?? new Set()).add(transition.about))
       if (transition.kind !== 'event') return undefined
       const story = storyOf(life)
-      return missingJoin(story, life, transition) ?? wrongEvent(story, transition, removed.get(life)) ?? disagreement(story, life, transition.member.name)
+      return missingJoin(story, life, transition) ?? wrongEvent(story, transition, world, removed.get(life)) ?? disagreement(story, life, transition.member.name)
     },
     quiet({ lives, nowMs }: CheckedWorld) {
       for (const life of lives) {
@@ -52,12 +52,12 @@ export function storyChecker(): Checker {
 }
 
 /** What is wrong with the event at this point, if anything; adds it to the replay. */
-function wrongEvent(story: Story, { life, event, member, reason, atMs }: MemberEvent, removed?: ReadonlySet<string | undefined>): string | undefined {
+function wrongEvent(story: Story, { life, event, member, reason, atMs }: MemberEvent, world: CheckedWorld, removed?: ReadonlySet<string | undefined>): string | undefined {
   const { members } = story
   const { name } = member
   if (name === life.name && !life.observes) return `${event} is about itself`
   const before = members.get(name)
-  const isOther = before !== undefined && before.instance !== member.instance
+  const isOther = before !== undefined && before.instance !== member.instance && !(event === 'update' && isRenewal(before, member, world))
   if (event === 'join' ? before !== undefined : before === undefined || isOther) {
     return `${event} of ${member.instance}, while ${before === undefined ? 'nobody of that name is a member' : `${before.instance} is the member of that name`}`
   }
@@ -68,6 +68,12 @@ function wrongEvent(story: Story, { life, event, member, reason, atMs }: MemberE
   else members.set(name, member)
   story.replaced = reason === 'replaced' && life.entries.get(name)?.verdict !== 'gone' && removed?.has(member.instance) !== true ? { name, atMs } : undefined
   return undefined
+}
+
+/** Whether one process has had both instances. */
+function isRenewal(before: Member, after: Member, world: CheckedWorld): boolean {
+  const life = world.lifeOf(after.instance)
+  return life !== undefined && life === world.lifeOf(before.instance)
 }
 
 function follows(event: Exclude<MemberEvent['event'], 'join'>, before: Member, { state }: Member, reason: MemberEvent['reason']): boolean {

@@ -327,6 +327,12 @@ export class Engine {
     }
   }
 
+  /** Continues under a new instance. Peers emit `update`. */
+  renewInstance(now: Instant): void {
+    this.#noticeStall(now, true)
+    if (this.#isActive) this.#parts.memberRules.renew(this.self.incarnation, now)
+  }
+
   /** Publishes which keys this member holds. Peers emit no event for it. */
   setKeyReport(keyReport: string | undefined, now: Instant): void {
     if (this.#departure !== undefined || keyReport === this.self.keyReport) return

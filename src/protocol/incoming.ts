@@ -262,7 +262,8 @@ export class Incoming {
   #acknowledge(sender: Life, message: Extract<Message, { kind: 'ping' }>, from: Address, standing: Standing, now: Instant): void {
     if (message.target !== this.#self.name || message.targetInstance !== this.#self.instance) {
       this.#parts.counters.ignored.misdirected++
-      this.#deny(message.sequence, from, standing)
+      // After a renewal the same process is still here, and `not-me` would count as evidence of its end.
+      if (!this.#parts.memberRules.isOwn(message.targetInstance) || message.target !== this.#self.name) this.#deny(message.sequence, from, standing)
       // A member that asks for a former life of this name has not heard of this one.
       const self = message.target === this.#self.name ? this.#parts.members.get(this.#self.name) : undefined
       if (self !== undefined) this.#answer(self, from, standing.allowance, now)

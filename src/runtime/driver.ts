@@ -217,6 +217,7 @@ export class Driver {
     this.#timerAt = Infinity
     const due = this.#now()
     this.#codec.forgetOld(due)
+    if (this.#codec.needsRenewal(this.#engine.self)) this.input((engine, now) => engine.renewInstance(now))
     if (this.#engine.hasVerdictsDue(due)) {
       this.#draining = true
       this.#transport.whenDrained(() => {

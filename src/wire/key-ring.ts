@@ -14,6 +14,7 @@
 import { createCipheriv, createDecipheriv, createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto'
 import { keyEntries, type KeyText, parseKeyText } from '../input/keys.ts'
 import { isBytes } from '../input/realm.ts'
+import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import type { Random } from '../protocol/tools/random.ts'
 import { putUint32, putUint40, readId, uint16At, uint40At } from './bytes.ts'
 import { INSTANCE_AT, instanceAt, markSealed } from './header.ts'
@@ -27,6 +28,15 @@ export const SEALINGS = ['accept', 'send', 'require'] as const
 
 /** What a member sends and takes while it holds keys; without any there is nothing to seal with. */
 export type Sealing = (typeof SEALINGS)[number]
+
+/**
+ * Datagrams after which a member takes a new instance, and with it a new subkey and counter. This is 1/256 of the counter's
+ * range, at whose end receivers would take every datagram for a replay.
+ */
+export const RENEW_AFTER_DATAGRAMS: number = 2 ** 32
+
+/** Own instances whose counters are kept. Packets that were queued before a renewal still name a former one. */
+const COUNTERS_LIMIT = 4
 
 interface KeyRingOptions {
   /** The text that all members of the cluster share: the same key seals differently in another cluster. */
@@ -47,6 +57,7 @@ interface Sealer {
   readonly instance: string
   readonly subKey: Uint8Array
   readonly nonceKey: Uint8Array
+  readonly nonces: Nonces
 }
 
 export class KeyRing {
@@ -54,7 +65,9 @@ export class KeyRing {
   /** The first seals. Bound: {@link KEY_LIMIT}. */
   #keys: readonly RingKey[]
   #sealing: Sealing
-  readonly #nonces: Nonces
+  readonly #random: Random
+  /** Key: instance. A counter outlives key changes, as the receivers' replay windows do. */
+  readonly #nonces = new BoundedMap<string, Nonces>(COUNTERS_LIMIT)
   readonly #lives = new OpenedLives()
   #sealer: Sealer | undefined
 
@@ -63,7 +76,7 @@ export class KeyRing {
     this.#cluster = options.cluster
     this.#keys = options.keys
     this.#sealing = options.sealing
-    this.#nonces = new Nonces(options.random)
+    this.#random = options.random
   }
 
   get state(): RingState {
@@ -148,8 +161,13 @@ export class KeyRing {
 
   /** The datagram with its sender's seal in place of its checksum. Only if this ring {@link seals}. */
   seal(plain: Uint8Array): Uint8Array {
-    const { subKey, nonceKey } = this.#sealerFor(plain)
-    return seal(subKey, this.#nonces.next(nonceKey, plain), plain)
+    const { subKey, nonceKey, nonces } = this.#sealerFor(plain)
+    return seal(subKey, nonces.next(nonceKey, plain), plain)
+  }
+
+  /** Whether that instance has encrypted {@link RENEW_AFTER_DATAGRAMS}. It can go on until it is replaced. */
+  needsRenewal(instance: string): boolean {
+    return (this.#nonces.get(instance)?.counter ?? 0) >= RENEW_AFTER_DATAGRAMS
   }
 
   /** Opens a sealed datagram; undefined if none of the keys does. */
@@ -184,7 +202,9 @@ export class KeyRing {
     if (this.#sealer?.instance === instance) return this.#sealer
     const key = this.#keys[0] as RingKey
     const bytes = instanceAt(plain)
-    this.#sealer = { instance, subKey: key.subKey('seal', bytes, this.#cluster), nonceKey: key.subKey('nonce', bytes, this.#cluster) }
+    const nonces = this.#nonces.get(instance) ?? new Nonces(this.#random)
+    this.#nonces.set(instance, nonces)
+    this.#sealer = { instance, nonces, subKey: key.subKey('seal', bytes, this.#cluster), nonceKey: key.subKey('nonce', bytes, this.#cluster) }
     return this.#sealer
   }
 
@@ -352,20 +372,21 @@ const RANDOM_BYTES = 8
  * sees two different texts under one nonce of GCM can learn from both and forge seals.
  *
  * ```
- *  0  number  5   of the datagram, among those that this process has sealed
+ *  0  number  5   of the datagram, among those that this instance has sealed
  *  5  hash    7   HMAC-SHA-256 of 8 random bytes and the whole datagram, its first bytes
  * ```
  *
- * In one process, the number tells all datagrams apart: 2^40 last for 174 years at 200 a second. A snapshot of a machine that is
+ * In one process, the number tells all datagrams apart: see {@link RENEW_AFTER_DATAGRAMS}. A snapshot of a machine that is
  * restored, or restored twice, repeats the number, the instance and with it the sub-key, and also the random bytes, as the
  * generator's state is in the restored memory. It does not repeat what is said. Different datagrams have different hashes, except
  * for one case in 2^56. The same datagram under the same nonce is the same bytes once more, and tells nobody anything.
  * src/docs/threat-model.md has the calculation.
  */
 export class Nonces {
+  /** Of the next datagram. */
+  counter = 0
   readonly #random: Random
   readonly #drawn = new Uint8Array(RANDOM_BYTES)
-  #number = 0
 
   constructor(random: Random) {
     this.#random = random
@@ -374,7 +395,7 @@ export class Nonces {
   /** `key` belongs to the life that sends, and is used for nothing else. Without it the hash would reveal what is sealed. */
   next(key: Uint8Array, plain: Uint8Array): Uint8Array {
     const nonce = new Uint8Array(SEAL_NONCE_BYTES)
-    putUint40(nonce, 0, this.#number++)
+    putUint40(nonce, 0, this.counter++)
     putUint32(this.#drawn, 0, this.#random.uint32())
     putUint32(this.#drawn, 4, this.#random.uint32())
     // A string is cheaper than a Buffer, whose memory lies outside the heap.

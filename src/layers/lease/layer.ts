@@ -60,10 +60,10 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
 
   receive(message: LeaseMessage, origin: Origin, now: Instant): void {
     const { sender, home } = origin
-    if (home === undefined || message.targetInstance !== this.#context.memberRules.self.instance) return
+    if (home === undefined || !this.#context.memberRules.isOwn(message.targetInstance)) return
     if (message.kind === 'lease-request') this.#routes.onRequest(origin)
     else this.#endStall(sender.name)
-    this.#dispatch(message, sender, now)
+    this.#dispatch(message, this.#context.members.get(sender.name)?.shown as Claim, now)
     this.#flush(now)
   }
 
@@ -119,7 +119,7 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     }
   }
 
-  #dispatch(message: LeaseMessage, sender: Life, now: Instant): void {
+  #dispatch(message: LeaseMessage, sender: Claim, now: Instant): void {
     const lease = this.#leases.get(message.lease)
     switch (message.kind) {
       case 'lease-request':

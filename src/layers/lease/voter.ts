@@ -1,5 +1,6 @@
+import { isSameProcess } from '../../protocol/members/rules.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
-import type { Instance, Life } from '../../protocol/types.ts'
+import type { Claim, Instance, Life } from '../../protocol/types.ts'
 import type { LeaseMessage, LeaseRequest, LeaseVerdict } from './codec.ts'
 import type { LeaseNotice } from './commands.ts'
 import type { LeaseSettings } from './settings.ts'
@@ -16,13 +17,13 @@ export interface VoterContext {
 }
 
 interface Vote {
-  readonly candidate: Life
+  readonly candidate: Claim
   readonly request: LeaseRequest
   expiry: number
   isReturned: boolean
 }
 
-/** Gives its vote to one instance at a time, for `leaseMs` from that instance's latest request. */
+/** Gives its vote to one process at a time, for `leaseMs` from that process's latest request. */
 export class Voter {
   readonly #context: VoterContext
   readonly #record: TokenRecord | undefined
@@ -42,8 +43,8 @@ export class Voter {
     this.#record?.ensure(0, now)
   }
 
-  onRequest(candidate: Life, request: LeaseRequest, now: number): void {
-    const own = this.#vote?.candidate.instance === candidate.instance ? this.#vote : undefined
+  onRequest(candidate: Claim, request: LeaseRequest, now: number): void {
+    const own = this.#voteOf(candidate, request)
     if (own !== undefined && request.round < own.request.round) return
     if (own?.isReturned && request.round === own.request.round) return
     if (request.action !== 'release') this.#reply(candidate, request, this.#decide(candidate, request, own, now), now)
@@ -58,8 +59,15 @@ export class Voter {
     this.#reply(candidate, request, this.#grantOnceSaved(request, now), now)
   }
 
+  /** A vote passes to a new instance of the same process, whose rounds continue. Those of a restored snapshot do not. */
+  #voteOf(candidate: Claim, { round }: LeaseRequest): Vote | undefined {
+    const vote = this.#vote
+    if (vote === undefined || vote.candidate.instance === candidate.instance) return vote
+    return isSameProcess(vote.candidate, candidate) && round >= vote.request.round ? vote : undefined
+  }
+
   /** `own` is the latest vote, if it went to this candidate. */
-  #decide(candidate: Life, request: LeaseRequest, own: Vote | undefined, now: number): LeaseVerdict {
+  #decide(candidate: Claim, request: LeaseRequest, own: Vote | undefined, now: number): LeaseVerdict {
     const notLoaded = this.#record?.ensure(0, now)
     if (now < this.#readyAt) return 'starting'
     if (notLoaded !== undefined) return notLoaded

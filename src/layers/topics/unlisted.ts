@@ -1,4 +1,5 @@
 import type { LayerContext, Origin } from '../../protocol/layer.ts'
+import { isFormerInstance } from '../../protocol/members/rules.ts'
 import { type Instance, type Instant, saysEnded } from '../../protocol/types.ts'
 import { UNLISTED_LIMIT, UNLISTED_MS } from '../streams/limits.ts'
 import type { TopicsEvent } from './commands.ts'
@@ -22,7 +23,8 @@ export class UnlistedPublishers {
 
   add(origin: Origin, now: Instant): void {
     const { name, instance } = origin.sender
-    const wasListed = this.#context.members.get(name)?.shown?.instance === instance
+    const shown = this.#context.members.get(name)?.shown
+    const wasListed = shown !== undefined && (shown.instance === instance || isFormerInstance(origin.sender, shown))
     if (wasListed || this.#pending.has(instance) || this.#pending.size >= UNLISTED_LIMIT) return
     this.#pending.set(instance, { ...origin, since: now })
   }

@@ -6,7 +6,7 @@ import type { Greetings } from '../lists/greetings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { type Address, type Claim, type Incarnation, type Instant, sameAddress } from '../types.ts'
 import { saysLiving } from './precedence.ts'
-import type { MemberRules } from './rules.ts'
+import { isSameProcess, type MemberRules } from './rules.ts'
 import type { Entry, MemberTable } from './table.ts'
 
 /**
@@ -74,6 +74,7 @@ export class Admission {
     if (isSourceElsewhere && proofs.isWanted(claim, held)) return 'validate-source'
     if (this.#isAhead(claim, now)) return proofs.isWanted(claim, held, true) ? 'validate-ahead' : 'accept'
     if (list?.isTrusted || !proofs.isWanted(claim, held) || this.#takesWord(claim, held, sender, now)) return 'accept'
+    if (sender !== undefined && isRenewal(claim, held)) return 'accept'
     const isUnreached = list !== undefined && proofs.isSilent(claim, now) && this.#unreached.take(now)
     return isUnreached ? 'accept-unreached' : 'validate'
   }
@@ -140,4 +141,9 @@ export class Admission {
     greetings.repairEagerly(now)
     return true
   }
+}
+
+/** A listed process keeps its validated address when it renews its instance. Its direct link may be broken by now. */
+function isRenewal(claim: Claim, held: Entry | undefined): boolean {
+  return held?.shown !== undefined && held.verdict !== 'gone' && isSameProcess(held.shown, claim)
 }

@@ -29,7 +29,7 @@ import { updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import {
-  type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant, later, sameAddress, saysBusy, saysEnded, startOf, type Update,
+  type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant, later, type Life, sameAddress, saysBusy, saysEnded, startOf, type Update,
 } from '../types.ts'
 import type { Healing } from './healing.ts'
 import { compareClaims, namesakeRule, sameContents, saysLiving } from './precedence.ts'
@@ -144,7 +144,7 @@ export class MemberRules {
     return this.#parts.observes
   }
 
-  /** Whether this process speaks as that instance, or did before it heard of a clone: what was asked then can still be answered. */
+  /** Whether this process speaks as that instance, or did before a renewal: what was asked then can still be answered. */
   isOwn(instance: Instance): boolean {
     return instance === this.#self.instance || this.#former.includes(instance)
   }
@@ -533,12 +533,18 @@ function processOf(instance: Instance): string {
 
 /**
  * Another instance of the process that started at that moment at the same address, and has risen since: it has heard of a clone of
- * itself. What others know of it still holds.
+ * itself, or renewed its counters. What others know of it still holds.
  */
-function isSameProcess(previous: Claim, claim: Claim): boolean {
+export function isSameProcess(previous: Claim, claim: Claim): boolean {
   const start = startOf(claim)
   const isRenewed = previous.instance !== claim.instance && processOf(previous.instance) === processOf(claim.instance)
   return isRenewed && startOf(previous) === start && claim.incarnation > start && sameAddress(previous.address, claim.address)
+}
+
+/** Whether a packet's sender is the process of that claim, before it renewed its instance. */
+export function isFormerInstance(sender: Life, claim: Claim): boolean {
+  const isEarlier = sender.incarnation >= startOf(claim) && sender.incarnation < claim.incarnation
+  return isEarlier && sender.instance !== claim.instance && processOf(sender.instance) === processOf(claim.instance)
 }
 
 /** Whether the user gets an `update`. `busy` stays out of `sameContents`, which also detects clones. */

@@ -223,7 +223,7 @@ const MUTANTS: Mutant[] = [
   [
     'ignoring a reply to an earlier instance',
     ONE_HOLDER,
-    'message.targetInstance !== this.#context.memberRules.self.instance',
+    '!this.#context.memberRules.isOwn(message.targetInstance)',
     'false',
     lateGrants(true),
   ],
