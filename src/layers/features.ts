@@ -1,4 +1,4 @@
-/** The feature bits in a member's claim. They are part of the wire format, so a bit is never reused. 0x40 is `BLOCKED_BIT`. */
+/** The feature bits in a member's claim. They are part of the wire format, so a bit is never reused. 0x40 and 0x80 are the core's. */
 export const FEATURES = {
   streams: 0x1,
   topics: 0x2,

@@ -29,7 +29,7 @@ export interface Origin {
 /** What the core offers a layer. */
 export interface LayerContext<Event = unknown> {
   readonly members: Pick<MemberTable, 'get' | 'member' | 'peers' | 'left' | 'size'>
-  readonly memberRules: Pick<MemberRules, 'self' | 'isOwn' | 'renew'>
+  readonly memberRules: Pick<MemberRules, 'self' | 'isOwn' | 'renew' | 'removedAs'>
   readonly writer: Pick<PacketWriter, 'fits' | 'bare' | 'sendConnected'>
   readonly settings: Settings
   readonly counters: Counters
@@ -78,11 +78,13 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   onBackpressure?(backpressure: Backpressure, now: Instant): void
   /** A change of membership. `members` already shows it, and may show later changes from the same input. */
   onPeer?(event: PeerEvent, now: Instant): void
+  /** Some peer had removed this member, which is now returning. */
+  onSelfRemoved?(now: Instant): void
   /** Every layer has seen that peer's `join`. */
   afterJoin?(peer: Claim, now: Instant): void
   /** A graceful leave begins. What the layer writes now is part of the flush. */
   onLeave?(now: Instant): void
-  /** The layer's feature bit if this member's `left` claim is to carry it, otherwise 0. The layer defines its meaning. */
+  /** The layer's feature bit if this member's leave or exit notice is to carry it, otherwise 0. The layer defines its meaning. */
   readonly leaveBits?: number
   /** The flush is over, and the leave is about to be announced. */
   onDepart?(now: Instant): void

@@ -10,14 +10,18 @@ export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer'> {
 /** The layers of one engine: routes commands by name, and messages by kind. Bound: the definitions. */
 export class Layers {
   readonly #outbox: Outbox
+  readonly #memberRules: LayersParts['memberRules']
   readonly #all: Layer[] = []
   readonly #byName = new Map<string, Layer>()
   readonly #byKind = new Map<string, Layer>()
   readonly #forwarder: Layer | undefined
+  #removedAs: number
 
   constructor(definitions: readonly LayerDefinition[], parts: LayersParts, now: Instant) {
     const { outbox } = parts
     this.#outbox = outbox
+    this.#memberRules = parts.memberRules
+    this.#removedAs = parts.memberRules.removedAs
     for (const definition of definitions) {
       const context: LayerContext = {
         ...parts,
@@ -75,6 +79,9 @@ export class Layers {
       for (const layer of this.#all) layer.onPeer?.(event, now)
       if (event.type === 'join') for (const layer of this.#all) layer.afterJoin?.(event.claim, now)
     }
+    if (this.#removedAs === this.#memberRules.removedAs) return
+    this.#removedAs = this.#memberRules.removedAs
+    for (const layer of this.#all) layer.onSelfRemoved?.(now)
   }
 
   onPacket(name: string, now: Instant): void {

@@ -84,9 +84,11 @@ export function hasFeature({ features = 0 }: Pick<Claim, 'features'>, bit: numbe
 
 /**
  * The tail of a `left` claim by which a member says, in the last moment of its process, that it ends without leaving: the array
- * `[1]`. Members that do not know it take the claim for a good-bye.
+ * `[1, bits]`, with the bits as a uint 32. Members that do not know it take the claim for a good-bye.
  */
-export const ENDED_TAIL: Uint8Array = Uint8Array.of(0x91, 1)
+export function exitTail(bits: number): Uint8Array {
+  return Uint8Array.of(0x92, 1, 0xce, bits >>> 24, bits >>> 16, bits >>> 8, bits)
+}
 
 /** Whether a claim says that the process ended without leaving. Newer versions may have appended to the array. */
 export function saysEnded({ state, tail }: Claim): boolean {
@@ -98,8 +100,19 @@ export function saysEnded({ state, tail }: Claim): boolean {
 /** Among the feature bits, but no layer's: the service's event loop is blocked. */
 export const BLOCKED_BIT = 0x40
 
-/** {@link ENDED_TAIL} with that bit. 0.2 reads it as an exit notice. */
+/** The tail of an exit with that bit. 0.2 reads it as an exit notice. */
 export const HUNG_TAIL: Uint8Array = Uint8Array.of(0x92, 1, BLOCKED_BIT)
+
+/**
+ * Of an exit notice: its other bits are the layers' leave bits. Without it a clear bit proves nothing, because 0.3 sets
+ * none there.
+ */
+export const LEAVE_BITS_VALID = 0x80
+
+/** Whether the claim is a leave or an exit notice that vouches for that leave bit being clear. */
+export function deniesLeaveBit(claim: Claim, bit: number): boolean {
+  return claim.state === 'left' && !hasFeature(claim, bit) && (!saysEnded(claim) || hasFeature(claim, LEAVE_BITS_VALID))
+}
 
 /** Of a living claim. */
 export function saysBusy(claim: Pick<Claim, 'features'>): boolean {

@@ -1,10 +1,13 @@
 /** D4 and D5: what others make of a process that ends without leaving, and of one that only seemed to. */
 import { describe, expect, it } from 'vitest'
 import { TOLD_OF_THE_END } from '../../src/protocol/gossip/departure.ts'
-import { ENDED_TAIL, saysEnded } from '../../src/protocol/types.ts'
+import { exitTail, saysEnded } from '../../src/protocol/types.ts'
 import { Member } from './member.ts'
 import { claim, FULL, packet, update } from './support.ts'
 import { type Process, World } from './world.ts'
+
+/** As 0.2 and 0.3 send it. */
+const ENDED_TAIL = Uint8Array.of(0x91, 1)
 
 /** Ends the process as Node does when it exits: its last packets leave, and nothing of it runs on. */
 function exit(world: World, process: Process, leaves = false): void {
@@ -121,7 +124,7 @@ describe('D5 A process that goes on after all', () => {
 describe('A claim that a process ended', () => {
   it('is a good-bye whose tail begins with 1, whatever newer versions append', () => {
     const left = (tail: Uint8Array | undefined): boolean => saysEnded({ ...claim('b', { state: 'left' }), tail })
-    expect([ENDED_TAIL, Uint8Array.of(0x93, 1, 0xc0, 2)].map(left)).toEqual([true, true])
+    expect([ENDED_TAIL, exitTail(0x82), Uint8Array.of(0x93, 1, 0xc0, 2)].map(left)).toEqual([true, true, true])
     expect([undefined, Uint8Array.of(0x90), Uint8Array.of(0x90, 1), Uint8Array.of(0x91, 2), Uint8Array.of(0xa1, 1), new Uint8Array(0)].map(left))
       .toEqual([false, false, false, false, false, false])
     expect(saysEnded({ ...claim('b'), tail: ENDED_TAIL })).toBe(false)

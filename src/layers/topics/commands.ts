@@ -5,7 +5,7 @@ export type Source = Pick<Life, 'name' | 'instance'>
 
 export type TopicsCommand =
   | { readonly type: 'subscribe' | 'unsubscribe'; readonly topics: readonly string[] }
-  | { readonly type: 'publish'; readonly topic: string; readonly frame: Uint8Array }
+  | { readonly type: 'publish'; readonly topic: string; readonly frame: Uint8Array; readonly isFirst: boolean }
   /** Answered by `drained` once no subscriber of the topic is congested. */
   | { readonly type: 'drain'; readonly topic: string }
 
@@ -13,8 +13,10 @@ export type TopicsEvent =
   | { readonly type: 'message'; readonly from: Source; readonly topic: string; readonly payload: Uint8Array }
   /** The latest message that this member may have missed was published at least `ageMs` ago. */
   | { readonly type: 'skipped'; readonly from: Source; readonly topic: string; readonly ageMs: number }
-  /** A publisher has left gracefully, and has accounted for all its messages on the `flushed` topics only. */
+  /** A possible publisher is gone, and has accounted for all its messages on the `flushed` topics only. */
   | { readonly type: 'left'; readonly from: Source; readonly flushed: readonly string[] }
+  /** This member was away, so publishers that it will never hear of may have come and gone. */
+  | { readonly type: 'absent' }
   /** A publisher has tried to reach this member, which never came to list it. */
   | { readonly type: 'unlisted'; readonly from: Life & Pick<Claim, 'address'>; readonly state: 'left' | 'failed' }
   /** `all`: no subscriber of any other topic is congested either. `window`: the bytes to publish before asking again. */

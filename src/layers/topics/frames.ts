@@ -36,6 +36,11 @@ export function isData(frame: Uint8Array): boolean {
   return frame[0] === TYPES.indexOf('data')
 }
 
+/** An `end` frame vouches for the data before it, so the two are only ever discarded together. */
+export function isDataOrEnd(frame: Uint8Array): boolean {
+  return isData(frame) || frame[0] === TYPES.indexOf('end')
+}
+
 export function encodeControl(frame: Exclude<Frame, { type: 'data' }>): Uint8Array {
   if (frame.type !== 'skipped') return withNames(frame.type, frame.type === 'watch' ? [] : frame.topics)
   const bytes = withNames(frame.type, [frame.topic], AGE_BYTES)

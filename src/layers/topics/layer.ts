@@ -2,11 +2,12 @@
 import type { Layer, LayerContext, LayerDefinition } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
-import { type Claim, hasFeature, type Instant, later } from '../../protocol/types.ts'
+import { type Claim, deniesLeaveBit, hasFeature, type Instant, later } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
 import { type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
 import { STREAMS } from '../streams/layer.ts'
-import type { TopicsCommand, TopicsEvent } from './commands.ts'
+import { Absences } from './absences.ts'
+import type { Source, TopicsCommand, TopicsEvent } from './commands.ts'
 import { PublisherEnds } from './ends.ts'
 import { decodeFrame } from './frames.ts'
 import { CHECK_INTERVAL_MS } from './limits.ts'
@@ -20,23 +21,26 @@ export const TOPICS: LayerDefinition = {
   featureBit: FEATURES.topics,
   payloadOf: (event: TopicsEvent) => (event.type === 'message' ? event.payload : undefined),
   // Once subscribe() returns, its caller may tell a peer by other means to publish.
-  isBarrier: ({ type }: TopicsCommand) => type === 'subscribe',
-  create: (context) => new Topics(context),
+  // A first publish may come from an exit handler, and must then correct the exit notice before the process ends.
+  isBarrier: (command: TopicsCommand) =>
+    command.type === 'subscribe' || (command.type === 'publish' && command.isFirst),
+  create: (context, now) => new Topics(context, now),
 }
 
 /** Time between two checks beyond this is this member's own stall, and does not count against a subscriber. */
 const LONGEST_INTERVAL_MS = 3 * CHECK_INTERVAL_MS
 
 class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
-  readonly tasks: readonly Task[] = [this]
+  readonly tasks: readonly Task[]
   readonly #context: LayerContext<TopicsEvent>
   readonly #publisher: Publisher
   readonly #subscriptions: Subscriptions
   readonly #unlisted: UnlistedPublishers
   readonly #ends: PublisherEnds
+  readonly #absences: Absences
   #intervalStart: Instant | undefined
 
-  constructor(context: LayerContext<TopicsEvent>) {
+  constructor(context: LayerContext<TopicsEvent>, now: Instant) {
     const streams = context.layer(STREAMS)
     const channel = streams.open(CHANNELS.topics, this)
     this.#context = context
@@ -44,7 +48,9 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     this.#subscriptions = new Subscriptions(channel)
     this.#unlisted = new UnlistedPublishers(context)
     this.#ends = new PublisherEnds(context.emit)
-    streams.watchUnlisted(CHANNELS.topics, (origin, now) => this.#unlisted.add(origin, now))
+    this.#absences = new Absences(context, this.#subscriptions, now)
+    this.tasks = [this, this.#absences]
+    streams.watchUnlisted(CHANNELS.topics, (origin, at) => this.#unlisted.add(origin, at))
   }
 
   get hasUnsent(): boolean {
@@ -83,6 +89,8 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
       case 'watch':
         this.#subscriptions.onWatch(name, now)
         if (this.#isGone(name)) this.#subscriptions.onLeave(name)
+        // It has published after all, from an exit handler that ran after its notice.
+        if (this.#neverPublished({ name, instance })) this.#onUnflushed({ name, instance })
         return
       case 'end':
         return this.#ends.onEndFrame(name, frame.topics, !this.#isGone(name))
@@ -108,11 +116,22 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
       this.#subscriptions.onJoin(name, now)
       if (this.#publisher.hasPublished) this.#publisher.add(name, now)
     } else if (event.type === 'leave') {
-      if (event.reason === 'left' && hasFeature(event.claim, FEATURES.topics)) this.#onLeft(event.claim, now)
+      if (hasFeature(event.claim, FEATURES.topics) && !this.#neverPublished(event.claim)) {
+        if (event.reason !== 'left') this.#onUnflushed({ name, instance })
+        else if (!this.#subscriptions.isEmpty) this.#ends.onLeft({ name, instance }, now)
+      }
       this.#ends.onRemoved(name)
       this.#publisher.remove(name, now)
       this.#subscriptions.onLeave(name)
     }
+  }
+
+  onSelfRemoved(now: Instant): void {
+    this.#absences.onReturn(now)
+  }
+
+  onWakeUp(lateMs: number, now: Instant): void {
+    this.#absences.onWakeUp(lateMs, now)
   }
 
   onLeave(now: Instant): void {
@@ -144,11 +163,14 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     this.#intervalStart = now
   }
 
-  #onLeft({ name, instance }: Claim, now: Instant): void {
+  #onUnflushed(from: Source): void {
+    if (!this.#subscriptions.isEmpty) this.#context.emit({ type: 'left', from, flushed: [] })
+  }
+
+  #neverPublished({ name, instance }: Source): boolean {
     // The table may already hold a successor's claim, which proves nothing about this instance.
     const last = this.#context.members.get(name)?.claim
-    const neverPublished = last?.instance === instance && !hasFeature(last, FEATURES.topics) && last.state === 'left'
-    if (!neverPublished && !this.#subscriptions.isEmpty) this.#ends.onLeft({ name, instance }, now)
+    return last?.instance === instance && deniesLeaveBit(last, FEATURES.topics)
   }
 
   /** Frames can arrive just after their sender's removal. */

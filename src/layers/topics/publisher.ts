@@ -11,7 +11,7 @@ import type { Streams } from '../streams/layer.ts'
 import { PEER_QUEUE_LIMIT, TOTAL_QUEUE_LIMIT } from '../streams/limits.ts'
 import type { DropReason, TopicsEvent } from './commands.ts'
 import { DrainRate } from './drain-rate.ts'
-import { encodeControl, isData, type ListFrame } from './frames.ts'
+import { encodeControl, isDataOrEnd, type ListFrame } from './frames.ts'
 import { PublishHistory } from './history.ts'
 import { HIGH_WATER_MARK, LOW_WATER_MARK, PUBLISH_WINDOW, STALL_TIMEOUT_MS, SUBSCRIPTIONS_LIMIT } from './limits.ts'
 
@@ -177,7 +177,7 @@ export class Publisher {
       congestion.progressAt = progressAt
       this.#updateCongestion(recipient, now)
       if (congestion.stalledMs < STALL_TIMEOUT_MS || !this.#congested.has(recipient)) continue
-      this.#channel.discard(recipient.name, isData, now)
+      this.#channel.discard(recipient.name, isDataOrEnd, now)
       this.#drop(recipient, 'stall', now)
     }
   }

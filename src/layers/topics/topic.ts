@@ -9,7 +9,10 @@ export interface TopicOptions<T = unknown> {
 
 /** Messages that `from` published before this event may be missing. */
 export interface TopicGap<M = unknown> {
-  /** The possible publisher, which may no longer be a member. If it was never listed here, it has no metadata. */
+  /**
+   * The possible publisher, which may no longer be a member. If it was never listed here, it has no metadata.
+   * After this member's own removal or suspend it is this member, and messages of any publisher may be missing.
+   */
   readonly from: Member<M | undefined>
 }
 

@@ -68,15 +68,20 @@ export const ABSENCE_MS: number = 30 * 60 * 1000
  * and removed if they do not answer.
  */
 export class ClockWatch {
+  readonly #leapMs: number
   #lastNowMs = Infinity
   #lastWallClockMs = Infinity
+
+  constructor(leapMs: number = ABSENCE_MS) {
+    this.#leapMs = leapMs
+  }
 
   /** True if the wall clock has leapt ahead since the last call. */
   leapt(now: Instant, wallClockMs: number): boolean {
     const aheadMs = wallClockMs - this.#lastWallClockMs - (now - this.#lastNowMs)
     this.#lastNowMs = now
     this.#lastWallClockMs = wallClockMs
-    return aheadMs >= ABSENCE_MS
+    return aheadMs >= this.#leapMs
   }
 }
 

@@ -10,7 +10,9 @@ import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { updateSends } from '../settings/formulas.ts'
 import { type Random, sample } from '../tools/random.ts'
-import { BLOCKED_BIT, type Claim, type Codec, ENDED_TAIL, HUNG_TAIL, type Instant, later, type Life, type Sequence } from '../types.ts'
+import {
+  BLOCKED_BIT, type Claim, type Codec, exitTail, HUNG_TAIL, type Instant, later, LEAVE_BITS_VALID, type Life, type Sequence,
+} from '../types.ts'
 
 /** Members told at once. */
 export const AT_ONCE = 4
@@ -119,7 +121,9 @@ export class Departure {
  * What this member holds of itself stays as it is. So if its process goes on after all, it refutes the claim like any other.
  */
 export function tellEnd(parts: EndParts, self: Claim, leaves: boolean, leaveBits?: number): void {
-  sendNotice(parts, self, TOLD_OF_THE_END, leaves ? undefined : ENDED_TAIL, leaves ? leaveBits : undefined)
+  if (leaves) return sendNotice(parts, self, TOLD_OF_THE_END, undefined, leaveBits)
+  const bits = LEAVE_BITS_VALID | (leaveBits ?? 0)
+  sendNotice(parts, self, TOLD_OF_THE_END, exitTail(bits), bits)
 }
 
 /** The same for a hung service. Peers would verify a `failed` claim first, whereas they act on this one at once. */

@@ -153,6 +153,11 @@ export class MemberRules {
     return this.#announcedAt !== undefined
   }
 
+  /** The highest incarnation at which this member is known to have been removed. */
+  get removedAs(): number {
+    return this.#removedAs
+  }
+
   /** Whether others have known it for {@link KNOWN_AFTER}. */
   isKnown(now: Instant): boolean {
     return this.#announcedAt !== undefined && now - this.#announcedAt >= KNOWN_AFTER * this.#parts.settings.probeIntervalMs

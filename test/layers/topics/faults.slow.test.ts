@@ -142,7 +142,7 @@ describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
 
   it.each([
     ['crash', ['gap a']],
-    ['exit', ['gap a']],
+    ['exit', []],
     ['restart', ['gap a']],
     ['leave', []],
   ])('after the %s of a member that has not published, report %j', async (how, expected) => {
@@ -194,7 +194,7 @@ describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
       await publish(3)
       await publish(1, 'added')
       expect([log.at(-1), missingIn(log, 4)]).toEqual([3, noticing.includes('a') ? 2 : 0])
-      expect(added.slice(-2)).toEqual(['gap a', 1])
+      expect(added.filter((entry) => entry !== 'gap b').slice(-2)).toEqual(['gap a', 1])
     },
   )
 
