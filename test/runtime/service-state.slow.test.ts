@@ -133,7 +133,7 @@ describe.each(KEYS)('A hung member, %s,', (_title, options) => {
     const seen = []
     a.cluster
       .topic('t')
-      .on('gap', () => seen.push('gap'))
+      .on('gap', ({ from }) => from.name === 'm1' && seen.push('gap'))
       .subscribe((data) => seen.push(data))
     for (const { cluster } of [a, b]) cluster.on('message', ({ data, reply }) => reply(data))
     const publish = async (value) => {
