@@ -13,8 +13,8 @@ export type TopicsEvent =
   | { readonly type: 'message'; readonly from: Source; readonly topic: string; readonly payload: Uint8Array }
   /** The latest message that this member may have missed was published at least `ageMs` ago. */
   | { readonly type: 'skipped'; readonly from: Source; readonly topic: string; readonly ageMs: number }
-  /** A possible publisher is gone, and has accounted for all its messages on the `flushed` topics only. */
-  | { readonly type: 'left'; readonly from: Source; readonly flushed: readonly string[] }
+  /** A possible publisher is gone or cannot get through, and has accounted for all its messages on the `flushed` topics only. */
+  | { readonly type: 'unaccounted'; readonly from: Source; readonly flushed: readonly string[] }
   /** This member was away, so publishers that it will never hear of may have come and gone. */
   | { readonly type: 'absent' }
   /** A publisher has tried to reach this member, which never came to list it. */

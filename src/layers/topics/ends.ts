@@ -34,7 +34,7 @@ export class PublisherEnds {
   onLeft(from: Source, now: Instant): void {
     const flushed = this.#flushed.get(from.name)
     if (flushed === undefined) this.#awaited.set(from.name, { from, heardAt: now })
-    else this.#emit({ type: 'left', from, flushed })
+    else this.#emit({ type: 'unaccounted', from, flushed })
   }
 
   /** Nothing more can come from the previous instance of that name. */
@@ -53,6 +53,6 @@ export class PublisherEnds {
   #report(name: string, flushed: readonly string[]): void {
     const awaited = this.#awaited.get(name)
     this.#awaited.delete(name)
-    if (awaited !== undefined) this.#emit({ type: 'left', from: awaited.from, flushed })
+    if (awaited !== undefined) this.#emit({ type: 'unaccounted', from: awaited.from, flushed })
   }
 }

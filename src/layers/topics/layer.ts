@@ -108,6 +108,10 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     this.#subscriptions.onLost(name)
   }
 
+  onStuck({ name, instance }: Claim): void {
+    this.#onUnflushed({ name, instance })
+  }
+
   onPeer(event: PeerEvent, now: Instant): void {
     const { name, instance } = event.claim
     this.#unlisted.onListed(instance)
@@ -164,7 +168,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
   }
 
   #onUnflushed(from: Source): void {
-    if (!this.#subscriptions.isEmpty) this.#context.emit({ type: 'left', from, flushed: [] })
+    if (!this.#subscriptions.isEmpty) this.#context.emit({ type: 'unaccounted', from, flushed: [] })
   }
 
   #neverPublished({ name, instance }: Source): boolean {
