@@ -380,7 +380,7 @@ const RANDOM_BYTES = 8
  * restored, or restored twice, repeats the number, the instance and with it the sub-key, and also the random bytes, as the
  * generator's state is in the restored memory. It does not repeat what is said. Different datagrams have different hashes, except
  * for one case in 2^56. The same datagram under the same nonce is the same bytes once more, and tells nobody anything.
- * src/docs/threat-model.md has the calculation.
+ * src/docs/internals/security.md has the calculation.
  */
 export class Nonces {
   /** Of the next datagram. */

@@ -41,12 +41,16 @@ describe('The manual', () => {
   })
 
   it('names existing tests for every guarantee', () => {
-    const guarantees = read('src/docs/guarantees.md').split(/^### /m).slice(1)
-    expect(guarantees).not.toEqual([])
+    const promised = [...read('src/docs/guarantees.md').matchAll(/^### (.*)/gm)].map(([, title]) => title)
+    const guarantees = read('src/docs/internals/guarantee-tests.md').split(/^## /m).slice(1)
+    expect(promised).not.toEqual([])
+    expect(guarantees.map((guarantee) => guarantee.split('\n')[0])).toEqual(promised)
     for (const guarantee of guarantees) {
-      const tests = [...guarantee.matchAll(/^- `(test\/.+?)`: "(.+)"$/gm)]
+      const tests = [...guarantee.matchAll(/^- `(.+?)`: "(.+)"$/gm)]
       expect(tests, guarantee).not.toEqual([])
-      const missing = tests.filter(([, file, title]) => !existsSync(join(ROOT, file)) || !read(file).includes(title))
+      const missing = tests.filter(([, file, title]) => {
+        return !existsSync(join(ROOT, 'test', file)) || !read(`test/${file}`).includes(title)
+      })
       expect.soft(missing.map(([line]) => line)).toEqual([])
     }
   })

@@ -1,4 +1,4 @@
-/** The messages of the `messaging` channel. src/docs/messaging.md specifies the format. */
+/** The messages of the `messaging` channel. src/docs/internals/frames.md specifies the format. */
 import type { Instance } from '../../protocol/types.ts'
 import { putUint48, readId, uint48At, writeId } from '../../wire/bytes.ts'
 import { costOf } from '../streams/channel.ts'

@@ -1,4 +1,4 @@
-/** The messages on the `presence` channel. src/docs/presence.md specifies the format. */
+/** The messages on the `presence` channel. src/docs/internals/frames.md specifies the format. */
 import { ENTRY_OVERHEAD, KEY_LIMIT, VALUE_LIMIT } from './limits.ts'
 
 /** The first byte of a frame. */

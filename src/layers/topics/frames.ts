@@ -1,4 +1,4 @@
-/** The messages on the `topics` channel. src/docs/topics.md specifies the format. */
+/** The messages on the `topics` channel. src/docs/internals/frames.md specifies the format. */
 import { SUBSCRIPTIONS_LIMIT } from './limits.ts'
 
 export type Frame =
