@@ -15,6 +15,8 @@ import type { Cause } from '../kernel/scheduler.ts'
 import type { MembershipKind } from '../kernel/trace.ts'
 import type { Hang } from './hangs.ts'
 import type { ApiEvent } from './messages/events.ts'
+import type { StateEvent } from './progress/events.ts'
+import type { Paths } from './progress/paths.ts'
 import type { WaivingChecker } from './waivers.ts'
 
 /** A suspicion as the checkers see it. */
@@ -161,6 +163,8 @@ export interface SentPacket {
 export interface CheckedWorld {
   readonly nowMs: number
   readonly faults: Faults
+  /** Up to date only while a scenario is played. */
+  readonly paths: Paths
   /** The current probability that a packet is lost, independently of others; undefined where links differ in it. */
   readonly loss: number | undefined
   /** For each host its present life, or its last. */
@@ -184,7 +188,7 @@ export interface CheckedWorld {
 export type CheckerName =
   | 'incarnation' | 'return' | 'self-belief' | 'suspicion-least' | 'blameless' | 'story' | 'budget' | 'repair' | 'answer' | 'heal' | 'turn'
   | 'namesake' | 'calm' | 'flapping' | 'separation' | 'ended-lives' | 'chance' | 'convergence' | 'endings' | 'strangers' | 'broadcasts'
-  | 'at-most-once' | 'order' | 'delivery' | 'topics' | 'hung'
+  | 'at-most-once' | 'order' | 'delivery' | 'topics' | 'hung' | 'message-progress' | 'presence-progress' | 'lease-progress'
 
 /** One rule. Its methods return how it was broken, or undefined; a broken rule fails the run with the checker's name. */
 export interface Checker {
@@ -199,6 +203,10 @@ export interface Checker {
   told?(life: WatchedLife, instance: string, number: number, world: CheckedWorld): string | undefined
   /** A caller, handler or promise of a scenario's numbered messages saw something. */
   observe?(life: WatchedLife, event: ApiEvent, world: CheckedWorld): string | undefined
+  /** The user of a scenario's member saw a warning, or a change of presence or of a lease. */
+  observeState?(life: WatchedLife, event: StateEvent, world: CheckedWorld): void
+  /** Time may have passed. */
+  sample?(world: CheckedWorld): string | undefined
   /** Called at the end of a scenario, whose faults were over at `quietMs`, long ago. */
   end?(world: CheckedWorld, quietMs: number): string | undefined
   /** Called once the faults have ended and all views agree. */

@@ -27,6 +27,11 @@ import type { ApiEvent } from './messages/events.ts'
 import { orderChecker } from './messages/order.ts'
 import { topicsChecker } from './messages/topics.ts'
 import { namesakeChecker } from './namesake.ts'
+import type { StateEvent } from './progress/events.ts'
+import { leaseProgressChecker } from './progress/lease.ts'
+import { messageProgressChecker } from './progress/messages.ts'
+import { Paths } from './progress/paths.ts'
+import { presenceProgressChecker } from './progress/presence.ts'
 import { repairChecker } from './repair.ts'
 import { returnChecker } from './return.ts'
 import { selfBeliefChecker } from './self-belief.ts'
@@ -80,6 +85,9 @@ export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
   order: { make: orderChecker, demands: 'the direct messages of one sender arrive in order, and so do its topic messages' },
   delivery: { make: deliveryChecker, demands: 'between members that stay connected, every message arrives intact and every request gets its reply' },
   topics: { make: topicsChecker, demands: 'a subscriber gets every message or a gap, and every message if no fault occurs' },
+  'message-progress': { make: messageProgressChecker, demands: 'a message to a listed member arrives within a bound, or there is no path and the user is told' },
+  'presence-progress': { make: presenceProgressChecker, demands: 'a presence change reaches a listed member within a bound, or there is no path and the owner is told' },
+  'lease-progress': { make: leaseProgressChecker, demands: 'a lease gets a holder within a bound once a candidate reaches a majority' },
   broadcasts: {
     make: broadcastsChecker,
     demands: 'what a service says to all is told once to each life that was listed by then and stays, and to none that came later',
@@ -97,12 +105,14 @@ export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
 export class Checkers implements CheckedWorld {
   readonly faults: Faults
   readonly waivers: WaiverCounts = {}
+  readonly paths: Paths = new Paths()
   readonly #scheduler: Scheduler
   readonly #loop: Loop
   readonly #network: Network
   readonly #chance: ChanceChecker = chanceChecker()
   readonly #checkers: readonly Checker[] = [...Object.values(CHECKERS).flatMap(({ make }) => make?.() ?? []), this.#chance]
   readonly #senders: readonly Checker[] = this.#checkers.filter(({ sent }) => sent !== undefined)
+  readonly #samplers: readonly Checker[] = this.#checkers.filter(({ sample }) => sample !== undefined)
   /** Key: host. The present life, or the last. */
   readonly #lives = new Map<string, LifeRecorder>()
   /** The same, until a life begins. */
@@ -189,6 +199,11 @@ export class Checkers implements CheckedWorld {
     if (life !== undefined) this.#judge((checker) => checker.observe?.(life, event, this), `${life.host}: `)
   }
 
+  observeState(cluster: WatchedCluster, event: StateEvent): void {
+    const life = this.#byCluster.get(cluster)
+    if (life !== undefined) for (const checker of this.#checkers) checker.observeState?.(life, event, this)
+  }
+
   /** Removals by loss alone so far, to be summed over many runs. */
   get tally(): ChanceTally {
     return this.#chance.tally()
@@ -233,6 +248,10 @@ export class Checkers implements CheckedWorld {
     for (const checker of this.#senders) {
       const broken = checker.sent?.(life, packet, this)
       if (broken !== undefined) return this.#fail(checker, `${host}: ${broken}`, [])
+    }
+    for (const checker of this.#samplers) {
+      const broken = checker.sample?.(this)
+      if (broken !== undefined) return this.#fail(checker, broken, [])
     }
   }
 

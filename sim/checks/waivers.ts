@@ -13,6 +13,8 @@ const WAIVING = [
   'broadcasts',
   'delivery',
   'topics',
+  'message-progress',
+  'presence-progress',
 ] as const
 
 export type WaivingChecker = (typeof WAIVING)[number]

@@ -78,7 +78,7 @@ export const run: Command = command({
   const written = values.scenario === undefined ? described({ ...values, members }) : fromFile(values.scenario, values)
   const scenario = lengthened(runsPrograms ? programScenario(written) : written, values.for)
   if (save !== undefined) blaming(`--save ${save}`, () => writeFileSync(save, scenarioText(scenario)))
-  if (service?.options.call === undefined && scenario.steps.some((step) => step.do === 'call')) {
+  if (service?.options.call === undefined && scenario.steps.some((step) => step.do === 'call' && step.lease === undefined)) {
     throw new UsageError(`--scenario ${values.scenario}: it calls a service. Give the module of that, which must have call, with --service`)
   }
   using trace = traceFile === undefined ? undefined : blaming(`--trace ${traceFile}`, () => new TraceFile(traceFile))

@@ -21,7 +21,7 @@ import { parseScenario } from '../scenario/parse.ts'
 import { programScenario } from './programs.ts'
 import { Replays } from './replays.ts'
 import { type FailureKind, Measurement, type PlayFailure, type PlayReport } from './report.ts'
-import { type Aim, aimOf, latestMs, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
+import { type Aim, aimOf, isLeaseStep, latestMs, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
 import { Supervisor } from './supervisor.ts'
 import { Traffic } from './traffic.ts'
 
@@ -96,6 +96,8 @@ export async function play<S = undefined, M = unknown>(written: Scenario, option
     clocks: (name) => clocks?.[name],
   })
   sim.history.scenario = scenario
+  sim.checks?.paths.apply({ atMs: 0, do: 'network', options: network ?? {} })
+  sim.history.onStep = (step) => sim.checks?.paths.apply(step)
   sim.history.runsPrograms = program !== undefined
   if ((options.service ?? program) !== undefined) sim.history.replayArguments = undefined
   const measured = new Measurement(sim, scenario, given)
@@ -207,7 +209,7 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
     case 'restart':
       return sim.restart(step.host, { newAddress: step.newAddress })
     case 'pause':
-      return sim.pause(step.host, step.forMs)
+      return step.suspend === true ? sim.suspend(step.host, step.forMs) : sim.pause(step.host, step.forMs)
     case 'block':
       return sim.block(step.host, step.forMs)
     case 'block-service':
@@ -240,7 +242,7 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
     case 'broadcasts':
       return traffic.begin(step)
     case 'call':
-      return calls.begin(step)
+      return isLeaseStep(step) ? traffic.compete(step) : calls.begin(step)
     case 'replay':
       return replays.begin(step)
     default:

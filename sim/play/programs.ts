@@ -1,7 +1,7 @@
 /** Scenarios for programs, which choose their own name, settings, keys, addresses, metadata and messages. */
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
 import type { DrawConstraints } from '../scenario/draw.ts'
-import type { Scenario, Step } from '../scenario/scenario.ts'
+import { isLeaseStep, type Scenario, type Step } from '../scenario/scenario.ts'
 
 /** A correct program survives these only if it was configured for such a network, or names no host by its address. */
 const ADDRESS_FAULTS: readonly FaultKind[] = [
@@ -53,7 +53,7 @@ export function programScenario(scenario: Scenario): Scenario {
   } = scenario
   const steps = scenario.steps.flatMap((step): Step[] => {
     const needsAdvertise = step.do === 'translate' && options?.[step.host]?.advertise !== undefined
-    if (needsAdvertise || MESSAGE_STEPS.has(step.do)) return []
+    if (needsAdvertise || isLeaseStep(step) || MESSAGE_STEPS.has(step.do)) return []
     return [step.do === 'add' ? { atMs: step.atMs, do: 'add', host: step.host } : step]
   })
   return { ...rest, steps }

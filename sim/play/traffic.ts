@@ -1,10 +1,18 @@
-/** Plays the steps that send numbered messages. It uses only the public API, and reports what it sees to the checkers. */
+/** Plays the steps that send messages and set presence. It uses only the public API, and reports what it sees to the checkers. */
 import { isObject } from '../../src/checks.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { messageOf } from '../../src/errors.ts'
 import type { ApiEvent, TrackedMessage } from '../checks/messages/events.ts'
-import { type FanOut, isTraffic, type Step, type TrafficStep } from '../scenario/scenario.ts'
+import {
+  type FanOut,
+  isLeaseStep,
+  isTraffic,
+  type LeaseStep,
+  type Step,
+  type TrafficStep,
+} from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
+import { Leases } from './leases.ts'
 
 const TOPIC = 'rollcall-sim'
 
@@ -19,11 +27,13 @@ export class Traffic<S, M> {
   readonly #kinds: ReadonlySet<string>
   /** Index: id. Bound: the calls of the scenario's steps. Payloads are not kept. */
   readonly #messages: TrackedMessage[] = []
+  readonly #leases: Leases<S, M>
   #updates = 0
 
   constructor(sim: Simulation<S, M>, steps: readonly Step[]) {
     this.#sim = sim
-    this.#kinds = new Set(steps.filter(isTraffic).map(kindOf))
+    this.#kinds = new Set(steps.flatMap((step) => (isTraffic(step) ? kindOf(step) : isLeaseStep(step) ? 'lease' : [])))
+    this.#leases = new Leases(sim, steps)
     for (const host of sim.hosts) this.listen(host)
   }
 
@@ -34,7 +44,11 @@ export class Traffic<S, M> {
     cluster.on('message', ({ data, from, reply }) => {
       if (this.#receive(cluster, data, from.name)?.call === 'ask') reply(data)
     })
-    if (!this.#kinds.has('publish') || isObserver(cluster)) return
+    cluster.on('warning', (warning) => this.#sim.checks?.observeState(cluster, { type: 'warning', warning }))
+    if (isObserver(cluster)) return
+    this.#leases.vote(cluster)
+    if (this.#kinds.has('presence')) this.#watchPresence(cluster)
+    if (!this.#kinds.has('publish')) return
     const topic = cluster.topic(TOPIC)
     topic.on('gap', ({ from }) => this.#report(cluster, { type: 'gap', from: from.name }))
     topic.subscribe((data, from) => void this.#receive(cluster, data, from.name))
@@ -50,6 +64,27 @@ export class Traffic<S, M> {
       if (!canSend(cluster)) return
       for (let left = step.count; left > 0; left--) void this.#call(cluster, call, to, step.bytes)
     })
+  }
+
+  compete(step: LeaseStep): void {
+    if (!this.#kinds.has('lease')) return
+    this.#sim.tell(step.host, (cluster) => {
+      if (canSend(cluster)) this.#leases.begin(cluster, step)
+    })
+  }
+
+  #watchPresence(cluster: Cluster<M>): void {
+    cluster.presence.on('change', ({ member }) => {
+      const value = cluster.presence.of(member.name).get(TOPIC)
+      const version = typeof value === 'string' ? Number.parseInt(value, 10) : 0
+      this.#sim.checks?.observeState(cluster, { type: 'presence-seen', owner: member.instance, version })
+    })
+  }
+
+  #setPresence(cluster: Cluster<M>, bytes: number): void {
+    const version = ++this.#updates
+    cluster.presence.set(TOPIC, `${version}`.padEnd(bytes, '.'))
+    this.#sim.checks?.observeState(cluster, { type: 'presence-set', version, bytes })
   }
 
   /** Plays one round and schedules the next, until the step's time is over or its process has ended. */
@@ -69,7 +104,7 @@ export class Traffic<S, M> {
 
   async #callAll(cluster: Cluster<M>, { via, bytes }: FanOutStep): Promise<void> {
     if (via === 'publish') await this.#call(cluster, via, undefined, bytes)
-    else if (via === 'presence') cluster.presence.set(TOPIC, `${++this.#updates}`.padEnd(bytes, '.'))
+    else if (via === 'presence') this.#setPresence(cluster, bytes)
     else await Promise.all(cluster.peers().map(async ({ name }) => this.#call(cluster, via, name, bytes)))
   }
 

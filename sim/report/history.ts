@@ -104,6 +104,8 @@ export class History {
   quietMs: number | undefined
   /** When all agreed after that. */
   agreedMs: number | undefined
+  /** Is given every step, also beyond `MOST_STEPS`. */
+  onStep: ((step: Step) => void) | undefined
   readonly #scheduler: Pick<Scheduler, 'nowMs' | 'doing'>
   /** `WIDTH` numbers for all that one observer says at one time for one reason, at most `MOST_MOMENTS` times. */
   readonly #moments: number[] = []
@@ -130,6 +132,7 @@ export class History {
 
   /** Something is done to the cluster now. */
   did(step: Step): void {
+    this.onStep?.(step)
     if (this.steps.length < MOST_STEPS) this.steps.push(step)
   }
 

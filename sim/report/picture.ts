@@ -185,7 +185,7 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
         add('link', step.uplink === undefined ? brief(`every link ${linkText(step.options)}`) : 'slow uplink', until((later) => later.do === 'network' && later.uplink === step.uplink), step.uplink)
         break
       case 'pause':
-        add('still', 'paused', step.atMs + step.forMs, step.host)
+        add('still', step.suspend === true ? 'suspended' : 'paused', step.atMs + step.forMs, step.host)
         break
       case 'block':
         add('still', 'blocked', step.atMs + step.forMs, step.host)

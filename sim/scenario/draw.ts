@@ -19,6 +19,7 @@ import { type Moment, MOMENTS } from '../kernel/moments.ts'
 import type { LatencyOptions } from '../kernel/latency.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
+import { drawBrokenLinks } from './broken-links.ts'
 import { drawLoad } from './heavy-load.ts'
 import { isSpan, LINK_FAULTS, type LinkRange, type Ranges, SETTING_RANGES, type Span } from './ranges.ts'
 import { normalizeFields } from './normalize.ts'
@@ -121,8 +122,9 @@ export function drawScenario(seed: number, constraints: DrawConstraints = {}): S
     throw new SimulationError('SIMULATION_OPTIONS', `membersAtLeast must not exceed membersAtMost; got ${membersAtLeast} and ${membersAtMost}`)
   }
   const hasService = (constraints.calls ?? constraints.moments) !== undefined
-  const loaded = hasService ? undefined : drawLoad(new Dice(seed, 'load'), { ...constraints, membersAtLeast, membersAtMost, lengthAtMostMs })
-  if (loaded !== undefined) return { seed, ...loaded }
+  const limits = { ...constraints, membersAtLeast, membersAtMost, lengthAtMostMs }
+  const special = hasService ? undefined : (drawLoad(new Dice(seed, 'load'), limits) ?? drawBrokenLinks(new Dice(seed, 'broken links'), limits))
+  if (special !== undefined) return { seed, ...special }
   const members = drawMembers(new Dice(seed, 'size'), membersAtLeast, membersAtMost, hasService)
   const settings = drawSettings(seed, constraints.profiles)
   const scale = scaleOf(settings)
@@ -444,7 +446,7 @@ export const INCIDENTS: Readonly<Record<string, Incident>> = {
   replay: { kind: 'stranger', atMost: 2, draw: replay },
 }
 
-/** The same of what members tell others, where no service does. */
+/** The same of what members tell others, and of suspends, where there is no service. */
 const TOLD: Readonly<Record<string, Incident>> = {
   broadcast: { kind: undefined, atMost: 6, draw: (dice, host, atMs) => [{ atMs, do: 'broadcast', host, data: dice.whole(1, 999) }] },
   metadata: { kind: undefined, atMost: 4, draw: (dice, host, atMs) => [{ atMs, do: 'metadata', host, metadata: { version: dice.whole(1, 999) } }] },
@@ -452,6 +454,25 @@ const TOLD: Readonly<Record<string, Incident>> = {
   ask: { kind: undefined, atMost: 2, draw: amongSome(direct('ask')) },
   publish: { kind: undefined, atMost: 3, draw: (dice, host, atMs, { members }) => [{ atMs, do: 'publish', host, ...burst(dice, BURST_BYTES / members) }] },
   broadcasts: { kind: undefined, atMost: 1, draw: (dice, host, atMs) => [{ atMs, do: 'broadcasts', host, ...burst(dice, 850) }] },
+  presence: { kind: undefined, atMost: 1, draw: presence },
+  lease: { kind: undefined, atMost: 1, draw: lease },
+  suspend: { kind: 'pause', atMost: 1, draw: (dice, host, atMs, plan) => lasting('pause', dice, host, atMs, plan).map((step) => ({ ...step, suspend: true })) },
+}
+
+/** Up to three writes. */
+function presence(dice: Dice, host: string, atMs: number, { lengthMs, members }: Plan): readonly Step[] {
+  const fanOut = { via: 'presence', forMs: Math.min(lengthMs - atMs, 3000), everyMs: dice.round(1000, 3000, 500) } as const
+  return fanOut.forMs > 0 ? [{ atMs, do: 'publish', host, count: 1, bytes: dice.whole(0, Math.floor(BURST_BYTES / 6 / members)), fanOut }] : []
+}
+
+/** Two candidates, of which the first may give up. A lease is rare because its renewals last until the end of the run. */
+function lease(dice: Dice, host: string, atMs: number, plan: Plan): readonly Step[] {
+  if (!dice.chance(0.3)) return []
+  const call = { do: 'call', lease: { voters: Math.min(plan.members, dice.one([3, 5])), leaseMs: 4000 * plan.scale } } as const
+  return [
+    { ...call, atMs, host, with: 'acquire' }, { ...call, atMs: momentIn(dice, plan), host: dice.one(firstHosts(plan)), with: 'acquire' },
+    ...(dice.chance(0.5) ? [{ ...call, atMs: later(dice, atMs, plan), host, with: 'release' }] : []),
+  ]
 }
 
 /** Enough to exceed a stream's initial credit many times over, and cheap beside a scenario's probes. */

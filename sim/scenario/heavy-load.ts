@@ -18,14 +18,14 @@ const PROBE_INTERVALS = 20
 /** What the slowest uplink carries within one probe timeout: 3 Mbit/s under `lan`, 25 under `fast`. */
 const BYTES_PER_TIMEOUT = 187_500
 
-interface Dice {
+export interface Dice {
   chance(probability: number): boolean
   whole(atLeast: number, atMost: number): number
   round(atLeast: number, atMost: number, step: number): number
   one<Item>(items: readonly Item[]): Item
 }
 
-interface Limits {
+export interface Limits {
   readonly profiles?: readonly Profile[] | undefined
   readonly faults?: readonly FaultKind[] | undefined
   readonly sealed?: boolean | undefined

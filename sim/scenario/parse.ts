@@ -7,7 +7,7 @@ import { UPLINK_FIELDS } from '../network/uplink.ts'
 import { readScenarioData } from './json.ts'
 import { normalizeScenario } from './normalize.ts'
 import { firstProblems, invalidScenario } from './problems.ts'
-import { firstHosts, hostsOf, isTraffic, namedIn, type Scenario, type Step } from './scenario.ts'
+import { firstHosts, hostsOf, isLeaseStep, isTraffic, namedIn, type Scenario, type Step } from './scenario.ts'
 import { SCENARIO_FIELDS, scenarioCheck, stepFields } from './table.ts'
 
 /**
@@ -119,6 +119,9 @@ function trafficProblems(steps: readonly Step[]): readonly string[] {
     if (step.do === 'network' && step.uplink !== undefined) {
       const others = Object.keys(step.options).filter((key) => !(key in UPLINK_FIELDS))
       return others.map((key) => problem(`steps[${index}].options`, 'must have only bytesPerSecond and queueBytes for an uplink', key))
+    }
+    if (isLeaseStep(step) && step.with !== 'acquire' && step.with !== 'release') {
+      return [problem(`steps[${index}].with`, 'must be "acquire" or "release" for a lease', step.with)]
     }
     if (!isTraffic(step)) return []
     if ('to' in step && step.to === step.host) return [problem(`steps[${index}].to`, 'must differ from host', step.to)]

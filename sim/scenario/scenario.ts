@@ -65,6 +65,13 @@ export interface FanOut {
   readonly everyMs: number
 }
 
+/** The lease of a `call` step. Steps with the same settings compete for the same lease. */
+export interface LeaseVoting {
+  /** How many members vote: `m0`, `m1` and so on. */
+  readonly voters: number
+  readonly leaseMs: number
+}
+
 /**
  * One action. `atMs` is in virtual milliseconds from the start. Most are commands of `Simulation`, under the same or a similar
  * name.
@@ -83,8 +90,8 @@ export type Step = { readonly atMs: number } & (
   /** One more host. With `as`, its member takes the name of that other host, as when two are deployed under one name. */
   | { readonly do: 'add'; readonly host: string; readonly as?: string | undefined }
   | { readonly do: 'restart'; readonly host: string; readonly newAddress?: boolean | undefined; readonly after?: Aim | undefined }
-  /** The process stands still, or its sends and receives are blocked while its timers run. */
-  | { readonly do: 'pause' | 'block'; readonly host: string; readonly forMs: number; readonly after?: Aim | undefined }
+  /** The process stands still, or its sends and receives are blocked while its timers run. With `suspend`, a pause stops the monotonic clock too. */
+  | { readonly do: 'pause' | 'block'; readonly host: string; readonly forMs: number; readonly suspend?: boolean | undefined; readonly after?: Aim | undefined }
   /** The service's event loop is blocked, while the protocol thread runs, if there is one. With `sliceMs` it runs once after each slice. */
   | { readonly do: 'block-service'; readonly host: string; readonly forMs: number; readonly sliceMs?: number | undefined; readonly after?: Aim | undefined }
   /** Its machine is busy with something else. */
@@ -111,8 +118,8 @@ export type Step = { readonly atMs: number } & (
   | { readonly do: 'send' | 'ask'; readonly host: string; readonly to: string; readonly count: number; readonly bytes: number }
   /** The same for `publish()`, on a topic that all members subscribe to, and for `broadcast()`. */
   | { readonly do: 'publish' | 'broadcasts'; readonly host: string; readonly count: number; readonly bytes: number; readonly fanOut?: FanOut | undefined }
-  /** A client on this host asks for something: `PlayOptions.call` says what that means. */
-  | { readonly do: 'call'; readonly host: string; readonly with: JsonData }
+  /** A client on this host asks for something: `PlayOptions.call` says what that means. With `lease`, the member is asked to `acquire` or `release` it. */
+  | { readonly do: 'call'; readonly host: string; readonly with: JsonData; readonly lease?: LeaseVoting | undefined }
   /** A stranger sends what it has heard once more, to anybody and in anybody's name, up to so many datagrams a second. */
   | { readonly do: 'replay'; readonly forMs: number; readonly perSecond: number }
 )
@@ -122,6 +129,12 @@ export type TrafficStep = Extract<Step, { readonly bytes: number }>
 
 export function isTraffic(step: Step): step is TrafficStep {
   return 'bytes' in step
+}
+
+export type LeaseStep = Extract<Step, { readonly do: 'call' }> & { readonly lease: LeaseVoting }
+
+export function isLeaseStep(step: Step): step is LeaseStep {
+  return step.do === 'call' && step.lease !== undefined
 }
 
 /** The hosts that exist from the start. */

@@ -129,7 +129,7 @@ function clause(step: Step): string {
     case 'restart':
       return `${step.host} restarts${step.newAddress === true ? ' at another address' : ''}`
     case 'pause':
-      return `${step.host} is paused for ${lengthText(step.forMs)}`
+      return `${step.host} is ${step.suspend === true ? 'suspended' : 'paused'} for ${lengthText(step.forMs)}`
     case 'block-service':
       if (step.sliceMs !== undefined) return `the service of ${step.host} works in slices of ${lengthText(step.sliceMs)} for ${lengthText(step.forMs)}`
       return `the service of ${step.host} is blocked for ${lengthText(step.forMs)}`
@@ -174,6 +174,9 @@ function clause(step: Step): string {
       if (step.fanOut === undefined) return `${step.host} publishes ${burstWords(step, 'message')}`
       return `${step.host} sends all peers ${burstWords(step, 'message')} by ${step.fanOut.via} every ${lengthText(step.fanOut.everyMs)} for ${lengthText(step.fanOut.forMs)}`
     case 'call':
+      if (step.lease !== undefined) {
+        return `${step.host} ${step.with === 'release' ? 'releases' : 'competes for'} a lease of ${lengthText(step.lease.leaseMs)} with ${counted(step.lease.voters, 'voter')}`
+      }
       return `${step.host} is called with ${escaped(JSON.stringify(step.with))}`
     case 'replay':
       return `an attacker starts replaying datagrams, up to ${rounded(step.perSecond)} a second, for ${lengthText(step.forMs)}`

@@ -29,6 +29,11 @@ const period = number({ whole: false, atLeast: 1, atMost: LONGEST_MS })
 
 const fanOut = objectOf({ via: required(oneOf(['publish', 'send', 'ask', 'presence'])), forMs: time, everyMs: required(period) })
 
+/** A shorter lease could not be won through a relay on the slowest links that the checkers call good. */
+const lease = objectOf({
+  voters: required(number({ whole: true, atLeast: 1, atMost: 15 })), leaseMs: required(number({ whole: true, atLeast: 2000, atMost: 3_600_000 })),
+})
+
 const host: Check = single((value) => (typeof value === 'string' && value !== '' ? undefined : 'must be the name of a host'))
 
 const hosts = arrayOf(host, 'names of hosts', 1)
@@ -91,7 +96,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   leave: { host: required(host), after: aim },
   add: { host: required(newHost), as: optional(host) },
   restart: { host: required(host), newAddress: optional(flag), after: aim },
-  pause: { host: required(host), forMs: time, after: aim },
+  pause: { host: required(host), forMs: time, suspend: optional(flag), after: aim },
   block: { host: required(host), forMs: time, after: aim },
   'block-service': { host: required(host), forMs: time, sliceMs: optional(period), after: aim },
   busy: { host: required(host), forMs: time, ...LOAD_FIELDS },
@@ -109,7 +114,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   send: { host: required(host), to: required(host), ...burst(1_048_000) },
   ask: { host: required(host), to: required(host), ...burst(1_048_000) },
   publish: { host: required(host), ...burst(1_048_000), fanOut: optional(fanOut) },
-  call: { host: required(host), with: required(json) },
+  call: { host: required(host), with: required(json), lease: optional(lease) },
   replay: { forMs: time, perSecond: required(number({ whole: false, atLeast: 0.001, atMost: 1_000_000 })) },
 }
 

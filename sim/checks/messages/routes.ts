@@ -15,9 +15,9 @@ export interface Route {
 export class Routes<State extends object> {
   /** Keys: sender, receiver. Bound: the pairs that the scenario's steps use. */
   readonly #routes = new Map<WatchedLife | undefined, Map<WatchedLife | undefined, Route & State>>()
-  readonly #create: () => State
+  readonly #create: (from: WatchedLife, to: WatchedLife) => State
 
-  constructor(create: () => State) {
+  constructor(create: (from: WatchedLife, to: WatchedLife) => State) {
     this.#create = create
   }
 
@@ -26,7 +26,7 @@ export class Routes<State extends object> {
   }
 
   open(from: WatchedLife, to: WatchedLife): Route & State {
-    const route = this.get(from, to) ?? { from, to, progressMs: -Infinity, ...this.#create() }
+    const route = this.get(from, to) ?? { from, to, progressMs: -Infinity, ...this.#create(from, to) }
     this.#routes.set(from, (this.#routes.get(from) ?? new Map()).set(to, route))
     return route
   }
@@ -40,7 +40,7 @@ export function lists(observer: WatchedLife, { name, cluster }: WatchedLife): bo
   return observer.cluster.member(name)?.instance === cluster.self.instance
 }
 
-/** Streams are not relayed, whereas indirect probes keep members listed that have no direct path. */
+/** Without a direct path a transfer may take longer than the run. `message-progress` judges those. */
 export function mayStillBeInTransit({ from, to, progressMs }: Route, world: CheckedWorld): boolean {
   if (!from.running) return false
   const sinceMs = world.nowMs - CATCH_UP_MS

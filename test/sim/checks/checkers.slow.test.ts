@@ -175,7 +175,7 @@ const PASTS: Readonly<Partial<Record<CheckerName, Pasts>>> = {
 }
 
 /** Covered by ../mutants/messages.test.ts and ../thread.test.ts. */
-const AT_THE_API = new Set(['at-most-once', 'order', 'delivery', 'topics', 'hung'])
+const AT_THE_API = new Set(['at-most-once', 'order', 'delivery', 'topics', 'hung', 'message-progress', 'presence-progress', 'lease-progress'])
 
 const JUDGED = Object.entries(CHECKERS).filter(([name]) => !AT_THE_API.has(name))
   .flatMap(([name, { make }]) => (make === undefined ? [] : [[name as CheckerName, make] as const]))

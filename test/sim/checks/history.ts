@@ -1,6 +1,7 @@
 /** A history to feed checkers with, written by hand: what one or several members hold, as their tables would tell of it. */
 import type { CheckedWorld, Checker, SentPacket, Transition, WatchedCluster, WatchedLife } from '../../../sim/checks/checker.ts'
 import { LifeRecorder, type RecordedMember } from '../../../sim/checks/life.ts'
+import { Paths } from '../../../sim/checks/progress/paths.ts'
 import { Faults } from '../../../sim/kernel/faults.ts'
 import { type CauseSource, STARTED } from '../../../sim/kernel/scheduler.ts'
 import type { MembershipKind } from '../../../sim/kernel/trace.ts'
@@ -118,6 +119,7 @@ export class History implements CheckedWorld {
   loss: number | undefined = 0
   /** No address leads to anybody. */
   isLost = false
+  readonly paths: Paths = new Paths()
   readonly faults: Faults = new Faults()
   /** What the checker said. */
   readonly found: string[] = []

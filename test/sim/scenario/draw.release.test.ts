@@ -10,7 +10,9 @@ import { bounds } from '../../../src/index.ts'
 
 const DRAWN: readonly Scenario[] = Array.from({ length: 300 }, (_, seed) => drawScenario(seed))
 
-const isHeavy = (scenario: Scenario): boolean => scenario.steps.some((step) => 'fanOut' in step)
+const isHeavy = (scenario: Scenario): boolean => scenario.warm === true
+
+const hasBrokenLinks = ({ network, warm }: Scenario): boolean => network === undefined && warm !== true
 
 /** Enough to see how often something is drawn. */
 const SEEDS = Array.from({ length: 300 }, (_, seed) => seed)
@@ -42,8 +44,8 @@ describe('A drawn scenario', () => {
     expect(sizes.filter((size) => size <= 8).length).toBeGreaterThan(DRAWN.length / 2)
     expect(Math.max(...DRAWN.filter(({ settings }) => settings?.profile === 'lan').map(endMs))).toBeLessThanOrEqual(120_000)
     expect(new Set(DRAWN.map(({ settings }) => settings?.profile))).toEqual(new Set(['lan', 'wan', 'local', 'fast']))
-    // Clients are drawn for those who say what they ask for, and faults of disks for those who name them.
-    expect(STEP_KINDS.filter((kind) => !DRAWN.some((scenario) => doing(kind, scenario).length > 0))).toEqual(['full-disk', 'slow-disk', 'call'])
+    // Faults of disks are drawn for those who name them.
+    expect(STEP_KINDS.filter((kind) => !DRAWN.some((scenario) => doing(kind, scenario).length > 0))).toEqual(['full-disk', 'slow-disk'])
   })
 
   it('is one of heavy load for a few seeds, with up to 50 peers and no other fault', () => {
@@ -51,6 +53,15 @@ describe('A drawn scenario', () => {
     expect(heavy.length).toBeLessThan(DRAWN.length / 20)
     expect(Math.max(...heavy.map(({ members }) => members))).toBeGreaterThan(40)
     expect(new Set(heavy.map(({ steps }) => steps.map((step) => step.do).join()))).toEqual(new Set(['network,publish', 'block-service,publish']))
+  })
+
+  it('has lasting broken links for some seeds, and presence, leases and suspends among other faults too', () => {
+    const broken = DRAWN.filter(hasBrokenLinks)
+    expect(broken.length).toBeGreaterThan(DRAWN.length / 20)
+    expect(new Set(broken.map((scenario) => doing('cut', scenario).length))).toEqual(new Set([0, 1, 2]))
+    for (const scenario of broken) expect(endMs(scenario)).toBeGreaterThanOrEqual(25_000)
+    const others = JSON.stringify(DRAWN.filter((one) => !isHeavy(one) && !hasBrokenLinks(one)))
+    for (const word of ['presence', 'acquire', 'release', 'suspend']) expect(others).toContain(`"${word}"`)
   })
 
   it('has times and numbers that read well', () => {
@@ -88,7 +99,7 @@ describe('A drawn scenario', () => {
       const { members, settings, steps } = drawScenario(seed, { membersAtLeast: 4, membersAtMost: 5, profiles: ['wan'], lengthAtMostMs: 10_000, faults: ['pause'] })
       expect([4, 5]).toContain(members)
       expect(settings?.profile).toBe('wan')
-      expect(steps.filter((step) => !['pause', 'leave', 'restart', 'add', 'metadata', 'broadcast', 'broadcasts', 'send', 'ask', 'publish'].includes(step.do))).toEqual([])
+      expect(steps.filter((step) => !['pause', 'leave', 'restart', 'add', 'metadata', 'broadcast', 'broadcasts', 'send', 'ask', 'publish', 'call'].includes(step.do))).toEqual([])
       expect(steps.filter(({ atMs }) => atMs > 10_000)).toEqual([])
     }
     expect(() => drawScenario(1, { membersAtLeast: 5, membersAtMost: 4 })).toThrow(/membersAtLeast must not exceed membersAtMost.* 5 and 4/)
@@ -104,7 +115,7 @@ describe('A drawn scenario', () => {
   })
 
   it('leaves to a service what members say and what metadata they have', () => {
-    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, ...world } of DRAWN.slice(0, 50).filter((one) => !isHeavy(one))) {
+    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, ...world } of DRAWN.slice(0, 50).filter((one) => !isHeavy(one) && !hasBrokenLinks(one))) {
       const { seed } = world
       const { steps, ...drawn } = drawScenario(seed, { calls: [] })
       expect(steps.filter((step) => step.do === 'metadata' || step.do === 'broadcast' || 'bytes' in step)).toEqual([])

@@ -1,0 +1,78 @@
+/** When data from one member to another is overdue. */
+import type { CheckedWorld, WatchedLife } from '../checker.ts'
+import type { WaivingChecker } from '../waivers.ts'
+import { type Reach, reachBetween, readyMs, searchMs } from './reach.ts'
+
+/** The least that a stream carries: its initial credit in each round trip over two good links. */
+const BYTES_PER_MS = 10
+
+/** A warning is not repeated within this time. */
+const WARNING_LASTS_MS = 60_000
+
+/** Data that a receiver is waiting for. */
+export interface Pending {
+  readonly atMs: number
+  /** Its size and that of the data ahead of it. */
+  readonly backlogBytes: number
+  isWaived?: boolean
+}
+
+export class Deadline {
+  readonly #checker: WaivingChecker
+  readonly #from: WatchedLife
+  readonly #to: WatchedLife
+  #reach: Reach = 'poor'
+  /** Since when the reach is the same and neither end was interrupted. */
+  #steadyMs = 0
+  #arrivedMs = -Infinity
+  #warnedMs: number | undefined
+
+  constructor(checker: WaivingChecker, from: WatchedLife, to: WatchedLife) {
+    this.#checker = checker
+    this.#from = from
+    this.#to = to
+  }
+
+  /** Must be called when data becomes pending. */
+  update(world: CheckedWorld): void {
+    const reach = reachBetween(world, this.#from, this.#to)
+    if (reach !== this.#reach) this.#steadyMs = world.nowMs
+    this.#reach = reach
+    this.#steadyMs = Math.max(this.#steadyMs, readyMs(world, this.#from), readyMs(world, this.#to))
+  }
+
+  arrived({ nowMs }: CheckedWorld): void {
+    this.#arrivedMs = nowMs
+  }
+
+  /** The sender has warned that it cannot reach the receiver. */
+  warned({ nowMs }: CheckedWorld): void {
+    this.#warnedMs = nowMs
+  }
+
+  /** Whether the data has had a path, and both ends have worked, ever since it was accepted. */
+  hadPath(world: CheckedWorld, { atMs }: Pending): boolean {
+    this.update(world)
+    return (this.#reach === 'direct' || this.#reach === 'relayed') && this.#steadyMs <= atMs
+  }
+
+  /** The rest of a sentence about the data, if it is overdue. */
+  judge(world: CheckedWorld, pending: Pending): string | undefined {
+    this.update(world)
+    const [from, to] = [this.#from.host, this.#to.host]
+    const boundMs = Math.ceil(searchMs(this.#from) + pending.backlogBytes / BYTES_PER_MS)
+    if (world.nowMs <= pending.atMs + boundMs) return undefined
+    const warnedMs = this.#warnedMs
+    const isTold =
+      warnedMs !== undefined && (warnedMs >= this.#arrivedMs || warnedMs >= pending.atMs - WARNING_LASTS_MS)
+    if (this.#reach === 'none' && isTold) return undefined
+    if (this.#reach === 'poor' || world.nowMs <= this.#steadyMs + boundMs) {
+      if (pending.isWaived !== true) world.waive(this.#checker)
+      pending.isWaived = true
+      return undefined
+    }
+    const late = `has not reached ${to} within ${boundMs} ms`
+    if (this.#reach === 'none') return `${late}, and ${from} has not warned that there is no path`
+    return `${late}, although ${this.#reach === 'direct' ? `its links with ${from} work` : `a third member reaches both it and ${from}`}`
+  }
+}

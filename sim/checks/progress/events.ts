@@ -1,0 +1,23 @@
+/** What the user of a cluster sees of warnings, presence and leases. */
+import type { RollcallError } from '../../../src/errors.ts'
+import type { LeaseVoting } from '../../scenario/scenario.ts'
+import type { WatchedLife } from '../checker.ts'
+
+export type StateEvent =
+  | { readonly type: 'warning'; readonly warning: Pick<RollcallError, 'code' | 'message'> }
+  /** Versions rise with each write in the run. */
+  | { readonly type: 'presence-set'; readonly version: number; readonly bytes: number }
+  /** `owner` is an instance. The version is 0 once the entry is gone. */
+  | { readonly type: 'presence-seen'; readonly owner: string; readonly version: number }
+  | {
+      readonly type: 'lease'
+      readonly name: string
+      readonly voting: LeaseVoting
+      readonly role: 'candidate' | 'holder' | 'none'
+    }
+
+/** Whether the event is a warning with one of these codes that names the peer. */
+export function warnsAbout(event: StateEvent, codes: readonly string[], { name }: WatchedLife): boolean {
+  if (event.type !== 'warning') return false
+  return codes.includes(event.warning.code) && event.warning.message.includes(JSON.stringify(name))
+}
