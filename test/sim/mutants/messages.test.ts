@@ -50,7 +50,9 @@ it.each<[checker: string, title: string, Method, Parameters<typeof mutate>[1], c
   ['topics', 'a dropped last message', 'publish', async () => {}, 1],
   ['broadcasts', 'a dropped broadcast', 'broadcast', async () => {}],
 ])('%s catches %s', async (checker, _title, method, wrong, count = 3) => {
-  const scenario: Scenario = { seed: 1, members: 2, warm: true, steps: [{ ...STEPS[method], count } as Step] }
+  // The run ends before `message-progress` would report a missing message.
+  const settings = { probeIntervalMs: 200, probeTimeoutMs: 100 }
+  const scenario: Scenario = { seed: 1, members: 2, warm: true, settings, steps: [{ ...STEPS[method], count } as Step] }
   expect((await play(scenario)).outcome).toEqual({ ok: true })
   mutate(method, wrong)
   expect((await play(scenario)).outcome).toMatchObject({ ok: false, checker })

@@ -8,7 +8,7 @@ import { failsLike, shrink } from '../../../sim/play/shrink.ts'
 vi.setConfig({ testTimeout: 60_000 })
 
 /** Much that goes wrong, drawn, and two steps that matter. */
-const NOISE = drawScenario(11, { membersAtLeast: 12, membersAtMost: 12 })
+const NOISE = drawScenario(12, { membersAtLeast: 12, membersAtMost: 12 })
 const LENGTH_MS = Math.max(...NOISE.steps.map(({ atMs }) => atMs))
 
 function noisy(...steps: readonly Step[]): Scenario {
