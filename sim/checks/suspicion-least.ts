@@ -32,7 +32,9 @@ export function suspicionLeastChecker(): Checker {
       if (suspicion === undefined) return 'it is gone without having been suspected'
       const wantedMs = leastMs(settings, suspicion)
       const pace = (ownMs - suspicion.sinceOwnMs) / Math.max(ROUNDING_MS, atMs - suspicion.sinceMs)
-      const stoodMs = stoodStillMs(faults, life, suspicion.sinceMs, atMs) * pace
+      // A suspended machine's clock has left that time out already.
+      const behindMs = Math.max(0, atMs - suspicion.sinceMs - (ownMs - suspicion.sinceOwnMs))
+      const stoodMs = Math.max(0, stoodStillMs(faults, life, suspicion.sinceMs, atMs) - behindMs) * Math.max(1, pace)
       const lastedMs = ownMs - suspicion.sinceOwnMs - stoodMs
       if (lastedMs >= wantedMs - ROUNDING_MS) return undefined
       return `it is gone after ${lastedMs.toFixed(3)} ms of suspicion, and the minimum is ${wantedMs.toFixed(3)} ms`

@@ -40,6 +40,8 @@ export class Writer {
   reachable = true
   /** Its clock runs so many times as fast as the world's. */
   pace = 1
+  /** How long its clock has been stopped. */
+  suspendedMs = 0
   readonly #entries = new Map<string, Entry>()
   readonly #history: History
 
@@ -57,7 +59,7 @@ export class Writer {
       members: () => [...shown.values()],
       stats: () => ({}),
     }
-    const subject = { host: name, cluster: this.cluster, options, now: () => history.nowMs * this.pace, running: () => this.running, reachable: () => this.reachable }
+    const subject = { host: name, cluster: this.cluster, options, now: () => (history.nowMs - this.suspendedMs) * this.pace, running: () => this.running, reachable: () => this.reachable }
     this.life = new LifeRecorder(subject, history, history)
     this.life.counts(protocol)
   }

@@ -73,6 +73,15 @@ describe('the checker of suspicions', () => {
     expect(endedAfter(LEAST_MS + 8999, { meanwhile: pause })).toEqual(TOO_SOON)
   })
 
+  it('does not subtract a suspend twice', () => {
+    const suspend = (history: History, writer: Writer): void => {
+      history.faults.note('pause', history.nowMs + 200, 'a', history.nowMs + 10_200)
+      writer.suspendedMs = 10_000
+    }
+    expect(endedAfter(LEAST_MS + 10_000, { meanwhile: suspend })).toEqual([])
+    expect(endedAfter(LEAST_MS + 9999, { meanwhile: suspend })).toEqual(TOO_SOON)
+  })
+
   it('counts a standstill of another, or of an earlier process of that host', () => {
     expect(endedAfter(LEAST_MS, { meanwhile: (history) => history.faults.note('pause', 10_100, 'b', 12_000) })).toEqual([])
     expect(endedAfter(LEAST_MS, { meanwhile: (history) => history.faults.note('pause', 9000, 'a', 12_000) })).toEqual([])
