@@ -13,11 +13,12 @@ const WAIVING = [
   'broadcasts',
   'delivery',
   'topics',
-  'message-progress',
-  'presence-progress',
 ] as const
 
-export type WaivingChecker = (typeof WAIVING)[number]
+/** These are listed only once they have waived, so that results of releases without them do not seem to have run them. */
+const NEWER = ['message-progress', 'presence-progress'] as const
+
+export type WaivingChecker = (typeof WAIVING | typeof NEWER)[number]
 
 /** The waivers of one run. */
 export type WaiverCounts = Partial<Record<WaivingChecker, number>>
@@ -25,8 +26,8 @@ export type WaiverCounts = Partial<Record<WaivingChecker, number>>
 interface CheckerWaivers<Name> {
   readonly checker: Name
   /** Scenarios with at least one waiver. */
-  worlds: number
-  times: number
+  readonly worlds: number
+  readonly times: number
 }
 
 export interface WaiverTotals {
@@ -37,7 +38,7 @@ export interface WaiverTotals {
 
 export class WaiverTally implements WaiverTotals {
   worlds: number = 0
-  readonly checkers: readonly CheckerWaivers<WaivingChecker>[] = WAIVING.map((checker) => ({
+  checkers: readonly CheckerWaivers<WaivingChecker>[] = WAIVING.map((checker) => ({
     checker,
     worlds: 0,
     times: 0,
@@ -53,10 +54,11 @@ export class WaiverTally implements WaiverTotals {
   /** Ignores checkers that this release does not have. */
   merge({ worlds, checkers }: WaiverTotals): void {
     this.worlds += worlds
-    for (const own of this.checkers) {
-      const other = checkers.find(({ checker }) => checker === own.checker)
-      own.worlds += other?.worlds ?? 0
-      own.times += other?.times ?? 0
-    }
+    const rows = [...this.checkers, ...checkers]
+    this.checkers = [...WAIVING, ...NEWER].flatMap((checker) => {
+      const own = rows.filter((row) => row.checker === checker)
+      const sum = (field: 'worlds' | 'times'): number => own.reduce((total, row) => total + row[field], 0)
+      return own.length === 0 ? [] : { checker, worlds: sum('worlds'), times: sum('times') }
+    })
   }
 }
