@@ -506,11 +506,11 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     writer.bare(to, { ...message, ack: undefined })
   }
 
-  /** Only a connected socket learns that the peer's port is closed. */
+  /** Only a connected socket learns that the peer's port is closed. On a broken link, a firewall may say the same. */
   #probeEarly(connection: Connection, segment: Segment, now: Instant): void {
     const { settings, sequences, writer } = this.#context
     const { name, address, instance: targetInstance } = connection.peer
-    const checksPort = settings.rules.refusals && this.routes.relayOf(name) === undefined && this.#portChecks.take(now)
+    const checksPort = settings.rules.refusals && !this.routes.isBroken(name) && this.#portChecks.take(now)
     if (!checksPort) return this.#transmit(connection, segment, now)
     connection.portCheck ??= sequences.next()
     writer.sendConnected(address, { kind: 'stream', targetInstance, segment, ack: undefined }, connection.portCheck, [])

@@ -81,6 +81,10 @@ export class Routes implements Task {
     return this.#detours.size
   }
 
+  isBroken(name: string): boolean {
+    return this.#detours.has(name)
+  }
+
   relayOf(name: string): string | undefined {
     return this.#detours.get(name)?.relay
   }
@@ -112,10 +116,7 @@ export class Routes implements Task {
   }
 
   onProbe({ type, nonce }: PathProbe, origin: Origin, peer: Claim, now: Instant): void {
-    if (type === 'probe') {
-      const to = this.#addressOf(this.#relayBehind(origin)) ?? this.nextHop(peer)
-      return this.signal(to, peer, { type: 'answer', nonce, padding: 0 })
-    }
+    if (type === 'probe') return this.#answer(peer, nonce, origin)
     const probe = this.#open.get(nonce)
     if (probe?.name !== peer.name) return
     this.#open.delete(nonce)
@@ -174,6 +175,15 @@ export class Routes implements Task {
     const nonce = this.#context.sequences.next()
     this.#open.set(nonce, { name: peer.name, search })
     this.signal(this.#addressOf(search?.relay) ?? peer.address, peer, { type: 'probe', nonce, padding })
+  }
+
+  /** Either path back may be the broken one, so the answer to a direct probe takes both. */
+  #answer(peer: Claim, nonce: Sequence, origin: Origin): void {
+    const answer: PathProbe = { type: 'answer', nonce, padding: 0 }
+    const behind = this.#addressOf(this.#relayBehind(origin))
+    const relay = behind ?? this.#addressOf(this.relayOf(peer.name))
+    if (behind === undefined) this.signal(peer.address, peer, answer)
+    if (relay !== undefined) this.signal(relay, peer, answer)
   }
 
   #adopt(name: string, { relay, bytes }: NonNullable<OpenProbe['search']>, now: Instant): void {

@@ -132,10 +132,12 @@ export class Sender<Message extends ChannelMessage> {
     return [...this.#outstanding.splice(0).flatMap(({ completes }) => completes), ...this.#segmenter.drain()]
   }
 
-  /** What the old path has shown no longer holds. */
+  /** What the old path has shown no longer holds, and what is stuck on it is sent again at once. */
   onNewPath(): void {
     this.backoff.reset()
     this.#fastestMs = Infinity
+    if (this.#stall === undefined) return
+    for (const segment of this.#outstanding) if (segment.state === 'in-flight') this.#setState(segment, 'unsent')
   }
 
   /** The next segment to send, if one may leave now. All but probes need an `allowance` from the shared window. */

@@ -73,6 +73,16 @@ describe.each([
   })
 })
 
+it('What is stuck is sent as soon as a relay has been found', async () => {
+  await using sim = await started(3)
+  const received = inboxOf(sim.cluster('m1'))
+  breakLink(sim)
+  for (const number of range(3)) sim.cluster('m0').send('m1', number)
+  await sim.runUntil(() => streamsOf(sim, 'm0').relayedPeers === 1, { withinMs: 1000 })
+  await sim.run(5)
+  expect(received).toEqual(range(3))
+})
+
 it('A lease keeps its term through a relay when its holder is cut off from the other voters', async () => {
   await using sim = await started(4)
   const options = { voters: ['m0', 'm1', 'm2'], leaseMs: 2000 }
@@ -113,6 +123,69 @@ it('The direct path is used again within six seconds of its repair, and is then 
   await sim.run(20_000)
   expect(received).toEqual([1, 2])
   expect(kinds).toEqual(['m0>m1', 'm1>m0'])
+})
+
+it('Members recover when the link to their only relay breaks as their direct link is repaired', async () => {
+  await using sim = await started(3)
+  inboxOf(sim.cluster('m1'))
+  breakLink(sim)
+  await sim.settle(sim.cluster('m0').ask('m1', 1))
+  sim.heal()
+  breakLink(sim, 'm0', 'm2')
+  expect(await sim.settle(sim.cluster('m0').ask('m1', 2))).toBe(2)
+})
+
+it('A sender behind NAT is relayed only once its link is broken', async () => {
+  const options = (name) => ({ seeds: ['10.0.0.3'], ...(name === 'm0' && { advertise: { host: '10.0.0.100' } }) })
+  await using sim = new Simulation({ seed: 1, members: 3, options })
+  sim.translate('m0', '10.0.0.100', { 7390: 7390 })
+  sim.addresses('m0', ['172.17.0.2'])
+  await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
+  inboxOf(sim.cluster('m1'))
+  expect(await sim.settle(sim.cluster('m0').ask('m1', 1))).toBe(1)
+  expect(relaysOf(sim)).toEqual([])
+  breakLink(sim)
+  expect(await sim.settle(sim.cluster('m0').ask('m1', 2))).toBe(2)
+  expect(relaysOf(sim)).toEqual(['m2'])
+})
+
+it.each([
+  ['sender', ['10.0.0.2', '10.0.0.4']],
+  ['receiver', ['10.0.0.1', '10.0.0.4']],
+])('A member that does not allow the %s relays nothing', async (_title, allow) => {
+  const options = (name) => ({ seeds: ['10.0.0.4'], ...(name === 'm2' && { allow }) })
+  await using sim = await started(4, {}, { options, warm: false, checks: false })
+  inboxOf(sim.cluster('m1'))
+  breakLink(sim)
+  await sim.settle(sim.cluster('m0').ask('m1', 1, { timeoutMs: 2000 }))
+  sim.cut(['m3'], ['m1'])
+  await expect(sim.settle(sim.cluster('m0').ask('m1', 2, { timeoutMs: 2000 }))).rejects.toThrow('has not answered')
+  expect(relaysOf(sim)).toEqual(['m3'])
+})
+
+it('A key is rotated on a detour', async () => {
+  await using sim = await started(3, WITH_KEYS)
+  const next = Buffer.alloc(32, 7).toString('base64')
+  inboxOf(sim.cluster('m1'))
+  breakLink(sim)
+  await sim.settle(sim.cluster('m0').ask('m1', 0))
+  for (const [step, key] of Object.entries({ add: next, use: next, remove: WITH_KEYS.keys[0] })) {
+    for (const name of sim.hosts) {
+      sim.cluster(name).keys[step](key)
+      expect(await sim.settle(sim.cluster('m0').ask('m1', step, { timeoutMs: 50 }))).toBe(step)
+    }
+  }
+})
+
+it('A loss of 20 % is not reported as a broken link', async () => {
+  await using sim = await started(4)
+  sim.network({ loss: 0.2 })
+  for (const _ of range(120)) {
+    for (const name of sim.hosts) void sim.cluster(name).topic('t').publish(1)
+    await sim.run(500)
+  }
+  expect(relaysOf(sim)).not.toEqual([])
+  expect(sim.warnings).toEqual([])
 })
 
 it('A member that joins behind a broken link is reached', async () => {
