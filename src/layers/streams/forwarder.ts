@@ -10,6 +10,7 @@ import {
   hasFeature,
   type Instance,
   type Instant,
+  later,
   type MessageKind,
   type Packet,
   sameAddress,
@@ -20,15 +21,26 @@ import { FEATURES } from '../features.ts'
 const DATAGRAMS_PER_SECOND = 3000
 const BURST = 256
 
+/**
+ * Node reads 32 datagrams per loop iteration, so a slow event loop reads far fewer than that rate. After a wake-up that
+ * is late by this share of the probe timeout, the relay drops most stream datagrams for a moment, and their senders back off.
+ */
+const LATE_SHARE = 0.2
+const SHEDDING_MS = 50
+const DATAGRAMS_WHILE_SHEDDING = 8
+
+type Context = Pick<LayerContext, 'members' | 'memberRules' | 'settings'>
+
 export class Forwarder {
-  readonly #context: Pick<LayerContext, 'members' | 'memberRules'>
+  readonly #context: Context
   /** Bound: the kinds. */
   readonly #tokens = new Map<MessageKind, TokenBucket>()
   /** Built on demand, since most members never need it. Bound: the members, listed or left. */
   #byInstance: Map<Instance, Address> | undefined
   #forwarded = 0
+  #shedding = { until: -Infinity, allowance: 0 }
 
-  constructor(context: Pick<LayerContext, 'members' | 'memberRules'>) {
+  constructor(context: Context) {
     this.#context = context
   }
 
@@ -38,6 +50,11 @@ export class Forwarder {
 
   carry(kinds: readonly MessageKind[], now: Instant): void {
     for (const kind of kinds) this.#tokens.set(kind, new TokenBucket(DATAGRAMS_PER_SECOND, BURST, now))
+  }
+
+  onWakeUp(lateMs: number, now: Instant): void {
+    if (lateMs <= LATE_SHARE * this.#context.settings.probeTimeoutMs) return
+    this.#shedding = { until: later(now, SHEDDING_MS), allowance: DATAGRAMS_WHILE_SHEDDING }
   }
 
   onPeer(): void {
@@ -57,6 +74,7 @@ export class Forwarder {
     if (!isEndpoint(source) || target === sender.instance) return undefined
     const to = this.#addressOf(target)
     if (to === undefined || sameAddress(to, memberRules.self.address)) return undefined
+    if (message.kind === 'stream' && now < this.#shedding.until && this.#shedding.allowance-- <= 0) return undefined
     if (this.#tokens.get(message.kind)?.take(now) !== true) return undefined
     this.#forwarded++
     return to

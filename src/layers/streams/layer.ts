@@ -289,6 +289,10 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     this.#relayWindows.delete(event.claim.name)
   }
 
+  onWakeUp(lateMs: number, now: Instant): void {
+    this.#forwarder.onWakeUp(lateMs, now)
+  }
+
   onPacket(name: string, now: Instant): void {
     const connection = this.#sending.size === 0 ? undefined : this.#connections.get(name)
     if (connection?.sender === undefined || connection.sender.backoff.unanswered === 0) return

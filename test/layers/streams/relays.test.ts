@@ -240,6 +240,23 @@ it.each([
   expect(seen.bytes).toBeGreaterThan(100_000)
 })
 
+it('The only bridge between two groups sheds relayed data before its probes suffer', async () => {
+  await using sim = await started(17, {}, { seed: 3, checks: false })
+  const [senders, receivers] = [sim.hosts.slice(0, 8), sim.hosts.slice(8, 16)]
+  const inboxes = receivers.map((name) => inboxOf(sim.cluster(name)))
+  const trouble = []
+  sim.on('suspect', (_observer, { name }) => name === 'm16' && trouble.push('suspected'))
+  sim.on('leave', () => trouble.push('removed'))
+  sim.cut(senders, receivers)
+  sim.cut(receivers, senders)
+  sim.work('m16', 20_000, 250)
+  for (const [index, name] of senders.entries())
+    for (const _ of range(50)) sim.cluster(name).send(receivers[index], new Uint8Array(4000))
+  await sim.run(20_000)
+  expect(trouble).toEqual([])
+  expect(inboxes.flat().length).toBeGreaterThan(20)
+})
+
 describe('Where no path works', () => {
   it.each([2, 5])('among %i members, the sender and ask() name the peer and the MTU', async (members) => {
     await using sim = await started(members, {}, { checks: false })
