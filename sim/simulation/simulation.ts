@@ -513,7 +513,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   suspend(name: string, forMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('suspend', { forMs })
-    this.#command('suspend', `${name} for ${forMs} ms`, { do: 'pause', host: name, forMs })
+    this.#command('suspend', `${name} for ${forMs} ms`, { do: 'pause', host: name, forMs, suspend: true })
     host.suspend(forMs)
   }
 

@@ -32,6 +32,7 @@ import type { BroadcastParts, SharedParts } from './parts.ts'
 import { type Asker, Repairs } from './repairs.ts'
 import type { BroadcastStats } from './stats.ts'
 import { type Kept, KEPT_MS, KeptBroadcasts, MISSED_AFTER_MS } from './kept.ts'
+import { Uptime } from './uptime.ts'
 
 /**
  * Packets by which it compares with others what was heard, and mends what is missing: they must not wait for the broadcasts of today. Also
@@ -74,8 +75,8 @@ export class Broadcasts implements Task {
   readonly #repairs: Repairs
   readonly #tasks: readonly Task[]
   readonly #unknown: TokenBucket
-  /** When this life began, as a seed that answers is on somebody's list before it has one itself. What was said earlier is not for it. */
-  readonly #since: Instant
+  /** Counted from its creation, as a seed that answers is on somebody's list before it has one itself. */
+  readonly #uptime: Uptime
   /** Datagrams that are read until then may have waited for so long. */
   #stall: { readonly untilMs: number; readonly lateMs: number } = { untilMs: -Infinity, lateMs: 0 }
   #sweepAt: Instant
@@ -91,19 +92,22 @@ export class Broadcasts implements Task {
       comparing: new TokenBucket(COMPARED_PER_SECOND, COMPARED_PER_SECOND, now),
     }
     this.#parts = parts
+    this.#uptime = new Uptime(context.wallClock, now)
     this.#authors = new Authors(parts)
     this.#overload = new Overload(parts, now)
     this.#forwarder = new Forwarder(parts, (kept, at) => this.own.onSent(kept, at), now)
     this.#handover = new Handover(parts, this.#forwarder)
     this.#repairs = new Repairs(parts, this.#authors, now)
-    this.#digests = new Digests({ ...parts, authors: this.#authors, overload: this.#overload }, now)
+    this.#digests = new Digests(
+      { ...parts, authors: this.#authors, overload: this.#overload, uptime: this.#uptime },
+      now,
+    )
     this.own = new OwnBroadcasts(
       { ...parts, authors: this.#authors, forwarder: this.#forwarder, handover: this.#handover },
       now,
     )
     this.#tasks = [this.own, this.#forwarder, this.#handover, this.#overload, this.#digests]
     this.#unknown = new TokenBucket(UNKNOWN_PER_SECOND, UNKNOWN_AT_ONCE, now)
-    this.#since = now
     this.#sweepAt = now
     this.#isActive = context.observes
   }
@@ -130,6 +134,7 @@ export class Broadcasts implements Task {
 
   /** This process stood still, and what has come meanwhile is read now. */
   stalled(lateMs: number, now: Instant): void {
+    this.#noticeSuspend(now)
     if (lateMs >= SLOW_ITERATION_MS) this.#overload.onSlowIteration(now)
     if (lateMs >= MISSED_AFTER_MS) this.#stall = { untilMs: now + READ_WITHIN_MS, lateMs }
   }
@@ -159,6 +164,7 @@ export class Broadcasts implements Task {
   /** A member has passed on what it or others have said. Returns what this member has heard before: its sender may wait for an answer. */
   take(message: MessageOf<'broadcast'>, sender: Life, home: Address, now: Instant): readonly Broadcast[] {
     const { members, memberRules, speakers } = this.#parts
+    this.#noticeSuspend(now)
     const isResponse = message.isRepair === true || message.hasMore
     // This member sets the pace of what it asks for, so the rate limit is for the rest.
     const isRequested = isResponse && this.#digests.takeCredit()
@@ -193,6 +199,7 @@ export class Broadcasts implements Task {
     const { comparing, members, memberRules, speakers } = this.#parts
     const { instance, home } = asker
     const { pull } = message
+    this.#noticeSuspend(now)
     const peer = home === undefined ? undefined : members.member(asker)
     if (peer !== undefined && pull !== undefined && pull.pauseMs > 0) this.#forwarder.pause(peer, pull.pauseMs, now)
     // Also if nothing is lacking: to find that out means to look at all that is kept.
@@ -232,6 +239,14 @@ export class Broadcasts implements Task {
     return earliest === Infinity ? undefined : (earliest as Instant)
   }
 
+  /** Datagrams may be read before the first timer fires, so each kind of input checks. */
+  #noticeSuspend(now: Instant): void {
+    const suspendedMs = this.#uptime.takeSuspend(now)
+    if (suspendedMs === 0) return
+    this.#parts.kept.age(suspendedMs, later(now, UNSURE_MS))
+    this.#stall = { untilMs: now + READ_WITHIN_MS, lateMs: suspendedMs }
+  }
+
   /** Discards what is too old for repair, and counts what that proves lost. */
   #sweep(now: Instant): void {
     const { kept, losses, memberRules, speakers } = this.#parts
@@ -243,7 +258,7 @@ export class Broadcasts implements Task {
       said: { instance, number },
       bornAt,
     } of kept.dropOutdated(now)) {
-      if (bornAt >= this.#since && !memberRules.isOwn(instance))
+      if (bornAt >= this.#uptime.since && !memberRules.isOwn(instance))
         missed += speakers.get(instance)?.heard.expire(number) ?? 0
     }
     losses.add('expired', missed)
@@ -276,7 +291,7 @@ export class Broadcasts implements Task {
     const bornAt = later(now, -item.ageMs - (isUnsure ? this.#stall.lateMs : 0))
     const toldFrom = isUnsure ? later(now, UNSURE_MS) : later(bornAt, MISSED_AFTER_MS)
     // What was said before this member was there is not for its service, but others may have missed it.
-    if (now - item.ageMs >= this.#since) this.#authors.deliver(item, now)
+    if (now - item.ageMs >= this.#uptime.since) this.#authors.deliver(item, now)
     const kept = { said: { name, instance, number, asks, data }, bornAt, toldFrom, targets: [] }
     this.#parts.kept.add(kept)
     return kept

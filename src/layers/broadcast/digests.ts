@@ -10,6 +10,7 @@ import { type Kept, KEPT_MS } from './kept.ts'
 import type { Authors } from './authors.ts'
 import { type Overload, SLOW_ITERATION_MS } from './overload.ts'
 import type { SharedParts } from './parts.ts'
+import type { Uptime } from './uptime.ts'
 
 /** Milliseconds between two comparisons. */
 export const COMPARED_EACH_MS = 1000
@@ -32,11 +33,11 @@ const LAST = 'f'.repeat(16) as Instance
 interface DigestParts extends SharedParts {
   readonly authors: Authors
   readonly overload: Overload
+  readonly uptime: Uptime
 }
 
 export class Digests implements Task {
   readonly #parts: DigestParts
-  readonly #since: Instant
   #comparisonAt: Instant
   #pullAt: Instant | undefined
   #pulledAt = -Infinity
@@ -53,7 +54,6 @@ export class Digests implements Task {
 
   constructor(parts: DigestParts, now: Instant) {
     this.#parts = parts
-    this.#since = now
     this.#comparisonAt = now
   }
 
@@ -121,7 +121,7 @@ export class Digests implements Task {
     if (to === undefined || !comparing.take(now)) return
     const next = this.#page.through === LAST ? FIRST : this.#page.through
     const behind = source === undefined ? next : this.#page.behind
-    const forMs = Math.min(KEPT_MS, Math.ceil(now - this.#since))
+    const forMs = Math.min(KEPT_MS, Math.ceil(now - this.#parts.uptime.since))
     const pull = {
       credit: opens ? 1 : PULL_CREDIT,
       pauseMs: overload.pausedMs(now),

@@ -1,0 +1,32 @@
+import { expect, it } from 'vitest'
+import { Simulation } from '../../../sim/index.ts'
+
+function heardBy(cluster) {
+  const heard = []
+  cluster.on('message', ({ data }) => heard.push(data))
+  return heard
+}
+
+it('A member gets a broadcast that was sent while its machine was suspended', async () => {
+  await using sim = new Simulation({ seed: 1, members: 3, warm: true })
+  await sim.run(1000)
+  const heard = heardBy(sim.cluster('m0'))
+  sim.suspend('m0', 20_000)
+  await sim.run(8000)
+  void sim.cluster('m2').broadcast('during')
+  await sim.run(30_000)
+  expect(heard).toEqual(['during'])
+})
+
+it('A member that was suspended passes no earlier broadcast on to a newcomer', async () => {
+  await using sim = new Simulation({ seed: 1, members: 2, warm: true })
+  await sim.run(1000)
+  void sim.cluster('m0').broadcast('before')
+  await sim.run(1000)
+  sim.suspend('m1', 20_000)
+  await sim.run(10_000)
+  sim.add('newcomer')
+  const heard = heardBy(sim.cluster('newcomer'))
+  await sim.run(30_000)
+  expect(heard).toEqual([])
+})
