@@ -14,6 +14,8 @@ const DELAY_LIMIT_MS = 100
 export class Paths {
   /** Rises with each change. */
   revision: number = 0
+  /** Until then an attacker resends datagrams, and so delivers some that a broken link has dropped. */
+  replayUntilMs: number = 0
   readonly #barriers = new Barriers()
   /** Key: host. Bound: the hosts. */
   readonly #numbers = new Map<string, number>()
@@ -28,6 +30,7 @@ export class Paths {
     if (step.do === 'partition') this.#barriers.partition(step.groups.map(numbers))
     else if (step.do === 'cut') this.#barriers.cut(numbers(step.from), numbers(step.to))
     else if (step.do === 'link') this.#links.set(this.#linkKey(step.from, step.to), step.options)
+    else if (step.do === 'replay') this.replayUntilMs = step.atMs + step.forMs
     else if (step.do === 'heal') {
       const { groups = [] } = step
       if (groups.length === 0) this.#barriers.healAll()

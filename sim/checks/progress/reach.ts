@@ -35,7 +35,7 @@ export function readyMs({ faults }: CheckedWorld, { host, unreadMs }: WatchedLif
 export function reachBetween(world: CheckedWorld, one: WatchedLife, other: WatchedLife): Reach {
   const direct = qualityBetween(world, one, other)
   if (direct !== 'broken') return direct === 'good' ? 'direct' : 'poor'
-  let reach: Reach = 'none'
+  let reach: Reach = world.nowMs < world.paths.replayUntilMs ? 'poor' : 'none'
   for (const relay of world.lives) {
     if (relay === one || relay === other || !areConnected(relay, one) || !areConnected(relay, other)) continue
     const legs = [qualityBetween(world, one, relay), qualityBetween(world, relay, other)]
