@@ -37,12 +37,12 @@ groups:
         expr: rollcall_stream_relayed_peers > 0
         for: 2m
         annotations:
-          summary: "{{ $labels.instance }} reaches some peers only through a relay. Its ROLLCALL_RELAYED warning names them; check the firewalls, routes and MTU in between."
+          summary: "{{ $labels.instance }} reaches some peers only through a relay. Its ROLLCALL_SEND warning names them; check the firewalls, routes and MTU in between."
       - alert: PeerUnreachable
         expr: rollcall_stream_unreachable_peers > 0
         for: 1m
         annotations:
-          summary: "Messages from {{ $labels.instance }} to a listed peer are stuck on every path. Its ROLLCALL_NO_PATH warning names the peer and the likely cause."
+          summary: "Messages from {{ $labels.instance }} to a listed peer are stuck on every path. Its ROLLCALL_TIMEOUT warning names the peer and the likely cause."
       - alert: ProcessStandsStill
         expr: increase(rollcall_loop_late_total[10m]) > 20
         annotations:

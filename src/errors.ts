@@ -13,7 +13,7 @@ import { isError } from './input/realm.ts'
  * | `ROLLCALL_NO_SEED` | no seed sent its member list in time, and one was `required`; as a warning: none did, and this member goes on trying |
  * | `ROLLCALL_CUT_OFF` | only as a warning: no member answers this one any more |
  * | `ROLLCALL_REMOVED` | only as a warning: others had removed this member as failed |
- * | `ROLLCALL_SEND` | only as a warning: the system refused to send datagrams; `cause` is its error |
+ * | `ROLLCALL_SEND` | only as a warning: the system refused to send datagrams, and `cause` is its error; or the direct link to a peer is broken, and a relay is in use |
  * | `ROLLCALL_STATE` | the call does not fit the cluster's state (a second start, a change after the end), or the end cut it short |
  * | `ROLLCALL_METADATA_SIZE` | metadata takes more than 512 bytes encoded, or holds more than 64 arrays, objects and byte arrays |
  * | `ROLLCALL_METADATA_TYPE` | metadata would not arrive as it was given, or `readMetadata` threw at it |
@@ -22,15 +22,13 @@ import { isError } from './input/realm.ts'
  * | `ROLLCALL_REFUSED` | only as a warning: `admit` did not admit a member, which stays hidden |
  * | `ROLLCALL_KEY` | a key is malformed, not held, in use or one too many; as a warning: the seal of datagrams does not fit the keys or `sealing` here |
  * | `ROLLCALL_CLUSTER` | only as a warning: datagrams of another cluster arrive |
- * | `ROLLCALL_TIMEOUT` | what `waitFor` waited for did not happen in time, or who was asked has not answered; as a warning: a peer does not acknowledge presence traffic |
+ * | `ROLLCALL_TIMEOUT` | what `waitFor` waited for did not happen in time, or who was asked has not answered; as a warning: messages to a listed peer are stuck on every path |
  * | `ROLLCALL_OVERFLOW` | a reader of `events()` left too many events unread; as a warning: messages were dropped, or may not have arrived |
  * | `ROLLCALL_LIMIT` | subscribe() beyond 4,096 topics, lease() beyond 256 leases, presence.set() beyond a size limit; as a warning: a limit was reached, and what exceeds it is ignored |
  * | `ROLLCALL_THREAD` | the protocol thread cannot start, or has died |
  * | `ROLLCALL_LEASE` | the reason of a term's aborted signal; as a warning: a lease has no majority, differing settings or a failing store |
  * | `ROLLCALL_SEEDS_FILE` | only as a warning: `seedsFile` is damaged, is not this cluster's, or cannot be read or written |
  * | `ROLLCALL_PROFILE` | only as a warning: round trips persistently reach `probeTimeoutMs` |
- * | `ROLLCALL_RELAYED` | only as a warning: the direct link to a peer is broken, and messages go through a relay |
- * | `ROLLCALL_NO_PATH` | only as a warning: messages to a listed peer are stuck on every path |
  */
 export type ErrorCode =
   | 'ROLLCALL_OPTIONS'
@@ -55,8 +53,6 @@ export type ErrorCode =
   | 'ROLLCALL_LEASE'
   | 'ROLLCALL_SEEDS_FILE'
   | 'ROLLCALL_PROFILE'
-  | 'ROLLCALL_RELAYED'
-  | 'ROLLCALL_NO_PATH'
 
 /** Node, Deno and Bun call the method of this name for `console.log` and `util.inspect`. */
 export const INSPECT: unique symbol = Symbol.for('nodejs.util.inspect.custom')

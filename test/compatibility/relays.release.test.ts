@@ -13,7 +13,7 @@ it('A sender warns of stuck streams to both versions, and tries no member of 0.3
   for (const pid of pids) process.kill(pid, 'SIGSTOP')
   const warnings = await sender.run(async ({ cluster }) => {
     const messages = []
-    cluster.on('warning', ({ code, message }) => code === 'ROLLCALL_NO_PATH' && messages.push(message))
+    cluster.on('warning', ({ code, message }) => code === 'ROLLCALL_TIMEOUT' && messages.push(message))
     for (const name of ['old-receiver', 'new-receiver']) cluster.send(name, 'stuck')
     while (messages.length < 2) await new Promise((resolve) => cluster.once('warning', resolve))
     return messages.toSorted((a, b) => a.localeCompare(b))

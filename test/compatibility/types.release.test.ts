@@ -29,8 +29,6 @@ const NOMINAL = new Set([
   'Stranger',
   'Tape',
 ])
-/** A release may add values to these, so a program must expect unknown ones. */
-const OPEN = new Set(['ErrorCode'])
 
 it.each(['.', './sim'])('The types of 0.3 in %s gain no required field and lose none', LIMIT, async (entry) => {
   const declarations = join(rootOf('0.3'), load('0.3', './package.json').exports[entry].types)
@@ -43,7 +41,7 @@ it.each(['.', './sim'])('The types of 0.3 in %s gain no required field and lose 
     const type = ['Admit', 'ClusterEvents', 'MembersTest', 'OwnersOptions'].includes(name) ? `${name}<unknown>` : name
     const written = `const write${name} = (value: Before.${type}): Now.${type} => value`
     const read = `const read${name} = (value: Now.${type}): Before.${type} => value`
-    return OPEN.has(name) || /(?:Options|Input|Constraints)$/.test(name) ? [written] : [written, read]
+    return /(?:Options|Input|Constraints)$/.test(name) ? [written] : [written, read]
   })
   const imports = `
     import type * as Before from ${JSON.stringify(declarations.replace('.d.ts', '.js'))}

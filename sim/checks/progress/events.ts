@@ -16,8 +16,8 @@ export type StateEvent =
       readonly role: 'candidate' | 'holder' | 'none'
     }
 
-/** Whether the event is a warning with one of these codes that names the peer. */
-export function warnsAbout(event: StateEvent, codes: readonly string[], { name }: WatchedLife): boolean {
+/** Whether the event is the warning that nothing reaches that peer. */
+export function warnsOfNoPath(event: StateEvent, { name }: WatchedLife): boolean {
   if (event.type !== 'warning') return false
-  return codes.includes(event.warning.code) && event.warning.message.includes(JSON.stringify(name))
+  return event.warning.code === 'ROLLCALL_TIMEOUT' && event.warning.message.includes(JSON.stringify(name))
 }

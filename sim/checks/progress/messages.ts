@@ -7,7 +7,7 @@ import { describeMessage, type TrackedMessage } from '../messages/events.ts'
 import { Routes } from '../messages/routes.ts'
 import { Volume } from '../messages/volume.ts'
 import { Deadline, type Pending } from './deadline.ts'
-import { warnsAbout } from './events.ts'
+import { warnsOfNoPath } from './events.ts'
 import { areConnected, sampled } from './reach.ts'
 
 const NAME = 'message-progress'
@@ -75,7 +75,7 @@ export function messageProgressChecker(): Checker {
     observeState(life, event, world) {
       if (event.type !== 'warning') return
       for (const peer of world.lives) {
-        if (warnsAbout(event, ['ROLLCALL_NO_PATH'], peer)) routes.open(life, peer).deadline.warned(world)
+        if (warnsOfNoPath(event, peer)) routes.open(life, peer).deadline.warned(world)
       }
     },
     observe(life, event, world) {

@@ -2,13 +2,12 @@
 import type { Checker, WatchedLife } from '../checker.ts'
 import { Routes } from '../messages/routes.ts'
 import { Deadline, type Pending } from './deadline.ts'
-import { warnsAbout } from './events.ts'
+import { warnsOfNoPath } from './events.ts'
 import { areConnected, sampled } from './reach.ts'
 
 const NAME = 'presence-progress'
 
 /** Either tells an owner that a reader's copy is stale. */
-const WARNINGS = ['ROLLCALL_NO_PATH', 'ROLLCALL_TIMEOUT']
 
 interface Replica {
   readonly deadline: Deadline
@@ -31,7 +30,7 @@ export function presenceProgressChecker(): Checker {
       if (event.type === 'presence-set') written.set(life, event)
       else if (event.type === 'warning') {
         for (const peer of world.lives) {
-          if (warnsAbout(event, WARNINGS, peer)) routes.open(life, peer).deadline.warned(world)
+          if (warnsOfNoPath(event, peer)) routes.open(life, peer).deadline.warned(world)
         }
       } else if (event.type === 'presence-seen') {
         const owner = world.lifeOf(event.owner)

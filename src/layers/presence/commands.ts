@@ -7,7 +7,8 @@ export type PresenceCommand =
   /** Requests a snapshot from that peer. */
   | { readonly type: 'fetch'; readonly name: string }
 
-export type PresenceEvent =
-  | { readonly type: 'frame'; readonly name: string; readonly payload: Uint8Array }
-  /** That peer is listed, but does not acknowledge. */
-  | { readonly type: 'stale'; readonly name: string }
+/** A frame from that peer. */
+export interface PresenceEvent {
+  readonly name: string
+  readonly payload: Uint8Array
+}

@@ -19,7 +19,7 @@ export const PRESENCE: LayerDefinition = {
   name: 'presence',
   bodies: {},
   featureBit: FEATURES.presence,
-  payloadOf: (event: PresenceEvent) => (event.type === 'frame' ? event.payload : undefined),
+  payloadOf: (event: PresenceEvent) => event.payload,
   create: (context) => new PresenceLayer(context),
 }
 
@@ -64,7 +64,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
     if (startOf(this.#context.members.get(name)?.shown ?? from) !== startOf(from)) return
     const type = payload[0] ?? Infinity
     if (type === FRAME.fetch) this.#sendSnapshot(name)
-    else if (type <= FRAME.commit) this.#context.emit({ type: 'frame', name, payload })
+    else if (type <= FRAME.commit) this.#context.emit({ name, payload })
   }
 
   onDelivered({ name }: Claim): void {
@@ -77,10 +77,6 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
   onLost({ name }: Claim, frames: readonly Uint8Array[]): void {
     if (frames.some(([type]) => type === FRAME.fetch)) this.#fetch(name)
     this.#sendSnapshot(name)
-  }
-
-  onNoPath({ name }: Claim): void {
-    this.#context.emit({ type: 'stale', name })
   }
 
   onPeer({ type, claim }: PeerEvent): void {

@@ -28,9 +28,9 @@ export interface ChannelHandlers {
    * The receiver is not told.
    */
   onLost(to: Claim, messages: readonly Uint8Array[], now: Instant): void
-  /** This channel's messages have not reached the peer for `NO_PATH_MS`. They stay queued. */
+  /** This channel's messages have not reached the peer for `NO_PATH_MS`. They stay queued. Repeats while that lasts. */
   onNoPath?(to: Claim): void
-  /** The peer reports the same of its messages for this member. Repeats every few seconds while that lasts. */
+  /** The peer reports the same of its messages for this member. */
   onStuck?(from: Claim, now: Instant): void
 }
 

@@ -16,10 +16,10 @@ function warnAbout(event: StreamsEvent, { view, warn }: ClientContext<unknown, u
   const key = { kind: event.type, about: event.name }
   const peer = JSON.stringify(event.name)
   if (event.type === 'no-path') {
-    const problem = `messages to ${peer} have been stuck for ${NO_PATH_MS / 1000} s, and stay queued`
-    return warn(key, 'ROLLCALL_NO_PATH', `${problem}: ${STALL_ADVICE[event.cause]}`)
+    const problem = `messages or presence changes for ${peer} have been stuck for ${NO_PATH_MS / 1000} s, and stay queued`
+    return warn(key, 'ROLLCALL_TIMEOUT', `${problem}: ${STALL_ADVICE[event.cause]}`)
   }
   const problem = `the direct link between ${JSON.stringify(view.self.name)} and ${peer} is broken`
   const remedy = 'check the firewalls, routes and MTU between the two'
-  warn(key, 'ROLLCALL_RELAYED', `${problem}, so messages go through ${JSON.stringify(event.relay)}; ${remedy}`)
+  warn(key, 'ROLLCALL_SEND', `${problem}, so messages go through ${JSON.stringify(event.relay)}; ${remedy}`)
 }

@@ -40,12 +40,11 @@ export class StallWatch {
     const toldAt = this.#reported.get(stall)
     if (toldAt !== undefined && now - toldAt < 2 * NOTICE_PAUSE_MS) return
     this.#reported.set(stall, now)
+    if (toldAt === undefined) this.#context.emit({ type: 'no-path', name: peer.name, cause: causeOf(peer, sender) })
+    if (saysBusy(peer)) return
     const waiting = [...this.#channels].filter(([, channel]) => channel.queuedBytes(peer.name) > 0)
-    if (toldAt === undefined) {
-      this.#context.emit({ type: 'no-path', name: peer.name, cause: causeOf(peer, sender) })
-      for (const [, { handlers }] of waiting) handlers.onNoPath?.(peer)
-    }
-    if (saysBusy(peer) || !hasFeature(peer, FEATURES.relay)) return
+    for (const [, { handlers }] of waiting) handlers.onNoPath?.(peer)
+    if (!hasFeature(peer, FEATURES.relay)) return
     const channels = waiting.reduce((bits, [number]) => bits | (1 << number), 0)
     this.#routes.signal(this.#routes.nextHop(peer), peer, { type: 'stuck', channels })
   }

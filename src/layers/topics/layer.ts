@@ -101,11 +101,16 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
 
   onDelivered({ name }: Claim, frames: readonly Uint8Array[], now: Instant): void {
     this.#publisher.onDelivered(name, frames, now)
+    this.#subscriptions.onDelivered(name, frames)
   }
 
   onLost({ name }: Claim, _messages: readonly Uint8Array[], now: Instant): void {
     this.#publisher.onLost(name, now)
     this.#subscriptions.onLost(name)
+  }
+
+  onNoPath({ name, instance }: Claim): void {
+    if (this.#subscriptions.isUnknownTo(name)) this.#onUnflushed({ name, instance })
   }
 
   onStuck({ name, instance }: Claim): void {

@@ -13,6 +13,8 @@ export class Subscriptions {
   readonly #watchers = new Set<string>()
   /** The watchers that have missed a change, and are owed the whole set. */
   readonly #stale = new Set<string>()
+  /** The latest frame for each watcher that has not acknowledged it. */
+  readonly #unacknowledged = new Map<string, Uint8Array>()
   /** Key: name. Removal can be one-sided, so a watcher that returns may see no reason to ask again. */
   readonly #departed = new BoundedMap<string, true>(DEPARTED_LIMIT)
 
@@ -34,9 +36,17 @@ export class Subscriptions {
       else this.#topics.delete(topic)
     }
     const frame = encodeControl({ type, topics })
-    for (const name of this.#watchers) {
-      if (!this.#stale.has(name) && !this.#channel.write(name, frame, now)) this.#stale.add(name)
-    }
+    for (const name of this.#watchers) if (!this.#stale.has(name)) this.#write(name, frame, now)
+  }
+
+  /** Whether that publisher may be holding back or skipping messages, because it lacks some of the subscriptions. */
+  isUnknownTo(name: string): boolean {
+    return this.#unacknowledged.has(name)
+  }
+
+  onDelivered(name: string, frames: readonly Uint8Array[]): void {
+    const latest = this.#unacknowledged.get(name)
+    if (latest !== undefined && frames.includes(latest)) this.#unacknowledged.delete(name)
   }
 
   onWatch(name: string, now: Instant): void {
@@ -55,6 +65,7 @@ export class Subscriptions {
   onLeave(name: string): void {
     if (!this.#watchers.delete(name)) return
     this.#stale.delete(name)
+    this.#unacknowledged.delete(name)
     this.#departed.set(name, true)
   }
 
@@ -63,7 +74,11 @@ export class Subscriptions {
   }
 
   #sendAll(name: string, now: Instant): void {
-    const frame = encodeControl({ type: 'subscriptions', topics: [...this.#topics] })
+    this.#write(name, encodeControl({ type: 'subscriptions', topics: [...this.#topics] }), now)
+  }
+
+  #write(name: string, frame: Uint8Array, now: Instant): void {
+    this.#unacknowledged.set(name, frame)
     if (this.#channel.write(name, frame, now)) this.#stale.delete(name)
     else this.#stale.add(name)
   }

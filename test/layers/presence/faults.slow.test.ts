@@ -119,10 +119,10 @@ describe.each(KEYS)('Presence, %s,', (_title, keys) => {
     expect(slow.length).toBeLessThan(60)
   })
 
-  it('warns about a broken direct link, and catches up without replaying deletions', async () => {
+  it('warns while no path works, and catches up without replaying deletions', async () => {
     const { sim, a, b } = await start(undefined, ['a', 'b', 'c'])
     const warnings = warningsOf(a)
-    sim.cut(['a'], ['b'])
+    for (const from of ['a', 'c']) sim.link(from, 'b', { mtu: 1000 })
     a.presence.set('x', 'v'.repeat(20_000))
     for (const round of range(12)) {
       await sim.run(1000)
@@ -133,7 +133,7 @@ describe.each(KEYS)('Presence, %s,', (_title, keys) => {
     }
     a.presence.delete('x')
     expect([warnings, held(b).x]).toEqual([['ROLLCALL_TIMEOUT'], 1])
-    sim.heal()
+    sim.link('a', 'b', {})
     await sim.run(10_000)
     expect(held(b)).toEqual({ kept: 1 })
     expect(b.stats().received.byKind.stream.bytes).toBeLessThan(40_000)

@@ -68,7 +68,7 @@ describe.each([
     const ends = { 'both ways': ['m0', 'm1'], 'towards the sender': ['m1'] }[fault] ?? ['m0']
     expect(sim.hosts.filter((name) => streamsOf(sim, name).relayedPeers === 1)).toEqual(ends)
     expect(sim.warnings.toSorted((a, b) => a.name.localeCompare(b.name))).toEqual(
-      ends.map((name) => ({ name, code: 'ROLLCALL_RELAYED', message: expect.stringMatching(/"m[01]" and "m[01]"/) })),
+      ends.map((name) => ({ name, code: 'ROLLCALL_SEND', message: expect.stringMatching(/"m[01]" and "m[01]"/) })),
     )
   })
 })
@@ -269,7 +269,7 @@ describe('Where no path works', () => {
       await sim.run(1000)
     }
     expect(sim.warnings).toEqual([
-      { name: 'm0', code: 'ROLLCALL_NO_PATH', message: expect.stringMatching(/"m1".*MTU/) },
+      { name: 'm0', code: 'ROLLCALL_TIMEOUT', message: expect.stringMatching(/"m1".*MTU/) },
     ])
     expect(streamsOf(sim, 'm0').unreachablePeers).toBe(1)
 

@@ -114,3 +114,14 @@ it('A publisher that exits during leave() does not vouch for messages that it ha
   expect(log.length).toBeLessThan(300)
   expect(log.at(-1)).toBe('gap a')
 })
+
+it('A subscriber whose subscriptions are stuck behind a large datagram gets gaps', async () => {
+  sim = new Simulation({ seed: 1, members: ['a', 'b'], warm: true })
+  await sim.run(100)
+  const log = record(sim.cluster('b'))
+  sim.link('b', 'a', { mtu: 1000 })
+  sim.cluster('b').send('a', 'x'.repeat(2000))
+  await publish('a', 1)
+  await sim.runUntil(() => log.length > 0, { withinMs: 10_000 })
+  expect(sim.cluster('b').stats().topics).toMatchObject({ received: 0, gaps: 1 })
+})

@@ -112,8 +112,8 @@ async function check(spaces: Namespaces, fault: Case): Promise<boolean> {
     ...last.flatMap((report) => report.failures),
     !isComplete && 'a message, reply or presence change is missing',
     last.some(({ removed }) => removed.some((name) => name !== relay)) && 'a running member was removed',
-    !warnings.has('ROLLCALL_RELAYED') && 'nobody warned of the broken link',
-    warnings.has('ROLLCALL_NO_PATH') && 'a member found no path',
+    !warnings.has('relayed') && 'nobody warned of the broken link',
+    warnings.has('ROLLCALL_TIMEOUT') && 'a member found no path',
     (!isDirect || last.some(({ forwarded }, index) => forwarded > (direct[index] as Report).forwarded)) &&
       'the repaired link is not used',
   ].filter(Boolean)
