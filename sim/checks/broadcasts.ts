@@ -22,6 +22,8 @@ const WATCHED_MS = 300_000
 /** A minute's worth of the largest broadcasts at the documented rate. With fewer, overload excuses nothing. */
 const GUARANTEED_COUNT = 60 * 25
 
+const CLOCK_JUMP: ReadonlySet<FaultKind> = new Set(['clock-jump'])
+
 interface Said {
   readonly by: WatchedLife
   readonly atMs: number
@@ -80,8 +82,10 @@ function receive(life: WatchedLife, said: Said | undefined, world: CheckedWorld)
   const what = `what ${said.by.host} broadcast at ${said.atMs.toFixed(3)} ms`
   if (said.heard.has(life)) return `it receives a second time ${what}`
   said.heard.add(life)
-  if (life.bornMs <= said.atMs + LONGEST_WAY_MS) return undefined
-  const mayBeLate = DELAYS.some((kind) => world.faults.lastMs(kind) >= said.atMs)
+  // A broadcast does not age on a suspended machine, which cannot tell that from a step of its wall clock.
+  if (life.bornMs <= said.atMs + LONGEST_WAY_MS + world.faults.suspendedMs(said.atMs)) return undefined
+  const seemsOlder = world.faults.happenedTo(life.host, CLOCK_JUMP, life.bornMs)
+  const mayBeLate = seemsOlder || DELAYS.some((kind) => world.faults.lastMs(kind) >= said.atMs)
   return mayBeLate ? world.waive('broadcasts') : `it receives ${what}, but started only at ${life.bornMs.toFixed(3)} ms`
 }
 

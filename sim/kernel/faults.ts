@@ -98,6 +98,8 @@ export class Faults {
   readonly #datagramsMs = new Map<string, Map<DatagramFault, number>>()
   /** By name of either host, then of the other: the times of the last few failures between them, the latest first. */
   readonly #failuresMs = new Map<string, Map<string, number[]>>()
+  /** Bound: the commands. */
+  readonly #suspends: Pick<HostFault, 'fromMs' | 'untilMs'>[] = []
   /** By name of the host: how many datagrams to it were changed in transit, or are a stranger's. */
   readonly #changed = new Map<string, number>()
 
@@ -172,6 +174,16 @@ export class Faults {
   /** The faults of a host, in the order in which they began. */
   of(host: string): readonly HostFault[] {
     return this.#ofHosts.get(host) ?? NONE
+  }
+
+  /** Comes on top of the note of its pause. */
+  noteSuspend(fromMs: number, untilMs: number): void {
+    this.#suspends.push({ fromMs, untilMs })
+  }
+
+  /** The length of all suspends that ended at `sinceMs` or later. */
+  suspendedMs(sinceMs: number): number {
+    return this.#suspends.reduce((sum, { fromMs, untilMs }) => sum + (untilMs >= sinceMs ? untilMs - fromMs : 0), 0)
   }
 
   /** Whether the host had a fault of these kinds that ended at `sinceMs` or later. */

@@ -187,6 +187,7 @@ class SimulatedHost<M> {
     const { process } = this.#life
     if (process.ended) return
     process.stopClock(Math.max(this.machine.clock.runsFromMs, this.#world.scheduler.nowMs + forMs))
+    this.#world.faults.noteSuspend(this.#world.scheduler.nowMs, this.#world.scheduler.nowMs + forMs)
     this.pause(forMs)
   }
 

@@ -7,11 +7,11 @@ import { areConnected, sampled } from './reach.ts'
 
 const NAME = 'presence-progress'
 
-/** Either tells an owner that a reader's copy is stale. */
-
 interface Replica {
   readonly deadline: Deadline
   version: number
+  /** The reader has removed the owner, and must ask for its entries. That request may be what is stuck. */
+  mustFetch: boolean
   pending: (Pending & { readonly version: number }) | undefined
 }
 
@@ -19,6 +19,7 @@ export function presenceProgressChecker(): Checker {
   const routes = new Routes<Replica>((owner, reader) => ({
     deadline: new Deadline(NAME, owner, reader),
     version: 0,
+    mustFetch: false,
     pending: undefined,
   }))
   /** The latest write of each owner. Bound: the processes of the run. */
@@ -30,13 +31,17 @@ export function presenceProgressChecker(): Checker {
       if (event.type === 'presence-set') written.set(life, event)
       else if (event.type === 'warning') {
         for (const peer of world.lives) {
-          if (warnsOfNoPath(event, peer)) routes.open(life, peer).deadline.warned(world)
+          if (!warnsOfNoPath(event, peer)) continue
+          routes.open(life, peer).deadline.warned(world)
+          const incoming = routes.get(peer, life)
+          if (incoming?.mustFetch === true) incoming.deadline.warned(world)
         }
       } else if (event.type === 'presence-seen') {
         const owner = world.lifeOf(event.owner)
         if (owner === undefined) return
         const route = routes.open(owner, life)
         route.version = event.version
+        if (areConnected(owner, life)) route.mustFetch = false
         route.deadline.arrived(world)
         if (event.version >= (route.pending?.version ?? 0)) route.pending = undefined
       }
@@ -47,6 +52,7 @@ export function presenceProgressChecker(): Checker {
       for (const route of [routes.get(transition.life, removed), routes.get(removed, transition.life)]) {
         if (route !== undefined) route.pending = undefined
       }
+      if (removed !== undefined) routes.open(removed, transition.life).mustFetch = true
       return undefined
     },
     sample: sampled((world) => {

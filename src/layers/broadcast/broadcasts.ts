@@ -134,7 +134,6 @@ export class Broadcasts implements Task {
 
   /** This process stood still, and what has come meanwhile is read now. */
   stalled(lateMs: number, now: Instant): void {
-    this.#noticeSuspend(now)
     if (lateMs >= SLOW_ITERATION_MS) this.#overload.onSlowIteration(now)
     if (lateMs >= MISSED_AFTER_MS) this.#stall = { untilMs: now + READ_WITHIN_MS, lateMs }
   }
@@ -164,7 +163,6 @@ export class Broadcasts implements Task {
   /** A member has passed on what it or others have said. Returns what this member has heard before: its sender may wait for an answer. */
   take(message: MessageOf<'broadcast'>, sender: Life, home: Address, now: Instant): readonly Broadcast[] {
     const { members, memberRules, speakers } = this.#parts
-    this.#noticeSuspend(now)
     const isResponse = message.isRepair === true || message.hasMore
     // This member sets the pace of what it asks for, so the rate limit is for the rest.
     const isRequested = isResponse && this.#digests.takeCredit()
@@ -199,7 +197,6 @@ export class Broadcasts implements Task {
     const { comparing, members, memberRules, speakers } = this.#parts
     const { instance, home } = asker
     const { pull } = message
-    this.#noticeSuspend(now)
     const peer = home === undefined ? undefined : members.member(asker)
     if (peer !== undefined && pull !== undefined && pull.pauseMs > 0) this.#forwarder.pause(peer, pull.pauseMs, now)
     // Also if nothing is lacking: to find that out means to look at all that is kept.
@@ -239,14 +236,6 @@ export class Broadcasts implements Task {
     return earliest === Infinity ? undefined : (earliest as Instant)
   }
 
-  /** Datagrams may be read before the first timer fires, so each kind of input checks. */
-  #noticeSuspend(now: Instant): void {
-    const suspendedMs = this.#uptime.takeSuspend(now)
-    if (suspendedMs === 0) return
-    this.#parts.kept.age(suspendedMs, later(now, UNSURE_MS))
-    this.#stall = { untilMs: now + READ_WITHIN_MS, lateMs: suspendedMs }
-  }
-
   /** Discards what is too old for repair, and counts what that proves lost. */
   #sweep(now: Instant): void {
     const { kept, losses, memberRules, speakers } = this.#parts
@@ -258,7 +247,7 @@ export class Broadcasts implements Task {
       said: { instance, number },
       bornAt,
     } of kept.dropOutdated(now)) {
-      if (bornAt >= this.#uptime.since && !memberRules.isOwn(instance))
+      if (now - bornAt <= this.#uptime.ms(now) && !memberRules.isOwn(instance))
         missed += speakers.get(instance)?.heard.expire(number) ?? 0
     }
     losses.add('expired', missed)
@@ -291,7 +280,7 @@ export class Broadcasts implements Task {
     const bornAt = later(now, -item.ageMs - (isUnsure ? this.#stall.lateMs : 0))
     const toldFrom = isUnsure ? later(now, UNSURE_MS) : later(bornAt, MISSED_AFTER_MS)
     // What was said before this member was there is not for its service, but others may have missed it.
-    if (now - item.ageMs >= this.#uptime.since) this.#authors.deliver(item, now)
+    if (item.ageMs <= this.#uptime.ms(now)) this.#authors.deliver(item, now)
     const kept = { said: { name, instance, number, asks, data }, bornAt, toldFrom, targets: [] }
     this.#parts.kept.add(kept)
     return kept

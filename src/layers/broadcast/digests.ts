@@ -121,7 +121,7 @@ export class Digests implements Task {
     if (to === undefined || !comparing.take(now)) return
     const next = this.#page.through === LAST ? FIRST : this.#page.through
     const behind = source === undefined ? next : this.#page.behind
-    const forMs = Math.min(KEPT_MS, Math.ceil(now - this.#parts.uptime.since))
+    const forMs = Math.min(KEPT_MS, Math.ceil(this.#parts.uptime.ms(now)))
     const pull = {
       credit: opens ? 1 : PULL_CREDIT,
       pauseMs: overload.pausedMs(now),

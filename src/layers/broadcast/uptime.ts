@@ -1,28 +1,26 @@
-import { ClockWatch } from '../../protocol/detection/stall.ts'
-import { type Instant, later } from '../../protocol/types.ts'
-import { MISSED_AFTER_MS } from './kept.ts'
+import type { Instant } from '../../protocol/types.ts'
 
-/** When this instance began, which decides the broadcasts that are for it. A suspend stops the monotonic clock, and moves that back. */
+const SUSPEND_MS = 250
+
+/**
+ * How long this instance has existed, which decides the broadcasts that are for it. A suspend may stop the monotonic
+ * clock, and the wall clock may be set back, so the longer of the two counts.
+ */
 export class Uptime {
-  readonly #clocks = new ClockWatch()
   readonly #wallClock: () => number
-  #since: Instant
+  readonly #startedAt: Instant
+  readonly #startedAtWallClock: number
 
   constructor(wallClock: () => number, now: Instant) {
     this.#wallClock = wallClock
-    this.#since = now
-    this.#clocks.gainedMs(now, wallClock())
+    this.#startedAt = now
+    this.#startedAtWallClock = wallClock()
   }
 
-  get since(): Instant {
-    return this.#since
-  }
-
-  /** For how long the machine has been suspended since the last call; 0 if too briefly to matter. */
-  takeSuspend(now: Instant): number {
-    const suspendedMs = this.#clocks.gainedMs(now, this.#wallClock())
-    if (suspendedMs < MISSED_AFTER_MS) return 0
-    this.#since = later(this.#since, -suspendedMs)
-    return suspendedMs
+  ms(now: Instant): number {
+    const monotonicMs = now - this.#startedAt
+    const wallClockMs = this.#wallClock() - this.#startedAtWallClock
+    // The wall clock counts whole milliseconds, and drifts.
+    return wallClockMs - monotonicMs >= SUSPEND_MS ? wallClockMs : monotonicMs
   }
 }

@@ -78,15 +78,10 @@ export class ClockWatch {
 
   /** True if the wall clock has leapt ahead since the last call. */
   leapt(now: Instant, wallClockMs: number): boolean {
-    return this.gainedMs(now, wallClockMs) >= this.#leapMs
-  }
-
-  /** How much the wall clock has gained on the monotonic one since the last call; 0 at the first. */
-  gainedMs(now: Instant, wallClockMs: number): number {
     const aheadMs = wallClockMs - this.#lastWallClockMs - (now - this.#lastNowMs)
     this.#lastNowMs = now
     this.#lastWallClockMs = wallClockMs
-    return aheadMs || 0
+    return aheadMs >= this.#leapMs
   }
 }
 

@@ -18,15 +18,15 @@ it('A member gets a broadcast that was sent while its machine was suspended', as
   expect(heard).toEqual(['during'])
 })
 
-it('A member that was suspended passes no earlier broadcast on to a newcomer', async () => {
+it('A broadcast arrives although the clock of its sender is set forward', async () => {
   await using sim = new Simulation({ seed: 1, members: 2, warm: true })
   await sim.run(1000)
-  void sim.cluster('m0').broadcast('before')
-  await sim.run(1000)
-  sim.suspend('m1', 20_000)
+  const heard = heardBy(sim.cluster('m1'))
+  sim.partition(['m0'])
+  void sim.cluster('m0').broadcast('late')
+  sim.leapWallClock('m0', 3_600_000)
+  await sim.run(1500)
+  sim.heal()
   await sim.run(10_000)
-  sim.add('newcomer')
-  const heard = heardBy(sim.cluster('newcomer'))
-  await sim.run(30_000)
-  expect(heard).toEqual([])
+  expect(heard).toEqual(['late'])
 })
