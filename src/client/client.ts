@@ -53,7 +53,7 @@ export interface Client<M, Event = unknown> {
   /** Called after the user's handlers. `shown` is undefined if the view hides the change. */
   onPeer?(event: PeerEvent, shown: MemberEvent<M> | undefined): void
   /** The user has called leave() or close(), and the layer has not been told yet. */
-  beforeEnd?(): void
+  beforeEnd?(call: 'leave' | 'close'): void
   /** The cluster has closed: rejects every open call with `failure`. `reason` is the error that closed it, if one did. */
   end?(failure: RollcallError, reason: RollcallError | undefined): void
   /** An event that was in transit at the end. It may be counted as a loss, but not delivered. */

@@ -5,7 +5,7 @@ import { isolate } from './isolate.ts'
 /** A function of the user's, with any parameters. */
 export type Handler = (...values: never[]) => unknown
 
-type Call = (...values: unknown[]) => void
+type Call = (...values: unknown[]) => unknown
 
 interface Registrations {
   /** A handler has one call for each time that it was added. */
@@ -20,12 +20,14 @@ interface Registrations {
  */
 export class Emitter {
   readonly #surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>
+  readonly #onAdded: ((event: string) => void) | undefined
   readonly #emitter = new EventEmitter()
   /** Key: an event that has handlers. Bound: the service's own calls. */
   readonly #events = new Map<string, Registrations>()
 
-  constructor(surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>) {
+  constructor(surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>, onAdded?: (event: string) => void) {
     this.#surroundings = surroundings
+    this.#onAdded = onAdded
   }
 
   has(event: string): boolean {
@@ -41,10 +43,10 @@ export class Emitter {
     let hasRun = false
     const call: Call = (...values) => {
       // An earlier handler may have caused the same event again.
-      if (hasRun) return
+      if (hasRun) return undefined
       hasRun = true
       this.#remove(event, handler, call)
-      isolated(...values)
+      return isolated(...values)
     }
     this.#add(event, handler, call)
   }
@@ -70,6 +72,7 @@ export class Emitter {
     registrations.calls.set(handler, (registrations.calls.get(handler) ?? new Set<Call>()).add(call))
     this.#events.set(event, registrations)
     this.#emitter.on(event, call)
+    this.#onAdded?.(event)
   }
 
   #remove(event: string, handler: Handler, call: Call): void {

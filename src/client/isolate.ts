@@ -2,11 +2,14 @@ import { isThenable, printed } from '../checks.ts'
 import { RollcallError } from '../errors.ts'
 import type { Surroundings } from '../surroundings.ts'
 
-/** Wraps a user's handler, so that what it throws or rejects with is an uncaught error and never reaches the caller. */
+/**
+ * Wraps a user's handler, so that what it throws or rejects with is an uncaught error and never reaches the caller.
+ * The wrapper returns the handler's result, for a caller that waits for it.
+ */
 export function isolate<Values extends unknown[]>(
   handler: (...values: Values) => unknown,
   surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>,
-): (...values: Values) => void {
+): (...values: Values) => unknown {
   checkHandler(handler)
   const uncaught = (error: unknown): void => surroundings.uncaught(error)
   return (...values) => {
@@ -14,8 +17,9 @@ export function isolate<Values extends unknown[]>(
     try {
       const result = handler(...values)
       if (isThenable(result)) result.then(undefined, uncaught)
+      return result
     } catch (error) {
-      uncaught(error)
+      return uncaught(error)
     }
   }
 }

@@ -419,7 +419,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   leave(options: LeaveOptions = {}): Promise<{ readonly spread: boolean }> {
     try {
       const { timeoutMs = LEAVE_TIMEOUT_MS, signal } = checkArguments('leave', options)
-      for (const client of this.#clients) client.beforeEnd?.()
+      for (const client of this.#clients) client.beforeEnd?.('leave')
       this.#lifecycle.isLeaveCalled = true
       return (this.#leaving ??= this.#awaited(this.#leave(timeoutMs, signal)))
     } catch (wrongArguments) {
@@ -429,7 +429,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /** Ends without a good-bye: the others will find this member failed. Resolves when the port is free. Cuts a leave() short. */
   async close(): Promise<void> {
-    for (const client of this.#clients) client.beforeEnd?.()
+    for (const client of this.#clients) client.beforeEnd?.('close')
     this.#port.post({ type: 'close' })
     await this.#awaited(this.closed)
   }

@@ -9,6 +9,7 @@ import type { MessagingStats } from './direct/stats.ts'
 import { LEASE_CLIENT } from './lease/client.ts'
 import type { LeaseMessage } from './lease/codec.ts'
 import { LEASE } from './lease/layer.ts'
+import type { LeaseStats } from './lease/stats.ts'
 import { MESSAGING_CLIENT } from './messaging/client.ts'
 import { MESSAGING } from './messaging/layer.ts'
 import { PRESENCE_CLIENT } from './presence/client.ts'
@@ -24,7 +25,7 @@ import type { TopicStats } from './topics/stats.ts'
 
 declare module '../protocol/types.ts' {
   interface LayerMessages {
-    readonly lease: LeaseMessage
+    readonly leases: LeaseMessage
     readonly messaging: DirectMessage | BroadcastMessage
     readonly streams: StreamMessage
   }
@@ -46,6 +47,8 @@ export interface FeatureStats {
   readonly streams: StreamStats
   readonly topics: TopicStats
   readonly presence: PresenceStats
+  /** By the name of the lease. */
+  readonly leases?: Readonly<Record<string, LeaseStats>>
 }
 
 /** The message kinds of the core and of these layers. */

@@ -4,7 +4,7 @@ import { type LeaseSettings, majorityOf } from './settings.ts'
 
 const RETRANSMISSIONS_PER_LEASE = 25
 
-export type Proposal = Pick<LeaseRequest, 'round' | 'action' | 'token'>
+export type Proposal = Pick<LeaseRequest, 'round' | 'action' | 'token' | 'isWatching'>
 
 /** Sends a voter a request, or returns why it cannot. */
 export type RequestVote = (voter: string, proposal: Proposal, now: number) => 'absent' | 'outdated' | undefined
@@ -12,6 +12,8 @@ export type RequestVote = (voter: string, proposal: Proposal, now: number) => 'a
 interface Seat {
   status: LeaseVerdict | Obstacle
   sendAt: number
+  /** The voter has reported a live term under other settings. */
+  objects?: boolean
 }
 
 /** One round of requests to all voters: retransmits them and counts the replies. */
@@ -50,6 +52,17 @@ export class Ballot {
     return this.supporters.length >= majorityOf(this.#settings)
   }
 
+  /** Whether a voter has reported a live term under other settings. */
+  get isOpposed(): boolean {
+    for (const { objects } of this.#seats.values()) if (objects === true) return true
+    return false
+  }
+
+  /** The listed voters that have not replied. */
+  get silent(): readonly string[] {
+    return this.#votersWith('silent')
+  }
+
   get isLost(): boolean {
     return this.#votersWith('granted', 'silent', 'storing').length < majorityOf(this.#settings)
   }
@@ -76,6 +89,7 @@ export class Ballot {
     const seat = this.#seats.get(voter)
     if (round !== this.proposal.round || seat === undefined || seat.status === 'granted') return false
     seat.status = verdict
+    seat.objects = verdict === 'mismatch' && waitMs > 0
     if (verdict !== 'storing') seat.sendAt = waitMs === 0 ? Infinity : now + waitMs + this.#jitterMs
     return true
   }

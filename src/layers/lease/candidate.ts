@@ -2,11 +2,9 @@ import { fraction, type Random } from '../../protocol/tools/random.ts'
 import { Ballot, type RequestVote } from './ballot.ts'
 import type { LeaseAction, LeaseReply } from './codec.ts'
 import type { LeaseNotice } from './commands.ts'
-import type { LeaseSettings } from './settings.ts'
+import { type LeaseSettings, TERM_SHARE } from './settings.ts'
 import type { SharedTerm } from './shared-term.ts'
 
-/** A term is shorter than its votes, because the holder's clock may run slower than a voter's. */
-const TERM_SHARE = 0.9
 const RENEWALS_PER_LEASE = 4
 
 /** The range of a candidate's random delays, until a split vote widens it. */
@@ -15,6 +13,9 @@ const JITTER_MS = 40
 /** A release is not acknowledged. If every copy is lost, the votes expire. */
 const RELEASE_COPIES = 3
 const RELEASE_INTERVAL_MS = 20
+
+/** The share of a lease for which a new term waits for a voter that may have other settings. */
+const PATIENCE_SHARE = 1 / 4
 
 /** Consecutive ballots without a working majority before a warning. */
 const WARN_AFTER_BALLOTS = 2
@@ -25,6 +26,8 @@ export interface CandidateContext {
   readonly wallClock: () => number
   /** Converts an instant to the service's clock, erring early. */
   readonly toServiceTime: (at: number) => number
+  /** Whether the service's event loop is blocked, so that a job could not start. */
+  readonly isBusy: () => boolean
   readonly request: RequestVote
   readonly emit: (notice: LeaseNotice) => void
 }
@@ -39,12 +42,19 @@ interface Term {
 /** Polls until a majority is free, acquires its votes with a new token, and renews them. */
 export class Candidate {
   readonly #context: CandidateContext
-  /** Defined during a candidacy. */
+  /** The voters that have not shown that they share this member's settings. */
+  readonly #unconfirmed: Set<string>
+  /** Defined during a candidacy, unless this member only watches. */
   #shared: SharedTerm | undefined
+  #isRetiring = false
+  /** Since when polls have found a free majority that this member has left to others. */
+  #vacantSince: number | undefined
+  /** When a ballot that has its majority stops waiting for unconfirmed voters. */
+  #concludeAt = Infinity
   #term: Term | undefined
   #ballot: Ballot | undefined
   #nextBallotAt = Infinity
-  #release: { readonly round: number; copies: number; sendAt: number } | undefined
+  #release: { readonly round: number; readonly token: number; copies: number; sendAt: number } | undefined
   #round = 0
   #highestToken = 0
   /** The voters that were free in the latest successful poll. */
@@ -54,6 +64,12 @@ export class Candidate {
 
   constructor(context: CandidateContext) {
     this.#context = context
+    this.#unconfirmed = new Set(context.settings.voters)
+  }
+
+  /** Whether a leave is waiting for the job of a term. */
+  get isDraining(): boolean {
+    return this.#isRetiring && this.#term !== undefined
   }
 
   get dueAt(): number {
@@ -61,10 +77,12 @@ export class Candidate {
       this.#ballot?.dueAt ?? this.#nextBallotAt,
       this.#term?.expiry ?? Infinity,
       this.#release?.sendAt ?? Infinity,
+      this.#concludeAt,
     )
   }
 
-  campaign(shared: SharedTerm, now: number): void {
+  /** Without shared memory, this member only polls, to learn of the holder. */
+  campaign(shared: SharedTerm | undefined, now: number): void {
     this.#stepDown(now)
     this.#shared = shared
   }
@@ -75,6 +93,12 @@ export class Candidate {
     this.#nextBallotAt = Infinity
   }
 
+  /** Begins no further term, and renews the current one until {@link Candidate.withdraw}. */
+  retire(now: number): void {
+    this.#isRetiring = true
+    if (this.#term === undefined) this.withdraw(now)
+  }
+
   expire(token: number, now: number): void {
     if (this.#term?.token === token) this.#stepDown(now)
   }
@@ -82,6 +106,7 @@ export class Candidate {
   duties(now: number): void {
     this.#checkExpiry(now)
     this.#transmitRelease(now)
+    if (this.#ballot !== undefined && now >= this.#concludeAt) this.#conclude(this.#ballot, now)
     if (this.#ballot !== undefined && now >= this.#ballot.deadline) this.#onFailed(this.#ballot, now)
     if (this.#ballot !== undefined) this.#ballot.transmit(this.#context.request, now)
     else if (now >= this.#nextBallotAt)
@@ -93,12 +118,21 @@ export class Candidate {
     const ballot = this.#ballot
     if (!ballot?.record(voter, reply, now)) return
     this.#highestToken = Math.max(this.#highestToken, reply.token)
-    if (ballot.isWon) return ballot.proposal.action === 'poll' ? this.#acquire(ballot, now) : this.#hold(ballot, now)
+    if (reply.verdict === 'mismatch') this.#unconfirmed.add(voter)
+    else this.#unconfirmed.delete(voter)
+    const isOpposed = ballot.isOpposed && ballot.proposal.action !== 'renew'
+    if (ballot.isWon && !isOpposed) return this.#conclude(ballot, now)
+    if (ballot.isLost || isOpposed) this.#vacantSince = undefined
     if (ballot.proposal.action !== 'acquire') return
-    if (ballot.isLost) return this.#onFailed(ballot, now)
+    if (ballot.isLost || isOpposed) return this.#onFailed(ballot, now)
     // A rival came between. The deciding voter may be down, so it gets only one more round trip.
     const isContested = this.#expected.includes(voter) && (reply.verdict === 'taken' || reply.verdict === 'stale')
     if (isContested) ballot.deadline = Math.min(ballot.deadline, now + (now - ballot.openedAt) + this.#jitterMs())
+  }
+
+  /** The service runs again, and can start a job that it has left to others. */
+  onUnblocked(now: number): void {
+    if (this.#ballot?.proposal.action === 'poll' && this.#ballot.isWon) this.#open('poll', 0, now)
   }
 
   onVacancy(voter: string, now: number): void {
@@ -108,12 +142,34 @@ export class Candidate {
   #open(action: LeaseAction, token: number, now: number): void {
     const { settings, wallClock, request } = this.#context
     const jitterMs = action === 'poll' ? this.#jitterMs() : 0
-    this.#ballot = new Ballot(settings, { round: ++this.#round, action, token }, jitterMs, now, wallClock())
+    const proposal = { round: ++this.#round, action, token, isWatching: this.#shared === undefined }
+    this.#ballot = new Ballot(settings, proposal, jitterMs, now, wallClock())
+    this.#concludeAt = Infinity
     this.#ballot.transmit(request, now)
+  }
+
+  /** Acts on a majority. Before a new term, a voter that may know of one under other settings gets time to say so. */
+  #conclude(ballot: Ballot, now: number): void {
+    const { action } = ballot.proposal
+    const patientUntil = ballot.openedAt + PATIENCE_SHARE * this.#context.settings.leaseMs
+    const awaited = action === 'renew' ? [] : ballot.silent.filter((voter) => this.#unconfirmed.has(voter))
+    this.#concludeAt = awaited.length > 0 && now < patientUntil ? patientUntil : Infinity
+    if (this.#concludeAt !== Infinity || (action !== 'renew' && ballot.isOpposed)) return
+    for (const voter of awaited) this.#unconfirmed.delete(voter)
+    if (action !== 'poll') this.#hold(ballot, now)
+    else if (this.#mayBegin(now)) this.#acquire(ballot, now)
+  }
+
+  /** A busy member could not start the job, so it leaves a vacancy to others for a whole lease. */
+  #mayBegin(now: number): boolean {
+    const { isBusy, settings } = this.#context
+    this.#vacantSince ??= now
+    return this.#shared !== undefined && (!isBusy() || now - this.#vacantSince >= settings.leaseMs)
   }
 
   #acquire(poll: Ballot, now: number): void {
     this.#expected = poll.supporters
+    this.#vacantSince = undefined
     if (this.#highestToken < Number.MAX_SAFE_INTEGER) this.#open('acquire', ++this.#highestToken, now)
   }
 
@@ -130,7 +186,8 @@ export class Candidate {
     this.#term = term
     this.#shared?.write(token, toServiceTime(term.expiry), term.wallExpiry)
     this.#ballot = undefined
-    this.#nextBallotAt = Math.max(now, openedAt + leaseMs / RENEWALS_PER_LEASE)
+    // The first renewal follows at once, because it tells the voters that the term has begun.
+    this.#nextBallotAt = action === 'acquire' ? now : Math.max(now, openedAt + leaseMs / RENEWALS_PER_LEASE)
     this.#backoffMs = 0
     this.#obstructedBallots = 0
     if (action === 'acquire') emit({ type: 'gain', token })
@@ -146,6 +203,7 @@ export class Candidate {
     }
     this.#backoffMs = 0
     this.#ballot = undefined
+    this.#concludeAt = Infinity
     this.#nextBallotAt = now
   }
 
@@ -161,11 +219,13 @@ export class Candidate {
   /** Stops holding and counting replies, and only then returns the votes. */
   #stepDown(now: number): void {
     const mayHaveVotes = this.#term !== undefined || this.#ballot?.proposal.action === 'acquire'
+    const token = this.#term?.token ?? 0
     this.#shared?.clear()
     if (this.#term !== undefined) this.#context.emit({ type: 'loss', token: this.#term.token })
     this.#term = this.#ballot = undefined
-    this.#nextBallotAt = now + this.#jitterMs()
-    if (mayHaveVotes) this.#release = { round: this.#round, copies: RELEASE_COPIES, sendAt: now }
+    this.#concludeAt = Infinity
+    this.#nextBallotAt = this.#isRetiring ? Infinity : now + this.#jitterMs()
+    if (mayHaveVotes) this.#release = { round: this.#round, token, copies: RELEASE_COPIES, sendAt: now }
     this.#transmitRelease(now)
   }
 
@@ -173,7 +233,8 @@ export class Candidate {
     const { settings, request } = this.#context
     const release = this.#release
     if (release === undefined || now < release.sendAt) return
-    for (const voter of settings.voters) request(voter, { round: release.round, action: 'release', token: 0 }, now)
+    for (const voter of settings.voters)
+      request(voter, { round: release.round, action: 'release', token: release.token }, now)
     release.sendAt = now + RELEASE_INTERVAL_MS
     if (--release.copies === 0) this.#release = undefined
   }

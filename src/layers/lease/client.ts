@@ -8,17 +8,24 @@ import type { LeaseCommand, LeaseEvent } from './commands.ts'
 import { LeaseHandle } from './handle.ts'
 import { LEASE } from './layer.ts'
 import type { Lease, LeaseOptions, LeaseStore } from './lease.ts'
-import { LEASES_LIMIT, type LeaseSettings, resolveSettings } from './settings.ts'
-import { mismatch, noMajority, storeFailed } from './warnings.ts'
+import { isCandidate, LEASES_LIMIT, type LeaseSettings, resolveSettings } from './settings.ts'
+import { LEASE_METRICS, type LeaseStats } from './stats.ts'
+import { cutShort, mismatch, noMajority, storeFailed } from './warnings.ts'
 
 interface Entry {
   readonly settings: LeaseSettings
   readonly store: LeaseStore | undefined
   handle?: LeaseHandle
+  /** Of the latest handle. */
+  isCandidate?: boolean
+  holder?: string | undefined
+  isVoting: boolean
+  terms: number
 }
 
 export const LEASE_CLIENT: ClientDefinition<LeaseClient<unknown>> = {
   layer: LEASE,
+  metrics: LEASE_METRICS,
   create: (context) => new LeaseClient(context),
 }
 
@@ -37,6 +44,10 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     this.#context = context
   }
 
+  get stats(): Readonly<Record<string, LeaseStats>> {
+    return Object.fromEntries([...this.#entries].map(([name, entry]) => [name, this.#statsOf(entry)]))
+  }
+
   lease(name: string, options: LeaseOptions): Lease {
     this.#context.lifecycle.checkIsMember()
     const settings = resolveSettings(name, options)
@@ -51,7 +62,13 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
       const remedy = 'changing voters or leaseMs, or adding a store, takes a new Cluster'
       throw new RollcallError('ROLLCALL_OPTIONS', `the lease ${printed(name)} already has other options; ${remedy}`)
     }
-    return entry.handle?.isReleased === false ? entry.handle : this.#campaign(entry)
+    if (entry.handle?.isReleased !== false) return this.#campaign(entry, isCandidate(options))
+    if (entry.isCandidate === isCandidate(options)) return entry.handle
+    const remedy = 'call release() before you change that'
+    throw new RollcallError(
+      'ROLLCALL_OPTIONS',
+      `the lease ${printed(name)} has candidate: ${entry.isCandidate}; ${remedy}`,
+    )
   }
 
   onBound(): void {
@@ -60,9 +77,12 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     this.#early = undefined
   }
 
-  beforeEnd(): void {
+  beforeEnd(call: 'leave' | 'close'): void {
     if (this.#state === 'open') this.#state = 'closing'
-    for (const { handle } of this.#entries.values()) void handle?.release()
+    for (const { handle } of this.#entries.values()) {
+      if (call === 'leave') handle?.drain()
+      else void handle?.release()
+    }
   }
 
   onEvent(event: LeaseEvent): void {
@@ -74,9 +94,18 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
         return this.#postClock()
       case 'gain':
         this.#postClock()
+        entry.terms++
         return entry.handle?.onGain(event.token)
       case 'loss':
         return entry.handle?.onLoss(event.token)
+      case 'holder':
+        entry.holder = event.holder
+        return entry.handle?.onHolder()
+      case 'voting':
+        entry.isVoting = true
+        return
+      case 'cut-short':
+        return warnings.warn({ kind: 'lease-cut-short', about: event.lease }, () => cutShort(event.lease))
       case 'released':
         return this.#onReleased(event.candidacy)
       case 'load':
@@ -99,7 +128,7 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
 
   end(_failure: RollcallError, reason: RollcallError | undefined): void {
     this.#state = 'ended'
-    this.beforeEnd()
+    this.beforeEnd('close')
     if (reason !== undefined) for (const { handle } of this.#entries.values()) handle?.onError(reason)
     for (const candidacy of this.#releases.keys()) this.#onReleased(candidacy)
   }
@@ -111,18 +140,22 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
         `a member can take part in ${LEASES_LIMIT} leases; let one cover several jobs`,
       )
     }
-    const entry: Entry = { settings, store }
+    const entry: Entry = { settings, store, isVoting: false, terms: 0 }
     this.#entries.set(settings.name, entry)
     this.#postClock()
     this.#post({ type: 'open', settings, hasStore: store !== undefined })
     return entry
   }
 
-  #campaign(entry: Entry): Lease {
+  #campaign(entry: Entry, competes: boolean): Lease {
     const lease = entry.settings.name
     const candidacy = ++this.#candidacies
     const handle = new LeaseHandle(lease, {
       surroundings: this.#context.surroundings,
+      self: this.#context.view.self.name,
+      holder: () => entry.holder,
+      isVoting: () => entry.isVoting && this.#state === 'open',
+      retire: () => this.#post({ type: 'retire', lease, candidacy }),
       expire: (token) => this.#post({ type: 'expire', lease, token }),
       release: () =>
         this.#context.keepAlive(
@@ -134,8 +167,19 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
         ),
     })
     entry.handle = handle
-    this.#post({ type: 'campaign', lease, candidacy, memory: handle.memory })
+    entry.isCandidate = competes
+    this.#post({ type: 'campaign', lease, candidacy, memory: competes ? handle.memory : undefined })
     return handle
+  }
+
+  #statsOf({ handle, holder, terms }: Entry): LeaseStats {
+    const isHeld = handle?.isHeld === true
+    return {
+      held: Number(isHeld),
+      vacant: Number(!isHeld && holder === undefined),
+      voting: Number(handle?.isVoting === true),
+      terms,
+    }
   }
 
   #onReleased(candidacy: number): void {

@@ -31,6 +31,16 @@ export interface LeaseRequest extends LeaseAddress {
   readonly action: LeaseAction
   readonly token: number
   readonly fingerprint: string
+  /** Of a poll: the sender only wants to know the holder. */
+  readonly isWatching?: boolean | undefined
+}
+
+/** The latest term that a voter knows of. */
+export interface HolderReport {
+  readonly name: string
+  readonly token: number
+  /** 0 if it has been released. */
+  readonly remainingMs: number
 }
 
 export interface LeaseReply extends LeaseAddress {
@@ -39,13 +49,15 @@ export interface LeaseReply extends LeaseAddress {
   readonly verdict: LeaseVerdict
   /** The highest token that the voter knows. */
   readonly token: number
-  /** When to ask again after a refusal; 0 for not in this round. */
+  /** When to ask again after a refusal; 0 for not in this round. With `mismatch`: how long a term under the voter's settings lasts. */
   readonly waitMs: number
+  readonly holder?: HolderReport | undefined
 }
 
-/** Tells a refused candidate that the vote has been returned early. */
+/** Tells a refused candidate that the vote has been returned early, or that a new term has begun. */
 export interface LeaseVacancy extends LeaseAddress {
   readonly kind: 'lease-vacancy'
+  readonly holder?: HolderReport | undefined
 }
 
 export type LeaseMessage = LeaseRequest | LeaseReply | LeaseVacancy
@@ -56,47 +68,60 @@ const BALLOT_WIDTH = 9 + BYTE_WIDTH + 9
 export const LEASE_BODIES: Bodies<LeaseMessage['kind']> = {
   'lease-request': {
     number: 19,
-    width: (sender, message) => addressWidth(sender, message) + BALLOT_WIDTH + ID_WIDTH,
-    fields: (sender, { round, action, token, fingerprint, ...address }) => [
+    width: (sender, message) =>
+      addressWidth(sender, message) + BALLOT_WIDTH + ID_WIDTH + (message.isWatching === true ? BYTE_WIDTH : 0),
+    fields: (sender, { round, action, token, fingerprint, isWatching, ...address }) => [
       ...addressFields(sender, address),
       round,
       ACTIONS.indexOf(action),
       token,
       idBytes(fingerprint),
+      ...(isWatching === true ? [true] : []),
     ],
-    read: ([, instance, lease, round, index, token, hash]) => {
+    read: ([, instance, lease, round, index, token, hash, watches]) => {
       const address = readAddress(instance, lease)
       const action = isUint32(index) ? ACTIONS[index] : undefined
       const fingerprint = idOf(hash)
       if (action === undefined || fingerprint === undefined || !isSafeUint(round) || !isSafeUint(token))
         return undefined
-      return address && { kind: 'lease-request', ...address, round, action, token, fingerprint }
+      return (
+        address && {
+          kind: 'lease-request',
+          ...address,
+          round,
+          action,
+          token,
+          fingerprint,
+          ...(watches === true && { isWatching: true }),
+        }
+      )
     },
   },
   'lease-reply': {
     number: 20,
-    width: (sender, message) => addressWidth(sender, message) + BALLOT_WIDTH + UINT32_WIDTH,
-    fields: (sender, { round, verdict, token, waitMs, ...address }) => [
+    width: (sender, message) => addressWidth(sender, message) + BALLOT_WIDTH + UINT32_WIDTH + holderWidth(message),
+    fields: (sender, { round, verdict, token, waitMs, holder, ...address }) => [
       ...addressFields(sender, address),
       round,
       VERDICTS.indexOf(verdict),
       token,
       waitMs,
+      ...holderFields(holder),
     ],
-    read: ([, instance, lease, round, index, token, waitMs]) => {
+    read: ([, instance, lease, round, index, token, waitMs, holder]) => {
       const address = readAddress(instance, lease)
       const verdict = isUint32(index) ? VERDICTS[index] : undefined
       if (verdict === undefined || !isUint32(waitMs) || !isSafeUint(round) || !isSafeUint(token)) return undefined
-      return address && { kind: 'lease-reply', ...address, round, verdict, token, waitMs }
+      return address && { kind: 'lease-reply', ...address, round, verdict, token, waitMs, ...readHolder(holder) }
     },
   },
   'lease-vacancy': {
     number: 21,
-    width: addressWidth,
-    fields: addressFields,
-    read: ([, instance, lease]) => {
+    width: (sender, message) => addressWidth(sender, message) + holderWidth(message),
+    fields: (sender, message) => [...addressFields(sender, message), ...holderFields(message.holder)],
+    read: ([, instance, lease, holder]) => {
       const address = readAddress(instance, lease)
-      return address && { kind: 'lease-vacancy', ...address }
+      return address && { kind: 'lease-vacancy', ...address, ...readHolder(holder) }
     },
   },
 }
@@ -107,6 +132,20 @@ function addressWidth(sender: string, { lease }: LeaseAddress): number {
 
 function addressFields(sender: string, { targetInstance, lease }: LeaseAddress): Fields {
   return [sender, idBytes(targetInstance), lease]
+}
+
+function holderWidth({ holder }: Pick<LeaseReply, 'holder'>): number {
+  return holder === undefined ? 0 : ARRAY_WIDTH + textWidth(holder.name) + 9 + UINT32_WIDTH
+}
+
+function holderFields(holder: HolderReport | undefined): Fields {
+  return holder === undefined ? [] : [[holder.name, holder.token, holder.remainingMs]]
+}
+
+/** A hint that is missing or malformed is no reason to drop a vote. */
+function readHolder(fields: unknown): Pick<LeaseReply, 'holder'> {
+  const [name, token, remainingMs]: Fields = Array.isArray(fields) ? fields : []
+  return isName(name) && isSafeUint(token) && isUint32(remainingMs) ? { holder: { name, token, remainingMs } } : {}
 }
 
 function readAddress(instance: unknown, lease: unknown): LeaseAddress | undefined {

@@ -10,9 +10,11 @@ export type LeaseCommand =
       readonly type: 'campaign'
       readonly lease: string
       readonly candidacy: number
-      readonly memory: SharedArrayBuffer
+      /** Undefined for a member that only watches. */
+      readonly memory: SharedArrayBuffer | undefined
     }
-  | { readonly type: 'release'; readonly lease: string; readonly candidacy: number }
+  /** `retire`: begin no further term, and keep the current one until `release` or the end of the leave. */
+  | { readonly type: 'release' | 'retire'; readonly lease: string; readonly candidacy: number }
   /** The service has seen that term expire, so it must not be renewed. */
   | { readonly type: 'expire'; readonly lease: string; readonly token: number }
   /** Answers `load` or `save` with the token in the store; undefined if the call failed. */
@@ -28,7 +30,10 @@ export type Obstacle =
 export type Obstacles = readonly (readonly [voter: string, obstacle: Obstacle])[]
 
 export type LeaseNotice =
-  | { readonly type: 'opened' | 'load' }
+  | { readonly type: 'opened' | 'load' | 'voting' }
+  /** The leave has run out of time while the term's job was running. */
+  | { readonly type: 'cut-short' }
+  | { readonly type: 'holder'; readonly holder: string | undefined }
   | { readonly type: 'gain' | 'loss' | 'save'; readonly token: number }
   | { readonly type: 'released'; readonly candidacy: number }
   | { readonly type: 'mismatch'; readonly member: string }

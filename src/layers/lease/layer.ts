@@ -1,7 +1,9 @@
 /** Majority leases (src/docs/lease.md). The member list supplies addresses, and has no bearing on safety. */
-import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
+import { ClockWatch } from '../../protocol/detection/stall.ts'
+import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
+import { Deadlines } from '../../protocol/tools/deadlines.ts'
 import { type Claim, hasFeature, type Instant, type Life } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
 import { STREAMS } from '../streams/layer.ts'
@@ -11,21 +13,26 @@ import type { Proposal, RequestVote } from './ballot.ts'
 import { Candidate } from './candidate.ts'
 import { LEASE_BODIES, type LeaseMessage, type LeaseRequest } from './codec.ts'
 import type { LeaseCommand, LeaseEvent, LeaseNotice } from './commands.ts'
+import { HolderHint } from './holder-hint.ts'
 import type { LeaseSettings } from './settings.ts'
 import { SharedTerm } from './shared-term.ts'
 import { Voter } from './voter.ts'
 
 export const LEASE: LayerDefinition = {
-  name: 'lease',
+  name: 'leases',
   bodies: LEASE_BODIES,
   featureBit: FEATURES.lease,
   create: (context, now) => new Leases(context, now),
 }
 
+/** Less than this is rounding or drift. */
+const CLOCK_STEP_MS = 10
+
 interface OpenLease {
   readonly settings: LeaseSettings
   readonly voter: Voter | undefined
   readonly candidate: Candidate
+  readonly hint: HolderHint
   candidacy?: number
   mismatchReportedAt: number
 }
@@ -42,13 +49,22 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
   readonly #loopback: LeaseMessage[] = []
   /** The service's clock minus this thread's. Transit time lowers each sample, so the largest is still a lower bound. */
   #clockOffset = -Infinity
-  #dueAt = Infinity
+  readonly #deadlines = new Deadlines<OpenLease>()
+  /** Those whose deadline may have moved in the current input. */
+  readonly #touched = new Set<OpenLease>()
+  readonly #clocks = new ClockWatch(CLOCK_STEP_MS)
+  #isBlocked = false
+  #isLeaving = false
 
   constructor(context: LayerContext<LeaseEvent>, now: Instant) {
     const streams = context.layer(STREAMS)
     streams.relay(['lease-request', 'lease-reply', 'lease-vacancy'], now)
     this.#context = context
     this.#routes = streams.routes
+  }
+
+  get hasUnsent(): boolean {
+    return this.#isLeaving && [...this.#leases.values()].some(({ candidate }) => candidate.isDraining)
   }
 
   command(command: LeaseCommand, now: Instant): void {
@@ -72,43 +88,83 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
   }
 
   earliest(): Instant | undefined {
-    return this.#dueAt === Infinity ? undefined : (this.#dueAt as Instant)
+    return this.#deadlines.earliest()
   }
 
   duties(now: Instant): void {
-    for (const { candidate } of this.#leases.values()) candidate.duties(now)
+    for (let due = this.#deadlines.takeDue(now); due !== undefined; due = this.#deadlines.takeDue(now)) {
+      this.#touched.add(due)
+      due.hint.expire(now)
+      due.voter?.duties(now)
+      due.candidate.duties(now)
+    }
     this.#flush(now)
   }
 
+  /** A suspend or a step of the wall clock can end a term before its deadline. */
+  onWakeUp(_lateMs: number, now: Instant): void {
+    if (this.#clocks.leapt(now, this.#context.wallClock())) this.#forEach(({ candidate }) => candidate.duties(now), now)
+  }
+
+  onBackpressure({ isBlocked }: Backpressure, now: Instant): void {
+    const wasBlocked = this.#isBlocked
+    this.#isBlocked = isBlocked
+    if (wasBlocked && !isBlocked) this.#forEach(({ candidate }) => candidate.onUnblocked(now), now)
+  }
+
+  onLeave(): void {
+    this.#isLeaving = true
+  }
+
+  onDepart(now: Instant): void {
+    for (const [lease, { candidate }] of this.#leases)
+      if (candidate.isDraining) this.#context.emit({ type: 'cut-short', lease })
+    this.onEnd(now)
+  }
+
   onEnd(now: Instant): void {
-    for (const { candidate } of this.#leases.values()) candidate.withdraw(now)
+    this.#forEach(({ candidate }) => candidate.withdraw(now), now)
+  }
+
+  #forEach(action: (lease: OpenLease) => void, now: Instant): void {
+    for (const lease of this.#leases.values()) {
+      this.#touched.add(lease)
+      action(lease)
+    }
     this.#flush(now)
   }
 
   #open(settings: LeaseSettings, hasStore: boolean, now: Instant): void {
     const { memberRules, randomness, wallClock } = this.#context
     const emit = (notice: LeaseNotice): void => this.#context.emit({ ...notice, lease: settings.name })
+    const hint = new HolderHint((holder) => emit({ type: 'holder', holder }))
     const voter = settings.voters.includes(memberRules.self.name)
-      ? new Voter({ settings, wallClock, emit, send: (to, message) => this.#send(to, message) }, hasStore, now)
+      ? new Voter({ settings, hint, wallClock, emit, send: (to, message) => this.#send(to, message) }, hasStore, now)
       : undefined
     const candidate = new Candidate({
       settings,
       wallClock,
       emit,
       random: randomness('messages'),
+      isBusy: () => this.#isBlocked,
       toServiceTime: (at) => at + this.#clockOffset,
       request: (to, proposal, at) => this.#request(to, settings, proposal, at as Instant),
     })
-    this.#leases.set(settings.name, { settings, voter, candidate, mismatchReportedAt: -Infinity })
+    const lease: OpenLease = { settings, voter, candidate, hint, mismatchReportedAt: -Infinity }
+    this.#leases.set(settings.name, lease)
+    this.#touched.add(lease)
     emit({ type: 'opened' })
   }
 
   #apply(command: Extract<LeaseCommand, { lease: string }>, now: Instant): void {
     const lease = this.#leases.get(command.lease) as OpenLease
+    this.#touched.add(lease)
     switch (command.type) {
       case 'campaign':
         lease.candidacy = command.candidacy
-        return lease.candidate.campaign(new SharedTerm(command.memory), now)
+        return lease.candidate.campaign(command.memory && new SharedTerm(command.memory), now)
+      case 'retire':
+        return lease.candidate.retire(now)
       case 'release':
         if (lease.candidacy === command.candidacy) lease.candidate.withdraw(now)
         return this.#context.emit({ ...command, type: 'released' })
@@ -121,23 +177,30 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
 
   #dispatch(message: LeaseMessage, sender: Claim, now: Instant): void {
     const lease = this.#leases.get(message.lease)
+    if (lease !== undefined) this.#touched.add(lease)
+    if (message.kind !== 'lease-request' && message.holder !== undefined) lease?.hint.take(message.holder, now)
     switch (message.kind) {
       case 'lease-request':
-        if (lease === undefined) return this.#refuse(sender, message, 'unknown')
+        if (lease === undefined) return this.#refuse(sender, message, 'unknown', 0)
         if (message.fingerprint === lease.settings.fingerprint) return lease.voter?.onRequest(sender, message, now)
         this.#reportMismatch(lease, sender, now)
-        return this.#refuse(sender, message, 'mismatch')
+        return this.#refuse(sender, message, 'mismatch', lease.voter?.onMismatch(sender, message, now) ?? 0)
       case 'lease-reply':
         if (lease !== undefined && message.verdict === 'mismatch') this.#reportMismatch(lease, sender, now)
         return lease?.candidate.onReply(sender.name, message, now)
       case 'lease-vacancy':
-        return lease?.candidate.onVacancy(sender.name, now)
+        if ((message.holder?.remainingMs ?? 0) === 0) lease?.candidate.onVacancy(sender.name, now)
     }
   }
 
-  #refuse({ name, instance }: Life, { lease, round, action }: LeaseRequest, verdict: 'unknown' | 'mismatch'): void {
+  #refuse(
+    { name, instance }: Life,
+    { lease, round, action }: LeaseRequest,
+    verdict: 'unknown' | 'mismatch',
+    waitMs: number,
+  ): void {
     if (action === 'release') return
-    this.#send(name, { kind: 'lease-reply', targetInstance: instance, lease, round, verdict, token: 0, waitMs: 0 })
+    this.#send(name, { kind: 'lease-reply', targetInstance: instance, lease, round, verdict, token: 0, waitMs })
   }
 
   /** Limited here, so that events do not pile up for a blocked service. */
@@ -189,11 +252,15 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     return entry?.verdict === 'gone' ? undefined : entry?.shown
   }
 
-  /** Ends each input. The deadline is cached because the engine asks for it after every datagram of any kind. */
+  /** Ends each input. */
   #flush(now: Instant): void {
     while (this.#loopback.length > 0)
       this.#dispatch(this.#loopback.shift() as LeaseMessage, this.#context.memberRules.self, now)
-    this.#dueAt = Infinity
-    for (const { candidate } of this.#leases.values()) this.#dueAt = Math.min(this.#dueAt, candidate.dueAt)
+    for (const lease of this.#touched) {
+      const dueAt = Math.min(lease.candidate.dueAt, lease.voter?.dueAt ?? Infinity, lease.hint.dueAt)
+      if (dueAt === Infinity) this.#deadlines.delete(lease)
+      else this.#deadlines.set(lease, dueAt as Instant)
+    }
+    this.#touched.clear()
   }
 }

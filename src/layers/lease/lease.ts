@@ -14,6 +14,8 @@ export interface LeaseOptions {
   readonly leaseMs?: number | undefined
   /** With one on every voter, tokens rise regardless of wall clocks. Other members ignore it. */
   readonly store?: LeaseStore | undefined
+  /** False: this member follows `holder`, and votes if it is a voter, but never holds the lease. Default: true. */
+  readonly candidate?: boolean | undefined
 }
 
 /** An uninterrupted period in which this member holds a lease. */
@@ -30,12 +32,26 @@ export interface Lease {
   readonly name: string
   /** The fencing token if this member holds the lease right now. Each read checks the clocks. */
   readonly token: number | undefined
-  /** Calls the handler at the start of each later term. What it throws is an uncaught error. */
+  /**
+   * The name of the holder, as a hint for routing: it can be out of date for up to `leaseMs`. Undefined while the lease
+   * is vacant, while this member is cut off from the voters, and after release().
+   */
+  readonly holder?: string | undefined
+  /** True once this member, if it is a voter, takes part in ballots. A voter abstains for `leaseMs` after it starts. */
+  readonly isVoting?: boolean
+  /**
+   * Calls the handler at the start of each term, and for one that no handler and no reader of `token` has seen yet.
+   * `Cluster.leave` keeps the term until a promise that the handler returns has settled. What it throws is an uncaught error.
+   */
   on(event: 'gain', handler: (term: LeaseTerm) => void): this
-  /** Like on(), for the next term only. */
+  /** Calls the handler whenever `holder` changes. */
+  on(event: 'holder', handler: (holder: string | undefined) => void): this
+  /** Like on(), for the next event only. */
   once(event: 'gain', handler: (term: LeaseTerm) => void): this
+  once(event: 'holder', handler: (holder: string | undefined) => void): this
   /** Removes a handler. */
   off(event: 'gain', handler: (term: LeaseTerm) => void): this
+  off(event: 'holder', handler: (holder: string | undefined) => void): this
   /**
    * Ends the term and the candidacy at once, and resolves when the votes have been sent back. Never rejects.
    * A voter keeps voting. Call `Cluster.lease` again for a new candidacy.

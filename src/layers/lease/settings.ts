@@ -1,6 +1,6 @@
-import { arrayOf, isObject, number, objectOf, optional, problemList, required, single } from '../../checks.ts'
+import { arrayOf, flag, isObject, number, objectOf, optional, problemList, required, single } from '../../checks.ts'
 import { RollcallError } from '../../errors.ts'
-import { durationMs, fieldsOf, listOf } from '../../input/normalize.ts'
+import { durationMs, fieldsOf, listOf, trueOrFalse } from '../../input/normalize.ts'
 import { hashText } from '../../protocol/tools/hash.ts'
 import { nameFault } from '../../wire/text.ts'
 import type { LeaseOptions } from './lease.ts'
@@ -8,6 +8,9 @@ import type { LeaseOptions } from './lease.ts'
 export const LEASES_LIMIT = 256
 const VOTERS_LIMIT = 15
 const DEFAULT_LEASE_MS = 4000
+
+/** A term is shorter than its votes, because the holder's clock may run slower than a voter's. */
+export const TERM_SHARE = 0.9
 
 /** What all members must agree on. */
 export interface LeaseSettings {
@@ -29,6 +32,7 @@ const checkOptions = objectOf({
     if (new Set(value).size < value.length) problems.push(`${path} must not repeat a name`)
   }),
   leaseMs: optional(number({ whole: true, atLeast: 100, atMost: 3_600_000 })),
+  candidate: optional(flag),
   // The value is not printed, because a database client holds credentials.
   store: optional((value, path, problems) => {
     const isStore = isObject(value) && typeof value['load'] === 'function' && typeof value['save'] === 'function'
@@ -40,6 +44,7 @@ const normalize = fieldsOf({
   // The entries of an array are not split, because a name may contain spaces.
   voters: (value) => (typeof value === 'string' ? listOf()(value) : value),
   leaseMs: durationMs,
+  candidate: trueOrFalse,
 })
 
 /** Throws `ROLLCALL_OPTIONS` with all problems. */
@@ -55,6 +60,11 @@ export function resolveSettings(name: string, given: LeaseOptions): LeaseSetting
   const text = [leaseMs, ...voters].join('\n')
   const fingerprint = [0, 1].map((seed) => hashText(text, seed).toString(16).padStart(8, '0')).join('')
   return { name, voters, leaseMs, fingerprint }
+}
+
+/** For options that {@link resolveSettings} has accepted. */
+export function isCandidate({ candidate }: LeaseOptions): boolean {
+  return trueOrFalse(candidate) !== false
 }
 
 export function majorityOf({ voters }: LeaseSettings): number {

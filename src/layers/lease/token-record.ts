@@ -13,6 +13,12 @@ export class TokenRecord {
     this.#retryMs = retryMs
   }
 
+  /** When {@link TokenRecord.ensure} can next find the store loaded, or try to load it. */
+  get loadAt(): number {
+    if (this.#durable !== undefined) return 0
+    return this.#isBusy ? Infinity : this.#retryAt
+  }
+
   /** Undefined if the store is loaded and holds at least that token. Otherwise works towards that, and returns why not. */
   ensure(token: number, now: number): 'storing' | 'store-failed' | undefined {
     if (this.#durable !== undefined && this.#durable >= token) return undefined

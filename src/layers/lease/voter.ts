@@ -1,19 +1,30 @@
 import { isSameProcess } from '../../protocol/members/rules.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import type { Claim, Instance, Life } from '../../protocol/types.ts'
-import type { LeaseMessage, LeaseRequest, LeaseVerdict } from './codec.ts'
+import type { HolderReport, LeaseMessage, LeaseRequest, LeaseVerdict } from './codec.ts'
 import type { LeaseNotice } from './commands.ts'
-import type { LeaseSettings } from './settings.ts'
+import type { HolderHint } from './holder-hint.ts'
+import { type LeaseSettings, TERM_SHARE } from './settings.ts'
 import { TokenRecord } from './token-record.ts'
 
 /** Enough for a quick handover, and few enough that they rarely split the vote. */
 const WAITERS_LIMIT = 8
 
+/** Those beyond it learn of a new holder at their next poll. */
+const FOLLOWERS_LIMIT = 1024
+
 export interface VoterContext {
   readonly settings: LeaseSettings
+  readonly hint: HolderHint
   readonly wallClock: () => number
   readonly send: (to: string, message: LeaseMessage) => void
   readonly emit: (notice: LeaseNotice) => void
+}
+
+interface Follower {
+  readonly instance: Instance
+  readonly isWatching: boolean
+  readonly polledAt: number
 }
 
 interface Vote {
@@ -31,7 +42,14 @@ export class Voter {
   readonly #readyAt: number
   /** The latest refused candidates. Key: name. */
   readonly #waiters = new BoundedMap<string, Instance>(WAITERS_LIMIT)
+  /** Those who have polled, and are told of each new term. Key: name. */
+  readonly #followers = new BoundedMap<string, Follower>(FOLLOWERS_LIMIT)
   #vote: Vote | undefined
+  /** A member that has other settings, and holds a term or is about to. */
+  #rival: { readonly instance: Instance; readonly until: number } | undefined
+  /** The latest news that the followers got. */
+  #told: HolderReport | undefined
+  #isVoting = false
   #highestToken = 0
   #hasTokenFloor = false
 
@@ -43,10 +61,30 @@ export class Voter {
     this.#record?.ensure(0, now)
   }
 
+  /** When {@link Voter.duties} must be called. */
+  get dueAt(): number {
+    return this.#isVoting ? Infinity : Math.max(this.#readyAt, this.#record?.loadAt ?? 0)
+  }
+
+  duties(now: number): void {
+    if (now < this.dueAt || this.#record?.ensure(0, now) !== undefined) return
+    this.#isVoting = true
+    this.#context.emit({ type: 'voting' })
+  }
+
+  /** Notes a request under other settings. Returns for how long a term under this voter's may last. */
+  onMismatch({ instance }: Claim, { action }: LeaseRequest, now: number): number {
+    if (action === 'acquire' || action === 'renew')
+      this.#rival = { instance, until: now + this.#context.settings.leaseMs }
+    else if (action === 'release' && this.#rival?.instance === instance) this.#rival = undefined
+    return Math.ceil(Math.max(0, (this.#vote?.expiry ?? now) - now))
+  }
+
   onRequest(candidate: Claim, request: LeaseRequest, now: number): void {
     const own = this.#voteOf(candidate, request)
     if (own !== undefined && request.round < own.request.round) return
     if (own?.isReturned && request.round === own.request.round) return
+    this.#track(candidate, request, now)
     if (request.action !== 'release') this.#reply(candidate, request, this.#decide(candidate, request, own, now), now)
     else if (own !== undefined) this.#takeBack(own, now)
   }
@@ -57,6 +95,34 @@ export class Voter {
     if (this.#vote === undefined || now >= this.#vote.expiry) return
     const { candidate, request } = this.#vote
     this.#reply(candidate, request, this.#grantOnceSaved(request, now), now)
+  }
+
+  /** Only a holder renews, so a renewal proves a term, whoever has this voter's vote. */
+  #track({ name, instance }: Claim, { action, token, isWatching = false }: LeaseRequest, now: number): void {
+    const { hint, settings } = this.#context
+    if (action === 'poll') this.#followers.set(name, { instance, isWatching, polledAt: now })
+    else if (action === 'release') hint.end(token)
+    else if (action === 'renew') {
+      this.#followers.delete(name)
+      hint.take({ name, token, remainingMs: TERM_SHARE * settings.leaseMs }, now)
+    }
+    const report = action === 'poll' ? undefined : hint.report(now)
+    if (
+      report === undefined ||
+      (report.token === this.#told?.token && (report.remainingMs > 0 || this.#told.remainingMs === 0))
+    )
+      return
+    this.#told = report
+    for (const [follower, { instance: target, isWatching: watches, polledAt }] of this.#followers) {
+      if (now - polledAt > settings.leaseMs) this.#followers.delete(follower)
+      // Candidates would all poll at the end of a term, so only the waiters among them are told of that.
+      else if (report.remainingMs > 0 || watches) this.#notify(follower, target, report)
+    }
+  }
+
+  #notify(name: string, targetInstance: Instance, holder: HolderReport | undefined): void {
+    const { send, settings } = this.#context
+    send(name, { kind: 'lease-vacancy', targetInstance, lease: settings.name, holder })
   }
 
   /** A vote passes to a new instance of the same process, whose rounds continue. Those of a restored snapshot do not. */
@@ -75,6 +141,7 @@ export class Voter {
     if (!this.#hasTokenFloor) this.#raise(Math.floor(this.#context.wallClock()))
     this.#hasTokenFloor = true
     if (own === undefined && now < (this.#vote?.expiry ?? now)) return 'taken'
+    if (request.action !== 'renew' && now < (this.#rival?.until ?? now)) return 'taken'
     if (request.action === 'poll') return 'granted'
     const isNewToken = request.action === 'acquire' && request.round !== own?.request.round
     if (isNewToken && request.token <= this.#highestToken) return 'stale'
@@ -91,21 +158,38 @@ export class Voter {
     this.#highestToken = Math.max(this.#highestToken, token)
   }
 
-  #reply({ name, instance }: Life, { lease, round }: LeaseRequest, verdict: LeaseVerdict, now: number): void {
+  #reply(
+    { name, instance }: Life,
+    { lease, round, isWatching }: LeaseRequest,
+    verdict: LeaseVerdict,
+    now: number,
+  ): void {
     const isWaiting = verdict === 'starting' || verdict === 'taken'
-    const waitMs = isWaiting ? Math.ceil((this.#vote?.expiry ?? this.#readyAt) - now) : 0
+    const freeAt = Math.max(this.#vote?.expiry ?? this.#readyAt, this.#rival?.until ?? 0)
+    const waitMs = isWaiting ? Math.ceil(freeAt - now) : 0
+    const holder = this.#context.hint.report(now)
     const token = this.#highestToken
-    this.#context.send(name, { kind: 'lease-reply', targetInstance: instance, lease, round, verdict, token, waitMs })
+    this.#context.send(name, {
+      kind: 'lease-reply',
+      targetInstance: instance,
+      lease,
+      round,
+      verdict,
+      token,
+      waitMs,
+      holder,
+    })
     this.#waiters.delete(name)
-    if (isWaiting) this.#waiters.set(name, instance)
+    if (isWaiting && isWatching !== true) this.#waiters.set(name, instance)
   }
 
   #takeBack(vote: Vote, now: number): void {
-    const { send, settings } = this.#context
     vote.expiry = now
     vote.isReturned = true
-    for (const [name, targetInstance] of this.#waiters)
-      send(name, { kind: 'lease-vacancy', targetInstance, lease: settings.name })
+    const report = this.#context.hint.report(now)
+    // Beside a live term, this vote was a loser's, and its return must still make the waiters ask again.
+    const ended = report?.remainingMs === 0 ? report : undefined
+    for (const [name, instance] of this.#waiters) this.#notify(name, instance, ended)
     this.#waiters.clear()
   }
 }

@@ -35,3 +35,9 @@ export function storeFailed(name: string, method: string, cause: unknown): Rollc
     cause,
   })
 }
+
+export function cutShort(name: string): RollcallError {
+  const remedy =
+    'make it end when its signal aborts, or raise timeoutMs; a handler that awaits leave() must call release() first'
+  return leaseError(name, `was released at the timeout of leave(), while its gain handler was still running; ${remedy}`)
+}
