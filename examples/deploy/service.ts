@@ -5,7 +5,7 @@
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, PORT, ADVERTISE, SEEDS, ROLLCALL_KEY = '', HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
+const { NAME, HOST, PORT, ADVERTISE, SEEDS, VOTERS, ROLLCALL_KEY = '', HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
 const cluster = new Cluster({
   name: NAME, // undefined: the host name and a random suffix
   host: HOST, // undefined: 0.0.0.0
@@ -19,12 +19,21 @@ cluster.on('join', (member) => console.log('join', member.name, member.address))
 cluster.on('leave', (member, reason) => console.log('leave', member.name, reason))
 cluster.on('warning', (warning) => console.warn(warning.message))
 
+// With VOTERS, one process at a time runs the job.
+const voters = VOTERS?.split(',') ?? []
+const lease = voters.length === 0 ? undefined : cluster.lease('job', { voters })
+lease?.on('gain', ({ token, signal }) => {
+  const job = setInterval(() => console.log('job runs with token', token), 10_000)
+  signal.addEventListener('abort', () => clearInterval(job))
+})
+const isAbstaining = (): boolean => voters.includes(cluster.self.name) && lease?.isVoting !== true
+
 // Ready once it has looked for the others, found or not: the last process that is left must serve.
 let isReady = false
 let isEnding = false
 const server = createServer((request, response) => {
   if (isEnding) response.setHeader('connection', 'close') // the next request on this connection would come too late
-  if (request.url === '/ready') response.writeHead(isReady && !isEnding ? 200 : 503).end()
+  if (request.url === '/ready') response.writeHead(isReady && !isEnding && !isAbstaining() ? 200 : 503).end()
   else response.end(`${cluster.members().map((member) => member.name).join('\n')}\n`)
 })
 server.listen(Number(HTTP_PORT))

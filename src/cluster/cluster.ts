@@ -398,6 +398,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /**
    * Competes for a lease that a majority of `voters` grants to one member at a time, and votes if this member is one of them.
+   * With `candidate: false` it follows the holder instead of competing.
    * Works before start() too. Returns the same handle for a name until it is released, and keeps the first call's `store`.
    * Throws `ROLLCALL_OPTIONS`, `ROLLCALL_LIMIT`, or `ROLLCALL_STATE` on an observer and after leave() or close().
    *

@@ -8,7 +8,9 @@ import { parseExposition } from './exposition.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
-const EMPTY = { ...new Cluster({ host: '127.0.0.1' }).stats(), joined: 0, keys: { '0a1b2c3d': 0 } }
+const idle = new Cluster({ host: '127.0.0.1' })
+idle.lease('job', { voters: ['a'] })
+const EMPTY = { ...idle.stats(), joined: 0, keys: { '0a1b2c3d': 0 } }
 
 /** Paths of all numbers: `queues.probes`. */
 function pathsOf(value: unknown, path = ''): readonly string[] {

@@ -109,3 +109,14 @@ it.each([
   await sim.run(10_000)
   expectAlerts(steady(page(sim.hosts.map((name) => sim.cluster(name)))), [alert])
 })
+
+it.each([
+  [['m0', 'm1', 'm2'], []],
+  [['m0', 'gone-1', 'gone-2'], ['LeaseVacant']],
+])('a lease with the voters %j fires %j', async (voters, alerts) => {
+  await using sim = new Simulation({ seed: 1, members: 3, warm: true })
+  await sim.run(100)
+  for (const name of sim.hosts) sim.cluster(name).lease('job', { voters })
+  await sim.run(6000)
+  expectAlerts(steady(page(sim.hosts.map((name) => sim.cluster(name)))), alerts)
+})

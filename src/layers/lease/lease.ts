@@ -26,6 +26,12 @@ export interface LeaseTerm {
   readonly signal: AbortSignal
 }
 
+/** What each event of a lease passes to its handlers. */
+interface LeaseEvents {
+  readonly gain: LeaseTerm
+  readonly holder: string | undefined
+}
+
 /** This member's candidacy for a lease, which at most one member holds at a time. */
 export interface Lease {
   /** The name given to `Cluster.lease`. */
@@ -44,14 +50,14 @@ export interface Lease {
    * `Cluster.leave` keeps the term until a promise that the handler returns has settled. What it throws is an uncaught error.
    */
   on(event: 'gain', handler: (term: LeaseTerm) => void): this
-  /** Calls the handler whenever `holder` changes. */
-  on(event: 'holder', handler: (holder: string | undefined) => void): this
+  /** With `holder`: calls the handler whenever that property changes. */
+  on<Event extends keyof LeaseEvents>(event: Event, handler: (value: LeaseEvents[Event]) => void): this
   /** Like on(), for the next event only. */
   once(event: 'gain', handler: (term: LeaseTerm) => void): this
-  once(event: 'holder', handler: (holder: string | undefined) => void): this
+  once<Event extends keyof LeaseEvents>(event: Event, handler: (value: LeaseEvents[Event]) => void): this
   /** Removes a handler. */
   off(event: 'gain', handler: (term: LeaseTerm) => void): this
-  off(event: 'holder', handler: (holder: string | undefined) => void): this
+  off<Event extends keyof LeaseEvents>(event: Event, handler: (value: LeaseEvents[Event]) => void): this
   /**
    * Ends the term and the candidacy at once, and resolves when the votes have been sent back. Never rejects.
    * A voter keeps voting. Call `Cluster.lease` again for a new candidacy.

@@ -12,6 +12,7 @@ import { LeaseWorld, ONE_HOLDER, RISING_TOKENS, type WorldOptions } from './worl
 
 const SOURCE = join(ROOT, 'src/layers/lease')
 const DAY_MS = 86_400_000
+const WIDER = { voters: ['v', 'w', 'y'] }
 const THREAD = { options: () => ({ thread: true }) }
 
 /** The voter v, and the candidates x and y. `route` decides the fate of lease datagrams, so membership is unaffected. */
@@ -106,7 +107,29 @@ type Mutant = [
 ]
 
 const MUTANTS: Mutant[] = [
-  ['one vote at a time', ONE_HOLDER, "return 'taken'", ';', takeover()],
+  ['one vote at a time', ONE_HOLDER, 'now < (this.#vote?.expiry ?? now)', 'false', takeover()],
+  [
+    'heeding a term under other settings',
+    ONE_HOLDER,
+    "verdict === 'mismatch' && waitMs > 0",
+    'false',
+    async (stage) => {
+      await stage.enter('x')
+      await stage.enter('y', 3000)
+    },
+    { members: ['v', 'w', 'x', 'y'], overrides: { w: WIDER, y: WIDER } },
+  ],
+  [
+    'refusing beside a holder with other settings',
+    ONE_HOLDER,
+    'now < (this.#rival?.until ?? now)',
+    'false',
+    async (stage) => {
+      await stage.enter('y', 1500)
+      await stage.enter('x')
+    },
+    { members: ['v', 'w', 'x', 'y'], overrides: { w: WIDER, y: WIDER } },
+  ],
   [
     'the wait after a start',
     ONE_HOLDER,
@@ -122,7 +145,7 @@ const MUTANTS: Mutant[] = [
     async (stage) => {
       stage.route = () => 'drop'
       await stage.enter('x')
-      await stage.enter('y')
+      await stage.enter('y', 1500)
     },
     { voters: ['x', 'y'] },
   ],
@@ -230,8 +253,8 @@ const MUTANTS: Mutant[] = [
   [
     'a new token after expiry',
     RISING_TOKENS,
-    'this.#term = term',
-    'this.#term = { token, expiry: 1e15, wallExpiry: 1e15 }',
+    'this.#term = term; this.#shared',
+    'this.#term = { token, expiry: 1e15, wallExpiry: 1e15 }; this.#shared',
     async (stage) => {
       await takeover(({ sim }) => sim.blockService('x', 20_000))(stage)
       stage.release('y')

@@ -1,0 +1,58 @@
+# The service of kubernetes.yaml with a lease. Voters need stable names, so this replaces that file's Deployment. Keep its Services.
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: hello
+spec:
+  serviceName: hello-members
+  replicas: 3
+  selector:
+    matchLabels:
+      app: hello
+  template:
+    metadata:
+      labels:
+        app: hello
+    spec:
+      terminationGracePeriodSeconds: 30
+      containers:
+        - name: hello
+          image: hello:1 # yours
+          env:
+            - name: NAME
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.name
+            - name: SEEDS
+              value: hello-members
+            # Further replicas compete for the lease without voting, so scaling above three needs no change here.
+            - name: VOTERS
+              value: hello-0,hello-1,hello-2
+            - name: ROLLCALL_KEY
+              valueFrom:
+                secretKeyRef:
+                  name: hello-rollcall
+                  key: key
+          ports:
+            - name: http
+              containerPort: 8080
+            - name: rollcall
+              containerPort: 7390
+              protocol: UDP
+          # A voter is ready only once it votes, so a rollout never takes the majority away.
+          readinessProbe:
+            httpGet:
+              path: /ready
+              port: http
+            periodSeconds: 2
+---
+# The same for draining a node.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: hello
+spec:
+  maxUnavailable: 1
+  selector:
+    matchLabels:
+      app: hello
