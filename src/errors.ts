@@ -84,7 +84,7 @@ export class NameConflictError extends RollcallError {
   readonly holder: { readonly name: string; readonly address: string }
 
   constructor(holder: { readonly name: string; readonly address: string }) {
-    super('ROLLCALL_NAME_TAKEN', `the name ${JSON.stringify(holder.name)} is taken by a living process at ${holder.address}; give this one another name`)
+    super('ROLLCALL_NAME_TAKEN', `the name ${JSON.stringify(holder.name)} is taken by a living process at ${holder.address}; give this one another name. If that one is about to exit, as in a reload, set or raise waitForPredecessorMs in start()`)
     this.name = 'NameConflictError'
     this.holder = Object.freeze({ ...holder })
   }

@@ -118,6 +118,8 @@ export interface Surroundings {
   readonly randomness: Randomness
   /** Rejects with the system's error, for example if the port is taken or the address is not this machine's. */
   bind(options: BindOptions, handlers: TransportHandlers): Promise<Transport>
+  /** Where the members of this process are bound. Only error messages depend on it. Bound: those members. */
+  readonly boundAddresses?: Set<Address> | undefined
   readonly multicast?: ((options: MulticastOptions, handlers: MulticastHandlers) => Multicast) | undefined
   /**
    * All addresses of a host name, as canonical text; an IP address resolves to itself. Rejects with the system's error. `signal` tells

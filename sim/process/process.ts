@@ -53,6 +53,7 @@ export interface World {
 }
 
 export class VirtualProcess implements Surroundings, TcpUser {
+  readonly boundAddresses: Set<Address> = new Set()
   readonly machine: Machine
   readonly network: Network
   readonly scheduler: Scheduler

@@ -39,6 +39,7 @@ import { Keys, newRing } from './keys.ts'
 import { type Announcement, Announcements, type ClusterEvents, Listeners, type MembersTest, type WaitOptions } from './listeners.ts'
 import { changed, type DepartedMember, departedMembers, type Member, memberOf } from '../client/member.ts'
 import { checkArguments, type ClusterOptionsInput, type ResolvedOptions, resolveOptions } from './options.ts'
+import { OwnPort } from './own-port.ts'
 import { PendingProbes } from './probes.ts'
 import type { SettledOptions, SettledView } from './settled/types.ts'
 import { SettledViews } from './settled/views.ts'
@@ -101,12 +102,13 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   readonly #messages: MessagingClient<M, D>
   readonly #announcements: Announcements
   readonly #probes: PendingProbes
+  readonly #ownPort: OwnPort
   /** Calls that the runtime has yet to confirm, oldest first. Bound: the user's own calls. */
   readonly #metadataCalls: { readonly own: OwnMetadata<M>; readonly announcement: Announcement }[] = []
   readonly #forgetCalls: ((existed: boolean) => void)[] = []
   #own: OwnMetadata<M>
   /** Takes back what would happen if the process ended. */
-  #unhookProcess: () => void = () => {}
+  #unhookProcess: (() => void) | undefined
   /** Until start() settles. */
   #start: PendingStart | undefined
   #endReason: RollcallError | undefined
@@ -137,6 +139,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       name: this.self.name, instance: this.self.instance, metadata: this.#own.bytes, keys: ring.state,
       seeds: typeof seeds === 'function' ? 'dynamic' : seeds,
     }
+    this.#ownPort = new OwnPort(surroundings.boundAddresses, { host, port })
     const onEvent = (event: ThreadEvent): void => this.#onEvent(event)
     this.#port = openPort?.(runtimeOptions, onEvent) ?? (thread
       ? new ThreadPort({ options: runtimeOptions, hungAfterMs: this.#options.hungAfterMs }, surroundings, onEvent)
@@ -273,7 +276,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * member; or with `joined: false` and a warning: after `joinTimeoutMs`, or as soon as all seeds have refused twice, because nothing
    * listens at their ports.
    *
-   * Rejects with `ROLLCALL_ADDRESS`, `ROLLCALL_NAME_TAKEN`, `ROLLCALL_NO_SEED` (only if `required`),
+   * Rejects with `ROLLCALL_ADDRESS` or `ROLLCALL_NAME_TAKEN` (for a held port or name, after `waitForPredecessorMs`), `ROLLCALL_NO_SEED` (only if `required`),
    * `ROLLCALL_KEY` if the first call of a `keys` function fails, the signal's reason, or
    * `ROLLCALL_STATE` if leave() or close() came first: the cluster is then closed. It never settles if a signal of `leaveOn`
    * comes first and ends the process. A second call rejects with `ROLLCALL_STATE`, wrong arguments with `ROLLCALL_OPTIONS`: neither
@@ -281,15 +284,17 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    */
   async start(options: StartOptions = {}): Promise<Started> {
     if (this.#lifecycle.state !== 'idle') throw this.#lifecycle.error('only an idle one can be started; make a new Cluster')
-    const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false } = checkArguments('start', options)
+    const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false, waitForPredecessorMs = 0 } = checkArguments('start', options)
     this.#placement?.onStart(this)
     const close = (): void => this.#port.post({ type: 'close' })
     const start = (this.#start = new PendingStart(this.#surroundings, signal, close))
     this.#lifecycle.state = 'starting'
     const open = (): void => {
-      this.#port.post({ type: 'start', joinTimeoutMs, required })
+      this.#port.post({ type: 'start', joinTimeoutMs, required, waitForPredecessorMs })
       // A thread joins without waiting for this event loop to see `bound`.
       if (this.#options.thread && this.#lifecycle.isActive) this.#prepareToJoin()
+      // A signal must also end the wait for a port.
+      else if (waitForPredecessorMs > 0 && this.#lifecycle.isActive) this.#ensureHooked()
     }
     if (signal?.aborted) close()
     else if (this.#keyReloader === undefined) open()
@@ -516,8 +521,9 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
         this.#lifecycle.state = 'leaving'
         return this.#takeStart()?.reject(cutShort('leave'))
       case 'ended':
-        return this.#onEnded(event.reason && fromPlain(event.reason), event.spread)
+        return this.#onEnded(event.reason && this.#ownPort.explain(fromPlain(event.reason)), event.spread)
       case 'closed':
+        this.#ownPort.onClosed()
         this.#surroundings.handedOver()
         for (const resolve of this.#forgetCalls.splice(0)) resolve(false)
         this.#listeners.tell({ type: 'close', reason: this.#endReason })
@@ -542,14 +548,19 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   #onBound(claim: Claim): void {
     this.#lifecycle.isBound = true
+    this.#ownPort.onBound(claim.address)
     if (!this.#options.thread) this.#prepareToJoin()
     if (this.#lifecycle.state !== 'closed') this.#showSelf(memberOf(claim, 'alive', this.#shownMetadata))
   }
 
   #prepareToJoin(): void {
     for (const client of this.#clients) client.onBound?.()
+    this.#ensureHooked()
+  }
+
+  #ensureHooked(): void {
     try {
-      this.#unhookProcess = this.#hookProcess()
+      this.#unhookProcess ??= this.#hookProcess()
     } catch (error) {
       this.#port.post({ type: 'close', reason: toPlain(startFailure(error)) })
     }
@@ -609,7 +620,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#lifecycle.state = 'closed'
     this.#endReason = reason
     this.#spread = spread
-    this.#unhookProcess()
+    this.#unhookProcess?.()
     this.#keyReloader?.stop()
     this.#takeStart()?.reject(reason ?? cutShort('close'))
     this.#announcements.end()

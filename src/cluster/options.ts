@@ -311,7 +311,7 @@ const signal: Field = optional(single((value) => (value instanceof AbortSignal ?
 export type Method = 'start' | 'waitFor' | 'events' | 'settled' | 'leave' | 'ask' | 'askAll'
 
 const METHODS: Readonly<Record<Method, Fields>> = {
-  start: { signal, joinTimeoutMs: milliseconds, required: optional(flag) },
+  start: { signal, joinTimeoutMs: milliseconds, required: optional(flag), waitForPredecessorMs: milliseconds },
   waitFor: { signal, timeoutMs: milliseconds },
   events: { signal },
   settled: { signal, quietMs: milliseconds, atMostMs: milliseconds, holdMs: milliseconds },
@@ -321,7 +321,7 @@ const METHODS: Readonly<Record<Method, Fields>> = {
 }
 
 const normalizeArguments = fieldsOf({
-  joinTimeoutMs: durationMs, timeoutMs: durationMs, required: trueOrFalse,
+  joinTimeoutMs: durationMs, timeoutMs: durationMs, required: trueOrFalse, waitForPredecessorMs: durationMs,
   quietMs: durationMs, atMostMs: durationMs, holdMs: durationMs,
 })
 

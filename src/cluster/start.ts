@@ -11,6 +11,11 @@ export interface StartOptions {
   readonly joinTimeoutMs?: number | undefined
   /** True: without a list in time start() rejects with `ROLLCALL_NO_SEED` and the cluster is closed. Default: false. */
   readonly required?: boolean | undefined
+  /**
+   * How long to keep trying while another process has this member's port or name, as during `pm2 reload`, 0 to 2^31 - 1 ms.
+   * `joinTimeoutMs` counts from the end of that wait. Default: 0.
+   */
+  readonly waitForPredecessorMs?: number | undefined
 }
 
 /** What `Cluster.start` resolves with. */

@@ -2,6 +2,7 @@
 import { hkdfSync, randomFillSync } from 'node:crypto'
 import { hostname, type NetworkInterfaceInfo, networkInterfaces } from 'node:os'
 import type { Random } from '../protocol/tools/random.ts'
+import type { Address } from '../protocol/types.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 import type { Threads } from '../thread/link.ts'
 import { canonicalIp, isLinkLocal } from './ip.ts'
@@ -13,6 +14,9 @@ import { resolveSrv } from './srv.ts'
 import { storedFile } from './stored-file.ts'
 import { startThread } from './thread/start.ts'
 
+/** Copies of rollcall in one process, as after a hot reload, share the set under this key, so neither may change. */
+const BOUND_ADDRESSES = Symbol.for('rollcall.boundAddresses')
+
 export function realSurroundings(): Surroundings & Threads {
   // One stream serves every purpose. The simulator needs separate streams so that runs can be repeated; here nothing is repeated.
   const random = cryptoRandom()
@@ -23,6 +27,7 @@ export function realSurroundings(): Surroundings & Threads {
     timer: startTimer,
     randomness: () => random,
     bind: bindSocket,
+    boundAddresses: ((process as { [BOUND_ADDRESSES]?: Set<Address> })[BOUND_ADDRESSES] ??= new Set()),
     resolve: (host, signal) => resolveHost(host, (name) => lookUpName(name, signal)),
     resolveSrv,
     storedFile,

@@ -59,6 +59,8 @@ export interface EngineOptions {
   readonly now: Instant
   /** Whether a claim by others counts here; false for members at addresses that are not allowed. Default: all count. */
   readonly accepts?: ((claim: Claim) => boolean) | undefined
+  /** Until then a newcomer whose name is held keeps probing the holder. Default: it reports a conflict at once. */
+  readonly waitsForNameUntil?: Instant | undefined
   /** Observes what this member holds, as it changes. */
   readonly watch?: StateWatch | undefined
   /** The features on top of membership. Default: none. */
@@ -109,7 +111,7 @@ export class Engine {
   #toldJoined = false
 
   constructor(options: EngineOptions) {
-    const { settings, codec, cookies, randomness, observes, accepts, watch, now, wallClock = () => 0 } = options
+    const { settings, codec, cookies, randomness, observes, accepts, watch, waitsForNameUntil, now, wallClock = () => 0 } = options
     const outbox = new Outbox()
     const toldEnough = ({ claim }: Update): void => {
       if (claim.name === members.self) outbox.tell({ type: 'told', incarnation: claim.incarnation })
@@ -119,7 +121,7 @@ export class Engine {
     // One object for all rules: among a thousand simulated members, each further one would be one more that no cache holds. The
     // rules below use each other, so they are added to it as they are made: a constructor may use only what stands above it.
     const parts = {
-      settings, codec, cookies, observes, accepts, watch, outbox, queue, members,
+      settings, codec, cookies, observes, accepts, watch, waitsForNameUntil, outbox, queue, members,
       counters: newCounters(),
       suspicions: new Suspicions(settings, members),
       healing: new Healing(members, settings),
@@ -291,6 +293,7 @@ export class Engine {
     reach.told(now)
     reach.asked(now)
     memberRules.takeAll(accepts === undefined ? claims : claims.filter(accepts), now)
+    this.#tellAnnounced()
     greetings.markJoined(now)
     this.#parts.layers.reportChanges(now)
     outbox.tell({ type: 'joined' })
@@ -609,6 +612,11 @@ export class Engine {
     if (this.#parts.memberRules.announced) return
     this.#parts.memberRules.announceSelf(now)
     this.#parts.reach.told(now)
+    this.#tellAnnounced()
+  }
+
+  #tellAnnounced(): void {
+    if (this.#parts.waitsForNameUntil !== undefined) this.#parts.outbox.tell({ type: 'announced' })
   }
 
   /** Others must have asked this member at its address: otherwise it has their list, but is not on it. */

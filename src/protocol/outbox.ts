@@ -62,6 +62,10 @@ export type EngineEvent =
   | { readonly type: 'namesake'; readonly claim: Claim }
   /** A process at that address started under this member's name, and has given up. */
   | { readonly type: 'duplicate'; readonly address: Address }
+  /** Only with `waitsForNameUntil`: this newcomer has begun or ceased to probe another process of its name. */
+  | { readonly type: 'predecessor'; readonly isAwaited: boolean }
+  /** Only with `waitsForNameUntil`: this member now has its name. */
+  | { readonly type: 'announced' }
   /** Another process answers under this name, and it was there first. */
   | { readonly type: 'conflict'; readonly holder: { readonly name: string; readonly address: Address } }
 

@@ -33,6 +33,7 @@ interface EndpointParts extends Pick<DriverParts, 'transport' | 'surroundings' |
   readonly layers: readonly LayerDefinition[]
   /** The address to advertise. */
   readonly address: Address
+  readonly waitsForNameUntil: Instant | undefined
 }
 
 export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): Endpoint {
@@ -51,6 +52,7 @@ export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): E
     accepts,
     settings: options.settings,
     observes: options.observe,
+    waitsForNameUntil: parts.waitsForNameUntil,
     cookies: new HmacCookies({ secret: cookieSecret(surroundings) }),
     now: surroundings.now() as Instant,
     self: firstClaim(options, parts, surroundings.wallClock()),

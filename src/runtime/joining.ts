@@ -30,7 +30,9 @@ interface JoiningParts {
 interface Wait {
   readonly required: boolean
   readonly silentSeeds: SilentSeeds
-  readonly timeout: Timer
+  readonly timeoutMs: number
+  /** Undefined while a predecessor has the port or the name. */
+  timeout: Timer | undefined
   portCheck?: Timer
   /** The timeout expired before the socket was bound. */
   isOverdue?: boolean
@@ -70,15 +72,30 @@ export class Joining {
   }
 
   beginWait(timeoutMs: number, required: boolean): void {
-    const timeout = this.#after(timeoutMs, () => {
-      if (!required || this.joined || this.#awaitsOnlySavedPeers) this.#continueWithoutSeed()
-      else this.#parts.fail(this.#notJoined(`no seed sent its member list within ${timeoutMs} ms`))
+    this.#wait = { required, timeoutMs, timeout: undefined, silentSeeds: new SilentSeeds() }
+    this.startTimeout()
+  }
+
+  /** Does nothing if the timeout is running. */
+  startTimeout(): void {
+    const wait = this.#wait
+    if (wait === undefined) return
+    wait.timeout ??= this.#after(wait.timeoutMs, () => {
+      if (!wait.required || this.joined || this.#awaitsOnlySavedPeers) this.#continueWithoutSeed()
+      else this.#parts.fail(this.#notJoined(`no seed sent its member list within ${wait.timeoutMs} ms`))
     })
-    this.#wait = { required, timeout, silentSeeds: new SilentSeeds() }
+  }
+
+  /** Time spent waiting for a predecessor does not count against the seeds. */
+  stopTimeout(): void {
+    if (this.#wait === undefined) return
+    this.#wait.timeout?.cancel()
+    this.#wait.timeout = undefined
+    this.#wait.isOverdue = false
   }
 
   endWait(): void {
-    this.#wait?.timeout.cancel()
+    this.#wait?.timeout?.cancel()
     this.#wait?.portCheck?.cancel()
     this.#wait = undefined
   }
@@ -89,6 +106,7 @@ export class Joining {
     const { engine, driver } = (this.#endpoint = endpoint)
     const hasSeeds = this.#hasSeeds
     if (options.observe && !hasSeeds) warnings.warn({ kind: 'no-seed' }, seedlessObserverWarning)
+    this.startTimeout()
     this.#startSources(endpoint)
     const known = surroundings.acquaint?.(engine.self)
     if (known === undefined) driver.input((_, now) => engine.start(now, { hasSeeds }))
@@ -250,7 +268,7 @@ export class Joining {
 
   /** Ends the wait but not the search. Before the socket is bound, `start()` still waits for that. */
   #continueWithoutSeed(): void {
-    if (this.#wait === undefined) return
+    if (this.#wait?.timeout === undefined) return
     this.#wait.isOverdue = true
     if (this.#endpoint === undefined) return
     this.#endpoint.driver.input((engine, now) => engine.settleForNow(now))

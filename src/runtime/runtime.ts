@@ -5,13 +5,13 @@ import { initialStatsOf, type LayerDefinition } from '../protocol/layer.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import type { ServiceState } from '../protocol/service-state.ts'
 import { type Address, addressText, type Instant } from '../protocol/types.ts'
-import type { Surroundings, Transport, TransportTrouble } from '../surroundings.ts'
+import type { Surroundings, Timer, Transport, TransportTrouble } from '../surroundings.ts'
 import { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
 import { keyReportOf } from '../wire/key-report.ts'
 import { KeyRing } from '../wire/key-ring.ts'
 import { KindTable } from '../wire/kinds.ts'
-import { bind } from './bind.ts'
+import { bind, isPortTaken } from './bind.ts'
 import { createEndpoint, type Endpoint } from './endpoint.ts'
 import { Joining } from './joining.ts'
 import { familyOf, isPublic, publicError } from './own-address.ts'
@@ -30,6 +30,9 @@ import {
   Warnings,
 } from './warnings.ts'
 
+/** Short, because the member is absent from its predecessor's exit until the next attempt. */
+const BIND_RETRY_MS = 50
+
 export class Runtime implements Port {
   #options: RuntimeOptions
   readonly #layers: readonly LayerDefinition[]
@@ -45,6 +48,14 @@ export class Runtime implements Port {
   #serviceState: ServiceState = 'responsive'
   #transport: Transport | undefined
   #endpoint: Endpoint | undefined
+  /** Until when `start()` waits for a predecessor; undefined if it does not. */
+  #predecessorDeadline: Instant | undefined
+  #bindRetry: Timer | undefined
+  /**
+   * Commands for the layers, while a predecessor may have the name: peers would ignore this member's messages, and a lease's voter
+   * must abstain from when the predecessor can no longer vote. Bound: the service's own calls until `start()` settles.
+   */
+  #heldCommands: Extract<Command, { type: 'layer' }>[] | undefined
 
   constructor(
     options: RuntimeOptions,
@@ -96,10 +107,15 @@ export class Runtime implements Port {
     const driver = this.#endpoint?.driver
     switch (command.type) {
       case 'layer':
+        if (this.#heldCommands !== undefined) return void this.#heldCommands.push(command)
         if (command.afterDrain) return this.#transport?.whenDrained(() => this.post({ ...command, afterDrain: false }))
         return driver?.inputAtOnce((engine, now) => engine.command(command.layer, command.command, now))
       case 'start':
         this.#joining.beginWait(command.joinTimeoutMs, command.required)
+        if (command.waitForPredecessorMs > 0) {
+          this.#predecessorDeadline = (this.#surroundings.now() + command.waitForPredecessorMs) as Instant
+          this.#heldCommands = []
+        }
         return void this.#open()
       case 'set-metadata':
         return this.#setMetadata(command.metadata)
@@ -153,8 +169,27 @@ export class Runtime implements Port {
       if (this.#hasEnded) void transport.close()
       else this.#onBound(transport, address)
     } catch (error) {
-      this.#fail(startFailure(error))
+      this.#onOpenFailed(error)
     }
+  }
+
+  #onOpenFailed(error: unknown): void {
+    const remainingMs = (this.#predecessorDeadline ?? -Infinity) - this.#surroundings.now()
+    if (this.#hasEnded || remainingMs <= 0 || !isPortTaken(error)) return this.#fail(startFailure(error))
+    this.#joining.stopTimeout()
+    const { unref } = this.#options
+    this.#bindRetry = this.#surroundings.timer(Math.min(BIND_RETRY_MS, remainingMs), () => void this.#open(), { unref })
+  }
+
+  /** Also at a leave, so that the layers report the messages that are lost. */
+  #releaseCommands(): void {
+    const commands = this.#heldCommands ?? []
+    this.#heldCommands = undefined
+    if (commands.length === 0) return
+    // In one input, so that no handler's command can come between them.
+    this.#endpoint?.driver.inputAtOnce((engine, now) => {
+      for (const { layer, command } of commands) engine.command(layer, command, now)
+    })
   }
 
   #onBound(transport: Transport, address: Address): void {
@@ -166,6 +201,7 @@ export class Runtime implements Port {
       counters: this.#counters,
       codec: this.#codec,
       layers: this.#layers,
+      waitsForNameUntil: this.#predecessorDeadline,
       tell: (event) => this.#onEngineEvent(event, endpoint),
       dropped: (reason, from) => this.#onDropped(reason, from),
     })
@@ -212,6 +248,10 @@ export class Runtime implements Port {
       }
       case 'slow-path':
         return this.#warnings.warn({ kind: event.type }, () => profileWarning(event, this.#options.settings))
+      case 'predecessor':
+        return event.isAwaited ? this.#joining.stopTimeout() : this.#joining.startTimeout()
+      case 'announced':
+        return this.#releaseCommands()
       case 'conflict':
         return this.#fail(
           new NameConflictError({ name: event.holder.name, address: addressText(event.holder.address) }),
@@ -258,6 +298,7 @@ export class Runtime implements Port {
 
   #leave(timeoutMs: number): void {
     this.#joining.endWait()
+    this.#releaseCommands()
     this.#emit({ type: 'leaving' })
     // Before the socket is bound no peer knows this member, so there is none to notify.
     if (this.#endpoint === undefined) this.#end(undefined, true)
@@ -275,6 +316,7 @@ export class Runtime implements Port {
 
   #end(reason: PlainError | undefined, spread: boolean): void {
     if (this.#hasEnded) return
+    this.#bindRetry?.cancel()
     const lastEvents = this.#endpoint?.driver.finish() ?? []
     this.#lifetime.abort('the cluster is closed')
     this.#joining.endWait()

@@ -26,6 +26,7 @@ import {
   type Sequences, turnsIndirect,
 } from './probe.ts'
 import type { Relay, Relays } from './relays.ts'
+import { PredecessorWait } from './predecessor.ts'
 import { Ring } from './ring.ts'
 import { type RoundTrip, withSample } from './round-trip.ts'
 import { SlowPaths } from './slow-paths.ts'
@@ -53,6 +54,8 @@ export const REQUESTED_PER_SECOND = 20
 export const FIRST_NAMESAKE_REST = 10
 
 export interface DetectorParts {
+  /** See `EngineOptions`. */
+  readonly waitsForNameUntil?: Instant | undefined
   readonly settings: Settings
   readonly members: MemberTable
   readonly memberRules: MemberRules
@@ -100,6 +103,7 @@ export class Detector {
    */
   #nextNamesake: { readonly claim: Claim; readonly askAt: Instant } | undefined
   #isNamesakeAskedAgain = false
+  #predecessor: PredecessorWait | undefined
   #hasName = true
   #lastNamesake: Instance | undefined
   /** The last one to be asked, if it has not answered. */
@@ -182,7 +186,12 @@ export class Detector {
     this.#namesake = claim
     this.#lastNamesake = claim.instance
     // A newcomer's name is often still held by its former life: that is not worth telling yet.
-    if (this.#parts.memberRules.announced) this.#parts.outbox.tell({ type: 'namesake', claim })
+    const { memberRules, outbox, waitsForNameUntil } = this.#parts
+    if (memberRules.announced) outbox.tell({ type: 'namesake', claim })
+    else if (waitsForNameUntil !== undefined) {
+      this.#predecessor = new PredecessorWait(waitsForNameUntil)
+      outbox.tell({ type: 'predecessor', isAwaited: true })
+    }
     this.#ask(claim, claim.address, 'namesake', undefined, now)
   }
 
@@ -332,6 +341,7 @@ export class Detector {
    */
   #namesakeAnswered({ target, address, sequence }: Probe, now: Instant): void {
     this.#silentNamesake = undefined
+    if (this.#pollPredecessor(this.#predecessor?.onAck(now))) return
     const { memberRules, outbox, settings } = this.#parts
     const claim = this.#namesake
     const isFirst = claim !== undefined && isOlder(memberRules.self, claim)
@@ -342,6 +352,13 @@ export class Detector {
       this.#parts.writer.bare(address, { kind: 'not-me', sequence })
       outbox.tell({ type: 'conflict', holder: { name: target, address } })
     }
+  }
+
+  /** Whether the wait for the name goes on. */
+  #pollPredecessor(askAt: Instant | undefined): boolean {
+    if (askAt === undefined || this.#namesake === undefined) return false
+    this.#nextNamesake = { claim: this.#namesake, askAt }
+    return true
   }
 
   #askNextNamesake(claim: Claim, now: Instant): void {
@@ -357,6 +374,8 @@ export class Detector {
     this.#hasName = takesNameBack
     this.#namesake = undefined
     this.#isNamesakeAskedAgain = false
+    if (this.#predecessor !== undefined) this.#parts.outbox.tell({ type: 'predecessor', isAwaited: false })
+    this.#predecessor = undefined
     // A newcomer has only found that its former life is gone: another one that started with it is asked at once.
     if (!this.#parts.memberRules.announced) return
     this.#namesakeRestUntil = later(now, FIRST_NAMESAKE_REST * this.#parts.settings.probeIntervalMs)
@@ -484,7 +503,7 @@ export class Detector {
     const entry = members.get(probe.target)
     if (probe.cause === 'namesake') {
       this.#close(probe)
-      this.#unanswered(probe, now)
+      this.#namesakeGone(probe, now)
     } else if (entry?.verdict === 'suspect' && entry.shown?.instance === probe.targetInstance) this.#accuse(entry, true, now)
     else if (probe.requested || members.size === 2) {
       // The service was refused too, or there is nobody else who could confirm it. Unlike a failed probe it is no sign of bad local
@@ -595,11 +614,16 @@ export class Detector {
     return false
   }
 
+  #namesakeGone(probe: Probe, now: Instant): void {
+    this.#silentNamesake = probe.targetInstance
+    this.#namesakeSettled(true, now)
+  }
+
   #unanswered(probe: Probe, now: Instant): void {
     const { counters } = this.#parts
     if (probe.cause === 'namesake') {
-      this.#silentNamesake = probe.targetInstance
-      return this.#namesakeSettled(true, now)
+      if (!this.#pollPredecessor(this.#predecessor?.onTimeout(now))) this.#namesakeGone(probe, now)
+      return
     }
     if (probe.cause === 'gone') return
     counters.failedProbes++
