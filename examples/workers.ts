@@ -1,5 +1,9 @@
-/** Several workers on one machine, each a member: `node dist/examples/workers.js`. A worker that ends is started again. */
+/**
+ * Three workers on one machine, each a member, of which one runs a job: `node dist/examples/workers.js`, or
+ * `pm2 start dist/examples/workers.js -i 3 --kill-timeout 5000`. A worker that ends is started again.
+ */
 import processes from 'node:cluster'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 const WORKERS = 3
@@ -15,15 +19,29 @@ if (processes.isPrimary) {
   })
 } else {
   const slot = Number(SLOT ?? NODE_APP_INSTANCE) // the latter with PM2, which does what the lines above do
+  const slots = [...Array(WORKERS).keys()]
   const cluster = new Cluster({
     name: `worker-${slot}`, // a worker that is started again keeps its name and its port
     host: '127.0.0.1',
     port: Number(PORT) + slot,
-    seeds: [0, 1, 2].map((other) => `127.0.0.1:${Number(PORT) + other}`),
-    leaveOn: ['SIGTERM'],
+    seeds: slots.map((other) => `127.0.0.1:${Number(PORT) + other}`),
+    leaveOn: ['SIGTERM', 'SIGINT'], // PM2 sends SIGINT
   })
-  cluster.on('leave', ({ name }, reason) => console.log(cluster.self.name, 'sees', name, 'leave:', reason))
-  console.log(cluster.self.name, 'is process', process.pid)
-  await cluster.start()
-  await cluster.waitFor(WORKERS).then(() => console.log(cluster.self.name, 'sees all'), () => {}) // rejects if it leaves first
+  const log = (text = '') => console.log(new Date().toISOString(), cluster.self.name, text)
+  cluster.on('leave', ({ name }, reason) => log(`sees ${name} leave: ${reason}`))
+
+  const lease = cluster.lease('job', { voters: slots.map((other) => `worker-${other}`) })
+  lease.on('gain', async ({ token, signal }) => {
+    log(`begins term ${token}`)
+    while (!signal.aborted) await sleep(250) // one batch of the job; a leaving worker keeps the term until it is done
+    log(`ends term ${token}`)
+  })
+
+  log(`is process ${process.pid}`)
+  // In a reload, the old worker has the port and the name until PM2 stops it.
+  await cluster.start({ waitForPredecessorMs: 30_000 }).catch((error) => {
+    console.error(error)
+    process.exit(1) // PM2 would only log the rejection, and show the worker as online
+  })
+  await cluster.waitFor(WORKERS).then(() => log('sees all'), () => {}) // rejects if it leaves first
 }

@@ -29,6 +29,7 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     wallClock: () => process.wallClock(),
     timer: (afterMs, then) => process.timer(afterMs, () => call(then)),
     randomness: process.randomness,
+    boundAddresses: process.boundAddresses,
     bind: async (options, handlers) => {
       call = runnerHere(service)
       return sharedTransport(await process.bind(options, sharedHandlers(handlers, call)), call)
