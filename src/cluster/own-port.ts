@@ -35,6 +35,8 @@ export class OwnPort {
     if (![...(this.#all ?? [])].some(collides)) return error
     const problem = 'another Cluster in this same process has this port, as after a hot reload'
     const remedy = 'keep one Cluster on globalThis, or close the old one and start with waitForPredecessorMs'
-    return new RollcallError(code, `${host} port ${port} cannot be bound (EADDRINUSE): ${problem}; ${remedy}`, { cause })
+    return new RollcallError(code, `${host} port ${port} cannot be bound (EADDRINUSE): ${problem}; ${remedy}`, {
+      cause,
+    })
   }
 }

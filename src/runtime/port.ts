@@ -44,7 +44,12 @@ export interface RuntimeOptions {
 export type SeedsReply = { readonly seeds: readonly string[] } | { readonly failure: string }
 
 export type Command =
-  | { readonly type: 'start'; readonly joinTimeoutMs: number; readonly required: boolean; readonly waitForPredecessorMs: number }
+  | {
+      readonly type: 'start'
+      readonly joinTimeoutMs: number
+      readonly required: boolean
+      readonly waitForPredecessorMs: number
+    }
   | { readonly type: 'set-metadata'; readonly metadata: Uint8Array }
   | { readonly type: 'set-keys'; readonly keys: RingState }
   | { readonly type: 'seeds'; readonly reply: SeedsReply }

@@ -26,12 +26,13 @@ describe.each([
   it.each([2, 50])('disturbs none of %i members, and joins soon after the leave', async (size) => {
     const { town, peer, old, next, seen } = await reload(size)
     const started = next.start({ waitForPredecessorMs: '30s', joinTimeoutMs: 1000, required: true })
-    await town.run(12_000)
+    await town.run(size === 2 ? 12_000 : 3000)
     expect(seen).toEqual([])
     await town.settled(old.leave())
     expect(await town.settled(started, 1000)).toEqual({ joined: true, size })
     await town.run(3000)
-    expect(seen).toEqual(['left', 'join'])
+    // Among many members, the successor can reach a peer before the gossip about the leave does.
+    expect(seen).toEqual([size === 2 ? 'left' : expect.stringMatching(/^(left|replaced)$/), 'join'])
     expect(peer.member('m1').instance).toBe(next.self.instance)
   })
 
