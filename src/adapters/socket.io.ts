@@ -50,7 +50,10 @@ export function createAdapter<M, D, Adapter extends { onResponse(response: never
     const nsp = namespace as Namespace
     check(!nsp.server._opts?.connectionStateRecovery, 'connectionStateRecovery needs stored events; turn it off')
     check(!router.has(nsp.name), 'this adapter is in use; create one for each Socket.IO server, with its own topic')
-    return new RollcallAdapter(nsp, { heartbeatTimeout: HEARTBEAT_TIMEOUT_MS }) as unknown as Adapter
+    const adapter = new RollcallAdapter(nsp, { heartbeatTimeout: HEARTBEAT_TIMEOUT_MS })
+    router.add(adapter)
+    adapter.publish({ type: MessageType.HEARTBEAT }) // Starts the heartbeat timer.
+    return adapter as unknown as Adapter
   }
 }
 
@@ -61,10 +64,8 @@ function extend<M, D>(
   const onEmitFailure = (cause: unknown): void => router.report("an event was not sent to this server's clients", cause)
 
   return class RollcallAdapter extends Base {
-    override init(): void {
-      router.add(this)
-      this.publish({ type: MessageType.HEARTBEAT }) // Starts the heartbeat timer.
-    }
+    /** Socket.IO calls this only since 4.8.2, so the adapter starts when it is created. */
+    override init(): void {}
 
     override close(): void {
       super.close()
