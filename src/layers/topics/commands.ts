@@ -6,6 +6,8 @@ export type Source = Pick<Life, 'name' | 'instance'>
 export type TopicsCommand =
   | { readonly type: 'subscribe' | 'unsubscribe'; readonly topics: readonly string[] }
   | { readonly type: 'publish'; readonly topic: string; readonly frame: Uint8Array; readonly isFirst: boolean }
+  /** Asks those publishers to wait for this member's handler, or ends that. */
+  | { readonly type: 'hold' | 'release'; readonly topic: string; readonly names: readonly string[] }
   /** Answered by `drained` once no subscriber of the topic is congested. */
   | { readonly type: 'drain'; readonly topic: string }
 

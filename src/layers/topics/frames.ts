@@ -8,12 +8,22 @@ export type Frame =
   | ListFrame
 
 export interface ListFrame {
-  readonly type: 'subscriptions' | 'subscribe' | 'unsubscribe' | 'end'
+  readonly type: 'subscriptions' | 'subscribe' | 'unsubscribe' | 'end' | 'hold' | 'release'
   readonly topics: readonly string[]
 }
 
 /** A type's index is its number on the wire. */
-const TYPES = ['data', 'watch', 'subscriptions', 'subscribe', 'unsubscribe', 'skipped', 'end'] as const
+const TYPES = [
+  'data',
+  'watch',
+  'subscriptions',
+  'subscribe',
+  'unsubscribe',
+  'skipped',
+  'end',
+  'hold',
+  'release',
+] as const
 const AGE_BYTES = 4
 const MAX_AGE_MS = 0xffff_ffff
 

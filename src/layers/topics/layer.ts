@@ -62,14 +62,18 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
   }
 
   command(command: TopicsCommand, now: Instant): void {
-    if (command.type === 'drain') return this.#publisher.drain(command.topic, now)
-    if (command.type !== 'publish') return this.#subscriptions.change(command.type, command.topics, now)
-    if (!this.#publisher.hasPublished) {
-      for (const { shown } of this.#context.members.peers) {
-        if (shown !== undefined && hasFeature(shown, FEATURES.topics)) this.#publisher.add(shown.name, now)
-      }
+    switch (command.type) {
+      case 'publish':
+        if (!this.#publisher.hasPublished) this.#addRecipients(now)
+        return this.#publisher.publish(command.topic, command.frame, now)
+      case 'drain':
+        return this.#publisher.drain(command.topic, now)
+      case 'hold':
+      case 'release':
+        return this.#subscriptions.signal(command.type, command.topic, command.names, now)
+      default:
+        return this.#subscriptions.change(command.type, command.topics, now)
     }
-    this.#publisher.publish(command.topic, command.frame, now)
   }
 
   onMessage({ name, instance }: Claim, data: Uint8Array, now: Instant): void {
@@ -94,6 +98,9 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
         return
       case 'end':
         return this.#ends.onEndFrame(name, frame.topics, !this.#isGone(name))
+      case 'hold':
+      case 'release':
+        return this.#publisher.onHold(name, frame, now)
       default:
         return this.#publisher.onSubscriptions(name, frame, now)
     }
@@ -180,6 +187,12 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     // The table may already hold a successor's claim, which proves nothing about this instance.
     const last = this.#context.members.get(name)?.claim
     return last?.instance === instance && deniesLeaveBit(last, FEATURES.topics)
+  }
+
+  #addRecipients(now: Instant): void {
+    for (const { shown } of this.#context.members.peers) {
+      if (shown !== undefined && hasFeature(shown, FEATURES.topics)) this.#publisher.add(shown.name, now)
+    }
   }
 
   /** Frames can arrive just after their sender's removal. */

@@ -30,3 +30,9 @@ export const SUSPEND_MS = 250
 
 /** The interval for checking slow subscribers, and for retrying control frames that a full queue refused. */
 export const CHECK_INTERVAL_MS = 100
+
+/** A handler with more than this waiting asks its publishers to wait too, until half of it is left. */
+export const HOLD_BYTES: number = 128 * 1024
+
+/** How often that request is repeated while the handler makes progress. It expires after {@link STALL_TIMEOUT_MS}. */
+export const HOLD_REFRESH_MS = 1000

@@ -46,6 +46,8 @@ export class Publisher {
   readonly #congested = new Map<Recipient, Congestion>()
   /** Those whose `watch` could not be queued. */
   readonly #unwatched = new Set<Recipient>()
+  /** For each recipient whose handlers are behind: their topics, and the milliseconds until each hold expires. Bound: its subscriptions. */
+  readonly #holds = new Map<Recipient, Map<string, number>>()
   /** Topics on which `publish()` waits. Bound: the service's own calls. */
   readonly #draining = new Set<string>()
   #isLeaving = false
@@ -72,7 +74,7 @@ export class Publisher {
   }
 
   get needsCheck(): boolean {
-    return this.#congested.size > 0 || this.#unwatched.size > 0
+    return this.#congested.size > 0 || this.#unwatched.size > 0 || this.#holds.size > 0
   }
 
   add(name: string, now: Instant): void {
@@ -92,7 +94,9 @@ export class Publisher {
     if (recipient === undefined) return
     this.#recipients.delete(name)
     this.#unwatched.delete(recipient)
-    if (this.#congested.delete(recipient)) this.#release(now)
+    this.#congested.delete(recipient)
+    this.#holds.delete(recipient)
+    this.#release(now)
   }
 
   publish(topic: string, frame: Uint8Array, now: Instant): void {
@@ -109,12 +113,13 @@ export class Publisher {
 
   drain(topic: string, now: Instant): void {
     for (const recipient of this.#congested.keys()) if (wants(recipient, topic)) return void this.#draining.add(topic)
+    for (const holds of this.#holds.values()) if (holds.has(topic)) return void this.#draining.add(topic)
     this.#draining.delete(topic)
     let window = PUBLISH_WINDOW
     for (const recipient of this.#recipients.values()) {
       if (wants(recipient, topic)) window = Math.min(window, this.#markOf(recipient, now) / 2)
     }
-    this.#emit({ type: 'drained', topic, all: this.#congested.size === 0, window })
+    this.#emit({ type: 'drained', topic, all: this.#congested.size === 0 && this.#holds.size === 0, window })
   }
 
   /** Nothing is published after this. */
@@ -154,6 +159,19 @@ export class Publisher {
     this.#release(now)
   }
 
+  onHold(name: string, { type, topics }: ListFrame, now: Instant): void {
+    const recipient = this.#recipients.get(name)
+    if (recipient === undefined) return
+    const holds = this.#holds.get(recipient) ?? new Map<string, number>()
+    for (const topic of topics) {
+      if (type === 'hold' && recipient.topics?.has(topic) === true) holds.set(topic, STALL_TIMEOUT_MS)
+      else holds.delete(topic)
+    }
+    if (holds.size > 0) this.#holds.set(recipient, holds)
+    else this.#holds.delete(recipient)
+    this.#release(now)
+  }
+
   onDelivered(name: string, frames: readonly Uint8Array[], now: Instant): void {
     const recipient = this.#recipients.get(name)
     if (recipient === undefined) return
@@ -171,6 +189,12 @@ export class Publisher {
   /** `elapsedMs` is the time since the last check, without this member's own stalls. */
   check(elapsedMs: number, now: Instant): void {
     for (const recipient of this.#unwatched) this.#watch(recipient, now)
+    for (const [{ name }, holds] of this.#holds) {
+      for (const [topic, leftMs] of holds) {
+        if (leftMs > elapsedMs) holds.set(topic, leftMs - elapsedMs)
+        else this.onHold(name, { type: 'release', topics: [topic] }, now)
+      }
+    }
     for (const [recipient, congestion] of this.#congested) {
       const progressAt = this.#streams.progressAt(recipient.name)
       congestion.stalledMs = progressAt === congestion.progressAt ? congestion.stalledMs + elapsedMs : 0

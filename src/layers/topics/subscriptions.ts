@@ -39,6 +39,12 @@ export class Subscriptions {
     for (const name of this.#watchers) if (!this.#stale.has(name)) this.#write(name, frame, now)
   }
 
+  /** A frame that cannot be queued is not retried: a hold is repeated anyway, and expires without a release. */
+  signal(type: 'hold' | 'release', topic: string, names: readonly string[], now: Instant): void {
+    const frame = encodeControl({ type, topics: [topic] })
+    for (const name of names) if (this.#watchers.has(name)) this.#channel.write(name, frame, now)
+  }
+
   /** Whether that publisher may be holding back or skipping messages, because it lacks some of the subscriptions. */
   isUnknownTo(name: string): boolean {
     return this.#unacknowledged.has(name)

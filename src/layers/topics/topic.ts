@@ -7,6 +7,19 @@ export interface TopicOptions<T = unknown> {
   readonly read?: ((raw: unknown) => T) | undefined
 }
 
+/** Options of `Topic.subscribe`. */
+export interface SubscribeOptions {
+  /**
+   * How many of the handler's promises may be pending. Further messages wait in order, and so does their publishers'
+   * `publish()`. Default: handlers are not awaited.
+   */
+  readonly concurrency?: number | undefined
+  /** Ends the subscription when it aborts. */
+  readonly signal?: AbortSignal | undefined
+  /** Whether the handler also gets this member's own messages. Default: false. */
+  readonly local?: boolean | undefined
+}
+
 /** Messages that `from` published before this event may be missing. */
 export interface TopicGap<M = unknown> {
   /**
@@ -31,9 +44,9 @@ export interface Topic<T = unknown, M = unknown> {
    * From now on, each message of another member reaches the handler once and in its publisher's order, or is followed
    * by a `gap`. The handler gets its own copy of the data. Returns a function that ends the subscription.
    *
-   * Throws `ROLLCALL_LIMIT` beyond 4,096 topics, and `ROLLCALL_STATE` for an observer.
+   * Throws `ROLLCALL_OPTIONS`, `ROLLCALL_LIMIT` beyond 4,096 topics, and `ROLLCALL_STATE` for an observer.
    */
-  subscribe(handler: (data: T, from: Member<M>) => void): () => void
+  subscribe(handler: (data: T, from: Member<M>) => void, options?: SubscribeOptions): () => void
   /** Calls the handler whenever this member subscribes to the topic and may have missed messages. */
   on(event: 'gap', handler: (gap: TopicGap<M>) => void): this
   /** Like on(), but for the next gap only. */

@@ -1,0 +1,174 @@
+/**
+ * The messages that wait for one handler, because it has `concurrency` promises pending or they are this member's own.
+ *
+ * Pausing the publisher's stream would also hold back the replies that a handler may be waiting for. So the messages
+ * are accepted, and their publishers are asked to slow down on this topic alone.
+ */
+import { isThenable } from '../../checks.ts'
+import { SLICE_MS } from '../../client/inbox.ts'
+import type { Member } from '../../client/member.ts'
+import { Queue } from '../../protocol/tools/queue.ts'
+import type { Surroundings, Timer } from '../../surroundings.ts'
+import { MESSAGE_OVERHEAD, PEER_QUEUE_LIMIT, TOTAL_QUEUE_LIMIT } from '../streams/limits.ts'
+import { HOLD_BYTES, HOLD_REFRESH_MS, STALL_TIMEOUT_MS } from './limits.ts'
+
+export interface MailboxContext {
+  readonly surroundings: Surroundings
+  readonly unref: boolean
+  /** Asks those publishers to wait, or tells them that they need not any longer. */
+  readonly signal: (type: 'hold' | 'release', names: readonly string[]) => void
+}
+
+interface Entry {
+  readonly name: string
+  readonly bytes: number
+  /** Must not throw. */
+  readonly run: () => unknown
+}
+
+export class Mailbox {
+  readonly #context: MailboxContext
+  readonly #concurrency: number
+  /** Bound: {@link TOTAL_QUEUE_LIMIT}, and {@link PEER_QUEUE_LIMIT} for each publisher. */
+  #entries = new Queue<Entry>()
+  #bytes = 0
+  /** Key: name. Bound: the entries, as for those below. */
+  readonly #bytesFrom = new Map<string, number>()
+  /** The gaps that no message of their publisher follows. Key: name. */
+  readonly #gaps = new Map<string, Entry>()
+  /** Publishers whose messages are dropped until their gap has had its turn. */
+  readonly #dropping = new Set<string>()
+  /** The names of publishers that have been asked to wait. Key: instance. */
+  readonly #held = new Map<string, string>()
+  #pending = 0
+  #refresh: Timer | undefined
+  /** Counted in refreshes, so that a stall of this process adds little. */
+  #idleMs = 0
+  #room: { readonly promise: Promise<void>; readonly resolve: () => void } | undefined
+  #slice: { readonly endsAt: number; readonly timer: Timer } | undefined
+
+  constructor(concurrency: number, context: MailboxContext) {
+    this.#concurrency = concurrency
+    this.#context = context
+  }
+
+  holds(name: string): boolean {
+    return [...this.#held.values()].includes(name)
+  }
+
+  /** `overflow` is the first of a run of dropped messages, which the caller must follow with {@link Mailbox.addGap}. */
+  add({ name, instance }: Pick<Member, 'name' | 'instance'>, bytes: number, run: Entry['run']): 'queued' | 'overflow' | 'dropped' {
+    if (this.#dropping.has(name)) return 'dropped'
+    if (this.#bytes + bytes > TOTAL_QUEUE_LIMIT || (this.#bytesFrom.get(name) ?? 0) + bytes > PEER_QUEUE_LIMIT) {
+      this.#dropping.add(name)
+      return 'overflow'
+    }
+    this.#push({ name, bytes, run })
+    this.#gaps.delete(name)
+    if (this.#bytes - bytes > HOLD_BYTES && !this.#held.has(instance)) this.#hold(name, instance)
+    return 'queued'
+  }
+
+  /** Repeats a gap behind the messages that came before it, if any are waiting. */
+  addGap(name: string, run: () => void): void {
+    if (this.#entries.size === 0 || this.#gaps.has(name)) return
+    this.#gaps.set(name, this.#push({ name, bytes: MESSAGE_OVERHEAD, run }))
+  }
+
+  /** What this member's own `publish()` waits for. Like a peer's, it waits only while the handler makes progress. */
+  room(): Promise<void> | undefined {
+    if (this.#held.size === 0 || this.#idleMs >= STALL_TIMEOUT_MS) return undefined
+    let resolve: () => void
+    this.#room ??= { promise: new Promise((settle) => (resolve = settle)), resolve: () => resolve() }
+    return this.#room.promise
+  }
+
+  /** Starts as many handlers as the limit and the time slice allow. */
+  readonly drain = (): void => {
+    while (this.#entries.size > 0 && this.#pending < this.#concurrency && this.#hasTime()) {
+      const entry = this.#entries.shift() as Entry
+      const { name, bytes, run } = entry
+      this.#count(name, -bytes)
+      if (this.#gaps.get(name) === entry && this.#gaps.delete(name)) this.#dropping.delete(name)
+      this.#idleMs = 0
+      const result = run()
+      if (!isThenable(result)) continue
+      this.#pending++
+      result.then(this.#onSettled, this.#onSettled)
+    }
+    if (this.#bytes <= HOLD_BYTES / 2) this.#release()
+  }
+
+  /** Returns whether messages were still waiting. */
+  close(): boolean {
+    const hadMessages = this.#entries.size > 0
+    this.#entries = new Queue()
+    this.#slice?.timer.cancel()
+    this.#release()
+    return hadMessages
+  }
+
+  readonly #onSettled = (): void => {
+    this.#pending--
+    this.drain()
+  }
+
+  #push(entry: Entry): Entry {
+    this.#entries.push(entry)
+    this.#count(entry.name, entry.bytes)
+    return entry
+  }
+
+  #count(name: string, bytes: number): void {
+    const from = (this.#bytesFrom.get(name) ?? 0) + bytes
+    if (from === 0) this.#bytesFrom.delete(name)
+    else this.#bytesFrom.set(name, from)
+    this.#bytes += bytes
+  }
+
+  /** Handlers that await nothing but promises would otherwise run one after another, and keep the socket unread. */
+  #hasTime(): boolean {
+    const { surroundings, unref } = this.#context
+    const now = surroundings.now()
+    const next = (): void => {
+      this.#slice = undefined
+      this.drain()
+    }
+    this.#slice ??= { endsAt: now + SLICE_MS, timer: surroundings.timer(0, next, { unref }) }
+    return now < this.#slice.endsAt
+  }
+
+  #hold(name: string, instance: string): void {
+    this.#held.set(instance, name)
+    this.#refresh ??= this.#scheduleRefresh()
+    this.#context.signal('hold', [name])
+  }
+
+  /** A hold expires at the publisher, so that a handler that hangs does not stop the topic for everybody. */
+  #scheduleRefresh(): Timer {
+    const refresh = (): void => {
+      const hasProgressed = this.#idleMs === 0
+      this.#idleMs += HOLD_REFRESH_MS
+      this.#refresh = this.#scheduleRefresh()
+      if (this.#idleMs >= STALL_TIMEOUT_MS) this.#makeRoom()
+      if (hasProgressed) this.#context.signal('hold', [...this.#held.values()])
+    }
+    return this.#context.surroundings.timer(HOLD_REFRESH_MS, refresh, { unref: true })
+  }
+
+  #release(): void {
+    if (this.#held.size === 0) return
+    const names = [...this.#held.values()]
+    this.#held.clear()
+    this.#refresh?.cancel()
+    this.#refresh = undefined
+    this.#makeRoom()
+    this.#context.signal('release', names)
+  }
+
+  #makeRoom(): void {
+    this.#context.surroundings.handedOver()
+    this.#room?.resolve()
+    this.#room = undefined
+  }
+}

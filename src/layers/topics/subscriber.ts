@@ -1,0 +1,107 @@
+/** One call of `subscribe()`: decodes the messages for its handler, and runs that at once or through a mailbox. */
+import { atOnce, isThenable } from '../../checks.ts'
+import type { ClientContext } from '../../client/client.ts'
+import { isolate } from '../../client/isolate.ts'
+import type { Member } from '../../client/member.ts'
+import { RollcallError } from '../../errors.ts'
+import { decodeData } from '../payload/data.ts'
+import { costOf } from '../streams/channel.ts'
+import { Mailbox, type MailboxContext } from './mailbox.ts'
+import type { SubscribeOptions, TopicOptions } from './topic.ts'
+
+/** So many pending handlers, for so long, are no ordinary burst. */
+const PILE_UP = 1000
+const PILE_UP_MS = 1000
+
+export type Handler<M> = (data: unknown, from: Member<M>) => unknown
+
+export interface SubscriberContext<M> extends MailboxContext, TopicOptions, Pick<ClientContext<M, unknown>, 'warn'> {
+  readonly topic: string
+  readonly emitGap: (from: Member<M>) => void
+  readonly onUnreadable: (payload: Uint8Array, from: Member<M>, cause: unknown) => void
+}
+
+export class Subscriber<M> {
+  readonly isLocal: boolean
+  readonly mailbox: Mailbox | undefined
+  readonly #context: SubscriberContext<M>
+  readonly #call: Handler<M>
+  readonly #isLimited: boolean
+  #pending = 0
+  #isWatchingPile = false
+
+  constructor(handler: Handler<M>, { concurrency, local = false }: SubscribeOptions, context: SubscriberContext<M>) {
+    this.#context = context
+    this.#call = isolate(handler, context.surroundings)
+    this.#isLimited = concurrency !== undefined
+    this.isLocal = local
+    this.mailbox = this.#isLimited || local ? new Mailbox(concurrency ?? Infinity, context) : undefined
+  }
+
+  receive(payload: Uint8Array, from: Member<M>): void {
+    if (!this.#isLimited) return void this.#handle(payload, from)
+    this.#enqueue(payload, from)
+    this.mailbox?.drain()
+  }
+
+  /** The handler never runs within `publish()`. */
+  receiveOwn(payload: Uint8Array, self: Member<M>): void {
+    this.#enqueue(payload, self)
+    this.#context.surroundings.handedOver()
+    void Promise.resolve().then(this.mailbox?.drain)
+  }
+
+  #enqueue(payload: Uint8Array, from: Member<M>): void {
+    const { topic, warn, emitGap } = this.#context
+    if (this.mailbox?.add(from, costOf(payload), () => this.#handle(payload, from)) !== 'overflow') return
+    const problem = `messages from ${JSON.stringify(from.name)} on the topic ${JSON.stringify(topic)} are dropped`
+    const remedy = 'check that the handler settles, and that the publisher awaits publish() and runs 0.4 or later'
+    warn(
+      { kind: 'topic-mailbox', about: topic },
+      'ROLLCALL_OVERFLOW',
+      `${problem}: too many wait for their handler; ${remedy}`,
+    )
+    emitGap(from)
+  }
+
+  #handle(payload: Uint8Array, from: Member<M>): unknown {
+    let data: unknown
+    try {
+      data = readData(payload, this.#context.read)
+    } catch (cause) {
+      return this.#context.onUnreadable(payload, from, cause)
+    }
+    const result = this.#call(data, from)
+    if (this.#isLimited || !isThenable(result)) return result
+    result.then(this.#onSettled, this.#onSettled)
+    if (++this.#pending >= PILE_UP && !this.#isWatchingPile) this.#watchPile()
+    return undefined
+  }
+
+  readonly #onSettled = (): void => {
+    this.#pending--
+  }
+
+  #watchPile(): void {
+    const { surroundings, topic, warn } = this.#context
+    const check = (): void => {
+      this.#isWatchingPile = false
+      if (this.#pending < PILE_UP) return
+      const problem = `${this.#pending} calls of a handler on the topic ${JSON.stringify(topic)} are still pending`
+      const remedy = 'subscribe with { concurrency }, which also slows the publisher down'
+      warn(
+        { kind: 'topic-pile-up', about: topic },
+        'ROLLCALL_LIMIT',
+        `${problem}, and take ever more memory; ${remedy}`,
+      )
+    }
+    this.#isWatchingPile = true
+    surroundings.timer(PILE_UP_MS, check, { unref: true })
+  }
+}
+
+function readData(payload: Uint8Array, read: TopicOptions['read']): unknown {
+  const decoded = decodeData(payload)
+  if (!decoded.ok) throw new RollcallError('ROLLCALL_MESSAGE', 'the payload is malformed')
+  return read === undefined ? decoded.value : atOnce(read(decoded.value), 'read')
+}

@@ -1,0 +1,151 @@
+/** The options of `subscribe()`, at the public API. */
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../../sim/index.ts'
+import { range, WITH_KEYS } from './support.ts'
+
+const PADDING = 'x'.repeat(5000)
+
+async function started(members = 2, options = {}) {
+  const sim = new Simulation({ seed: 1, members, warm: true, checks: false, options: () => options })
+  await sim.run(100)
+  const warnings = []
+  for (const name of sim.hosts) sim.cluster(name).on('warning', ({ message }) => warnings.push(`${name}: ${message}`))
+  const sleep = (ms) => new Promise((resolve) => sim.at(sim.now + ms, resolve))
+  return {
+    sim,
+    warnings,
+    sleep,
+    topicOf: (name) => sim.cluster(name).topic('t'),
+    [Symbol.asyncDispose]: () => sim[Symbol.asyncDispose](),
+  }
+}
+
+/** Awaits each call. `count` is how many have resolved. */
+function publishing(topic, total) {
+  const progress = { count: 0 }
+  void (async () => {
+    for (; progress.count < total; progress.count++) await topic.publish([progress.count, PADDING])
+  })().catch(({ code }) => expect(code).toBe('ROLLCALL_STATE'))
+  return progress
+}
+
+describe.each([
+  ['inline', {}],
+  ['with the thread and keys', { thread: true, ...WITH_KEYS }],
+])('concurrency, %s,', (_title, options) => {
+  it.each([
+    ['a peer', 'm0'],
+    ['this member', 'm1'],
+  ])('limits the pending handlers, keeps the order and slows down %s', async (_who, publisher) => {
+    await using world = await started(2, options)
+    const seen = { numbers: [], pending: 0, mostPending: 0, lead: 0 }
+    const handler = async ([number]) => {
+      seen.numbers.push(number)
+      seen.mostPending = Math.max(seen.mostPending, ++seen.pending)
+      seen.lead = Math.max(seen.lead, progress.count - number)
+      await world.sleep(100)
+      seen.pending--
+    }
+    world.topicOf('m1').subscribe(handler, { concurrency: 4, local: true })
+    const progress = publishing(world.topicOf(publisher), 800)
+    await world.sim.runUntil(() => seen.numbers.length === 800, { withinMs: 21_000 })
+    expect(seen).toMatchObject({ numbers: range(800), mostPending: 4 })
+    expect(seen.lead).toBeLessThan(350)
+    expect(world.warnings).toEqual([])
+  })
+
+  it('lets a handler ask its publisher', async () => {
+    await using world = await started(2, options)
+    const replies = []
+    world.sim.cluster('m0').on('message', ({ data, reply }) => reply(data))
+    world
+      .topicOf('m1')
+      .subscribe(async ([number], from) => replies.push(await world.sim.cluster('m1').ask(from.name, number)), {
+        concurrency: 1,
+      })
+    publishing(world.topicOf('m0'), 400)
+    await world.sim.runUntil(() => replies.length === 400, { withinMs: 10_000 })
+    expect(replies).toEqual(range(400))
+  })
+})
+
+it('concurrency loses nothing of 49 publishers', async () => {
+  await using world = await started(50)
+  let handled = 0
+  world.topicOf('m0').subscribe(() => world.sleep(20).then(() => handled++), { concurrency: 8 })
+  for (const name of world.sim.hosts.slice(1)) publishing(world.topicOf(name), 20)
+  await world.sim.runUntil(() => handled === 49 * 20, { withinMs: 5000 })
+  expect(world.warnings).toEqual([])
+})
+
+it('A handler that hangs delays its publisher for seconds only, and then gets a warning and a gap', async () => {
+  await using world = await started()
+  const log = []
+  let resume
+  const hang = new Promise((resolve) => (resume = resolve))
+  world
+    .topicOf('m1')
+    .on('gap', () => log.push('gap'))
+    .subscribe(([number]) => hang.then(() => log.push(number)), { concurrency: 1 })
+  const progress = publishing(world.topicOf('m0'), 3500)
+  await world.sim.runUntil(() => progress.count === 3500, { withinMs: 8000 })
+  await world.sim.run(1000)
+  expect(world.warnings).toEqual([expect.stringMatching(/^m1: messages from "m0" on the topic "t" are dropped/)])
+
+  resume()
+  await world.sim.run(1000)
+  void world.topicOf('m0').publish(['next'])
+  await world.sim.run(100)
+  expect(log).toEqual(['gap', ...range(log.length - 3), 'gap', 'next'])
+})
+
+it('A signal ends the subscription, its waiting messages and its hold on the publisher', async () => {
+  await using world = await started()
+  const controller = new AbortController()
+  let calls = 0
+  world
+    .topicOf('m1')
+    .subscribe(() => world.sleep(500).then(() => calls++), { concurrency: 1, signal: controller.signal })
+  world.topicOf('m1').subscribe(() => calls++, { signal: AbortSignal.abort() })
+  const progress = publishing(world.topicOf('m0'), 1000)
+  await world.sim.run(400)
+  expect(progress.count).toBeLessThan(1000)
+  controller.abort()
+  await world.sim.run(1000)
+  expect([calls, progress.count, world.sim.cluster('m1').stats().topics.subscribed]).toEqual([1, 1000, 0])
+})
+
+it("local delivers a copy of this member's own messages, after publish() has returned, and only to who asks", async () => {
+  await using world = await started(1)
+  const [own, others] = [[], []]
+  world.topicOf('m0').subscribe((data, from) => own.push([from.name, data]), { local: true })
+  world.topicOf('m0').subscribe((data) => others.push(data))
+  const data = { number: 1 }
+  void world.topicOf('m0').publish(data)
+  data.number = 2
+  expect(own).toEqual([])
+  await world.sim.run(1)
+  expect([own, others]).toEqual([[['m0', { number: 1 }]], []])
+})
+
+it.each([
+  [5000, [expect.stringMatching(/^m1: 2000 calls of a handler .* concurrency/)]],
+  [100, []],
+])('Without options, 2,000 handlers that take %i ms cause a warning only if they pile up', async (ms, warnings) => {
+  await using world = await started()
+  world.topicOf('m1').subscribe(() => world.sleep(ms))
+  for (const number of range(2000)) void world.topicOf('m0').publish(number)
+  await world.sim.run(6000)
+  expect(world.warnings).toEqual(warnings)
+})
+
+it('An unknown option gets a warning, and a wrong value an error', async () => {
+  await using world = await started(1)
+  world.topicOf('m0').subscribe(() => {}, { queue: 'workers', concurrency: '4' })
+  await world.sim.run(1)
+  expect(world.warnings).toEqual([expect.stringMatching(/ignores "queue"/)])
+  for (const options of [{ concurrency: 0 }, { signal: 'abort' }, { local: 'maybe' }])
+    expect(() => world.topicOf('m0').subscribe(() => {}, options)).toThrow(
+      expect.objectContaining({ code: 'ROLLCALL_OPTIONS' }),
+    )
+})
