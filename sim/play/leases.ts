@@ -22,8 +22,9 @@ export class Leases<S, M> {
     }
   }
 
-  begin(cluster: Cluster<M>, { with: action, lease: voting }: LeaseStep): void {
-    const lease = open(cluster, voting)
+  begin(cluster: Cluster<M>, { with: action, lease: settings }: LeaseStep): void {
+    const lease = open(cluster, settings)
+    const voting = { ...settings, voters: firstHosts({ members: settings.voters }) }
     const report = (role: 'candidate' | 'holder' | 'none'): void =>
       this.#sim.checks?.observeState(cluster, { type: 'lease', name: lease.name, voting, role })
     if (action === 'release') {

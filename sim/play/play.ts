@@ -7,6 +7,7 @@ import { callable, type Check, type Field, flag, isObject, objectOf, optional, p
 import type { ClusterOptions } from '../../src/cluster/options.ts'
 import { KEY_BYTES } from '../../src/wire/limits.ts'
 import { isError } from '../../src/input/realm.ts'
+import { changesPaths } from '../checks/progress/paths.ts'
 import { converge, stayConverged } from './checks/convergence.ts'
 import { Endings } from './checks/endings.ts'
 import { refuseIf, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
@@ -96,8 +97,8 @@ export async function play<S = undefined, M = unknown>(written: Scenario, option
     clocks: (name) => clocks?.[name],
   })
   sim.history.scenario = scenario
-  sim.checks?.paths.apply({ atMs: 0, do: 'network', options: network ?? {} })
-  sim.history.onStep = (step) => sim.checks?.paths.apply(step)
+  sim.checks?.paths.apply({ do: 'network', options: network ?? {} })
+  sim.history.onStep = (step) => sim.checks?.paths.apply(changesPaths(step) ? step : undefined)
   sim.history.runsPrograms = program !== undefined
   if ((options.service ?? program) !== undefined) sim.history.replayArguments = undefined
   const measured = new Measurement(sim, scenario, given)

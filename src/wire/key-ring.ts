@@ -33,7 +33,7 @@ export type Sealing = (typeof SEALINGS)[number]
  * Datagrams after which a member takes a new instance, and with it a new subkey and counter. This is 1/256 of the counter's
  * range, at whose end receivers would take every datagram for a replay.
  */
-export const RENEW_AFTER_DATAGRAMS: number = 2 ** 32
+export const RENEW_AFTER_DATAGRAMS = 0x1_0000_0000
 
 /** Own instances whose counters are kept. Packets that were queued before a renewal still name a former one. */
 const COUNTERS_LIMIT = 4

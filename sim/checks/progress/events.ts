@@ -1,7 +1,10 @@
 /** What the user of a cluster sees of warnings, presence and leases. */
 import type { RollcallError } from '../../../src/errors.ts'
-import type { LeaseVoting } from '../../scenario/scenario.ts'
-import type { WatchedLife } from '../checker.ts'
+
+export interface Voting {
+  readonly voters: readonly string[]
+  readonly leaseMs: number
+}
 
 export type StateEvent =
   | { readonly type: 'warning'; readonly warning: Pick<RollcallError, 'code' | 'message'> }
@@ -12,12 +15,12 @@ export type StateEvent =
   | {
       readonly type: 'lease'
       readonly name: string
-      readonly voting: LeaseVoting
+      readonly voting: Voting
       readonly role: 'candidate' | 'holder' | 'none'
     }
 
 /** Whether the event is the warning that nothing reaches that peer. */
-export function warnsOfNoPath(event: StateEvent, { name }: WatchedLife): boolean {
+export function warnsOfNoPath(event: StateEvent, { name }: { readonly name: string }): boolean {
   if (event.type !== 'warning') return false
   return event.warning.code === 'ROLLCALL_TIMEOUT' && event.warning.message.includes(JSON.stringify(name))
 }

@@ -1,10 +1,10 @@
 /** A lease gets a holder within a bound once a candidate reaches a majority of its voters. */
-import { firstHosts, type LeaseVoting } from '../../scenario/scenario.ts'
 import type { CheckedWorld, Checker, WatchedLife } from '../checker.ts'
+import type { Voting } from './events.ts'
 import { areConnected, reachBetween, readyMs, sampled, searchMs } from './reach.ts'
 
 interface Contest {
-  readonly voting: LeaseVoting
+  readonly voting: Voting
   /** Value: since when it has had a majority while the lease was vacant. */
   readonly candidates: Map<WatchedLife, number | undefined>
   readonly holders: Set<WatchedLife>
@@ -52,14 +52,13 @@ function mayHold({ faults, nowMs }: CheckedWorld, life: WatchedLife, saysSo: boo
   return saysSo || (life.hasThread && current.some(({ kind }) => kind === 'blocked-service'))
 }
 
-function hasMajority(world: CheckedWorld, candidate: WatchedLife, { voters }: LeaseVoting): boolean {
+function hasMajority(world: CheckedWorld, candidate: WatchedLife, { voters }: Voting): boolean {
   const works = (life: WatchedLife): boolean => life.running && readyMs(world, life) < world.nowMs - 1000
   if (!works(candidate)) return false
-  const names = firstHosts({ members: voters })
   const reached = world.lives.filter((voter) => {
-    if (!names.includes(voter.name) || !works(voter)) return false
+    if (!voters.includes(voter.name) || !works(voter)) return false
     if (voter === candidate) return true
     return areConnected(candidate, voter) && ['direct', 'relayed'].includes(reachBetween(world, candidate, voter))
   })
-  return reached.length > voters / 2
+  return reached.length > voters.length / 2
 }

@@ -3,10 +3,26 @@ import { DATAGRAM_LIMIT } from '../../../src/wire/limits.ts'
 import type { LatencyOptions } from '../../kernel/latency.ts'
 import { Barriers } from '../../network/barriers.ts'
 import { HEADERS_BYTES, type LinkOptions } from '../../network/link-options.ts'
-import type { Step } from '../../scenario/scenario.ts'
 
 /** `broken` drops all datagrams, or all large ones. `poor` drops or delays some, so that no time can be promised. */
 export type Quality = 'good' | 'poor' | 'broken'
+
+type Hosts = readonly string[]
+
+/** The steps of a scenario that change a path. */
+export type PathCommand =
+  | { readonly do: 'partition'; readonly groups: readonly Hosts[] }
+  | { readonly do: 'heal'; readonly groups?: readonly Hosts[] | undefined }
+  | { readonly do: 'cut'; readonly from: Hosts; readonly to: Hosts }
+  | { readonly do: 'link'; readonly from: string; readonly to: string; readonly options: LinkOptions }
+  | { readonly do: 'network'; readonly uplink?: string | undefined; readonly options: LinkOptions }
+  | { readonly do: 'replay'; readonly atMs: number; readonly forMs: number }
+
+export function changesPaths<Step extends { readonly do: string }>(
+  step: Step,
+): step is Extract<Step, Pick<PathCommand, 'do'>> {
+  return ['partition', 'heal', 'cut', 'link', 'network', 'replay'].includes(step.do)
+}
 
 /** The longest one-way delay of a good link. */
 const DELAY_LIMIT_MS = 100
@@ -24,9 +40,11 @@ export class Paths {
   readonly #limitedUplinks = new Set<string>()
   #default: LinkOptions = {}
 
-  apply(step: Step): void {
+  /** Undefined stands for any other step, after which the checkers look again too. */
+  apply(step: PathCommand | undefined): void {
     const numbers = (hosts: readonly string[]): number[] => hosts.map((host) => this.#numberOf(host))
     this.revision++
+    if (step === undefined) return
     if (step.do === 'partition') this.#barriers.partition(step.groups.map(numbers))
     else if (step.do === 'cut') this.#barriers.cut(numbers(step.from), numbers(step.to))
     else if (step.do === 'link') this.#links.set(this.#linkKey(step.from, step.to), step.options)

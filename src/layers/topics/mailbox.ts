@@ -57,7 +57,11 @@ export class Mailbox {
   }
 
   /** `overflow` is the first of a run of dropped messages, which the caller must follow with {@link Mailbox.addGap}. */
-  add({ name, instance }: Pick<Member, 'name' | 'instance'>, bytes: number, run: Entry['run']): 'queued' | 'overflow' | 'dropped' {
+  add(
+    { name, instance }: Pick<Member, 'name' | 'instance'>,
+    bytes: number,
+    run: Entry['run'],
+  ): 'queued' | 'overflow' | 'dropped' {
     if (this.#dropping.has(name)) return 'dropped'
     if (this.#bytes + bytes > TOTAL_QUEUE_LIMIT || (this.#bytesFrom.get(name) ?? 0) + bytes > PEER_QUEUE_LIMIT) {
       this.#dropping.add(name)

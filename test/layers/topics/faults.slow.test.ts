@@ -159,7 +159,7 @@ describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
       await start()
       const logs = [record(b), record(c)]
       await publish(1)
-      sim.cut(['a'], ['b'])
+      sim.on('packet', ({ kind, to }) => (kind === 'stream' && to === 'b' ? 'drop' : 'pass'))
       void a.topic('t').publish(2)
       void a.leave()
       await sim.run(200)
