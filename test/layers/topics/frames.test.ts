@@ -18,7 +18,7 @@ describe('Topic frames', () => {
   })
 
   it('are ignored if malformed, unknown or over the limit', () => {
-    for (const hex of ['', '07', '00', '0200', '020261', '0201ff', '050161000000', `02${'0161'.repeat(4097)}`]) {
+    for (const hex of ['', '09', '00', '0200', '020261', '0201ff', '050161000000', `02${'0161'.repeat(4097)}`]) {
       expect(decodeFrame(Buffer.from(hex, 'hex'))).toBeUndefined()
     }
     fc.assert(
