@@ -12,6 +12,12 @@ interface Exception {
   readonly now: string
 }
 
+const BROADCAST_REMEDY: Exception = {
+  why: 'Since 0.4 the error for a large broadcast ends with what to use instead.',
+  before: /message: ('message takes 1003 bytes encoded, the limit is 900')/g,
+  now: 'message: expect.stringContaining($1)',
+}
+
 const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.1': [
     {
@@ -41,8 +47,9 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
       before: /reply\('x'\.repeat\(1000\)\)/g,
       now: "reply('x'.repeat(2_000_000))",
     },
+    BROADCAST_REMEDY,
   ],
-  '0.3': [],
+  '0.3': [BROADCAST_REMEDY],
 }
 
 /** The suites import nothing else of the package. */

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import type { Cluster } from '../../src/index.ts'
 import { Fleet } from './fleet.ts'
 import { LIMIT } from './releases.ts'
 
@@ -47,6 +48,66 @@ describe.each([
     await fleet.start('peer', 'current')
     expect(await current.run(({ state }) => state.sentAtJoin)).toBe(true)
     expect(await current.run(ask, 'peer', 1024 * 1024)).toBe(1024 * 1024)
+  })
+
+  it.each(['0.2', '0.3'] as const)('hold only plain data for %s, and errors name the peer', LIMIT, async (release) => {
+    const fleet = new Fleet(options)
+    const current = await fleet.start('current', 'current')
+    await current.run(({ cluster, state }) => {
+      const warnings: string[] = []
+      const sendDate = () => cluster.send('peer', { at: new Date(7) })
+      Object.assign(state, { warnings, sendDate })
+      cluster.on('warning', ({ message }) => warnings.push(message)).once('join', sendDate)
+    })
+    const old = await fleet.start('peer', release)
+    const why = 'at is a Date, which "peer" cannot read because it runs a rollcall older than 0.4'
+    const askWithDate = ({ cluster }) =>
+      cluster.ask('peer', { at: new Date(7) }, { timeoutMs: 30_000 }).then(
+        ({ echo }) => echo.at.getTime(),
+        ({ message }) => message,
+      )
+    expect(await current.run(askWithDate)).toContain(why)
+    await expect(current.run(({ state }) => (state.sendDate as () => boolean)())).rejects.toThrow(why)
+    // Within the handler of the peer's join, send() does not know its release yet.
+    expect(await current.run(({ cluster, state }) => [state.warnings, cluster.stats().messaging?.lost])).toEqual([
+      [expect.stringContaining(why)],
+      1,
+    ])
+    // What becomes plain data needs no upgrade.
+    expect(
+      await current.run(({ cluster }) =>
+        cluster.ask('peer', [new URL('http://localhost/'), Array(20).fill(-200)], { timeoutMs: 30_000 }),
+      ),
+    ).toEqual({ echo: ['http://localhost/', Array(20).fill(-200)] })
+
+    // The fleet's members only echo, so another one replies with a Date.
+    await current.run(async ({ rollcall, cluster, state }, shared) => {
+      const replier = new rollcall.Cluster({
+        ...shared,
+        name: 'replier',
+        host: '127.0.0.1',
+        port: 0,
+        seeds: [cluster.self.address],
+      })
+      replier.on('warning', ({ message }) => (state.warning = message))
+      replier.on('message', ({ reply }) => reply({ at: new Date(7) }))
+      state.replier = replier
+      await replier.start()
+    }, options)
+    const replies = await old.run(async ({ cluster }) => {
+      const timeoutMs = 30_000
+      await cluster.waitFor('replier', { timeoutMs })
+      const names: string[] = []
+      for await (const { from } of cluster.askAll(1, { timeoutMs })) names.push(from.name)
+      return [names, await cluster.ask('replier', 1, { timeoutMs }).catch(({ message }) => message)]
+    })
+    expect(replies).toEqual([['current'], expect.stringContaining('cannot be sent')])
+    expect(await current.run(({ state }) => state.warning)).toContain(why)
+    await current.run(({ state }) => (state.replier as Cluster).leave())
+
+    await fleet.stop(old)
+    await fleet.start('peer', 'current')
+    expect(await current.run(askWithDate)).toBe(7)
   })
 
   it('reach both versions when the sender exits in the same tick', LIMIT, async () => {

@@ -41,6 +41,20 @@ export function messagesContract(driver: ContractDriver): void {
       expect(others).toEqual(['a ask "still there?"'])
     })
 
+    it('send, ask and reply with what a topic takes, which arrives frozen and with bytes as Uint8Array', async () => {
+      const [a, b, c] = await trio()
+      const row = { at: new Date(7), ratio: NaN, cut: '😀'.slice(0, 1), list: [undefined, -0] }
+      const sent = { ...row, url: new URL('http://localhost/'), bytes: Buffer.of(1) }
+      const received = { ...row, url: 'http://localhost/', bytes: Uint8Array.of(1) }
+      for (const cluster of [b, c]) cluster.on('message', ({ data, reply }) => reply(data ?? sent))
+      const arrives = nextAt(b)
+      a.send('b', sent)
+      const all = [(await world.settle(arrives)).data, await world.settle(a.ask('b', sent))]
+      for (const to of [undefined, () => true]) all.push((await world.settle(a.askAll(null, { to }).next())).value.data)
+      expect(all).toStrictEqual(Array(4).fill(received))
+      expect(all.every((data) => Object.isFrozen(data) && Object.isFrozen((data as typeof row).list))).toBe(true)
+    })
+
     it('broadcast to all others, each of whom hears it once', async () => {
       const all = await trio()
       const heard = all.map(heardBy)
@@ -124,7 +138,7 @@ export function messagesContract(driver: ContractDriver): void {
 
     it('are told what cannot be sent, and how large it is', async () => {
       const a = await first()
-      const tooLarge = { code: 'ROLLCALL_MESSAGE', message: 'message takes 1003 bytes encoded, the limit is 900' }
+      const tooLarge = { code: 'ROLLCALL_MESSAGE', message: 'message takes 1003 bytes encoded, the limit is 900; a topic, send() and ask() take up to 1 MiB' }
       const data = 'x'.repeat(1000)
       expect(() => a.askAll(data)).toThrow(expect.objectContaining(tooLarge))
       await expect(a.broadcast(data)).rejects.toMatchObject(tooLarge)

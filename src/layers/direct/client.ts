@@ -11,11 +11,12 @@ import type { LeaveReason, PeerEvent } from '../../protocol/outbox.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import type { Instant } from '../../protocol/types.ts'
-import { decodeMessagePayload } from '../payload/message.ts'
-import type { DirectCommand, DirectEvent, Outbound } from './commands.ts'
+import type { Decoded } from '../payload/format.ts'
+import { decodeDirectPayload, decodeMessagePayload } from '../payload/message.ts'
+import type { DirectCommand, DirectEvent, Outbound, Payload } from './commands.ts'
 import { SENT_PER_SECOND } from './legacy/datagram-queue.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
-import { encodedDirect, NO_REPLY, oversizeError } from './payload.ts'
+import { encodedDirect, NO_REPLY, notPlainError, oversizeError, readsOnlyPlainData } from './payload.ts'
 import { ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
@@ -57,6 +58,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   readonly #queue: SendQueue
   /** Key: the name of a 0.2 peer. Bound: the members. */
   readonly #sendTokens = new Map<string, TokenBucket>()
+  /** The names of 0.2 and 0.3 peers, so that `send()` can throw. The router has the last word. Bound: the members. */
+  readonly #plainOnly = new Set<string>()
   /** How many messages wait in the inbox. Key: name. Bound: the inbox's. */
   readonly #backlogs = new Map<string, number>()
   /** Of lives that are not on the list here: many are about to join, others are hidden. */
@@ -80,32 +83,33 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   send(name: string, value: D): boolean {
     const { lifecycle, view } = this.#parts
     checkName(name)
-    const data = encodedDirect(value)
+    const payload = encodedDirect(value)
     lifecycle.checkIsMember()
     if (!lifecycle.isActive || view.peer(name) === undefined) return false
-    this.#checkSize(name, data)
-    const isAccepted = this.#takeSendToken(name) && this.#queue.add({ type: 'send', name, data })
+    if (payload.notPlain !== undefined && this.#plainOnly.has(name)) throw notPlainError(name, payload.notPlain)
+    this.#checkSize(name, payload.data)
+    const isAccepted = this.#takeSendToken(name) && this.#queue.add({ type: 'send', name, ...payload })
     if (!isAccepted) this.losses.stats.rejected++
     return isAccepted
   }
 
   ask(name: string, value: D, options: AskOptions): Promise<D> {
     checkName(name)
-    const data = encodedDirect(value)
+    const payload = encodedDirect(value)
     this.#parts.lifecycle.checkCanSend()
-    return this.#parts.keepAlive(this.request(name, data, options))
+    return this.#parts.keepAlive(this.request(name, payload, options))
   }
 
-  async request(name: string, bytes: Uint8Array, { timeoutMs = ASK_TIMEOUT_MS, signal }: AskOptions): Promise<D> {
+  async request(name: string, payload: Payload, { timeoutMs = ASK_TIMEOUT_MS, signal }: AskOptions): Promise<D> {
     const { surroundings, unref, view, post } = this.#parts
-    this.#checkSize(name, bytes)
+    this.#checkSize(name, payload.data)
     const answer = new Pending<D>(surroundings, { signal, unref })
     if (view.peer(name) === undefined)
       answer.reject(noMember(name, 'there is no other member of that name on the list'))
     if (answer.isSettled) return answer.promise
     const id = this.#nextId++
     this.#asked.set(id, { name, answer })
-    const request: Outbound = { type: 'ask', id, name, data: bytes }
+    const request: Outbound = { type: 'ask', id, name, ...payload }
     const timeout = this.timeouts.start(timeoutMs, () =>
       answer.reject(timedOut(name, timeoutMs, this.#stalls.get(name))),
     )
@@ -137,6 +141,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
         return this.losses.onUnhandled(event.name, 'backlog', event.count)
       case 'oversize-reply':
         return this.#warnOfReply(event.name, oversizeError(event.name, event.bytes))
+      case 'not-plain':
+        return this.#onNotPlain(event)
       case 'flood':
         return this.#warnOfFlood(event.name)
       default:
@@ -151,6 +157,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   onPeer(change: PeerEvent, shown: MemberEvent<M> | undefined): void {
     const { type, claim } = change
+    if (type === 'leave' || !readsOnlyPlainData(claim)) this.#plainOnly.delete(claim.name)
+    else this.#plainOnly.add(claim.name)
     // It is back, perhaps hidden this time, so its messages no longer count as those of a departed member.
     if (type === 'join') this.#departed.delete(claim.instance)
     if (shown?.type === 'leave') this.#onLeave(shown.member, shown.reason)
@@ -158,6 +166,19 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       this.#departed.set(shown.previous.instance, shown.previous)
     if (shown?.type === 'join')
       for (const event of this.#early.all(({ from }) => from.instance === claim.instance)) this.#onMessage(event)
+  }
+
+  #onNotPlain({ name, notPlain, call }: Extract<DirectEvent, { type: 'not-plain' }>): void {
+    const cause = notPlainError(name, notPlain)
+    if (call === 'reply') return this.#warnOfReply(name, cause)
+    if (call !== 'send') return this.#asked.get(call.id)?.answer.reject(cause)
+    this.losses.stats.lost++
+    this.#parts.warn(
+      { kind: 'message', about: 'send' },
+      'ROLLCALL_MESSAGE',
+      `a message was not sent: ${cause.message}`,
+      { cause },
+    )
   }
 
   #checkSize(name: string, { length }: Uint8Array): void {
@@ -190,7 +211,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   }
 
   deliver(event: MessageEvent, from: Member<M>): void {
-    const read = this.read(event.data, from, 'a message')
+    const read = this.read(event.data, from, 'a message', event.toAll ? decodeMessagePayload : decodeDirectPayload)
     if ('cause' in read) return
     const { how, number, toAll, streamed = false, from: asker } = event
     let mayReply = how === 'ask'
@@ -204,7 +225,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
         name,
         request: { asker, number, toAll },
         streamed,
-        data: this.#answerOf(data, from),
+        ...this.#answerOf(data, from),
       }
       if (!this.#queue.add(message)) this.losses.onReplyOverflow(name)
     }
@@ -254,12 +275,12 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   }
 
   /** Empty if it cannot be sent. */
-  #answerOf(data: unknown, { name }: Member<M>): Uint8Array {
+  #answerOf(data: unknown, { name }: Member<M>): Payload {
     try {
       return encodedDirect(data)
     } catch (cause) {
       this.#warnOfReply(name, cause)
-      return NO_REPLY
+      return { data: NO_REPLY }
     }
   }
 
@@ -278,10 +299,11 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     bytes: Uint8Array,
     { name, address }: Member<M>,
     what: string,
+    decode: (bytes: Uint8Array) => Decoded<unknown> = decodeDirectPayload,
   ): { readonly data: D } | { readonly cause: unknown } {
     const { readMessage, refused, warn } = this.#parts
     try {
-      const decoded = decodeMessagePayload(bytes)
+      const decoded = decode(bytes)
       if (!decoded.ok) throw new RollcallError('ROLLCALL_MESSAGE', 'the bytes are no valid data')
       return {
         data: (readMessage === undefined ? decoded.value : atOnce(readMessage(decoded.value), 'readMessage')) as D,

@@ -6,12 +6,18 @@ import type { Question } from './legacy/remembered.ts'
 
 export type Sender = Pick<Life, 'name' | 'instance'>
 
+export interface Payload {
+  readonly data: Uint8Array
+  /** Describes the first part of `data` that a peer older than 0.4 cannot read. */
+  readonly notPlain?: string
+}
+
 /** The client charges each against its byte limits, until the layer has `released` it. */
-export type Outbound = { readonly name: string; readonly data: Uint8Array } & (
-  | { readonly type: 'send' }
-  | { readonly type: 'ask'; readonly id: number }
-  | { readonly type: 'reply'; readonly request: Question; readonly streamed: boolean }
-)
+export type Outbound = Payload & { readonly name: string } & (
+    | { readonly type: 'send' }
+    | { readonly type: 'ask'; readonly id: number }
+    | { readonly type: 'reply'; readonly request: Question; readonly streamed: boolean }
+  )
 
 export type DirectCommand =
   | Outbound
@@ -39,4 +45,11 @@ export type DirectEvent =
   | { readonly type: 'released' | 'oversize-reply'; readonly name: string; readonly bytes: number }
   /** Messages from `send()` will never be acknowledged. There is no name if this member is ending. */
   | { readonly type: 'lost'; readonly name: string | undefined; readonly count: number }
+  /** The message was not sent, because the peer reads only plain data. */
+  | {
+      readonly type: 'not-plain'
+      readonly name: string
+      readonly notPlain: string
+      readonly call: 'send' | 'reply' | { readonly id: number }
+    }
   | Flood

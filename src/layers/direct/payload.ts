@@ -1,8 +1,10 @@
 import { RollcallError } from '../../errors.ts'
 import { type EncodedMetadata, encodePlain } from '../../wire/metadata.ts'
-import type { Encoded } from '../payload/format.ts'
-import { encodeMessagePayload } from '../payload/message.ts'
+import { type Claim, hasFeature } from '../../protocol/types.ts'
+import { FEATURES } from '../features.ts'
+import { encodeDirectPayload } from '../payload/message.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
+import type { Payload } from './commands.ts'
 
 /** Stands for a reply that cannot be sent. All data takes a byte at least. */
 export const NO_REPLY: Uint8Array = new Uint8Array()
@@ -14,12 +16,28 @@ export function encodeMessage(value: unknown): EncodedMetadata {
 
 /** For `broadcast` and `askAll`. Throws `ROLLCALL_MESSAGE`, naming the part that cannot be sent. */
 export function encoded(data: unknown): Uint8Array {
-  return bytesOf(encodeMessage(data))
+  const result = encodeMessage(data)
+  if (result.ok) return result.bytes
+  const remedy = result.code === 'size' ? '; a topic, send() and ask() take up to 1 MiB' : ''
+  throw new RollcallError('ROLLCALL_MESSAGE', `${result.path} ${result.problem}${remedy}`)
 }
 
-/** The same for `send`, `ask` and replies, which may be larger. */
-export function encodedDirect(data: unknown): Uint8Array {
-  return bytesOf(encodeMessagePayload(data))
+/** The same for `send`, `ask` and replies, which take what a topic takes. */
+export function encodedDirect(value: unknown): Payload {
+  const result = encodeDirectPayload(value)
+  if (!result.ok) throw new RollcallError('ROLLCALL_MESSAGE', `${result.path} ${result.problem}`)
+  const { bytes: data, notPlain } = result
+  return notPlain === undefined ? { data } : { data, notPlain }
+}
+
+/** Relays came with the same release as messages that hold more than plain data. */
+export function readsOnlyPlainData(peer: Claim): boolean {
+  return !hasFeature(peer, FEATURES.relay)
+}
+
+export function notPlainError(name: string, notPlain: string): RollcallError {
+  const why = `${JSON.stringify(name)} cannot read because it runs a rollcall older than 0.4`
+  return new RollcallError('ROLLCALL_MESSAGE', `${notPlain}, which ${why}; upgrade it, or send plain data`)
 }
 
 export function oversizeError(name: string, bytes: number): RollcallError {
@@ -28,9 +46,4 @@ export function oversizeError(name: string, bytes: number): RollcallError {
     'ROLLCALL_MESSAGE',
     `message takes ${bytes} bytes encoded, the limit is ${MESSAGE_LIMIT} because ${why}`,
   )
-}
-
-function bytesOf(result: Encoded): Uint8Array {
-  if (!result.ok) throw new RollcallError('ROLLCALL_MESSAGE', `${result.path} ${result.problem}`)
-  return result.bytes
 }

@@ -9,7 +9,7 @@ import type { DirectEvent, Outbound } from './commands.ts'
 import type { Direct } from './legacy/direct.ts'
 import { frameCost } from './frames.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
-import { NO_REPLY } from './payload.ts'
+import { NO_REPLY, readsOnlyPlainData } from './payload.ts'
 import type { StreamedMessages } from './streamed.ts'
 
 /** Puts each outgoing message on a stream or, for a peer without streams, into a datagram of its own. */
@@ -32,6 +32,8 @@ export class Router implements Task {
     if (peer?.shown === undefined || peer.verdict === 'gone') {
       return message.type === 'reply' ? this.#hold(message, now) : this.#drop(message)
     }
+    if (message.notPlain !== undefined && readsOnlyPlainData(peer.shown))
+      return this.#refuse(message, message.notPlain, now)
     // A direct request is answered the way it came.
     const isDirectReply = message.type === 'reply' && !message.request.toAll
     if (isDirectReply ? message.streamed : hasFeature(peer.shown, FEATURES.streams)) this.#streamed.write(message, now)
@@ -50,6 +52,16 @@ export class Router implements Task {
     for (let name = this.#heldUntil.takeDue(now); name !== undefined; name = this.#heldUntil.takeDue(now)) {
       for (const reply of this.#takeHeld(name)) this.#drop(reply)
     }
+  }
+
+  #refuse(message: Outbound, notPlain: string, now: Instant): void {
+    const { name } = message
+    const call = message.type === 'ask' ? { id: message.id } : message.type
+    this.#context.emit({ type: 'not-plain', name, notPlain, call })
+    if (message.type !== 'reply') return this.#release(message)
+    // The caller is told that no reply will come. That frame releases the rest.
+    this.#context.emit({ type: 'released', name, bytes: message.data.length })
+    this.route({ type: 'reply', name, request: message.request, streamed: message.streamed, data: NO_REPLY }, now)
   }
 
   #sendDatagram(peer: Entry, message: Outbound, now: Instant): void {

@@ -1,8 +1,10 @@
-/** Topic data: what JSON carries, and also binary data, dates, `undefined` and every number. */
+/** The data of topics and direct messages: what JSON carries, and also binary data, dates, `undefined` and every number. */
 import { isPlainObject } from '../../input/realm.ts'
+import { DEPTH_LIMIT } from '../../wire/limits.ts'
 import { pathTo } from '../../wire/metadata.ts'
+import { startsWithMark } from '../../wire/text.ts'
 import { DATA_DEPTH_LIMIT, type Decoded, type Encoded, ENCODED_LIMIT } from './format.ts'
-import { readPayload } from './reader.ts'
+import { isPlainNumber, readPayload } from './reader.ts'
 import { Overflow, Writer } from './writer.ts'
 
 /** Absent while in use, because a getter or `toJSON` may publish too. */
@@ -10,12 +12,12 @@ let spareEncoder: DataEncoder | undefined
 
 /**
  * Throws only what a getter or `toJSON` throws. The first `headroom` bytes are zero, for the caller's header.
- * Small results are views of Node's buffer pool.
+ * Small results are views of Node's buffer pool. Paths begin with `root`.
  */
-export function encodeData(value: unknown, headroom: number = 0): Encoded {
+export function encodeData(value: unknown, headroom: number = 0, root: string = 'data'): Encoded {
   const encoder = spareEncoder ?? new DataEncoder()
   spareEncoder = undefined
-  const encoded = encoder.encode(value, headroom)
+  const encoded = encoder.encode(value, headroom, root)
   if (encoded.ok) spareEncoder = encoder
   return encoded
 }
@@ -33,41 +35,75 @@ class DataEncoder {
   /** The containers around the current value, and its key in each. Bound: {@link DATA_DEPTH_LIMIT}. */
   readonly #parents: object[] = []
   readonly #keys: (string | number)[] = []
+  #root = ''
+  #notPlain: string | undefined
 
-  encode(value: unknown, headroom: number): Encoded {
+  encode(value: unknown, headroom: number, root: string): Encoded {
+    this.#root = root
+    this.#notPlain = undefined
     try {
       this.#value(value)
-      return { ok: true, bytes: this.#writer.finish(headroom) }
+      return { ok: true, bytes: this.#writer.finish(headroom), notPlain: this.#notPlain }
     } catch (error) {
-      if (error instanceof Overflow) {
+      if (error instanceof Overflow)
         return {
           ok: false,
           code: 'size',
-          path: 'data',
-          problem: `takes more than the limit of ${ENCODED_LIMIT} bytes encoded`,
+          path: root,
+          problem: `is too large: the limit is ${ENCODED_LIMIT} bytes encoded`,
         }
-      }
       if (!(error instanceof Unsupported)) throw error
-      return { ok: false, code: 'type', path: this.#keys.reduce<string>(pathTo, 'data'), problem: error.message }
+      return { ok: false, code: 'type', path: this.#path(), problem: error.message }
     }
   }
 
   #value(value: unknown, mayConvert: boolean = true): void {
-    if (typeof value === 'string') this.#writer.string(value)
-    else if (typeof value === 'number') this.#writer.number(value)
-    else if (typeof value === 'boolean' || value === null || value === undefined) this.#writer.constant(value)
+    if (typeof value === 'string') this.#string(value, 'is text')
+    else if (typeof value === 'number') this.#number(value)
+    else if (typeof value === 'boolean' || value === null || value === undefined) this.#constant(value)
     else if (typeof value !== 'object') throw new Unsupported(`is a ${typeof value}`)
     else if (Array.isArray(value)) this.#array(value)
-    else if (ArrayBuffer.isView(value))
-      this.#writer.binary(new Uint8Array(value.buffer, value.byteOffset, value.byteLength))
+    else if (ArrayBuffer.isView(value)) this.#binary(value)
     else this.#object(value as Record<string, unknown>, mayConvert)
+  }
+
+  #string(text: string, subject: string): void {
+    if (!this.#writer.string(text)) this.#noteNotPlain(`${subject} with half of a surrogate pair`)
+    else if (startsWithMark(text)) this.#noteNotPlain(`${subject} that begins with a byte order mark`)
+  }
+
+  #number(value: number): void {
+    if (!isPlainNumber(value)) this.#noteNotPlain(`is ${value === 0 ? '-0' : value}`)
+    this.#writer.number(value)
+  }
+
+  #constant(value: boolean | null | undefined): void {
+    if (value === undefined) this.#noteNotPlain('is undefined')
+    this.#writer.constant(value)
+  }
+
+  #date(epochMs: number): void {
+    this.#noteNotPlain('is a Date')
+    this.#writer.date(epochMs)
+  }
+
+  #binary(value: ArrayBufferView | ArrayBuffer): void {
+    let bytes: Uint8Array
+    try {
+      bytes = ArrayBuffer.isView(value)
+        ? new Uint8Array(value.buffer, value.byteOffset, value.byteLength)
+        : new Uint8Array(value)
+    } catch {
+      throw new Unsupported('is a detached buffer')
+    }
+    this.#writer.binary(bytes)
   }
 
   #object(value: Record<string, unknown>, mayConvert: boolean): void {
     // Unlike `instanceof`, the tag also identifies values of another realm.
     const tag = isPlainObject(value) ? 'Object' : Object.prototype.toString.call(value).slice('[object '.length, -1)
-    if (tag === 'Date') this.#writer.date(Number(value))
-    else if (tag === 'ArrayBuffer') this.#writer.binary(new Uint8Array(value as unknown as ArrayBuffer))
+    if (tag === 'Date') this.#date(Number(value))
+    else if (tag === 'ArrayBuffer') this.#binary(value as unknown as ArrayBuffer)
     else if (mayConvert && typeof value['toJSON'] === 'function') this.#value(value['toJSON'](), false)
     else if (tag === 'Object') this.#properties(value)
     else throw new Unsupported(`is of class ${tag}`) // a Map, a Set or an Error would arrive empty
@@ -77,22 +113,30 @@ class DataEncoder {
     const { length } = array
     this.#enter(array)
     this.#writer.array(length)
-    for (let index = 0; index < length; index++) this.#child(index, array[index])
+    for (let index = 0; index < length; index++) {
+      this.#keys.push(index)
+      this.#value(array[index])
+      this.#keys.pop()
+    }
     this.#parents.pop()
   }
 
   #properties(object: Record<string, unknown>): void {
     const keys = Object.keys(object)
     this.#enter(object)
-    const header = this.#writer.map(keys.length)
-    for (const key of keys) {
-      const value = object[key]
-      if (value === undefined || typeof value === 'function') {
-        this.#writer.omitEntry(header)
-      } else {
-        this.#writer.string(key)
-        this.#child(key, value)
-      }
+    // The header's width depends on the count, and a getter must run only once.
+    const values = keys.map((key) => object[key])
+    let count = 0
+    for (const value of values) if (!isOmitted(value)) count++
+    this.#writer.map(count)
+    for (let index = 0; index < keys.length; index++) {
+      if (isOmitted(values[index])) continue
+      const key = keys[index] as string
+      this.#keys.push(key)
+      if (key === '__proto__') this.#noteNotPlain('has a reserved key')
+      this.#string(key, 'has a key')
+      this.#value(values[index])
+      this.#keys.pop()
     }
     this.#parents.pop()
   }
@@ -101,12 +145,20 @@ class DataEncoder {
     if (this.#parents.includes(container)) throw new Unsupported('contains itself')
     if (this.#parents.length === DATA_DEPTH_LIMIT)
       throw new Unsupported(`lies within ${DATA_DEPTH_LIMIT} arrays and objects`)
+    if (this.#parents.length === DEPTH_LIMIT) this.#noteNotPlain(`lies within ${DEPTH_LIMIT} arrays and objects`)
     this.#parents.push(container)
   }
 
-  #child(key: string | number, value: unknown): void {
-    this.#keys.push(key)
-    this.#value(value)
-    this.#keys.pop()
+  #noteNotPlain(problem: string): void {
+    this.#notPlain ??= `${this.#path()} ${problem}`
   }
+
+  #path(): string {
+    return this.#keys.reduce<string>(pathTo, this.#root)
+  }
+}
+
+/** As in JSON. */
+function isOmitted(property: unknown): boolean {
+  return property === undefined || typeof property === 'function'
 }

@@ -1,10 +1,10 @@
-/** Payloads are MessagePack. Topic data adds three extension types, each with an `ext 32` header. */
+/** Payloads are MessagePack. Topics and direct messages add three extension types, each with an `ext 32` header. */
 import { PAYLOAD_LIMIT } from '../streams/limits.ts'
 
 /** The largest encoded payload: 1 MiB of content and the structure around it. A stream has 1 KiB more, for headers. */
 export const ENCODED_LIMIT: number = PAYLOAD_LIMIT + 3072
 
-/** How deeply arrays and objects may nest in topic data. */
+/** How deeply arrays and objects may nest in topic data and direct messages. */
 export const DATA_DEPTH_LIMIT = 128
 
 export const EXTENSIONS = {
@@ -18,7 +18,12 @@ export const EXTENSIONS = {
 
 /** On success, `bytes` holds the caller's headroom and then the payload. `path` and `problem` form one sentence. */
 export type Encoded =
-  | { readonly ok: true; readonly bytes: Uint8Array }
+  | {
+      readonly ok: true
+      readonly bytes: Uint8Array
+      /** Describes the first part that is not plain data, as in `data.at is a Date`. */
+      readonly notPlain?: string | undefined
+    }
   | { readonly ok: false; readonly code: 'size' | 'type'; readonly path: string; readonly problem: string }
 
 export type Decoded<Value> = { readonly ok: true; readonly value: Value } | { readonly ok: false }

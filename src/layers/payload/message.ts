@@ -1,14 +1,22 @@
-/** The payloads of `send`, `ask` and replies: the rules and bytes of metadata, with a larger limit. */
-import { encodePlain, type Metadata } from '../../wire/metadata.ts'
-import { type Decoded, type Encoded, ENCODED_LIMIT } from './format.ts'
+/** The payloads of `send`, `ask` and replies. They hold what topic data may, and arrive frozen. */
+import type { Metadata } from '../../wire/metadata.ts'
+import { encodeData } from './data.ts'
+import type { Decoded, Encoded } from './format.ts'
 import { readPayload } from './reader.ts'
 
-/** Refuses what would not arrive deeply equal. The first `headroom` bytes are left for the caller's header. */
-export function encodeMessagePayload(value: unknown, headroom: number = 0): Encoded {
-  return encodePlain(value ?? null, 'message', ENCODED_LIMIT, Infinity, headroom)
+/** Throws only what a getter or `toJSON` throws. `undefined` counts as `null`. */
+export function encodeDirectPayload(value: unknown): Encoded {
+  const encoded = encodeData(value ?? null, 0, 'message')
+  // A view of Node's pool would hold all of it while queued, and take all of it to a worker thread.
+  return encoded.ok ? { ...encoded, bytes: new Uint8Array(encoded.bytes) } : encoded
 }
 
-/** Decodes the bytes from `start` on into a deeply frozen value that shares no memory with them. Never throws. */
+/** Decodes into a value that shares no memory with the bytes, and whose arrays and objects are frozen. Never throws. */
+export function decodeDirectPayload(bytes: Uint8Array): Decoded<unknown> {
+  return readPayload(bytes, 0, 'message')
+}
+
+/** The same for broadcasts and presence, which hold only plain data, as all messages of 0.2 and 0.3 do. */
 export function decodeMessagePayload(bytes: Uint8Array, start: number = 0): Decoded<Metadata> {
-  return readPayload(bytes, start, 'message') as Decoded<Metadata>
+  return readPayload(bytes, start, 'plain') as Decoded<Metadata>
 }

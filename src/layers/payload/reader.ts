@@ -12,12 +12,21 @@ const MALFORMED = new Error('Malformed payload')
 /** Recent short ASCII keys by hash. A string that has served as a key before need not be decoded or interned again. */
 const recentKeys: string[] = Array.from({ length: 1024 }, () => '')
 
-/** A `message` is frozen and holds only what metadata may. `data` is mutable and may hold the extension types. */
-export function readPayload(bytes: Uint8Array, start: number, flavor: 'message' | 'data'): Decoded<unknown> {
+/**
+ * `data` is mutable, has its binary data in `Buffer`s and may hold the extension types. A `message` holds the same, but is
+ * frozen and has `Uint8Array`s. `plain` is like a message that holds only what metadata may.
+ */
+type Flavor = 'data' | 'message' | 'plain'
+
+export function isPlainNumber(value: number): boolean {
+  return Number.isFinite(value) && !Object.is(value, -0)
+}
+
+export function readPayload(bytes: Uint8Array, start: number, flavor: Flavor): Decoded<unknown> {
   if (bytes.length - start > ENCODED_LIMIT) return { ok: false }
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
   try {
-    return { ok: true, value: new PayloadReader(buffer, start, flavor === 'message').read() }
+    return { ok: true, value: new PayloadReader(buffer, start, flavor).read() }
   } catch {
     return { ok: false }
   }
@@ -25,17 +34,19 @@ export function readPayload(bytes: Uint8Array, start: number, flavor: 'message' 
 
 class PayloadReader {
   readonly #bytes: Buffer
-  readonly #isMessage: boolean
+  readonly #isFrozen: boolean
+  readonly #isPlain: boolean
   #at: number
 
-  constructor(bytes: Buffer, start: number, isMessage: boolean) {
+  constructor(bytes: Buffer, start: number, flavor: Flavor) {
     this.#bytes = bytes
     this.#at = start
-    this.#isMessage = isMessage
+    this.#isFrozen = flavor !== 'data'
+    this.#isPlain = flavor === 'plain'
   }
 
   read(): unknown {
-    const value = this.#value(this.#isMessage ? DEPTH_LIMIT : DATA_DEPTH_LIMIT)
+    const value = this.#value(this.#isPlain ? DEPTH_LIMIT : DATA_DEPTH_LIMIT)
     if (this.#at !== this.#bytes.length) throw MALFORMED
     return value
   }
@@ -97,7 +108,7 @@ class PayloadReader {
     if (depth === 0) throw MALFORMED
     const array: unknown[] = []
     while (array.length < count) array.push(this.#value(depth - 1))
-    return this.#isMessage ? Object.freeze(array) : array
+    return this.#isFrozen ? Object.freeze(array) : array
   }
 
   #map(count: number, depth: number): object {
@@ -107,11 +118,11 @@ class PayloadReader {
       const key = this.#key()
       const value = this.#value(depth - 1)
       if (key !== '__proto__') object[key] = value
-      else if (this.#isMessage) throw MALFORMED
+      else if (this.#isPlain) throw MALFORMED
       // An ordinary property, as `JSON.parse` creates it. An assignment would set the prototype.
       else Object.defineProperty(object, key, { value, enumerable: true, writable: true, configurable: true })
     }
-    return this.#isMessage ? Object.freeze(object) : object
+    return this.#isFrozen ? Object.freeze(object) : object
   }
 
   #key(): string {
@@ -141,20 +152,20 @@ class PayloadReader {
     const text = this.#bytes.toString('utf8', start, this.#at)
     // Node turns invalid UTF-8 into U+FFFD, which then encodes to other bytes.
     if (text.includes('\ufffd') && Buffer.from(text).compare(this.#bytes, start, this.#at) !== 0) throw MALFORMED
-    if (this.#isMessage && startsWithMark(text)) throw MALFORMED
+    if (this.#isPlain && startsWithMark(text)) throw MALFORMED
     return text
   }
 
   /** Not from Node's pool: the user may keep it, or transfer its `buffer`. */
   #binary(length: number): Uint8Array {
     const start = this.#advance(length)
-    const copy = this.#isMessage ? new Uint8Array(length) : Buffer.allocUnsafeSlow(length)
+    const copy = this.#isFrozen ? new Uint8Array(length) : Buffer.allocUnsafeSlow(length)
     this.#bytes.copy(copy, 0, start, this.#at)
     return copy
   }
 
   #extension(length: number): unknown {
-    if (this.#isMessage) throw MALFORMED
+    if (this.#isPlain) throw MALFORMED
     const type = this.#uint(1)
     const start = this.#advance(length)
     if (type === EXTENSIONS.undefined && length === 0) return undefined
@@ -164,7 +175,7 @@ class PayloadReader {
   }
 
   #float(value: number): number {
-    if (this.#isMessage && (!Number.isFinite(value) || Object.is(value, -0))) throw MALFORMED
+    if (this.#isPlain && !isPlainNumber(value)) throw MALFORMED
     return value
   }
 

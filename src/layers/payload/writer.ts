@@ -1,4 +1,7 @@
-/** Writes MessagePack in one pass, and stops as soon as the size limit is exceeded. */
+/**
+ * Writes MessagePack in one pass, and stops as soon as the size limit is exceeded. Plain data gets the same bytes as from
+ * msgpackr, which 0.2 and 0.3 use for messages, so it fits the same limits.
+ */
 import { ENCODED_LIMIT, EXTENSIONS } from './format.ts'
 
 const LONE_SURROGATE = /\p{Surrogate}/u
@@ -28,11 +31,18 @@ export class Writer {
   }
 
   number(value: number): void {
-    if (!Object.is(value, value >>> 0)) {
+    if (Object.is(value, value >>> 0)) {
+      if (value < 0x80) this.#byte(value)
+      else this.#shortest(0xcc, value)
+    } else if (Object.is(value, value | 0)) {
+      if (value >= -0x20) this.#byte(0x100 + value)
+      else if (value >= -0x80) this.#header(0xd0, 0x100 + value, 1)
+      else if (value >= -0x8000) this.#header(0xd1, 0x1_0000 + value, 2)
+      else this.#header(0xd2, value >>> 0, 4)
+    } else {
       this.#byte(0xcb)
       this.#double(value)
-    } else if (value < 0x80) this.#byte(value)
-    else this.#shortest(0xcc, value)
+    }
   }
 
   date(epochMs: number): void {
@@ -40,17 +50,20 @@ export class Writer {
     this.#double(epochMs)
   }
 
-  string(text: string): void {
-    if (text.length <= FIXSTR_LIMIT && this.#shortAscii(text)) return
+  /** Returns whether the text is well-formed, and so needed no extension type. */
+  string(text: string): boolean {
+    if (text.length <= FIXSTR_LIMIT && this.#shortAscii(text)) return true
     if (text.length > ENCODED_LIMIT) throw new Overflow()
     const utf8Bytes = Buffer.byteLength(text)
     const isWellFormed = utf8Bytes === text.length || !LONE_SURROGATE.test(text)
     const length = isWellFormed ? utf8Bytes : 2 * text.length
-    if (isWellFormed) this.#shortest(0xd9, length)
-    else this.#extension(EXTENSIONS.utf16, length)
+    if (!isWellFormed) this.#extension(EXTENSIONS.utf16, length)
+    else if (length <= FIXSTR_LIMIT) this.#byte(0xa0 + length)
+    else this.#shortest(0xd9, length)
     const at = this.#reserve(length)
     if (length === text.length) this.#buffer.write(text, at, length, 'latin1') // ASCII: a plain copy
     else this.#buffer.write(text, at, length, isWellFormed ? 'utf8' : 'utf16le')
+    return isWellFormed
   }
 
   binary(bytes: Uint8Array): void {
@@ -62,22 +75,14 @@ export class Writer {
 
   array(count: number): void {
     if (count <= FIXCOUNT_LIMIT) this.#byte(0x90 + count)
+    else if (count <= 0xffff) this.#header(0xdc, count, 2)
     else this.#header(0xdd, count, 4)
   }
 
-  /** Returns the position of the header, for {@link omitEntry}. */
-  map(count: number): number {
-    const header = this.#length
+  map(count: number): void {
     if (count <= FIXCOUNT_LIMIT) this.#byte(0x80 + count)
+    else if (count <= 0xffff) this.#header(0xde, count, 2)
     else this.#header(0xdf, count, 4)
-    return header
-  }
-
-  /** Lowers the count in a map's header by one. */
-  omitEntry(header: number): void {
-    const lead = this.#buffer.readUInt8(header)
-    if (lead === 0xdf) this.#buffer.writeUInt32BE(this.#buffer.readUInt32BE(header + 1) - 1, header + 1)
-    else this.#buffer[header] = lead - 1
   }
 
   /** For keys and other short strings, a loop is faster than a call into Node. */

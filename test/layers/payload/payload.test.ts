@@ -4,8 +4,8 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeData, encodeData } from '../../../src/layers/payload/data.ts'
 import { DATA_DEPTH_LIMIT, type Encoded, ENCODED_LIMIT } from '../../../src/layers/payload/format.ts'
-import { decodeMessagePayload, encodeMessagePayload } from '../../../src/layers/payload/message.ts'
-import { decodePlain } from '../../../src/wire/metadata.ts'
+import { decodeDirectPayload, decodeMessagePayload, encodeDirectPayload } from '../../../src/layers/payload/message.ts'
+import { decodePlain, encodePlain } from '../../../src/wire/metadata.ts'
 
 const MIB = 1024 * 1024
 
@@ -36,10 +36,11 @@ const { data } = fc.letrec((tie) => ({
 }))
 
 describe.each([
-  ['A message', encodeMessagePayload, decodeMessagePayload],
-  ['Topic data', encodeData, decodeData],
-])('%s', (_, encode, decode) => {
-  it('holds 1 MiB behind a header, and nothing above the limit', () => {
+  ['Plain data', decodeMessagePayload],
+  ['A direct message', decodeDirectPayload],
+  ['Topic data', decodeData],
+])('%s', (_, decode) => {
+  it('holds 1 MiB, and nothing above the limit', () => {
     const wide = Object.fromEntries(Array.from({ length: 66_000 }, (__, index) => [`k${index}`, index]))
     for (const value of [
       'x'.repeat(MIB),
@@ -48,11 +49,11 @@ describe.each([
       wide,
       Object.values(wide),
     ]) {
-      deepStrictEqual(decode(bytesOf(encode(value, 1024)).fill(0xff, 0, 1024), 1024), { ok: true, value })
+      deepStrictEqual(decode(bytesOf(encodeData(value))), { ok: true, value })
     }
-    const decoded = decode(bytesOf(encode(Buffer.alloc(MIB, 7))))
+    const decoded = decode(bytesOf(encodeData(Buffer.alloc(MIB, 7))))
     expect(decoded.ok && Buffer.alloc(MIB, 7).equals(decoded.value as Uint8Array)).toBe(true)
-    expect(encode('x'.repeat(ENCODED_LIMIT - 4))).toMatchObject({ ok: false, code: 'size' })
+    expect(encodeData('x'.repeat(ENCODED_LIMIT - 4))).toMatchObject({ ok: false, code: 'size' })
   })
 
   it.each([
@@ -82,13 +83,52 @@ describe.each([
   })
 })
 
-describe('A message', () => {
+describe('A direct message', () => {
+  it('has the bytes that 0.3 gives it, and is marked if 0.3 cannot read it', () => {
+    const check = (value: unknown) => {
+      const before = encodePlain(value ?? null, 'message', ENCODED_LIMIT)
+      const now = encodeDirectPayload(value)
+      if (before.ok) deepStrictEqual(bytesOf(now), before.bytes)
+      expect([now.ok && now.notPlain === undefined, decodeMessagePayload(bytesOf(now)).ok]).toEqual([
+        before.ok,
+        before.ok,
+      ])
+    }
+    for (const size of [15, 16, 31, 32, 33, 128, 129, 255, 256, 32_768, 32_769, 65_535, 65_536]) {
+      const list = Array.from({ length: size }, (_, index) => index)
+      check([
+        -size,
+        'x'.repeat(size),
+        'é'.repeat(size / 2),
+        new Uint8Array(size),
+        list,
+        { ...Object.fromEntries(list.entries()), absent: undefined },
+      ])
+    }
+    for (const value of [undefined, -(2 ** 31), -(2 ** 31) - 1, 2 ** 32, nested(32), nested(33)]) check(value)
+    for (const value of [[undefined], -0, Infinity, { '\ufeff': 1 }, JSON.parse('{"__proto__":1}')]) check(value)
+    fc.assert(fc.property(fc.oneof(data, fc.jsonValue()), check), { numRuns: 300 })
+  })
+
+  it('may nest as deeply as topic data', () => {
+    const value = nested(DATA_DEPTH_LIMIT)
+    expect(decodeDirectPayload(bytesOf(encodeDirectPayload(value)))).toEqual({ ok: true, value })
+  })
+
+  it('is refused if it holds a detached buffer', () => {
+    const bytes = new Uint8Array(1)
+    structuredClone(bytes, { transfer: [bytes.buffer] })
+    expect(encodeDirectPayload({ bytes })).toMatchObject({ path: 'message.bytes', problem: 'is a detached buffer' })
+  })
+})
+
+describe('Plain data', () => {
   it('is decoded as 0.2 decodes it, intact or corrupted', () => {
     // 0.2 knows no 32-bit lengths.
     const corruption = fc.nat(255).filter((byte) => ![0xc6, 0xdb, 0xdd, 0xdf].includes(byte))
     fc.assert(
       fc.property(fc.jsonValue({ maxDepth: 2 }), fc.nat(60), corruption, (value, position, byte) => {
-        const encoded = encodeMessagePayload(value)
+        const encoded = encodeDirectPayload(value)
         fc.pre(encoded.ok && encoded.bytes.length <= 900)
         const bytes = bytesOf(encoded).fill(byte, position, position + 1)
         deepStrictEqual(decodeMessagePayload(bytes), decodePlain(bytes, 900))
@@ -98,7 +138,7 @@ describe('A message', () => {
   })
 
   it('is deeply frozen, and holds nothing that only topic data may', () => {
-    const decoded = decodeMessagePayload(bytesOf(encodeMessagePayload([{}])))
+    const decoded = decodeMessagePayload(bytesOf(encodeDirectPayload([{}])))
     expect(decoded.ok && Object.isFrozen(decoded.value) && Object.isFrozen((decoded.value as object[])[0])).toBe(true)
     for (const value of [undefined, NaN, -0, new Date(0), '\ufeff', '\ud83d', JSON.parse('{"__proto__":{}}')]) {
       expect(decodeMessagePayload(bytesOf(encodeData(value)))).toEqual({ ok: false })
@@ -114,6 +154,10 @@ describe('Topic data', () => {
     )
     expect(carried(nested(DATA_DEPTH_LIMIT))).toEqual(nested(DATA_DEPTH_LIMIT))
     expect(Object.getPrototypeOf(carried(JSON.parse('{"__proto__":{"admin":true}}')))).toBe(Object.prototype)
+  })
+
+  it('may follow a header', () => {
+    expect(decodeData(bytesOf(encodeData('x', 9)).fill(0xff, 0, 9), 9)).toEqual({ ok: true, value: 'x' })
   })
 
   it('is mutable, and its binary data has memory of its own', () => {
