@@ -47,6 +47,8 @@ export interface Client<M, Event = unknown> {
   readonly stats?: object
   /** The layer takes commands from now on. Earlier ones were dropped. */
   onBound?(): void
+  /** start() has resolved. */
+  onStarted?(): void
   onEvent?(event: Event): void
   /** Called while the view still lists that peer. */
   beforePeerLeaves?(name: string): void

@@ -16,7 +16,7 @@ import type { AskOptions } from '../layers/direct/client.ts'
 import { MESSAGING_CLIENT, type MessagingClient } from '../layers/messaging/client.ts'
 import type { AskAllOptions } from '../layers/broadcast/options.ts'
 import { PRESENCE_CLIENT } from '../layers/presence/client.ts'
-import type { Presence } from '../layers/presence/presence.ts'
+import type { ClusterPresence } from '../layers/presence/presence.ts'
 import { TOPICS_CLIENT } from '../layers/topics/client.ts'
 import type { Topic, TopicOptions } from '../layers/topics/topic.ts'
 import { realSurroundings } from '../net/surroundings.ts'
@@ -85,7 +85,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   /** The keys that seal and open datagrams. They can be changed at any time before the end. */
   readonly keys: Keys
   /** Entries that each member shares with all others, and that disappear with it. */
-  readonly presence: Presence<P, M>
+  readonly presence: ClusterPresence<P, M>
   readonly #options: ResolvedOptions<M, D>
   readonly #surroundings: Surroundings
   readonly #placement: Placement | undefined
@@ -151,7 +151,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       emitMessage: (message, bytes) => this.#listeners.tell({ type: 'message', member: message.from, message: message as Message<M, D> }, bytes),
     })
     this.#messages = this.#clients.get(MESSAGING_CLIENT) as MessagingClient<M, D>
-    this.presence = this.#clients.get(PRESENCE_CLIENT).presence as Presence<P, M>
+    this.presence = this.#clients.get(PRESENCE_CLIENT).presence as ClusterPresence<P, M>
     this.#announcements = new Announcements(surroundings)
     const patienceMs = PROBE_INTERVALS * settings.probeIntervalMs
     this.#probes = new PendingProbes(this.#view, surroundings, patienceMs, (name) => this.#port.post({ type: 'probe', name }))
@@ -496,6 +496,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       case 'started':
         this.#lifecycle.state = 'running'
         this.#settled.onStarted()
+        for (const client of this.#clients) client.onStarted?.()
         return this.#takeStart()?.resolve(withMembersAlias({ joined: event.joined, size: this.size }))
       case 'self':
         return this.#showSelf(memberOf(event.claim, event.claim.state, this.#shownMetadata))

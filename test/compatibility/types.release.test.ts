@@ -58,6 +58,16 @@ it('Programs of 0.3 compile that rule out restoring the types of 0.2', LIMIT, as
   expect(await errorsIn(program)).toBe('')
 })
 
+it('cluster.presence is a Presence, and its newer methods are not optional', LIMIT, async () => {
+  const program = `
+    import { Cluster, type Presence } from 'rollcall'
+    const { presence } = new Cluster<unknown, unknown, number>()
+    const old: Presence<number> = presence
+    await presence.on('change', () => {}).synced({ timeoutMs: 1 })
+    const values: number[] = presence.get('key').map(({ value }) => value)`
+  expect(await errorsIn(program)).toBe('')
+})
+
 it('The changes that the upgrade page gives for programs of 0.2 compile', LIMIT, async () => {
   const program = `
     import { Cluster, type ClusterOptions, type ClusterStats, type ErrorCode, type Profile } from 'rollcall'

@@ -59,6 +59,17 @@ export function presenceContract(driver: ContractDriver): void {
     }
   })
 
+  it(`Presence over ${driver.title} is synced with an empty peer and a full one`, async () => {
+    const { world, first, joined } = open()
+    const a = await first(PATIENT)
+    const b = await joined(a, { name: 'b', ...PATIENT })
+    for (const index of range(1000)) b.presence.set(`online/${index}`, index)
+    await world.settle(a.waitFor('b'))
+    const c = world.make({ name: 'c', seeds: [a.self.address], ...PATIENT })
+    const found = c.presence.synced().then(() => c.presence.get('online/999').map(({ value }) => value))
+    expect((await world.settle(Promise.all([found, c.start()])))[0]).toEqual([999])
+  })
+
   it(`Presence over ${driver.title} drops the entries of a member that has failed`, async () => {
     const { world, first, joined, until } = open()
     const a = await first()

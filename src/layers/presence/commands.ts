@@ -6,9 +6,11 @@ export type PresenceCommand =
   | { readonly type: 'write'; readonly writes: readonly (readonly [key: string, record: WireRecord | undefined])[] }
   /** Requests a snapshot from that peer. */
   | { readonly type: 'fetch'; readonly name: string }
+  /** Asks that peer for an empty snapshot if it has never written. */
+  | { readonly type: 'sync'; readonly name: string }
 
-/** A frame from that peer. */
 export interface PresenceEvent {
   readonly name: string
-  readonly payload: Uint8Array
+  /** A frame from that peer. Undefined: it has acknowledged a sync request, but is too old to reply. */
+  readonly payload: Uint8Array | undefined
 }

@@ -12,6 +12,8 @@ export class Feed {
   readonly name: string
   readonly changed: ChangedKeys
   owesFetch = false
+  /** At most one sync request is unacknowledged. */
+  sync: 'none' | 'owed' | 'sent' = 'none'
   readonly #channel: Channel
   readonly #records: ReadonlyMap<string, WireRecord>
   /** The rest of the current batch. */
@@ -26,7 +28,7 @@ export class Feed {
   }
 
   get hasUnsent(): boolean {
-    return this.owesFetch || this.#nextFrame !== undefined || !this.changed.isEmpty
+    return this.owesFetch || this.sync === 'owed' || this.#nextFrame !== undefined || !this.changed.isEmpty
   }
 
   /** Abandons the current batch for a snapshot. */
@@ -39,6 +41,7 @@ export class Feed {
   flush(now: Instant): void {
     const channel = this.#channel
     if (this.owesFetch) this.owesFetch = !channel.write(this.name, encodeFrame('fetch'), now)
+    if (this.sync === 'owed' && channel.write(this.name, encodeFrame('sync'), now)) this.sync = 'sent'
     if (this.#nextFrame === undefined && !this.changed.isEmpty && channel.queuedBytes(this.name) < FRAME_BYTES) {
       this.#frames = this.#cutBatch()
       this.#nextFrame = this.#frames.next().value

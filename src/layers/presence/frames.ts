@@ -2,7 +2,7 @@
 import { ENTRY_OVERHEAD, KEY_LIMIT, VALUE_LIMIT } from './limits.ts'
 
 /** The first byte of a frame. */
-export const FRAME = { fetch: 0, snapshot: 1, part: 2, commit: 3 } as const
+export const FRAME = { fetch: 0, snapshot: 1, part: 2, commit: 3, sync: 4 } as const
 
 /**
  * An entry or a deletion as on the wire, one byte per character. Unlike a typed array, a string has little overhead,

@@ -15,6 +15,9 @@ import { Feed } from './feed.ts'
 import { FRAME, type WireRecord } from './frames.ts'
 import { CHECK_INTERVAL_MS, PAUSE_LIMIT_MS, PAUSE_MS_PER_PEER } from './limits.ts'
 
+/** Replies to sync requests came in the same release as relays. */
+const REPLIES_TO_SYNC = FEATURES.relay
+
 export const PRESENCE: LayerDefinition = {
   name: 'presence',
   bodies: {},
@@ -48,6 +51,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
 
   command(command: PresenceCommand): void {
     if (command.type === 'fetch') return this.#fetch(command.name)
+    if (command.type === 'sync') return this.#sync(command.name)
     for (const [key, record] of command.writes) {
       if (record === undefined) this.#records.delete(key)
       else this.#records.set(key, record)
@@ -64,18 +68,28 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
     if (startOf(this.#context.members.get(name)?.shown ?? from) !== startOf(from)) return
     const type = payload[0] ?? Infinity
     if (type === FRAME.fetch) this.#sendSnapshot(name)
+    // After its first write, an owner sends snapshots unasked.
+    else if (type === FRAME.sync && !this.#hasWritten) this.#wake(name)?.restart()
     else if (type <= FRAME.commit) this.#context.emit({ name, payload })
   }
 
-  onDelivered({ name }: Claim): void {
+  onDelivered(peer: Claim, frames: readonly Uint8Array[]): void {
+    const { name } = peer
     const feed = this.#feeds.get(name)
     if (feed === undefined) return
+    if (includes(frames, 'sync')) {
+      feed.sync = 'none'
+      if (!hasFeature(peer, REPLIES_TO_SYNC)) this.#context.emit({ name, payload: undefined })
+    }
     if (feed.hasUnsent) this.#due.add(feed)
     else if (this.#channel.queuedBytes(name) === 0) this.#unacknowledged.delete(feed)
   }
 
   onLost({ name }: Claim, frames: readonly Uint8Array[]): void {
-    if (frames.some(([type]) => type === FRAME.fetch)) this.#fetch(name)
+    const feed = this.#feeds.get(name)
+    if (feed !== undefined && includes(frames, 'sync')) feed.sync = 'none'
+    if (feed?.hasUnsent === false) this.#unacknowledged.delete(feed)
+    if (includes(frames, 'fetch')) this.#fetch(name)
     this.#sendSnapshot(name)
   }
 
@@ -136,6 +150,11 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
     if (feed !== undefined) feed.owesFetch = true
   }
 
+  #sync(name: string): void {
+    const feed = this.#wake(name)
+    if (feed?.sync === 'none') feed.sync = 'owed'
+  }
+
   /** Schedules and returns the peer's feed; undefined if nothing may be sent to it. */
   #wake(name: string): Feed | undefined {
     const entry = this.#context.members.get(name)
@@ -154,4 +173,8 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
     this.#due.delete(feed)
     this.#unacknowledged.delete(feed)
   }
+}
+
+function includes(frames: readonly Uint8Array[], type: keyof typeof FRAME): boolean {
+  return frames.some((frame) => frame[0] === FRAME[type])
 }

@@ -33,3 +33,9 @@ export const CHECK_INTERVAL_MS = 1000
 
 /** How long a reader waits before it fetches entries that it had to drop. */
 export const REFETCH_MS = 30_000
+
+/** While `synced()` waits: how often the missing peers are asked. */
+export const SYNC_INTERVAL_MS = 500
+
+/** A 0.3 peer counts as empty once it has acknowledged sync requests for this long without sending a frame. */
+export const SILENCE_MS = 1000

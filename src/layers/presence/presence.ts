@@ -42,3 +42,23 @@ export interface Presence<P = unknown, M = unknown> {
   /** Removes a handler that on() or once() has added. */
   off(event: 'change', handler: (change: PresenceChange<M>) => void): this
 }
+
+/** Options of {@link ClusterPresence.synced}. */
+export interface SyncedOptions {
+  /** When aborted, synced() rejects with the signal's reason. */
+  readonly signal?: AbortSignal | undefined
+  /** After this time, synced() rejects with `ROLLCALL_TIMEOUT`, which names the missing peers. Default: no limit. */
+  readonly timeoutMs?: number | undefined
+}
+
+/** The type of `cluster.presence`. */
+export interface ClusterPresence<P = unknown, M = unknown> extends Presence<P, M> {
+  /** Like find(), but for exactly this key. Costs one lookup per member, however many entries there are. */
+  get(key: string): PresenceEntry<P, M>[]
+  /**
+   * Resolves once start() has resolved and the entries of all listed peers have arrived. It does not wait for later
+   * changes. Rejects with `ROLLCALL_TIMEOUT`, the signal's reason, `ROLLCALL_OPTIONS`, or `ROLLCALL_STATE` for an
+   * observer and when the cluster closes.
+   */
+  synced(options?: SyncedOptions): Promise<void>
+}

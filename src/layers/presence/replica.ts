@@ -1,6 +1,6 @@
 import { Entries, type Entry } from './entries.ts'
 import { type DecodedRecord, decodeRecords, FRAME, sizeOf } from './frames.ts'
-import { MEMBER_LIMIT, TOTAL_LIMIT } from './limits.ts'
+import { MEMBER_LIMIT, SILENCE_MS, TOTAL_LIMIT } from './limits.ts'
 
 /** Sums over all replicas. */
 export interface Usage {
@@ -23,6 +23,9 @@ export class Replica {
   #stagedBytes = 0
   /** Changes mean nothing without the snapshot that they follow. */
   #isFollowing = false
+  #isSynced = false
+  #hasReceived = false
+  #silentSince: number | undefined
 
   constructor(usage: Usage, read: ReadEntry) {
     this.#usage = usage
@@ -33,8 +36,20 @@ export class Replica {
     return this.#isFollowing
   }
 
+  /** Whether the entries are a state that the owner had, rather than yet to arrive. */
+  get isSynced(): boolean {
+    return this.#isSynced
+  }
+
+  /** A 0.3 owner has acknowledged a sync request. So it lists this member, and is sending any entries that it has. */
+  onUnanswered(now: number): void {
+    this.#silentSince ??= now
+    if (!this.#hasReceived && now - this.#silentSince >= SILENCE_MS) this.#isSynced = true
+  }
+
   /** Returns the keys that have changed. After a failure, the caller must clear the replica. */
   receive(frame: Uint8Array): readonly string[] | Failure {
+    this.#hasReceived = true
     if (frame[0] === FRAME.snapshot) {
       this.#isFollowing = true
       this.#stageEmpty()
@@ -50,12 +65,15 @@ export class Replica {
     if (this.#usage.stagedBytes > TOTAL_LIMIT) return 'full'
     for (const record of records)
       this.#staged.set(record.key, record.value.length === 0 ? undefined : this.#read(record))
-    return frame[0] === FRAME.commit ? (this.#checkRoom() ?? this.#commit()) : []
+    if (frame[0] !== FRAME.commit) return []
+    const failure = this.#checkRoom()
+    this.#isSynced = failure === undefined
+    return failure ?? this.#commit()
   }
 
   /** Deletes all entries until the next snapshot, and returns their keys. */
   clear(): readonly string[] {
-    this.#isFollowing = false
+    this.#isFollowing = this.#isSynced = false
     this.#stageEmpty()
     return this.#commit()
   }

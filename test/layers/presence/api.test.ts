@@ -25,6 +25,21 @@ describe('Presence', () => {
     expect([live.size, b.presence.of('nobody').size]).toEqual([2, 0])
   })
 
+  it('gets the entries of one exact key, as find() lists them', async () => {
+    const { sim, a, b, c } = await started(() => ({ readPresence: (raw) => raw ?? undefined }), ['a', 'b', 'c'])
+    c.presence.set('ada', null)
+    b.presence.set('ada', 2)
+    a.presence.set('adam', 1)
+    await sim.run(100)
+    expect(b.presence.get('ada')).toEqual([
+      { member: b.self, key: 'ada', value: 2 },
+      { member: b.member('c'), key: 'ada', value: undefined },
+    ])
+    expect([b.presence.get('ad'), b.presence.get('adam')]).toEqual([[], b.presence.find('adam')])
+    await sim.settle(c.leave())
+    expect(b.presence.get('ada')).toHaveLength(1)
+  })
+
   it('lets handlers write, and removes them', async () => {
     const { sim, a, b } = await started()
     let calls = 0
@@ -54,6 +69,7 @@ describe('Presence', () => {
     ['OPTIONS', 'set', ['\ud800', 1]],
     ['OPTIONS', 'delete', [7]],
     ['OPTIONS', 'of', [{}]],
+    ['OPTIONS', 'get', []],
     ['OPTIONS', 'find', [/x/]],
     ['OPTIONS', 'on', ['join', () => {}]],
     ['OPTIONS', 'on', ['change']],

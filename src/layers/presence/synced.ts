@@ -1,0 +1,106 @@
+import { number, objectOf, optional, printed, problemList, problemsOf, single } from '../../checks.ts'
+import type { ClientContext } from '../../client/client.ts'
+import { Pending } from '../../client/pending.ts'
+import { RollcallError } from '../../errors.ts'
+import { durationMs, fieldsOf } from '../../input/normalize.ts'
+import type { Timer } from '../../surroundings.ts'
+import type { PresenceCommand } from './commands.ts'
+import { SYNC_INTERVAL_MS } from './limits.ts'
+import type { SyncedOptions } from './presence.ts'
+
+/** How many missing peers a timeout names. */
+const NAMED_LIMIT = 20
+
+const normalize = fieldsOf({ timeoutMs: durationMs })
+const OPTIONS = objectOf({
+  signal: optional(single((value) => (value instanceof AbortSignal ? undefined : 'must be an AbortSignal'))),
+  timeoutMs: optional(number({ whole: false, atLeast: 0, atMost: 2_147_483_647 })),
+})
+
+/**
+ * The pending calls of `synced()`. An owner without entries sends nothing unasked, so each missing peer gets a sync
+ * request. It is repeated, because the owner drops its reply if it removes this member meanwhile.
+ */
+export class SyncWaits<M> {
+  readonly #context: ClientContext<M, PresenceCommand>
+  readonly #isSynced: (name: string) => boolean
+  /** Bound: the user's own calls. */
+  readonly #waits = new Set<Pending<void>>()
+  #timer: Timer | undefined
+  /** Until then, the member list is incomplete. */
+  #hasStarted = false
+
+  constructor(context: ClientContext<M, PresenceCommand>, isSynced: (name: string) => boolean) {
+    this.#context = context
+    this.#isSynced = isSynced
+  }
+
+  async add(options: SyncedOptions): Promise<void> {
+    const { keepAlive, lifecycle, surroundings, unref } = this.#context
+    const { signal, timeoutMs } = checkOptions(options)
+    lifecycle.checkIsMember()
+    if (lifecycle.state === 'closed') throw lifecycle.error('presence entries no longer arrive')
+    const wait = new Pending<void>(surroundings, { signal, timeoutMs, unref }, () => this.#timeout(timeoutMs))
+    if (wait.isSettled) return wait.promise
+    wait.onSettled = () => this.#remove(wait)
+    this.#waits.add(wait)
+    if (this.#timer === undefined) this.#requestMissing()
+    return keepAlive(wait.promise)
+  }
+
+  onStarted(): void {
+    this.#hasStarted = true
+    this.#requestMissing()
+  }
+
+  onJoin(name: string): void {
+    if (this.#timer !== undefined && !this.#isSynced(name)) this.#context.post({ type: 'sync', name })
+  }
+
+  /** Resolves the calls if no peer is missing. */
+  check(): void {
+    if (this.#waits.size === 0 || !this.#hasStarted) return
+    if (!this.#context.view.peers().every(({ name }) => this.#isSynced(name))) return
+    for (const wait of this.#waits) wait.resolve()
+  }
+
+  end(failure: RollcallError): void {
+    for (const wait of this.#waits) wait.reject(failure)
+  }
+
+  #requestMissing(): void {
+    this.check()
+    if (this.#waits.size === 0 || !this.#hasStarted) return
+    const { post, surroundings } = this.#context
+    this.#timer = surroundings.timer(SYNC_INTERVAL_MS, () => this.#requestMissing(), { unref: true })
+    for (const name of this.#missing()) post({ type: 'sync', name })
+  }
+
+  #missing(): string[] {
+    return this.#context.view.peers().flatMap(({ name }) => (this.#isSynced(name) ? [] : [name]))
+  }
+
+  #remove(wait: Pending<void>): void {
+    this.#waits.delete(wait)
+    if (this.#waits.size > 0) return
+    this.#timer?.cancel()
+    this.#timer = undefined
+  }
+
+  #timeout(timeoutMs: number | undefined): RollcallError {
+    const missing = this.#missing()
+    const names = missing.slice(0, NAMED_LIMIT).map(printed).join(', ')
+    const more = missing.length > NAMED_LIMIT ? ` and ${missing.length - NAMED_LIMIT} more` : ''
+    const reason = this.#hasStarted
+      ? `the entries of ${names}${more} are missing; see the warnings here and there, or raise timeoutMs`
+      : 'start() has not resolved'
+    return new RollcallError('ROLLCALL_TIMEOUT', `presence was not synced within ${timeoutMs} ms: ${reason}`)
+  }
+}
+
+function checkOptions(written: SyncedOptions): SyncedOptions {
+  const options = normalize(written)
+  const problems = problemsOf(options, OPTIONS)
+  if (problems.length === 0) return options as SyncedOptions
+  throw new RollcallError('ROLLCALL_OPTIONS', problemList('the options of synced() have', problems))
+}

@@ -1,0 +1,110 @@
+import { describe, expect, it } from 'vitest'
+import { Cluster } from '../../../src/index.ts'
+import { Replica } from '../../../src/layers/presence/replica.ts'
+import { encodeFrame } from '../../../src/layers/presence/frames.ts'
+import { KEYS, range } from '../topics/support.ts'
+import { held, PATIENT, started } from './support.ts'
+
+/** Never rejects: resolves with the error, or with what `read` gives at the moment of the sync. */
+const outcome = (cluster, options = {}, read = (): unknown => 'synced') =>
+  cluster.presence.synced(options).then(read, (error) => error)
+
+describe('presence.synced()', () => {
+  describe.each(KEYS)('%s', (_title, keys) => {
+    it.each([2, 50])('gives a newcomer all entries of %i peers, half of them empty, despite loss', async (peers) => {
+      const names = range(peers).map((index) => `m${index}`)
+      const { sim, until } = await started(() => keys, names)
+      for (const name of names.slice(peers / 2))
+        for (const key of range(300)) sim.cluster(name).presence.set(`${key}`, 1)
+      sim.network({ loss: 0.05 })
+      sim.add('new')
+      await until(() => sim.memberOf('new') !== undefined)
+      const reader = sim.cluster('new')
+      const counts = outcome(reader, { timeoutMs: 20_000 }, () => [reader.size, reader.presence.find().length])
+      expect(await sim.settle(counts)).toEqual([peers + 1, (peers / 2) * 300])
+    })
+  })
+
+  it('takes one round trip, and nothing is sent before or after', async () => {
+    const { sim, a, b } = await started(() => PATIENT)
+    const sent = () => a.stats().sent.packets + b.stats().sent.packets
+    const sentDuring = async (ms) => -sent() + (await sim.run(ms).then(sent))
+    await sim.run(100_000)
+    const idle = await sentDuring(120_000)
+    expect(await sim.settle(outcome(a, { timeoutMs: 50 }))).toBe('synced')
+    await sim.run(30_000)
+    expect(await sentDuring(120_000)).toBeLessThanOrEqual(idle + 2)
+    sim.partition(['a'])
+    expect(await sim.settle(outcome(a, { timeoutMs: 0 }))).toBe('synced')
+    sim.heal()
+    b.presence.set('x', 1)
+    await sim.run(100)
+    expect(held(a, 'b')).toEqual({ x: 1 })
+  })
+
+  it.each(['leave', 'crash', 'vanish'])('stops waiting for a peer after its %s', async (ending) => {
+    const { sim, a } = await started(undefined, ['a', 'b', 'c'])
+    sim[ending]('b')
+    expect(await sim.settle(outcome(a, { timeoutMs: 30_000 }, () => a.size))).toBe(2)
+  })
+
+  it('waits for the successor of a peer that restarts', async () => {
+    const { sim, a, until } = await started(() => PATIENT)
+    const former = a.member('b').instance
+    sim.vanish('b')
+    const result = outcome(a, {}, () => held(a, 'b'))
+    await sim.run(1000)
+    sim.restart('b')
+    await until(() => sim.memberOf('b') !== undefined && sim.cluster('b').self.instance !== former)
+    sim.cluster('b').presence.set('x', 1)
+    expect(await sim.settle(result)).toEqual({ x: 1 })
+  })
+
+  it('ignores a peer that it hides, and hears from one that hides it', async () => {
+    const { sim, a, b } = await started((name) => (name === 'a' ? { ...PATIENT, admit: () => false } : PATIENT))
+    expect(await sim.settle(outcome(b, { timeoutMs: 50 }, () => b.size))).toBe(2)
+    sim.vanish('b')
+    expect(await sim.settle(outcome(a, { timeoutMs: 0 }))).toBe('synced')
+  })
+
+  it('names the missing peers at the timeout, and succeeds after the repair', async () => {
+    const { sim, a } = await started(() => PATIENT, ['a', 'b', 'c', 'd'])
+    sim.partition(['a', 'b'], ['c', 'd'])
+    const patient = outcome(a)
+    expect(await sim.settle(outcome(a, { timeoutMs: '3s' }))).toMatchObject({
+      code: 'ROLLCALL_TIMEOUT',
+      message: expect.stringContaining('within 3000 ms: the entries of "c", "d" are missing'),
+    })
+    sim.heal()
+    expect(await sim.settle(patient)).toBe('synced')
+  })
+
+  it('waits for start(), and rejects at an abort, at close() and for wrong calls', async () => {
+    const cluster = new Cluster({ host: '127.0.0.1', port: 0 })
+    const controller = new AbortController()
+    const [aborted, closed] = [outcome(cluster, { signal: controller.signal }), outcome(cluster)]
+    expect((await outcome(cluster, { timeoutMs: 1 })).message).toContain('start() has not resolved')
+    controller.abort('stop')
+    expect([await aborted, await outcome(cluster, { signal: controller.signal })]).toEqual(['stop', 'stop'])
+    for (const options of [null, 5, { timeout: 5 }, { timeoutMs: -1 }, { signal: controller }])
+      expect((await outcome(cluster, options)).code).toBe('ROLLCALL_OPTIONS')
+    await cluster.close()
+    const observer = new Cluster({ observe: true, seeds: ['127.0.0.1:1'] })
+    for (const result of [closed, outcome(cluster), outcome(observer)])
+      expect((await result).code).toBe('ROLLCALL_STATE')
+  })
+
+  it('takes a 0.3 peer for empty after a second of silence, but not during a snapshot or after dropping one', () => {
+    const syncedAfter = (ms, prepare = (_replica) => {}) => {
+      const replica = new Replica({ heldBytes: 0, stagedBytes: 0 }, () => undefined)
+      replica.onUnanswered(0)
+      prepare(replica)
+      replica.onUnanswered(ms)
+      return replica.isSynced
+    }
+    const begin = (replica) => replica.receive(encodeFrame('snapshot'))
+    const drop = (replica) => [begin(replica), replica.receive(encodeFrame('commit')), replica.clear()]
+    expect([syncedAfter(999), syncedAfter(1000)]).toEqual([false, true])
+    expect([syncedAfter(5000, begin), syncedAfter(5000, drop)]).toEqual([false, false])
+  })
+})
