@@ -1,4 +1,4 @@
-/** A dispatcher and two workers whose jobs block the event loop: `node dist/examples/pool.js`. One worker is killed. */
+/** A dispatcher and two workers whose jobs block the event loop: `node dist/examples/pool.js`. One crashes, and is replaced. */
 import { fork } from 'node:child_process'
 import { Cluster } from 'rollcall'
 
@@ -15,21 +15,29 @@ await cluster.start()
 if (name === 'dispatcher') {
   for (const worker of ['a', 'b']) fork(import.meta.filename, [worker, cluster.self.address])
   await cluster.waitFor(3)
-  const jobs = ['resize', 'encode']
-  while (jobs.length > 0) {
-    await cluster.waitFor(2)
-    await Promise.all(
-      cluster.peers().map(async (worker) => {
-        for (let job; (job = jobs.shift());) {
-          try {
-            console.log(job, await cluster.ask(worker.name, job, { timeoutMs: 60_000 }))
-          } catch {
-            jobs.push(job) // it may have run, so keep jobs idempotent
-            break
-          }
-        }
-      }),
-    )
+  const jobs = ['resize', 'encode', 'upload']
+  const busy = new Set<string>()
+
+  function dispatch(): void {
+    if (jobs.length === 0 && busy.size === 0) process.exit()
+    for (const worker of cluster.peers()) {
+      const job = busy.has(worker.name) ? undefined : jobs.shift()
+      if (job !== undefined) void run(job, worker.name)
+    }
   }
-  process.exit()
+
+  async function run(job: string, worker: string): Promise<void> {
+    busy.add(worker)
+    try {
+      console.log(job, await cluster.ask(worker, job, { timeoutMs: 60_000 }))
+    } catch {
+      jobs.push(job) // it may have run, so keep jobs idempotent
+    }
+    busy.delete(worker)
+    dispatch()
+  }
+
+  cluster.on('join', dispatch)
+  cluster.once('leave', () => fork(import.meta.filename, ['c', cluster.self.address])) // as a supervisor would
+  dispatch()
 }
