@@ -26,7 +26,7 @@ const PACKAGES = [
   'reflect-metadata@0.2.2',
   'rxjs@7.8.2',
 ]
-/** The page's code blocks, in order. */
+/** The page's code blocks, in order. The last, for gateways, is tested in nest-gateways.release.test.ts. */
 const RECIPES = ['prom-client.mjs', 'opentelemetry.mjs', 'fastify.mjs', 'cluster.service.ts', 'main.ts']
 const HOST = '127.0.0.1'
 
@@ -47,7 +47,7 @@ beforeAll(async () => {
   )
   project.link('@types/node')
   const blocks = blocksIn(read('src/docs/integrations.md'))
-  expect(blocks).toHaveLength(RECIPES.length)
+  expect(blocks).toHaveLength(RECIPES.length + 1)
   RECIPES.forEach((name, index) => project.write(name, blocks[index].text))
   for (const [name, source] of Object.entries(APPLICATIONS)) project.write(name, source)
   project.write('scrapes.mjs', read('test/adapters/scrapes.mjs'))
