@@ -17,7 +17,14 @@ import { APPLICATIONS } from './applications.ts'
 const NEST = ['common', 'core', 'platform-express', 'platform-socket.io', 'websockets'].map(
   (name) => `@nestjs/${name}@11.1.9`,
 )
-const PACKAGES = [...NEST, 'reflect-metadata@0.2.2', 'rxjs@7.8.2', 'socket.io-adapter@2.5.9', 'socket.io-client@4.8.1']
+const PACKAGES = [
+  ...NEST,
+  '@types/node@20.19.43',
+  'reflect-metadata@0.2.2',
+  'rxjs@7.8.2',
+  'socket.io-adapter@2.5.9',
+  'socket.io-client@4.8.1',
+]
 const HOST = '127.0.0.1'
 const GATEWAYS = [
   { path: '/socket.io', namespace: '/' },
@@ -51,8 +58,9 @@ const APP_MODULE = `
 
   @Controller()
   class AppController {
-    constructor(private readonly chat: Chat, host: HttpAdapterHost) {
-      const server = host.httpAdapter.getHttpServer()
+    constructor(private readonly chat: Chat, private readonly host: HttpAdapterHost) {}
+    onModuleInit() {
+      const server = this.host.httpAdapter.getHttpServer()
       server.once('listening', () => process.send?.(server.address().port))
     }
     @Get('slow') async slow() {
@@ -73,7 +81,6 @@ beforeAll(async () => {
   const { file } = await pack(project.folder)
   const flags = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
   await output(project.folder, 'npm', 'install', ...flags, file, ...PACKAGES)
-  project.link('@types/node')
   const page = read('src/docs/integrations.md')
   const [service, main, adapter] = blocksIn(page).slice(-3)
   // The two changes that the page asks for.

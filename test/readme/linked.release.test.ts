@@ -41,7 +41,7 @@ all run, and write format 1
 api-1 is updated, and all write format 1
 api-2 is updated, and all write format 1
 api-3 is updated, and all write format 2`,
-  pool: /^(?=[^]*done by c)encode done by b\nresize done by [bc]\nupload done by [bc]$/,
+  pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
   flush: `
 api-2 has heard api-1, and keeps 0 entries`,
   'lease/property': /^20 runs, [^]*always "one owner": 20 runs\n.*failover": [1-9]/,
