@@ -110,7 +110,7 @@ async function launch(seed) {
   const clients = GATEWAYS.map(({ path, namespace }) => {
     const socket = io(`http://${HOST}:${port}${namespace}`, { path, forceNew: true, reconnection: false })
     onTestFinished(() => void socket.close())
-    const log = []
+    const log: string[] = []
     socket.on('log', (line) => log.push(line))
     return { socket, log }
   })

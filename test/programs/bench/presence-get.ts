@@ -1,9 +1,9 @@
-/** `node dist/test/programs/bench/presence-get.js`: the cost of a lookup among ten members in this process. */
+/** `node dist/test/programs/bench/presence-get.js`: the cost of a lookup among three members in this process. */
 import { Cluster } from '../../../src/index.ts'
 
-const MEMBERS = 10
+const MEMBERS = 3
 const ROUNDS = 9
-/** The same number of users is looked up at each size. */
+/** So many different keys of a large map no longer fit the processor's caches. */
 const USERS = 1000
 
 /** The median of several rounds, in microseconds of CPU time per call. */
@@ -23,7 +23,7 @@ async function measure(entries) {
   const clusters = []
   while (clusters.length < MEMBERS) {
     const seeds = clusters.slice(0, 1).map(({ self }) => self.address)
-    const cluster = new Cluster({ host: '127.0.0.1', port: 0, seeds })
+    const cluster = new Cluster({ host: '127.0.0.1', port: 0, seeds, probeIntervalMs: 30_000 })
     for (let index = clusters.length; index < entries; index += MEMBERS) cluster.presence.set(keys[index], index)
     clusters.push(cluster)
     await cluster.start()
@@ -33,7 +33,8 @@ async function measure(entries) {
   const users = Array.from({ length: USERS }, (_, index) => keys[(index * 7919) % entries])
   const result = {
     entries,
-    'get, µs': cost(users, 50, (key) => presence.get(key)),
+    'get of 10 keys, µs': cost(users.slice(0, 10), 5000, (key) => presence.get(key)),
+    'get of 1,000 keys, µs': cost(users, 50, (key) => presence.get(key)),
     'find, µs': cost(users.slice(0, 10), 1, (key) => presence.find(key)),
   }
   await Promise.all(clusters.map((cluster) => cluster.close()))
