@@ -4,6 +4,7 @@
  */
 import { createHash } from 'node:crypto'
 import type { Cluster, Member } from '../index.ts'
+import { QUEUE_LIMIT, SendQueue } from './queue.ts'
 
 /** Half of what a topic carries, which leaves room for the header. */
 const PART_BYTES = 512 * 1024
@@ -12,6 +13,12 @@ const MAX_PARTS = 16
 
 type Part = readonly [index: number, count: number, bytes: Uint8Array]
 
+/** Parts with these indexes enclose the time in which the publisher has a backlog. The adapter of 0.3 ignores them. */
+const BACKLOG = -1
+const CAUGHT_UP = -2
+/** Stands for messages that the publisher dropped. The adapter of 0.3 cannot read it, which is a gap too. */
+const LOST = 'lost'
+
 export type Destination = 'events' | 'heartbeats' | { readonly member: string }
 
 export interface BusListener {
@@ -19,11 +26,26 @@ export interface BusListener {
   onGap(from: Member, destination: Destination): void
 }
 
+/** Inner key: a topic. Bound: the service's own calls. */
+const buses = new WeakMap<object, Map<string, unknown>>()
+
 export class Bus<M, D> {
   readonly #cluster: Cluster<M, D>
   readonly #name: string
+  readonly #queue = new SendQueue((hasBacklog) => this.#markBacklog(hasBacklog))
+  /** Topics whose last queued message is {@link LOST}. Bound: the members. */
+  readonly #lossy = new Set<string>()
 
-  constructor(cluster: Cluster<M, D>, name: string) {
+  /** A member's users of one topic share a bus, so that their parts never interleave. Throws for an invalid name. */
+  static of<M, D>(cluster: Cluster<M, D>, name: string): Bus<M, D> {
+    cluster.topic(name)
+    const byName = buses.get(cluster) ?? new Map<string, unknown>()
+    buses.set(cluster, byName)
+    if (!byName.has(name)) byName.set(name, new Bus(cluster, name))
+    return byName.get(name) as Bus<M, D>
+  }
+
+  private constructor(cluster: Cluster<M, D>, name: string) {
     this.#cluster = cluster
     this.#name = name
   }
@@ -36,21 +58,39 @@ export class Bus<M, D> {
     return () => stops.forEach((stop) => stop())
   }
 
-  /** The parts are queued within the call, so messages never interleave. */
+  /** Rejects if the message is too large, the queue is full or the member cannot publish. */
   async publish(bytes: Buffer, to: Destination): Promise<void> {
     const count = Math.ceil(bytes.length / PART_BYTES)
     if (count > MAX_PARTS)
       throw new RangeError(`it takes ${bytes.length} bytes; keep it within ${MAX_PARTS * PART_BYTES}`)
     const topic = this.#cluster.topic(this.#topicName(to))
-    await Promise.all(
-      Array.from({ length: count }, (_, index) => {
-        return topic.publish([
-          index,
-          count,
-          bytes.subarray(index * PART_BYTES, (index + 1) * PART_BYTES),
-        ] satisfies Part)
-      }),
-    )
+    const parts = Array.from({ length: count }, (_, index) => {
+      const slice = bytes.subarray(index * PART_BYTES, (index + 1) * PART_BYTES)
+      return { bytes: slice.length, publish: () => topic.publish([index, count, slice] satisfies Part) }
+    })
+    if (this.#queue.hasRoomFor(parts)) {
+      this.#lossy.delete(topic.name)
+      return this.#queue.push(parts)
+    }
+    if (!this.#lossy.has(topic.name)) {
+      this.#lossy.add(topic.name)
+      const publish = (): Promise<void> => {
+        this.#lossy.delete(topic.name)
+        return topic.publish(LOST)
+      }
+      this.#queue.push([{ bytes: 0, publish }]).catch(ignore)
+    }
+    throw new RangeError(`the queue of ${QUEUE_LIMIT} bytes is full; emit more slowly, or find the slow server`)
+  }
+
+  /** Resolves once `leave()` would flush everything that was passed to {@link publish} so far. */
+  flushed(): Promise<void> {
+    return this.#queue.flushed()
+  }
+
+  #markBacklog(hasBacklog: boolean): void {
+    const marker: Part = [hasBacklog ? BACKLOG : CAUGHT_UP, 0, new Uint8Array()]
+    this.#cluster.topic(this.#name).publish(marker).catch(ignore)
   }
 
   #subscribeTo(destination: Destination, listener: BusListener): () => void {
@@ -62,7 +102,14 @@ export class Bus<M, D> {
       discard(from)
       listener.onGap(from, destination)
     }
-    const unsubscribe = topic.subscribe(([index, count, bytes], from) => {
+    /** Publishers that lose messages if they leave now. Bound: the members. */
+    const backlogged = new Set<string>()
+    const onLeave = (from: Member): void => (backlogged.delete(from.name) ? onGap({ from }) : discard(from))
+    const unsubscribe = topic.subscribe((part, from) => {
+      if (part === LOST) return onGap({ from })
+      const [index, count, bytes] = part
+      if (index === CAUGHT_UP) return void backlogged.delete(from.name)
+      if (index === BACKLOG) return isListed(this.#cluster, from) ? void backlogged.add(from.name) : onGap({ from })
       const parts = index === 0 ? [] : incomplete.get(from.name)
       discard(from)
       // The beginning was lost in a gap, or published before this subscription.
@@ -72,11 +119,11 @@ export class Bus<M, D> {
       else listener.onMessage(Buffer.concat(parts), from)
     })
     topic.on('gap', onGap)
-    this.#cluster.on('leave', discard)
+    this.#cluster.on('leave', onLeave)
     return () => {
       unsubscribe()
       topic.off('gap', onGap)
-      this.#cluster.off('leave', discard)
+      this.#cluster.off('leave', onLeave)
     }
   }
 
@@ -90,7 +137,16 @@ export class Bus<M, D> {
   }
 }
 
-function readPart(data: unknown): Part {
+/** A member's last messages may be delivered after its `leave` event. */
+export function isListed<M, D>(cluster: Cluster<M, D>, { name, instance }: Member): boolean {
+  return cluster.member(name)?.instance === instance
+}
+
+/** A marker fails only when the member can no longer publish, which the messages around it report. */
+function ignore(): void {}
+
+function readPart(data: unknown): Part | typeof LOST {
+  if (data === LOST) return data
   const [index, count, bytes]: unknown[] = Array.isArray(data) ? data : []
   if (typeof index === 'number' && typeof count === 'number' && count <= MAX_PARTS && bytes instanceof Uint8Array) {
     return [index, count, bytes]

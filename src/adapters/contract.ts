@@ -7,13 +7,21 @@ export const MessageType = {
   SOCKETS_JOIN: 4,
   SOCKETS_LEAVE: 5,
   DISCONNECT_SOCKETS: 6,
+  FETCH_SOCKETS: 7,
+  FETCH_SOCKETS_RESPONSE: 8,
   SERVER_SIDE_EMIT: 9,
+  SERVER_SIDE_EMIT_RESPONSE: 10,
+  BROADCAST_CLIENT_COUNT: 11,
+  BROADCAST_ACK: 12,
   ADAPTER_CLOSE: 13,
 } as const
 
+/** The `uid` of a sender that is no server, so that no request waits for it. */
+export const EMITTER_UID = 'emitter'
+
 export interface ClusterMessage {
   readonly type: number
-  /** Identifies one namespace's adapter on one server. */
+  /** Identifies a server or, from the adapter of 0.3, one of its namespaces. */
   readonly uid: string
   readonly nsp: string
   readonly data?: unknown
@@ -27,20 +35,35 @@ export interface Namespace {
 export interface BroadcastOptions {
   readonly rooms: ReadonlySet<string>
   readonly except?: ReadonlySet<string>
-  readonly flags?: { readonly local?: boolean }
+  readonly flags?: { readonly local?: boolean; readonly timeout?: number }
 }
 
 export declare class ClusterAdapterWithHeartbeat {
   readonly nsp: Namespace
   readonly uid: string
-  constructor(nsp: Namespace, options: { readonly heartbeatTimeout: number })
+  protected readonly cleanupTimer: NodeJS.Timeout | undefined
+  protected readonly nodesMap: Map<string, number>
+  constructor(nsp: Namespace, options: object)
+  /** Calls back for each matching socket of this server. */
+  protected apply(options: BroadcastOptions, callback: (socket: unknown) => void): void
   init(): void
-  close(): void
-  publish(message: Pick<ClusterMessage, 'type' | 'data'>): void
+  close(): Promise<void> | void
+  serverCount(): Promise<number>
+  fetchSockets(options: BroadcastOptions): Promise<unknown[]>
+  serverSideEmit(packet: unknown[]): Promise<void>
   onMessage(message: ClusterMessage): void
   broadcast(packet: unknown, options: BroadcastOptions): Promise<void>
-  broadcastWithAck(...args: unknown[]): void
+  broadcastWithAck(
+    packet: unknown,
+    options: BroadcastOptions,
+    onCount: (clients: number) => void,
+    onAck: (response: unknown) => void,
+  ): void
   addSockets(options: BroadcastOptions, rooms: readonly string[]): Promise<void>
   delSockets(options: BroadcastOptions, rooms: readonly string[]): Promise<void>
   disconnectSockets(options: BroadcastOptions, close: boolean): Promise<void>
+}
+
+export function encodeOptions({ rooms, except, flags }: BroadcastOptions): object {
+  return { rooms: [...rooms], except: [...(except ?? [])], flags }
 }

@@ -1,26 +1,30 @@
 /** `rollcall/socket.io`: a Socket.IO adapter that needs no broker. It uses only rollcall's public API. */
 import { type Cluster, type Member, RollcallError } from '../index.ts'
-import {
-  type BroadcastOptions,
-  type ClusterAdapterWithHeartbeat,
-  type ClusterMessage,
-  MessageType,
-  type Namespace,
-} from './contract.ts'
+import { extend } from './adapter.ts'
+import { Bus } from './bus.ts'
+import type { ClusterAdapterWithHeartbeat, Namespace } from './contract.ts'
+import { emitterOn, type SocketIoEmitter } from './emitter.ts'
 import { Router, type RouterOptions } from './router.ts'
+
+export type { SocketIoEmitter }
 
 /** Options of {@link createAdapter}. */
 export interface AdapterOptions {
   /** The topic that the servers share. Give each Socket.IO application in a cluster its own. Default: `'socket.io'`. */
   readonly topic?: string | undefined
-  /** Called when this server's clients may have missed events from that member. Default: a process warning. */
+  /** Called when this server's clients may have missed events from that member, or from any if it is this one. Default: a process warning. */
   readonly onGap?: ((gap: { readonly from: Member }) => void) | undefined
   /** Called when a message cannot be encoded, sent or delivered. Default: a process warning. */
   readonly onError?: ((error: RollcallError) => void) | undefined
 }
 
-/** rollcall detects failed servers. This timeout only removes an adapter whose closing message was lost in a gap. */
-const HEARTBEAT_TIMEOUT_MS = 60_000
+/** Options of {@link createEmitter}. */
+export interface EmitterOptions {
+  /** The `topic` of the servers' adapters. Default: `'socket.io'`. */
+  readonly topic?: string | undefined
+}
+
+const DEFAULT_TOPIC = 'socket.io'
 const WARNING_INTERVAL_MS = 60_000
 
 /**
@@ -37,94 +41,48 @@ export function createAdapter<M, D, Adapter extends { onResponse(response: never
   options: AdapterOptions = {},
 ): (namespace: unknown) => Adapter {
   check(typeof cluster?.topic === 'function', 'the first argument must be a Cluster')
-  // The plain ClusterAdapter only counts responses, so it cannot complete a request when a server fails.
-  const tracksServers = 'scheduleHeartbeat' in Object(Base?.prototype)
-  check(tracksServers, 'the second argument must be the class ClusterAdapterWithHeartbeat from socket.io-adapter')
-  const resolved = resolveOptions(options)
-  cluster.topic(resolved.topic) // Throws for an invalid name.
-  const router = new Router(cluster, resolved)
+  const isSupported = 'scheduleHeartbeat' in Object(Base?.prototype)
+  check(
+    isSupported,
+    'the second argument must be the class ClusterAdapterWithHeartbeat from socket.io-adapter 2.5.4 or later',
+  )
+  const router = new Router(cluster, resolveOptions(cluster, options))
   const RollcallAdapter = extend(Base as unknown as typeof ClusterAdapterWithHeartbeat, router)
 
   // Socket.IO calls this with `new`, which rules out an arrow function.
   return function (namespace: unknown): Adapter {
     const nsp = namespace as Namespace
+    // Socket.IO does not tell its version. This property is new in 4.6, the first to fit socket.io-adapter 2.5.
+    check(nsp.server._opts !== undefined, 'this Socket.IO is too old for socket.io-adapter 2.5; use 4.7 or later')
     check(!nsp.server._opts?.connectionStateRecovery, 'connectionStateRecovery needs stored events; turn it off')
     check(!router.has(nsp.name), 'this adapter is in use; create one for each Socket.IO server, with its own topic')
-    const adapter = new RollcallAdapter(nsp, { heartbeatTimeout: HEARTBEAT_TIMEOUT_MS })
-    router.add(adapter)
-    adapter.publish({ type: MessageType.HEARTBEAT }) // Starts the heartbeat timer.
-    return adapter as unknown as Adapter
+    return new RollcallAdapter(nsp, {}) as unknown as Adapter
   }
 }
 
-function extend<M, D>(
-  Base: typeof ClusterAdapterWithHeartbeat,
-  router: Router<M, D>,
-): typeof ClusterAdapterWithHeartbeat {
-  const onEmitFailure = (cause: unknown): void => router.report("an event was not sent to this server's clients", cause)
-
-  return class RollcallAdapter extends Base {
-    /** Socket.IO calls this only since 4.8.2, so the adapter starts when it is created. */
-    override init(): void {}
-
-    override close(): void {
-      super.close()
-      router.remove(this)
-    }
-
-    /** Resolves with the offset for connection state recovery, which there is none of. */
-    async doPublish(message: ClusterMessage): Promise<string> {
-      router.publish(message)
-      return ''
-    }
-
-    async doPublishResponse(requester: string, response: ClusterMessage): Promise<void> {
-      router.respond(requester, response)
-    }
-
-    override broadcast(packet: unknown, options: BroadcastOptions): Promise<void> {
-      // Socket.IO drops this promise, so a rejection would end the process.
-      return super.broadcast(packet, this.#forward(MessageType.BROADCAST, options, { packet })).catch(onEmitFailure)
-    }
-
-    override broadcastWithAck(...args: unknown[]): void {
-      try {
-        super.broadcastWithAck(...args)
-      } catch (cause) {
-        onEmitFailure(cause)
-      }
-    }
-
-    override addSockets(options: BroadcastOptions, rooms: readonly string[]): Promise<void> {
-      return super.addSockets(this.#forward(MessageType.SOCKETS_JOIN, options, { rooms }), rooms)
-    }
-
-    override delSockets(options: BroadcastOptions, rooms: readonly string[]): Promise<void> {
-      return super.delSockets(this.#forward(MessageType.SOCKETS_LEAVE, options, { rooms }), rooms)
-    }
-
-    override disconnectSockets(options: BroadcastOptions, close: boolean): Promise<void> {
-      return super.disconnectSockets(this.#forward(MessageType.DISCONNECT_SOCKETS, options, { close }), close)
-    }
-
-    /**
-     * Publishes an operation and returns the options for its local half. Left to itself, the base class runs that half
-     * after an `await`, where it is overtaken by `socket.emit()` and sees later changes to the arguments.
-     */
-    #forward(type: number, options: BroadcastOptions, data: object): BroadcastOptions {
-      const { rooms, except = [], flags } = options
-      if (!flags?.local)
-        this.publish({ type, data: { ...data, opts: { rooms: [...rooms], except: [...except], flags } } })
-      return { ...options, flags: { ...flags, local: true } }
-    }
-  }
+/**
+ * Lets a member without a Socket.IO server emit to the servers' clients. It needs no Socket.IO package, receives nothing
+ * and does not count as a server. Throws `ROLLCALL_OPTIONS` for wrong arguments.
+ *
+ * ```ts
+ * await createEmitter(cluster).to('user:7').emit('report', { id: 42 })
+ * await cluster.leave()
+ * ```
+ */
+export function createEmitter<M, D>(cluster: Cluster<M, D>, options: EmitterOptions = {}): SocketIoEmitter {
+  check(typeof cluster?.topic === 'function', 'the first argument must be a Cluster', 'createEmitter')
+  check(typeof options === 'object' && options !== null, 'the options must be an object', 'createEmitter')
+  const { topic = DEFAULT_TOPIC, ...unknown } = options
+  const names = Object.keys(unknown)
+  check(names.length === 0, `the only option is topic; got ${names.join(', ')}`, 'createEmitter')
+  return emitterOn(Bus.of(cluster, topic))
 }
 
-function resolveOptions(options: AdapterOptions): RouterOptions {
+function resolveOptions<M, D>(cluster: Cluster<M, D>, options: AdapterOptions): RouterOptions {
   check(typeof options === 'object' && options !== null, 'the options must be an object')
   const {
-    topic = 'socket.io',
-    onGap = warnOf(gapWarning),
+    topic = DEFAULT_TOPIC,
+    onGap = warnOf(({ from }: { readonly from: Member }) => gapWarning(from, cluster.self)),
     onError = warnOf((error: Error) => error),
     ...unknown
   } = options
@@ -136,8 +94,9 @@ function resolveOptions(options: AdapterOptions): RouterOptions {
   return { topic, onGap, onError }
 }
 
-function gapWarning({ from }: { readonly from: Member }): Error {
-  const problem = `clients may have missed events from ${from.name}; pass onGap to resynchronize them`
+function gapWarning(from: Member, self: Member): Error {
+  const source = from.name === self.name ? 'any server, because this one was stalled, suspended or removed' : from.name
+  const problem = `clients may have missed events from ${source}; pass onGap to resynchronize them`
   return new RollcallError('ROLLCALL_MESSAGE', `Socket.IO adapter: ${problem}`)
 }
 
@@ -151,6 +110,6 @@ function warnOf<Event>(describe: (event: Event) => Error): (event: Event) => voi
   }
 }
 
-function check(condition: boolean, problem: string): void {
-  if (!condition) throw new RollcallError('ROLLCALL_OPTIONS', `createAdapter: ${problem}`)
+function check(condition: boolean, problem: string, caller = 'createAdapter'): void {
+  if (!condition) throw new RollcallError('ROLLCALL_OPTIONS', `${caller}: ${problem}`)
 }

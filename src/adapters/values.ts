@@ -9,8 +9,8 @@ const LENGTH_BYTES = 4
 /** Clients choose the depth of their data, and both directions are recursive. */
 const MAX_DEPTH = 1000
 
-/** `onTooDeep` is called for a circular or too deeply nested value. Unless it throws, that value becomes null. */
-export function encode(root: unknown, onTooDeep: () => void): Buffer {
+/** Throws for a circular or too deeply nested value. With `onTooDeep`, that value becomes null instead. */
+export function encode(root: unknown, onTooDeep?: () => void): Buffer {
   const attachments: Uint8Array[] = []
   const ancestors = new Set<unknown>()
   let attachedBytes = 0
@@ -30,6 +30,7 @@ export function encode(root: unknown, onTooDeep: () => void): Buffer {
     if (value instanceof String || value instanceof Number || value instanceof Boolean)
       return convertPrimitive(value.valueOf())
     if (ancestors.has(value) || ancestors.size >= MAX_DEPTH) {
+      if (onTooDeep === undefined) throw tooDeep()
       onTooDeep()
       return null
     }
@@ -51,6 +52,10 @@ export function encode(root: unknown, onTooDeep: () => void): Buffer {
   const bytes = Buffer.concat([Buffer.alloc(LENGTH_BYTES), text, ...attachments])
   bytes.writeUInt32BE(text.length)
   return bytes
+}
+
+export function tooDeep(): RangeError {
+  return new RangeError('a value is circular or nested too deeply; pass plain data')
 }
 
 function convertPrimitive(value: unknown): unknown {

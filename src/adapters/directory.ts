@@ -1,0 +1,131 @@
+/**
+ * Which members serve each namespace. rollcall detects failed servers, so an entry needs no heartbeats. It expires only
+ * while it is in doubt, or if it is for a server with the adapter of 0.3, which both sends and expects heartbeats.
+ */
+
+const CHECK_INTERVAL_MS = 5000
+/** A minute. */
+const CHECKS_TO_EXPIRY = 12
+/** Every server has this namespace, so its entries are the list of servers. */
+const MAIN = '/'
+
+export interface Sender {
+  readonly member: string
+  readonly uid: string
+  /** It has the adapter of 0.3, which does not answer for a namespace that it lacks. */
+  readonly isLegacy: boolean
+}
+
+interface Entry extends Sender {
+  /** `presumed` until the server answers. `closed` keeps a legacy server's late events from listing it again. */
+  readonly state: 'presumed' | 'open' | 'closed'
+  checksLeft: number
+}
+
+export interface DirectoryListener {
+  onRemoved(nsp: string, member: string): void
+  onHeartbeatDue(nsp: string, member: string): void
+}
+
+export class Directory {
+  readonly #listener: DirectoryListener
+  /** Keys: a namespace, and a member. Bound: the namespaces of this server and of legacy ones, times the members. */
+  readonly #namespaces = new Map<string, Map<string, Entry>>()
+  #timer: NodeJS.Timeout | undefined
+
+  constructor(listener: DirectoryListener) {
+    this.#listener = listener
+  }
+
+  /** The members that have the namespace, or may have it. */
+  servers(nsp: string): string[] {
+    return this.#entries(nsp).flatMap(({ member, state }) => (state === 'closed' ? [] : [member]))
+  }
+
+  presumed(nsp: string): string[] {
+    return this.#entries(nsp).flatMap(({ member, state }) => (state === 'presumed' ? [member] : []))
+  }
+
+  /** Until they answer its announcement, all servers may have a namespace that is new here. */
+  presume(nsp: string): void {
+    for (const server of this.#entries(MAIN)) {
+      if (!server.isLegacy) this.#set(nsp, { ...server, state: 'presumed', checksLeft: CHECKS_TO_EXPIRY })
+    }
+  }
+
+  confirm(nsp: string, sender: Sender): void {
+    const known = this.#namespaces.get(nsp)?.get(sender.member)
+    if (known?.uid === sender.uid && known.state === 'closed') return
+    if (known?.uid !== sender.uid && known?.state === 'open') this.#delete(nsp, sender.member)
+    this.#set(nsp, { ...sender, state: 'open', checksLeft: sender.isLegacy ? CHECKS_TO_EXPIRY : Infinity })
+  }
+
+  close(nsp: string, sender: Sender): void {
+    this.#delete(nsp, sender.member)
+    if (sender.isLegacy) this.#set(nsp, { ...sender, state: 'closed', checksLeft: CHECKS_TO_EXPIRY })
+    // A closed server answers no more announcements.
+    if (nsp === MAIN) this.remove(({ member, state }) => member === sender.member && state === 'presumed')
+  }
+
+  /** Lets entries expire unless they are confirmed, because a closing message may have been lost. */
+  doubt(test: (member: string) => boolean): void {
+    for (const [nsp, entries] of this.#namespaces) {
+      for (const entry of entries.values()) {
+        if (test(entry.member) && entry.checksLeft === Infinity)
+          this.#set(nsp, { ...entry, checksLeft: CHECKS_TO_EXPIRY })
+      }
+    }
+  }
+
+  remove(test: (entry: Readonly<Entry>, nsp: string) => boolean): void {
+    for (const [nsp, entries] of this.#namespaces) {
+      for (const entry of entries.values()) if (test(entry, nsp)) this.#delete(nsp, entry.member)
+    }
+  }
+
+  /** Forgets what {@link presume} and an announcement would restore. */
+  release(nsp: string): void {
+    if (nsp === MAIN) return
+    for (const { member, isLegacy } of this.#entries(nsp)) if (!isLegacy) this.#delete(nsp, member)
+  }
+
+  /** Keeps only the list of servers, for a request that a handler makes after Socket.IO has closed. */
+  stop(): void {
+    this.remove((_, nsp) => nsp !== MAIN)
+    this.#stopTimer()
+  }
+
+  #entries(nsp: string): Entry[] {
+    return [...(this.#namespaces.get(nsp)?.values() ?? [])]
+  }
+
+  #set(nsp: string, entry: Entry): void {
+    this.#namespaces.set(nsp, (this.#namespaces.get(nsp) ?? new Map<string, Entry>()).set(entry.member, entry))
+    if (entry.checksLeft < Infinity) this.#timer ??= setInterval(() => this.#check(), CHECK_INTERVAL_MS).unref()
+  }
+
+  #delete(nsp: string, member: string): void {
+    const entries = this.#namespaces.get(nsp)
+    if (entries?.delete(member) !== true) return
+    if (entries.size === 0) this.#namespaces.delete(nsp)
+    this.#listener.onRemoved(nsp, member)
+  }
+
+  #check(): void {
+    let isIdle = true
+    for (const [nsp, entries] of this.#namespaces) {
+      for (const entry of entries.values()) {
+        if (entry.checksLeft === Infinity) continue
+        isIdle = false
+        if (entry.checksLeft-- === 0) this.#delete(nsp, entry.member)
+        else if (entry.isLegacy && entry.state === 'open') this.#listener.onHeartbeatDue(nsp, entry.member)
+      }
+    }
+    if (isIdle) this.#stopTimer()
+  }
+
+  #stopTimer(): void {
+    clearInterval(this.#timer)
+    this.#timer = undefined
+  }
+}

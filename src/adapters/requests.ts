@@ -1,0 +1,68 @@
+/** One namespace's pending requests. Each waits for the servers that it began with, until they answer or are gone. */
+import { randomBytes } from 'node:crypto'
+
+export interface Response {
+  readonly requestId: string
+  readonly sockets: readonly unknown[]
+  readonly clientCount: number
+  readonly packet: unknown
+}
+
+export interface Request {
+  readonly timeoutMs: number | undefined
+  /** Returns whether that server has now answered in full. */
+  onResponse(type: number, response: Response, member: string): boolean
+  /** Called once, with the number of servers that had not answered at the timeout. */
+  onEnd(missing: number): void
+}
+
+interface Pending {
+  readonly request: Request
+  readonly waiting: Set<string>
+  readonly timer: NodeJS.Timeout
+}
+
+export class Requests {
+  readonly #onIdle: () => void
+  /** Key: a request's ID. Bound: the service's own calls, each until its timeout. */
+  readonly #pending = new Map<string, Pending>()
+
+  constructor(onIdle: () => void) {
+    this.#onIdle = onIdle
+  }
+
+  get isIdle(): boolean {
+    return this.#pending.size === 0
+  }
+
+  /** Returns the request's ID. */
+  add(request: Request, servers: readonly string[]): string {
+    const id = randomBytes(8).toString('hex')
+    const timer = setTimeout(() => this.#end(id, pending), request.timeoutMs)
+    const pending: Pending = { request, waiting: new Set(servers), timer }
+    this.#pending.set(id, pending)
+    return id
+  }
+
+  onResponse(type: number, response: Response, member: string): void {
+    const pending = this.#pending.get(response.requestId)
+    if (pending?.waiting.has(member) && pending.request.onResponse(type, response, member))
+      this.#stopWaiting(response.requestId, pending, member)
+  }
+
+  onRemoved(member: string): void {
+    for (const [id, pending] of [...this.#pending]) this.#stopWaiting(id, pending, member)
+  }
+
+  #stopWaiting(id: string, pending: Pending, member: string): void {
+    if (pending.waiting.delete(member) && pending.waiting.size === 0) this.#end(id, pending)
+  }
+
+  #end(id: string, { request, waiting, timer }: Pending): void {
+    clearTimeout(timer)
+    this.#pending.delete(id)
+    // The service's callback may throw or make another request, so it runs apart from the bookkeeping.
+    queueMicrotask(() => request.onEnd(waiting.size))
+    if (this.isIdle) this.#onIdle()
+  }
+}
