@@ -4,11 +4,11 @@ import { createServer } from 'node:http'
 import { runInThisContext } from 'node:vm'
 import { Cluster } from 'rollcall'
 import { createAdapter } from 'rollcall/socket.io'
-import { Server } from 'socket.io'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 
 const options = JSON.parse(process.argv[2])
 const { name } = options
+const { Server } = await import(name === 'b' ? 'socket.io-oldest' : 'socket.io')
 const seen = { gaps: [], errors: [], messages: [], suspects: [] }
 const cluster = new Cluster(options)
 cluster.on('message', ({ data }) => seen.messages.push(data)).on('suspect', (member) => seen.suspects.push(member.name))

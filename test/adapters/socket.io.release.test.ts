@@ -10,7 +10,13 @@ import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { blocksIn, Terminal } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
 
-const PACKAGES = ['socket.io@4.8.4', 'socket.io-client@4.8.4', 'socket.io-adapter@2.5.9', '@types/node@20.19.43']
+const PACKAGES = [
+  'socket.io@4.8.4',
+  'socket.io-oldest@npm:socket.io@4.7.0',
+  'socket.io-client@4.8.4',
+  'socket.io-adapter@2.5.9',
+  '@types/node@20.19.43',
+]
 const LOAD_SECONDS = Number(process.env['ROLLCALL_LOAD_SECONDS'] ?? 3)
 const NETWORK = { host: '127.0.0.1', port: 0, keys: [randomBytes(32).toString('base64')] }
 
@@ -24,6 +30,7 @@ const socketOwners = async ({ io }) => new Set((await io.fetchSockets()).map(({ 
 
 /** A member that runs no Socket.IO. */
 let seed
+/** Server b runs the oldest supported Socket.IO. */
 let a, b, c
 
 async function connect(url, options = {}) {
@@ -114,8 +121,11 @@ describe('Three Socket.IO servers', () => {
   })
 
   it('collect binary acknowledgements', async () => {
-    const names = await a.run(({ io }) => io.timeout(20_000).emitWithAck('name'))
-    expect(names.map(String).sort()).toEqual(['a', 'b', 'c'])
+    for (const { run } of [a, b]) {
+      const names = await run(({ io }) => io.timeout(20_000).emitWithAck('name'))
+      expect(names.map(String).sort()).toEqual(['a', 'b', 'c'])
+      expect(await run(({ io }) => io.local.timeout(20_000).emitWithAck('name'))).toHaveLength(1)
+    }
   })
 
   it('give remote clients the same values as local ones', async () => {
@@ -189,6 +199,29 @@ describe('Three Socket.IO servers', () => {
     expect(await received()).toEqual([[], [], []])
     remote.close()
     await eventually(() => a.run(serverCount, '/team-1')).toBe(1)
+  })
+
+  it('answer the first request in a namespace', async () => {
+    await a.run(({ io }) => void io.of('/first'))
+    await connect(`${a.url}/first`)
+    for (const { run } of [b, c])
+      expect(await run(async ({ io }) => (await io.of('/first').fetchSockets()).length)).toBe(1)
+  })
+
+  it('take events from a job that then ends', async () => {
+    project.write(
+      'job.mjs',
+      `
+      import { Cluster } from 'rollcall'
+      import { createEmitter } from 'rollcall/socket.io'
+      const cluster = new Cluster(${JSON.stringify({ ...NETWORK, seeds: [seed.self.address] })})
+      await cluster.start()
+      await createEmitter(cluster).to(['a', 'b']).to('c').except('a').emit('event', Buffer.from('done'))
+      await cluster.leave()`,
+    )
+    await output(project.folder, process.execPath, 'job.mjs')
+    await eventually(() => b.client.events.length + c.client.events.length).toBe(2)
+    expect(await received()).toEqual([[], [Buffer.from('done')], [Buffer.from('done')]])
   })
 
   it('carry 1,000 messages of 5 kB a second without loss', { timeout: LIMIT_MS + 1000 * LOAD_SECONDS }, async () => {

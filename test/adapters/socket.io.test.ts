@@ -1,0 +1,197 @@
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { Bus } from '../../src/adapters/bus.ts'
+import { createAdapter, createEmitter } from '../../src/adapters/socket.io.ts'
+import { decode, encode } from '../../src/adapters/values.ts'
+import { serve } from './stand-in.ts'
+
+const MIB = 1024 * 1024
+const range = (count) => [...Array(count).keys()]
+
+describe('The Socket.IO adapter', () => {
+  let sim, a, b, c
+
+  /** The member `job` runs no server. */
+  async function start(servers = ['a', 'b', 'c']) {
+    vi.useFakeTimers({ toFake: ['setInterval', 'clearInterval'] })
+    sim = new Simulation({ seed: 1, members: [...servers, 'job'], warm: true })
+    await sim.run(100)
+    const all = servers.map((name) => serve(sim.cluster(name)))
+    ;[a, b, c] = all
+    await sim.run(1000)
+    return all
+  }
+  const until = (test) => sim.runUntil(test, { withinMs: 60_000 })
+  async function settled(promise) {
+    let isSettled = false
+    void Promise.allSettled([promise]).then(() => (isSettled = true))
+    await until(() => isSettled)
+    return promise
+  }
+  /** Advances the adapter's clock together with the simulated one. */
+  async function idle(seconds) {
+    for (const _ of range(seconds / 5)) {
+      vi.advanceTimersByTime(5000)
+      await sim.run(5000)
+    }
+  }
+  afterEach(async () => {
+    vi.useRealTimers()
+    await sim[Symbol.asyncDispose]()
+  })
+
+  it.each([3, 50])('answers the first request in a new namespace in full, among %i servers', async (count) => {
+    await start(range(count).map((index) => `s${index}`))
+    for (const name of ['/1', '/2', '/3']) b.of(name, ['old'])
+    await sim.run(1000)
+    const requests = [a.of('/1', ['new']).fetchSockets(), a.of('/2').emitWithAck(), a.of('/3').adapter.serverCount()]
+    expect(await settled(Promise.all(requests))).toEqual([['new', 'old'], ['old'], 2])
+    const together = [a, b].map((server, index) => server.of('/4', [`${index}`]).fetchSockets())
+    expect((await settled(Promise.all(together))).map(String)).toEqual(['0,1', '0,1'])
+  })
+
+  it('waits for no other server in a local broadcast', async () => {
+    await start()
+    expect(await a.main.emitWithAck({ local: true })).toEqual(['a'])
+  })
+
+  it('forwards events and requests of a closed adapter, which no longer counts', async () => {
+    await start()
+    const [stays, closed] = [a.of('/team', ['stays']), b.of('/team')]
+    await sim.run(1000)
+    await closed.adapter.close()
+    closed.emit('left')
+    expect(await settled(closed.fetchSockets())).toEqual(['stays'])
+    await b.main.adapter.close()
+    expect(await settled(b.main.emitWithAck())).toEqual(['a', 'b', 'c'])
+    b.main.emit('bye')
+    await sim.run(1000)
+    expect([stays.heard, a.main.heard]).toEqual([[['left']], [['bye']]])
+    expect([await stays.adapter.serverCount(), await a.main.adapter.serverCount()]).toEqual([1, 2])
+  })
+
+  it('completes acknowledged broadcasts when a crashed server is removed', async () => {
+    await start()
+    const [team] = [a.of('/team'), b.of('/team', ['b']), c.of('/team', ['c', 'mute'])]
+    const begun = team.emitWithAck()
+    await sim.run(1000)
+    sim.crash('c')
+    expect(await settled(Promise.all([begun, team.emitWithAck(), a.of('/new').fetchSockets()]))).toEqual([
+      ['b', 'c'],
+      ['b'],
+      [],
+    ])
+  })
+
+  it('sends nothing for idle namespaces, and still knows their servers', async () => {
+    await start()
+    const [team] = [a, b].map((server) => server.of('/team'))
+    await sim.run(1000)
+    const published = () => [a, b, c].map(({ cluster }) => cluster.stats().topics.published)
+    const before = published()
+    await idle(90)
+    expect(published()).toEqual(before)
+    expect(vi.getTimerCount()).toBe(0)
+    expect(await team.adapter.serverCount()).toBe(2)
+  })
+
+  it('exchanges heartbeats with a server of 0.3, and never waits for its answer to an announcement', async () => {
+    await start(['a'])
+    const bus = Bus.of(sim.cluster('job'), 'socket.io')
+    const received: any[] = []
+    bus.subscribe({ onMessage: (bytes) => received.push(decode(bytes)), onGap() {} })
+    const send = (type, nsp, data?) => void bus.publish(encode({ type, uid: `uid${nsp}`, nsp, data }), 'events')
+    for (const nsp of ['/', '/team', '/closed']) send(1, nsp)
+    send(13, '/closed')
+    send(3, '/closed', { packet: {} })
+    await sim.run(1000)
+    const counts = ['/team', '/closed', '/other'].map((name) => a.of(name).adapter.serverCount())
+    expect(await Promise.all(counts)).toEqual([2, 1, 1])
+    received.length = 0
+    await idle(10)
+    expect(received.filter(({ type }) => type === 2).map(({ nsp }) => nsp)).toEqual(['/', '/team', '/', '/team'])
+    await idle(60)
+    expect(await a.main.adapter.serverCount()).toBe(1)
+  })
+
+  it('delivers a burst beyond the limit of topics in order, if leave() follows close()', async () => {
+    await start(['a', 'b'])
+    for (const index of range(40)) a.main.emit(index, Buffer.alloc(index % 2 === 0 ? MIB : 10))
+    await settled(a.main.adapter.close().then(() => a.cluster.leave()))
+    await sim.run(1000)
+    expect(b.main.heard.map(([index]) => index)).toEqual(range(40))
+    expect([a.errors, b.gaps]).toEqual([[], []])
+  })
+
+  it('reports on both sides what leave() cuts off', async () => {
+    await start(['a', 'b'])
+    for (const index of range(14)) a.main.emit(index, Buffer.alloc(MIB))
+    await settled(a.cluster.leave())
+    await until(() => b.gaps.length > 0)
+    expect(a.errors).toHaveLength(14 - b.main.heard.length)
+    expect(a.errors[0]).toContain('not sent')
+  })
+
+  it('queues 192 MiB, and reports on both sides what exceeds that', async () => {
+    await start(['a', 'b'])
+    // Only markers are published, which spares simulating the datagrams of the rest.
+    const topic = a.cluster.topic('socket.io')
+    const publish = async (part) => (part[2].length > 1024 ? undefined : topic.publish(part))
+    vi.spyOn(a.cluster, 'topic').mockReturnValue({ ...topic, publish })
+    const bytes = Buffer.alloc(MIB - 900)
+    for (const _ of range(206)) a.main.emit(bytes)
+    await until(() => b.gaps.length > 0)
+    expect(a.errors).toEqual(Array(2).fill(expect.stringContaining('is full')))
+    a.main.emit('after')
+    await sim.run(1000)
+    expect([b.gaps, b.main.heard]).toEqual([['a'], [['after']]])
+  })
+
+  it('finds the namespaces that changed while it was removed', async () => {
+    await start()
+    const [team, closed] = [a.of('/team'), c.of('/team', ['c'])]
+    await sim.run(1000)
+    sim.partition(['a'], ['b', 'c', 'job'])
+    await until(() => b.cluster.member('a') === undefined)
+    b.of('/team', ['b'])
+    void closed.adapter.close()
+    sim.heal()
+    await sim.run(60_000)
+    expect(await settled(team.fetchSockets())).toEqual(['b'])
+  })
+
+  it('says so when the gap is its own', async () => {
+    await start(['a'])
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    const Base = Object.getPrototypeOf(a.main.adapter.constructor)
+    createAdapter(a.cluster, Base, { topic: 'other' })({ name: '/', server: { _opts: {} } })
+    sim.suspend('a', 10_000)
+    await sim.run(15_000)
+    const warnings = warn.mock.calls.map(([warning]) => String(warning)).join('\n')
+    warn.mockRestore()
+    expect(warnings).toContain('from any server, because this one was stalled')
+  })
+
+  it('refuses a Socket.IO that cannot work', async () => {
+    await start(['a'])
+    expect(() => a.create({ name: '/old', server: {} })).toThrow('use 4.7 or later')
+  })
+
+  it('takes events from an emitter, which is no server and may leave at once', async () => {
+    await start()
+    const team = a.of('/team')
+    const job = sim.cluster('job')
+    const emitter = createEmitter(job)
+    await expect(emitter.emit('disconnect')).rejects.toThrow('reserves')
+    await expect(emitter.emit('x', () => {})).rejects.toThrow('no callback')
+    expect(() => createEmitter(job, { key: 'x' } as never)).toThrow('got key')
+    await settled(emitter.of('team').emit('first'))
+    await sim.run(1000)
+    expect(await team.adapter.serverCount()).toBe(1)
+    void emitter.emit('last', new Date(5))
+    await settled(job.leave())
+    await sim.run(1000)
+    expect([team.heard, b.main.heard, b.gaps]).toEqual([[['first']], [['last', new Date(5)]], []])
+    await expect(emitter.emit('late')).rejects.toMatchObject({ code: expect.stringMatching(/^ROLLCALL_/) })
+  })
+})
