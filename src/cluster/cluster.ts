@@ -350,7 +350,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   /**
-   * Sends one member a message, reliably and in order. `data` is plain data as in metadata, of up to 1 MiB. False if it is not sent: no
+   * Sends one member a message, reliably and in order. `data` is what a topic takes, of up to 1 MiB. False if it is not sent: no
    * other member of that name is listed, or its queue is full. A 0.2 peer gets one unacknowledged datagram of up to 900 bytes, 500 a second.
    * Throws `ROLLCALL_MESSAGE` for data that cannot be sent, and `ROLLCALL_STATE` for an observer, which nobody listens to.
    */

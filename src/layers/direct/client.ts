@@ -12,7 +12,7 @@ import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import type { Instant } from '../../protocol/types.ts'
 import type { Decoded } from '../payload/format.ts'
-import { decodeDirectPayload, decodeMessagePayload } from '../payload/message.ts'
+import { decodeDirectPayload, decodePlainPayload } from '../payload/message.ts'
 import type { DirectCommand, DirectEvent, Outbound, Payload } from './commands.ts'
 import { SENT_PER_SECOND } from './legacy/datagram-queue.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
@@ -211,7 +211,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   }
 
   deliver(event: MessageEvent, from: Member<M>): void {
-    const read = this.read(event.data, from, 'a message', event.toAll ? decodeMessagePayload : decodeDirectPayload)
+    const read = this.read(event.data, from, 'a message', event.toAll ? decodePlainPayload : decodeDirectPayload)
     if ('cause' in read) return
     const { how, number, toAll, streamed = false, from: asker } = event
     let mayReply = how === 'ask'

@@ -17,6 +17,6 @@ export function decodeDirectPayload(bytes: Uint8Array): Decoded<unknown> {
 }
 
 /** The same for broadcasts and presence, which hold only plain data, as all messages of 0.2 and 0.3 do. */
-export function decodeMessagePayload(bytes: Uint8Array, start: number = 0): Decoded<Metadata> {
+export function decodePlainPayload(bytes: Uint8Array, start: number = 0): Decoded<Metadata> {
   return readPayload(bytes, start, 'plain') as Decoded<Metadata>
 }

@@ -2,7 +2,7 @@
 import { atOnce, printed } from '../../checks.ts'
 import { messageOf, RollcallError } from '../../errors.ts'
 import { encodePlain } from '../../wire/metadata.ts'
-import { decodeMessagePayload } from '../payload/message.ts'
+import { decodePlainPayload } from '../payload/message.ts'
 import type { Entry } from './entries.ts'
 import { encodeRecord } from './frames.ts'
 import { KEY_LIMIT, VALUE_LIMIT } from './limits.ts'
@@ -35,7 +35,7 @@ export function ownEntry(key: string, value: unknown, read: ReadPresence): Entry
 
 /** Throws if the bytes are malformed or `read` rejects them. */
 export function readValue(key: string, bytes: Uint8Array, read: ReadPresence): unknown {
-  const decoded = decodeMessagePayload(bytes)
+  const decoded = decodePlainPayload(bytes)
   if (!decoded.ok) throw new RollcallError('ROLLCALL_MESSAGE', 'the value is malformed')
   return read === undefined ? decoded.value : atOnce(read(decoded.value, key), 'readPresence')
 }

@@ -4,7 +4,7 @@ import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { decodeData, encodeData } from '../../../src/layers/payload/data.ts'
 import { DATA_DEPTH_LIMIT, type Encoded, ENCODED_LIMIT } from '../../../src/layers/payload/format.ts'
-import { decodeDirectPayload, decodeMessagePayload, encodeDirectPayload } from '../../../src/layers/payload/message.ts'
+import { decodeDirectPayload, decodePlainPayload, encodeDirectPayload } from '../../../src/layers/payload/message.ts'
 import { decodePlain, encodePlain } from '../../../src/wire/metadata.ts'
 
 const MIB = 1024 * 1024
@@ -36,7 +36,7 @@ const { data } = fc.letrec((tie) => ({
 }))
 
 describe.each([
-  ['Plain data', decodeMessagePayload],
+  ['Plain data', decodePlainPayload],
   ['A direct message', decodeDirectPayload],
   ['Topic data', decodeData],
 ])('%s', (_, decode) => {
@@ -89,7 +89,7 @@ describe('A direct message', () => {
       const before = encodePlain(value ?? null, 'message', ENCODED_LIMIT)
       const now = encodeDirectPayload(value)
       if (before.ok) deepStrictEqual(bytesOf(now), before.bytes)
-      expect([now.ok && now.notPlain === undefined, decodeMessagePayload(bytesOf(now)).ok]).toEqual([
+      expect([now.ok && now.notPlain === undefined, decodePlainPayload(bytesOf(now)).ok]).toEqual([
         before.ok,
         before.ok,
       ])
@@ -131,17 +131,17 @@ describe('Plain data', () => {
         const encoded = encodeDirectPayload(value)
         fc.pre(encoded.ok && encoded.bytes.length <= 900)
         const bytes = bytesOf(encoded).fill(byte, position, position + 1)
-        deepStrictEqual(decodeMessagePayload(bytes), decodePlain(bytes, 900))
+        deepStrictEqual(decodePlainPayload(bytes), decodePlain(bytes, 900))
       }),
       { numRuns: 1000, seed: 1 },
     )
   })
 
   it('is deeply frozen, and holds nothing that only topic data may', () => {
-    const decoded = decodeMessagePayload(bytesOf(encodeDirectPayload([{}])))
+    const decoded = decodePlainPayload(bytesOf(encodeDirectPayload([{}])))
     expect(decoded.ok && Object.isFrozen(decoded.value) && Object.isFrozen((decoded.value as object[])[0])).toBe(true)
     for (const value of [undefined, NaN, -0, new Date(0), '\ufeff', '\ud83d', JSON.parse('{"__proto__":{}}')]) {
-      expect(decodeMessagePayload(bytesOf(encodeData(value)))).toEqual({ ok: false })
+      expect(decodePlainPayload(bytesOf(encodeData(value)))).toEqual({ ok: false })
     }
   })
 })
