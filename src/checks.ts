@@ -160,7 +160,7 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
 }
 
 interface Thenable {
-  then(done: (() => void) | undefined, failed: (error: unknown) => void): unknown
+  then(done: undefined, failed: (error: unknown) => void): unknown
 }
 
 export function isThenable(value: unknown): value is Thenable {

@@ -5,7 +5,7 @@ import { isolate } from './isolate.ts'
 /** A function of the user's, with any parameters. */
 export type Handler = (...values: never[]) => unknown
 
-type Call = (...values: unknown[]) => unknown
+type Call = (...values: unknown[]) => Promise<unknown> | undefined
 
 interface Registrations {
   /** A handler has one call for each time that it was added. */
@@ -64,7 +64,7 @@ export class Emitter {
   /** For an event that may stop applying between two handlers. */
   calls(event: string): readonly Call[] {
     this.#sweep(event)
-    return this.#emitter.listeners(event)
+    return this.#emitter.listeners(event) as Call[]
   }
 
   #add(event: string, handler: Handler, call: Call): void {
@@ -89,7 +89,7 @@ export class Emitter {
   #sweep(event: string): void {
     const removed = this.#events.get(event)?.removed
     if (removed === undefined || removed.size === 0) return
-    const calls = this.#emitter.listeners(event)
+    const calls = this.#emitter.listeners(event) as Call[]
     this.#emitter.removeAllListeners(event)
     for (const call of calls) if (!removed.has(call)) this.#emitter.on(event, call)
     removed.clear()

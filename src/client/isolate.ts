@@ -4,23 +4,24 @@ import type { Surroundings } from '../surroundings.ts'
 
 /**
  * Wraps a user's handler, so that what it throws or rejects with is an uncaught error and never reaches the caller.
- * The wrapper returns the handler's result, for a caller that waits for it.
+ * For an async handler, the wrapper returns a promise that resolves when that has settled.
  */
 export function isolate<Values extends unknown[]>(
   handler: (...values: Values) => unknown,
   surroundings: Pick<Surroundings, 'uncaught' | 'handedOver'>,
-): (...values: Values) => unknown {
+): (...values: Values) => Promise<unknown> | undefined {
   checkHandler(handler)
   const uncaught = (error: unknown): void => surroundings.uncaught(error)
   return (...values) => {
     surroundings.handedOver()
     try {
       const result = handler(...values)
-      if (isThenable(result)) result.then(undefined, uncaught)
-      return result
+      // A query builder runs its query at each call of `then`, so callers must not get the result itself.
+      if (isThenable(result)) return Promise.resolve(result).then(undefined, uncaught)
     } catch (error) {
-      return uncaught(error)
+      uncaught(error)
     }
+    return undefined
   }
 }
 

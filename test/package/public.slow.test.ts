@@ -194,7 +194,7 @@ describe('What users import', () => {
         'playTwice', 'replayCommand', 'scenarioFile', 'scenarioText', 'shrink',
       ],
       'rollcall/sim/arbitraries': ['linkOptions', 'scenario', 'settings', 'step'],
-      'rollcall/socket.io': ['createAdapter'],
+      'rollcall/socket.io': ['createAdapter', 'createEmitter'],
     })
   })
 

@@ -4,7 +4,6 @@
  * Pausing the publisher's stream would also hold back the replies that a handler may be waiting for. So the messages
  * are accepted, and their publishers are asked to slow down on this topic alone.
  */
-import { isThenable } from '../../checks.ts'
 import { SLICE_MS } from '../../client/inbox.ts'
 import type { Member } from '../../client/member.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
@@ -22,8 +21,8 @@ export interface MailboxContext {
 interface Entry {
   readonly name: string
   readonly bytes: number
-  /** Must not throw. */
-  readonly run: () => unknown
+  /** Must neither throw nor reject. */
+  readonly run: () => Promise<unknown> | void
 }
 
 export class Mailbox {
@@ -96,9 +95,9 @@ export class Mailbox {
       if (this.#gaps.get(name) === entry && this.#gaps.delete(name)) this.#dropping.delete(name)
       this.#idleMs = 0
       const result = run()
-      if (!isThenable(result)) continue
+      if (result === undefined) continue
       this.#pending++
-      result.then(this.#onSettled, this.#onSettled)
+      void result.then(this.#onSettled)
     }
     if (this.#bytes <= HOLD_BYTES / 2) this.#release()
   }

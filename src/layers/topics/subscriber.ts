@@ -1,5 +1,5 @@
 /** One call of `subscribe()`: decodes the messages for its handler, and runs that at once or through a mailbox. */
-import { atOnce, isThenable } from '../../checks.ts'
+import { atOnce } from '../../checks.ts'
 import type { ClientContext } from '../../client/client.ts'
 import { isolate } from '../../client/isolate.ts'
 import type { Member } from '../../client/member.ts'
@@ -25,7 +25,7 @@ export class Subscriber<M> {
   readonly isLocal: boolean
   readonly mailbox: Mailbox | undefined
   readonly #context: SubscriberContext<M>
-  readonly #call: Handler<M>
+  readonly #call: (data: unknown, from: Member<M>) => Promise<unknown> | undefined
   readonly #isLimited: boolean
   #pending = 0
   #isWatchingPile = false
@@ -64,7 +64,7 @@ export class Subscriber<M> {
     emitGap(from)
   }
 
-  #handle(payload: Uint8Array, from: Member<M>): unknown {
+  #handle(payload: Uint8Array, from: Member<M>): Promise<unknown> | void {
     let data: unknown
     try {
       data = readData(payload, this.#context.read)
@@ -72,8 +72,8 @@ export class Subscriber<M> {
       return this.#context.onUnreadable(payload, from, cause)
     }
     const result = this.#call(data, from)
-    if (this.#isLimited || !isThenable(result)) return result
-    result.then(this.#onSettled, this.#onSettled)
+    if (this.#isLimited || result === undefined) return result
+    void result.then(this.#onSettled)
     if (++this.#pending >= PILE_UP && !this.#isWatchingPile) this.#watchPile()
     return undefined
   }

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { DatagramCodec } from '../../../sim/index.ts'
 import { LEASE } from '../../../src/layers/lease/layer.ts'
 import { mutateSource } from '../../mutate-source.ts'
@@ -351,12 +351,13 @@ async function install(files: Record<string, string>): Promise<void> {
   onTestFinished(() => spy.mockRestore())
 }
 
-describe.each([
-  ['as it is', () => readFolder(SOURCE)],
-  ['formatted in another style', reformatted],
-])('The source %s', (_, read) => {
-  let files: Record<string, string>
-  beforeAll(() => void (files = read()), 120_000)
+it('Each mutant also applies to the source in another style', { timeout: 120_000 }, () => {
+  const files = reformatted()
+  for (const [, , original, mutated] of MUTANTS) expect(mutateSource(files, original, mutated)).not.toEqual(files)
+})
+
+describe('The source', () => {
+  const files = readFolder(SOURCE)
 
   it.each(MUTANTS)('Without %s, "%s" fails', async (...[, breaks, original, mutated, scenario, options]) => {
     const play = async () => {

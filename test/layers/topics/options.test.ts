@@ -139,6 +139,19 @@ it.each([
   expect(world.warnings).toEqual(warnings)
 })
 
+it.each([undefined, { concurrency: 1 }])(
+  'A query builder that a handler returns runs once, with the options %j',
+  async (options) => {
+    await using world = await started()
+    let queries = 0
+    // oxlint-disable-next-line unicorn/no-thenable
+    world.topicOf('m1').subscribe(() => ({ then: (resolve) => resolve?.(queries++) }), options)
+    for (const number of range(3)) void world.topicOf('m0').publish(number)
+    await world.sim.run(100)
+    expect(queries).toBe(3)
+  },
+)
+
 it('An unknown option gets a warning, and a wrong value an error', async () => {
   await using world = await started(1)
   world.topicOf('m0').subscribe(() => {}, { queue: 'workers', concurrency: '4' })
