@@ -190,7 +190,7 @@ export const check: Command = command({
     if (!values.json) print(output, [at, ...findings.flatMap((finding) => linesOf(finding, widthOf(output)))])
   }
   const targets = seeds.map(seedOf)
-  if (values.discover !== undefined) {
+  if (values.discover?.trim()) {
     const observer = await observing(values, seeds, console)
     if (observer === undefined) tell('Discovery', [NOT_DISCOVERED])
     else targets.push(...observer.members().slice(0, DISCOVERED_CHECKS).map(({ address }) => seedOf(address)))

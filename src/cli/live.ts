@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto'
 import { escaped } from '../characters.ts'
 import type { DepartedMember, Member } from '../client/member.ts'
+import { cut } from './cells.ts'
 import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, SEEDS } from './observer.ts'
 import { columns, duration, print, widthOf } from './text.ts'
@@ -39,7 +40,7 @@ export const members: Command = command({
     const rows = columns([['name', 'address', 'state', 'up'], ...all.map((member) => [member.name, member.address, stateText(member), up(member)])])
     const width = widthOf(console.output)
     const full = rows.map((row, index) => `${row}  ${index === 0 ? 'metadata' : metadataText(all[index - 1] as Member)}`.trimEnd())
-    print(console.output, console.output.isTTY === true ? full.map((row) => (row.length > width ? `${row.slice(0, width - 1)}…` : row)) : full)
+    print(console.output, console.output.isTTY === true ? full.map((row) => cut(row, width)) : full)
     if (failed.length > 0) {
       const ends = failed.map((member) => [member.name, member.address, failureText(member)])
       print(console.output, ['', 'failed in the last hour and not rejoined:', ...columns(ends, 3).map((row) => row.trimEnd())])

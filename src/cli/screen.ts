@@ -1,5 +1,6 @@
 /** What `watch` shows on a terminal: a table of the members, those with trouble first, and below it what happened last. */
 import { escaped } from '../characters.ts'
+import { cellsOf, cut } from './cells.ts'
 import { columns, counted, duration } from './text.ts'
 
 /** A member as the table has it. */
@@ -38,7 +39,7 @@ const HEAD = ['name', 'state', 'returned', 'answers in', 'up', 'address']
 
 function fitting(rows: readonly (readonly string[])[], width: number): readonly string[] {
   const lines = columns(rows, 2)
-  return (lines[0] ?? '').length <= width || (rows[0] ?? []).length <= 2 ? lines : fitting(rows.map((row) => row.slice(0, -1)), width)
+  return cellsOf(lines[0] ?? '') <= width || (rows[0] ?? []).length <= 2 ? lines : fitting(rows.map((row) => row.slice(0, -1)), width)
 }
 
 /** Members with trouble come first, then those that return most often. */
@@ -46,7 +47,7 @@ function byTrouble(one: Watched, other: Watched): number {
   return (other.trouble?.atMs ?? 0) - (one.trouble?.atMs ?? 0) || other.returns - one.returns || (one.name < other.name ? -1 : 1)
 }
 
-/** At most `height` lines of at most `width` characters. */
+/** At most `height` lines of at most `width` cells. */
 export function screenLines({ members, happened, sinceMs, nowMs }: Screen, width: number, height: number): readonly string[] {
   const living = members.filter(({ isGone }) => !isGone)
   const suspects = living.filter(({ trouble }) => trouble !== undefined).length
@@ -68,8 +69,4 @@ export function screenLines({ members, happened, sinceMs, nowMs }: Screen, width
 
 export function clock(atMs: number): string {
   return new Date(atMs).toTimeString().slice(0, 8)
-}
-
-function cut(text: string, width: number): string {
-  return text.length > width ? `${text.slice(0, width - 1)}…` : text
 }

@@ -1,4 +1,5 @@
 /** Text for terminals: lines that fit a width, tables, readable numbers and names, and a line that shows progress. */
+import { cellsOf, fittingStart } from './cells.ts'
 
 /** The part of `process.stdout` that is used. */
 export interface Output {
@@ -26,18 +27,22 @@ export function wrapped(text: string, width: number, hang = 0): readonly string[
 }
 
 function broken(line: string, width: number, hang: number): readonly string[] {
-  if (line.length <= width) return [line]
+  const fits = fittingStart(line, width).length
+  if (fits === line.length) return [line]
   const indent = line.search(/\S|$/)
-  const blank = line.lastIndexOf(' ', width)
-  const end = blank > indent ? blank : width
+  const blank = line.lastIndexOf(' ', fits)
+  const end = blank > indent ? blank : fits
   const margin = ' '.repeat(Math.min(indent + hang, width / 2))
   return [line.slice(0, end).trimEnd(), ...broken(margin + line.slice(end).trimStart(), width, 0)]
 }
 
-/** A table whose first column, or the first `left`, are aligned left, and the others right. All rows have the same length. */
+/** A table whose first column, or the first `left`, are aligned left, and the others right. All rows have the same width. */
 export function columns(rows: readonly (readonly string[])[], left = 1): readonly string[] {
-  const widths = (rows[0] ?? []).map((_, index) => Math.max(...rows.map((row) => row[index]?.length ?? 0)))
-  return rows.map((row) => row.map((cell, index) => (index < left ? cell.padEnd(widths[index] ?? 0) : cell.padStart(widths[index] ?? 0))).join('  '))
+  const widths = (rows[0] ?? []).map((_, index) => Math.max(...rows.map((row) => cellsOf(row[index] ?? ''))))
+  return rows.map((row) => row.map((cell, index) => {
+    const padding = ' '.repeat(Math.max(0, (widths[index] ?? 0) - cellsOf(cell)))
+    return index < left ? cell + padding : padding + cell
+  }).join('  '))
 }
 
 /** A length of time in a suitable unit, with three digits: `250 ms`, `3.25 s`, `2 min`, `1.5 h`. */
@@ -67,7 +72,7 @@ const LAST_LINES_MS = 300_000
 export async function shownWhile<Result>(output: Output, text: () => string, work: Promise<Result>): Promise<Result> {
   if (output.isTTY !== true) return loggedWhile(output, text, work)
   // A wrapped line could not be written over, and some terminals wrap as soon as the last column is filled.
-  const timer = setInterval(() => output.write(CLEAR_LINE + text().slice(0, (output.columns || Infinity) - 1)), SHOWN_EVERY_MS)
+  const timer = setInterval(() => output.write(CLEAR_LINE + fittingStart(text(), (output.columns || Infinity) - 1)), SHOWN_EVERY_MS)
   try {
     return await work
   } finally {

@@ -1,6 +1,6 @@
 /** What can be promised for a cluster of given settings and size, in closed formulas. Each is derived where it is defined. */
 import { type Fields, number, optional, required } from '../checks.ts'
-import { fieldsOf, numeric } from '../input/normalize.ts'
+import { numeric, optionsOf, type WithText } from '../input/normalize.ts'
 import { LATE_PING_MS, RING_FROM } from '../protocol/detection/ring.ts'
 import { bucketedSpreadMs, convergenceMs, spreadMs, suspicionMs, suspicionSpan, updateSends } from '../protocol/settings/formulas.ts'
 import type { Settings } from '../protocol/settings/settings.ts'
@@ -64,7 +64,7 @@ export interface Bounds {
 
 const ONE_IN_A_THOUSAND = 0.001
 
-const normalizeFields = fieldsOf({ members: numeric, loss: numeric })
+const normalizeFields = optionsOf({ members: numeric, loss: numeric })
 
 const FIELDS: Fields = {
   members: required(number({ whole: true, atLeast: 2, atMost: 1_000_000 })),
@@ -82,7 +82,7 @@ const FIELDS: Fields = {
  *
  * @throws RollcallError `ROLLCALL_OPTIONS`, with every problem found.
  */
-export function bounds(options: BoundsOptions): Bounds {
+export function bounds(options: WithText<BoundsOptions>): Bounds {
   const normal = normalizeFields(normalizeOptions(options)) as BoundsOptions
   const problems = settingProblems(normal, FIELDS)
   if (problems.length > 0) throw refused(problems)

@@ -4,8 +4,10 @@
  */
 import { type ClusterState, Lifecycle } from '../client/lifecycle.ts'
 import type { Message } from '../client/message.ts'
+import { type Warn, warnOfExtraArgument } from '../client/extra-argument.ts'
 import { withMembersAlias } from '../deprecated.ts'
 import { INSPECT, reasonOf, RollcallError } from '../errors.ts'
+import type { WithText } from '../input/normalize.ts'
 // Keeps the layers' message kinds in the emitted declarations, which drop imports that only the implementation uses.
 import '../layers/index.ts'
 import { LAYERS } from '../layers/index.ts'
@@ -38,7 +40,8 @@ import { KeyReloader } from './key-reloader.ts'
 import { Keys, newRing } from './keys.ts'
 import { type Announcement, Announcements, type ClusterEvents, Listeners, type MembersTest, type WaitOptions } from './listeners.ts'
 import { changed, type DepartedMember, departedMembers, type Member, memberOf } from '../client/member.ts'
-import { checkArguments, type ClusterOptionsInput, type ResolvedOptions, resolveOptions } from './options.ts'
+import { optionMistakes } from './mistakes.ts'
+import { checkArguments, type ClusterOptionsInput, type ResolvedOptions, resolveOptions, type UncheckedOptions } from './options.ts'
 import { OwnPort } from './own-port.ts'
 import { PendingProbes } from './probes.ts'
 import type { SettledOptions, SettledView } from './settled/types.ts'
@@ -94,6 +97,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   readonly #keyReloader: KeyReloader | undefined
   readonly #counters = new ViewCounters()
   readonly #warnings: Warnings
+  readonly #warn: Warn = (key, code, message, options) => this.#warnings.warn(key, () => new RollcallError(code, message, options))
   readonly #view: View<M>
   readonly #listeners: Listeners<M, D>
   readonly #settled: SettledViews<M>
@@ -103,6 +107,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   readonly #announcements: Announcements
   readonly #probes: PendingProbes
   readonly #ownPort: OwnPort
+  /** Held until the socket is bound, because nobody can listen for warnings during construction. */
+  readonly #mistakes: RollcallError[]
   /** Calls that the runtime has yet to confirm, oldest first. Bound: the user's own calls. */
   readonly #metadataCalls: { readonly own: OwnMetadata<M>; readonly announcement: Announcement }[] = []
   readonly #forgetCalls: ((existed: boolean) => void)[] = []
@@ -117,6 +123,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   #resolveClosed!: (reason: RollcallError | undefined) => void
 
   /** Checks the options: throws `ROLLCALL_OPTIONS` with all problems, `ROLLCALL_KEY`, `ROLLCALL_METADATA_SIZE` or `..._TYPE`. */
+  constructor(...args: undefined extends M ? [options?: UncheckedOptions<M, D, P>] : [options: UncheckedOptions<M, D, P>])
+  /** The same for options of a narrower type. It comes last, so that `ConstructorParameters` yields it. */
   constructor(...args: undefined extends M ? [options?: ClusterOptionsInput<M, D, P>] : [options: ClusterOptionsInput<M, D, P>])
   /** @internal The further arguments are for the simulator and for tests. */
   constructor(options: unknown, surroundings: Surroundings, openPort?: OpenPort)
@@ -124,6 +132,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#placement = given === undefined ? simulatedPlacement(options) : undefined
     const surroundings = given ?? this.#placement?.surroundings ?? realSurroundings()
     this.#options = resolveOptions<M, D>(this.#placement?.options ?? options)
+    this.#mistakes = optionMistakes(this.#placement?.options ?? options, this.#options)
     this.#surroundings = surroundings
     this.#lifecycle = new Lifecycle(this.#options.observe)
     this.#own = ownMetadata(this.#options.metadata, this.#options.readMetadata)
@@ -146,7 +155,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       : new Runtime(runtimeOptions, LAYERS, surroundings, onEvent))
     this.#clients = new Clients<M>(this.#port, {
       view: this.#view, lifecycle: this.#lifecycle, surroundings, unref, readMessage, readPresence, refused: this.#counters.refused, warnings: this.#warnings,
-      warn: (key, code, message, options) => this.#warnings.warn(key, () => new RollcallError(code, message, options)),
+      warn: this.#warn,
       keepAlive: (wait) => this.#awaited(wait),
       emitMessage: (message, bytes) => this.#listeners.tell({ type: 'message', member: message.from, message: message as Message<M, D> }, bytes),
     })
@@ -282,9 +291,9 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * comes first and ends the process. A second call rejects with `ROLLCALL_STATE`, wrong arguments with `ROLLCALL_OPTIONS`: neither
    * changes anything.
    */
-  async start(options: StartOptions = {}): Promise<Started> {
+  async start(options: WithText<StartOptions> = {}): Promise<Started> {
     if (this.#lifecycle.state !== 'idle') throw this.#lifecycle.error('only an idle one can be started; make a new Cluster')
-    const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false, waitForPredecessorMs = 0 } = checkArguments('start', options)
+    const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false, waitForPredecessorMs = 0 } = checkArguments<StartOptions>('start', options)
     this.#placement?.onStart(this)
     const close = (): void => this.#port.post({ type: 'close' })
     const start = (this.#start = new PendingStart(this.#surroundings, signal, close))
@@ -321,9 +330,9 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * with `ROLLCALL_TIMEOUT`, the signal's reason, what the test throws, `ROLLCALL_OPTIONS` for wrong arguments or a test that returns a
    * promise, or `ROLLCALL_STATE` at the end.
    */
-  async waitFor(test: string | number | MembersTest<M>, options: WaitOptions = {}): Promise<readonly Member<M>[]> {
+  async waitFor(test: string | number | MembersTest<M>, options: WithText<WaitOptions> = {}): Promise<readonly Member<M>[]> {
     if (this.#lifecycle.state === 'closed') throw this.#lifecycle.error('its members no longer change')
-    return this.#awaited(this.#listeners.waits.add(test, checkArguments('waitFor', options)))
+    return this.#awaited(this.#listeners.waits.add(test, checkArguments<WaitOptions>('waitFor', options)))
   }
 
   /**
@@ -345,8 +354,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * for await (const { members } of cluster.settled()) await reshard(members)
    * ```
    */
-  settled(options: SettledOptions = {}): AsyncIterableIterator<SettledView<M>> {
-    return this.#settled.open(checkArguments('settled', options))
+  settled(options: WithText<SettledOptions> = {}): AsyncIterableIterator<SettledView<M>> {
+    return this.#settled.open(checkArguments<SettledOptions>('settled', options))
   }
 
   /**
@@ -355,6 +364,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * Throws `ROLLCALL_MESSAGE` for data that cannot be sent, and `ROLLCALL_STATE` for an observer, which nobody listens to.
    */
   send(name: string, data: D): boolean {
+    warnOfExtraArgument(this.#warn, 'send(name, data)', arguments[2])
     return this.#messages.direct.send(name, data)
   }
 
@@ -365,6 +375,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * for an observer.
    */
   async broadcast(data: D): Promise<void> {
+    warnOfExtraArgument(this.#warn, 'broadcast(data)', arguments[1])
     await this.#messages.broadcasts.broadcast(data)
   }
 
@@ -373,8 +384,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * `message` runs at most once. Rejects with `ROLLCALL_TIMEOUT`, `ROLLCALL_NO_MEMBER` if there is no other member of that name on the list
    * or it is gone before it has answered, the signal's reason, or like {@link Cluster.broadcast}.
    */
-  async ask(name: string, data: D, options: AskOptions = {}): Promise<D> {
-    return this.#messages.direct.ask(name, data, checkArguments('ask', options))
+  async ask(name: string, data: D, options: WithText<AskOptions> = {}): Promise<D> {
+    return this.#messages.direct.ask(name, data, checkArguments<AskOptions>('ask', options))
   }
 
   /**
@@ -382,8 +393,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * cannot be sent or read is left out, and there is a warning where it cannot. Throws at once what {@link Cluster.broadcast} rejects with;
    * reading throws the signal's reason.
    */
-  askAll(data: D, options: AskAllOptions<M> = {}): AsyncIterableIterator<Answer<M, D>> {
-    return this.#messages.broadcasts.askAll(data, checkArguments('askAll', options))
+  askAll(data: D, options: WithText<AskAllOptions<M>> = {}): AsyncIterableIterator<Answer<M, D>> {
+    return this.#messages.broadcasts.askAll(data, checkArguments<AskAllOptions<M>>('askAll', options))
   }
 
   /**
@@ -412,7 +423,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * lease.on('gain', ({ token, signal }) => run(token, signal))
    * ```
    */
-  lease(name: string, options: LeaseOptions): Lease {
+  lease(name: string, options: WithText<LeaseOptions>): Lease {
     return this.#clients.get(LEASE_CLIENT).lease(name, options)
   }
 
@@ -422,9 +433,9 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * That is, whether gossip has sent the good-bye as often as an update, and min(3, others) members have acknowledged it. A second call
    * returns the same promise. Rejects only for wrong arguments.
    */
-  leave(options: LeaveOptions = {}): Promise<{ readonly spread: boolean }> {
+  leave(options: WithText<LeaveOptions> = {}): Promise<{ readonly spread: boolean }> {
     try {
-      const { timeoutMs = LEAVE_TIMEOUT_MS, signal } = checkArguments('leave', options)
+      const { timeoutMs = LEAVE_TIMEOUT_MS, signal } = checkArguments<LeaveOptions>('leave', options)
       for (const client of this.#clients) client.beforeEnd?.('leave')
       this.#lifecycle.isLeaveCalled = true
       return (this.#leaving ??= this.#awaited(this.#leave(timeoutMs, signal)))
@@ -552,6 +563,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#ownPort.onBound(claim.address)
     if (!this.#options.thread) this.#prepareToJoin()
     if (this.#lifecycle.state !== 'closed') this.#showSelf(memberOf(claim, 'alive', this.#shownMetadata))
+    for (const warning of this.#mistakes.splice(0)) this.#listeners.tell({ type: 'warning', warning })
   }
 
   #prepareToJoin(): void {

@@ -10,7 +10,7 @@ import { DEPRECATED_FIELDS, type DeprecatedOptions, withoutExpert } from '../dep
 import { RollcallError, withoutKeys } from '../errors.ts'
 import { bareHost, hostAmbiguity, seedList } from '../input/address.ts'
 import { keyList } from '../input/keys.ts'
-import { durationMs, fieldsOf, listOf, numeric, trueOrFalse, wordOf } from '../input/normalize.ts'
+import { durationMs, fieldsOf, listOf, type Normalizer, numeric, optionsOf, trueOrFalse, type WithText, wordOf } from '../input/normalize.ts'
 import { BUSY_AFTER_MS } from '../protocol/service-state.ts'
 import {
   type Profile, PROFILES, type ProfileSettings, profileSettings, SETTING_NAMES, SETTING_RULES, settingConflicts, type Settings,
@@ -99,13 +99,18 @@ export interface BaseOptions extends ProtocolOptions, KeyOptions, DiscoveryOptio
 export type ClusterOptions<M = unknown, D = unknown, P = unknown> = BaseOptions & DataOptions<M, D, P>
 
 /**
- * What `new Cluster()` accepts: {@link ClusterOptions}, and the same values as they come from environment variables and files.
+ * {@link ClusterOptions}, and the same values as they are written in environment variables and files.
  * A list may be one string, a number a decimal string, a time a duration such as `'1m30s'`, and `keys` one key or a key file's contents.
  * `keys` may also be a {@link KeySource}.
  */
-export type ClusterOptionsInput<M = unknown, D = unknown, P = unknown> = {
+export type ClusterOptionsInput<M = unknown, D = unknown, P = unknown> = BaseOptionsInput & DataOptions<M, D, P>
+
+/** What `new Cluster()` accepts: {@link ClusterOptionsInput}, and text that only the constructor can check. */
+export type UncheckedOptions<M, D, P> = WithText<BaseOptionsInput> & DataOptions<M, D, P>
+
+type BaseOptionsInput = {
   readonly [Name in keyof BaseOptions]: BaseOptions[Name] | (Name extends keyof TextForms ? TextForms[Name] : never)
-} & DataOptions<M, D, P>
+}
 
 /** {@link ClusterOptions} in which `keys` may be a function. */
 export type OptionsWithKeySource<M> = Omit<BaseOptions, 'keys'> & { readonly keys?: BaseOptions['keys'] | KeySource } & DataOptions<M, unknown, unknown>
@@ -220,18 +225,27 @@ const FIELDS: Readonly<Record<keyof ClusterOptions<unknown>, Field>> = {
   ...PROTOCOL_FIELDS,
 }
 
-const normalizeFields = fieldsOf({
-  host: bareHost,
-  port: numeric,
-  advertise: fieldsOf({ host: bareHost, port: numeric }),
+/** Quotes and spaces can be part of a name. */
+const label: Normalizer = (value) => (value === '' ? undefined : value)
+
+/** Blank `allow` and `keys` must fail validation: as unset, they would switch the protection off. */
+const normalizeNamesAndLists = fieldsOf({
+  name: label,
+  cluster: label,
   seeds: seedList,
-  discover: wordOf(DISCOVER_SCOPES),
-  seedsFile: fileLocation,
   allow: listOf(),
   keys: keyList,
+  leaveOn: listOf(wordOf(LEAVE_SIGNALS)),
+})
+
+const normalizeScalars = optionsOf({
+  host: bareHost,
+  port: numeric,
+  advertise: optionsOf({ host: bareHost, port: numeric }),
+  discover: wordOf(DISCOVER_SCOPES),
+  seedsFile: fileLocation,
   sealing: wordOf(SEALINGS),
   unref: trueOrFalse,
-  leaveOn: listOf(wordOf(LEAVE_SIGNALS)),
   observe: trueOrFalse,
   thread: trueOrFalse,
   hungAfterMs: durationMs,
@@ -241,7 +255,7 @@ const normalizeFields = fieldsOf({
 
 /** Options in their canonical form and without deprecated ones. They are not validated yet. */
 export function normalizeOptions<Options>(written: Options): Options {
-  return normalizeFields(withoutExpert(written)) as Options
+  return normalizeScalars(normalizeNamesAndLists(withoutExpert(written))) as Options
 }
 
 /** The settings that result from options which have no problems. */
@@ -320,13 +334,13 @@ const METHODS: Readonly<Record<Method, Fields>> = {
   askAll: { signal, timeoutMs: milliseconds, to: optional(callable) },
 }
 
-const normalizeArguments = fieldsOf({
+const normalizeArguments = optionsOf({
   joinTimeoutMs: durationMs, timeoutMs: durationMs, required: trueOrFalse, waitForPredecessorMs: durationMs,
   quietMs: durationMs, atMostMs: durationMs, holdMs: durationMs,
 })
 
 /** The options of a method in their canonical form. Throws `ROLLCALL_OPTIONS` with every problem in them. */
-export function checkArguments<Options>(method: Method, written: Options): Options {
+export function checkArguments<Options>(method: Method, written: WithText<Options>): Options {
   const options = normalizeArguments(written)
   const problems = problemsOf(options, objectOf(METHODS[method]))
   if (problems.length > 0) throw refused(problems, ` of ${method}()`)

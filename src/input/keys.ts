@@ -8,6 +8,7 @@ const BASE64 = /^[\w+/-]{43}=?$/
 const HEX = /^(?:0x)?([\da-f]{64})$/i
 /** Elsewhere a semicolon separates entries, but a key that was commented out must never be used. */
 const INI_COMMENT = /^[ \t\ufeff]*;.*/gm
+const COMMENT_START = /^\s*(?:#|;|\/\/)/
 /** The name is shorter than a key, whose padding is also an equals sign. */
 const ASSIGNMENT = /^[ \t\ufeff]*(?:export +)?[A-Z_][A-Z\d_]{0,31}=(?=["']?[\w+/-]{43})/gm
 
@@ -40,6 +41,27 @@ export function keyList(value: unknown): unknown {
   const filled = Array.from<unknown>(items).filter((item) => typeof item !== 'string' || splitKeys(item).length > 0)
   // An empty secret has to fail validation. As an empty list it would turn encryption off.
   return filled.length === 0 ? items : filled.flatMap(keyEntries)
+}
+
+/**
+ * Whether a file holds comments and nothing else. Random bytes can begin with a comment sign, and so can a generated
+ * password, but the former are not text and the latter has no whitespace.
+ */
+export function isOnlyComments(bytes: Uint8Array): boolean {
+  const text = readableText(bytes) ?? ''
+  return COMMENT_START.test(text) && /\s/.test(text) && splitKeys(text).length === 0
+}
+
+/** Whether a raw key is text rather than random. One repeated byte does not count: that is the customary key of tests. */
+export function isTextKey(key: unknown): boolean {
+  return isBytes(key) && key.some((byte) => byte !== key[0]) && readableText(key) !== undefined
+}
+
+/** Most random bytes are valid UTF-16, so in that encoding only ASCII counts as text. */
+function readableText(bytes: Uint8Array): string | undefined {
+  const text = decodeText(bytes)
+  const isUtf16 = bytes.includes(0) || (bytes[0] ?? 0) >= 0xfe
+  return (isUtf16 ? /^[\t\n\r -~]+$/ : /^(?:[\t\n\r]|[^\p{Cc}\ufffd])+$/u).test(text) ? text : undefined
 }
 
 function splitKeys(text: string): string[] {

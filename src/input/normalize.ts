@@ -10,6 +10,16 @@ import { fixedWord, unquote } from './text.ts'
 
 export type Normalizer = (value: unknown) => unknown
 
+/** `Options` whose numbers, booleans, words and lists may also be text, such as the value of an environment variable. */
+export type WithText<Options> = { readonly [Name in keyof Options]: Options[Name] | TextFor<Options[Name]> }
+
+/** The intersection keeps an editor's suggestions for fixed words, which a plain `string` would absorb. */
+type TextFor<Value> = Value extends readonly string[]
+  ? string | readonly string[] | undefined
+  : Value extends string | number | boolean
+    ? (string & Record<never, never>) | undefined
+    : never
+
 /** Decimal notation only: `Number()` would read an empty variable as 0. */
 export function numeric(value: unknown): unknown {
   const text = typeof value === 'string' ? unquote(value) : ''
@@ -22,8 +32,9 @@ export function durationMs(value: unknown): unknown {
 }
 
 export function trueOrFalse(value: unknown): unknown {
-  const word = fixedWord(value, ['true', 'false'])
-  return word === 'true' || word === 'false' ? word === 'true' : value
+  const word = fixedWord(value, ['true', '1', 'false', '0'])
+  if (word === 'true' || word === '1') return true
+  return word === 'false' || word === '0' ? false : value
 }
 
 export function wordOf(words: readonly string[]): Normalizer {
@@ -59,6 +70,15 @@ export function fieldsOf(normalizers: Readonly<Record<string, Normalizer>>): Nor
     // Options may inherit defaults from their prototype.
     return Object.setPrototypeOf({ ...value, ...Object.fromEntries(changes) }, Object.getPrototypeOf(value) as object)
   }
+}
+
+/** Like {@link fieldsOf}, but blank text counts as unset, as an empty environment variable does in a shell. */
+export function optionsOf(normalizers: Readonly<Record<string, Normalizer>>): Normalizer {
+  const entries = Object.entries(normalizers).map(([name, normalize]): [string, Normalizer] => [
+    name,
+    (value) => (typeof value === 'string' && unquote(value) === '' ? undefined : normalize(value)),
+  ])
+  return fieldsOf(Object.fromEntries(entries))
 }
 
 function isSame(given: unknown, normal: unknown): boolean {

@@ -15,6 +15,8 @@ export interface WarningCause {
   readonly kind: string
   /** The member it is about, if that matters. */
   readonly about?: string
+  /** True for a mistake in the user's code, which a repetition would add nothing to. */
+  readonly once?: boolean
 }
 
 /**
@@ -33,11 +35,11 @@ export class Warnings {
   }
 
   /** `make` is called only if the warning is given. */
-  warn({ kind, about = '' }: WarningCause, make: () => RollcallError): void {
+  warn({ kind, about = '', once = false }: WarningCause, make: () => RollcallError): void {
     const now = this.#clock.now()
     const toldAt = this.#toldAt.get(kind) ?? new Map<string, number>()
     this.#toldAt.set(kind, toldAt)
-    const isDue = (at: number | undefined): boolean => at === undefined || now - at >= SAME_CAUSE_MS
+    const isDue = (at: number | undefined): boolean => at === undefined || (!once && now - at >= SAME_CAUSE_MS)
     if (!isDue(toldAt.get(about))) return
     toldAt.delete(about)
     const [oldest] = toldAt

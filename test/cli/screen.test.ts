@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { cellsOf, cut } from '../../src/cli/cells.ts'
 import { type Screen, screenLines, type Watched } from '../../src/cli/screen.ts'
+import { columns, wrapped } from '../../src/cli/text.ts'
 
 const NOW = 1_000_000
 
@@ -36,5 +38,20 @@ describe('The live table', () => {
 
   it('shows no character that could steer the terminal', () => {
     expect(screenLines(screen([member('a\u001b[2J')]), 80, 24).join('')).not.toContain('\u001b')
+  })
+})
+
+describe('Wide characters', () => {
+  it.each([['東京-1', 6], ['서울', 4], ['ＡｱA', 4], ['e\u0301×…', 3], ['🚀', 2], ['👩‍👩‍👧', 2], ['🇯🇵', 2], ['❤️', 2]])('%s fill %i cells', (text, cells) => {
+    expect(cellsOf(text)).toBe(cells)
+  })
+
+  it('are aligned, cut and wrapped by cells, and never split', () => {
+    expect(columns([['東京', '🚀'], ['abcde', 'abc']])).toEqual(['東京    🚀', 'abcde  abc'])
+    expect([cut('🚀🚀🚀', 6), cut('🚀🚀🚀', 4), cut('a🚀🚀', 4)]).toEqual(['🚀🚀🚀', '🚀…', 'a🚀…'])
+    expect(wrapped('東京都港区', 5)).toEqual(['東京', '都港', '区'])
+    const lines = screenLines(screen([member('東'.repeat(30))]), 40, 24)
+    expect(lines[3]).toMatch(/^東{11}… +alive/)
+    expect(Math.max(...lines.map(cellsOf))).toBeLessThanOrEqual(40)
   })
 })

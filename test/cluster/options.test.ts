@@ -71,7 +71,6 @@ describe('Options', () => {
   })
 
   it.each<[string, unknown, string]>([
-    ['name', '', 'must be a string of 1 to 96 UTF-8 bytes; got ""'],
     ['name', 'é'.repeat(49), 'must be a string of 1 to 96 UTF-8 bytes'],
     ['name', 'a\nb', 'must not have characters that cannot be seen, such as U+000A at index 1; got "a\\nb"'],
     ['name', 'api ', 'must not begin or end with a space; got "api "'],
@@ -80,7 +79,6 @@ describe('Options', () => {
     ['cluster', 'gro\u0308ße', "must be in Unicode's normal form C"],
     ['name', 7, 'got 7'],
     ['name', null, 'got null'],
-    ['host', '', 'must be an IP address (without brackets) or a host name; got ""'],
     ['host', '[::1', 'got "[::1"'],
     ['host', `${LONGEST_HOST}h`, 'must be an IP address'],
     ['host', 'a b', 'got "a b"'],
@@ -92,7 +90,6 @@ describe('Options', () => {
     ['port', Number.NaN, 'got NaN'],
     ['advertise', '10.0.3.7', 'must be an object with host, port; got "10.0.3.7"'],
     ['advertise', null, 'got null'],
-    ['cluster', '', 'must be a string of 1 to 256 characters; got ""'],
     ['cluster', 'p'.repeat(257), 'must be a string of 1 to 256 characters'],
     ['cluster', 1, 'got 1'],
     ['seeds', 7, 'must be an array of "host" or "host:port"; got 7'],
@@ -120,7 +117,7 @@ describe('Options', () => {
     expect(problemsOf({ advertise: { host: 'a/b', port: undefined, prot: 1 } })).toEqual([
       'advertise.host must be an IP address (without brackets) or a host name; got "a/b"', 'advertise.prot is not an option, did you mean port?; got 1',
     ])
-    expect(problemsOf({ advertise: { host: '', port: 70_000, prot: 1, toString: 1 } }).map((problem) => problem.split(' ')[0])).toEqual(
+    expect(problemsOf({ advertise: { host: '/', port: 70_000, prot: 1, toString: 1 } }).map((problem) => problem.split(' ')[0])).toEqual(
       ['advertise.host', 'advertise.port', 'advertise.prot', 'advertise.toString'])
   })
 
@@ -147,7 +144,7 @@ describe('Options', () => {
 
   it('say how many problems there are', () => {
     expect(() => resolveOptions({ port: -1 })).toThrow('the options have a problem:\n')
-    expect(() => resolveOptions({ port: -1, host: '' })).toThrow('the options have 2 problems:\n')
+    expect(() => resolveOptions({ port: -1, host: '/' })).toThrow('the options have 2 problems:\n')
   })
 
   it('list metadata that cannot be sent among other problems; alone it has an error of its own', () => {

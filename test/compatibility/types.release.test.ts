@@ -58,6 +58,29 @@ it('Programs of 0.3 compile that rule out restoring the types of 0.2', LIMIT, as
   expect(await errorsIn(program)).toBe('')
 })
 
+it('Environment variables compile as options, and the exported types of options stay narrow', LIMIT, async () => {
+  const program = `
+    import { bounds, Cluster, type ClusterOptionsInput, type LeaseOptions, type StartOptions } from 'rollcall'
+    declare const text: string | undefined
+    const cluster = new Cluster({ profile: text, thread: text, discover: text, sealing: text, observe: text, unref: text })
+    const typed: Cluster<{ role: string }> = new Cluster({ thread: text, leaveOn: text?.split(','), metadata: { role: 'a' } })
+    await cluster.start({ joinTimeoutMs: text, required: text, waitForPredecessorMs: text })
+    await cluster.waitFor(2, { timeoutMs: text })
+    await cluster.ask('a', 1, { timeoutMs: text })
+    typed.askAll(1, { timeoutMs: text, to: ({ metadata }) => metadata.role === 'a' })
+    cluster.settled({ quietMs: text, atMostMs: text, holdMs: text })
+    cluster.lease('l', { voters: text, leaseMs: text, candidate: text })
+    cluster.topic('t').subscribe(() => {}, { concurrency: text, local: text })
+    await cluster.presence.synced({ timeoutMs: text })
+    await cluster.leave({ timeoutMs: text })
+    bounds({ members: text, loss: text, profile: text })
+    const wait = (options: StartOptions): number | undefined => options.joinTimeoutMs
+    const voters = (options: LeaseOptions): readonly string[] => options.voters
+    const thread = (options: ClusterOptionsInput): boolean | 'true' | 'false' | undefined => options.thread
+    const input = (options: ConstructorParameters<typeof Cluster>[0] = {}): ClusterOptionsInput => options`
+  expect(await errorsIn(program)).toBe('')
+})
+
 it('cluster.presence is a Presence, and its newer methods are not optional', LIMIT, async () => {
   const program = `
     import { Cluster, type Presence } from 'rollcall'

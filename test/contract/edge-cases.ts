@@ -275,7 +275,7 @@ export function furtherContract(driver: ContractDriver): void {
 
     describe('bad input', () => {
       it('all wrong options are told at once, with the values received', () => {
-        const wrong = { name: '', port: 70_000, seeds: ['ok', ':0', 7], profile: 'moon', probeIntervalMs: -5, indirectProbes: 1.5, advertise: { port: 0, hots: 'x' }, nmae: 'typo' }
+        const wrong = { name: ' ', port: 70_000, seeds: ['ok', ':0', 7], profile: 'moon', probeIntervalMs: -5, indirectProbes: 1.5, advertise: { port: 0, hots: 'x' }, nmae: 'typo' }
         const make = (): Cluster => world.make(wrong as unknown as ClusterOptions<unknown>)
         expect(make).toThrow(RollcallError)
         let message = ''

@@ -28,8 +28,25 @@ describe('Keys', () => {
     }
   })
 
-  it('take 32 bytes as a raw key, even if they look like a comment', () => {
-    const raw = Buffer.alloc(32, '#')
+  it.each([
+    Buffer.from('# paste the cluster key in here\n'),
+    Buffer.from('; key\r\n\r\n// goes here'.padEnd(32)),
+    Buffer.from('\ufeff# Schlüssel hier einfügen.\n'),
+    Buffer.from('\ufeff# key goes here', 'utf16le'),
+    Buffer.from('\ufeff# key goes here', 'utf16le').swap16(),
+  ])('are not made of a comment that has 32 bytes (%#)', (file) => {
+    expect(file).toHaveLength(32)
+    expect(() => new Cluster({ keys: file })).toThrow('only comments')
+    expect(() => new Cluster({ keys: base64 }).keys.add(file)).toThrow('only comments')
+  })
+
+  it.each([
+    Buffer.alloc(32, '#'),
+    Buffer.alloc(32, '\n'),
+    Buffer.from('#kT9!vQ2'.repeat(4)),
+    Buffer.alloc(32, 0xab).fill('# ', 0, 2),
+    Buffer.alloc(32, 0x4e).fill('#\0 \0', 0, 4),
+  ])('take 32 bytes as a raw key, even if they begin like a comment (%#)', (raw) => {
     expect(fingerprintsOf(raw)).toEqual(fingerprintsOf([raw.toString('base64')]))
   })
 

@@ -65,6 +65,8 @@ describe('Options given as text', () => {
     ],
     [{ leaveOn: 'sigterm, SigInt' }, { leaveOn: ['SIGTERM', 'SIGINT'] }],
     [{ allow: '10.0.0.0/8; ::1' }, { allow: ['10.0.0.0/8', '::1'] }],
+    [{ thread: '1', unref: ' 0' }, { thread: true }],
+    [{ name: '', cluster: '', advertise: { host: '', port: '' } }, {}],
     [{ unref: 'TRUE', observe: 'false', seeds: '' }, { unref: true }],
     [
       { seedIntervalMs: '1m30s', probeIntervalMs: '2000' },
@@ -75,7 +77,8 @@ describe('Options given as text', () => {
   })
 
   it.each([
-    [{ port: '' }, 'got ""'],
+    [{ allow: '' }, 'at least 1'],
+    [{ thread: '2' }, 'got "2"'],
     [{ port: '7,001' }, 'got "7,001"'],
     [{ port: '0x50' }, 'got "0x50"'],
     [{ allow: ' ,' }, 'at least 1'],
@@ -84,6 +87,26 @@ describe('Options given as text', () => {
     [{ advertise: { host: 'a:7001' } }, 'must not include a port'],
   ])('refuse %j', (options, cause) => {
     expect(() => new Cluster(options)).toThrow(refusal(cause))
+  })
+
+  it.each(['', ' \r', '""'])('count as unset if they are %j', (blank) => {
+    const names =
+      'host port seeds discover seedsFile sealing unref leaveOn observe thread hungAfterMs profile gossipBurst'
+    const options = Object.fromEntries(names.split(' ').map((name) => [name, blank]))
+    expect(resolveOptions(options)).toEqual(resolveOptions({}))
+    expect(resolveOptions({ keys: Buffer.alloc(32, 7), sealing: blank }).sealing).toBe('require')
+    expect(bounds({ members: 5, loss: blank })).toEqual(bounds({ members: 5 }))
+  })
+
+  it('count as unset in calls if they are empty', async () => {
+    const town = new Town()
+    const member = town.make('a', {})
+    await town.settled(member.start({ joinTimeoutMs: '', required: '' }))
+    await town.settled(member.presence.synced({ timeoutMs: '' }))
+    member.topic('t').subscribe(() => {}, { concurrency: '', local: '1' })
+    expect(member.lease('l', { voters: 'a', leaseMs: '', candidate: '' })).toBe(member.lease('l', { voters: ['a'] }))
+    expect(() => member.lease('m', { voters: '' })).toThrow(refusal('voters'))
+    await town.settled(member.leave({ timeoutMs: '' }))
   })
 
   it('keep inherited defaults', () => {
@@ -96,6 +119,40 @@ describe('Options given as text', () => {
     const town = new Town()
     const [member] = await town.members(1)
     await expect(town.settled(member.waitFor(2, { timeoutMs: '1.5s' }))).rejects.toThrow('1500 ms')
+  })
+})
+
+describe('A probable mistake', () => {
+  async function started(options) {
+    const town = new Town()
+    const member = town.make('a', options)
+    const warnings = []
+    member.on('warning', ({ message }) => warnings.push(message))
+    await town.settled(member.start())
+    return { town, member, warnings }
+  }
+
+  it.each([
+    [{ hungAfterMs: '5s' }, ['hungAfterMs has no effect']],
+    [{ hungAfterMs: '' }, []],
+    [{ keys: Buffer.from('paste the cluster key in here..\n') }, ['keys[0] is 32 bytes of text']],
+    [{ keys: Buffer.from(`${'ab'.repeat(32)}\n`) }, []],
+  ])('in the options is reported once (%#)', async (options, expected) => {
+    expect((await started(options)).warnings).toEqual(expected.map((text) => expect.stringContaining(text)))
+  })
+
+  it('in a call is reported once, however often it is made', async () => {
+    const { town, member, warnings } = await started({})
+    member.send('b', 'data', undefined)
+    expect(warnings).toEqual([])
+    for (let round = 0; round < 2; round++) {
+      member.send('b', 'event', 1)
+      await town.settled(Promise.all([member.broadcast('event', 1), member.topic('t').publish('event', 1)]))
+      for (let wait = 0; wait < 3; wait++)
+        await expect(town.settled(member.waitFor(2, { timeoutMs: '25s' }))).rejects.toThrow('25000 ms')
+    }
+    const calls = warnings.map((text) => text.split(' ignores')[0])
+    expect(calls).toEqual(['send(name, data)', 'broadcast(data)', 'publish(data)'])
   })
 })
 

@@ -46,7 +46,7 @@ it.each([
 })
 
 it('A hung member among 40 at 5 % loss is gone within a second, without exceeding its gossip budget', async () => {
-  const options = (name) => ({ thread: name === 'm3', hungAfterMs: 2000 })
+  const options = (name) => (name === 'm3' ? { thread: true, hungAfterMs: 2000 } : { thread: false })
   await using sim = new Simulation({ seed: 1, members: 40, options, network: { loss: 0.05 } })
   const listing = () => sim.running.filter((name) => name !== 'm3' && sim.cluster(name).member('m3') !== undefined)
   await sim.run(4000)

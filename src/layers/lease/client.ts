@@ -2,7 +2,7 @@
 import { printed } from '../../checks.ts'
 import type { Client, ClientContext, ClientDefinition } from '../../client/client.ts'
 import { RollcallError } from '../../errors.ts'
-import { numeric } from '../../input/normalize.ts'
+import { numeric, type WithText } from '../../input/normalize.ts'
 import { isSafeUint } from '../../wire/fields.ts'
 import type { LeaseCommand, LeaseEvent } from './commands.ts'
 import { LeaseHandle } from './handle.ts'
@@ -48,7 +48,7 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     return Object.fromEntries([...this.#entries].map(([name, entry]) => [name, this.#statsOf(entry)]))
   }
 
-  lease(name: string, options: LeaseOptions): Lease {
+  lease(name: string, options: WithText<LeaseOptions>): Lease {
     this.#context.lifecycle.checkIsMember()
     const settings = resolveSettings(name, options)
     if (this.#state !== 'open') {

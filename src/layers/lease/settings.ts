@@ -1,6 +1,6 @@
 import { arrayOf, flag, isObject, number, objectOf, optional, problemList, required, single } from '../../checks.ts'
 import { RollcallError } from '../../errors.ts'
-import { durationMs, fieldsOf, listOf, trueOrFalse } from '../../input/normalize.ts'
+import { durationMs, listOf, optionsOf, trueOrFalse, type WithText } from '../../input/normalize.ts'
 import { hashText } from '../../protocol/tools/hash.ts'
 import { nameFault } from '../../wire/text.ts'
 import type { LeaseOptions } from './lease.ts'
@@ -40,7 +40,7 @@ const checkOptions = objectOf({
   }),
 })
 
-const normalize = fieldsOf({
+const normalize = optionsOf({
   // The entries of an array are not split, because a name may contain spaces.
   voters: (value) => (typeof value === 'string' ? listOf()(value) : value),
   leaseMs: durationMs,
@@ -48,7 +48,7 @@ const normalize = fieldsOf({
 })
 
 /** Throws `ROLLCALL_OPTIONS` with all problems. */
-export function resolveSettings(name: string, given: LeaseOptions): LeaseSettings {
+export function resolveSettings(name: string, given: WithText<LeaseOptions>): LeaseSettings {
   const options = normalize(given) as LeaseOptions
   const problems: string[] = []
   checkName(name, 'name', problems)
@@ -63,7 +63,7 @@ export function resolveSettings(name: string, given: LeaseOptions): LeaseSetting
 }
 
 /** For options that {@link resolveSettings} has accepted. */
-export function isCandidate({ candidate }: LeaseOptions): boolean {
+export function isCandidate({ candidate }: WithText<LeaseOptions>): boolean {
   return trueOrFalse(candidate) !== false
 }
 

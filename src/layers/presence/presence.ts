@@ -1,5 +1,6 @@
 /** The public types of presence. */
 import type { Member } from '../../client/member.ts'
+import type { WithText } from '../../input/normalize.ts'
 
 /** A result of {@link Presence.find}. */
 export interface PresenceEntry<P = unknown, M = unknown> {
@@ -60,5 +61,5 @@ export interface ClusterPresence<P = unknown, M = unknown> extends Presence<P, M
    * changes. Rejects with `ROLLCALL_TIMEOUT`, the signal's reason, `ROLLCALL_OPTIONS`, or `ROLLCALL_STATE` for an
    * observer and when the cluster closes.
    */
-  synced(options?: SyncedOptions): Promise<void>
+  synced(options?: WithText<SyncedOptions>): Promise<void>
 }

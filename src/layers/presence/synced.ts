@@ -2,7 +2,7 @@ import { number, objectOf, optional, printed, problemList, problemsOf, single } 
 import type { ClientContext } from '../../client/client.ts'
 import { Pending } from '../../client/pending.ts'
 import { RollcallError } from '../../errors.ts'
-import { durationMs, fieldsOf } from '../../input/normalize.ts'
+import { durationMs, optionsOf, type WithText } from '../../input/normalize.ts'
 import type { Timer } from '../../surroundings.ts'
 import type { PresenceCommand } from './commands.ts'
 import { SYNC_INTERVAL_MS } from './limits.ts'
@@ -11,7 +11,7 @@ import type { SyncedOptions } from './presence.ts'
 /** How many missing peers a timeout names. */
 const NAMED_LIMIT = 20
 
-const normalize = fieldsOf({ timeoutMs: durationMs })
+const normalize = optionsOf({ timeoutMs: durationMs })
 const OPTIONS = objectOf({
   signal: optional(single((value) => (value instanceof AbortSignal ? undefined : 'must be an AbortSignal'))),
   timeoutMs: optional(number({ whole: false, atLeast: 0, atMost: 2_147_483_647 })),
@@ -35,7 +35,7 @@ export class SyncWaits<M> {
     this.#isSynced = isSynced
   }
 
-  async add(options: SyncedOptions): Promise<void> {
+  async add(options: WithText<SyncedOptions>): Promise<void> {
     const { keepAlive, lifecycle, surroundings, unref } = this.#context
     const { signal, timeoutMs } = checkOptions(options)
     lifecycle.checkIsMember()
@@ -98,7 +98,7 @@ export class SyncWaits<M> {
   }
 }
 
-function checkOptions(written: SyncedOptions): SyncedOptions {
+function checkOptions(written: WithText<SyncedOptions>): SyncedOptions {
   const options = normalize(written)
   const problems = problemsOf(options, OPTIONS)
   if (problems.length === 0) return options as SyncedOptions

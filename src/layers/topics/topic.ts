@@ -1,5 +1,6 @@
 /** The public types of topics. */
 import type { Member } from '../../client/member.ts'
+import type { WithText } from '../../input/normalize.ts'
 
 /** Options of `Cluster.topic`. */
 export interface TopicOptions<T = unknown> {
@@ -46,7 +47,7 @@ export interface Topic<T = unknown, M = unknown> {
    *
    * Throws `ROLLCALL_OPTIONS`, `ROLLCALL_LIMIT` beyond 4,096 topics, and `ROLLCALL_STATE` for an observer.
    */
-  subscribe(handler: (data: T, from: Member<M>) => void, options?: SubscribeOptions): () => void
+  subscribe(handler: (data: T, from: Member<M>) => void, options?: WithText<SubscribeOptions>): () => void
   /** Calls the handler whenever this member subscribes to the topic and may have missed messages. */
   on(event: 'gap', handler: (gap: TopicGap<M>) => void): this
   /** Like on(), but for the next gap only. */

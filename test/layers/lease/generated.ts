@@ -20,8 +20,7 @@ export async function playGenerated(seed: number): Promise<number> {
   const options = {
     profile: 'local',
     seeds: members,
-    thread: upTo(4) === 0,
-    hungAfterMs: 1000,
+    ...(upTo(4) === 0 && { thread: true, hungAfterMs: 1000 }),
     ...(upTo(10) === 0 && { keys: KEYS }),
   }
   await using world = new LeaseWorld({
