@@ -76,7 +76,8 @@ const BANS: readonly Ban[] = [
   {
     what: 'randomness of the machine: random numbers are handed in by purpose',
     pattern: /Math\.random\b|(?<![\w$])(?:random(?:Bytes|Int|UUID|Fill|FillSync)|getRandomValues|webcrypto|generateKey)/,
-    example: 'Math.random()', within: SHIPPED, except: [...REAL, ANSWERS],
+    // The adapters are part of the user's program, like Socket.IO itself, and sim/node answers their calls.
+    example: 'Math.random()', within: SHIPPED, except: [...REAL, ANSWERS, 'src/adapters/'],
   },
   {
     what: 'arithmetic whose last bit differs between machines: src/protocol/tools/arithmetic.ts has what is needed',
