@@ -26,7 +26,7 @@ export function joinGroup(options: MulticastOptions, handlers: MulticastHandlers
     try {
       const before = sockets?.sources ?? []
       const sources = sourceAddresses(options)
-      const hasGained = sources.some((source) => !before.includes(source))
+      const hasGained = sources.some((source) => !before.includes(source)) || sockets?.hasNewInterface() === true
       if (hasGained || sources.length < before.length || sockets?.needsRetry === true) {
         sockets?.close()
         sockets = new GroupSockets(options.group, sources, handlers)
@@ -61,6 +61,8 @@ class GroupSockets {
   readonly #sockets = new Set<Socket>()
   /** By source address. */
   readonly #senders = new Map<string, Socket>()
+  /** By source address: the socket that joined the group there, or tried to. */
+  readonly #receivers = new Map<string, Socket>()
   #hasFailed = false
 
   constructor(group: Address, sources: readonly string[], handlers: MulticastHandlers) {
@@ -73,6 +75,14 @@ class GroupSockets {
 
   get needsRetry(): boolean {
     return this.#hasFailed && performance.now() - this.#openedAt >= RETRY_MS
+  }
+
+  /**
+   * Whether a source address has moved to another interface, which may have the same name and MAC address. Node does not
+   * list interface indexes, but the system refuses to join twice on one interface.
+   */
+  hasNewInterface(): boolean {
+    return [...this.#receivers].some(([source, socket]) => this.#canJoin(socket, source))
   }
 
   send(datagramFrom: (source: string) => Uint8Array): void {
@@ -89,6 +99,7 @@ class GroupSockets {
     for (const socket of this.#sockets) closeSocket(socket)
     this.#sockets.clear()
     this.#senders.clear()
+    this.#receivers.clear()
   }
 
   #openReceiver(sources: readonly string[]): void {
@@ -105,8 +116,20 @@ class GroupSockets {
           // An alias such as eth0:1 shares the membership of its interface.
           if (code !== 'EADDRINUSE') this.#failed(cause)
         }
+        // A runtime that accepts a repeated join would report a new interface at every check.
+        if (!this.#canJoin(socket, source)) this.#receivers.set(source, socket)
       }
     })
+  }
+
+  /** Tries to join. A full socket counts as success, since the system checks for a repeated join first. */
+  #canJoin(socket: Socket, source: string): boolean {
+    try {
+      socket.addMembership(this.#group.host, source)
+      return true
+    } catch (cause) {
+      return SOCKET_FULL.includes((cause as NodeJS.ErrnoException).code)
+    }
   }
 
   #openSender(source: string): void {

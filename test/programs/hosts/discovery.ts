@@ -152,6 +152,25 @@ const CASES: Record<string, (spaces: Namespaces) => Promise<void>> = {
     await expectCluster(members, 3, '10.0.0.')
   },
 
+  async 'an interface that is replaced between two checks, with the same name and addresses'(spaces) {
+    connect(spaces, 'b', '10.0.0.2')
+    connect(spaces, 'a', '10.0.0.1')
+    spaces.plug('a', 'spare', 'shared')
+    const members = await startTogether(launch(spaces, 'a', LAN), launch(spaces, 'a', { ...LAN, host: '10.0.0.1' }))
+    await expectCluster(members, 2, '10.0.0.')
+    const mac = /ether (\S+)/.exec(spaces.inside('a', 'ip link show eth0'))?.[1]
+    const steps = [
+      'link set spare down',
+      'addr add 10.0.0.1/24 dev spare',
+      'link del eth0',
+      `link set spare name eth0 address ${mac} up`,
+    ]
+    spaces.inside('a', steps.map((step) => `ip ${step}`).join(' && '))
+    await sleep(1000)
+    assert.match(spaces.inside('a', 'ip maddr show dev eth0'), /239\.255\.73\.89 users 2/)
+    await expectCluster([...members, ...(await startTogether(launch(spaces, 'b', LAN)))], 3, '10.0.0.')
+  },
+
   async 'a taken port warns, close() frees every socket, and unref lets the process end'(spaces) {
     const [code] = await once(spaces.spawn('a', 'discoverer.js', ['lifecycle']), 'exit', {
       signal: AbortSignal.timeout(LAUNCH_MS),
