@@ -1,35 +1,111 @@
 /** Resolves `srv:` seeds (RFC 2782) by direct DNS queries, which take no thread and time out by themselves. */
+import type { SrvRecord } from 'node:dns'
 import { setMaxListeners } from 'node:events'
 import type { Address } from '../protocol/types.ts'
-import { FallbackResolver } from './fallback-resolver.ts'
 import { canonicalIp } from './ip.ts'
+import { isReply, NameServers } from './name-servers.ts'
+import { candidates, readHosts, readSearchRules } from './resolver-config.ts'
+import { TruncatedError } from './srv-query.ts'
 
 /** Each target takes two more queries in every seed round, and a few members are enough to join. */
 const SRV_TARGETS_LIMIT = 64
 
+/** How long the other targets may take once one has an address. */
+const STRAGGLER_MS = 1500
+
 /** Leaves out targets that do not resolve. Rejects with the resolver's error or the signal's reason. */
 export async function resolveSrv(name: string, signal?: AbortSignal): Promise<readonly Address[]> {
   signal?.throwIfAborted()
-  const resolver = new FallbackResolver()
-  resolver.preferProcessServers()
-  const cancel = (): void => resolver.cancel()
+  const servers = new NameServers()
+  const close = (): void => servers.close()
   if (signal !== undefined) setMaxListeners(0, signal)
-  signal?.addEventListener('abort', cancel)
+  signal?.addEventListener('abort', close)
   try {
-    // Port 0 marks a target without this service, and the root name a domain without it.
-    const usable = (await resolver.resolveSrv(name)).filter(
-      ({ name: target, port }) => port !== 0 && target !== '' && target !== '.',
-    )
-    const records = usable.toSorted((one, other) => one.priority - other.priority).slice(0, SRV_TARGETS_LIMIT)
-    signal?.throwIfAborted()
-    const addresses = await Promise.all(
-      records.map(async ({ name: target, port }) => {
-        const hosts = canonicalIp(target) === undefined ? await resolver.resolve(`${target}.`) : [target]
-        return hosts.map((host) => ({ host: canonicalIp(host) ?? host, port }))
-      }),
-    )
-    return addresses.flat()
+    const records = choose(await findRecords(servers, name))
+    return await resolveTargets(servers, records)
   } finally {
-    signal?.removeEventListener('abort', cancel)
+    signal?.removeEventListener('abort', close)
+    close()
+    // An abort outranks the failures that it caused.
+    signal?.throwIfAborted()
   }
+}
+
+/** A sandbox may hide the search domains, which a full name does not need. */
+async function findRecords(servers: NameServers, name: string): Promise<readonly SrvRecord[]> {
+  let names: readonly string[]
+  try {
+    names = candidates(name, readSearchRules())
+  } catch (denial) {
+    return servers.srv(name).catch((cause) => {
+      throw new Error(`${codeOf(cause)}; cannot read /etc/resolv.conf or the environment: ${codeOf(denial)}`, {
+        cause,
+      })
+    })
+  }
+  const searches: Promise<readonly SrvRecord[]>[] = []
+  let failure: unknown
+  let isUnanswered = false
+  let isDecided = false
+  for (const candidate of names) {
+    // After a timeout only the name as written is safe to try: the next domain may have another service of that name.
+    if (isDecided || (isUnanswered && candidate !== name)) continue
+    await new Promise<void>((next) => {
+      const search = servers.srv(candidate, next)
+      searches.push(search)
+      const onFailure = (cause: unknown): void => {
+        if (isDecided) return
+        isDecided = cause instanceof TruncatedError
+        if (isDecided || (!isUnanswered && (candidate === name || !isReply(cause)))) failure = cause
+        isUnanswered ||= !isReply(cause)
+      }
+      void search.then(() => (isDecided = true), onFailure).then(() => next())
+    })
+  }
+  return Promise.any(searches).catch(() => Promise.reject(failure))
+}
+
+/** Of too many records with one priority, each round takes another sample, so that dead targets cannot hide a live one. */
+function choose(records: readonly SrvRecord[]): readonly SrvRecord[] {
+  // Port 0 marks a target without this service, and the root name a domain without it.
+  const usable = records.filter(({ name, port }) => port !== 0 && name !== '' && name !== '.')
+  return usable
+    .map((record) => ({ record, rank: record.priority + (usable.length > SRV_TARGETS_LIMIT ? Math.random() : 0) }))
+    .sort((one, other) => one.rank - other.rank)
+    .slice(0, SRV_TARGETS_LIMIT)
+    .map(({ record }) => record)
+}
+
+async function resolveTargets(servers: NameServers, records: readonly SrvRecord[]): Promise<readonly Address[]> {
+  const listedHosts = readHostsIfAllowed()
+  let deadline: NodeJS.Timeout | undefined
+  const query = async (target: string, method: 'resolve4' | 'resolve6'): Promise<readonly string[]> => {
+    const hosts = await servers.addresses(`${target}.`, method).catch(() => [])
+    if (hosts.length > 0) deadline ??= setTimeout(() => servers.close(), STRAGGLER_MS)
+    return hosts
+  }
+  const resolve = async (target: string): Promise<readonly string[]> => {
+    const known = canonicalIp(target) === undefined ? listedHosts(target) : [target]
+    if (known.length > 0) return known
+    return (await Promise.all([query(target, 'resolve4'), query(target, 'resolve6')])).flat()
+  }
+  const targets = [...new Set(records.map(({ name }) => name))]
+  const hostsOf = new Map(await Promise.all(targets.map(async (target) => [target, await resolve(target)] as const)))
+  clearTimeout(deadline)
+  return records.flatMap(({ name, port }) =>
+    (hostsOf.get(name) ?? []).map((host) => ({ host: canonicalIp(host) ?? host, port })),
+  )
+}
+
+function readHostsIfAllowed(): (name: string) => readonly string[] {
+  try {
+    return readHosts()
+  } catch {
+    return () => []
+  }
+}
+
+function codeOf(failure: unknown): string {
+  const { code, message } = failure as NodeJS.ErrnoException
+  return code ?? message
 }
