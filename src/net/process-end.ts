@@ -7,7 +7,7 @@
  */
 import { constants } from 'node:os'
 import type { LeaveSignal } from '../surroundings.ts'
-import { hideDuringDelivery, interceptRaise, isShared, listenFirst, marked } from './shared-signal.ts'
+import { deferRaise, hideDuringDelivery, isShared, listenFirst, marked } from './shared-signal.ts'
 
 /** Bound: the clusters that run in this process. */
 const lasts = new Set<() => void>()
@@ -32,7 +32,7 @@ export function atExit(last: () => void): () => void {
   }
 }
 
-/** `ends`: the process ends when this has resolved. Called a second time if another listener decides so. */
+/** `ends`: the process ends when this has resolved. Called a second time if other listeners decide so. */
 type Leave = (ends: boolean) => Promise<unknown>
 
 /** One signal, and what comes before it takes effect. */
@@ -77,16 +77,20 @@ class HeardSignal {
     const leaves = [...this.#leaves]
     let ends = !isShared(this.#signal)
     const leaveAll = (): Promise<unknown> => Promise.allSettled(leaves.map((leave) => leave(ends)))
-    let stopIntercepting: (() => void) | undefined
+    let stopDeferring: (() => void) | undefined
     if (!ends) {
       hideDuringDelivery(this.#signal, this.#heard)
-      stopIntercepting = interceptRaise(this.#signal, () => {
-        ends = true
-        void leaveAll()
+      // Not within the delivery, where one listener may undo another's raise.
+      const announce = (): void => queueMicrotask(() => void (ends && leaveAll()))
+      stopDeferring = deferRaise(this.#signal, (isDue) => {
+        ends = isDue
+        announce()
       })
+      // Ahead of whatever the leave itself queues, such as the rejection of start().
+      announce()
     }
     await leaveAll()
-    stopIntercepting?.()
+    stopDeferring?.()
     this.#ending = false
     this.#listen()
     if (ends) endBy(this.#signal, this.#beforeRaise)

@@ -26,6 +26,7 @@ export function isShared(signal: LeaveSignal): boolean {
 
 /** Adds the listener and keeps it ahead of those that are prepended later. Returns a function that removes it. */
 export function listenFirst(signal: LeaveSignal, listener: () => void): () => void {
+  if (process.versions['deno'] !== undefined) return listenFirstInDeno(signal, listener)
   const moveToFront = (): void => {
     if (process.listeners(signal).indexOf(listener) <= 0) return
     // off() removes the last occurrence.
@@ -36,6 +37,15 @@ export function listenFirst(signal: LeaveSignal, listener: () => void): () => vo
   }
   events.prependListener(signal, listener).on('newListener', onAdded)
   return () => void events.off('newListener', onAdded).off(signal, listener)
+}
+
+/** Deno calls signal listeners in the order of their addition, prepended or not. So the others are added anew. */
+function listenFirstInDeno(signal: LeaveSignal, listener: () => void): () => void {
+  const others = events.rawListeners(signal).filter((other) => !(MARK in other)) as (() => void)[]
+  events.on(signal, listener)
+  for (const other of others) events.off(signal, other)
+  for (const other of others) events.on(signal, other)
+  return () => void events.off(signal, listener)
 }
 
 /** Removes the listener for the rest of the current delivery, so that the others do not count it. */
@@ -56,10 +66,33 @@ export function hideDuringDelivery(signal: LeaveSignal, listener: () => void): v
 }
 
 /**
+ * Holds the signal back when the process sends it to itself, until the returned function is called. `onChange` is told
+ * whether it is due afterwards, which follows what Node would have done without rollcall: a signal that nobody listens to
+ * is fatal, and any other is discarded if the last listener is removed before its delivery.
+ */
+export function deferRaise(signal: LeaveSignal, onChange: (isDue: boolean) => void): () => void {
+  let state: 'none' | 'pending' | 'fatal' = 'none'
+  const onRemoved = (event: unknown): void => {
+    if (event !== signal || state !== 'pending' || isShared(signal)) return
+    state = 'none'
+    onChange(false)
+  }
+  const stopIntercepting = interceptRaise(signal, () => {
+    if (state !== 'fatal') state = isShared(signal) ? 'pending' : 'fatal'
+    onChange(true)
+  })
+  events.on('removeListener', onRemoved)
+  return () => {
+    events.off('removeListener', onRemoved)
+    stopIntercepting()
+  }
+}
+
+/**
  * Calls `onRaise` instead of sending the signal when the process sends it to itself, until the returned function is called.
  * A listener would not do: Node discards a pending signal when its last listener is removed.
  */
-export function interceptRaise(signal: LeaveSignal, onRaise: () => void): () => void {
+function interceptRaise(signal: LeaveSignal, onRaise: () => void): () => void {
   const original: typeof process.kill = Reflect.get(process, 'kill')
   let active = true
   const kill = (pid: number, sent: string | number = 'SIGTERM'): true => {

@@ -20,6 +20,8 @@ const PARTS = {
   '0.2': member(rootOf('0.2')),
   exit3: `require('exit3')(() => log('exit3'))`,
   exit4: `require('exit4').onExit(() => log('exit4'))`,
+  whenExit: `await import('when-exit')`,
+  impatient: `process.once('SIGTERM', () => { process.on('SIGTERM', () => process.exit(7)); drain() })`,
   on: `process.on('SIGTERM', drain)`,
   once: `process.once('SIGTERM', drain)`,
   repeated: `process.once('SIGTERM', () => { require('child_process').execSync('kill ' + process.pid); drain() })`,
@@ -41,6 +43,7 @@ beforeAll(async () => {
     '--no-audit',
     'exit3@npm:signal-exit@3.0.7',
     'exit4@npm:signal-exit@4.1.0',
+    'when-exit@2.1.5',
   )
   for (const path of ['package.json', 'dist/src']) cpSync(join(ROOT, path), join(copy, path), { recursive: true })
   symlinkSync(join(ROOT, 'node_modules'), join(copy, 'node_modules'))
@@ -100,6 +103,8 @@ it.for<Part[]>([
   ['rollcall', '0.2'],
   ['0.2', 'rollcall'],
   ['rollcall', 'prepended'],
+  ['whenExit', 'rollcall'],
+  ['whenExit', 'exit4', 'rollcall'],
   ['exit4', 'joining'],
   ['exit4', 'rollcall', 'joining'],
 ])('members leave and SIGTERM ends the process, case %#: %s, %s', async (parts) => {
@@ -115,6 +120,8 @@ it.for<Part[]>([
   ['once', 'exit4', 'rollcall'],
   ['exit4', 'once', 'rollcall', '0.2'],
   ['repeated', 'rollcall'],
+  ['whenExit', 'once', 'rollcall', 'copy'],
+  ['rollcall', 'whenExit', 'impatient'],
 ])('the handler of the service runs once and decides when to exit, case %#: %s, %s', async (parts) => {
   const service = await launch(parts)
   expect(await service.terminate()).toEqual([5, null])
