@@ -85,6 +85,7 @@ describe.each(['prom-client', 'opentelemetry'])('the %s recipe', (library) => {
         .soft(seriesOf(stages[stage].actual), stage)
         .toEqual([...seriesOf(stages[stage].expected), ...retained].sort())
     }
+    expect(Object.values(stages)).toMatchObject(Array(5).fill({ calls: 1 }))
     expect(stages.used.actual).toContain('rollcall_topic_messages_published_total 1\n')
     for (const name of read('examples/alerts.yml').match(/rollcall_\w+/g))
       expect(stages.joined.actual).toContain(`\n${name}`)

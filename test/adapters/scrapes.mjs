@@ -31,11 +31,18 @@ const cluster = new Cluster(network)
 
 // Both sides read one snapshot, because the counters keep moving.
 let stats = cluster.stats()
-registerMetrics({ stats: () => stats })
+let calls = 0
+registerMetrics({
+  stats() {
+    calls++
+    return stats
+  },
+})
 const stages = {}
 async function record(stage) {
   stats = cluster.stats()
-  stages[stage] = { expected: prometheusText(stats), actual: await scrape() }
+  calls = 0
+  stages[stage] = { expected: prometheusText(stats), actual: await scrape(), calls }
 }
 
 await record('idle')
