@@ -122,7 +122,7 @@ describe('The code has no', () => {
 const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'src/protocol/': [],
   'src/wire/': ['src/input/', 'src/protocol/', 'src/characters.ts', 'msgpackr/pack', 'node:crypto', 'node:zlib', 'node:net'],
-  'src/net/': ['src/protocol/', 'src/wire/', 'src/thread/', 'src/surroundings.ts', 'node:'],
+  'src/net/': ['src/input/text.ts', 'src/protocol/', 'src/wire/', 'src/thread/', 'src/surroundings.ts', 'node:'],
   'src/thread/': ['src/layers/index.ts', 'src/runtime/', 'src/protocol/', 'src/errors.ts', 'src/surroundings.ts'],
   'src/characters.ts': [],
   'src/input/': ['src/checks.ts', 'src/errors.ts'],

@@ -1,14 +1,22 @@
 /** A file that is replaced atomically, through a temporary file beside it. Several processes may share it. */
 import { randomBytes } from 'node:crypto'
-import { open, readdir, realpath, rename, rm, stat } from 'node:fs/promises'
+import type { Stats } from 'node:fs'
+import { chmod, type FileHandle, lchown, open, readdir, realpath, rename, rm, stat } from 'node:fs/promises'
 import { basename, dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { decodeText } from '../input/text.ts'
 import type { StoredFile } from '../surroundings.ts'
 
 const TEMPORARY_SUFFIX = /^\.[\da-f]{12}\.tmp$/
 
 /** A younger temporary file may belong to another process that is still writing. */
 const ABANDONED_AFTER_MS = 60_000
+
+/** Node's permission model disables `fdatasync` whatever it allows, and some file systems lack it. */
+const SYNC_UNAVAILABLE: ReadonlySet<string | undefined> = new Set(['ERR_ACCESS_DENIED', 'EINVAL', 'ENOSYS', 'ENOTSUP'])
+
+const PERMISSION_BITS = 0o777
+const SAME_OWNER = -1
 
 export function storedFile(location: string): StoredFile {
   // Resolved now, as the process may change its directory later.
@@ -34,7 +42,7 @@ async function read(path: string, limitBytes: number): Promise<string> {
   const file = await open(path)
   try {
     const { buffer, bytesRead } = await file.read(Buffer.alloc(limitBytes), 0, limitBytes, 0)
-    return buffer.toString('utf8', 0, bytesRead)
+    return decodeText(buffer.subarray(0, bytesRead))
   } finally {
     await file.close()
   }
@@ -42,12 +50,16 @@ async function read(path: string, limitBytes: number): Promise<string> {
 
 async function replace(path: string, text: string): Promise<void> {
   const temporary = `${path}.${randomBytes(6).toString('hex')}.tmp`
-  const file = await open(temporary, 'wx')
+  const previous = await stat(path).catch(undefinedIfMissing)
+  const file = await open(temporary, 'wx', previous && previous.mode & PERMISSION_BITS)
   try {
     try {
+      if (previous !== undefined) await copyAccess(previous, file, temporary)
       await file.writeFile(text)
       // Otherwise a power cut could persist the rename without the contents.
-      await file.datasync()
+      await file.datasync().catch((cause: NodeJS.ErrnoException) => {
+        if (!SYNC_UNAVAILABLE.has(cause.code)) throw cause
+      })
     } finally {
       await file.close()
     }
@@ -56,6 +68,19 @@ async function replace(path: string, text: string): Promise<void> {
     await rm(temporary, { force: true }).catch(() => {})
     throw cause
   }
+}
+
+/** Copies owner, group and mode, as far as this process and the file system can. Never rejects. */
+async function copyAccess({ uid, gid, mode }: Stats, file: FileHandle, path: string): Promise<void> {
+  // Only root may give a file away, but any member of a group may assign that.
+  await lchown(path, uid, gid)
+    .catch(() => lchown(path, SAME_OWNER, gid))
+    .catch(() => {})
+  // This restores what the umask removed. Node's permission model allows it only by path.
+  await file
+    .chmod(mode & PERMISSION_BITS)
+    .catch(() => chmod(path, mode & PERMISSION_BITS))
+    .catch(() => {})
 }
 
 /** Removes the temporary files of processes that were killed while they wrote. */

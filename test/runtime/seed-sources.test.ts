@@ -123,6 +123,9 @@ describe('Saved peers', () => {
       peers: [{ address: { host: 'fd00::1', port: 1 }, seenAtMs: 5 }],
     })
     for (let length = 1; length < text.length; length++)
-      expect(parsePeers('shop', text.slice(0, length))).toEqual({ peers: [], problem: 'is damaged' })
+      expect(parsePeers('shop', text.slice(0, length))).toEqual({
+        peers: length > text.indexOf('}') ? parsePeers('shop', text).peers : [],
+        problem: 'is damaged',
+      })
   })
 })

@@ -3,10 +3,11 @@ import { isObject } from '../../checks.ts'
 import { type Address, addressText } from '../../protocol/types.ts'
 import { parseBlock } from '../allow-list.ts'
 import { parseSeed } from '../seeds.ts'
+import { parseJson, salvage } from './salvage.ts'
 
 const TYPE = 'rollcall-peers'
 const FORMAT = 1
-const HEADER = `{\n  "type": "${TYPE}"`
+const HEADER = `{"type":"${TYPE}"`
 
 export const SAVED_PEERS_LIMIT = 32
 
@@ -37,35 +38,27 @@ export function parsePeers(cluster: string, contents: string): FileContents {
   // This also removes a byte order mark.
   const text = contents.trim()
   if (text === '') return { peers: [] }
-  const json = parseJson(text)
-  if (json === undefined && isRemnant(text)) return { peers: [], problem: 'is damaged' }
+  if (isCutInHeader(text)) return { peers: [], problem: 'is damaged' }
+  const parsed = parseJson(text)
+  const json = parsed ?? salvage(text)
   if (!isObject(json) || json['type'] !== TYPE) return foreign('is not a file of saved peers')
   const { format, cluster: owner, peers: entries } = json
   if (typeof format === 'number' && format > FORMAT) return foreign(`has format ${format}, which needs a later release`)
   if (typeof owner === 'string' && owner !== cluster) return foreign('belongs to a cluster with another name')
-  if (format !== FORMAT || owner !== cluster || !Array.isArray(entries)) return { peers: [], problem: 'is damaged' }
-  const peers = entries.flatMap((entry: unknown) => peerOf(entry) ?? [])
-  return {
-    peers: peers.slice(0, SAVED_PEERS_LIMIT),
-    ...(peers.length < entries.length && { problem: 'has damaged entries' }),
-  }
+  if (!Array.isArray(entries)) return { peers: [], problem: 'is damaged' }
+  const valid = entries.flatMap((entry: unknown) => peerOf(entry) ?? [])
+  const peers = valid.slice(0, SAVED_PEERS_LIMIT)
+  if (parsed === undefined || format !== FORMAT || owner !== cluster) return { peers, problem: 'is damaged' }
+  return valid.length < entries.length ? { peers, problem: 'has damaged entries' } : { peers }
 }
 
 function foreign(problem: string): FileContents {
   return { peers: [], problem, isForeign: true }
 }
 
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text)
-  } catch {
-    return undefined
-  }
-}
-
-/** What truncation, a careless edit or zero-filled blocks leave of such a file. */
-function isRemnant(text: string): boolean {
-  return text.includes(`"${TYPE}"`) || HEADER.startsWith(text.replaceAll('\0', ''))
+/** Whether truncation or zero-filled blocks have left no more than the start of such a file. */
+function isCutInHeader(text: string): boolean {
+  return HEADER.startsWith(text.replaceAll(/[\s\0]/g, ''))
 }
 
 function peerOf(entry: unknown): SavedPeer | undefined {

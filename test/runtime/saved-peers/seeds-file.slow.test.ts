@@ -1,20 +1,23 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import {
+  chmodSync,
   lstatSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
   rmSync,
+  statSync,
   symlinkSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs'
+import { open } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { formatPeers, parsePeers } from '../../../src/runtime/saved-peers/format.ts'
 import { ROOT } from '../../repository.ts'
@@ -85,8 +88,35 @@ describe('seedsFile', () => {
     expect(warnings).toEqual([expect.stringMatching(/damaged.*will be rewritten/)])
   })
 
+  it.each(['utf8', 'utf16le'] as const)('rejoins from a truncated file in %s, and repairs it', async (encoding) => {
+    const { file } = temporaryFile()
+    const { port } = (await member()).cluster.self
+    const text = formatPeers('shop', [{ address: { host: '127.0.0.1', port }, seenAtMs: Date.now() }])
+    writeFileSync(file, `\ufeff${text.slice(0, -4)}`, encoding)
+    const { cluster, warnings } = await member({ seedsFile: file })
+    expect([cluster.size, warnings]).toEqual([2, [expect.stringContaining('is damaged')]])
+    await expect.poll(() => JSON.parse(readFileSync(file, 'utf8')).peers, PATIENT).toHaveLength(1)
+  })
+
+  it.each([0o600, 0o666])('keeps the mode %i, also where Node denies fdatasync and fchmod', async (mode) => {
+    const { file } = temporaryFile()
+    const handle = await open(file, 'w')
+    await handle.close()
+    chmodSync(file, mode)
+    for (const method of ['datasync', 'chmod']) {
+      const denied = vi.spyOn(Object.getPrototypeOf(handle), method).mockRejectedValue({ code: 'ERR_ACCESS_DENIED' })
+      onTestFinished(() => denied.mockRestore())
+    }
+    const { warnings } = await member({ seeds: [(await member()).address], seedsFile: file })
+    await expect.poll(() => savedPorts(file), PATIENT).toHaveLength(1)
+    expect([statSync(file).mode & 0o777, warnings]).toEqual([mode, []])
+  })
+
   it.each([
     ['another name', formatPeers('other', [])],
+    ['another name', formatPeers('other', []).slice(0, -4)],
+    ['format 2', '{ "type": "rollcall-peers", "format": 2, "pe'],
+    ['not a file of saved peers', 'export default { "type": "rollcall-peers" }'],
     ['format 2', '{ "type": "rollcall-peers", "format": 2 }'],
     ['not a file of saved peers', '{ "name": "my-service" }'],
     ['not a file of saved peers', 'PORT=80\n'],
