@@ -231,10 +231,10 @@ describe('The repository', () => {
     ])
   })
 
-  it('needs two packages to run and four to develop', () => {
+  it('needs two packages to run and five to develop', () => {
     const { dependencies = {}, devDependencies = {} } = JSON.parse(read('package.json')) as Manifest
     expect(Object.keys(dependencies).sort()).toEqual(['eventemitter3', 'msgpackr'])
-    expect(Object.keys(devDependencies).sort()).toEqual(['@types/node', 'fast-check', 'typescript', 'vitest'])
+    expect(Object.keys(devDependencies).sort()).toEqual(['@types/node', 'fast-check', 'rolldown', 'typescript', 'vitest'])
   })
 
   it('has a lock file that `npm ci` takes on every platform and with any registry', () => {

@@ -6,10 +6,10 @@ const INLINE = 'or set thread: false'
 export function cannotStart(cause: unknown): PlainError {
   const reason = reasonOf(cause)
   const remedy = /ACCESS_DENIED|NotCapable|Requires \w+ access/.test(reason)
-    ? 'allow it (Node: --allow-worker and --allow-fs-read; Deno: --allow-read)'
+    ? 'allow it (Node: --allow-worker)'
     : /INIT_FAILED|OUT_OF_MEMORY|EMFILE|EAGAIN/.test(reason)
       ? 'raise the limits on threads, memory and open files'
-      : 'it loads a file of the installed package, so mark "rollcall" as external in your bundler'
+      : 'use a runtime and flags that support worker threads'
   return {
     code: 'ROLLCALL_THREAD',
     message: `the protocol thread cannot start (${reason}); ${remedy}, ${INLINE}`,

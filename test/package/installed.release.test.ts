@@ -1,8 +1,9 @@
 import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
+import { build } from 'rolldown'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ROOT } from '../repository.ts'
-import { LIMIT_MS, pack, Project, run } from './packed.ts'
+import { LIMIT_MS, output, pack, Project, run } from './packed.ts'
 import {
   ARBITRARIES, BOTH_WAYS, LIFE_IN_COMMONJS, LIFE_IN_ESM, LIFE_OF_ONE, MISTAKES, SIMULATION_IN_COMMONJS, SIMULATION_IN_ESM,
   TYPED_SCENARIOS, TYPED_SIMULATION, TYPED_USE,
@@ -43,6 +44,21 @@ describe('The installed package', () => {
     project.link('fast-check')
     expect(await project.program('with.mjs', ARBITRARIES)).toEqual(['linkOptions', 'scenario', 'settings', 'step'])
   }, 2 * LIMIT_MS)
+
+  it('runs the protocol thread inside a bundle, in a folder without node_modules', async () => {
+    project.write('threads.mjs', `import { Cluster } from 'rollcall'
+      const options = { host: '127.0.0.1', port: 0, thread: true }
+      const one = new Cluster({ ...options, name: 'one' }).on('message', ({ data, reply }) => reply(data + 1))
+      await one.start()
+      const two = new Cluster({ ...options, seeds: [one.self.address] })
+      await two.start({ joinTimeoutMs: 50000 })
+      console.log(await two.ask('one', 41, { timeoutMs: 50000 }))
+      await Promise.all([one.close(), two.close()])`)
+    using deployment = new Project()
+    const file = join(deployment.folder, 'bundle.mjs')
+    await build({ input: join(project.folder, 'threads.mjs'), platform: 'node', tsconfig: false, output: { file, minify: true } })
+    expect(await output(deployment.folder, process.execPath, file)).toBe('42\n')
+  }, LIMIT_MS)
 
   it('is there once in a process that loads it both ways', async () => {
     expect(await project.program('both.cjs', BOTH_WAYS)).toEqual([true, true, true, true])

@@ -6,6 +6,10 @@ import { LIMIT_MS, pack, Project } from './packed.ts'
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
+/** The chunk into which the build merges the library, and the module that holds the protocol thread's code. */
+const LIBRARY = 'dist/src/library.js'
+const THREAD = 'dist/src/net/thread/entry.js'
+
 describe('The tarball', () => {
   const project = new Project()
   let paths: readonly string[] = []
@@ -65,14 +69,14 @@ describe('The tarball', () => {
   })
 
   it('holds nothing in its build that has no source: no leftover of an earlier one', () => {
-    const built = paths.filter((path) => path.startsWith('dist/'))
+    const built = paths.filter((path) => path.startsWith('dist/') && !path.startsWith(LIBRARY))
     expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map)$/, '.ts'))))).toEqual([])
   })
 
   it('holds every module that another one needs, and every declaration that its entries lead to', () => {
     const neededBy = (path: string): readonly string[] => {
       const ending = path.endsWith('.js') ? '.js' : '.d.ts'
-      const needed = [...read(path).matchAll(/(?:from |import\(|import )['"](\.[^'"]+)\.[jt]s['"]/g)].map((match) => match[1] as string)
+      const needed = path === THREAD ? [] : [...read(path).matchAll(/(?:from |import\(|import )['"](\.[^'"]+)\.[jt]s['"]/g)].map((match) => match[1] as string)
       return needed.map((other) => posix.join(posix.dirname(path), other) + ending)
     }
     const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, { readonly types?: string }>> }
@@ -84,12 +88,17 @@ describe('The tarball', () => {
     expect([...reached, ...modules].filter((path) => !paths.includes(path))).toEqual([])
   })
 
-  it('holds a source map for every module, and the source that it points to', () => {
-    const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path))
+  it('holds the licence of the package that is embedded in the thread', () => {
+    expect(read(THREAD)).toContain(read('node_modules/msgpackr/LICENSE'))
+  })
+
+  it('holds a source map for every module with code of its own, and the source that it points to', () => {
+    const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*\/library\.js";\n)+$/.test(read(path))
+    const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path) && path !== THREAD && !onlyForwards(path))
     expect(modules.filter((path) => !read(path).includes(`sourceMappingURL=${posix.basename(path)}.map`))).toEqual([])
     const maps = modules.map((path) => `${path}.map`)
     const sources = maps.flatMap((path) => JSON.parse(read(path)).sources.map((source) => posix.join(posix.dirname(path), source)))
-    expect(sources).toContain('src/index.ts')
+    expect(sources).toContain('src/cluster/cluster.ts')
     expect([...maps, ...sources].filter((path) => !paths.includes(path))).toEqual([])
   })
 })

@@ -96,17 +96,30 @@ const THREAD_FILES = {
 }
 const bundled = (source: string, out: string, ...flags: readonly string[]): Tool['steps'] =>
   [npx('esbuild@0.28.2', source, '--bundle', '--platform=node', `--outfile=${out}`, ...flags), here(out)]
+/** Has no `node_modules`, so a bundle that runs here is complete. */
+using deployment = new Project()
+const deployed = (path: string): string => join(deployment.folder, path)
+const webpack = (source: string, folder: string): Tool['steps'] => [
+  ['npx', '--yes', '--package', 'webpack@5.114.1', '--package', 'webpack-cli@6.0.1', 'webpack', 'build', source, '--target', 'node', '--mode', 'production', '--output-path', folder],
+  here(join(folder, 'main.js')),
+]
 const deno = (...words: readonly string[]): readonly string[] => npx('deno@2.9.6', 'run', '--no-prompt', '--allow-net', '--allow-sys', ...words)
 const restricted = (...words: readonly string[]): readonly string[] => node('24', '--permission', '--allow-fs-read=*', ...words)
 
 const WITH_THREAD: readonly Omit<Tool, 'files'>[] = [
   { title: 'node:cluster', steps: [here('forked.mjs')] },
   { title: 'Bun', steps: [npx('bun@1.5.0', 'thread.mjs')] },
-  { title: 'Deno', steps: [deno('--allow-read', 'thread.mjs')] },
+  { title: 'Deno', steps: [deno('thread.mjs')] },
   { title: 'Jest', steps: [jest('jest-thread')], prints: /1 passed/ },
   { title: 'esbuild, external', steps: bundled('thread.mjs', 'external.mjs', '--format=esm', '--external:rollcall') },
-  { title: 'esbuild, the error in a bundle', steps: bundled('refused.mjs', 'whole.mjs', '--format=esm'), prints: /ROLLCALL_THREAD.*external/ },
-  { title: 'esbuild, the error in CommonJS', steps: bundled('refused.mjs', 'whole.cjs'), prints: /ROLLCALL_THREAD.*external/ },
+  { title: 'esbuild', steps: bundled('thread.mjs', deployed('esbuild.mjs'), '--format=esm') },
+  { title: 'esbuild, to minified CommonJS', steps: bundled('thread.mjs', deployed('esbuild.cjs'), '--minify') },
+  { title: 'webpack', steps: webpack('./thread.mjs', deployed('webpack')) },
+  { title: 'ncc', steps: [npx('@vercel/ncc@0.45.0', 'build', 'thread.mjs', '--out', deployed('ncc')), here(deployed('ncc/index.mjs'))] },
+  {
+    title: 'bun build',
+    steps: [npx('bun@1.5.0', 'build', 'thread.mjs', '--target=bun', '--outdir', deployed('bun')), npx('bun@1.5.0', '--no-install', deployed('bun/thread.js'))],
+  },
   { title: 'permission granted', steps: [restricted('--allow-worker', 'thread.mjs')] },
   { title: 'the error without permission', steps: [restricted('refused.mjs')], prints: /ROLLCALL_THREAD.*--allow-worker/ },
 ]
@@ -173,10 +186,7 @@ const TOOLS: readonly Tool[] = [
   {
     title: 'webpack',
     files: { 'main.mjs': IMPORTED },
-    steps: [
-      ['npx', '--yes', '--package', 'webpack@5.114.1', '--package', 'webpack-cli@6.0.1', 'webpack', 'build', './main.mjs', '--target', 'node', '--mode', 'production', '--output-path', 'webpack'],
-      here('webpack/main.js'),
-    ],
+    steps: webpack('./main.mjs', 'webpack'),
   },
   { title: 'Bun', files: { 'main.mjs': IMPORTED }, steps: [npx('bun@1.5.0', 'main.mjs')] },
   { title: 'Deno', files: { 'main.mjs': IMPORTED }, steps: [deno('main.mjs')] },

@@ -209,7 +209,7 @@ describe('A cluster with a thread', () => {
   it('names the remedy if the thread cannot start', async () => {
     await expect(make({}, new URL('missing.js', import.meta.url)).start()).rejects.toMatchObject({
       code: 'ROLLCALL_THREAD',
-      message: expect.stringContaining('external'),
+      message: expect.stringContaining('support worker threads'),
     })
   })
 

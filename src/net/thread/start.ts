@@ -2,7 +2,7 @@
 import type { MessagePort, WorkerOptions } from 'node:worker_threads'
 import type { Batch, Query, ServiceHandlers, ServiceLink, ThreadSetup, ToHost } from '../../thread/link.ts'
 import { type LookupSlot, releaseSlot, shareSlot } from '../lookup-slot.ts'
-import { threadEntry } from './entry.ts'
+import { THREAD_ENTRY } from './entry.ts'
 import { type PipeMemory, pipeMemory, PipeReader, PipeWriter } from './pipe.ts'
 
 export type ToWorker = ToHost | { readonly type: 'query'; readonly query: Query }
@@ -25,7 +25,11 @@ const YOUNG_GENERATION_MB = 6
 /** The flags of Node that affect how the thread finds its modules and its peers. */
 const INHERITED_FLAGS = /^--(?:preserve-symlinks$|dns-result-order=|no-addons$|experimental-strip-types$)/
 
-export function startThread(setup: ThreadSetup, handlers: ServiceHandlers, entry: URL = threadEntry()): ServiceLink {
+export function startThread(
+  setup: ThreadSetup,
+  handlers: ServiceHandlers,
+  entry: URL | string = THREAD_ENTRY,
+): ServiceLink {
   const { MessageChannel, receiveMessageOnPort, Worker } = process.getBuiltinModule('node:worker_threads')
   const { port1: port, port2: farPort } = new MessageChannel()
   const { port1: replies, port2: farReplies } = new MessageChannel()
@@ -40,6 +44,7 @@ export function startThread(setup: ThreadSetup, handlers: ServiceHandlers, entry
   }
   const worker = new Worker(entry, {
     ...inheritance(),
+    eval: typeof entry === 'string',
     name: 'rollcall',
     workerData,
     transferList: [farPort, farReplies],
@@ -85,8 +90,8 @@ export function startThread(setup: ThreadSetup, handlers: ServiceHandlers, entry
 
 /** By default a worker reruns the service's preloads, and fails on flags such as `--input-type`. */
 function inheritance(): WorkerOptions {
-  // The permission model must hold in the thread too, and Yarn's Plug'n'Play resolves modules through a preload.
-  if (process.permission !== undefined || ['pnp', 'deno', 'bun'].some((name) => name in process.versions)) return {}
+  // The permission model must hold in the thread too.
+  if (process.permission !== undefined || ['deno', 'bun'].some((name) => name in process.versions)) return {}
   const flags = [...(process.env['NODE_OPTIONS']?.split(' ') ?? []), ...process.execArgv]
   return { execArgv: flags.filter((flag) => INHERITED_FLAGS.test(flag)), env: { ...process.env, NODE_OPTIONS: '' } }
 }

@@ -1,0 +1,85 @@
+// The build's second step, on the compiler's output. Node spends most of an import on finding and linking modules, so all that
+// `import 'rollcall'` loads is merged into one chunk. Each merged file is replaced by re-exports from that chunk, so the
+// simulator, the commands and the adapter share the library's one copy of each class, whichever path they import.
+import { readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { join, relative, resolve } from 'node:path'
+import { rolldown } from 'rolldown'
+
+const BUILT = resolve('dist/src')
+const INDEX = join(BUILT, 'index.js')
+const THREAD_MAIN = join(BUILT, 'net/thread/rollcall-thread.js')
+const THREAD_ENTRY = join(BUILT, 'net/thread/entry.js')
+
+const COMMON = { platform: 'node', tsconfig: false, transform: { target: 'node20' } }
+
+await embedThread()
+await mergeLibrary()
+
+/** Replaces the thread's path with its code: bundlers and file tracers carry a string without configuration. */
+async function embedThread() {
+  // The thread imports this module too, but starts no thread.
+  writeFileSync(THREAD_ENTRY, entryModule(''))
+  const build = await rolldown({ ...COMMON, input: THREAD_MAIN })
+  // Names are kept for stack traces.
+  const minify = { compress: false, mangle: false }
+  const [{ code, moduleIds }] = (await build.generate({ format: 'cjs', minify, comments: false })).output
+  await build.close()
+  // Runtimes and flags decide whether evaluated code is a script or a module, so it relies on neither.
+  const script = `((require) => {'use strict';${code}\n})((id) => process.getBuiltinModule(id))`
+  writeFileSync(THREAD_ENTRY, licenceNotices(moduleIds) + entryModule(script))
+  rmSync(`${THREAD_ENTRY}.map`)
+}
+
+/** @param {string} script */
+function entryModule(script) {
+  // One wide character would make V8 store the whole file with two bytes for each.
+  const literal = JSON.stringify(script).replace(
+    /[^ -~]/g,
+    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
+  )
+  return `export const THREAD_ENTRY = ${literal}\n`
+}
+
+/** @param {string[]} paths */
+function licenceNotices(paths) {
+  const matches = paths.map((path) => /^.*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/.exec(path))
+  const packages = new Map(matches.filter((match) => match !== null).map(([folder, name]) => [name, folder]))
+  return [...packages]
+    .map(([name, folder]) => `/*! Contains ${name}:\n\n${readFileSync(join(folder, 'LICENSE'), 'utf8')}*/\n`)
+    .join('')
+}
+
+async function mergeLibrary() {
+  /** @type {Set<string>} */
+  const paths = new Set()
+  const options = {
+    ...COMMON,
+    external: [/^(?:msgpackr|eventemitter3)(?:\/|$)/, THREAD_ENTRY],
+    plugins: [{ name: 'compiled', load: (path) => (paths.add(path), withSourceMap(path)) }],
+  }
+  // The first pass only finds the modules.
+  const scan = await rolldown({ ...options, input: INDEX })
+  await scan.generate()
+  await scan.close()
+
+  const entries = [INDEX, ...[...paths].toSorted()].map((path) => [relative(BUILT, path).replace(/\.js$/, ''), path])
+  const build = await rolldown({ ...options, input: Object.fromEntries(entries), preserveEntrySignatures: 'strict' })
+  const { output } = await build.generate({
+    dir: BUILT,
+    chunkFileNames: '[name].js',
+    codeSplitting: { groups: [{ name: 'library' }] },
+    minifyInternalExports: false,
+    comments: { jsdoc: false },
+    sourcemap: true,
+    sourcemapExcludeSources: true,
+  })
+  await build.close()
+
+  for (const path of paths) rmSync(`${path}.map`)
+  for (const { fileName, code, source } of output) writeFileSync(join(BUILT, fileName), code ?? source)
+}
+
+/** @param {string} path */
+function withSourceMap(path) {
+  return { code: readFileSync(path, 'utf8'), map: readFileSync(`${path}.map`, 'utf8'), moduleSideEffects: true }
+}
