@@ -7,6 +7,7 @@ import { HAS_SIGNALS } from '../platform.ts'
 import { blocksIn, expectTwoTerminals } from '../readme/programs.ts'
 import { repositoryFiles, ROOT } from '../repository.ts'
 import { LIMIT_MS, output, Project, run } from './packed.ts'
+import { LIFE_IN_ESM, LIFE_OF_ONE } from './programs.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
 
@@ -72,6 +73,15 @@ describe.each([
     const { errors } = await run(project.folder, process.execPath, '--enable-source-maps', 'mistake.mjs')
     expect(errors).toMatch(/node_modules.rollcall.src.\S+\.ts:\d+/)
   })
+})
+
+it('pnpm installs a git URL with the flag that the manual names', async () => {
+  using project = new Project()
+  const commit = await output(clone.folder, 'git', 'rev-parse', 'HEAD')
+  const url = `git+${pathToFileURL(clone.folder).href}#${commit.trim()}`
+  const flags = [`--allow-build=rollcall@${url}`, '--store-dir=store']
+  await output(project.folder, 'npx', '--yes', 'pnpm@10.34.10', 'add', ...flags, url)
+  expect(await project.program('life.mjs', LIFE_IN_ESM)).toEqual(LIFE_OF_ONE)
 })
 
 describe('The prepare hook', () => {

@@ -1,0 +1,21 @@
+/** One member for each Next.js server. Save this as `cluster.ts`, and import it from `instrumentation.ts` and from routes. */
+// #region cluster
+import { Cluster } from 'rollcall'
+
+// Next.js evaluates a module again after each edit, and separately for instrumentation and routes.
+const shared = globalThis as { rollcall?: Promise<Cluster> }
+
+async function start(): Promise<Cluster> {
+  const cluster = new Cluster({
+    seeds: process.env['SEEDS']?.split(',') ?? [],
+    thread: true,
+    leaveOn: ['SIGTERM', 'SIGINT'],
+  })
+  await cluster.start()
+  return cluster
+}
+
+export function getCluster(): Promise<Cluster> {
+  return (shared.rollcall ??= start())
+}
+// #endregion
