@@ -173,6 +173,8 @@ export interface CheckedWorld {
   readonly everyLife: Iterable<WatchedLife>
   /** The hosts to which a name or an address leads from the host of this life. Several are behind a balancer or a router. */
   hostsAt(from: WatchedLife, address: string): readonly string[]
+  /** Which of its own addresses the host of this life sends from to that one; undefined if they share no network. */
+  sourceFor(from: WatchedLife, address: string): string | undefined
   /** The hosts behind the router that has this address. Two whose greetings cross let each other in, though no port is forwarded. */
   hostsBehind(address: string): readonly string[]
   /** The life that has, or had, this instance. */

@@ -154,6 +154,12 @@ export class Checkers implements CheckedWorld {
     return from === undefined ? [] : this.#network.at(from, address).map(({ name }) => name)
   }
 
+  sourceFor({ host }: WatchedLife, address: string): string | undefined {
+    const from = this.#network.named(host)
+    const to = from && this.#network.at(from, address)[0]?.addresses.find((own) => own.host === address)
+    return from?.addresses.find((own) => own.network === to?.network && own.host.includes(':') === address.includes(':'))?.host
+  }
+
   hostsBehind(address: string): readonly string[] {
     return this.#network.behind(address).map(({ name }) => name)
   }

@@ -39,11 +39,18 @@ export function reachBetween(world: CheckedWorld, one: WatchedLife, other: Watch
   for (const relay of world.lives) {
     if (relay === one || relay === other || !areConnected(relay, one) || !areConnected(relay, other)) continue
     const legs = [qualityBetween(world, one, relay), qualityBetween(world, relay, other)]
-    if (legs.includes('broken')) continue
+    if (legs.includes('broken') || !isRecognized(world, one, relay) || !isRecognized(world, other, relay)) continue
     if (!legs.includes('poor') && readyMs(world, relay) < world.nowMs - SAMPLE_MS) return 'relayed'
     reach = 'poor'
   }
   return reach
+}
+
+/** A relay takes datagrams only from the address that their sender advertises, and a host with several may use another. */
+function isRecognized(world: CheckedWorld, sender: WatchedLife, relay: WatchedLife): boolean {
+  const to = sender.entries.get(relay.name)?.claim.address.host
+  const source = to === undefined ? undefined : world.sourceFor(sender, to)
+  return source === undefined || source === relay.entries.get(sender.name)?.claim.address.host
 }
 
 /** The worse of both directions, since a sender needs acknowledgements. */

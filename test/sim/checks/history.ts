@@ -150,6 +150,10 @@ export class History implements CheckedWorld {
     return this.isLost ? [] : address === CLAIMED_HOST ? names : names.filter((name) => name === address)
   }
 
+  sourceFor(): undefined {
+    return undefined
+  }
+
   lifeOf(instance: string): WatchedLife | undefined {
     return this.writers.find(({ cluster }) => cluster.self.instance === instance)?.life
   }
