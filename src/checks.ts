@@ -159,8 +159,8 @@ export function isObject(value: unknown): value is Readonly<Record<string, unkno
   return typeof value === 'object' && value !== null && !Array.isArray(value) && !ArrayBuffer.isView(value)
 }
 
-interface Thenable {
-  then(done: undefined, failed: (error: unknown) => void): unknown
+export interface Thenable {
+  then(done: (() => void) | undefined, failed: (error: unknown) => void): unknown
 }
 
 export function isThenable(value: unknown): value is Thenable {

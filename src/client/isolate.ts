@@ -1,4 +1,4 @@
-import { isThenable, printed } from '../checks.ts'
+import { isThenable, printed, type Thenable } from '../checks.ts'
 import { RollcallError } from '../errors.ts'
 import type { Surroundings } from '../surroundings.ts'
 
@@ -16,13 +16,26 @@ export function isolate<Values extends unknown[]>(
     surroundings.handedOver()
     try {
       const result = handler(...values)
-      // A query builder runs its query at each call of `then`, so callers must not get the result itself.
-      if (isThenable(result)) return Promise.resolve(result).then(undefined, uncaught)
+      if (isThenable(result)) return settlementOf(result, uncaught)
     } catch (error) {
       uncaught(error)
     }
     return undefined
   }
+}
+
+/** A query builder runs its query at each call of `then`, so this is the only one. */
+function settlementOf(result: Thenable, uncaught: (error: unknown) => void): Promise<void> {
+  let settle: () => void
+  const settled = new Promise<void>((resolve) => (settle = resolve))
+  result.then(
+    () => settle(),
+    (error) => {
+      settle()
+      uncaught(error)
+    },
+  )
+  return settled
 }
 
 export function checkHandler<Handler>(handler: Handler): Handler {
