@@ -246,7 +246,7 @@ export const MISTAKES: readonly (readonly [what: string, first: string, second: 
   ['a second constructor argument', CLUSTER, 'new Cluster({}, {})'],
   ['a port that is a boolean', CLUSTER, 'new Cluster({ port: true })'],
   ['an option that does not exist', CLUSTER, "new Cluster({ seed: ['10.0.3.5:7390'] })"],
-  ['a profile that does not exist', CLUSTER, "new Cluster({ profile: 'moon' })"],
+  ['a profile that does not exist', "import type { ClusterOptions } from 'rollcall'", "export const options: ClusterOptions = { profile: 'moon' }"],
   ['metadata of another type than the one asked for', CLUSTER, 'new Cluster<{ role: string }>({ metadata: { role: 1 } })'],
   ['no metadata where a type asks for it', CLUSTER, 'new Cluster<{ role: string }>()'],
   ['bounds of a cluster of no size', "import { bounds } from 'rollcall'", "bounds({ profile: 'lan' })"],
