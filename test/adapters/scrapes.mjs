@@ -47,6 +47,8 @@ async function record(stage) {
 
 await record('idle')
 await cluster.start()
+// It stays vacant, and gives each lease metric a series.
+cluster.lease('job', { voters: ['absent'] })
 const peer = new Cluster({ ...network, name: 'peer', seeds: [cluster.self.address] })
 peer.on('message', (message) => message.reply?.('pong'))
 await peer.start()

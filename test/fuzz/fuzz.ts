@@ -2,6 +2,7 @@
  * Running members under made-up datagrams. They come in rounds: each has members of its own and one seed for all that happens in it,
  * so a round can be played again up to the datagram at which something went wrong.
  */
+import { packetKind } from '../../sim/network/packets.ts'
 import { VirtualProcess } from '../../sim/process/process.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { KINDS } from '../../src/layers/index.ts'
@@ -249,6 +250,8 @@ class Round {
   #overhear(host: string, to: Address, bytes: Uint8Array): void {
     if (!this.#dice.once(3)) return
     const decoded = this.#wiretap.decode(bytes)
+    // A relay sends the very bytes that the wiretap may have read already.
+    if (!decoded.ok && decoded.reason === 'replayed' && /^(?:stream|lease-)/.test(packetKind(bytes) ?? '')) return
     if (!decoded.ok) throw new Error(`${host} sent what nobody reads, for its ${decoded.reason}: ${Buffer.from(bytes).toString('hex')}`)
     const { packet } = decoded
     this.#heard.packet(packet)
