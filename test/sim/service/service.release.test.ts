@@ -212,7 +212,7 @@ describe('a run with a service', () => {
     for (let seed = 1; seed <= 5; seed++) {
       const generated = drawScenario(seed, { membersAtMost: 5, profiles: ['local'], lengthAtMostMs: 12_000 })
       // These steps would reach the service's handlers, so a run with a service skips them.
-      const scenario = { ...generated, steps: generated.steps.filter((step) => !['send', 'ask', 'publish', 'broadcasts'].includes(step.do)) }
+      const scenario = { ...generated, steps: generated.steps.filter((step) => !['send', 'ask', 'publish', 'broadcasts', 'call'].includes(step.do)) }
       const watching = await play(scenario, { service: (host) => void host.cluster.on('join', () => {}) })
       const plain = await play(scenario)
       // After a stall, each callback of a service gets a simulator event of its own.
