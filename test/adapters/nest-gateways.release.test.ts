@@ -32,6 +32,8 @@ const GATEWAYS = [
   { path: '/admin', namespace: '/audit' },
 ]
 const PATIENCE = { timeout: 20_000 }
+/** The first counts are requested while the servers still join, which can cause a gap. The clients' logs show any loss. */
+const GAP_WARNING = /.*clients may have missed events.*\n(?:\(Use .*\n)?/
 
 const APP_MODULE = `
   import { once } from 'node:events'
@@ -104,7 +106,10 @@ async function launch(seed) {
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })
   onTestFinished(() => void child.kill('SIGKILL'))
-  const ended = Promise.all([once(child, 'exit'), text(child.stderr)]).then(([[, signal], errors]) => [signal, errors])
+  const ended = Promise.all([once(child, 'exit'), text(child.stderr)]).then(([[, signal], errors]) => [
+    signal,
+    errors.replace(GAP_WARNING, ''),
+  ])
   const [port] = await Promise.race([once(child, 'message'), ended.then((end) => expect.unreachable(end.join()))])
   const { io } = createRequire(join(project.folder, 'main.js'))('socket.io-client')
   const clients = GATEWAYS.map(({ path, namespace }) => {
