@@ -39,7 +39,7 @@ export function listenFirst(signal: LeaveSignal, listener: () => void): () => vo
   return () => void events.off('newListener', onAdded).off(signal, listener)
 }
 
-/** Deno calls signal listeners in the order of their addition, prepended or not. So the others are added anew. */
+/** Deno calls signal listeners in the order of their addition, prepended or not. So the others are added again. */
 function listenFirstInDeno(signal: LeaveSignal, listener: () => void): () => void {
   const others = events.rawListeners(signal).filter((other) => !(MARK in other)) as (() => void)[]
   events.on(signal, listener)
