@@ -54,7 +54,6 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
   readonly #touched = new Set<OpenLease>()
   readonly #clocks = new ClockWatch(CLOCK_STEP_MS)
   #isBlocked = false
-  #isLeaving = false
 
   constructor(context: LayerContext<LeaseEvent>, now: Instant) {
     const streams = context.layer(STREAMS)
@@ -64,7 +63,7 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
   }
 
   get hasUnsent(): boolean {
-    return this.#isLeaving && [...this.#leases.values()].some(({ candidate }) => candidate.isDraining)
+    return [...this.#leases.values()].some(({ candidate }) => candidate.isDraining)
   }
 
   command(command: LeaseCommand, now: Instant): void {
@@ -110,10 +109,6 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     const wasBlocked = this.#isBlocked
     this.#isBlocked = isBlocked
     if (wasBlocked && !isBlocked) this.#forEach(({ candidate }) => candidate.onUnblocked(now), now)
-  }
-
-  onLeave(): void {
-    this.#isLeaving = true
   }
 
   onDepart(now: Instant): void {

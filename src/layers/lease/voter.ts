@@ -106,17 +106,21 @@ export class Voter {
       this.#followers.delete(name)
       hint.take({ name, token, remainingMs: TERM_SHARE * settings.leaseMs }, now)
     }
-    const report = action === 'poll' ? undefined : hint.report(now)
-    if (
-      report === undefined ||
-      (report.token === this.#told?.token && (report.remainingMs > 0 || this.#told.remainingMs === 0))
-    )
-      return
+    if (action !== 'poll') this.#tellFollowers(now)
+  }
+
+  /** Tells them once that a term has begun, and once that it has been released. */
+  #tellFollowers(now: number): void {
+    const { hint, settings } = this.#context
+    const report = hint.report(now)
+    if (report === undefined) return
+    const isKnown = report.token === this.#told?.token && (report.remainingMs > 0 || this.#told.remainingMs === 0)
+    if (isKnown) return
     this.#told = report
-    for (const [follower, { instance: target, isWatching: watches, polledAt }] of this.#followers) {
-      if (now - polledAt > settings.leaseMs) this.#followers.delete(follower)
+    for (const [name, { instance, isWatching, polledAt }] of this.#followers) {
+      if (now - polledAt > settings.leaseMs) this.#followers.delete(name)
       // Candidates would all poll at the end of a term, so only the waiters among them are told of that.
-      else if (report.remainingMs > 0 || watches) this.#notify(follower, target, report)
+      else if (report.remainingMs > 0 || isWatching) this.#notify(name, instance, report)
     }
   }
 
