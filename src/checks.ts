@@ -60,6 +60,8 @@ export function oneOf(words: readonly string[]): Check {
 
 export const flag: Check = single((value) => (typeof value === 'boolean' ? undefined : 'must be true or false'))
 
+export const abortSignal: Check = single((value) => (value instanceof AbortSignal ? undefined : 'must be an AbortSignal'))
+
 export const callable: Check = single((value) => (typeof value === 'function' ? undefined : 'must be a function'))
 
 export function arrayOf(check: Check, what: string, atLeast = 0): Check {

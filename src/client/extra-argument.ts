@@ -1,7 +1,5 @@
 /** The warning for calls such as `send(name, 'event', data)`, whose last argument is dropped. */
-import type { ClientContext } from './client.ts'
-
-export type Warn = ClientContext<unknown, unknown>['warn']
+import type { Warn } from './client.ts'
 
 /** Warns once for each `signature`. It does not throw, because earlier releases accept such calls. */
 export function warnOfExtraArgument(warn: Warn, signature: string, extra: unknown): void {

@@ -4,7 +4,8 @@
  */
 import { type ClusterState, Lifecycle } from '../client/lifecycle.ts'
 import type { Message } from '../client/message.ts'
-import { type Warn, warnOfExtraArgument } from '../client/extra-argument.ts'
+import type { Warn } from '../client/client.ts'
+import { warnOfExtraArgument } from '../client/extra-argument.ts'
 import { withMembersAlias } from '../deprecated.ts'
 import { INSPECT, reasonOf, RollcallError } from '../errors.ts'
 import type { WithText } from '../input/normalize.ts'

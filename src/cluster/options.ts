@@ -4,7 +4,7 @@
  */
 import { hiddenAt } from '../characters.ts'
 import {
-  arrayOf, callable, type Check, type Field, type Fields, flag, isObject, number, objectOf, oneOf, optional, printed, problemList, problemsOf, single,
+  abortSignal, arrayOf, callable, type Check, type Field, type Fields, flag, isObject, number, objectOf, oneOf, optional, printed, problemList, problemsOf, single,
 } from '../checks.ts'
 import { DEPRECATED_FIELDS, type DeprecatedOptions, withoutExpert } from '../deprecated.ts'
 import { RollcallError, withoutKeys } from '../errors.ts'
@@ -319,7 +319,7 @@ export function refused(problems: readonly string[], whose = ''): RollcallError 
 /** Up to the longest delay of a timer. */
 const milliseconds: Field = optional(number({ whole: false, atLeast: 0, atMost: 2_147_483_647 }))
 
-const signal: Field = optional(single((value) => (value instanceof AbortSignal ? undefined : 'must be an AbortSignal')))
+const signal: Field = optional(abortSignal)
 
 /** Methods that take options. */
 export type Method = 'start' | 'waitFor' | 'events' | 'settled' | 'leave' | 'ask' | 'askAll'

@@ -1,6 +1,5 @@
+import { SUSPEND_MS } from '../../protocol/detection/stall.ts'
 import type { Instant } from '../../protocol/types.ts'
-
-const SUSPEND_MS = 250
 
 /**
  * How long this instance has existed, which decides the broadcasts that are for it. A suspend may stop the monotonic

@@ -1,4 +1,4 @@
-import { number, objectOf, optional, printed, problemList, problemsOf, single } from '../../checks.ts'
+import { abortSignal, number, objectOf, optional, printed, problemList, problemsOf } from '../../checks.ts'
 import type { ClientContext } from '../../client/client.ts'
 import { Pending } from '../../client/pending.ts'
 import { RollcallError } from '../../errors.ts'
@@ -13,7 +13,7 @@ const NAMED_LIMIT = 20
 
 const normalize = optionsOf({ timeoutMs: durationMs })
 const OPTIONS = objectOf({
-  signal: optional(single((value) => (value instanceof AbortSignal ? undefined : 'must be an AbortSignal'))),
+  signal: optional(abortSignal),
   timeoutMs: optional(number({ whole: false, atLeast: 0, atMost: 2_147_483_647 })),
 })
 

@@ -1,10 +1,9 @@
-import { ClockWatch } from '../../protocol/detection/stall.ts'
+import { ClockWatch, SUSPEND_MS } from '../../protocol/detection/stall.ts'
 import type { LayerContext } from '../../protocol/layer.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import { spreadMs, suspicionSpan } from '../../protocol/settings/formulas.ts'
 import { type Instant, later } from '../../protocol/types.ts'
 import type { TopicsEvent } from './commands.ts'
-import { SUSPEND_MS } from './limits.ts'
 
 /**
  * Reports this member's removals and suspends. A publisher can start and end within one, and then no peer is left to

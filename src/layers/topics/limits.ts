@@ -25,9 +25,6 @@ export const PUBLISH_WINDOW: number = 256 * 1024
 /** How long a subscriber that makes no progress may delay a publisher. */
 export const STALL_TIMEOUT_MS = 5000
 
-/** A wall clock that gains this much on the monotonic clock between two wake-ups shows a suspend. */
-export const SUSPEND_MS = 250
-
 /** The interval for checking slow subscribers, and for retrying control frames that a full queue refused. */
 export const CHECK_INTERVAL_MS = 100
 

@@ -85,6 +85,9 @@ export class ClockWatch {
   }
 }
 
+/** A wall clock that gains this much on the monotonic clock between two wake-ups shows a suspend. */
+export const SUSPEND_MS = 250
+
 /** How late this member's engine was woken, for `stats()`. */
 export class Lateness {
   /** By how many milliseconds the last wake-up was late. */
