@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { parseScenario } from '../../sim/scenario/parse.ts'
 import { ROOT } from '../repository.ts'
+import { GUARANTEE_TESTS } from './guarantees.ts'
 import { anchorsOf, linksOf, PAGES, read } from './pages.ts'
 import { blocksIn, commandOf } from './programs.ts'
 import { tableProblems } from './tables.ts'
@@ -42,16 +43,14 @@ describe('The manual', () => {
 
   it('names existing tests for every guarantee', () => {
     const promised = [...read('src/docs/guarantees.md').matchAll(/^### (.*)/gm)].map(([, title]) => title)
-    const guarantees = read('src/docs/internals/guarantee-tests.md').split(/^## /m).slice(1)
     expect(promised).not.toEqual([])
-    expect(guarantees.map((guarantee) => guarantee.split('\n')[0])).toEqual(promised)
-    for (const guarantee of guarantees) {
-      const tests = [...guarantee.matchAll(/^- `(.+?)`: "(.+)"$/gm)]
+    expect(Object.keys(GUARANTEE_TESTS)).toEqual(promised)
+    for (const [guarantee, tests] of Object.entries(GUARANTEE_TESTS)) {
       expect(tests, guarantee).not.toEqual([])
-      const missing = tests.filter(([, file, title]) => {
+      const missing = tests.filter(([file, title]) => {
         return !existsSync(join(ROOT, 'test', file)) || !read(`test/${file}`).includes(title)
       })
-      expect.soft(missing.map(([line]) => line)).toEqual([])
+      expect.soft(missing).toEqual([])
     }
   })
 

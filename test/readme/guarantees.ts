@@ -1,0 +1,80 @@
+/** For each heading of src/docs/guarantees.md, its tests: a file in `test/`, and part of a title in that file. */
+export const GUARANTEE_TESTS = {
+  'Lists are eventually consistent': [
+    ['properties/bounds.slow.test.ts', 'see the same within the bound'],
+    ['scenarios/partitions.slow.test.ts', 'find one another although the seed of all is in one half'],
+  ],
+  'Failures are detected': [
+    ['properties/bounds.slow.test.ts', 'in the mean time and within the usual'],
+    ['scenarios/detection.slow.test.ts', 'is told as failed by all others within 12 s'],
+  ],
+  'Brief faults do not remove a member': [
+    ['scenarios/one-way.slow.test.ts', 'removes nobody in two minutes'],
+    ['scenarios/frozen.slow.test.ts', 'for a second and a half is not removed'],
+    ['scenarios/loss.release.test.ts', 'remove nobody in ten minutes'],
+  ],
+  "A member's own traffic gets nobody removed": [
+    ['layers/streams/slow-uplink.slow.test.ts', 'A publisher fills an uplink of'],
+    ['sim/mutants/own-traffic.slow.test.ts', 'catches an unbounded window'],
+    ['layers/streams/fairness.test.ts', 'Subscribers that have vanished delay a burst to the others'],
+  ],
+  'With a thread, a busy member stays and a hung one goes': [
+    ['runtime/service-state.slow.test.ts', 'is removed, silent for'],
+  ],
+  'Events match the list': [
+    ['properties/story.slow.test.ts', 'are for each name the story'],
+    ['contract/contract.ts', 'whoever reads members() and then listens has missed nothing'],
+  ],
+  'A name has one listed instance': [
+    ['contract/contract.ts', 'refuses the name of a living member elsewhere'],
+    ['scenarios/frozen.slow.test.ts', 'both run on, and are warned'],
+  ],
+  'Equal lists give equal choices': [
+    ['cluster/choices.test.ts', 'do not change when another member leaves'],
+    ['properties/oldest.release.test.ts', 'there may be two, but not for longer'],
+  ],
+  'A burst of changes gives one settled view': [
+    ['cluster/settled/bursts.release.test.ts', 'survivors see one settled view'],
+  ],
+  'A listed member is reached, or you are told': [
+    ['layers/streams/relays.test.ts', 'messages arrive, the first within a second'],
+    ['layers/streams/relays.test.ts', 'the sender and ask() name the peer and the MTU'],
+  ],
+  'Direct messages arrive once and in order': [
+    ['layers/direct/direct.slow.test.ts', 'arrive once and in order under loss'],
+    ['layers/direct/direct.slow.test.ts', 'are refused at a full queue, which delays no other peer'],
+  ],
+  'A subscriber gets every message or a gap': [
+    ['contract/topics.ts', 'deliver everything between start() and leave()'],
+    ['layers/topics/faults.slow.test.ts', 'recover from a partition that is noticed by'],
+  ],
+  'A broadcast reaches every running member once': [
+    ['scenarios/broadcasts.slow.test.ts', 'arrives from a member that starts, broadcasts and leaves'],
+    ['scenarios/broadcasts.release.test.ts', 'all arrive once after a partition of a minute'],
+  ],
+  'A lease has at most one holder': [
+    ['layers/lease/generated.release.test.ts', 'never have two holders or a falling token'],
+  ],
+  'Presence converges, and deletions are final': [
+    [
+      'layers/presence/faults.slow.test.ts',
+      'converges after partitions, restarts and loss, and no deleted entry returns',
+    ],
+  ],
+  'Network and system errors do not crash your process': [
+    ['net/system-faults.release.test.ts', 'settles every promise and leaks nothing'],
+    ['fuzz/fuzz.release.test.ts', 'do members no harm'],
+  ],
+  'Keys exclude outsiders and rotate without downtime': [
+    ['contract/edge-cases.ts', 'keep out those who have none'],
+    ['scenarios/keys.slow.test.ts', 'loses no member, fires no suspect, and refuses no packet'],
+    ['cluster/key-source.test.ts', 'sends and receives nothing before the first read'],
+    ['cluster/key-source.test.ts', 'keeps the keys, warns and recovers'],
+    ['compatibility/keys.release.test.ts', 'Five processes rotate a key through a file under load'],
+  ],
+  'Saved peers survive a crash': [
+    ['runtime/saved-peers/seeds-file.slow.test.ts', 'is readable after its writer is killed while it saves'],
+    ['runtime/seed-sources.test.ts', 'rejoins a member whose only seed is gone'],
+  ],
+  'A seed reproduces a simulation': [['sim/pinned/pinned.slow.test.ts', 'has the trace hash that is written down']],
+}
