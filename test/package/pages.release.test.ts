@@ -58,6 +58,6 @@ describe.skipIf(process.platform === 'win32')('A newcomer who does what the page
     }
     mkdirSync(project, { recursive: true })
     writeFileSync(join(project, 'package.json'), '{}')
-    for (const page of ['README.md', 'examples/docs/recipes.md']) expect(await runPage(page)).toEqual([])
+    for (const page of ['README.md', 'examples/README.md']) expect(await runPage(page)).toEqual([])
   })
 })
