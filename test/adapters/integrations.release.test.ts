@@ -1,4 +1,4 @@
-/** The code of src/docs/integrations.md, unchanged, with the packed rollcall and the real packages. */
+/** The recipes of src/docs/integrations.md, unchanged, with the packed rollcall and the real packages. */
 import { fork } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
@@ -27,7 +27,8 @@ const PACKAGES = [
   'rxjs@7.8.2',
 ]
 /** The page's code blocks, in order. The last, for gateways, is tested in nest-gateways.release.test.ts. */
-const RECIPES = ['prom-client.mjs', 'opentelemetry.mjs', 'fastify.mjs', 'cluster.service.ts', 'main.ts']
+const RECIPES = ['cluster.service.ts', 'main.ts']
+const EXAMPLES = ['prom-client.mjs', 'opentelemetry.mjs', 'fastify.mjs']
 const HOST = '127.0.0.1'
 
 const project = new Project()
@@ -49,6 +50,7 @@ beforeAll(async () => {
   const blocks = blocksIn(read('src/docs/integrations.md'))
   expect(blocks).toHaveLength(RECIPES.length + 1)
   RECIPES.forEach((name, index) => project.write(name, blocks[index].text))
+  for (const name of EXAMPLES) project.write(name, read(`examples/integrations/${name}`))
   for (const [name, source] of Object.entries(APPLICATIONS)) project.write(name, source)
   project.write('scrapes.mjs', read('test/adapters/scrapes.mjs'))
   // Fails if the NestJS recipe has a type error.
@@ -111,7 +113,7 @@ async function launch(program, env = {}) {
   const placeholder = createServer().listen(0, HOST)
   const port = await boundPort(placeholder)
   const child = fork(join(project.folder, program), {
-    env: { HOST, PORT: port, CLUSTER_PORT: '0', SEEDS: peer.self.address, ...env },
+    env: { HOST, HTTP_PORT: port, PORT: '0', SEEDS: peer.self.address, ...env },
     execArgv: [],
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })
@@ -161,8 +163,8 @@ describe.each([
   })
 
   it.each([
-    ['PORT', 'EADDRINUSE', () => createServer().listen(0, HOST)],
-    ['CLUSTER_PORT', 'ROLLCALL_ADDRESS', () => createSocket('udp4').bind(0, HOST)],
+    ['HTTP_PORT', 'EADDRINUSE', () => createServer().listen(0, HOST)],
+    ['PORT', 'ROLLCALL_ADDRESS', () => createSocket('udp4').bind(0, HOST)],
   ])('fails without contacting a peer if %s is taken', async (variable, code, occupy) => {
     const { peer, child, ended } = await launch(program, { [variable]: await boundPort(occupy()) })
     child.send('continue')

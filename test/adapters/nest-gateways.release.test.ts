@@ -101,7 +101,7 @@ afterAll(() => project[Symbol.dispose](), LIMIT_MS)
 /** Starts a server, with one client on each gateway. */
 async function launch(seed) {
   const child = fork(join(project.folder, 'main.js'), {
-    env: { HOST, PORT: '0', CLUSTER_PORT: '0', SEEDS: seed.self.address },
+    env: { HOST, HTTP_PORT: '0', PORT: '0', SEEDS: seed.self.address },
     execArgv: [],
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })

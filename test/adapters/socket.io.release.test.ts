@@ -7,7 +7,7 @@ import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
-import { blocksIn, Terminal } from '../readme/programs.ts'
+import { Terminal } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
 
 const PACKAGES = [
@@ -313,7 +313,7 @@ describe('Three Socket.IO servers', () => {
 
 describe('createAdapter', () => {
   it("runs the manual's chat server", async () => {
-    project.write('chat.mjs', blocksIn(read('src/docs/socket-io.md'))[0].text)
+    project.write('chat.mjs', read('examples/integrations/chat.mjs'))
     await using first = new Terminal(join(project.folder, 'chat.mjs'), ['0', '0'])
     await first.hasPrinted('\n')
     await using second = new Terminal(join(project.folder, 'chat.mjs'), [

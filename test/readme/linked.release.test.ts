@@ -41,6 +41,21 @@ all run, and write format 1
 api-1 is updated, and all write format 1
 api-2 is updated, and all write format 1
 api-3 is updated, and all write format 2`,
+  messages: `
+api-2 hears { flush: 'user:7' } from api-1 (broadcast)
+api-2 hears { drain: true } from api-1 (send)
+api-2 hears how busy? from api-1 (ask)
+api-2 answers { jobs: 3 }
+api-2 hears how busy? from api-1 (ask)
+api-2 answers { jobs: 3 }`,
+  broadcast: `
+cache-1 has { entries: 3 }
+job sent { flush: 'prices' }`,
+  cron: `
+the job has moved, and a late write is rejected`,
+  online: `
+[ 'online/ada', 'online/bob' ]
+[ 'online/ada' ]`,
   pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
   flush: `
 api-2 has heard api-1, and keeps 0 entries`,

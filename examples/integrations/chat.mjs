@@ -1,0 +1,25 @@
+/** A Socket.IO chat server: `node chat.mjs HTTP_PORT PORT [SEED...]`. It needs socket.io and socket.io-adapter. */
+import { createServer } from 'node:http'
+import { Cluster } from 'rollcall'
+import { createAdapter } from 'rollcall/socket.io'
+import { Server } from 'socket.io'
+import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
+
+const [httpPort, port, ...seeds] = process.argv.slice(2)
+const cluster = new Cluster({ host: '127.0.0.1', port: Number(port), seeds })
+const http = createServer()
+const io = new Server(http, { adapter: createAdapter(cluster, ClusterAdapterWithHeartbeat) })
+
+io.on('connection', (socket) => {
+  socket.on('chat', (text) => io.emit('chat', text))
+})
+
+await cluster.start()
+http.listen(Number(httpPort), '127.0.0.1', () => {
+  console.log(`http://127.0.0.1:${http.address().port} is member ${cluster.self.address}`)
+})
+
+process.once('SIGTERM', async () => {
+  await io.close()      // first, so that events from `disconnect` handlers still go out
+  await cluster.leave()
+})

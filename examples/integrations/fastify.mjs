@@ -1,0 +1,21 @@
+/** A Fastify server with a member. routes.mjs is the plugin with your routes, which use `app.cluster`. */
+import Fastify from 'fastify'
+import { Cluster } from 'rollcall'
+import routes from './routes.mjs'
+
+const { HOST = '127.0.0.1', HTTP_PORT = 3000, PORT, SEEDS } = process.env
+const cluster = new Cluster({ host: HOST, port: PORT, seeds: SEEDS })
+const app = Fastify().decorate('cluster', cluster).register(routes)
+app.addHook('preClose', async () => {
+  app.server.keepAliveTimeout = 1 // or drained connections delay the exit
+  await cluster.leave()
+})
+
+await app.listen({ host: HOST, port: Number(HTTP_PORT) })
+process.once('SIGTERM', async () => {
+  await cluster.leave() // first, because close() responds with 503 at once
+  await app.close()
+})
+await cluster.start().catch((error) => {
+  if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
+})
