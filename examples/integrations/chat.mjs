@@ -20,6 +20,6 @@ http.listen(Number(httpPort), '127.0.0.1', () => {
 })
 
 process.once('SIGTERM', async () => {
-  await io.close()      // first, so that events from `disconnect` handlers still go out
+  await io.close() // first, so that events from `disconnect` handlers still go out
   await cluster.leave()
 })

@@ -5,9 +5,11 @@ import { metricFamilies } from 'rollcall'
 export function registerMetrics(cluster) {
   const meter = metrics.getMeter('rollcall')
   const families = metricFamilies()
-  const instruments = families.map(({ name, help, type }) => type === 'counter'
-    ? meter.createObservableCounter(name, { description: help })
-    : meter.createObservableGauge(name, { description: help }))
+  const instruments = families.map(({ name, help, type }) =>
+    type === 'counter'
+      ? meter.createObservableCounter(name, { description: help })
+      : meter.createObservableGauge(name, { description: help }),
+  )
   meter.addBatchObservableCallback((result) => {
     const stats = cluster.stats()
     families.forEach(({ samples }, index) => {
