@@ -2,7 +2,8 @@
 import type { Address } from '../../src/protocol/types.ts'
 import { HostCall, type Scheduler } from '../kernel/scheduler.ts'
 import { KeepAlive } from './tcp-keep-alive.ts'
-import { EMPTY, FIN, FULL, type Header, keyOf, MORE, PROBE, RST, SYN } from './tcp-segment.ts'
+import { EMPTY, FIN, FULL, type Header, keyOf, MORE, PROBE, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
+import type { Ends, TcpWatch } from './tcp-watch.ts'
 
 /** With all headers it fits paths of 1280 bytes. */
 const SEGMENT_BYTES = 1200
@@ -54,6 +55,7 @@ export interface TcpSurroundings {
   sentToItself(from: number, to: number, packet: Uint8Array): void
   /** Whether ports where nothing listens stay silent. */
   silent(): boolean
+  readonly watch: TcpWatch | undefined
 }
 
 interface Segment {
@@ -258,11 +260,17 @@ export class TcpConnection {
     if (hasMore && !this.#isClosed) this.#tell((events) => events.readable())
   }
 
+  get #ends(): Ends {
+    const remote = { host: this.remote.host, port: this.remote.port - TCP_PORTS }
+    return { remote, listeningPort: this.#accept === undefined ? undefined : this.local.port - TCP_PORTS }
+  }
+
   /** Both sides have heard each other's greeting. */
   #opened(): void {
     this.#isOpen = true
     const accept = this.#accept
-    const { name, scheduler } = this.#stack.surroundings
+    const { name, scheduler, watch } = this.#stack.surroundings
+    if (accept === undefined) watch?.connected(this.#ends)
     const connected = (): void => this.#tell((events) => events.opened())
     if (accept !== undefined) accept(this)
     // On loopback the handshake is atomic, so the server has the connection by the time the client learns of it.
@@ -429,6 +437,7 @@ export class TcpConnection {
   #fail(code: string): void {
     if (this.#isOver) return
     this.#error = code === 'ECONNRESET' && this.#hasPeerEnded ? 'EPIPE' : code
+    this.#stack.surroundings.watch?.failed(this.#ends, code)
     this.forget()
     if (!this.#isClosed) this.#tell((events) => events.failed(code))
   }

@@ -2,6 +2,9 @@
 import type { Address } from '../../src/protocol/types.ts'
 import { crc32 } from '../../src/wire/crc32.ts'
 
+/** Ports of TCP are other ports than those of UDP with the same numbers. On the virtual network they are counted from here. */
+export const TCP_PORTS = 65_536
+
 export const SYN = 1
 export const FIN = 2
 export const RST = 4

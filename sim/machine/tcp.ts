@@ -21,12 +21,9 @@ import { HostCall } from '../kernel/scheduler.ts'
 import { isWildcard } from './bound.ts'
 import { LOOPBACK_MS, TcpConnection, type TcpEvents, type TcpSurroundings, type TcpUser } from './tcp-connection.ts'
 import { type ListenOptions, TcpListener } from './tcp-listener.ts'
-import { EMPTY, FIN, type Header, headerOf, keyOf, packetOf, payloadOf, PROBE, RST, SYN } from './tcp-segment.ts'
+import { EMPTY, FIN, type Header, headerOf, keyOf, packetOf, payloadOf, PROBE, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
 
-export type { TcpConnection, TcpUser }
-
-/** Ports of TCP are other ports than those of UDP with the same numbers. On the virtual network they are counted from here. */
-export const TCP_PORTS = 65_536
+export { TCP_PORTS, type TcpConnection, type TcpUser }
 
 const FIRST_EPHEMERAL_PORT = 32_768
 const EPHEMERAL_PORTS = 28_232

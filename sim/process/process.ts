@@ -32,6 +32,7 @@ import { VirtualMulticast } from './multicast.ts'
 import { type SocketQueue, Standstill } from './standstill.ts'
 import { ThreadLink } from './thread-link.ts'
 import { TcpStack, type TcpUser } from '../machine/tcp.ts'
+import type { TcpWatch } from '../machine/tcp-watch.ts'
 
 /** Shared by all processes of a simulation. */
 export interface World {
@@ -48,6 +49,8 @@ export interface World {
   readonly moment: (host: string, moment: Moment, file: string | undefined) => void
   /** Writes into the trace what a service does on this machine that no datagram shows: in words, and with the bytes that it is about. */
   readonly did: (host: Machine, words: string, bytes?: Uint8Array) => void
+  /** Returns the observer of a machine's connections. */
+  readonly watchTcp?: (host: Machine) => TcpWatch
   /** Undefined if the checks are off. */
   readonly checks?: Checkers | undefined
 }
@@ -295,6 +298,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
       send: (from, to, packet, refused) => (machine.present ? network.send(machine, from, to, packet, refused) : undefined),
       sentToItself: (from, to, packet) => this.#world.did(machine, `sends itself tcp ${from} -> ${to}`, packet),
       silent: () => network.silentPorts,
+      watch: this.#world.watchTcp?.(machine),
     })
     return machine.tcp
   }

@@ -11,6 +11,7 @@ import { type Asked, askedWords, type Loss } from '../kernel/journal.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { Scenario, Step } from '../scenario/scenario.ts'
 import { BusyPeriods } from './busy-periods.ts'
+import { Connections } from './connections.ts'
 
 /**
  * What an event says about a member. The last three are about the observer's own process: it runs a member, has ended, or runs
@@ -86,6 +87,7 @@ export class History {
   /** The signals that programs were sent: at most `MOST_STEPS`. */
   readonly signals: Said[] = []
   readonly busy: BusyPeriods = new BusyPeriods()
+  readonly connections: Connections = new Connections()
   /** How processes have ended, in the order of those events. */
   readonly endings: string[] = []
   /** By bin: the bytes that all members sent. At most `MOST_BINS`. */

@@ -17,6 +17,7 @@ import { checkArguments, refuseLoop } from './arguments.ts'
 import { Checkers } from '../checks/checkers.ts'
 import { SimulationError, type SimulationErrorCode, type SimulationErrorOptions } from '../kernel/errors.ts'
 import { Faults } from '../kernel/faults.ts'
+import { ConnectionWatch } from './connection-watch.ts'
 import { Journal } from '../kernel/journal.ts'
 import { Appointment, Loop } from '../kernel/loop.ts'
 import { Streams } from '../kernel/random.ts'
@@ -109,6 +110,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
       uncaught: (cause: unknown, host: string) => this.#observations.uncaught(cause, host),
       moment: (host: string, moment: Moment, file: string | undefined) => this.#observations.reached(host, moment, file),
       did: (host: Machine, words: string, bytes?: Uint8Array) => this.#observations.did(host, words, bytes),
+      watchTcp: (host: Machine) => new ConnectionWatch(host, this.#network, this.history),
       checks: this.checks,
     }
     this.#services = new Services(this.#streams, this.#loop, this.#journal, options.service, this.#observations, options.program !== undefined)

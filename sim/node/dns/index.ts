@@ -74,6 +74,7 @@ function optionsOf(options: unknown): dns.LookupOptions {
 function lookUp(node: SimulatedNode, name: string, { family = 0, order, verbatim }: dns.LookupOptions): Found | Error {
   const addresses = addressesOf(node, name)
   if (addresses === undefined) return notFound('EAI_AGAIN', name)
+  if (addresses.length === 0) node.host.process.tcp.surroundings.watch?.unresolved(name)
   const wanted = FAMILIES[family]
   const impliedOrder = verbatim === true ? 'verbatim' : 'ipv4first'
   const preferred = FAMILIES[order ?? (verbatim === undefined ? defaultOrder(node) : impliedOrder)]

@@ -1,0 +1,33 @@
+/** What the TCP of a machine tells an observer, which must not act on the run. */
+import type { Address } from '../../src/protocol/types.ts'
+
+/** Shorter waits are the ordinary cost of one lost segment, or of a busy machine. */
+export const STALL_MS = 500
+
+/** A connection as one of its ends sees it. The port is an ordinary one, from 0 to 65,535. */
+export interface Ends {
+  readonly remote: Address
+  /** Whether the other end opened the connection; if so, this is the port that it connected to. */
+  readonly listeningPort: number | undefined
+}
+
+export interface Stall {
+  /** A handshake, data that has not reached the other machine, or data that the process here has not read. */
+  readonly of: 'connect' | 'send' | 'read'
+  readonly sinceMs: number
+  /** The start of what waits. */
+  readonly bytes: Uint8Array
+}
+
+export type StallOutcome = 'delivered' | 'abandoned'
+
+export interface TcpWatch {
+  /** A connection that this machine asked for is open. */
+  connected(ends: Ends): void
+  /** `code` is the system's, such as `ECONNREFUSED`. */
+  failed(ends: Ends, code: string): void
+  /** A host name has no address. */
+  unresolved(name: string): void
+  /** Returns a function that is called at most once, when the wait is over. */
+  stalled(ends: Ends, stall: Stall): (outcome: StallOutcome) => void
+}
