@@ -1,6 +1,6 @@
 /** Scenarios for programs, which choose their own name, settings, keys, addresses, metadata and messages. */
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
-import type { DrawConstraints } from '../scenario/draw.ts'
+import type { DrawConstraints } from '../scenario/constraints.ts'
 import { isLeaseStep, type Scenario, type Step } from '../scenario/scenario.ts'
 
 /** A correct program survives these only if it was configured for such a network, or names no host by its address. */

@@ -1,6 +1,6 @@
 /** A service with all that it takes to play and to judge it, as one value: what `rollcall-sim --service` reads from a file. */
 import { callable, type Check, isObject, objectOf, optional, required } from '../../src/checks.ts'
-import { constraintsCheck, type DrawConstraints } from '../scenario/draw.ts'
+import { constraintsCheck, type DrawConstraints } from '../scenario/constraints.ts'
 import { PLAY_FIELDS, type PlayOptions } from './play.ts'
 
 /**

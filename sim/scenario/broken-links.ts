@@ -4,7 +4,8 @@
  */
 import { type Profile, profileSettings } from '../../src/protocol/settings/settings.ts'
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
-import type { Dice, Limits } from './heavy-load.ts'
+import type { Dice } from './dice.ts'
+import type { Limits } from './heavy-load.ts'
 import { firstHosts, type Scenario, type Step } from './scenario.ts'
 
 /** The share of seeds. */

@@ -4,7 +4,7 @@ import { hostsOf, type Scenario } from './scenario.ts'
 
 /** Whether a partition or a cut outlasts the steps, so that the final heal ends it. */
 export function needsFinalHeal(scenario: Scenario): boolean {
-  const numbers = new Map(hostsOf(scenario).map((host, number) => [host, number]))
+  const numbers = new Map([...hostsOf(scenario), ...(scenario.backends ?? [])].map((host, number) => [host, number]))
   const numbered = (hosts: readonly string[]): number[] => hosts.flatMap((host) => numbers.get(host) ?? [])
   const barriers = new Barriers()
   numbers.forEach(() => barriers.add())

@@ -4,6 +4,7 @@
  */
 import { type Profile, profileSettings } from '../../src/protocol/settings/settings.ts'
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
+import type { Dice } from './dice.ts'
 import type { Scenario, Step } from './scenario.ts'
 
 /** The share of seeds. It is small because each of these scenarios costs as much as several others. */
@@ -17,13 +18,6 @@ const PROBE_INTERVALS = 20
 
 /** What the slowest uplink carries within one probe timeout: 3 Mbit/s under `lan`, 25 under `fast`. */
 const BYTES_PER_TIMEOUT = 187_500
-
-export interface Dice {
-  chance(probability: number): boolean
-  whole(atLeast: number, atMost: number): number
-  round(atLeast: number, atMost: number, step: number): number
-  one<Item>(items: readonly Item[]): Item
-}
 
 export interface Limits {
   readonly profiles?: readonly Profile[] | undefined

@@ -4,9 +4,9 @@ import { normalizeOptions } from '../../src/cluster/options.ts'
 import { durationMs, numeric } from '../../src/input/normalize.ts'
 import { fixedWord } from '../../src/input/text.ts'
 import { PROFILES } from '../../src/protocol/settings/settings.ts'
-import { FAULT_KINDS } from '../kernel/faults.ts'
 import { MOMENTS } from '../kernel/moments.ts'
 import { DISTRIBUTIONS } from '../network/link-options.ts'
+import { PROPERTY_FAULTS } from './constraints.ts'
 import { STEP_KINDS } from './table.ts'
 
 /** The fixed words of each field that takes them. */
@@ -14,7 +14,7 @@ const WORDS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     do: STEP_KINDS,
     distribution: Object.keys(DISTRIBUTIONS),
-    faults: FAULT_KINDS,
+    faults: PROPERTY_FAULTS,
     moment: MOMENTS,
     moments: MOMENTS,
     profiles: PROFILES,
@@ -30,6 +30,7 @@ export function normalizeScenario(scenario: unknown): unknown {
     // The keys of these two are host names, not fields.
     if (field === 'options') return mapValues(value, (options) => normalizeOptions(options))
     if (field === 'clocks') return mapValues(value, (clock) => normalizeFields(clock))
+    if (field === 'startMs') return mapValues(value, (ms) => normalizeField(ms, field))
     return normalizeField(value, field)
   })
 }

@@ -47,12 +47,12 @@ export function scenarioText(scenario: Scenario): string {
 
 /** All fields that are given, in the order of the table, and all options in the order of their names. */
 function ordered(scenario: Scenario): Scenario {
-  const { settings, options, network, clocks } = scenario
+  const { settings, options, network, clocks, startMs, clients } = scenario
   const steps = scenario.steps.map((step) => {
     const sorted = { ...step, ...('options' in step ? { options: byName(step.options) } : {}), ...('after' in step ? { after: byName(step.after) } : {}) }
     return inOrder(sorted, stepFields(step.do)) as unknown as Step
   })
-  const sorted = { ...scenario, settings: byName(settings), options: byName(options), network: byName(network), clocks: byName(clocks), steps }
+  const sorted = { ...scenario, settings: byName(settings), options: byName(options), network: byName(network), clocks: byName(clocks), startMs: byName(startMs), clients: byName(clients), steps }
   return inOrder(sorted, SCENARIO_FIELDS) as unknown as Scenario
 }
 
@@ -70,15 +70,31 @@ function byName(value: unknown): unknown {
 
 function conflicts(scenario: Scenario): readonly string[] {
   const problems = settingProblems(withoutExpert(scenario.settings ?? {}))
-  return [...problems.map((text) => `settings: ${text}`), ...strangerProblems(scenario), ...orderProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps)]
+  return [...problems.map((text) => `settings: ${text}`), ...strangerProblems(scenario), ...backendProblems(scenario), ...orderProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps)]
 }
 
 function strangerProblems(scenario: Scenario): readonly string[] {
   const hosts = new Set(hostsOf(scenario))
-  return (['options', 'clocks'] as const).flatMap((field) => {
+  return (['options', 'clocks', 'startMs'] as const).flatMap((field) => {
     const strangers = Object.entries(scenario[field] ?? {}).filter(([host]) => !hosts.has(host))
     return strangers.map(([host, given]) => problem(`${field}.${host}`, 'must name a host of the scenario', given))
   })
+}
+
+/** Steps that need a member or a service on their host. */
+const MEMBER_STEPS: ReadonlySet<Step['do']> = new Set(['call', 'metadata', 'broadcast', 'broadcasts', 'send', 'ask', 'publish', 'add'])
+
+function backendProblems(scenario: Scenario): readonly string[] {
+  const { backends = [], steps } = scenario
+  const members = firstHosts(scenario)
+  const taken = backends.flatMap((name, index) => {
+    return members.includes(name) || backends.indexOf(name) < index ? [problem(`backends[${index}]`, 'must be a name that no other host has', name)] : []
+  })
+  const misused = steps.flatMap((step, index) => {
+    const named = MEMBER_STEPS.has(step.do) ? namedIn(step).filter(({ host }) => backends.includes(host)) : []
+    return named.map(({ path, host }) => problem(`steps[${index}].${path}`, 'must not be a backend', host))
+  })
+  return [...taken, ...misused]
 }
 
 function orderProblems(steps: readonly Step[]): readonly string[] {
@@ -90,7 +106,7 @@ function orderProblems(steps: readonly Step[]): readonly string[] {
 
 /** Each step refers to hosts that exist by then, `add` to one that does not; no host is in two groups. */
 function hostProblems(scenario: Scenario): readonly string[] {
-  const present = new Set(firstHosts(scenario))
+  const present = new Set([...firstHosts(scenario), ...(scenario.backends ?? [])])
   return scenario.steps.flatMap((step, index) => {
     const seen = new Set<string>()
     const problems = namedIn(step).flatMap(({ path, host }) => {

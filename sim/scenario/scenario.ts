@@ -36,11 +36,26 @@ export interface Scenario {
   readonly receiveBufferBytes?: number | undefined
   /** True if ports where nothing listens stay silent instead of refusing. Default: false. */
   readonly silentPorts?: boolean | undefined
+  /** The names of the backends that steps may refer to. The `backends` option of `play` has their programs. Default: none. */
+  readonly backends?: readonly string[] | undefined
+  /** By host: how many milliseconds after the others its first process starts. Default: 0. */
+  readonly startMs?: Readonly<Record<string, number>> | undefined
+  /** Concurrent clients that keep calling until the last step is over. Default: none. */
+  readonly clients?: ScenarioClients | undefined
+  /** The least time that the run goes on after the members have converged, in milliseconds. Default: 0. */
+  readonly calmMs?: number | undefined
   /**
    * In the order of their times; steps at the same time are carried out in the given order. Members start at 0 ms, but after the
    * `addresses`, `disconnect`, `translate` and `forward` with which the steps begin.
    */
   readonly steps: readonly Step[]
+}
+
+/** Each client calls a running host with one of the payloads, and again when that call has settled, at most every 200 ms. */
+export interface ScenarioClients {
+  readonly count: number
+  /** The payloads for the `call` option of `play`. */
+  readonly calls: readonly JsonData[]
 }
 
 /** Data that JSON can express, as scenarios are kept in files. */
@@ -142,7 +157,7 @@ export function firstHosts({ members }: Pick<Scenario, 'members'>): readonly str
   return Array.from({ length: members }, (_, index) => `m${index}`)
 }
 
-/** All hosts that ever exist, in the order in which they appear. */
+/** All hosts that ever exist, in the order in which they appear, without the backends. */
 export function hostsOf(scenario: Scenario): readonly string[] {
   return [...firstHosts(scenario), ...scenario.steps.flatMap((step) => (step.do === 'add' ? [step.host] : []))]
 }

@@ -6,7 +6,7 @@ import type { LatencyOptions } from '../kernel/latency.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
 import { needsFinalHeal } from './final-heal.ts'
-import { aimOf, endMs, type Scenario, type Step, type TrafficStep } from './scenario.ts'
+import { aimOf, endMs, type Scenario, type ScenarioClients, type Step, type TrafficStep } from './scenario.ts'
 
 /** The whole of a scenario: a sentence about the world, one for each step, and one for the final heal if it ends a partition. */
 export function describeScenario(scenario: Scenario): string {
@@ -52,12 +52,15 @@ function ordinal(count: number): string {
   return `${count}${['th', 'st', 'nd', 'rd'][last] ?? 'th'}`
 }
 
-function opening({ seed, members, warm, settings, thread, hungAfterMs, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts }: Scenario, runsPrograms: boolean): string {
+function opening({ seed, members, warm, settings, thread, hungAfterMs, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts, backends = [], startMs = {}, clients }: Scenario, runsPrograms: boolean): string {
   const { profile = 'lan', expert: _, ...single } = settings ?? {}
   const changes = Object.entries(single).filter(([, value]) => value !== undefined)
   const but = changes.length === 0 ? '' : `, but ${changes.map(([name, value]) => `${name} ${value}`).join(', ')}`
   const parts = [
     runsPrograms ? `a program on ${counted(members, 'host')}` : `${counted(members, 'member')} with the ${profile} settings${but}`,
+    ...(backends.length === 0 ? [] : [`${backends.length === 1 ? 'the backend' : 'the backends'} ${enumerated(backends)}`]),
+    ...Object.entries(startMs).map(([host, ms]) => `${host} starts ${lengthText(ms)} late`),
+    ...(clients === undefined ? [] : [clientsText(clients)]),
     ...(thread === undefined ? [] : [`the protocol runs ${thread ? 'on a thread' : 'inline'}`]),
     ...(hungAfterMs === undefined ? [] : [`a service counts as hung after ${lengthText(hungAfterMs)}`]),
     ...(warm === true ? ['all know one another from the beginning'] : []),
@@ -69,6 +72,11 @@ function opening({ seed, members, warm, settings, thread, hungAfterMs, options =
     ...(silentPorts === true ? ['ports where nothing listens are silent'] : []),
   ]
   return `Seed ${seed}: ${parts.join('; ')}.`
+}
+
+function clientsText({ count, calls }: ScenarioClients): string {
+  const payloads = calls.length <= 5 ? enumerated(calls.map((call) => escaped(JSON.stringify(call)))) : counted(calls.length, 'payload')
+  return `${count === 1 ? '1 client keeps' : `${count} clients keep`} calling with ${payloads}`
 }
 
 function optionsText(member: string, { host, advertise, seeds }: AddressOptions): string {

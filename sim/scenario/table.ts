@@ -23,7 +23,11 @@ export const FARTHEST_LEAP_MS: number = 10 * LONGEST_MS
 /** A tenth: a thousand times the drift of real clocks. */
 export const MOST_DRIFT = 100_000
 
-const time = required(number({ whole: false, atLeast: 0, atMost: LONGEST_MS }))
+const delay = number({ whole: false, atLeast: 0, atMost: LONGEST_MS })
+
+const time = required(delay)
+
+export const clientCount: Check = number({ whole: true, atLeast: 1, atMost: 1000 })
 
 const period = number({ whole: false, atLeast: 1, atMost: LONGEST_MS })
 
@@ -161,6 +165,10 @@ export const SCENARIO_FIELDS: Readonly<Record<keyof Scenario, Field>> = {
   clocks: optional(byHost(clockOptions, 'clock options')),
   receiveBufferBytes: optional(number({ whole: true, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })),
   silentPorts: optional(flag),
+  backends: optional(arrayOf(newHost, 'names of hosts')),
+  startMs: optional(byHost(delay, 'delays')),
+  clients: optional(objectOf({ count: required(clientCount), calls: required(arrayOf(json, 'JSON data', 1)) })),
+  calmMs: optional(delay),
   steps: required(arrayOf(step, 'steps')),
 }
 

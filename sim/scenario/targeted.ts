@@ -7,35 +7,25 @@ import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
-import {
-  Dice,
-  drawAimed,
-  drawCalls,
-  drawClock,
-  drawGroups,
-  drawLayout,
-  INCIDENTS,
-  linkFaults,
-  namesake,
-  type Plan,
-  seedThatRuns,
-} from './draw.ts'
-import { endMs, firstHosts, type JsonData, type Scenario, type Step } from './scenario.ts'
+import { type Application, assemble } from './assemble.ts'
+import { faultKinds, PROPERTY_FAULTS, type PropertyFault } from './constraints.ts'
+import { Dice } from './dice.ts'
+import { drawClock, linkFaults } from './environment.ts'
+import { drawAimed, drawGroups, INCIDENTS, namesake, seedThatRuns } from './incidents.ts'
+import type { Plan } from './plan.ts'
+import { endMs, firstHosts, type Scenario, type Step } from './scenario.ts'
+import type { Workload } from './workload.ts'
 
-/** A {@link FaultKind}, or: `partition`, which is `cut` without one-way cuts; `leave`, a graceful leave; `add`, a new host. */
-export type PropertyFault = FaultKind | 'partition' | 'leave' | 'add'
-
-export const PROPERTY_FAULTS: readonly PropertyFault[] = ['partition', 'leave', 'add', ...FAULT_KINDS]
-
-export interface Target {
+export interface Target extends Application, Workload {
   readonly members: number
   /** Those of the members, at least one. The slowest determine how long outages last. */
   readonly settings: readonly Settings[]
   readonly faults: readonly PropertyFault[]
   readonly lengthAtMostMs?: number | undefined
-  readonly calls?: readonly JsonData[] | undefined
   readonly moments?: readonly Moment[] | undefined
   readonly namesakes?: boolean | undefined
+  /** A kind of fault to leave out of the scenario, whose other faults stay where they are. */
+  readonly without?: FaultKind | undefined
 }
 
 interface TargetedPlan extends Plan {
@@ -64,20 +54,20 @@ const PREREQUISITES: Readonly<Partial<Record<PropertyFault, PropertyFault>>> = {
 
 export function targetedScenario(seed: number, target: Target): Scenario {
   const plan = planFor(seed, target)
-  const incidents = [...outages(plan), ...randomIncidents(plan), ...addedHosts(plan), ...drawAimed(plan)]
-  // Calls and link faults go on through the recovery from the last outage.
-  const whole = { ...plan, lengthMs: Math.max(plan.lengthMs, endMs({ steps: incidents })) + 2000 * plan.scale }
-  const layout = drawLayout(plan, incidents)
-  const network = faultyLinks(plan)
-  const steps = [
-    ...layout.steps,
-    ...incidents,
-    ...seedThatRuns(whole, incidents),
-    ...drawCalls(whole, target.calls ?? []),
+  const incidents = [
+    ...outages(plan, target.without),
+    ...randomIncidents(plan),
+    ...addedHosts(plan),
+    ...drawAimed(plan),
   ]
+  const network = faultyLinks(plan)
+  // Calls and link faults may go on through the recovery from the last outage. They stop with it in other scenarios,
+  // because a later call often repairs what a fault broke.
+  const recoveryMs = new Dice(seed, 'recovery').chance(0.5) ? 2000 * plan.scale : 0
+  const whole = { ...plan, lengthMs: Math.max(plan.lengthMs, endMs({ steps: incidents })) + recoveryMs }
+  const steps = [...incidents, ...seedThatRuns(whole, incidents)]
   if (network !== undefined) steps.push({ atMs: whole.lengthMs, do: 'heal' })
-  steps.sort((one, other) => one.atMs - other.atMs)
-  return { seed, members: plan.members, ...layout.options, network, ...faultyMachines(plan), steps }
+  return assemble(whole, { network, ...faultyMachines(plan), steps }, target)
 }
 
 function planFor(seed: number, target: Target): TargetedPlan {
@@ -96,7 +86,7 @@ function planFor(seed: number, target: Target): TargetedPlan {
     removalMs,
     lengthMs: target.lengthAtMostMs ?? removalMs * Math.max(1, outageCount),
     scale: probeIntervalMs / 1000,
-    kinds: new Set(FAULT_KINDS.filter((kind) => faults.includes(kind))),
+    kinds: new Set(FAULT_KINDS.filter((kind) => faults.includes(kind) && kind !== target.without)),
     hasService: true,
     forcesLayout: true,
   }
@@ -143,15 +133,16 @@ const OUTAGES: Readonly<Partial<Record<PropertyFault, Outage>>> = {
 }
 
 /** One long outage of each kind. Hosts take turns, because a fault does nothing to a host that is already down. */
-function outages(plan: TargetedPlan): readonly Step[] {
+function outages(plan: TargetedPlan, without: FaultKind | undefined): readonly Step[] {
   const dice = new Dice(plan.seed, 'outages')
   const first = dice.whole(0, plan.members - 1)
   return plan.faults
-    .flatMap((fault) => OUTAGES[fault] ?? [])
-    .flatMap((outage, index) => {
+    .filter((fault) => fault in OUTAGES)
+    .flatMap((fault, index) => {
       const host = `m${(first + index) % plan.members}`
       const forMs = dice.round(plan.removalMs, 1.5 * plan.removalMs, 100 * plan.scale)
-      return outage({ host, atMs: startTime(dice, plan), forMs }, dice, plan)
+      const steps = OUTAGES[fault]?.({ host, atMs: startTime(dice, plan), forMs }, dice, plan) ?? []
+      return faultKinds([fault]).some((kind) => kind === without) ? [] : steps
     })
 }
 

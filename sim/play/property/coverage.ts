@@ -1,6 +1,6 @@
 /** Counts what the runs of a property exercised. */
 import { counted } from '../../scenario/sentences.ts'
-import { PROPERTY_FAULTS, type PropertyFault } from '../../scenario/targeted.ts'
+import { PROPERTY_FAULTS, type PropertyFault } from '../../scenario/constraints.ts'
 import type { Property } from './options.ts'
 import type { Run } from './run.ts'
 

@@ -1,7 +1,7 @@
 /** The scenarios that a property ranges over. */
 import { normalizeOptions, resolveSettings, settingProblems } from '../../../src/cluster/options.ts'
 import { type Profile, profileSettings, SETTING_NAMES, type Settings } from '../../../src/protocol/settings/settings.ts'
-import { Dice } from '../../scenario/draw.ts'
+import { Dice } from '../../scenario/dice.ts'
 import { parseScenario } from '../../scenario/parse.ts'
 import { firstHosts, type Scenario } from '../../scenario/scenario.ts'
 import { targetedScenario } from '../../scenario/targeted.ts'

@@ -1,6 +1,6 @@
 /** How long it takes until all others know of a death, in the simulator with all its checks. */
 import { Simulation } from '../../../sim/index.ts'
-import { Dice } from '../../../sim/scenario/draw.ts'
+import { Dice } from '../../../sim/scenario/dice.ts'
 import { type Spread, spread } from './figures.ts'
 
 /** How a member dies. `probed`: as `killed`, and 20 ms later the service of one other member asks for it. */

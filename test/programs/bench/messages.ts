@@ -1,6 +1,6 @@
 /** Who hears what is said to all, and when, in the simulator. */
 import { Simulation } from '../../../sim/index.ts'
-import { Dice } from '../../../sim/scenario/draw.ts'
+import { Dice } from '../../../sim/scenario/dice.ts'
 import type { Cluster } from '../../../src/index.ts'
 import { type Spread, spread } from './figures.ts'
 import { startReal } from './sockets.ts'

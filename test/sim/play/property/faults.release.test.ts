@@ -4,7 +4,7 @@ import { expect, it } from 'vitest'
 import { checkProperty } from '../../../../sim/index.ts'
 import { generateScenario } from '../../../../sim/play/property/scenarios.ts'
 import { resolveProperty } from '../../../../sim/play/property/options.ts'
-import { PROPERTY_FAULTS } from '../../../../sim/scenario/targeted.ts'
+import { PROPERTY_FAULTS } from '../../../../sim/scenario/constraints.ts'
 
 const REMOVING = [
   'partition',

@@ -1,0 +1,82 @@
+/**
+ * The second half of every generated scenario. Its faults are either left to chance (`draw.ts`) or targeted
+ * (`targeted.ts`); the layout, the backends, the start times and the calls are added here.
+ */
+import { Dice } from './dice.ts'
+import { drawLayout } from './layout.ts'
+import { later, momentIn, type Plan } from './plan.ts'
+import { endMs, firstHosts, type Scenario, type Step } from './scenario.ts'
+import { drawCalls, type Workload } from './workload.ts'
+
+/** What runs on the hosts. It is plain data, since a swarm sends it to its workers. */
+export interface Application {
+  readonly runsPrograms?: boolean | undefined
+  readonly backends?: readonly { readonly name: string; readonly crashes: boolean }[] | undefined
+}
+
+/** The share of scenarios in which a backend crashes, if it may. */
+const BACKEND_CRASHES = 0.5
+/** The share of scenarios in which all programs start in the same millisecond. */
+const SIMULTANEOUS = 0.1
+const LATEST_START_MS = 2000
+
+/** `draft` has the faults, in any order. */
+export function assemble(
+  plan: Plan,
+  draft: Omit<Scenario, 'seed' | 'members'>,
+  asked: Application & Workload,
+): Scenario {
+  const { runsPrograms = false, backends = [], calls = [], clients } = asked
+  const names = backends.map(({ name }) => name)
+  const layout = drawLayout(plan, draft.steps)
+  const faults = [
+    ...withBackendSides(plan, draft.steps, names),
+    ...backends.flatMap(({ name, crashes }) => (crashes ? backendCrash(plan, name) : [])),
+  ]
+  const workload = clients === undefined ? drawCalls(plan, calls, faults) : lastingUntil(plan.lengthMs, faults)
+  return {
+    seed: plan.seed,
+    members: plan.members,
+    ...draft,
+    ...layout.options,
+    ...(names.length === 0 ? {} : { backends: names }),
+    ...(runsPrograms ? startTimes(plan) : {}),
+    ...(clients === undefined ? {} : { clients: { count: clients, calls } }),
+    steps: [...layout.steps, ...faults, ...workload].sort((one, other) => one.atMs - other.atMs),
+  }
+}
+
+/** Puts each backend in one of the groups of each partition, or leaves it with all others. */
+function withBackendSides({ seed }: Plan, steps: readonly Step[], backends: readonly string[]): readonly Step[] {
+  return steps.map((step) => {
+    if (step.do !== 'partition') return step
+    const sides = backends.map((name) => new Dice(seed, 'side', name, step.atMs).whole(0, step.groups.length))
+    const groups = step.groups.map((group, side) => [...group, ...backends.filter((_, index) => sides[index] === side)])
+    return { ...step, groups }
+  })
+}
+
+/** It always restarts, since no service is expected to recover without its database. */
+function backendCrash(plan: Plan, host: string): readonly Step[] {
+  const dice = new Dice(plan.seed, 'backend', host)
+  if (!dice.chance(BACKEND_CRASHES)) return []
+  const atMs = momentIn(dice, plan)
+  return [
+    { atMs, do: 'crash', host },
+    { atMs: later(dice, atMs, plan), do: 'restart', host },
+  ]
+}
+
+/** Clients stop with the last step, so one that changes nothing marks the end. */
+function lastingUntil(atMs: number, steps: readonly Step[]): readonly Step[] {
+  return endMs({ steps }) < atMs ? [{ atMs, do: 'heal' }] : []
+}
+
+/** One program starts at once, and the others from a millisecond to seconds later. */
+function startTimes(plan: Plan): Pick<Scenario, 'startMs'> {
+  const dice = new Dice(plan.seed, 'starts')
+  if (plan.members === 1 || dice.chance(SIMULTANEOUS)) return {}
+  const first = dice.one(firstHosts(plan))
+  const others = firstHosts(plan).filter((host) => host !== first)
+  return { startMs: Object.fromEntries(others.map((host) => [host, Math.round(dice.scaled(1, LATEST_START_MS))])) }
+}

@@ -1,0 +1,74 @@
+/** What users may ask of the generator. */
+import { arrayOf, type Check, type Field, flag, number, objectOf, oneOf, optional } from '../../src/checks.ts'
+import { type Profile, PROFILES } from '../../src/protocol/settings/settings.ts'
+import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
+import { type Moment, MOMENTS } from '../kernel/moments.ts'
+import { MOST_HOSTS } from '../machine/machine.ts'
+import type { JsonData } from './scenario.ts'
+import { clientCount, json, LONGEST_MS } from './table.ts'
+
+/** A {@link FaultKind}, or: `partition`, which is `cut` without one-way cuts; `leave`, a graceful leave; `add`, a new host. */
+export type PropertyFault = FaultKind | 'partition' | 'leave' | 'add'
+
+export const PROPERTY_FAULTS: readonly PropertyFault[] = ['partition', 'leave', 'add', ...FAULT_KINDS]
+
+/** The kinds under which these faults are counted, in the same order. A leave and a new host are not counted. */
+export function faultKinds(faults: readonly PropertyFault[]): readonly FaultKind[] {
+  const kinds = faults.flatMap((fault) =>
+    fault === 'leave' || fault === 'add' ? [] : fault === 'partition' ? 'cut' : fault,
+  )
+  return [...new Set(kinds)]
+}
+
+/**
+ * Limits on what {@link drawScenario} draws. With `calls` or `moments`, even empty ones, it draws for a service: what members say and what
+ * metadata they have is then left to that, and the very end is a time like any other.
+ */
+export interface DrawConstraints {
+  /** The fewest members at the beginning. Where there is only one, it stays alone. Default: 3, or `membersAtMost` if that is less. */
+  readonly membersAtLeast?: number | undefined
+  /** The most members at the beginning. Default: 64. */
+  readonly membersAtMost?: number | undefined
+  /** The virtual time by which every fault has begun, in milliseconds. Default: depends on size and profile, at most 600,000. */
+  readonly lengthAtMostMs?: number | undefined
+  /** The profiles to draw from. Default: `lan`, `wan` and `local`, and `fast` in scenarios of heavy load. */
+  readonly profiles?: readonly Profile[] | undefined
+  /**
+   * The kinds of faults that may happen. Each is left out of about half of the scenarios, also if you name it, so that the others show what
+   * they do alone. Default: all but `full-disk` and `slow-disk`.
+   */
+  readonly faults?: readonly FaultKind[] | undefined
+  /** Whether a second process may start under a name in use. Default: true. */
+  readonly namesakes?: boolean | undefined
+  /** The payloads that clients may send. A scenario then has some dozens of `call` steps, most of them close to a fault. Default: none. */
+  readonly calls?: readonly JsonData[] | undefined
+  /** The number of concurrent clients that keep making `calls` until the faults end, in place of single steps. Default: none. */
+  readonly clients?: number | undefined
+  /**
+   * Moments of a host right after which its process may also crash, exit, vanish, stand still or be restarted: up to 4 times each, as far
+   * as `faults` allows it. They find what faults at drawn times seldom hit. Default: none.
+   */
+  readonly moments?: readonly Moment[] | undefined
+  /** Whether members seal what they send. Default: in half of the scenarios, if `faults` has `stranger`. */
+  readonly sealed?: boolean | undefined
+}
+
+/** {@link DrawConstraints} whose `faults` may also be `partition`, `leave` and `add`. */
+export type Constraints = Omit<DrawConstraints, 'faults'> & { readonly faults?: readonly PropertyFault[] | undefined }
+
+const members = number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })
+
+export const CONSTRAINT_FIELDS: Readonly<Record<keyof DrawConstraints, Field>> = {
+  membersAtLeast: optional(members),
+  membersAtMost: optional(members),
+  lengthAtMostMs: optional(number({ whole: false, atLeast: 0, atMost: LONGEST_MS })),
+  profiles: optional(arrayOf(oneOf(PROFILES), 'profiles', 1)),
+  faults: optional(arrayOf(oneOf(PROPERTY_FAULTS), 'kinds of faults')),
+  namesakes: optional(flag),
+  calls: optional(arrayOf(json, 'JSON data')),
+  clients: optional(clientCount),
+  moments: optional(arrayOf(oneOf(MOMENTS), 'moments')),
+  sealed: optional(flag),
+}
+
+export const constraintsCheck: Check = objectOf(CONSTRAINT_FIELDS)
