@@ -2,6 +2,7 @@
  * Everything that a `Cluster` needs from the outside world. Production hands in real sockets and clocks (`src/net`), the
  * simulator virtual ones. The same cluster code runs on both, and it cannot touch anything that is not in this file.
  */
+import type { ActivityListener } from './protocol/activity.ts'
 import type { StateWatch } from './protocol/members/table.ts'
 import type { Randomness } from './protocol/tools/random.ts'
 import type { Address, Claim, Message } from './protocol/types.ts'
@@ -164,6 +165,8 @@ export interface Surroundings {
   readonly acquaint?: ((self: Claim) => readonly Claim[] | undefined) | undefined
   /** Sees what the cluster holds, as it changes: the simulator's checkers use it. Absent in production. */
   readonly watch?: ClusterWatch | undefined
+  /** Is told of leases, topic gaps, presence changes and relays, for the simulator's reports. Absent in production. */
+  readonly onActivity?: ActivityListener | undefined
   /** Receives what a user's handler threw, which never goes back into the protocol. */
   uncaught(error: unknown): void
 }

@@ -4,6 +4,7 @@
  */
 import { escaped, escapedLines } from '../../src/characters.ts'
 import { SimulationError, type SimulationErrorCode, type SimulationErrorOptions } from './errors.ts'
+import { type EventKind, Excerpt, timeText } from './excerpt.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /** Something that was not synced and is lost. */
@@ -16,20 +17,15 @@ export interface Loss {
   readonly unsynced: string
 }
 
-/** How many entries are kept. */
-const LENGTH = 20
-/** How many requests are shown if nothing disturbs the services; otherwise half as many on both sides of that, and at the end. */
+/** How many lines the losses, requests and events of a message share, and how many of those the events get in any case. */
+const LINES = 38
+const LEAST_EVENTS = 24
+/** How many requests are shown if nothing disturbs the services; otherwise, how many on each side of that, and twice as many at the end. */
 const REQUESTS = 10
+const NEAR_REQUESTS = 2
 /** How many power cuts are kept, and of each how much of what was lost. */
 const POWER_CUTS = 3
 const LOSSES = 5
-
-interface JournalEntry {
-  readonly atMs: number
-  readonly who: string
-  readonly what: string
-  readonly detail: string
-}
 
 /** Something that a service has asked another for. */
 export interface Asked {
@@ -46,7 +42,7 @@ export interface Asked {
 interface Disturbance {
   readonly atMs: number
   readonly command: string
-  /** Those right before and after it: at most `REQUESTS`. */
+  /** Those right before and after it: `NEAR_REQUESTS` each. */
   readonly requests: Asked[]
   /** After so many, no more are kept. */
   readonly enough: number
@@ -59,9 +55,7 @@ export function askedWords({ what, outcome }: Asked): string {
 export class Journal {
   readonly #seed: number
   readonly #scheduler: Scheduler
-  /** A ring of the last `LENGTH` entries. */
-  readonly #ring: JournalEntry[] = []
-  #noted = 0
+  readonly #events = new Excerpt()
   /** The last `REQUESTS`. */
   readonly #requests: Asked[] = []
   #asked = 0
@@ -74,10 +68,9 @@ export class Journal {
     this.#scheduler = scheduler
   }
 
-  /** `who` is empty for commands, which no host carries out. The text is put together only if it is shown. */
-  note(who: string, what: string, detail: string): void {
-    this.#ring[this.#noted % LENGTH] = { atMs: this.#scheduler.nowMs, who, what, detail }
-    this.#noted++
+  /** The parameters are the fields of a `JournalEvent`. The text is put together only if it is shown. */
+  note(kind: EventKind, who: string, what: string, detail: string, subject?: string, atMs: number = this.#scheduler.nowMs): void {
+    this.#events.add({ kind, atMs, who, what, detail, subject })
   }
 
   request(who: string, what: string): Asked {
@@ -90,7 +83,8 @@ export class Journal {
 
   /** A command may spoil what services are doing. */
   disturbed(command: string): void {
-    this.#disturbance = { atMs: this.#scheduler.nowMs, command, requests: this.#requests.slice(-REQUESTS / 2), enough: this.#asked + REQUESTS / 2 }
+    this.#disturbance = { atMs: this.#scheduler.nowMs, command, requests: this.#requests.slice(-NEAR_REQUESTS), enough: this.#asked + NEAR_REQUESTS }
+    this.#events.markFault()
   }
 
   /** What the disk of a host had not synced when its power was cut. */
@@ -101,27 +95,20 @@ export class Journal {
     if (this.#losses.length > POWER_CUTS) this.#losses.shift()
   }
 
-  /** One line per event, the oldest first. */
-  lines(): string[] {
-    const oldest = this.#noted < LENGTH ? 0 : this.#noted % LENGTH
-    return [...this.#ring.slice(oldest), ...this.#ring.slice(0, oldest)].map(({ atMs, who, what, detail }) => {
-      const subject = who === '' ? '' : `${who}: `
-      return escaped(`${timeText(atMs).padStart(14)}  ${subject}${what} ${detail}`.trimEnd())
-    })
-  }
-
   /** The error of a failed run: the headline, then the seed, the virtual time, what disks have lost, some requests and the last events. */
   error(code: SimulationErrorCode, headline: string, options?: SimulationErrorOptions): SimulationError {
-    const events = this.#noted === 0 ? '' : `\nThe last events:\n${this.lines().join('\n')}`
-    const told = [`Seed ${this.#seed}, at ${timeText(this.#scheduler.nowMs)}.`, ...this.#losses, ...this.#requestLines()]
-    return new SimulationError(code, `${escapedLines(headline)}\n${told.join('\n')}${events}`, options)
+    const { nowMs } = this.#scheduler
+    const lines = [`Seed ${this.#seed}, at ${timeText(nowMs)}.`, ...this.#losses.flatMap((loss) => loss.split('\n')), ...this.#requestLines()]
+    const events = this.#events.lines(Math.max(LEAST_EVENTS, LINES - lines.length), nowMs)
+    if (events.length > 0) lines.push('The last events:', ...events)
+    return new SimulationError(code, `${escapedLines(headline)}\n${lines.join('\n')}`, options)
   }
 
   /** Idle services go on asking for minutes after what has spoilt something, so the last requests alone would not say what it was. */
   #requestLines(): readonly string[] {
     if (this.#requests.length === 0) return []
     const { atMs, command, requests } = this.#disturbance ?? {}
-    const [around, last] = requests === undefined ? [[], this.#requests] : [requests, this.#requests.slice(-REQUESTS / 2)]
+    const [around, last] = requests === undefined ? [[], this.#requests] : [requests, this.#requests.slice(-2 * NEAR_REQUESTS)]
     const shown = [...new Set([...around, ...last])]
     const lines = shown.flatMap((request, index) => {
       const between = request.number - (shown[index - 1]?.number ?? request.number - 1) - 1
@@ -132,8 +119,4 @@ export class Journal {
     })
     return [atMs === undefined || command === undefined ? 'The last requests:' : escaped(`The requests around "${command}" at ${timeText(atMs)}, and the last ones:`), ...lines]
   }
-}
-
-function timeText(ms: number): string {
-  return `${ms.toFixed(3)} ms`
 }

@@ -3,7 +3,7 @@ import type { Address } from '../../src/protocol/types.ts'
 import { HostCall, type Scheduler } from '../kernel/scheduler.ts'
 import { KeepAlive } from './tcp-keep-alive.ts'
 import { EMPTY, FIN, FULL, type Header, keyOf, MORE, PROBE, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
-import type { Ends, TcpWatch } from './tcp-watch.ts'
+import { type Ends, STALL_MS, type Stall, type StallOutcome, type TcpWatch } from './tcp-watch.ts'
 
 /** With all headers it fits paths of 1280 bytes. */
 const SEGMENT_BYTES = 1200
@@ -56,12 +56,15 @@ export interface TcpSurroundings {
   /** Whether ports where nothing listens stay silent. */
   silent(): boolean
   readonly watch: TcpWatch | undefined
+  /** The other end, for the watch alone. Undefined if it is gone, or behind address translation. */
+  peerOf(connection: TcpConnection): TcpConnection | undefined
 }
 
 interface Segment {
   readonly number: number
   readonly flags: number
   bytes: Uint8Array
+  readonly queuedMs: number
   sentMs: number
   isAgain: boolean
 }
@@ -86,10 +89,10 @@ export class TcpConnection {
   readonly user: TcpUser
   readonly local: Address
   readonly remote: Address
+  readonly id: number
   readonly keepAlive: KeepAlive
   readonly #isLoopback: boolean
   readonly #stack: Stack
-  readonly #id: number
   /** Given to the one who is greeted. */
   readonly #accept: ((connection: TcpConnection) => void) | undefined
   readonly #late: HostCall
@@ -124,13 +127,17 @@ export class TcpConnection {
   readonly #inbox: (Uint8Array | undefined)[] = []
   #unreadBytes = 0
   #wasFull = false
+  /** The segment that the watch was told is stalled. */
+  #stall: { readonly number: number; readonly end: (outcome: StallOutcome) => void } | undefined
+  /** The other end while it has a stall, which ends on arrival here: the confirmation may come after a failure that the data causes. */
+  #stalledPeer: TcpConnection | undefined
 
   constructor(stack: Stack, user: TcpUser, local: Address, remote: Address, id: number, accept?: (connection: TcpConnection) => void) {
     this.#stack = stack
     this.user = user
     this.local = local
     this.remote = remote
-    this.#id = id
+    this.id = id
     this.#accept = accept
     if (accept !== undefined) this.#expected = 1
     this.#late = new HostCall(stack.surroundings.name, () => this.#sendAgain())
@@ -143,7 +150,7 @@ export class TcpConnection {
   }
 
   get key(): string {
-    return keyOf(this.local, this.remote, this.#id)
+    return keyOf(this.local, this.remote, this.id)
   }
 
   /** How many parts wait to be read. */
@@ -180,9 +187,10 @@ export class TcpConnection {
   }
 
   /** `done` is called once the kernel has copied it all; never if the connection is closed or breaks first. */
-  write(bytes: Uint8Array, done: () => void): void {
-    if (this.user.waits(() => this.write(bytes, done))) return
+  write(bytes: Uint8Array, done: () => void, sinceMs: number = this.#nowMs): void {
+    if (this.user.waits(() => this.write(bytes, done, sinceMs))) return
     if (this.#isOver || this.#isClosed) return
+    this.#waited({ of: 'write', sinceMs, bytes })
     const rest = this.#writes.length === 0 ? this.#buffer(bytes) : bytes
     if (rest.length === 0) done()
     else this.#writes.push({ rest, done })
@@ -237,6 +245,7 @@ export class TcpConnection {
 
   /** Nothing of it remains. */
   forget(): void {
+    this.#endStall('abandoned')
     this.#isOver = true
     this.#writes.length = 0
     this.keepAlive.configure(undefined)
@@ -257,7 +266,20 @@ export class TcpConnection {
     const hasMore = isNews && this.#take(number, flags, bytes)
     if (this.#isOver) return
     if (!this.#isOpen && this.#expected > 0 && this.#sent[0]?.number !== 0) this.#opened()
-    if (hasMore && !this.#isClosed) this.#tell((events) => events.readable())
+    if (hasMore && !this.#isClosed) this.#tellReadable()
+  }
+
+  #tellReadable(): void {
+    const sinceMs = this.#nowMs
+    this.#tell((events) => {
+      const [bytes] = this.#inbox
+      if (bytes !== undefined) this.#waited({ of: 'read', sinceMs, bytes })
+      events.readable()
+    })
+  }
+
+  get #nowMs(): number {
+    return this.#stack.surroundings.scheduler.nowMs
   }
 
   get #ends(): Ends {
@@ -299,15 +321,16 @@ export class TcpConnection {
       this.#unreadBytes += next.bytes.length
     }
     this.#confirm(0)
+    if (this.#stalledPeer !== undefined) this.#stalledPeer.#arrived(this.#expected)
     return this.#inbox.length > before
   }
 
   #confirm(flags: number): void {
-    this.#stack.send(this.local, this.remote, { flags, id: this.#id, number: 0, confirmed: this.#expected })
+    this.#stack.send(this.local, this.remote, { flags, id: this.id, number: 0, confirmed: this.#expected })
   }
 
   #reset(): void {
-    this.#stack.send(this.local, this.remote, { flags: RST, id: this.#id, number: 0, confirmed: 0 })
+    this.#stack.send(this.local, this.remote, { flags: RST, id: this.id, number: 0, confirmed: 0 })
     this.forget()
   }
 
@@ -359,7 +382,7 @@ export class TcpConnection {
 
   #push(flags: number, bytes: Uint8Array): string | undefined {
     if (this.#isOver) return undefined
-    this.#unsent.push({ number: this.#next++, flags, bytes, sentMs: 0, isAgain: false })
+    this.#unsent.push({ number: this.#next++, flags, bytes, queuedMs: this.#nowMs, sentMs: 0, isAgain: false })
     this.#unsentBytes += bytes.length
     return this.#fill()
   }
@@ -381,7 +404,7 @@ export class TcpConnection {
     const { number, flags, bytes, sentMs } = segment
     segment.isAgain = sentMs > 0
     segment.sentMs = this.#stack.surroundings.scheduler.nowMs
-    const header = { flags, id: this.#id, number, confirmed: this.#expected }
+    const header = { flags, id: this.id, number, confirmed: this.#expected }
     return this.#stack.send(this.local, this.remote, header, bytes, () => this.#fail(this.#isOpen ? 'ECONNRESET' : 'ECONNREFUSED'))
   }
 
@@ -393,6 +416,7 @@ export class TcpConnection {
       if (isAll && upTo === first.number && ++this.#repeated === 3) this.#mend()
       return
     }
+    this.#arrived(upTo)
     const { nowMs } = this.#stack.surroundings.scheduler
     const newest = this.#sent.findLast(({ number }) => number < upTo) as Segment
     if (!newest.isAgain) this.#tripMs = 0.875 * (this.#tripMs ?? nowMs - newest.sentMs) + 0.125 * (nowMs - newest.sentMs)
@@ -430,8 +454,38 @@ export class TcpConnection {
   #sendAgain(): void {
     if (++this.#tries > (this.#isOpen ? TRIES : TRIES_TO_OPEN)) return this.#fail('ETIMEDOUT')
     this.#waitMs = Math.min(2 * this.#waitMs, MOST_WAIT_MS)
+    this.#noteStall()
     this.#mend()
     this.#wait()
+  }
+
+  /** Tells the watch if a connect, or the first data that the other end lacks, has waited for long. */
+  #noteStall(): void {
+    const { watch, peerOf } = this.#stack.surroundings
+    if (watch === undefined || this.#stall !== undefined) return
+    const peer = this.#isOpen ? peerOf(this) : undefined
+    const arrived = peer === undefined ? 0 : peer.#expected
+    const isConnecting = !this.#isOpen && this.#accept === undefined
+    const missing = this.#sent.find(({ number, bytes }) => isConnecting || (bytes.length > 0 && number >= arrived))
+    if (missing === undefined || this.#nowMs - missing.queuedMs < STALL_MS) return
+    const { number, bytes, queuedMs: sinceMs } = missing
+    this.#stall = { number, end: watch.stalled(this.#ends, { of: isConnecting ? 'connect' : 'send', sinceMs, bytes }) }
+    if (peer !== undefined) peer.#stalledPeer = this
+  }
+
+  /** The other end has all segments before this number. */
+  #arrived(upTo: number): void {
+    if (this.#stall !== undefined && this.#stall.number < upTo) this.#endStall('delivered')
+  }
+
+  #endStall(outcome: StallOutcome): void {
+    this.#stall?.end(outcome)
+    this.#stall = undefined
+  }
+
+  /** Data has waited for the process here until now. */
+  #waited(stall: Stall): void {
+    if (this.#nowMs - stall.sinceMs >= STALL_MS) this.#stack.surroundings.watch?.stalled(this.#ends, stall)('delivered')
   }
 
   #fail(code: string): void {

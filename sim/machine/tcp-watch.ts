@@ -12,8 +12,8 @@ export interface Ends {
 }
 
 export interface Stall {
-  /** A handshake, data that has not reached the other machine, or data that the process here has not read. */
-  readonly of: 'connect' | 'send' | 'read'
+  /** `connect` and `send` wait for the network, `write` and `read` for a process that is blocked or paused. */
+  readonly of: 'connect' | 'send' | 'write' | 'read'
   readonly sinceMs: number
   /** The start of what waits. */
   readonly bytes: Uint8Array

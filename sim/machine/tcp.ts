@@ -92,6 +92,11 @@ export class TcpStack {
     for (const connection of this.#connections.values()) connection.forget()
   }
 
+  /** The end on this machine of a connection of another, which has these addresses. */
+  otherEndOf({ local, remote, id }: TcpConnection, sources: readonly string[]): TcpConnection | undefined {
+    return sources.map((host) => this.#connections.get(keyOf(remote, { host, port: local.port }, id))).find(Boolean)
+  }
+
   remove({ key }: TcpConnection): void {
     this.#connections.delete(key)
   }

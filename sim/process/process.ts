@@ -7,6 +7,7 @@
  * are handed over. While the process stands still or is blocked, timers and datagrams wait in its {@link Standstill}.
  */
 import { isIP, isIPv6 } from 'node:net'
+import type { Activity, ActivityListener } from '../../src/protocol/activity.ts'
 import { Chain, type Link } from '../../src/protocol/gossip/queue.ts'
 import type { Random, Randomness, RandomPurpose } from '../../src/protocol/tools/random.ts'
 import { type Address, addressText, type Message } from '../../src/protocol/types.ts'
@@ -49,6 +50,7 @@ export interface World {
   readonly moment: (host: string, moment: Moment, file: string | undefined) => void
   /** Writes into the trace what a service does on this machine that no datagram shows: in words, and with the bytes that it is about. */
   readonly did: (host: Machine, words: string, bytes?: Uint8Array) => void
+  readonly onActivity?: (host: Machine, activity: Activity) => void
   /** Returns the observer of a machine's connections. */
   readonly watchTcp?: (host: Machine) => TcpWatch
   /** Undefined if the checks are off. */
@@ -75,6 +77,9 @@ export class VirtualProcess implements Surroundings, TcpUser {
   onIdle: (() => void) | undefined
   /** Called with the factor by which its clocks have just sped up. */
   onDrift: ((speedUp: number) => void) | undefined
+  readonly onActivity: ActivityListener = (activity) => {
+    if (!this.#ended) this.#world.onActivity?.(this.machine, activity)
+  }
   /** The protocol thread's event loop, with timers, sockets and stalls of its own. */
   #thread: VirtualProcess | undefined
   readonly #life: number
@@ -299,6 +304,10 @@ export class VirtualProcess implements Surroundings, TcpUser {
       sentToItself: (from, to, packet) => this.#world.did(machine, `sends itself tcp ${from} -> ${to}`, packet),
       silent: () => network.silentPorts,
       watch: this.#world.watchTcp?.(machine),
+      peerOf: (connection) => {
+        const sources = machine.addresses.map(({ host }) => host)
+        return network.at(machine, connection.remote.host).map(({ tcp }) => tcp?.otherEndOf(connection, sources)).find(Boolean)
+      },
     })
     return machine.tcp
   }

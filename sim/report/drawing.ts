@@ -3,10 +3,11 @@
  * of those observers that list, suspect or miss it. So rows grow with groups times members, not with the square of the members.
  * What the observers believe is an area, what is true is a line: blue under a line is a belief that is out of date.
  */
-import { escaped as spelledOut } from '../../src/characters.ts'
 import { KINDS, type Said, TRAFFIC_BIN_MS } from './history.ts'
+import { applicationLanes } from './lanes.ts'
 import type { Band, Picture, Samples, Seen } from './picture.ts'
 import { momentText } from '../scenario/sentences.ts'
+import { cutTo, fitted, short, text, textWidth } from './svg.ts'
 import { hostsText } from './words.ts'
 
 /** A row of the drawing, for whoever points at it. */
@@ -47,7 +48,8 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   const out: string[] = []
   const { marks, height: top } = lanesOf(bands, x, width)
   const { rows, texts, height: seenTo } = rowsOf(picture, top)
-  const words = saidBy(picture, x, width, seenTo)
+  const application = applicationLanes(picture, x, width, seenTo)
+  const words = saidBy(picture, x, width, application.height)
   const bottom = words.height
   // Who is alone has no views, and sends nothing.
   const foot = bottom + (isAlone ? 26 : 134)
@@ -101,7 +103,7 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   for (const { from, to } of scale.stretches.filter(({ isCut }) => isCut)) {
     out.push(`<path class="cut" d="M${short(across(from))} ${top}H${short(across(to))}V${foot}H${short(across(from))}z"/>`)
   }
-  out.push(words.svg, axis(picture, across, width, bottom + 2))
+  out.push(application.svg, words.svg, axis(picture, across, width, bottom + 2))
   if (isAlone) return { svg: out.join(''), width, height: foot + 4, left, rows, marksRemovals }
 
   /** A line in steps, from 0 at the bottom to 1 at the top. */
@@ -365,13 +367,9 @@ function spoken({ said, losses }: { readonly said: readonly Said[]; readonly los
       const line = words === '' ? undefined : place(Math.min(at - 2, from), Math.max(at + 2, from + textWidth(words) + 4))
       if (line !== undefined) return { line, at, isLoss, words, from }
     }
-    return { line: place(at - 2, Math.min(width, at + 2)) ?? 0, at, isLoss, words: '', from: at }
+    // In a flood, the marks without room get a line of their own and do not strike through words.
+    return { line: place(at - 2, Math.min(width, at + 2)) ?? most, at, isLoss, words: '', from: at }
   })
-}
-
-/** As much of it as fits; nothing if that says nothing. */
-function cutTo(words: string, room: number): string {
-  return textWidth(words) <= room ? words : room < 40 ? '' : `${[...words].slice(0, Math.floor(room / 8)).join('')}…`
 }
 
 /** The least round length of time that is not below this. */
@@ -413,31 +411,4 @@ function ratesOf(traffic: readonly number[], { endMs, hosts, scale }: Picture, m
     const [fromMs, toMs] = [scale.ms(step / steps), scale.ms((step + 1) / steps)]
     return (sentBy(toMs) - sentBy(fromMs)) / (toMs - fromMs) / hosts.length
   })
-}
-
-function text(x: number, y: number, words: string, name: string, anchor?: 'end' | 'middle'): string {
-  return `<text x="${short(x)}" y="${short(y)}" class="${name}"${anchor === undefined ? '' : ` text-anchor="${anchor}"`}>${escaped(words)}</text>`
-}
-
-/** With at most one decimal: a drawing has thousands of numbers. */
-function short(value: number): string {
-  return String(Math.round(value * 10) / 10)
-}
-
-/** About as wide as the widest common font draws it at 11.5 px: nothing here can measure text. */
-export function textWidth(words: string): number {
-  return [...words].reduce((sum, sign) => sum + (/[filjrt.,:;|' ]/.test(sign) ? 4.3 : /[mwMW→—]/.test(sign) ? 10.5 : 7), 0)
-}
-
-/** Shortened in the middle if it is too long for the margin. */
-function fitted(words: string): string {
-  const signs = [...words]
-  return signs.length <= 16 ? words : `${signs.slice(0, 8).join('')}…${signs.slice(-6).join('')}`
-}
-
-/** What XML forbids even as a reference, and what reorders the text around it. Joiners and selectors stay, as emoji need them. */
-const UNPRINTABLE = /(?![\t\n])[\p{Cc}\p{Cs}\p{Bidi_Control}\ufffe\uffff]/gu
-
-export function escaped(words: string): string {
-  return words.replaceAll(UNPRINTABLE, spelledOut).replaceAll(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`)
 }

@@ -10,6 +10,7 @@ import type { MembershipKind } from '../kernel/trace.ts'
 import { type Asked, askedWords, type Loss } from '../kernel/journal.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { Scenario, Step } from '../scenario/scenario.ts'
+import { Application } from './application.ts'
 import { BusyPeriods } from './busy-periods.ts'
 import { Connections } from './connections.ts'
 
@@ -87,6 +88,7 @@ export class History {
   /** The signals that programs were sent: at most `MOST_STEPS`. */
   readonly signals: Said[] = []
   readonly busy: BusyPeriods = new BusyPeriods()
+  readonly application: Application = new Application()
   readonly connections: Connections = new Connections()
   /** How processes have ended, in the order of those events. */
   readonly endings: string[] = []

@@ -5,11 +5,12 @@ import { SimulationError } from '../kernel/errors.ts'
 import { replayCommand, scenarioText } from '../scenario/parse.ts'
 import type { Step } from '../scenario/scenario.ts'
 import { counted, enumerated, momentText, scenarioLines, sentence } from '../scenario/sentences.ts'
-import { drawn, escaped, STEPS, textWidth } from './drawing.ts'
-import type { Event, History } from './history.ts'
+import { drawn, STEPS } from './drawing.ts'
+import type { Event, History, Said } from './history.ts'
 import { page, type PageData } from './page.ts'
 import { type Picture, pictureOf, type Samples, sampled } from './picture.ts'
 import { DRAWING_STYLE, PAGE_STYLE } from './style.ts'
+import { escaped, textWidth } from './svg.ts'
 import { TimeScale, Views } from './views.ts'
 import { shortened } from './words.ts'
 
@@ -58,6 +59,7 @@ export function reportHtml(history: History): string {
   const data: PageData = {
     hosts: picture.hosts, endMs: picture.endMs, shownMs: tellingMs(picture, samples), facts: picture.facts, bands: picture.bands, panels: picture.panels, events: columnsOf(picture),
     said: [...picture.said, ...picture.losses].sort((one, other) => one.atMs - other.atMs), requests: picture.requests, stretches: picture.scale.stretches,
+    terms: picture.terms, marks: picture.marks, hasFailed: history.failure !== undefined,
     drawings: Object.fromEntries(drawings.map(({ name, svg: _, ...drawing }) => [name, drawing])),
   }
   const packed = deflateRawSync(JSON.stringify(data)).toString('base64')
@@ -69,8 +71,8 @@ export function reportHtml(history: History): string {
 <main><section><p class="legend">${legendOf(history, drawings.some((one) => one.marksRemovals)).map(([name, words]) => `<span><i class="${name}"></i>${words}</span> `).join('')}</p>
 ${drawings.map(({ name, svg, width, height }) => `<div class="plot ${name}" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0">
 <svg viewBox="0 0 ${width} ${height}" aria-hidden="true">${svg}</svg><div class="cursor"><b></b></div><div class="tip" hidden></div></div>`).join('\n')}</section>
-<aside><h2></h2><canvas id="matrix"></canvas><p id="now"></p><div id="changes"></div><div id="said"></div><div id="asked" class="soft"></div><div id="why" aria-live="polite"></div>
-<p class="help">Move over the picture to move through time. A click on a change tells why it happened. By keyboard: ← → go from change to change, Esc deselects.${history.hosts.length === 1 ? '' : ' In the square, each row is what one member sees; a dot marks a view that is wrong.'}</p></aside></main>${logHtml(history)}
+<aside>${verdictHtml(history)}<h2></h2><canvas id="matrix"></canvas><p id="now"></p><div id="changes"></div><div id="application"></div><div id="said"></div><div id="asked" class="soft"></div><div id="why" aria-live="polite"></div>
+<p class="help">Move over the picture to move through time. A click on a change tells why it happened. By keyboard: ← → go from change to change, Esc deselects.${history.hosts.length === 1 ? '' : ' In the square, each row is what one member sees; a dot marks a view that is wrong.'}</p></aside></main>${applicationHtml(history)}${logHtml(history)}
 <script>
 ${Views}
 ${TimeScale}
@@ -145,12 +147,34 @@ function failureHtml({ failure }: History): string {
   return `<div class="failure"><b>${escaped(headline)}</b><pre>${escaped(more.slice(0, 8).join('\n'))}</pre>${details('More', more.slice(8))}${parts.join('')}</div>`
 }
 
+/** Stays in view beside the member lists, which may well be correct in a run that failed. */
+function verdictHtml({ failure }: History): string {
+  return failure === undefined ? '' : `<p id="verdict">Failed: ${escaped(failure.message.split('\n', 1).join().slice(0, 200))}</p>`
+}
+
+/** Every term and mark, since the drawing has room for few labels. */
+function applicationHtml({ application: { terms, marks, dropped }, hosts }: History): string {
+  const ofTerms = terms.flatMap(({ lease, host, token, fromMs, end }) => {
+    const term = `lease ${JSON.stringify(lease)} with token ${token}`
+    const gain = { atMs: fromMs, host, words: `gains ${term}` }
+    return end === undefined ? [gain] : [gain, { atMs: end.atMs, host, words: `loses ${term} (${end.reason})` }]
+  })
+  const ofMarks = marks.map(({ atMs, host, words, count }) => ({ atMs, host, words: count === 1 ? words : `${words} (and ${count - 1} more)` }))
+  const all = [...ofTerms, ...ofMarks].sort((one, other) => one.atMs - other.atMs)
+  const rest = dropped === 0 ? '' : `; ${dropped} earlier ones are not shown`
+  return listHtml(`Leases, topics, presence and connections: ${counted(all.length, 'event')}${rest}`, all, hosts)
+}
+
 /** The drawing has no room for most lines, and the side bar shows only the latest. */
 function logHtml({ words: all, unrecordedLines, hosts }: History): string {
+  const rest = unrecordedLines === 0 ? '' : `; ${unrecordedLines} more were not recorded`
+  return listHtml(`Output: ${counted(all.length, 'line')}${rest}`, all, hosts)
+}
+
+function listHtml(summary: string, all: readonly Said[], hosts: History['hosts']): string {
   if (all.length === 0) return ''
   const lines = all.map(({ atMs, host, words }) => `${(atMs / 1000).toFixed(3).padStart(9)} s  ${hosts[host]?.name}: ${words}`)
-  const rest = unrecordedLines === 0 ? '' : `; ${unrecordedLines} more were not recorded`
-  return `<details class="log"><summary>Output: ${counted(all.length, 'line')}${rest}</summary><pre>${escaped(lines.join('\n'))}</pre></details>`
+  return `<details class="log"><summary>${summary}</summary><pre>${escaped(lines.join('\n'))}</pre></details>`
 }
 
 /** What was done, in sentences, and how to do it again. */

@@ -2,6 +2,7 @@
  * What the page of a report does: it moves through the time of the run, shows who sees whom then, and says why something happened. The
  * page gets this function as source text, so it refers to nothing outside itself but types and what it is given.
  */
+import type { Mark, Term } from './application.ts'
 import type { Event, RecordedHost, Said } from './history.ts'
 import type { Band } from './picture.ts'
 import type { Drawing } from './drawing.ts'
@@ -18,6 +19,9 @@ export interface PageData {
   /** What services said and what their disks lost, in the order of the times. */
   readonly said: readonly Said[]
   readonly requests: readonly Said[]
+  readonly terms: readonly Term[]
+  readonly marks: readonly Mark[]
+  readonly hasFailed: boolean
   readonly stretches: readonly Stretch[]
   readonly panels: readonly (readonly number[])[]
   /** Key: class of the plot. */
@@ -264,6 +268,21 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     }
   }
 
+  /** Who holds each lease then, and the latest marks of each kind. */
+  const drawApplication = (): void => {
+    const held = data.terms.filter(({ fromMs, end }) => fromMs <= nowMs && nowMs < (end?.atMs ?? Infinity)).slice(-6)
+    const leases = held.map(({ lease, host, token, supersededMs = Infinity }) =>
+      `${nameOf(host)} ${supersededMs <= nowMs ? 'has not noticed that it lost' : 'holds'} lease "${lease}", token ${token}`)
+    const past = data.marks.filter(({ atMs }) => atMs <= nowMs)
+    const latest = [...new Set(past.map(({ kind }) => kind))].flatMap((kind) => past.filter((mark) => mark.kind === kind).slice(-2))
+    const marks = latest.sort((one, other) => other.atMs - one.atMs).map(({ atMs, host, words }) => `${seconds(atMs, 2)}  ${nameOf(host)}: ${words}`)
+    find('#application').replaceChildren(...[...leases, ...marks].map((words) => {
+      const line = document.createElement('p')
+      line.textContent = words
+      return line
+    }))
+  }
+
   const draw = (): void => {
     const last = events[view.next - 1]
     if (last !== undefined && last.atMs > nowMs) view = new View(events, hosts)
@@ -271,7 +290,8 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     const fact = facts.findLast(({ fromMs }) => fromMs <= nowMs)
     const share = fact === undefined ? 1 : view.shareRight(fact)
     const going = bands.filter((band) => band.fromMs <= nowMs && band.fromMs < band.toMs && (nowMs < band.toMs || band.toMs === endMs)).map(({ label }) => (label.length > 24 ? label : label.replaceAll(' ', '\u00a0').replaceAll('|', '|\u2060')))
-    const right = share === 1 ? 'Every view is correct.' : `${Math.floor(100 * share)}% of the views are correct.`
+    // Beside a failure, praise for the member lists would read as a verdict on the run.
+    const right = share < 1 ? `${Math.floor(100 * share)}% of the views are correct.` : data.hasFailed ? '' : 'The member lists are up to date.'
     find('aside h2').textContent = `${size === 1 ? 'What happened until' : 'Who sees whom at'} ${seconds(nowMs)}`
     find('#now').textContent = `${size === 1 ? '' : `${right} `}${going.length === 0 ? 'No fault is active.' : `Now: ${going.slice(0, 5).join('; ')}${going.length > 5 ? ` and ${going.length - 5} more` : ''}.`}`
     for (const [name, { left, width }] of Object.entries(data.drawings)) {
@@ -287,6 +307,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     }
     drawMatrix()
     drawChanges()
+    drawApplication()
     drawSaid()
     drawWhy()
   }
@@ -343,7 +364,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     plot.addEventListener('keydown', (event) => {
       // Changes that follow one another closely are one press of the key.
       const [earlier, later] = [scale.at(nowMs) - 1 / 400, scale.at(nowMs) + 1 / 400]
-      const moments = [0, ...events.map(({ atMs }) => atMs), ...facts.map(({ fromMs }) => fromMs), ...data.said.map(({ atMs }) => atMs), endMs].sort((one, other) => one - other)
+      const moments = [0, ...events.map(({ atMs }) => atMs), ...facts.map(({ fromMs }) => fromMs), ...[...data.said, ...data.marks].map(({ atMs }) => atMs), ...data.terms.map(({ fromMs }) => fromMs), endMs].sort((one, other) => one - other)
       const moves: Readonly<Record<string, () => number | undefined>> = {
         ArrowRight: () => moments.find((ms) => scale.at(ms) >= later), ArrowLeft: () => moments.findLast((ms) => scale.at(ms) <= earlier), Home: () => 0, End: () => endMs,
       }

@@ -6,6 +6,7 @@ import { Barriers } from '../network/barriers.ts'
 import { needsFinalHeal } from '../scenario/final-heal.ts'
 import type { Step } from '../scenario/scenario.ts'
 import { linkText } from '../scenario/sentences.ts'
+import type { Mark, Term } from './application.ts'
 import type { BusyPeriod } from './busy-periods.ts'
 import { type Event, type History, KINDS, type RecordedHost, type Said } from './history.ts'
 import { type Panels, panelsOf } from './panels.ts'
@@ -37,6 +38,8 @@ export interface Picture extends Panels {
   readonly said: readonly Said[]
   readonly losses: readonly Said[]
   readonly requests: readonly Said[]
+  readonly terms: readonly Term[]
+  readonly marks: readonly Mark[]
   readonly scale: TimeScale
   /** The hosts whose programs never started a member. */
   readonly memberless: readonly number[]
@@ -48,9 +51,10 @@ export function pictureOf(history: History): Picture {
   const facts = factsOf(history, endMs)
   const bands = bandsOf(history, events, endMs)
   const { words: said, losses, requests } = history
+  const { terms, marks } = history.application
   const uptime = new Uptime(events)
   return {
-    hosts, endMs, events, facts, bands, busy: history.busy.all, said, losses, requests,
+    hosts, endMs, events, facts, bands, busy: history.busy.all, said, losses, requests, terms, marks,
     ...panelsOf(facts, hosts, uptime, endMs),
     memberless: [...hosts.keys()].filter((host) => !uptime.hadMember(host)),
     scale: scaleOf(history, events, bands, endMs),
@@ -69,15 +73,18 @@ const LEAST_SHOWN_MS = 1000
  * Who waits for what never comes waits for minutes, and what went wrong before would be too small to be seen. What services say or ask for
  * again and again is no change.
  */
-function scaleOf({ hosts, steps, words, requests, losses }: History, events: readonly Event[], bands: readonly Band[], endMs: number): TimeScale {
+function scaleOf({ hosts, steps, words, requests, losses, application }: History, events: readonly Event[], bands: readonly Band[], endMs: number): TimeScale {
   const known = new Set<string>()
-  const news = [...words, ...requests].filter((said) => {
+  const news = [...words, ...requests, ...application.marks].filter((said) => {
     const line = `${hosts[said.host]?.name} ${said.words.replace(/ after \d+ ms$/, '')}`
     return !known.has(line) && known.add(line)
   })
   const whole = [{ fromMs: 0, toMs: endMs, from: 0, to: 1, isCut: false }]
   if (steps.length + news.length === 0) return new TimeScale(whole)
-  const changes = [...events, ...news, ...losses].map(({ atMs }) => atMs).concat(bands.flatMap(({ fromMs, toMs }) => [fromMs, toMs]))
+  const changes = [...events, ...news, ...losses].map(({ atMs }) => atMs).concat(
+    bands.flatMap(({ fromMs, toMs }) => [fromMs, toMs]),
+    application.terms.flatMap(({ fromMs, end }) => [fromMs, end?.atMs ?? endMs]),
+  )
   const moments = [...new Set([0, ...changes, endMs])].sort((one, other) => one - other)
   const unchanged = moments.slice(1).map((toMs, index) => ({ fromMs: moments[index] as number, toMs })).sort((one, other) => other.toMs - other.fromMs - (one.toMs - one.fromMs))
   let shownMs = endMs

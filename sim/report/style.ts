@@ -16,6 +16,7 @@ path.alive,path.busy,path.suspect,path.gone{shape-rendering:crispEdges}
 .band{stroke-width:4} .band.split{stroke:var(--split)} .band.link{stroke:var(--link)} .band.still{stroke-dasharray:3 2}
 circle{fill:var(--soft)} circle.failure{fill:var(--alarm)}
 .said{stroke:var(--split);stroke-width:3;fill:none} .said.lost{stroke:var(--alarm)} .asked{stroke:var(--link);fill:none} .asked.failed{stroke:var(--suspect);stroke-width:2} .truth{stroke-width:1.5} .truth.still{stroke-dasharray:2 3}
+.term{fill:var(--alive)} .stale,.mark{fill:var(--suspect)} .mark.presence,.mark.relay{fill:var(--alive)} .mark.stall{fill:var(--busy)}
 .curve{stroke-width:1.4} .under{stroke:var(--line)} .traffic{fill:var(--link);opacity:.75}
 `
 
@@ -54,11 +55,11 @@ aside{position:sticky;top:14px;min-width:0;overflow-wrap:anywhere}
 .cursor b{position:absolute;top:100%;background:var(--ink);color:var(--paper);padding:1px 6px;border-radius:3px;font-size:11.5px;white-space:nowrap;font-variant-numeric:tabular-nums}
 .pinned .cursor{border-left-width:2.5px}
 .tip{position:absolute;z-index:1;width:max-content;max-width:280px;background:var(--paper);border:1px solid var(--soft);border-radius:4px;padding:5px 9px;font-size:12.5px;pointer-events:none;box-shadow:0 2px 10px #0003}
-#matrix{width:100%;display:block;margin-bottom:8px}
+#verdict{color:var(--alarm);font-weight:600} #matrix{width:100%;display:block;margin-bottom:8px}
 #changes{display:flex;flex-direction:column;margin:4px 0 10px} #matrix:not([hidden])~#changes{min-height:96px}
 #changes button{font:inherit;font-size:12.5px;text-align:left;color:var(--ink);background:none;border:0;border-left:3px solid transparent;padding:2px 6px 2px 20px;text-indent:-14px;cursor:pointer;font-variant-numeric:tabular-nums}
 #changes button:hover,#changes button[aria-pressed=true]{background:var(--gone);border-color:var(--suspect)}
-#said:not(:empty){border-top:1px solid var(--line);padding-top:6px} #said p,#asked p{font-size:12.5px;margin:2px 0 2px 20px;text-indent:-11px}
+#application:not(:empty),#said:not(:empty){border-top:1px solid var(--line);padding-top:6px} #application p,#said p,#asked p{font-size:12.5px;margin:2px 0 2px 20px;text-indent:-11px}
 #why{border-top:1px solid var(--line);padding-top:8px;font-size:13px} #why h3{font-size:13px;margin:0 0 4px} #why ol{list-style:decimal;padding-left:20px;color:var(--ink)} #why li{margin:3px 0}
 #why:empty{display:none} .help{font-size:12px;color:var(--soft)}
 @media(max-width:1180px){main{grid-template-columns:minmax(0,1fr);gap:34px} .plot{max-width:1000px} aside{position:static} #matrix{max-width:340px}}

@@ -1,4 +1,4 @@
-/** How a report names hosts. */
+/** How a report names hosts and durations. */
 import { enumerated } from '../scenario/sentences.ts'
 
 /** Such as `m3`, `m0 to m2 and m7`, or `m0 to m2, m7, m9 and 12 others`: at most `most` parts. */
@@ -25,4 +25,8 @@ function follows(one: string, other: string): boolean {
 /** A sentence in which `m4, m5, m6 and m7` is `m4 to m7`: a cluster may have hundreds of members. */
 export function shortened(sentence: string): string {
   return sentence.replaceAll(/\bm\d+(?:(?:, | and )m\d+){3,}/g, (row) => hostsText(row.match(/m\d+/g) ?? [], Infinity))
+}
+
+export function durationText(ms: number): string {
+  return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`
 }

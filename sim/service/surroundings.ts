@@ -54,6 +54,7 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     onSignal: (signals) => process.onSignal(signals),
     handedOver: () => process.handedOver(),
     afterMicrotasks: undefined,
+    onActivity: process.onActivity,
     uncaught: (error) => service.uncaught(error),
   }
 }

@@ -7,6 +7,7 @@ import { types } from 'node:util'
 import type { Member } from '../../src/client/member.ts'
 import type { Message } from '../../src/client/message.ts'
 import type { RollcallError } from '../../src/errors.ts'
+import type { Activity } from '../../src/protocol/activity.ts'
 import type { LeaveReason } from '../../src/protocol/outbox.ts'
 import { isPlainObject } from '../../src/input/realm.ts'
 import type { FaultKind } from '../kernel/faults.ts'
@@ -21,6 +22,7 @@ import type { NetworkCounters } from '../network/network.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { History } from '../report/history.ts'
 import { runHandler } from '../service/outside.ts'
+import { Activities } from './activities.ts'
 
 export type JoinHandler<M> = (observer: string, member: Member<M>) => void
 export type LeaveHandler<M> = (observer: string, member: Member<M>, reason: LeaveReason) => void
@@ -65,6 +67,7 @@ export class Observations<M> {
   readonly #loop: Loop
   readonly #settling: Settling
   readonly #history: History
+  readonly #activities: Activities
   /** Bound: as many as the user registered. */
   readonly #handlers: Readonly<Record<MembershipKind, AnyHandler<M>[]>> = { join: [], leave: [], update: [], suspect: [], recover: [] }
   /** The same. */
@@ -79,7 +82,10 @@ export class Observations<M> {
     this.#loop = loop
     this.#settling = settling
     this.#history = history
+    this.#activities = new Activities(journal, history)
   }
+
+  readonly onActivity = (host: Machine, activity: Activity): void => this.#activities.record(host, activity)
 
   get counters(): MembershipCounters {
     const { join, update, suspect, recover } = this.#counts
@@ -109,14 +115,15 @@ export class Observations<M> {
     this.#trace.membership(this.#scheduler.nowMs, observer.number, kind, member, reason ?? '')
     this.#history.saw(observer, kind, member, reason)
     const detail = reason ?? accuser
-    this.#journal.note(observer.name, kind, detail === undefined ? member.name : `${member.name} (${accuser === undefined ? detail : `by ${detail}`})`)
+    const about = detail === undefined ? member.name : `${member.name} (${accuser === undefined ? detail : `by ${detail}`})`
+    this.#journal.note(kind === 'join' || kind === 'leave' ? 'member' : 'gossip', observer.name, kind, about, member.name)
     for (const handler of this.#handlers[kind]) this.guard(() => handler(observer.name, member, detail as never))
   }
 
   /** A member's service hears what another has said. */
   heard(observer: Machine, { from, how, data }: Message<M>): void {
     this.#trace.membership(this.#scheduler.nowMs, observer.number, 'message', from, `${how} ${JSON.stringify(data)}`)
-    this.#journal.note(observer.name, 'message', `of ${from.name} (${how})`)
+    this.#journal.note('gossip', observer.name, 'message', `of ${from.name} (${how})`)
   }
 
   /** The process on this machine starts its member. */
@@ -131,23 +138,25 @@ export class Observations<M> {
 
   /** A line of a program's output. It is not traced, because stacks and paths in it differ between machines. */
   printed(host: Machine, line: string): void {
-    this.#journal.note(host.name, 'prints', line)
+    this.#journal.note('log', host.name, 'prints', line, line)
     this.#history.said(host, line)
   }
 
   /** `how` as a verb, such as `crashed`. */
   ended(observer: Machine, how: string): void {
     this.#history.ended(observer, how)
+    this.#activities.ended(observer, how)
   }
 
   closed(observer: Machine, reason: RollcallError | undefined): void {
     this.#trace.own(this.#scheduler.nowMs, observer.number, 'close', reason?.code ?? '')
-    this.#journal.note(observer.name, 'closed', reason?.message ?? '')
+    this.#journal.note('member', observer.name, 'closed', reason?.message ?? '')
+    this.#activities.ended(observer, 'closed')
   }
 
   warned(observer: Machine, warning: RollcallError): void {
     this.#trace.own(this.#scheduler.nowMs, observer.number, 'warning', warning.code)
-    this.#journal.note(observer.name, 'warning', warning.message)
+    this.#journal.note('warning', observer.name, 'warning', warning.message, warning.message)
   }
 
   /** The service of a host does something that neither datagrams nor events show: see {@link Trace.service}. */
@@ -162,7 +171,7 @@ export class Observations<M> {
 
   said(host: Machine, words: string): void {
     this.did(host, `says ${words}`)
-    this.#journal.note(host.name, 'says', words)
+    this.#journal.note('log', host.name, 'says', words, words)
     this.#history.said(host, words)
   }
 
@@ -185,7 +194,7 @@ export class Observations<M> {
     const words = `${command} ${about}`
     this.#trace.command(this.#scheduler.nowMs, words)
     this.#scheduler.doing = { cause: () => ({ by: 'command', words }) }
-    this.#journal.note('', command, about)
+    this.#journal.note(command === 'call' ? 'call' : 'fault', '', command, about)
   }
 
   startFailed(observer: Machine, cause: unknown): void {

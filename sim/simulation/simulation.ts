@@ -110,7 +110,8 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
       uncaught: (cause: unknown, host: string) => this.#observations.uncaught(cause, host),
       moment: (host: string, moment: Moment, file: string | undefined) => this.#observations.reached(host, moment, file),
       did: (host: Machine, words: string, bytes?: Uint8Array) => this.#observations.did(host, words, bytes),
-      watchTcp: (host: Machine) => new ConnectionWatch(host, this.#network, this.history),
+      watchTcp: (host: Machine) => new ConnectionWatch(host, this.#network, this.#journal, this.history),
+      onActivity: this.#observations.onActivity,
       checks: this.checks,
     }
     this.#services = new Services(this.#streams, this.#loop, this.#journal, options.service, this.#observations, options.program !== undefined)

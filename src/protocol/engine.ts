@@ -12,6 +12,7 @@
  * 4. While the driver cannot send, it takes no transmits, and each part that has sent something waits ({@link Waiting}). Suspicions
  *    wait too.
  */
+import type { ActivityListener } from './activity.ts'
 import { type Condition, type Counters, LATELY_FAILED_MS, newCounters } from './counters.ts'
 import { Detector, type DetectorParts } from './detection/detector.ts'
 import { LocalHealth } from './detection/local-health.ts'
@@ -63,6 +64,7 @@ export interface EngineOptions {
   readonly waitsForNameUntil?: Instant | undefined
   /** Observes what this member holds, as it changes. */
   readonly watch?: StateWatch | undefined
+  readonly onActivity?: ActivityListener | undefined
   /** The features on top of membership. Default: none. */
   readonly layers?: readonly LayerDefinition[] | undefined
   /** For the layers. Default: a clock that stays at 0. */
@@ -145,7 +147,7 @@ export class Engine {
     parts.detector = new Detector(parts, randomness('timing'), now)
     parts.listServer = new ListServer(parts, now)
     parts.greetings = new Greetings(parts, now)
-    parts.layers = new Layers(options.layers ?? [], { ...parts, randomness, wallClock }, now)
+    parts.layers = new Layers(options.layers ?? [], { ...parts, randomness, wallClock, onActivity: options.onActivity }, now)
     watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)

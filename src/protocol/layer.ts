@@ -4,6 +4,7 @@
  * Like the engine, a layer is sans-I/O and deterministic. Its commands and events are plain data, which it exchanges
  * with its client across the port (src/runtime/port.ts).
  */
+import type { ActivityListener } from './activity.ts'
 import type { Counters } from './counters.ts'
 import type { Sequences } from './detection/probe.ts'
 import type { MemberRules } from './members/rules.ts'
@@ -41,6 +42,7 @@ export interface LayerContext<Event = unknown> {
   /** False for a claim at an address that `allow` excludes. */
   readonly accepts?: ((claim: Claim) => boolean) | undefined
   readonly watch?: StateWatch | undefined
+  readonly onActivity?: ActivityListener | undefined
   /** Queues an event for the layer's client, in order with membership events. */
   readonly emit: (event: Event) => void
   /** A layer that this one builds on, which must come earlier in the list of layers. */

@@ -59,6 +59,7 @@ export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): E
     randomness: surroundings.randomness,
     wallClock: () => surroundings.wallClock(),
     watch: surroundings.watch,
+    onActivity: surroundings.onActivity,
   })
   const driver = new Driver({ ...parts, engine, allow, unref: options.unref })
   return { engine, driver, transport, allow, addressChoice: new AddressChoice(options, transport.bound, surroundings) }

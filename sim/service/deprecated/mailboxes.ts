@@ -39,7 +39,7 @@ export class Mailboxes {
     const recipient = this.#find(sender, to)
     const target = recipient?.process.machine ?? network.named(to)
     if (target === undefined) {
-      this.#journal.note(machine.name, 'message lost', `nobody is called ${JSON.stringify(to)}`)
+      this.#journal.note('warning', machine.name, 'message lost', `nobody is called ${JSON.stringify(to)}`)
       return
     }
     // A running service without a handler discards the message; its port must not refuse it.

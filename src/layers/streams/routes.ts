@@ -137,6 +137,7 @@ export class Routes implements Task {
     for (const detour of this.#detours.values()) {
       if (detour.relay !== name) continue
       detour.relay = undefined
+      this.#context.onActivity?.({ type: 'route', peer: detour.name, relay: undefined })
       this.#onChange(detour.name, now)
     }
   }
@@ -197,6 +198,7 @@ export class Routes implements Task {
       this.#checks.set(detour, later(now, QUICK_CHECK_MS))
     }
     detour.relay = this.#latestRelay = relay
+    this.#context.onActivity?.({ type: 'route', peer: name, relay })
     this.#onChange(name, now)
   }
 
@@ -205,6 +207,7 @@ export class Routes implements Task {
     if (detour === undefined) return
     this.#detours.delete(name)
     this.#checks.delete(detour)
+    this.#context.onActivity?.({ type: 'route', peer: name, relay: undefined })
     this.#onChange(name, now)
   }
 

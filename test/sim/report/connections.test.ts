@@ -1,7 +1,9 @@
-import '../../../sim/node/index.ts'
 import net from 'node:net'
 import { expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { answersNode } from '../node/hosts.ts'
+
+answersNode()
 
 it('counts accepted and refused connections by the destination that the user knows', async () => {
   await using sim = new Simulation({
@@ -13,7 +15,13 @@ it('counts accepted and refused connections by the destination that the user kno
   })
   await sim.run(100)
   await sim.call('api', () => {
-    for (const [host, port] of [['db', 5432], ['db', 5432], ['db', 1], ['127.0.0.1', 6379], ['cache', 6379]] as const)
+    for (const [host, port] of [
+      ['db', 5432],
+      ['db', 5432],
+      ['db', 1],
+      ['127.0.0.1', 6379],
+      ['cache', 6379],
+    ] as const)
       net.connect(port, host).on('error', () => {})
   })
   await sim.run(100)

@@ -1,0 +1,43 @@
+/** Text and numbers in a drawing. */
+import { escaped as spelledOut } from '../../src/characters.ts'
+
+/** As much of it as fits; nothing if that says nothing. */
+export function cutTo(words: string, room: number): string {
+  return textWidth(words) <= room
+    ? words
+    : room < 40
+      ? ''
+      : `${Array.from(words)
+          .slice(0, Math.floor(room / 8))
+          .join('')}…`
+}
+
+export function text(x: number, y: number, words: string, name: string, anchor?: 'end' | 'middle'): string {
+  return `<text x="${short(x)}" y="${short(y)}" class="${name}"${anchor === undefined ? '' : ` text-anchor="${anchor}"`}>${escaped(words)}</text>`
+}
+
+/** With at most one decimal: a drawing has thousands of numbers. */
+export function short(value: number): string {
+  return String(Math.round(value * 10) / 10)
+}
+
+/** About as wide as the widest common font draws it at 11.5 px: nothing here can measure text. */
+export function textWidth(words: string): number {
+  return Array.from(words).reduce(
+    (sum, sign) => sum + (/[filjrt.,:;|' ]/.test(sign) ? 4.3 : /[mwMW→—]/.test(sign) ? 10.5 : 7),
+    0,
+  )
+}
+
+/** Shortened in the middle if it is too long for the margin. */
+export function fitted(words: string): string {
+  const signs = Array.from(words)
+  return signs.length <= 16 ? words : `${signs.slice(0, 8).join('')}…${signs.slice(-6).join('')}`
+}
+
+/** What XML forbids even as a reference, and what reorders the text around it. Joiners and selectors stay, as emoji need them. */
+const UNPRINTABLE = /(?![\t\n])[\p{Cc}\p{Cs}\p{Bidi_Control}\ufffe\uffff]/gu
+
+export function escaped(words: string): string {
+  return words.replaceAll(UNPRINTABLE, spelledOut).replaceAll(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`)
+}
