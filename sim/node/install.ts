@@ -1,5 +1,4 @@
 /** Puts all answers in their places, once for a program. */
-import { syncBuiltinESMExports } from 'node:module'
 import { answerNode } from '../service/node.ts'
 import { SimulatedNode } from './answers.ts'
 import { patchDiagnostics } from './builtins/diagnostics.ts'
@@ -13,14 +12,18 @@ import { answerFetch } from './web/fetch.ts'
 import { answerFiles } from './fs/index.ts'
 import { answerHttp, forgetConnections } from './web/http.ts'
 import { answerNames } from './dns/index.ts'
+import { translateCoverageAtExit } from './modules/coverage.ts'
+import { patchStacks } from './modules/stacks.ts'
 import { privateParts } from './private-parts.ts'
 import { patchProcess } from './process/index.ts'
 import { answerExit, answerFolder } from './process/program.ts'
 import { answerRandomness } from './crypto/randomness.ts'
+import { prepareRealm, syncNamedImports } from './realms.ts'
 import { patchRefusals } from './refusals.ts'
 import { patchResolvers } from './dns/resolvers.ts'
 import { answerSockets } from './tcp/index.ts'
 import { patchSystem } from './builtins/system.ts'
+import { refuseFakeTimers } from './time/fake-timers.ts'
 import { answerTimers } from './time/timers.ts'
 import { patchUdp } from './udp/index.ts'
 import { watchLoops } from './watch.ts'
@@ -34,6 +37,7 @@ let installed: Promise<void> | undefined
 export async function install({ patienceMs }: { readonly patienceMs?: number } = {}): Promise<() => void> {
   await (installed ??= replaceAll(patienceMs))
   answerNode((host) => {
+    refuseFakeTimers()
     const node = new SimulatedNode(host)
     answerExit()
     restoreSettingsAfter(node)
@@ -45,6 +49,8 @@ export async function install({ patienceMs }: { readonly patienceMs?: number } =
 }
 
 async function replaceAll(patienceMs: number | undefined): Promise<void> {
+  prepareRealm()
+  refuseFakeTimers()
   const parts = privateParts()
   watchLoops(patienceMs)
   answerClocks()
@@ -63,10 +69,12 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   answerFolder()
   patchProcess()
   patchEnvironment()
+  patchStacks()
+  translateCoverageAtExit()
   patchSettings()
   patchDiagnostics()
   patchWebAssembly()
-  // Named imports of Node's modules are copies, which this brings up to date. Modules beside this one do not wait for what follows.
-  syncBuiltinESMExports()
+  // Modules beside this one do not wait for what follows.
+  syncNamedImports()
   await answerFetch()
 }

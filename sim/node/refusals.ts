@@ -3,7 +3,6 @@ import cluster from 'node:cluster'
 import crypto from 'node:crypto'
 import http2 from 'node:http2'
 import inspector from 'node:inspector'
-import module, { createRequire } from 'node:module'
 import os from 'node:os'
 import tty from 'node:tty'
 import v8 from 'node:v8'
@@ -12,6 +11,7 @@ import { checked, type Escape, PROCESSES_AND_THREADS } from '../service/escapes.
 import { answer, presentNode } from './answers.ts'
 import { UMASK } from './fs/files.ts'
 import { patchConstructor } from './patching.ts'
+import { GLOBALS, mainGlobal, NodeModule } from './realms.ts'
 
 export function patchRefusals(): void {
   const escapes: readonly Escape[] = [
@@ -40,7 +40,7 @@ export function patchRefusals(): void {
     ...named('v8', v8, ['setFlagsFromString', 'takeCoverage', 'stopCoverage', 'startCpuProfile', 'startHeapProfile']),
     ...named('os', os, ['setPriority']),
     ...named('crypto', crypto, ['setEngine', 'setFips']),
-    ...named('module', module, ['enableCompileCache', 'flushCompileCache']),
+    ...named('module', NodeModule, ['enableCompileCache', 'flushCompileCache']),
     ...named('trace_events', builtin('node:trace_events'), ['createTracing']),
     ...named('wasi', builtin('node:wasi'), ['WASI']),
   ]
@@ -49,7 +49,7 @@ export function patchRefusals(): void {
   refuse([tty, ['ReadStream', 'WriteStream'], 'a real terminal'], ([descriptor]) => Number(descriptor) > 2)
   answer(process, 'umask', ({ host }, [mask]) => (mask === undefined ? UMASK : host.refuse('process.umask')))
   for (const name of ['MessageChannel', 'BroadcastChannel']) {
-    patchConstructor([globalThis, workerThreads], name, ({ host }) =>
+    patchConstructor([...GLOBALS, workerThreads], name, ({ host }) =>
       host.refuse(`a ${name}`, 'use an EventEmitter within a process'),
     )
   }
@@ -78,10 +78,11 @@ function refuse([holder, names, what]: Escape, applies: (given: readonly unknown
 
 /** Empty if this version or thread of Node lacks the module. The user did not ask for it, so its experimental warning is dropped. */
 function builtin(name: string): object {
+  const { process } = mainGlobal
   const { emitWarning } = process
   process.emitWarning = () => {}
   try {
-    return createRequire(process.execPath)(name) as object
+    return NodeModule.createRequire(process.execPath)(name) as object
   } catch {
     return {}
   } finally {

@@ -15,6 +15,7 @@ import { type AsyncHook, AsyncLocalStorage, AsyncResource, createHook } from 'no
 import crypto from 'node:crypto'
 import { writeSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
+import { runInThisContext } from 'node:vm'
 import workerThreads from 'node:worker_threads'
 import { entersContext } from '../kernel/settle.ts'
 import { checked, type Escape, PROCESSES_AND_THREADS, WEB_CRYPTO } from './escapes.ts'
@@ -382,6 +383,10 @@ function places(holder: object, what: Reading, ...names: readonly string[]): Pla
   return names.map((name) => ({ holder, name, what }))
 }
 
+/** Under Jest, `process` is a copy on which Node emits nothing. */
+const mainProcess = runInThisContext('process') as NodeJS.Process
+const testProcess = process
+
 const PROCESS_EVENTS = ['unhandledRejection', 'uncaughtException'] as const
 
 type ProcessListener = (reason: unknown, detail: unknown) => void
@@ -405,18 +410,18 @@ export function watchUncaught(stray?: (cause: unknown) => void): () => void {
   if (watch !== undefined) strays.add(watch)
   if (uncaughtWatches++ === 0) {
     for (const event of PROCESS_EVENTS) {
-      replacedListeners.set(event, process.listeners(event as 'uncaughtException') as ProcessListener[])
-      process.removeAllListeners(event)
+      replacedListeners.set(event, mainProcess.listeners(event as 'uncaughtException') as ProcessListener[])
+      mainProcess.removeAllListeners(event)
     }
-    process.on('unhandledRejection', rejected)
-    process.on('uncaughtException', thrown)
+    mainProcess.on('unhandledRejection', rejected)
+    mainProcess.on('uncaughtException', thrown)
   }
   return () => {
     if (watch !== undefined) strays.delete(watch)
     if (--uncaughtWatches > 0) return
-    process.off('unhandledRejection', rejected)
-    process.off('uncaughtException', thrown)
-    for (const event of PROCESS_EVENTS) for (const listener of replacedListeners.get(event) ?? []) process.on(event, listener)
+    mainProcess.off('unhandledRejection', rejected)
+    mainProcess.off('uncaughtException', thrown)
+    for (const event of PROCESS_EVENTS) for (const listener of replacedListeners.get(event) ?? []) mainProcess.on(event, listener)
     replacedListeners.clear()
   }
 }
@@ -428,6 +433,8 @@ function rejected(reason: unknown, promise: Promise<unknown>): void {
 
 /** The async context names the owner of an error from a tick or from a listener of an AbortSignal. For microtasks see {@link guarded}. */
 function thrown(cause: unknown, origin: unknown): void {
+  // The kernel counts uncaught errors there.
+  if (testProcess !== mainProcess) testProcess.emit('uncaughtExceptionMonitor', cause as Error)
   pass('uncaughtException', presentOwner(), cause, origin)
 }
 
@@ -440,7 +447,7 @@ function pass(event: NodeJS.UncaughtExceptionOrigin, owner: CodeOwner | undefine
   const listeners = replacedListeners.get(event) ?? []
   // Nobody listened before, so the error ends the process as usual.
   if (listeners.length === 0) throw reason
-  for (const listener of listeners) listener.call(process, reason, detail)
+  for (const listener of listeners) listener.call(mainProcess, reason, detail)
 }
 
 const STDERR = 2

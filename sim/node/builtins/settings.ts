@@ -1,12 +1,12 @@
 /** Node's process-wide settings. A program gets its own where Node allows that; the others are restored after a simulation. */
 import { EventEmitter } from 'node:events'
 import http from 'node:http'
-import { createRequire } from 'node:module'
 import net from 'node:net'
 import stream from 'node:stream'
 import { inspect } from 'node:util'
 import type { SimulatedNode } from '../answers.ts'
 import { perProcess, presentProgram } from '../patching.ts'
+import { NodeModule } from '../realms.ts'
 
 const GLOBAL_AGENT_OPTIONS: http.AgentOptions = { keepAlive: true, scheduling: 'lifo', timeout: 5000 }
 
@@ -15,7 +15,7 @@ const simulations = new WeakMap<object, { running: number; readonly restore: () 
 
 export function patchSettings(): void {
   // Both `http.globalAgent` and Node's HTTP client read the agent from this module.
-  const agents = createRequire(process.execPath)('_http_agent') as object
+  const agents = NodeModule.createRequire(process.execPath)('_http_agent') as object
   isolate(agents, 'globalAgent', () => new http.Agent(GLOBAL_AGENT_OPTIONS))
   isolate(Error, 'prepareStackTrace', (shared) => shared)
 }

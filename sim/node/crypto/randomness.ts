@@ -4,12 +4,13 @@ import { fraction53 } from '../../kernel/random.ts'
 import { runHandler } from '../../service/outside.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import type { Callback } from '../thread-pool.ts'
+import { GLOBALS } from '../realms.ts'
 
 type Fillable = NodeJS.ArrayBufferView | ArrayBuffer
 
 export function answerRandomness(): void {
   const webCrypto = Object.getPrototypeOf(globalThis.crypto) as object
-  answer(globalThis.Math, 'random', fraction)
+  for (const { Math } of GLOBALS) answer(Math, 'random', fraction)
   for (const holder of [crypto, webCrypto]) seed(holder, 'randomUUID', (node) => uuid(fill(node, Buffer.alloc(16)), 4))
   seed(crypto, 'randomUUIDv7', (node) => {
     const bytes = fill(node, Buffer.alloc(16))

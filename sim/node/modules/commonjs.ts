@@ -1,7 +1,8 @@
 /** `require` for one process. It goes through the same members of `Module` as Node's, because instrumentation and alias packages patch them. */
-import NodeModule, { createRequire, isBuiltin } from 'node:module'
+import { isBuiltin } from 'node:module'
 import { dirname, extname, join, resolve } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
+import { NodeModule } from '../realms.ts'
 import { type CommonJsCode, compileCommonJs, type DynamicImport } from './compile.ts'
 import { ancestors } from './packages.ts'
 import { resolveRequire } from './resolve.ts'
@@ -41,7 +42,7 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
 
     static createRequire = (location: string | URL): unknown => {
       // Node validates the argument.
-      createRequire(location)
+      NodeModule.createRequire(location)
       return requireFor(new Module(String(location).startsWith('file:') ? fileURLToPath(location) : String(location)))
     }
 
@@ -106,7 +107,7 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     }
 
     _compile(source: string, filename: string, cached?: CommonJsCode): unknown {
-      const code = cached?.source === source ? cached : compileCommonJs(source, filename)
+      const code = cached?.source === source ? cached : compileCommonJs({ text: source, filename, origin: 'memory' })
       const wrapper = code.instantiate(host.global, (specifier, options) =>
         host.importerFor(pathToFileURL(filename).href)(specifier, options),
       )
@@ -126,7 +127,7 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     const require = (request: string): unknown => module.require(request)
     const resolveRequest = (request: string, options?: { paths?: string[] }): string =>
       Module._resolveFilename(request, module, false, options)
-    resolveRequest.paths = (request: string): string[] | null => createRequire(module.filename).resolve.paths(request)
+    resolveRequest.paths = (request: string): string[] | null => NodeModule.createRequire(module.filename).resolve.paths(request)
     return Object.assign(require, {
       resolve: resolveRequest,
       main,

@@ -4,8 +4,9 @@
  * An ES module becomes a generator: its first step hands out getters for the exports, so that functions are hoisted across cycles, and
  * its second runs the body. Imports are getters on the object of a `with` statement, which makes them live and read-only.
  */
-import { compileFunction, Script } from 'node:vm'
+import { compileFunction } from 'node:vm'
 import { DeclarationParser, type Declarations, type Edit } from './declarations.ts'
+import { ModuleScript, type Source, withoutHashbang } from './scripts.ts'
 import { END, type Token, tokenize } from './tokens.ts'
 
 export type Getter = () => unknown
@@ -14,6 +15,8 @@ export type DynamicImport = (specifier: unknown, options?: ImportCallOptions) =>
 export interface CommonJsCode {
   readonly format: 'commonjs'
   readonly source: string
+  /** Whether the loader has compiled it from TypeScript. */
+  readonly isCompiled: boolean
   readonly instantiate: (global: object, dynamicImport: DynamicImport) => (...wrapperArguments: unknown[]) => unknown
 }
 
@@ -51,32 +54,33 @@ const FREQUENT_GLOBALS: readonly string[] = [
   'Uint8Array',
 ]
 
-export function compileCommonJs(source: string, filename: string): CommonJsCode {
-  const text = withoutHashbang(source)
-  const body = /\bimport\s*[(/]/.test(text) ? applyEdits(text, dynamicImports(tokenize(text))) : text
+export function compileCommonJs(source: Source): CommonJsCode {
+  const text = withoutHashbang(source.text)
+  const script = new ModuleScript(source, /\bimport\s*[(/]/.test(text) ? dynamicImports(tokenize(text)) : [])
   const head = `(function (globalThis, $$load) { ${PRELUDE} return function (exports, require, module, __filename, __dirname) {`
   return {
     format: 'commonjs',
-    source,
-    instantiate: compile(head, body, '} })', filename) as CommonJsCode['instantiate'],
+    source: source.text,
+    isCompiled: source.origin === 'compiler',
+    instantiate: script.evaluate(head, '} })') as CommonJsCode['instantiate'],
   }
 }
 
-export function compileModule(source: string, url: string): ModuleCode {
-  const text = withoutHashbang(source)
+export function compileModule(source: Source): ModuleCode {
+  const text = withoutHashbang(source.text)
   const tokens = tokenize(text)
   const parser = new DeclarationParser(tokens, (message, position) => {
-    throw new SyntaxError(`${message} (${url}:${text.slice(0, position).split('\n').length})`)
+    throw new SyntaxError(`${message} (${source.filename}:${text.slice(0, position).split('\n').length})`)
   })
   parser.parse()
   const { imports, exports } = parser.declarations
-  const body = applyEdits(text, [
+  const script = new ModuleScript(source, [
     ...parser.edits,
     ...dynamicImports(tokens),
     ...importMetas(tokens),
     ...importedCalls(tokens, imports),
   ])
-  const isAsync = tokens.some((token) => token.text === 'await') && hasTopLevelAwait(body)
+  const isAsync = tokens.some((token) => token.text === 'await') && hasTopLevelAwait(script.body)
   const locals = [...exports.values()]
     .filter((local) => typeof local === 'string')
     .map((local) => `['${local}', () => ${local}]`)
@@ -89,17 +93,7 @@ export function compileModule(source: string, url: string): ModuleCode {
     format: 'module',
     ...parser.declarations,
     isAsync,
-    instantiate: compile(head, body, '} } })', url) as ModuleCode['instantiate'],
-  }
-}
-
-function compile(head: string, body: string, tail: string, filename: string): unknown {
-  try {
-    return new Script(`${head}\n${body}\n${tail}`, { filename, lineOffset: -1 }).runInThisContext()
-  } catch (error) {
-    // Node names the file and line only in the first line of the stack, and a failed run shows the message.
-    if (error instanceof SyntaxError) error.message += ` (${error.stack?.split('\n', 1)[0]})`
-    throw error
+    instantiate: script.evaluate(head, '} } })') as ModuleCode['instantiate'],
   }
 }
 
@@ -111,10 +105,6 @@ function hasTopLevelAwait(body: string): boolean {
   } catch {
     return true
   }
-}
-
-function withoutHashbang(source: string): string {
-  return source.replace(/^#!/, '//')
 }
 
 /** Whether the word at `index` is called, as opposed to being the name in a function or method definition. */
@@ -159,16 +149,4 @@ function importedCalls(tokens: readonly Token[], imports: Declarations['imports'
         imports.has(text) && text !== 'async' && isCall(tokens, index) && tokens[index - 1]?.text !== 'new',
     )
     .map((token) => ({ ...token, text: `$$value(${token.text})` }))
-}
-
-/** Pads each replacement with the blanks and line breaks of what it replaces. */
-function applyEdits(source: string, edits: readonly Edit[]): string {
-  let result = ''
-  let position = 0
-  for (const { start, end, text } of edits.toSorted((one, other) => one.start - other.start)) {
-    const [first = '', ...lines] = source.slice(start, end).replace(/./g, ' ').split('\n')
-    result += source.slice(position, start) + [text.padEnd(first.length), ...lines].join('\n')
-    position = end
-  }
-  return result + source.slice(position)
 }

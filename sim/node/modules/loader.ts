@@ -3,6 +3,7 @@ import { isBuiltin } from 'node:module'
 import { dirname, extname } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { SimulatedNode } from '../answers.ts'
+import { mainGlobal } from '../realms.ts'
 import { type CommonJsHost, type CommonJsLoader, createCommonJsLoader, parseJson } from './commonjs.ts'
 import type { DynamicImport } from './compile.ts'
 import type { ModuleRequest } from './declarations.ts'
@@ -11,6 +12,7 @@ import { createGlobal, overlay } from './overlays.ts'
 import { type ModuleRecord, SourceRecord, SyntheticRecord } from './records.ts'
 import { resolveImport } from './resolve.ts'
 import { codeOfDataUrl, codeOfFile, requireShared } from './sources.ts'
+import { isTypeScript } from './typescript-paths.ts'
 
 /** Whether the namespace of a CommonJS module has an export named `module.exports`. */
 const EXPORTS_MODULE_EXPORTS = Number.parseInt(process.versions.node, 10) >= 23
@@ -49,7 +51,7 @@ export class Loader implements CommonJsHost {
     if (exports === undefined) {
       const shared = requireShared(id)
       // A module that is a class, such as `events`, must keep its identity.
-      const isPlain = Object.getPrototypeOf(shared) === Object.prototype
+      const isPlain = Object.getPrototypeOf(shared) === mainGlobal.Object.prototype
       exports = isPlain ? overlay(shared) : shared
       this.#builtins.set(id, exports)
     }
@@ -111,6 +113,7 @@ export class Loader implements CommonJsHost {
     const url = resolveImport(specifier, parentUrl)
     const isJson = /^data:application\/json|^file:[^?#]*\.json(?:$|[?#])/.test(url)
     if (type === (isJson ? 'json' : undefined)) return this.#record(url)
+    if (type === undefined && isTypeScript(parentUrl)) return this.#record(url)
     if (type === undefined)
       throw loaderError(
         'ERR_IMPORT_ATTRIBUTE_MISSING',
@@ -142,6 +145,7 @@ export class Loader implements CommonJsHost {
     const isMain = url === this.#mainUrl
     const load = (): unknown => this.#commonJs._load(path, isMain ? null : undefined, isMain)
     if (code.format === 'json') return new SyntheticRecord(() => ({ default: load() }))
+    if (code.isCompiled) return new SyntheticRecord(() => compiledExports(load()))
     const declares = (name: string): boolean => declaresExport(code.source, name)
     return new SyntheticRecord(() => namedExports(load(), declares), declares)
   }
@@ -167,7 +171,7 @@ function importablePath(url: string): string {
       `Only file, data and node URLs can be imported. Received ${url}`,
     )
   const path = fileURLToPath(url)
-  if (/^(?:\.[cm]?[jt]s|\.json)?$/.test(extname(path))) return path
+  if (/^(?:\.[cm]?[jt]s|\.tsx|\.json)?$/.test(extname(path))) return path
   throw loaderError('ERR_UNKNOWN_FILE_EXTENSION', `Unknown file extension "${extname(path)}" for ${path}`, TypeError)
 }
 
@@ -184,6 +188,12 @@ function declaresExport(source: string, name: string): boolean {
   return [`exports.${name} =`, `(exports, '${name}',`, `(exports, "${name}",`].some((declaration) =>
     source.includes(declaration),
   )
+}
+
+/** A TypeScript file that was written as an ES module keeps its default export, although it runs as CommonJS. */
+function compiledExports(exports: unknown): object {
+  const source = Object(exports) as object
+  return '__esModule' in source ? source : namedExports(exports, () => false)
 }
 
 /** A snapshot of what a CommonJS module exports. Getters are called only on use, since many load further modules or warn. */

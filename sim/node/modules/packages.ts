@@ -1,5 +1,5 @@
 /** Finds and reads `package.json` files. */
-import { existsSync, readFileSync } from 'node:fs'
+import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { loaderError } from './errors.ts'
 
@@ -18,6 +18,10 @@ const packages = new Map<string, Package>()
 /** Without a byte order mark. */
 export function readText(path: string): string {
   return readFileSync(path, 'utf8').replace(/^\uFEFF/, '')
+}
+
+export function isFile(path: string): boolean {
+  return existsSync(path) && statSync(path).isFile()
 }
 
 export function packageAt(directory: string): Package | undefined {

@@ -1,11 +1,13 @@
 /** Resolves specifiers. Node exposes its resolver for `require`; that for `import` needs a flag, so its documented algorithm is here. */
-import { existsSync, realpathSync, statSync } from 'node:fs'
-import { createRequire, isBuiltin } from 'node:module'
+import { existsSync, realpathSync } from 'node:fs'
+import { isBuiltin } from 'node:module'
 import { join } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { runHandler } from '../../service/outside.ts'
+import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
-import { ancestors, type Package, packageAt, packageScope } from './packages.ts'
+import { ancestors, isFile, type Package, packageAt, packageScope } from './packages.ts'
+import { isTypeScript, resolveFromTypeScript, sourceFile } from './typescript-paths.ts'
 
 const NODE_OPTIONS = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ')
 const USER_CONDITIONS = [...NODE_OPTIONS.matchAll(/(?:^| )(?:--conditions|-C)[= ](\S+)/g)].map(
@@ -34,17 +36,24 @@ function cached(specifier: string, parent: string, resolve: () => string): strin
 
 /** Returns a real path, or the name of a built-in module. */
 export function resolveRequire(specifier: string, parentPath: string, options?: { paths?: string[] }): string {
-  const resolve = (): string => createRequire(parentPath).resolve(specifier, options)
-  return options === undefined ? cached(specifier, parentPath, resolve) : runHandler(resolve)
+  const resolve = (): string => NodeModule.createRequire(parentPath).resolve(specifier, options)
+  if (options !== undefined) return runHandler(resolve)
+  return cached(specifier, parentPath, () => resolveFromTypeScript(specifier, parentPath) ?? resolve())
 }
 
 /** Returns a URL. If a file is missing, the error has its `url`. */
 export function resolveImport(specifier: string, parentUrl: string): string {
   return cached(specifier, parentUrl, () => {
+    const parentPath = parentUrl.startsWith('file:') ? fileURLToPath(parentUrl) : ''
+    const source = resolveFromTypeScript(specifier, parentPath)
+    if (source !== undefined) return pathToFileURL(source).href
     const url = locate(specifier, parentUrl)
     if (url.protocol !== 'file:') return url.href
     const path = fileURLToPath(url)
     if (isFile(path)) return pathToFileURL(realpathSync(path)).href + url.search + url.hash
+    // The target of `imports` or `exports` may name an output that has not been built.
+    const unbuilt = isTypeScript(parentPath) ? sourceFile(path) : undefined
+    if (unbuilt !== undefined) return pathToFileURL(unbuilt).href + url.search + url.hash
     const error = existsSync(path)
       ? loaderError(
           'ERR_UNSUPPORTED_DIR_IMPORT',
@@ -53,10 +62,6 @@ export function resolveImport(specifier: string, parentUrl: string): string {
       : loaderError('ERR_MODULE_NOT_FOUND', `Cannot find module '${path}' imported from ${parentUrl}`)
     throw Object.assign(error, { url: url.href })
   })
-}
-
-function isFile(path: string): boolean {
-  return existsSync(path) && statSync(path).isFile()
 }
 
 function within({ directory }: Package, subpath: string): URL {

@@ -1,14 +1,16 @@
 /** Reads and compiles each file once for all processes and runs. It happens outside the simulated host, so a cold cache leaves no trace. */
 import { statSync } from 'node:fs'
-import Module, { createRequire } from 'node:module'
 import { extname, relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import * as socketIoAdapter from '../../../src/adapters/socket.io.ts'
 import * as library from '../../../src/index.ts'
 import { runHandler } from '../../service/outside.ts'
+import { NodeModule } from '../realms.ts'
 import { type CommonJsCode, compileCommonJs, compileModule, type ModuleCode } from './compile.ts'
 import { loaderError } from './errors.ts'
 import { packageScope, readText } from './packages.ts'
+import { isTypeScript } from './typescript-paths.ts'
+import { type Compiled, compileTypeScript, type Format } from './typescript.ts'
 
 export type Code =
   | CommonJsCode
@@ -31,7 +33,7 @@ const files = new Map<string, { readonly version: string; readonly code: Code }>
 
 /** Loads with Node's own loader, once for all processes. */
 export function requireShared(id: string): object {
-  return runHandler(() => createRequire(import.meta.url)(id) as object)
+  return runHandler(() => NodeModule.createRequire(import.meta.url)(id) as object)
 }
 
 export function codeOfFile(path: string): Code {
@@ -49,7 +51,7 @@ export function codeOfDataUrl(url: string): Code {
   const [, mediaType = '', data = ''] = /^data:([^,]*),(.*)/s.exec(url) ?? []
   const source = Buffer.from(decodeURIComponent(data), mediaType.endsWith(';base64') ? 'base64' : 'utf8').toString()
   if (mediaType.startsWith('application/json')) return { format: 'json', source }
-  if (/^(?:text|application)\/javascript/.test(mediaType)) return compileModule(source, url)
+  if (/^(?:text|application)\/javascript/.test(mediaType)) return compileModule({ text: source, filename: url, origin: 'memory' })
   throw loaderError('ERR_UNKNOWN_MODULE_FORMAT', `Unknown module format: ${mediaType} for URL ${url}`)
 }
 
@@ -69,37 +71,28 @@ function read(path: string): Code {
     const name = /^(?:dist\/)?((?:src|sim)\/.*)\.[jt]s$/.exec(relative(scope.directory, path).replaceAll(sep, '/'))?.[1]
     if (name !== undefined) return { format: 'shared', exports: RUNNING_ROLLCALL.get(name) ?? requireShared(path) }
   }
-  const source = /^\.[cm]?ts$/.test(extension) ? stripTypes(path) : readText(path)
   let type = scope?.type
   if (/^\.m[jt]s$/.test(extension)) type = 'module'
   if (/^\.c[jt]s$/.test(extension)) type = 'commonjs'
-  if (type === 'module') return compileModule(source, pathToFileURL(path).href)
-  return type === 'commonjs' ? compileCommonJs(source, path) : detectFormat(source, path)
+  return type === 'module' || type === 'commonjs' ? compileAs(type, path) : detectFormat(path)
 }
 
-/** As in Node, a file of no declared type is CommonJS unless it compiles only as an ES module. */
-function detectFormat(source: string, path: string): Code {
+function compileAs(format: Format, path: string): Code {
+  const source: Compiled = isTypeScript(path) ? compileTypeScript(path, format) : { text: readText(path), origin: 'file' }
+  return format === 'module'
+    ? compileModule({ ...source, filename: pathToFileURL(path).href })
+    : compileCommonJs({ ...source, filename: path })
+}
+
+/** As in Node and tsx, a file of no declared type is CommonJS unless it compiles only as an ES module. */
+function detectFormat(path: string): Code {
   try {
-    return compileCommonJs(source, path)
+    return compileAs('commonjs', path)
   } catch (commonJsError) {
     try {
-      return compileModule(source, pathToFileURL(path).href)
+      return compileAs('module', path)
     } catch (moduleError) {
       throw MODULE_SYNTAX.test(String(commonJsError)) ? moduleError : commonJsError
     }
   }
-}
-
-function stripTypes(path: string): string {
-  const strip = Reflect.get(Module, 'stripTypeScriptTypes') as ((source: string, options: object) => string) | undefined
-  if (strip === undefined) {
-    const remedy = 'compile it to JavaScript, or use Node 22.13 or later'
-    throw loaderError(
-      'ERR_UNKNOWN_FILE_EXTENSION',
-      `Node ${process.versions.node} cannot run the TypeScript file ${path}: ${remedy}`,
-      TypeError,
-    )
-  }
-  const mode = Reflect.get(process.features, 'typescript') === 'transform' ? 'transform' : 'strip'
-  return strip(readText(path), { mode, sourceUrl: pathToFileURL(path).href })
 }

@@ -3,13 +3,14 @@
  * too, for modules that all hosts share and that hold a reference to it.
  */
 import { EventEmitter } from 'node:events'
-import { readFileSync } from 'node:fs'
+import fs from 'node:fs'
 import realProcess from 'node:process'
 import { parseEnv } from 'node:util'
 import { PLACE_CLUSTER } from '../../../src/cluster/simulated.ts'
 import { isUncatchable } from '../../process/signals.ts'
 import { provideProcesses } from '../../service/node.ts'
 import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
+import { mainGlobal } from '../realms.ts'
 import { createConsole } from './console.ts'
 import { perProcessGlobal } from './globals.ts'
 import { Lifecycle, rejectionOwners } from './lifecycle.ts'
@@ -48,7 +49,7 @@ export function patchProcess(): void {
   perProcessGlobal('process', (node) => lifecycleOf(node).object)
   perProcessGlobal('console', (node) => (isProgram(node) ? createConsole(lifecycleOf(node).object) : undefined))
   Reflect.set(globalThis, PLACE_CLUSTER, (options: unknown) => presentNode()?.host.control.place(options))
-  patchEvents()
+  for (const each of new Set([realProcess, mainGlobal.process])) patchEvents(each)
   answer(realProcess, 'kill', (node, [pid, signal]) => lifecycleOf(node).kill(pid, signal))
   answer(realProcess, 'hasUncaughtExceptionCaptureCallback', (node) => lifecycleOf(node).capture !== undefined)
   answer(realProcess, 'setUncaughtExceptionCaptureCallback', (node, [callback]: [Lifecycle['capture'] | null]) => {
@@ -83,15 +84,15 @@ function programMethods({ host, name }: SimulatedNode, lifecycle: Lifecycle): ob
     reallyExit: unwinding((code) => host.control.exited(code ?? 0)),
     abort: unwinding(() => host.control.killed('SIGABRT')),
     loadEnvFile: (path = '.env'): void => {
-      for (const [key, value] of Object.entries(parseEnv(readFileSync(path, 'utf8'))))
+      for (const [key, value] of Object.entries(parseEnv(fs.readFileSync(path, 'utf8'))))
         lifecycle.object.env[key] ??= value
     },
   }
 }
 
-function patchEvents(): void {
+function patchEvents(shared: NodeJS.Process): void {
   for (const name of EMITTER_METHODS) {
-    answer(realProcess, name, (node, given) => {
+    answer(shared, name, (node, given) => {
       if (ADDING.includes(name) && isUncatchable(given[0])) {
         throw Object.assign(new Error('uv_signal_start EINVAL'), {
           code: 'EINVAL',
@@ -102,7 +103,7 @@ function patchEvents(): void {
       return Reflect.apply(Reflect.get(EventEmitter.prototype, name), lifecycleOf(node).object, given)
     })
   }
-  answer(realProcess, 'emit', (node, given: [string, ...unknown[]], _, original) => {
+  answer(shared, 'emit', (node, given: [string, ...unknown[]], _, original) => {
     const [event, detail] = given
     if (REAL_EVENTS.has(event)) return original(...given)
     if (event === 'warning') {
@@ -113,7 +114,7 @@ function patchEvents(): void {
     return events.emit(...given)
   })
   // Node emits this event outside the async context of the promise.
-  replace(realProcess, 'emit', (original, self, given) => {
+  replace(shared, 'emit', (original, self, given) => {
     const promise = given[1] as Promise<unknown>
     const node = given[0] === 'rejectionHandled' ? rejectionOwners.get(promise) : undefined
     if (node === undefined) return Reflect.apply(original, self, given)

@@ -2,12 +2,13 @@
 import buffer from 'node:buffer'
 import { answer, presentNode } from '../answers.ts'
 import { patchConstructor, replaceGetter } from '../patching.ts'
+import { GLOBALS } from '../realms.ts'
 
 export function patchCalendars(): void {
   patchIntl()
   patchTemporal()
   patchConstructor<[parts: unknown, name: string, options?: { lastModified?: number }]>(
-    [globalThis, buffer],
+    [...GLOBALS, buffer],
     'File',
     (node, args, construct) => {
       const [parts, name, options] = args

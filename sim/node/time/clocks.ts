@@ -7,9 +7,10 @@ import { patchLoopMetrics } from './loop-metrics.ts'
 import { patchTimeline } from './timeline.ts'
 import { patchUptime } from './uptime.ts'
 import { patchUserTiming } from './user-timing.ts'
+import { GLOBALS } from '../realms.ts'
 
 export function answerClocks(): void {
-  answerDate()
+  for (const global of GLOBALS) answerDate(global)
   patchCalendars()
   patchMachineClock()
   patchUptime()
@@ -59,8 +60,8 @@ function nanoseconds(node: SimulatedNode): bigint {
 }
 
 /** `new Date(...)` with arguments only computes. The results are ordinary dates. */
-function answerDate(): void {
-  const real = globalThis.Date
+function answerDate(global: typeof globalThis): void {
+  const real = global.Date
   const replacement: DateConstructor = new Proxy(real, {
     apply: () => new replacement().toString(),
     construct: (target, given, maker) => {
@@ -74,5 +75,5 @@ function answerDate(): void {
   })
   answer(real, 'now', (node) => node.wallClock())
   real.prototype.constructor = replacement
-  globalThis.Date = replacement
+  global.Date = replacement
 }

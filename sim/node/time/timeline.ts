@@ -5,6 +5,7 @@ import { answer, replace, type SimulatedNode } from '../answers.ts'
 import { Immediate } from './immediate.ts'
 import { patchConstructor, perProcess } from '../patching.ts'
 import { PERFORMANCE_PROTOTYPE } from './uptime.ts'
+import { GLOBALS } from '../realms.ts'
 
 export interface Entry {
   readonly name: string
@@ -147,7 +148,7 @@ function clear(timeline: Timeline, type: Entry['entryType'], name: string | unde
 function patchObservers(): void {
   const observers = new WeakMap<object, Observer>()
   patchConstructor<[callback: (list: EntryList, observer: object) => void]>(
-    [globalThis, perfHooks],
+    [...GLOBALS, perfHooks],
     'PerformanceObserver',
     (node, [callback], construct) => {
       const real = construct(callback)

@@ -4,6 +4,7 @@ import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import { Immediate } from './immediate.ts'
 import { patchTimerPromises } from './promises.ts'
 import { delayOf, Timeout, timeoutWithId } from './timeout.ts'
+import { GLOBALS } from '../realms.ts'
 
 type Callback = (...given: readonly unknown[]) => void
 
@@ -39,7 +40,7 @@ class SharedTick {
 }
 
 export function answerTimers(): void {
-  for (const holder of [globalThis, timers]) {
+  for (const holder of [...GLOBALS, timers]) {
     patchSetter(
       holder,
       'setTimeout',

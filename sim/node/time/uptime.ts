@@ -2,6 +2,7 @@
 import { inspect, type InspectOptions } from 'node:util'
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { patchConstructor, replaceGetter } from '../patching.ts'
+import { GLOBALS } from '../realms.ts'
 
 export const PERFORMANCE_PROTOTYPE = Object.getPrototypeOf(performance) as object
 
@@ -57,7 +58,7 @@ export function patchUptime(): void {
 function patchEvents(): void {
   const stamps = new WeakMap<object, number>()
   for (const name of ['Event', 'CustomEvent']) {
-    patchConstructor([globalThis], name, (node, args, construct) => {
+    patchConstructor(GLOBALS, name, (node, args, construct) => {
       const event = construct(...args)
       stamps.set(event, performanceNow(node))
       return event

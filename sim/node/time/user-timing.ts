@@ -5,6 +5,7 @@ import { recordDuration } from './loop-metrics.ts'
 import { patchConstructor } from '../patching.ts'
 import { createEntry, type Entry, publish, timelineOf } from './timeline.ts'
 import { MILESTONES, PERFORMANCE_PROTOTYPE, performanceNow } from './uptime.ts'
+import { GLOBALS } from '../realms.ts'
 
 interface MeasureOptions {
   readonly start?: string | number
@@ -19,7 +20,7 @@ type Callable = (...args: unknown[]) => unknown
 
 export function patchUserTiming(): void {
   patchConstructor<MarkArgs>(
-    [globalThis, perfHooks],
+    [...GLOBALS, perfHooks],
     'PerformanceMark',
     (node, args, construct) => createMark(node, args) ?? construct(...args),
   )

@@ -2,6 +2,7 @@
 import crypto from 'node:crypto'
 import { answer, presentNode } from '../answers.ts'
 import { patchConstructor } from '../patching.ts'
+import { GLOBALS } from '../realms.ts'
 
 const CHUNK_BYTES = 65_536
 const BOUNDARY_DIGITS = 12
@@ -22,8 +23,8 @@ export function patchBodies(): void {
       withNewFiles((await original()) as FormData),
     )
   }
-  patchConstructor([globalThis], 'Request', (_, args, original) => original(...withEncodedForm(args)))
-  patchConstructor([globalThis], 'Response', (_, [body, init], original) =>
+  patchConstructor(GLOBALS, 'Request', (_, args, original) => original(...withEncodedForm(args)))
+  patchConstructor(GLOBALS, 'Response', (_, [body, init], original) =>
     original(body instanceof FormData ? encodeForm(body) : body, init),
   )
 }

@@ -10,6 +10,7 @@ import { patchBodies, withEncodedForm } from './bodies.ts'
 import { toldFetch } from './requests.ts'
 import { hasReadLast } from '../tcp/index.ts'
 import { patchMaskPool, remaskFrames } from './websocket-masks.ts'
+import { GLOBALS, mainGlobal } from '../realms.ts'
 
 const CONNECT_MS = 10_000
 const SILENCE_MS = 300_000
@@ -42,17 +43,17 @@ export async function answerFetch(): Promise<void> {
     return toldFetch(node, given, () => original(...withEncodedForm(given)))
   })
   // What the garbage collector finds has no place in a run: undici would end responses that nobody has read.
-  answer(FinalizationRegistry.prototype, 'register', () => {})
+  for (const { FinalizationRegistry } of GLOBALS) answer(FinalizationRegistry.prototype, 'register', () => {})
   patchMaskPool()
   // This also loads undici, which creates the shared pool.
   patchBodies()
   let pool: Dispatcher | undefined
   for (const place of PLACES) {
-    const shared = Reflect.get(globalThis, place) as Dispatcher | undefined
+    const shared = Reflect.get(mainGlobal, place) as Dispatcher | undefined
     if (shared === undefined) continue
     // Since undici 8, the older place holds an adapter around the pool in the newer one.
-    if (pool !== undefined && shared.constructor.name.endsWith('Dispatcher1Wrapper')) Reflect.set(globalThis, place, new shared.constructor(pool))
-    else Reflect.set(globalThis, place, (pool = poolOfEach(shared)))
+    if (pool !== undefined && shared.constructor.name.endsWith('Dispatcher1Wrapper')) Reflect.set(mainGlobal, place, new shared.constructor(pool))
+    else Reflect.set(mainGlobal, place, (pool = poolOfEach(shared)))
   }
   if (pool !== undefined) await compileParser(pool)
 }
