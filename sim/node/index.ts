@@ -5,6 +5,7 @@
  * import 'rollcall/sim/node'
  * ```
  */
+import './environment-check.ts'
 import { install } from './install.ts'
 
 await install()

@@ -45,10 +45,10 @@ export function prepareRealm(): void {
     ({ identifier, context }) =>
       isBuiltin(identifier) && context !== undefined && vm.runInContext('globalThis', context) === globalThis,
   )
-  if (builtinModules.length === 0 || 'document' in globalThis) {
+  if (builtinModules.length === 0) {
     throw new SimulationError(
       'SIMULATION_NODE',
-      "rollcall/sim/node cannot run in jsdom or a similar sandbox: use the test runner's node environment, in Jest with /** @jest-environment node */",
+      "rollcall/sim/node cannot run in this sandbox: use the test runner's default Node environment",
     )
   }
   for (const name of CLASSES) acceptInstances(globalThis[name], mainGlobal[name])

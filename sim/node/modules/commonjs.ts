@@ -127,7 +127,8 @@ export function createCommonJsLoader(host: CommonJsHost): CommonJsLoader {
     const require = (request: string): unknown => module.require(request)
     const resolveRequest = (request: string, options?: { paths?: string[] }): string =>
       Module._resolveFilename(request, module, false, options)
-    resolveRequest.paths = (request: string): string[] | null => NodeModule.createRequire(module.filename).resolve.paths(request)
+    resolveRequest.paths = (request: string): string[] | null =>
+      NodeModule.createRequire(module.filename).resolve.paths(request)
     return Object.assign(require, {
       resolve: resolveRequest,
       main,

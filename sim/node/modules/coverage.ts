@@ -1,13 +1,13 @@
 /** Under `NODE_V8_COVERAGE`, rewrites what V8 reports for the scripts of programs into the coverage of their files. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import type { Profiler } from 'node:inspector'
-import { join, resolve } from 'node:path'
+import { basename, join, resolve } from 'node:path'
 import v8 from 'node:v8'
 import workerThreads from 'node:worker_threads'
 import { runHandler } from '../../service/outside.ts'
 import { mainGlobal } from '../realms.ts'
 import { DEFAULT_EXPORT } from './declarations.ts'
-import { type ModuleScript, scripts } from './scripts.ts'
+import { type ModuleScript, scripts, type Source } from './scripts.ts'
 import { linesOf, sourceMapOf, urlOf } from './source-maps.ts'
 
 interface CoverageFile {
@@ -21,21 +21,23 @@ export function translateCoverageAtExit(): void {
   if (!setting) return
   const directory = resolve(setting)
   const ownFile = new RegExp(`^coverage-${process.pid}-\\d+-${workerThreads.threadId}\\.json$`)
+  // The report of `node --test` misplaces ranges in compiled TypeScript, or fails on them.
+  const origins: Source['origin'][] = basename(directory).startsWith('node-coverage-') ? ['file'] : ['file', 'compiler']
   process.on('exit', () =>
     runHandler(() => {
       if (scripts.size === 0) return
       // Node writes its own file after the last listener. This resets the counters, so nothing is counted twice.
       v8.takeCoverage()
-      for (const name of readdirSync(directory)) if (ownFile.test(name)) translateFile(join(directory, name))
+      for (const name of readdirSync(directory)) if (ownFile.test(name)) translateFile(join(directory, name), origins)
     }),
   )
 }
 
-function translateFile(path: string): void {
+function translateFile(path: string, origins: readonly Source['origin'][]): void {
   const file = JSON.parse(readFileSync(path, 'utf8')) as CoverageFile
   for (const covered of file.result) {
     const script = scripts.get(covered.url)
-    if (script === undefined || script.source.origin === 'memory') continue
+    if (script === undefined || !origins.includes(script.source.origin)) continue
     const { source } = script
     // Tools merge by URL, and the test may have loaded the same file through another compiler.
     covered.url = source.origin === 'compiler' ? urlOf(source).replace(/\.\w+$/, '.compiled$&') : urlOf(source)
@@ -54,7 +56,9 @@ function translateFunctions(functions: Profiler.FunctionCoverage[], script: Modu
   const { length } = script.source.text
   const clamp = (offset: number): number => Math.min(Math.max(script.sourceOffset(offset), 0), length)
   const topLevel = functions.findLastIndex(({ ranges: [whole] }) => {
-    return whole !== undefined && script.sourceOffset(whole.startOffset) < 0 && script.sourceOffset(whole.endOffset) > length
+    return (
+      whole !== undefined && script.sourceOffset(whole.startOffset) < 0 && script.sourceOffset(whole.endOffset) > length
+    )
   })
   return functions
     .slice(Math.max(topLevel, 0))
@@ -62,7 +66,11 @@ function translateFunctions(functions: Profiler.FunctionCoverage[], script: Modu
       ...each,
       functionName: each.functionName.replace(DEFAULT_EXPORT, 'default'),
       ranges: each.ranges
-        .map(({ startOffset, endOffset, count }) => ({ startOffset: clamp(startOffset), endOffset: clamp(endOffset), count }))
+        .map(({ startOffset, endOffset, count }) => ({
+          startOffset: clamp(startOffset),
+          endOffset: clamp(endOffset),
+          count,
+        }))
         .filter(({ startOffset, endOffset }) => startOffset < endOffset),
     }))
     .filter(({ ranges }) => ranges.length > 0)

@@ -57,7 +57,9 @@ export class ModuleScript {
     // A debugger finds the script for a breakpoint by the name of the file.
     const name = isDebugged() ? filename : `simulated:${hash}`
     try {
-      const value = runInTestRealm(new Script(name === filename ? code : `${code}\n//# sourceURL=${name}`, { filename }))
+      const value = runInTestRealm(
+        new Script(name === filename ? code : `${code}\n//# sourceURL=${name}`, { filename }),
+      )
       this.#headLength = head.length
       scripts.set(name, this)
       return value

@@ -51,7 +51,8 @@ export function codeOfDataUrl(url: string): Code {
   const [, mediaType = '', data = ''] = /^data:([^,]*),(.*)/s.exec(url) ?? []
   const source = Buffer.from(decodeURIComponent(data), mediaType.endsWith(';base64') ? 'base64' : 'utf8').toString()
   if (mediaType.startsWith('application/json')) return { format: 'json', source }
-  if (/^(?:text|application)\/javascript/.test(mediaType)) return compileModule({ text: source, filename: url, origin: 'memory' })
+  if (/^(?:text|application)\/javascript/.test(mediaType))
+    return compileModule({ text: source, filename: url, origin: 'memory' })
   throw loaderError('ERR_UNKNOWN_MODULE_FORMAT', `Unknown module format: ${mediaType} for URL ${url}`)
 }
 
@@ -78,7 +79,9 @@ function read(path: string): Code {
 }
 
 function compileAs(format: Format, path: string): Code {
-  const source: Compiled = isTypeScript(path) ? compileTypeScript(path, format) : { text: readText(path), origin: 'file' }
+  const source: Compiled = isTypeScript(path)
+    ? compileTypeScript(path, format)
+    : { text: readText(path), origin: 'file' }
   return format === 'module'
     ? compileModule({ ...source, filename: pathToFileURL(path).href })
     : compileCommonJs({ ...source, filename: path })

@@ -27,7 +27,12 @@ export function patchStacks(): void {
 }
 
 function formatPlainly(error: Error, sites: NodeJS.CallSite[]): string {
-  return [Error.prototype.toString.call(error), ...sites].join('\n    at ')
+  return [Error.prototype.toString.call(error), ...sites.map(describe)].join('\n    at ')
+}
+
+/** V8's own text for a frame, which Node's types leave out. */
+function describe(site: { toString(): string }): string {
+  return site.toString()
 }
 
 function scriptOf(site: NodeJS.CallSite): ModuleScript | undefined {
@@ -36,7 +41,7 @@ function scriptOf(site: NodeJS.CallSite): ModuleScript | undefined {
 
 function frameOf(site: NodeJS.CallSite, script: ModuleScript): string {
   const inScript = `${site.getScriptNameOrSourceURL()}:${site.getLineNumber()}:${site.getColumnNumber()}`
-  return `\n    at ${String(site).replace(inScript, () => locate(site, script))}`
+  return `\n    at ${describe(site).replace(inScript, () => locate(site, script))}`
 }
 
 function locate(site: NodeJS.CallSite, script: ModuleScript): string {

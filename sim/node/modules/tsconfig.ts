@@ -1,5 +1,5 @@
 /** Finds and reads the `tsconfig.json` of a TypeScript file. */
-import { dirname, join, resolve } from 'node:path'
+import { dirname, join, resolve, sep } from 'node:path'
 import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
 import { ancestors, isFile, readText } from './packages.ts'
@@ -24,8 +24,9 @@ const STRING_OR_TRAILING_COMMA = /("(?:\\.|[^"\\])*")|,(?=\s*[\]}])/g
 /** By path. Bound: the projects that programs are in. */
 const configs = new Map<string, CompilerOptions>()
 
-/** Those of the nearest configuration, with what it extends. */
+/** Those of the nearest configuration, with what it extends. That of an installed package may extend what is not installed. */
 export function compilerOptionsFor(path: string): CompilerOptions {
+  if (path.includes(`${sep}node_modules${sep}`)) return {}
   const config = [...ancestors(path)].map((directory) => join(directory, 'tsconfig.json')).find(isFile)
   if (config === undefined) return {}
   const options = configs.get(config) ?? readOptions(config, [])

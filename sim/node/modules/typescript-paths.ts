@@ -22,7 +22,9 @@ export function resolveFromTypeScript(specifier: string, parentPath: string): st
   if (!isTypeScript(parentPath) || isBuiltin(specifier)) return undefined
   const isPath = isAbsolute(specifier) || /^\.\.?(?:\/|$)/.test(specifier)
   const base = dirname(parentPath)
-  const targets = isPath ? [resolve(base, specifier) + (/(?:^|\/)\.{0,2}$/.test(specifier) ? sep : '')] : aliases(specifier, parentPath)
+  const targets = isPath
+    ? [resolve(base, specifier) + (/(?:^|\/)\.{0,2}$/.test(specifier) ? sep : '')]
+    : aliases(specifier, parentPath)
   return targets.map(sourceFile).find((found) => found !== undefined)
 }
 
@@ -39,11 +41,12 @@ export function sourceFile(path: string): string | undefined {
 
 /** An exact entry of `paths` wins, and then the longest prefix. */
 function aliases(specifier: string, parentPath: string): string[] {
-  if (parentPath.includes(`${sep}node_modules${sep}`)) return []
   const { paths = {}, baseUrl, pathsBasePath = '' } = compilerOptionsFor(parentPath)
   const inBase = (target: string): string => resolve(baseUrl ?? pathsBasePath, target)
   if (Object.hasOwn(paths, specifier)) return paths[specifier]?.map(inBase) ?? []
-  for (const [pattern, targets] of Object.entries(paths).sort(([one], [other]) => other.indexOf('*') - one.indexOf('*'))) {
+  for (const [pattern, targets] of Object.entries(paths).sort(
+    ([one], [other]) => other.indexOf('*') - one.indexOf('*'),
+  )) {
     const [prefix = '', suffix] = pattern.split('*')
     if (suffix === undefined || !specifier.startsWith(prefix) || !specifier.endsWith(suffix)) continue
     const wildcard = specifier.slice(prefix.length, specifier.length - suffix.length)

@@ -104,7 +104,9 @@ function withTypeScript(text: string, path: string, format: Format, options: obj
 }
 
 function withNode(text: string, path: string): Compiled {
-  const strip = Reflect.get(NodeModule, 'stripTypeScriptTypes') as ((text: string, options: object) => string) | undefined
+  const strip = Reflect.get(NodeModule, 'stripTypeScriptTypes') as
+    | ((text: string, options: object) => string)
+    | undefined
   const problem = `Node ${process.versions.node} cannot run the TypeScript file ${path}`
   if (strip === undefined || path.endsWith('x'))
     throw loaderError('ERR_UNKNOWN_FILE_EXTENSION', `${problem}: ${REMEDY}`, TypeError)

@@ -1,4 +1,7 @@
+import { readdirSync, readFileSync } from 'node:fs'
+import type { Profiler } from 'node:inspector'
 import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
 import { expect, it } from 'vitest'
 import { Simulation } from '../../../../sim/index.ts'
 import { output, Project } from '../../../package/packed.ts'
@@ -69,4 +72,43 @@ it.each([
 ])('%s fails the run and names the file', async (_, files, message) => {
   using project = new Project()
   await expect(simulate(project, files, 'main.mjs')).rejects.toThrow(message)
+})
+
+it.each(['mjs', 'cjs'])('stacks follow the source map of an .%s file', async (extension) => {
+  using project = new Project()
+  const files = {
+    [`out/main.${extension}`]: `console.log(new Error().stack.split('\\n')[1])\n//# sourceMappingURL=main.map`,
+    'out/main.map': JSON.stringify({ version: 3, sources: ['../src/main.ts'], names: [], mappings: 'AAAA,YAyCE,IACA' }),
+  }
+  expect(await simulate(project, files)).toContainEqual(expect.stringContaining(`${project.folder}/src/main.ts:42:3`))
+})
+
+it.each([
+  ['mjs', "import { ok } from 'node:assert'; export default () => ok(0)"],
+  ['cjs', "const { ok } = require('node:assert'); exports.a = () => import('node:os')"],
+])('V8 coverage of an .%s file has the ranges that Node gives it', async (extension, head) => {
+  using project = new Project()
+  const entry = `main.${extension}`
+  project.write(
+    entry,
+    `${head}\nfunction used(n) { ok(1); if (n) { ok(2) } else { ok(3) } }\nfunction never() { ok(4) }\nused(0)\n`,
+  )
+  const dist = (path: string): string => pathToFileURL(join(ROOT, 'dist/sim', path)).href
+  project.write(
+    'simulate.mjs',
+    `import '${dist('node/index.js')}'
+    import { Simulation } from '${dist('index.js')}'
+    await new Simulation({ seed: 1, members: 1, program: () => ({ entry: '${entry}' }) }).run(10)`,
+  )
+  async function ranges(file: string) {
+    const directory = join(project.folder, `coverage-${file}`)
+    await output(project.folder, 'env', `NODE_V8_COVERAGE=${directory}`, process.execPath, file)
+    return readdirSync(directory)
+      .flatMap((name): Profiler.ScriptCoverage[] => JSON.parse(readFileSync(join(directory, name), 'utf8')).result)
+      .filter(({ url }) => url.endsWith(entry))
+      .flatMap(({ functions }) => functions.map((each) => each.ranges))
+  }
+  const real = await ranges(entry)
+  expect(real).toHaveLength(4)
+  expect(await ranges('simulate.mjs')).toEqual(real)
 })
