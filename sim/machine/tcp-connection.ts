@@ -3,7 +3,7 @@ import type { Address } from '../../src/protocol/types.ts'
 import { HostCall, type Scheduler } from '../kernel/scheduler.ts'
 import { KeepAlive } from './tcp-keep-alive.ts'
 import { EMPTY, FIN, FULL, type Header, keyOf, MORE, PROBE, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
-import { type Ends, STALL_MS, type Stall, type StallOutcome, type TcpWatch } from './tcp-watch.ts'
+import { type Ends, type EndStall, STALL_MS, type Stall, type StallOutcome, type TcpWatch } from './tcp-watch.ts'
 
 /** With all headers it fits paths of 1280 bytes. */
 const SEGMENT_BYTES = 1200
@@ -128,7 +128,7 @@ export class TcpConnection {
   #unreadBytes = 0
   #wasFull = false
   /** The segment that the watch was told is stalled. */
-  #stall: { readonly number: number; readonly end: (outcome: StallOutcome) => void } | undefined
+  #stall: { readonly number: number; readonly length: number; readonly end: EndStall } | undefined
   /** The other end while it has a stall, which ends on arrival here: the confirmation may come after a failure that the data causes. */
   #stalledPeer: TcpConnection | undefined
 
@@ -469,7 +469,7 @@ export class TcpConnection {
     const missing = this.#sent.find(({ number, bytes }) => isConnecting || (bytes.length > 0 && number >= arrived))
     if (missing === undefined || this.#nowMs - missing.queuedMs < STALL_MS) return
     const { number, bytes, queuedMs: sinceMs } = missing
-    this.#stall = { number, end: watch.stalled(this.#ends, { of: isConnecting ? 'connect' : 'send', sinceMs, bytes }) }
+    this.#stall = { number, length: bytes.length, end: watch.stalled(this.#ends, { of: isConnecting ? 'connect' : 'send', sinceMs, bytes }) }
     if (peer !== undefined) peer.#stalledPeer = this
   }
 
@@ -479,13 +479,13 @@ export class TcpConnection {
   }
 
   #endStall(outcome: StallOutcome): void {
-    this.#stall?.end(outcome)
+    this.#stall?.end(outcome, this.#unsentBytes - this.#stall.length)
     this.#stall = undefined
   }
 
   /** Data has waited for the process here until now. */
   #waited(stall: Stall): void {
-    if (this.#nowMs - stall.sinceMs >= STALL_MS) this.#stack.surroundings.watch?.stalled(this.#ends, stall)('delivered')
+    if (this.#nowMs - stall.sinceMs >= STALL_MS) this.#stack.surroundings.watch?.stalled(this.#ends, stall)('delivered', 0)
   }
 
   #fail(code: string): void {

@@ -21,6 +21,8 @@ export interface Stall {
 
 export type StallOutcome = 'delivered' | 'abandoned'
 
+export type EndStall = (outcome: StallOutcome, bytesBehind: number) => void
+
 export interface TcpWatch {
   /** A connection that this machine asked for is open. */
   connected(ends: Ends): void
@@ -28,6 +30,6 @@ export interface TcpWatch {
   failed(ends: Ends, code: string): void
   /** A host name has no address. */
   unresolved(name: string): void
-  /** Returns a function that is called at most once, when the wait is over. */
-  stalled(ends: Ends, stall: Stall): (outcome: StallOutcome) => void
+  /** Returns a function that is called at most once, when the wait is over, with the bytes that were queued behind. */
+  stalled(ends: Ends, stall: Stall): EndStall
 }

@@ -183,7 +183,7 @@ function storyHtml({ seed, hosts, steps, signals, scenario, replayArguments, run
     ...steps.map((step) => ({ atMs: step.atMs, text: sentence(step) })),
     ...signals.map(({ atMs, host, words }) => ({ atMs, text: `At ${momentText(atMs)}, ${hosts[host]?.name} gets ${words}.` })),
   ].sort((one, other) => one.atMs - other.atMs)
-  const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(hosts.length, 'member')}.`, ...done.map(({ text }) => text)] : scenarioLines(scenario, runsPrograms)
+  const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(hosts.length, hosts.some(({ cluster }) => cluster === '') ? 'host' : 'member')}.`, ...done.map(({ text }) => text)] : scenarioLines(scenario, runsPrograms)
   const list = lines.map((line) => `<li>${escaped(shortened(line))}</li>`).join('')
   const how = isProperty ? 'pass this as the <code>replay</code> option of the same <code>checkProperty</code> call'
     : replayArguments === undefined ? 'play this with the same options: <code>play(parseScenario(text), options)</code>'

@@ -4,6 +4,7 @@ import type { Picture } from './picture.ts'
 import { cutTo, fitted, short, text, textWidth } from './svg.ts'
 
 const ROW = 17
+const CAPTION = 13
 /** More would push the rest off the screen. Those with the latest events are drawn. */
 const MOST_LEASES = 6
 const MOST_ROWS = 8
@@ -34,12 +35,12 @@ const SECTIONS: readonly Section[] = [
 type Scale = (ms: number) => number
 type Span = readonly [from: number, to: number]
 
-export function applicationLanes(
-  picture: Picture,
-  x: Scale,
-  width: number,
-  top: number,
-): { readonly svg: string; readonly height: number } {
+interface Drawn {
+  readonly svg: string
+  readonly height: number
+}
+
+export function applicationLanes(picture: Picture, x: Scale, width: number, top: number): Drawn {
   const { hosts, terms, marks, endMs } = picture
   const out: string[] = []
   let y = top
@@ -53,15 +54,15 @@ export function applicationLanes(
     title: string,
     key: string,
     items: readonly Item[],
-    draw: (own: readonly Item[]) => string,
+    draw: (own: readonly Item[]) => Drawn,
   ): void => {
     const all = latestFirst(items.map(({ host }) => host))
     heading(all.length > MOST_ROWS ? `${title}; ${all.length - MOST_ROWS} more hosts` : title, key)
     for (const host of all.slice(0, MOST_ROWS).sort((one, other) => one - other)) {
       out.push(text(x(0) - 7, y + 11.5, fitted(hosts[host]?.name ?? ''), 'name', 'end'))
-      out.push(draw(items.filter((item) => item.host === host)))
-      out.push(`<path class="under" d="M${short(x(0))} ${y + ROW - 1}H${width}"/>`)
-      y += ROW
+      const row = draw(items.filter((item) => item.host === host))
+      y += row.height
+      out.push(row.svg, `<path class="under" d="M${short(x(0))} ${y - 1}H${width}"/>`)
     }
   }
 
@@ -84,7 +85,7 @@ function latestFirst<Value>(values: readonly Value[]): Value[] {
   return [...new Set(values.toReversed())]
 }
 
-function termsRow(terms: readonly Term[], x: Scale, y: number, endMs: number): string {
+function termsRow(terms: readonly Term[], x: Scale, y: number, endMs: number): Drawn {
   const spanOf = ({ fromMs, end }: Term): Span => [x(fromMs), x(end?.atMs ?? endMs)]
   const labels = new Labels([x(0), x(endMs)], y, terms.map(spanOf))
   const bars = terms.toReversed().map((term) => {
@@ -94,10 +95,10 @@ function termsRow(terms: readonly Term[], x: Scale, y: number, endMs: number): s
     const stale = supersededMs === undefined ? '' : `<path class="stale" d="${box(x(supersededMs), to, y)}"/>`
     return `<path class="term" d="${box(from, to, y)}"/>${stale}`
   })
-  return bars.join('') + labels.svg
+  return { svg: bars.join('') + labels.svg, height: labels.height }
 }
 
-function marksRow(marks: readonly Mark[], kinds: readonly MarkKind[], x: Scale, y: number, endMs: number): string {
+function marksRow(marks: readonly Mark[], kinds: readonly MarkKind[], x: Scale, y: number, endMs: number): Drawn {
   const spanOf = ({ atMs, toMs = endMs }: Mark): Span => [Math.round(x(atMs)), Math.round(x(toMs))]
   const byKind = kinds.map((kind) => marks.filter((mark) => mark.kind === kind))
   const labels = new Labels([x(0), x(endMs)], y, marks.map(spanOf))
@@ -106,7 +107,7 @@ function marksRow(marks: readonly Mark[], kinds: readonly MarkKind[], x: Scale, 
     const boxes = new Set(own.map((mark) => box(...spanOf(mark), y)))
     return boxes.size === 0 ? '' : `<path class="mark ${kinds[index]}" d="${[...boxes].join('')}"/>`
   })
-  return paths.join('') + labels.svg
+  return { svg: paths.join('') + labels.svg, height: labels.height }
 }
 
 /** Grows to the left if it is too narrow to see, since the last event is at the right edge. */
@@ -115,13 +116,15 @@ function box(from: number, to: number, y: number): string {
   return `M${left} ${y + 1}H${short(to)}v${ROW - 3}H${left}z`
 }
 
-/** The labels of one row. One that would meet an earlier label, or the item of one, is left out. */
+/** The labels of one row. None covers another label or item: one without room is left out. */
 class Labels {
   svg = ''
   readonly #row: Span
   readonly #y: number
   readonly #items: readonly Span[]
-  readonly #taken: Span[] = []
+  /** What is taken in the row itself, and in the line below it. */
+  readonly #beside: Span[] = []
+  readonly #below: Span[] = []
 
   constructor(row: Span, y: number, items: readonly Span[]) {
     this.#row = row
@@ -129,28 +132,28 @@ class Labels {
     this.#items = items
   }
 
-  /** Inside the item, after it, before it, or else across it. Only an important label may cover other items. */
-  add([from, to]: Span, whole: string, isImportant: boolean): void {
-    const [left, right] = this.#row
+  get height(): number {
+    return this.#below.length === 0 ? ROW : ROW + CAPTION
+  }
+
+  /** Inside the item, after it or before it. An important label may also go below it. */
+  add(item: Span, whole: string, isImportant: boolean): void {
+    const [[left, right], [from, to]] = [this.#row, item]
     const words = cutTo(whole, right - left - 8)
     const wide = textWidth(words)
-    const extent = (start: number): Span => [Math.min(from, start), Math.max(to, start + wide)]
-    const starts = [
-      ...(wide + 4 <= to - from ? [from + 4] : []),
-      to + 4,
-      from - 6 - wide,
-      from + 4,
-      to - wide - 4,
-    ].filter(
-      (start) => start >= left && start + wide <= right && !this.#taken.some((other) => overlap(other, extent(start))),
-    )
-    const coversOthers = (start: number): boolean =>
-      this.#items.some((item) => overlap(item, [start, start + wide]) && !overlap(item, [from, to]))
-    const start = starts.find((each) => !coversOthers(each)) ?? (isImportant ? starts[0] : undefined)
-    if (start === undefined) return
-    this.#taken.push(extent(start))
-    const isBefore = start < from
-    this.svg += text(isBefore ? start + wide : start, this.#y + 12, words, 'label', isBefore ? 'end' : undefined)
+    const isFree = (start: number, taken: readonly Span[]): boolean =>
+      start >= left && start + wide <= right && !taken.some((other) => overlap(other, [start, start + wide]))
+    const isClear = (start: number): boolean =>
+      this.#items.every((other) => !overlap(other, [start, start + wide]) || overlap(other, item))
+    const place = (start: number, taken: Span[], y: number): void => {
+      taken.push([start - 4, start + wide + 4])
+      this.svg += start < from ? text(start + wide, y, words, 'label', 'end') : text(start, y, words, 'label')
+    }
+    const inside = wide + 4 <= to - from ? [from + 4] : []
+    const beside = [...inside, to + 4, from - 6 - wide].find((start) => isFree(start, this.#beside) && isClear(start))
+    if (beside !== undefined) return place(beside, this.#beside, this.#y + 12)
+    const below = [from, Math.max(left, to - wide)].find((start) => isImportant && isFree(start, this.#below))
+    if (below !== undefined) place(below, this.#below, this.#y + 12 + CAPTION)
   }
 }
 

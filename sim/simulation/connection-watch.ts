@@ -2,7 +2,7 @@
 import { addressText } from '../../src/protocol/types.ts'
 import type { Journal } from '../kernel/journal.ts'
 import { isLoopback, type Machine } from '../machine/machine.ts'
-import type { Ends, Stall, StallOutcome, TcpWatch } from '../machine/tcp-watch.ts'
+import type { Ends, EndStall, Stall, TcpWatch } from '../machine/tcp-watch.ts'
 import type { Network } from '../network/network.ts'
 import type { History } from '../report/history.ts'
 import { durationText } from '../report/words.ts'
@@ -54,7 +54,7 @@ export class ConnectionWatch implements TcpWatch {
     this.#noteFailure(`host name ${JSON.stringify(name)}`, 'does not resolve')
   }
 
-  stalled(ends: Ends, { of, sinceMs, bytes }: Stall): (outcome: StallOutcome) => void {
+  stalled(ends: Ends, { of, sinceMs, bytes }: Stall): EndStall {
     const { name, number } = this.#machine
     const [subject, success] = STALLS[of]
     const what = `TCP ${subject} ${this.#peerOf(ends)}`
@@ -63,9 +63,10 @@ export class ConnectionWatch implements TcpWatch {
     // The end of a wait for the process is known at once, and one line says it all.
     if (of === 'connect' || of === 'send')
       this.#journal.note('stall', name, what, `stalls${preview}`, `${name} ${what}`, sinceMs)
-    return (outcome) => {
+    return (outcome, bytesBehind) => {
       const { nowMs } = this.#history
-      const detail = `${outcome === 'delivered' ? success : outcome} after a stall of ${durationText(nowMs - sinceMs)}${preview}`
+      const behind = bytesBehind > 0 ? ` (and ${bytesBehind} bytes behind it)` : ''
+      const detail = `${outcome === 'delivered' ? success : outcome} after a stall of ${durationText(nowMs - sinceMs)}${preview}${behind}`
       mark.toMs = nowMs
       mark.words = `${what} ${detail}`
       this.#journal.note('stall', name, what, detail, `${name} ${what} ${outcome}`)

@@ -6,6 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { Chromium, type Look } from './chromium.ts'
+import { pausedHolder } from './planted.ts'
 
 const LOOKS: readonly Look[] = ([1280, 760, 400] as const).flatMap((width) => (['light', 'dark'] as const).map((scheme) => ({ width, scheme })))
 
@@ -55,6 +56,18 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
       return Object.fromEntries([...fills, ...['--ink', '--soft', '--alarm'].flatMap((text) => ['--paper', '--gone'].map((ground) => [text + ' on ' + ground, contrast(text, ground)]))])
     })()`)
     expect(Object.entries(contrasts).filter(([, contrast]) => contrast < 4.5)).toEqual([])
+  })
+
+  it('names the failure and the holder of a lease, and does not praise the member lists beside them', async () => {
+    const { sim, second } = await pausedHolder()
+    await using _ = sim
+    const failed = join(folder, 'failed.html')
+    await sim.report(failed)
+    await chromium.open(failed, { width: 1280, scheme: 'light' })
+    const aside = await chromium.evaluate<string>(`document.querySelector('aside').innerText`)
+    expect(aside).toMatch(new RegExp(`^Failed: not always: the holder stays.*${second} holds lease "billing"`, 's'))
+    expect(aside).not.toMatch(/correct|up to date/)
+    expect(chromium.exceptions).toEqual([])
   })
 
   it('shows the moment under the pointer, stays at one that was clicked, and lets go at Esc', async () => {
