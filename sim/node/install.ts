@@ -1,5 +1,6 @@
 /** Puts all answers in their places, once for a program. */
 import { answerNode } from '../service/node.ts'
+import { checkBeforeRuns } from '../service/outside.ts'
 import { SimulatedNode } from './answers.ts'
 import { patchDiagnostics } from './builtins/diagnostics.ts'
 import { patchEnvironment } from './builtins/environment.ts'
@@ -37,7 +38,6 @@ let installed: Promise<void> | undefined
 export async function install({ patienceMs }: { readonly patienceMs?: number } = {}): Promise<() => void> {
   await (installed ??= replaceAll(patienceMs))
   answerNode((host) => {
-    refuseFakeTimers()
     const node = new SimulatedNode(host)
     answerExit()
     restoreSettingsAfter(node)
@@ -45,7 +45,11 @@ export async function install({ patienceMs }: { readonly patienceMs?: number } =
     host.process.whenEnded(() => queueMicrotask(() => forgetConnections(node)))
     return node
   })
-  return () => answerNode(undefined)
+  checkBeforeRuns(refuseFakeTimers)
+  return () => {
+    answerNode(undefined)
+    checkBeforeRuns(undefined)
+  }
 }
 
 async function replaceAll(patienceMs: number | undefined): Promise<void> {

@@ -187,8 +187,16 @@ let outsideWatches = 0
 let hook: AsyncHook | undefined
 let stopReadings: (() => void) | undefined
 
+let checkWatch: (() => void) | undefined
+
+/** From now on `check` is called before services run, and may throw. */
+export function checkBeforeRuns(check: (() => void) | undefined): void {
+  checkWatch = check
+}
+
 /** Tells services what they use outside the virtual world, until the function that it returns is called. */
 export function watchOutside(): () => void {
+  if (outsideWatches === 0) checkWatch?.()
   hook ??= createHook({ init: (_, type, __, resource) => noticed(type, resource) })
   if (outsideWatches++ === 0) {
     hook.enable()

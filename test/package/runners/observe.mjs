@@ -27,7 +27,7 @@ const outcome = (promise) =>
   )
 
 async function properties(hosts, sawFailure) {
-  const options = { ...hosts, members: 3, runs: 1, shrinkRuns: 0, faults: ['partition'], reportDirectory: '.' }
+  const options = { ...hosts, members: 2, runs: 1, shrinkRuns: 0, faults: ['partition'], reportDirectory: '.' }
   return {
     passing: await outcome(
       checkProperty({
