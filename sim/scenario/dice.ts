@@ -4,23 +4,65 @@ import { below, fraction, type Random, shuffle } from '../../src/protocol/tools/
 import { fork } from '../kernel/random.ts'
 import type { Span } from './ranges.ts'
 
+/** Where the outcomes of dice come from. */
+interface Source {
+  chance(probability: number): boolean
+  /** At least 0 and below 1. */
+  fraction(): number
+  below(bound: number): number
+  /** This many different numbers below `bound`. */
+  distinct(count: number, bound: number): readonly number[]
+}
+
+function randomSource(random: Random): Source {
+  return {
+    chance: (probability) => fraction(random) < probability,
+    fraction: () => fraction(random),
+    below: (bound) => below(random, bound),
+    distinct: (count, bound) => shuffle(random, [...Array(bound).keys()]).slice(0, count),
+  }
+}
+
+/** Each outcome takes the next choice, in a cycle. A smaller choice gives a smaller outcome, so they shrink together. */
+function chosenSource(choices: readonly number[]): Source {
+  let used = 0
+  const next = (): number => choices[used++ % choices.length] ?? 0
+  return {
+    chance: (probability) => next() >= 1 - probability,
+    fraction: next,
+    below: (bound) => Math.floor(next() * bound),
+    distinct: (count, bound) => {
+      const left = [...Array(bound).keys()]
+      // One choice, read digit by digit, so that later outcomes keep their choices when `count` shrinks.
+      let position = next()
+      return Array.from({ length: count }).flatMap(() => {
+        position = (position % 1) * left.length
+        return left.splice(Math.floor(position), 1)
+      })
+    },
+  }
+}
+
 /** Random draws in the terms that drawing a scenario needs. */
 export class Dice {
-  readonly #random: Random
+  readonly #source: Source
 
-  /** The same seed and labels give the same draws; other labels give unrelated ones. */
-  constructor(seed: number, ...labels: readonly (string | number)[]) {
-    this.#random = fork(seed, 'scenario', ...labels)
+  /**
+   * The same seed and labels give the same draws; other labels give unrelated ones. In place of a seed, a property test gives its
+   * choices: fractions from 0 to below 1.
+   */
+  constructor(seed: number | readonly number[], ...labels: readonly (string | number)[]) {
+    this.#source = typeof seed === 'number' ? randomSource(fork(seed, 'scenario', ...labels)) : chosenSource(seed)
   }
 
   chance(probability: number): boolean {
-    return fraction(this.#random) < probability
+    return this.#source.chance(probability)
   }
 
   /** A whole number, both ends included. Throws if there is none, as drawing again and again would never end. */
   whole(atLeast: number, atMost: number): number {
     if (!(atMost >= atLeast)) throw new RangeError(`there is no whole number from ${atLeast} to ${atMost}`)
-    return atLeast + below(this.#random, atMost - atLeast + 1)
+    return atLeast + this.#source.below(atMost - atLeast + 1)
   }
 
   /** A multiple of `step` between two of them: a number that reads well. */
@@ -36,7 +78,7 @@ export class Dice {
 
   /** Uniform in the logarithm, rounded to two digits: each order of magnitude is equally likely. */
   scaled(atLeast: number, atMost: number): number {
-    const drawn = atLeast * exponential(fraction(this.#random) * naturalLogarithm(atMost / atLeast))
+    const drawn = atLeast * exponential(this.#source.fraction() * naturalLogarithm(atMost / atLeast))
     return Number(drawn.toPrecision(2))
   }
 
@@ -46,7 +88,7 @@ export class Dice {
 
   /** This many different items, in their original order. */
   some<Item>(items: readonly Item[], count: number): readonly Item[] {
-    const chosen = new Set(shuffle(this.#random, [...items.keys()]).slice(0, count))
+    const chosen = new Set(this.#source.distinct(count, items.length))
     return items.filter((_item, index) => chosen.has(index))
   }
 }

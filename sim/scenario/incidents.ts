@@ -1,10 +1,11 @@
 /** Generates what happens to hosts and between them. */
 import type { FaultKind } from '../kernel/faults.ts'
 import { firstAddress } from '../machine/machine.ts'
+import type { LinkOptions } from '../network/link-options.ts'
 import { Dice } from './dice.ts'
 import { connectedBy } from './layout.ts'
 import { later, momentIn, type Plan } from './plan.ts'
-import { aimOf, endsProcess, firstHosts, latestMs, type Step } from './scenario.ts'
+import { aimOf, endsProcess, firstHosts, type JsonData, latestMs, type Step } from './scenario.ts'
 
 const DAY_MS = 86_400_000
 
@@ -12,7 +13,7 @@ const DAY_MS = 86_400_000
 const NAMESAKE = 0.15
 
 /** Draws what happens to one host from a time on; durations are multiplied by the plan's scale. */
-type Draw = (dice: Dice, host: string, atMs: number, plan: Plan) => readonly Step[]
+export type Draw = (dice: Dice, host: string, atMs: number, plan: Plan) => readonly Step[]
 
 /** Something that may happen to a host or between hosts. */
 interface Incident {
@@ -159,7 +160,7 @@ function direct(what: 'send' | 'ask'): Draw {
 /** What happens to hosts and between them, in no particular order. Each kind draws from its own stream, whether it is masked or not. */
 export function drawFaults(plan: Plan): readonly Step[] {
   const added = newcomers(plan)
-  const incidents = Object.entries({ ...INCIDENTS, ...(plan.hasService ? {} : TOLD) })
+  const incidents = Object.entries(incidentsOf(plan))
   const steps = [
     ...added,
     ...namesake(plan, added.length),
@@ -167,6 +168,55 @@ export function drawFaults(plan: Plan): readonly Step[] {
     ...drawAimed(plan),
   ]
   return [...steps, ...seedThatRuns(plan, steps)]
+}
+
+/** Every incident that the plan allows, for a generator that picks them one at a time. */
+export function allowedDraws(plan: Plan, calls: readonly JsonData[]): readonly Draw[] {
+  const incidents = [...SINGLE, ...Object.values(incidentsOf(plan))]
+  const call: Draw = (dice, host, atMs) => [{ atMs, do: 'call', host, with: dice.one(calls) }]
+  return [
+    ...incidents.filter(({ kind }) => kind === undefined || plan.kinds.has(kind)).map(({ draw }) => draw),
+    ...aimedKinds(plan).map(aimed),
+    ...(plan.hasService ? [] : [sustained]),
+    ...(calls.length === 0 ? [] : [call]),
+  ]
+}
+
+/** Single steps of what `drawScenario` plans for a whole scenario. An added host still needs a name of its own. */
+const SINGLE: readonly Omit<Incident, 'atMost'>[] = [
+  { kind: undefined, draw: (dice, host, atMs, plan) => [restart(dice, host, atMs, plan)] },
+  { kind: undefined, draw: (_dice, host, atMs) => [{ atMs, do: 'add', host }] },
+  { kind: 'blocked-service', draw: blockService },
+  {
+    kind: 'bandwidth',
+    draw: (dice, uplink, atMs) => [
+      { atMs, do: 'network', uplink, options: { bytesPerSecond: dice.round(1e6, 1e7, 1e6) } },
+    ],
+  },
+]
+
+/** The ways in which links take on other options: all of them, or one. */
+export const LINK_CHANGES: readonly ((options: LinkOptions) => Draw)[] = [
+  (options) => (_dice, _host, atMs) => [{ atMs, do: 'network', options }],
+  (options) =>
+    amongSome((dice, from, atMs, plan) => [
+      { atMs, do: 'link', from, to: dice.one(firstHosts(plan).filter((other) => other !== from)), options },
+    ]),
+]
+
+function blockService(dice: Dice, host: string, atMs: number, plan: Plan): readonly Step[] {
+  const steps = lasting('block-service', dice, host, atMs, plan)
+  return dice.chance(0.5) ? steps.map((step) => ({ ...step, sliceMs: dice.whole(10, 100) })) : steps
+}
+
+function sustained(dice: Dice, host: string, atMs: number): readonly Step[] {
+  const via = dice.one(['publish', 'send', 'ask', 'presence'] as const)
+  const fanOut = { via, forMs: dice.round(100, 3000, 100), everyMs: dice.round(100, 1000, 100) }
+  return [{ atMs, do: 'publish', host, count: dice.whole(1, 20), bytes: dice.whole(0, 500), fanOut }]
+}
+
+function incidentsOf({ hasService }: Plan): Readonly<Record<string, Incident>> {
+  return hasService ? INCIDENTS : { ...INCIDENTS, ...TOLD }
 }
 
 function drawn(name: string, { kind, atMost, draw }: Incident, plan: Plan): readonly Step[] {
@@ -179,7 +229,9 @@ function drawn(name: string, { kind, atMost, draw }: Incident, plan: Plan): read
 }
 
 /** What is drawn to wait for a moment. Each is also the kind of fault that it is masked with. */
-export const AIMED = ['crash', 'exit', 'vanish', 'restart', 'pause'] as const
+const AIMED = ['crash', 'exit', 'vanish', 'restart', 'pause'] as const
+
+type AimedKind = (typeof AIMED)[number]
 
 /** The most of each in one scenario. */
 const MOST_AIMED = 4
@@ -187,34 +239,39 @@ const MOST_AIMED = 4
 /** The most times that a host must do something first. Half of the faults come after the first: much that services do, they do once. */
 const MOST_COUNT = 20
 
+function aimedKinds({ moments, kinds }: Plan): readonly AimedKind[] {
+  return AIMED.filter((what) => moments.length > 0 && kinds.has(what))
+}
+
 export function drawAimed(plan: Plan): readonly Step[] {
-  const { seed, moments, kinds } = plan
-  if (moments.length === 0) return []
-  return AIMED.filter((what) => kinds.has(what)).flatMap((what) => {
-    const dice = new Dice(seed, 'aimed', what)
-    return Array.from({ length: dice.whole(0, MOST_AIMED) }, () => aimed(what, dice, plan)).flat()
+  return aimedKinds(plan).flatMap((what) => {
+    const dice = new Dice(plan.seed, 'aimed', what)
+    return Array.from({ length: dice.whole(0, MOST_AIMED) }, () =>
+      aimed(what)(dice, dice.one(firstHosts(plan)), dice.round(0, plan.lengthMs, 100 * plan.scale), plan),
+    ).flat()
   })
 }
 
-function aimed(what: (typeof AIMED)[number], dice: Dice, plan: Plan): readonly Step[] {
-  const { moments, lengthMs, scale } = plan
-  const [host, atMs] = [dice.one(firstHosts(plan)), dice.round(0, lengthMs, 100 * scale)]
-  const withinMs = Math.min(lengthMs - atMs, scale * dice.scaled(500, 20_000))
-  const forMs = Math.min(lengthMs - atMs - withinMs, scale * dice.scaled(50, 20_000))
-  const step = {
-    atMs,
-    host,
-    after: {
-      moment: dice.one(moments),
-      count: dice.chance(0.5) ? 1 : Math.round(dice.scaled(1, MOST_COUNT)),
-      withinMs,
-    },
+function aimed(what: AimedKind): Draw {
+  return (dice, host, atMs, plan) => {
+    const { moments, lengthMs, scale } = plan
+    const withinMs = Math.min(lengthMs - atMs, scale * dice.scaled(500, 20_000))
+    const forMs = Math.min(lengthMs - atMs - withinMs, scale * dice.scaled(50, 20_000))
+    const step = {
+      atMs,
+      host,
+      after: {
+        moment: dice.one(moments),
+        count: dice.chance(0.5) ? 1 : Math.round(dice.scaled(1, MOST_COUNT)),
+        withinMs,
+      },
+    }
+    const back = comesBack(dice, host, atMs + withinMs, plan)
+    if (withinMs === 0) return []
+    if (what === 'restart') return [{ ...step, do: what }]
+    if (what === 'pause') return forMs === 0 ? [] : [{ ...step, do: what, forMs }]
+    return [{ ...step, do: what }, ...back]
   }
-  const back = comesBack(dice, host, atMs + withinMs, plan)
-  if (withinMs === 0) return []
-  if (what === 'restart') return [{ ...step, do: what }]
-  if (what === 'pause') return forMs === 0 ? [] : [{ ...step, do: what, forMs }]
-  return [{ ...step, do: what }, ...back]
 }
 
 /** For what comes between hosts: it does not happen to one alone. */
@@ -256,7 +313,7 @@ function cut(dice: Dice, host: string, atMs: number, plan: Plan): readonly Step[
 
 /** Ends by the plan's end, so that faults drawn for the very end are really the last. */
 function lasting(
-  what: 'pause' | 'block' | 'disconnect' | 'full-disk',
+  what: 'pause' | 'block' | 'block-service' | 'disconnect' | 'full-disk',
   dice: Dice,
   host: string,
   atMs: number,

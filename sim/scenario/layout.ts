@@ -16,8 +16,12 @@ const SEEDS_ADDRESS = '198.51.100.1'
 /** The chance that a host is on a network or behind a router that others do without. */
 const APART = 0.4
 
+/** The kinds of faults that are a way to connect hosts. */
+export const LAYOUTS: readonly FaultKind[] = ['own-network', 'ipv6', 'translation', 'forwarding']
+
 /** The hosts that are connected in this way from the start. Each kind draws from its own stream. */
 export function connectedBy(kind: FaultKind, plan: Plan): ReadonlySet<string> {
+  if (plan.layout !== undefined) return new Set(plan.layout.filter((one) => one.kind === kind).map(({ host }) => host))
   const dice = new Dice(plan.seed, 'layout', kind)
   const chosen = dice.chance(0.5) ? firstHosts(plan).filter(() => dice.chance(APART)) : []
   if (plan.forcesLayout === true) chosen.push(dice.one(firstHosts(plan)))
@@ -64,6 +68,12 @@ export function drawLayout(
   }
 }
 
+/** For each layout that the plan allows, the steps that give it to one host. */
+export function layoutDraws(plan: Plan): readonly ((dice: Dice, host: string) => readonly Step[])[] {
+  const kinds = LAYOUTS.filter((kind) => plan.kinds.has(kind))
+  return kinds.map((kind) => (_dice, host) => drawLayout({ ...plan, layout: [{ kind, host }] }, []).steps)
+}
+
 function routerOf(host: number): string {
   return addressIn('198.18', host)
 }
@@ -75,6 +85,10 @@ function addressIn(network: string, host: number): string {
 
 /** All seeds are behind one address, as a balancer or a floating one has it, and that leads elsewhere now and then. */
 function drawForwards(plan: Plan): readonly Step[] {
+  if (plan.layout !== undefined) {
+    const hosts = [...connectedBy('forwarding', plan)]
+    return hosts.length === 0 ? [] : [{ atMs: 0, do: 'forward', address: SEEDS_ADDRESS, hosts }]
+  }
   const dice = new Dice(plan.seed, 'layout', 'forwarding')
   const hosts = firstHosts(plan)
   const times =

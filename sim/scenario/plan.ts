@@ -21,6 +21,8 @@ export interface Plan {
   readonly hasService: boolean
   /** Whether every network layout in `kinds` must occur, instead of being left to chance. */
   readonly forcesLayout?: boolean
+  /** The hosts that have each network layout, if that is not left to chance. */
+  readonly layout?: readonly { readonly kind: FaultKind; readonly host: string }[]
   /** Whether the kind `cut` stands for partitions alone. */
   readonly omitsOneWayCuts?: boolean
 }

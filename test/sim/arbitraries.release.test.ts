@@ -5,7 +5,7 @@ import { FAULT_KINDS, type FaultKind } from '../../sim/kernel/faults.ts'
 import { linkCheck } from '../../sim/network/link-options.ts'
 import { parseScenario, scenarioProblems, scenarioText } from '../../sim/scenario/parse.ts'
 import { play } from '../../sim/play/play.ts'
-import { aimOf, type Scenario, seedRunsInTheEnd } from '../../sim/scenario/scenario.ts'
+import { aimOf, namedIn, type Scenario, seedRunsInTheEnd } from '../../sim/scenario/scenario.ts'
 import { sentence } from '../../sim/scenario/sentences.ts'
 import { STEP_KINDS } from '../../sim/scenario/table.ts'
 import { problemsOf } from '../../src/checks.ts'
@@ -55,6 +55,14 @@ describe('Arbitrary scenarios', () => {
     expect(aimed.filter((one) => scenarioProblems(one).length > 0 || !seedRunsInTheEnd(one))).toEqual([])
   })
 
+  it('take the names partition, leave and add, and have no fault that was not asked for', () => {
+    const kinds = (faults) => {
+      return new Set(fc.sample(scenario({ faults, moments: [] }), { seed: 1, numRuns: 100 }).flatMap(({ steps }) => steps.map((one) => one.do)))
+    }
+    expect(kinds(['partition', 'leave', 'add'])).toEqual(new Set(['leave', 'add', 'restart', 'partition', 'heal']))
+    expect(kinds(['address-reuse'])).toEqual(new Set(['leave', 'add', 'restart', 'addresses']))
+  })
+
   it('can have each kind of fault', { timeout: 120_000 }, async () => {
     const missing: string[] = []
     // The port of a process that has ended refuses, and the buffer of one that stands still overflows.
@@ -91,6 +99,13 @@ describe('Arbitrary parts', () => {
       expect(one.atMs).toBeLessThanOrEqual(5000)
       expect(sentence(one)).toMatch(/^At .*\.$/)
     }))
+  })
+
+  it('are steps of every kind that scenarios have, with the names that are given', () => {
+    const steps = [{}, { calls: ['a'] }].flatMap((constraints) => fc.sample(step(['a', 'b'], constraints), { seed: 1, numRuns: 1000 }))
+    expect(new Set(steps.map((one) => one.do))).toEqual(new Set(STEP_KINDS.filter((kind) => !kind.endsWith('-disk'))))
+    expect(new Set(steps.flatMap(namedIn).map(({ host }) => host))).toEqual(new Set(['a', 'b']))
+    expect(() => step([])).toThrow('hosts must name at least one host')
   })
 
   it('are options of links as a simulation takes them', () => {
