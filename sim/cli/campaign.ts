@@ -6,6 +6,7 @@
 import type { ChanceTally } from '../checks/chance.ts'
 import { WaiverTally, type WaiverTotals } from '../checks/waivers.ts'
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
+import { combined, type Exercised, NOTHING_EXERCISED, notCovered } from '../play/exercised.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import type { Status } from '../../src/cli/command.ts'
 import { type Histogram, Ratios } from './ratios.ts'
@@ -90,6 +91,8 @@ export interface Totals {
   readonly chance: ChanceTally
   /** Missing in the results of 0.1 and 0.2. */
   readonly waivers?: WaiverTotals | undefined
+  /** Only with the user's code, and missing in results before 0.4. */
+  readonly exercised?: Exercised | undefined
 }
 
 /** With fewer worlds, the absence of a kind of fault proves nothing. */
@@ -115,6 +118,7 @@ export class Tally {
   /** Of the worlds that converged, by how much of the bound they took. */
   readonly ratios: Ratios = new Ratios()
   readonly waivers: WaiverTally = new WaiverTally()
+  exercised: Exercised | undefined
   readonly #chance = { probes: 0, falseRemovals: 0, expected: 0 }
   readonly subject: 'protocol' | 'service'
   /** Worlds that were made shorter converge sooner, which says nothing about the bound. */
@@ -139,7 +143,7 @@ export class Tally {
   /** A world that was played, and maybe a second play of it. */
   add(first: Examined, second?: Examined): void {
     const examined = second === undefined ? first : compared(first, second)
-    const { outcome, faults, ratio, members, virtualMs, chance, waivers } = examined
+    const { outcome, faults, ratio, members, virtualMs, chance, waivers, exercised } = examined
     this.worlds++
     if (second !== undefined) this.twice++
     this.virtualMs += virtualMs
@@ -148,6 +152,7 @@ export class Tally {
     if (ratio !== undefined) this.ratios.add(ratio)
     if (chance !== undefined) this.#addChance(chance)
     if (waivers !== undefined) this.waivers.add(waivers)
+    this.#exercise(exercised)
     for (const kind of this.kinds.filter((one) => faults[one.kind] !== undefined)) {
       kind.worlds++
       kind.times += faults[kind.kind] ?? 0
@@ -157,17 +162,22 @@ export class Tally {
   }
 
   /** Adds the totals of another range of seeds. Only the kinds of faults that this swarm judges are counted. */
-  merge({ worlds, virtualMs, memberMs, kinds, ratios, chance, waivers }: Totals): void {
+  merge({ worlds, virtualMs, memberMs, kinds, ratios, chance, waivers, exercised }: Totals): void {
     this.worlds += worlds
     this.virtualMs += virtualMs
     this.memberMs += memberMs
     this.ratios.merge(ratios)
     this.#addChance(chance)
     if (waivers !== undefined) this.waivers.merge(waivers)
+    this.#exercise(exercised)
     for (const own of this.kinds) {
       const other = kinds.find(({ kind }) => kind === own.kind)
       for (const field of ['worlds', 'times', 'replayed', 'changed'] as const) own[field] += other?.[field] ?? 0
     }
+  }
+
+  #exercise(more: Exercised | undefined): void {
+    if (more !== undefined) this.exercised = combined(this.exercised ?? NOTHING_EXERCISED, more)
   }
 
   #addChance({ probes, falseRemovals, expected }: ChanceTally): void {
@@ -200,8 +210,9 @@ export class Tally {
   /** What the worlds do not prove, if there were enough of them to prove it. Each entry fails the swarm. */
   get unproven(): readonly string[] {
     if (this.worlds === 0) return ['no scenario ran, as none of these seeds has all the required faults']
+    const uncovered = notCovered(this.exercised ?? NOTHING_EXERCISED, this.worlds)
     // A plain client or server may rightly behave the same under every fault.
-    if (this.#isProgram) return []
+    if (this.#isProgram || uncovered.length > 0) return uncovered
     if (this.subject === 'service') {
       // Most services are right not to care about some faults. One that cares about none was hardly used.
       const isIdle = this.worlds >= LEAST_WORLDS && this.#mostReplays > 0 && this.kinds.every(({ changed }) => changed === 0)

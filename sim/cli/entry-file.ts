@@ -1,10 +1,9 @@
 /** `--program`, `--env` and `--arg`: the entry file that every host runs, and what each host passes to it. */
 import { statSync } from 'node:fs'
-import { extname } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { blaming, UsageError } from '../../src/cli/command.ts'
 import { KEY_BYTES } from '../../src/wire/limits.ts'
-import type { PlayOptions } from '../play/play.ts'
+import type { RunOptions } from '../play/options.ts'
 import { quoted, shellWord } from '../scenario/parse.ts'
 import { firstHosts, SEEDS } from '../scenario/scenario.ts'
 
@@ -36,7 +35,7 @@ export function readVariable(text: string): string {
 }
 
 /** Throws a {@link UsageError} if this Node cannot run the file. */
-export function programOf({ file, env, args }: EntryFile): NonNullable<PlayOptions['program']> {
+export function programOf({ file, env, args }: EntryFile): NonNullable<RunOptions['program']> {
   blaming(`--program ${file}`, () => checkFile(file))
   const entry = pathToFileURL(file)
   return (host) => ({
@@ -56,9 +55,6 @@ function checkFile(file: string): void {
   const found = statSync(file, { throwIfNoEntry: false })
   if (found === undefined) throw new UsageError('there is no such file')
   if (!found.isFile()) throw new UsageError('is not a file; give the file that you start with node')
-  if (/^\.[cm]?ts$/.test(extname(file)) && !Reflect.get(process.features, 'typescript')) {
-    throw new UsageError(`Node ${process.versions.node} cannot run TypeScript; compile it, or use Node 22.18 or later`)
-  }
 }
 
 /** Those that apply to the host, with their placeholders filled in. */

@@ -5,6 +5,8 @@ import { join } from 'node:path'
 import { causeText } from '../../src/errors.ts'
 import { replayCommand, scenarioFile, scenarioText } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
+import { NOTHING_EXERCISED, refusalLines } from '../play/exercised.ts'
+import type { RunOptions } from '../play/options.ts'
 import { isLike, shrink } from '../play/shrink.ts'
 import { DETERMINISM } from './campaign.ts'
 import { localReplayer, type Replayer } from './replayer.ts'
@@ -33,9 +35,10 @@ export interface Finding {
  * new one. An interruption ends the search, with what it has found by then.
  */
 export async function investigated(
-  examined: Examined, worlds: Worlds, folder?: string, signal?: AbortSignal, replayer: Replayer = localReplayer(),
+  examined: Examined, worlds: Worlds, folder?: string, signal?: AbortSignal, replayer: Replayer = localReplayer(), code?: RunOptions<unknown>,
 ): Promise<Finding> {
-  const whole = worldOf(worlds, examined)
+  const { calmMs } = examined
+  const whole = { ...worldOf(worlds, examined, code), ...(calmMs === undefined ? {} : { calmMs }) }
   const { scenario, note } = await smaller(examined, whole, signal, replayer)
   try {
     const file = join(folder ?? mkdtempSync(join(tmpdir(), 'rollcall-')), scenarioFile(scenario))
@@ -69,13 +72,14 @@ async function smaller(
 
 /** `program`: how the program is called. */
 export function findingLines(
-  { examined: { outcome, seed, without }, scenario, note, file, drawn, html }: Finding, program: string, width: number, worlds: Worlds = {},
+  { examined: { outcome, seed, without, exercised = NOTHING_EXERCISED }, scenario, note, file, drawn, html }: Finding, program: string, width: number, worlds: Worlds = {},
 ): readonly string[] {
   if (outcome.ok) return []
   const command = (played: string | null): string => replayCommand(scenario, played ?? undefined, program) + replayArguments(worlds)
   return [
     ...failureLines(`seed ${seed}${without === undefined ? '' : ` without ${without}`}, `, outcome, width),
     ...hintLines(outcome, worlds, width),
+    ...refusalLines(exercised).flatMap((line) => ['', ...wrapped(line, width)]),
     '',
     ...wrapped(note, width, 2),
     ...sentencesOf(scenario, worlds.runsPrograms).flatMap((sentence) => wrapped(`  ${sentence}`, width, 2)),

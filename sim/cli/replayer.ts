@@ -1,6 +1,7 @@
 /** Replays the scenarios of a failure: in this thread, or in a recycled worker where runs leak memory. */
 import { drawLines } from '../kernel/random.ts'
-import { play, type PlayOptions } from '../play/play.ts'
+import type { RunOptions } from '../play/options.ts'
+import { play } from '../play/play.ts'
 import type { PlayReport } from '../play/report.ts'
 import { reportHtml } from '../report/html.ts'
 import type { Scenario } from '../scenario/scenario.ts'
@@ -25,7 +26,7 @@ export interface ReplayRequest {
   readonly scenario: Scenario
 }
 
-export function localReplayer(options: PlayOptions<unknown> = {}, replayArguments = ''): Replayer {
+export function localReplayer(options: RunOptions<unknown> = {}, replayArguments = ''): Replayer {
   return {
     play: (scenario) => play(scenario, options),
     compare: (scenario) => comparedTwice(scenario, options),
@@ -60,7 +61,7 @@ export function workerReplayer(thread: WorkerThread): Replayer {
 }
 
 /** Plays a scenario twice with its trace, and says in which line the two traces first differ. */
-export async function comparedTwice(scenario: Scenario, options: PlayOptions<unknown> = {}): Promise<string> {
+export async function comparedTwice(scenario: Scenario, options: RunOptions<unknown> = {}): Promise<string> {
   const traces = new TwoTraces()
   const traced = async (
     listen: (line: string) => void,

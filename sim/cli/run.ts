@@ -6,7 +6,8 @@ import { runChart } from '../report/chart.ts'
 import { reportHtml } from '../report/html.ts'
 import { normalizeScenario } from '../scenario/normalize.ts'
 import { parseScenario, scenarioProblems, scenarioText } from '../scenario/parse.ts'
-import { play } from '../play/play.ts'
+import { exercisedBy, refusalLines } from '../play/exercised.ts'
+import { runScenario } from '../play/play.ts'
 import { programScenario } from '../play/programs.ts'
 import { endMs, type Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -75,32 +76,33 @@ export const run: Command = command({
   const runsPrograms = service?.options.program !== undefined
   if (runsPrograms) refuseMemberOptions(values)
   const members = values.members ?? (runsPrograms ? PROGRAM_HOSTS : values.members)
-  const written = values.scenario === undefined ? described({ ...values, members }) : fromFile(values.scenario, values)
+  const written = values.scenario === undefined ? described({ ...values, members }, Object.keys(service?.options.backends ?? {})) : fromFile(values.scenario, values)
   const scenario = lengthened(runsPrograms ? programScenario(written) : written, values.for)
   if (save !== undefined) blaming(`--save ${save}`, () => writeFileSync(save, scenarioText(scenario)))
-  if (service?.options.call === undefined && scenario.steps.some((step) => step.do === 'call' && step.lease === undefined)) {
+  if (service?.options.call === undefined && (scenario.clients !== undefined || scenario.steps.some((step) => step.do === 'call' && step.lease === undefined))) {
     throw new UsageError(`--scenario ${values.scenario}: it calls a service. Give the module of that, which must have call, with --service`)
   }
+  const missing = scenario.backends?.find((name) => service?.options.backends?.[name] === undefined)
+  if (missing !== undefined) throw new UsageError(`--scenario ${values.scenario}: it has the backend ${missing}. Give the module that has it with --service`)
   using trace = traceFile === undefined ? undefined : blaming(`--trace ${traceFile}`, () => new TraceFile(traceFile))
   const timeline = new Timeline(scenario)
   const begunAt = console.now()
   let sim: Simulation<unknown> | undefined
   const progress = (): string => `${duration(sim?.now ?? 0)} of virtual time, faults until ${duration(endMs(scenario))}, ${counted(sim?.stats().events ?? 0, 'event')}`
-  const report = await shownWhile(console.errors, progress, play(scenario, shownTo((made) => {
+  const ended = await shownWhile(console.errors, progress, runScenario(scenario, shownTo((made) => {
     sim = made
     made.history.replayArguments = replayArguments(code)
     timeline.listen(made)
     trace?.listen(made)
   }, service?.options)))
-  if (html !== undefined && sim !== undefined) {
-    const { history } = sim
-    blaming(`--html ${html}`, () => writeFileSync(html, reportHtml(history)))
-  }
+  const { report, sim: { history } } = ended
+  if (html !== undefined) blaming(`--html ${html}`, () => writeFileSync(html, reportHtml(history)))
   const played = { scenario, report, timeline, tookMs: Math.round(console.now() - begunAt) }
   const width = widthOf(console.output)
-  const chart = values.json || sim === undefined ? [] : runChart(sim.history, width)
-  const output = runsPrograms ? sim?.history : undefined
+  const chart = values.json ? [] : runChart(history, width)
+  const output = runsPrograms ? history : undefined
   print(console.output, values.json ? [JSON.stringify(played)] : runLines({ ...played, ...code, output }, chart, width))
+  for (const line of refusalLines(exercisedBy(ended))) print(console.errors, [line])
   if (!report.outcome.ok) return report.outcome.kind
   if (expected === undefined || expected.toLowerCase() === report.traceHash) return 'passed'
   print(console.errors, [`--trace-hash ${expected}: the trace hash of the run is ${report.traceHash}`])
@@ -132,7 +134,7 @@ function fromFile(file: string, values: RunValues): Scenario {
 }
 
 /** The scenario that the arguments describe. */
-function described({ seed = 1, members = 20, profile, set, loss, latency, network, ...values }: RunValues): Scenario {
+function described({ seed = 1, members = 20, profile, set, loss, latency, network, ...values }: RunValues, backends: readonly string[]): Scenario {
   /** Key: place in the scenario, as problems name it. The argument that it comes from. */
   const origins = new Map([['seed', `--seed ${seed}`], ['members', `--members ${members}`], ['hungAfterMs', '--hung-after']])
   const options = (place: string, given: readonly (Option | undefined)[]): object => {
@@ -146,7 +148,7 @@ function described({ seed = 1, members = 20, profile, set, loss, latency, networ
   }
   const { thread, 'hung-after': hungAfterMs } = values
   const threading = { ...(thread ? { thread } : {}), ...(hungAfterMs === undefined ? {} : { hungAfterMs }) }
-  const world = { seed, members, ...threading, ...(values.warm ? { warm: true } : {}), ...options('settings', [profile, ...set]), ...options('network', [loss, latency, ...network]) }
+  const world = { seed, members, ...(backends.length > 0 ? { backends } : {}), ...threading, ...(values.warm ? { warm: true } : {}), ...options('settings', [profile, ...set]), ...options('network', [loss, latency, ...network]) }
   // Hosts are drawn from a cluster that can exist.
   const calm = checked({ ...world, steps: [] }, origins)
   const faults = placed(Object.keys(FAULTS).flatMap((name) => values[name as keyof typeof FAULTS]), calm.members, calm.seed)

@@ -4,7 +4,8 @@ import { arrayOf, type Check, flag, isObject, number, oneOf, problem, problemsOf
 import { blaming, UsageError } from '../../src/cli/command.ts'
 import { decodeText } from '../../src/input/text.ts'
 import { upgradeSwarmResult } from './deprecated/json-output.ts'
-import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
+import { FAULT_KINDS } from '../kernel/faults.ts'
+import type { PropertyFault } from '../scenario/constraints.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import type { Campaign, Tally, Totals } from './campaign.ts'
 import type { Finding } from './failure.ts'
@@ -29,7 +30,7 @@ export interface SavedResult extends Totals {
   readonly shard?: SavedShard | undefined
   /** What decides the scenario of a seed. Missing in the results of 0.1 and 0.2. */
   readonly flags?:
-    | { readonly worlds: Worlds; readonly with?: readonly FaultKind[] | undefined; readonly isShort: boolean }
+    | { readonly worlds: Worlds; readonly with?: readonly PropertyFault[] | undefined; readonly isShort: boolean }
     | undefined
 }
 
@@ -73,6 +74,20 @@ const WAIVERS = including({
   checkers: arrayOf(including({ checker: text, worlds: count, times: count }), 'checkers'),
 })
 
+function valuesOfType(type: string): Check {
+  return expecting(
+    `an object of ${type}s`,
+    (value) => isObject(value) && Object.values(value).every((one) => typeof one === type),
+  )
+}
+
+const EXERCISED = including({
+  calls: ifPresent(including({ made: count, succeeded: count, error: ifPresent(text) })),
+  sometimes: valuesOfType('number'),
+  hints: valuesOfType('string'),
+  addresses: valuesOfType('boolean'),
+})
+
 const RESULT = including({
   seeds: expecting('a range of seeds', isRange),
   added: arrayOf(
@@ -94,6 +109,7 @@ const RESULT = including({
   ratios: expecting('a histogram', (value) => isObject(value) && Object.entries(value).every(isBucket)),
   chance: including({ probes: count, falseRemovals: count, expected: amount }),
   waivers: ifPresent(WAIVERS),
+  exercised: ifPresent(EXERCISED),
   workers: ifPresent(count),
   twice: ifPresent(count),
   shard: ifPresent(including({ index: shardNumber, count: shardNumber, of: expecting('a range of seeds', isRange) })),
@@ -104,6 +120,7 @@ const FINDING = including({
   note: text,
   examined: including({
     traceHash: text,
+    exercised: ifPresent(EXERCISED),
     outcome: including({
       ok: expecting('false', (value) => value === false),
       kind: oneOf(['safety', 'liveness', 'crash']),

@@ -3,15 +3,16 @@ import fs from 'node:fs'
 import { resolve } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
-import { type Argument, UsageError } from '../../src/cli/command.ts'
+import { type Argument, blaming, UsageError } from '../../src/cli/command.ts'
 import { isObject, problemList, problemsOf } from '../../src/checks.ts'
 import { causeText, thrownText } from '../../src/errors.ts'
 import { Trace } from '../kernel/trace.ts'
 import type { History } from '../report/history.ts'
 import type { Called } from '../play/calls.ts'
-import type { DrawConstraints } from '../scenario/constraints.ts'
-import type { PlayOptions } from '../play/play.ts'
-import { type ServiceModule, serviceModuleCheck } from '../play/service-module.ts'
+import type { Constraints } from '../scenario/constraints.ts'
+import { type RunOptions, runOptionsOf } from '../play/options.ts'
+import { type PropertyOptions, resolveProperty } from '../play/property/options.ts'
+import { isProperty, type ServiceModule, serviceModuleCheck } from '../play/service-module.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 
 export const SERVICE: Argument & { readonly form: string } = {
@@ -20,12 +21,14 @@ export const SERVICE: Argument & { readonly form: string } = {
 
 /** A module in its two parts. */
 export interface Loaded {
-  readonly options: PlayOptions<unknown>
-  readonly constraints: DrawConstraints
+  readonly options: RunOptions<unknown>
+  readonly constraints: Constraints
+  /** Whether it has the options of `checkProperty`. */
+  readonly isProperty?: boolean
 }
 
 /** Loads the module, and before it what answers Node's functions for services. Throws a `UsageError` that says what is wrong with it. */
-export async function loaded(file: string, program?: PlayOptions['program']): Promise<Loaded> {
+export async function loaded(file: string, program?: RunOptions['program']): Promise<Loaded> {
   const refused = (why: string): UsageError => new UsageError(`--service ${file}: ${why}`)
   const path = resolve(file)
   if (!fs.existsSync(path)) throw refused('there is no such file')
@@ -43,10 +46,19 @@ export async function loaded(file: string, program?: PlayOptions['program']): Pr
     throw refused('it has its own service or program, so it cannot be combined with --program')
   }
   const service = program !== undefined && isObject(own) ? { ...own, program } : own
+  if (isProperty(service)) return blaming(`--service ${file}`, () => loadedProperty(service as PropertyOptions<unknown>))
   const problems = problemsOf(service, serviceModuleCheck)
   if (problems.length > 0) throw refused(problemList('its default export has', problems))
   const { worlds: constraints = {}, ...options } = service as ServiceModule
   return { options, constraints }
+}
+
+/** A swarm has its own flags for the number of runs, the seeds and the folder. */
+function loadedProperty(given: PropertyOptions<unknown>): Loaded {
+  const property = resolveProperty(given, 'its default export has')
+  const { faults, membersAtLeast, membersAtMost, lengthAtMostMs, profiles, sealed, namesakes, calls, clients, moments } = property
+  const constraints = { faults, membersAtLeast, membersAtMost, lengthAtMostMs, profiles, sealed, namesakes, calls, clients, moments }
+  return { options: runOptionsOf(property), constraints, isProperty: true }
 }
 
 /** What services print in thousands of plays is for nobody. */
@@ -66,7 +78,7 @@ export async function silence(): Promise<void> {
 }
 
 /** The same options, with somebody who is shown the simulation first. */
-export function shownTo<S, M>(show: (sim: Simulation<S, M>) => void, options: PlayOptions<S, M> = {}): PlayOptions<S, M> {
+export function shownTo<S, M>(show: (sim: Simulation<S, M>) => void, options: RunOptions<S, M> = {}): RunOptions<S, M> {
   return {
     ...options,
     onSimulation: (sim) => {

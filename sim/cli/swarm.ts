@@ -2,7 +2,7 @@
 import { mkdirSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
-import type { FaultKind } from '../kernel/faults.ts'
+import { faultKinds, type PropertyFault } from '../scenario/constraints.ts'
 import { runCampaign, Tally } from './campaign.ts'
 import { programConstraints } from '../play/programs.ts'
 import { blaming, type Command, command, range, time, UsageError, whole } from '../../src/cli/command.ts'
@@ -41,11 +41,11 @@ const ARGUMENTS = {
   },
   kinds: {
     form: '<kind>,<kind>...', what: 'the kinds of faults that scenarios may have; all by default', example: 'loss,crash',
-    read: (text: string) => drawable({ kinds: text.split(',') as FaultKind[] }).kinds,
+    read: (text: string) => drawable({ kinds: text.split(',') as PropertyFault[] }).kinds,
   },
   with: {
     form: '<kind>,<kind>...', what: 'runs only the scenarios that have all of these kinds of faults', example: 'stranger',
-    read: (text: string) => drawable({ kinds: text.split(',') as FaultKind[] }).kinds,
+    read: (text: string) => drawable({ kinds: text.split(',') as PropertyFault[] }).kinds,
   },
   ...USER_CODE,
   workers: { form: '<number>', what: 'how many scenarios run in parallel; one per core by default, at most 4 with a program', example: '4', read: whole(1, 1024) },
@@ -72,11 +72,12 @@ export function swarmOver(script: URL): Command {
     if (shard !== undefined && values.add.length > 0) throw new UsageError('--add cannot be combined with --shard; pass its files to merge instead')
     const seeds = shard === undefined ? allSeeds : seedsOfShard(allSeeds, shard)
     const code = userCodeOf(values)
-    const { options, constraints: own } = await prepared(code)
+    const { options, constraints: own, isProperty } = await prepared(code)
     const runsPrograms = options?.program !== undefined
     const constraints = values.length === undefined ? own : { ...own, lengthAtMostMs: values.length }
     const { replays = options === undefined ? 40 : 10, patience = options === undefined ? 600_000 : 120_000 } = values
-    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, ...code, runsPrograms, constraints }
+    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, ...code, runsPrograms, constraints, isProperty }
+    if (isProperty === true) blaming(`--service ${code.service}`, () => worldOf(worlds, { seed: 1 }, options))
     const total = seeds[1] - seeds[0] + 1
     const subject = options === undefined ? 'protocol' : 'service'
     const { version } = createRequire(import.meta.url)('rollcall/package.json') as { readonly version: string }
@@ -89,10 +90,10 @@ export function swarmOver(script: URL): Command {
     const recycleAtBytes = runsPrograms ? RECYCLE_AT_BYTES : Infinity
     const newThread = (): WorkerThread => new WorkerThread({ script, workerData: worlds, patienceMs: patience, recycleAtBytes })
     const threads = Array.from({ length: workers }, newThread)
-    const tally = new Tally(worlds.kinds, replays, runsPrograms ? 'program' : subject, values.length !== undefined)
+    const tally = new Tally(worlds.kinds && faultKinds(worlds.kinds), replays, runsPrograms ? 'program' : subject, values.length !== undefined)
     let leftOut = 0
     const isWanted = (seed: number): boolean => {
-      const isPlayed = (values.with ?? []).every((kind) => hasFault(worlds, seed, kind))
+      const isPlayed = faultKinds(values.with ?? []).every((kind) => hasFault(worlds, seed, kind, options))
       if (!isPlayed) leftOut++
       return isPlayed
     }
@@ -116,7 +117,7 @@ export function swarmOver(script: URL): Command {
       const search = (): string => `seed ${examined.seed} failed; looking for a smaller scenario that fails too, for ${duration(console.now() - searchedAt)} so far`
       const thread = runsPrograms ? newThread() : undefined
       const replayer = thread === undefined ? localReplayer(options, replayArguments(code)) : workerReplayer(thread)
-      const finding = await shownWhile(console.errors, search, investigated(examined, worlds, out, signal, replayer)).finally(() => thread?.end())
+      const finding = await shownWhile(console.errors, search, investigated(examined, worlds, out, signal, replayer, options)).finally(() => thread?.end())
       findings.push(finding)
       if (!json) print(console.output, ['', ...findingLines(finding, console.program, width, worlds)])
     }
@@ -140,7 +141,7 @@ async function prepared(code: UserCode): Promise<Partial<Loaded>> {
   const file = code.service
   blaming(`--service ${file}`, () => drawable({ constraints }))
   if (call !== undefined && constraints.calls === undefined) throw new UsageError(`--service ${file}: it has call, so worlds.calls must say what clients may ask for`)
-  if (program !== undefined) return { ...service, constraints: programConstraints(constraints) }
+  if (program !== undefined) return { ...service, constraints: service.isProperty === true ? constraints : programConstraints(constraints) }
   await silence()
   return service
 }

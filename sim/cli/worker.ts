@@ -1,13 +1,13 @@
 /** The script of each worker thread of a swarm. Its `workerData` says what worlds are drawn from, and whose service is played. */
 import { parentPort, workerData } from 'node:worker_threads'
-import type { PlayOptions } from '../play/play.ts'
+import type { RunOptions } from '../play/options.ts'
 import { tellCalls } from '../service/outside.ts'
 import { localReplayer, type ReplayRequest } from './replayer.ts'
 import { silence } from './service.ts'
 import { loadUserCode, replayArguments } from './user-code.ts'
 import { type Job, playerOf, type Worlds } from './worlds.ts'
 
-async function optionsOf(code: Worlds): Promise<PlayOptions<unknown> | undefined> {
+async function optionsOf(code: Worlds): Promise<RunOptions<unknown> | undefined> {
   // What programs print goes to their report.
   if (code.service !== undefined && code.runsPrograms !== true) await silence()
   const loaded = await loadUserCode(code)

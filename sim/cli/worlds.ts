@@ -3,15 +3,17 @@ import { isDeepStrictEqual } from 'node:util'
 import type { ChanceTally } from '../checks/chance.ts'
 import type { WaiverCounts } from '../checks/waivers.ts'
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
-import type { Called } from '../play/calls.ts'
-import type { DrawConstraints } from '../scenario/constraints.ts'
-import { drawScenario } from '../scenario/draw.ts'
-import { play, type PlayOptions } from '../play/play.ts'
+import { type Exercised, exercisedBy } from '../play/exercised.ts'
+import { applicationOf, type RunOptions } from '../play/options.ts'
 import { programScenario } from '../play/programs.ts'
+import { resolveProperty } from '../play/property/options.ts'
+import { generateScenario } from '../play/property/scenarios.ts'
 import type { PlayReport } from '../play/report.ts'
+import { examine } from '../play/search.ts'
+import { type Constraints, faultKinds, type PropertyFault } from '../scenario/constraints.ts'
+import { randomScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
-import type { Simulation } from '../simulation/simulation.ts'
-import { serviceHash, shownTo } from './service.ts'
+import { serviceHash } from './service.ts'
 import type { UserCode } from './user-code.ts'
 
 /** What worlds are drawn from, and whose service is played: the same for all seeds of a swarm. Plain data, as it goes to other threads. */
@@ -19,11 +21,13 @@ export interface Worlds extends UserCode {
   /** The fewest and the most members at the start. Default: those of `drawScenario`. */
   readonly members?: readonly [least: number, most: number] | undefined
   /** The kinds of faults that worlds may have. Default: all that any cluster can have. */
-  readonly kinds?: readonly FaultKind[] | undefined
+  readonly kinds?: readonly PropertyFault[] | undefined
   /** Whether hosts run programs, by `--program` or by the service module. */
   readonly runsPrograms?: boolean | undefined
   /** What the service module says about its worlds. */
-  readonly constraints?: DrawConstraints | undefined
+  readonly constraints?: Constraints | undefined
+  /** Whether they are the scenarios of `checkProperty`. */
+  readonly isProperty?: boolean | undefined
 }
 
 export interface Job {
@@ -40,47 +44,59 @@ export interface Examined extends Job, Pick<PlayReport, 'outcome' | 'faults' | '
   /** Removals of running members by loss alone. */
   readonly chance?: ChanceTally | undefined
   readonly waivers?: WaiverCounts | undefined
+  /** Only with the user's code. */
+  readonly exercised?: Exercised | undefined
+  /** Set if the outcome is that of a run with this longer fault-free phase. */
+  readonly calmMs?: number | undefined
 }
 
 /** Does one job after the other. */
 export type Player = (job: Job) => Promise<Examined>
 
-export function worldOf({ members, kinds = COMMON_FAULTS, service, runsPrograms, constraints = {} }: Worlds, { seed, without }: Job): Scenario {
+/** `code` is what `worlds` names, loaded. */
+export function worldOf(worlds: Worlds, { seed, without }: Job, code: RunOptions<unknown> = {}): Scenario {
+  const whole = generated(worlds, { seed }, code)
+  if (without === undefined) return whole
+  // Nothing but the fault may be missing: members go on encrypting without the attacker, and the calls that were near it stay.
+  const reduced = generated({ ...worlds, constraints: { ...worlds.constraints, sealed: whole.sealed === true } }, { seed, without }, code)
+  if ((worlds.constraints?.calls ?? []).length === 0) return reduced
+  const steps = [...reduced.steps.filter((step) => step.do !== 'call'), ...whole.steps.filter((step) => step.do === 'call')]
+  return { ...reduced, steps: steps.sort((one, other) => one.atMs - other.atMs) }
+}
+
+function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unknown>): Scenario {
+  const { members, kinds = COMMON_FAULTS, service, runsPrograms, constraints = {} } = worlds
   const [membersAtLeast, membersAtMost] = members ?? [constraints.membersAtLeast, constraints.membersAtMost]
-  const drawn = (faults: readonly FaultKind[], sealed = constraints.sealed): Scenario =>
-    drawScenario(seed, { ...constraints, ...(service === undefined ? {} : { calls: constraints.calls ?? [] }), faults, sealed, membersAtLeast, membersAtMost })
-  const whole = drawn(kinds)
-  // Members go on sealing without the stranger, so that nothing but the fault is missing.
-  const scenario = without === undefined ? whole : drawn(kinds.filter((kind) => kind !== without), whole.sealed === true)
+  const asked = { ...constraints, faults: kinds, membersAtLeast, membersAtMost }
+  if (worlds.isProperty === true) {
+    const sealed = runsPrograms === true ? undefined : constraints.sealed
+    return generateScenario(resolveProperty({ ...code, ...asked, sealed }), seed, { without })
+  }
+  const faults = without === undefined ? kinds : kinds.filter((kind) => !faultKinds([kind]).includes(without))
+  const calls = service === undefined ? constraints.calls : constraints.calls ?? []
+  const scenario = randomScenario(seed, { ...asked, faults, calls }, applicationOf(code))
   return runsPrograms === true ? programScenario(scenario) : scenario
 }
 
 /** Whether the world of this seed would be another one without that kind of fault. */
-export function hasFault(worlds: Worlds, seed: number, kind: FaultKind): boolean {
-  return !isDeepStrictEqual(worldOf(worlds, { seed }), worldOf(worlds, { seed, without: kind }))
+export function hasFault(worlds: Worlds, seed: number, kind: FaultKind, code?: RunOptions<unknown>): boolean {
+  return !isDeepStrictEqual(worldOf(worlds, { seed }, code), worldOf(worlds, { seed, without: kind }, code))
 }
 
 /**
  * Plays worlds in this thread. With a service, the outcome of a world is what that has done. One that is never called and does nothing that
  * can be seen may still depend on what its member sees, so there that is the outcome, as without a service.
  */
-export function playerOf(worlds: Worlds, service?: PlayOptions<unknown>): Player {
+export function playerOf(worlds: Worlds, service?: RunOptions<unknown>): Player {
   return async ({ seed, without }) => {
-    let played: Simulation<unknown> | undefined
-    let calls: readonly Called[] = []
-    const hear = (_sim: unknown, all: readonly Called[]): boolean => {
-      calls = all
-      return true
-    }
-    // The last of the conditions, under a name that none of the user's has.
-    const options = service?.finally === undefined ? service : { ...service, finally: { ...service.finally, '': hear } }
-    const report = await play(worldOf(worlds, { seed, without }), shownTo((sim) => (played = sim), options))
+    const run = await examine(worldOf(worlds, { seed, without }, service), service ?? {})
+    const { report, sim, scenario: { calmMs } } = run
     const { outcome, faults, ratio, traceHash, endedAtMs } = report
-    const done = service === undefined || played === undefined ? undefined : serviceHash(played.history, calls)
+    const done = service && serviceHash(sim.history, run.calls.all)
     // Most programs print a line at startup and nothing about faults, so what their members saw counts too.
     const outcomeHash = service?.program === undefined ? done ?? (service?.call === undefined ? report.outcomeHash : '') : `${done} ${report.outcomeHash}`
     const members = Object.keys(report.sent).length
-    const { tally: chance, waivers } = played?.checks ?? {}
-    return { seed, without, outcome, faults, ratio, outcomeHash, traceHash, members, virtualMs: Math.round(endedAtMs), chance, waivers }
+    const { tally: chance, waivers } = sim.checks ?? {}
+    return { seed, without, outcome, faults, ratio, outcomeHash, traceHash, members, virtualMs: Math.round(endedAtMs), chance, waivers, calmMs, exercised: service && exercisedBy(run) }
   }
 }

@@ -6,7 +6,7 @@ import { causeText } from '../../src/errors.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import { runHandler } from '../service/outside.ts'
 import type { Simulation } from '../simulation/simulation.ts'
-import type { JsonData, Step } from '../scenario/scenario.ts'
+import type { JsonData } from '../scenario/scenario.ts'
 
 /** A step `call`, and what came of it. It has neither an answer nor an error while it is under way. */
 export interface Called {
@@ -31,27 +31,48 @@ export const PATIENCE_MS = 600_000
 export class Calls<S, M> {
   readonly #sim: Simulation<S, M>
   readonly #call: Call<S> | undefined
-  /** Bound: one for each step. */
+  /** Bound: one for each step, and five a second for each client. */
   readonly #calls: Called[] = []
   #open = 0
+  #made = 0
+  #succeeded = 0
+  #firstError: string | undefined
 
   constructor(sim: Simulation<S, M>, call: Call<S> | undefined) {
     this.#sim = sim
     this.#call = call
   }
 
-  /** Does not wait for it. */
-  begin({ atMs, host, with: what }: Extract<Step, { readonly do: 'call' }>): void {
+  get all(): readonly Called[] {
+    return this.#calls
+  }
+
+  /** `made` leaves out the calls of hosts that were down. */
+  get counts(): { readonly made: number; readonly succeeded: number; readonly error: string | undefined } {
+    return { made: this.#made, succeeded: this.#succeeded, error: this.#firstError }
+  }
+
+  /** Does not wait for it. `onSettled` is called unless the run has ended by then. */
+  begin({ atMs, host, with: what }: Pick<Called, 'atMs' | 'host' | 'with'>, onSettled?: () => void): void {
     const call = this.#call
     if (call === undefined) return
     const index = this.#calls.push({ atMs, host, with: what }) - 1
+    let wasMade = false
+    const make = (service: S): unknown => {
+      wasMade = true
+      this.#made++
+      return call(service, what)
+    }
     const settle = (result: Pick<Called, 'answer' | 'error'>): void => {
       this.#calls[index] = { atMs, host, with: what, ...result }
       this.#open--
+      if ('answer' in result) this.#succeeded++
+      else if (wasMade) this.#firstError ??= withCause(result.error)
+      if (!this.#sim.isDisposed) onSettled?.()
     }
     this.#open++
     // As in a handler, where it lets no time pass by itself.
-    runHandler(() => this.#sim.call(host, (service) => call(service, what))).then((answer) => settle({ answer }), (error: unknown) => settle({ error }))
+    runHandler(() => this.#sim.call(host, make)).then((answer) => settle({ answer }), (error: unknown) => settle({ error }))
   }
 
   /** Rejects if a condition does not hold, or a call gets no answer although nothing is in its way any more. */
@@ -85,4 +106,10 @@ export class Calls<S, M> {
       throw this.#sim.failure('SIMULATION_FINALLY', `final check failed: ${name}: ${causeText(cause)}`, { cause, checker: name })
     }
   }
+}
+
+/** `fetch` says only that it failed, and leaves the reason to its cause. */
+function withCause(error: unknown): string {
+  const { cause } = Object(error) as ErrorOptions
+  return cause === undefined ? causeText(error) : `${causeText(error)} (${causeText(cause)})`
 }

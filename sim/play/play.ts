@@ -3,68 +3,33 @@
  * all members must see each other as they are within the bound that their settings promise, and stay in agreement.
  */
 import { escapedLines } from '../../src/characters.ts'
-import { callable, type Check, type Field, flag, isObject, objectOf, optional, problem, problemsOf } from '../../src/checks.ts'
+import { isObject, objectOf, problemsOf } from '../../src/checks.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
 import { KEY_BYTES } from '../../src/wire/limits.ts'
 import { isError } from '../../src/input/realm.ts'
 import { changesPaths } from '../checks/progress/paths.ts'
 import { converge, stayConverged } from './checks/convergence.ts'
 import { Endings } from './checks/endings.ts'
+import { Exits } from './checks/exits.ts'
 import { refuseIf, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { causeText } from '../../src/errors.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { SimulatedPacket } from '../network/packets.ts'
-import type { SimulationOptions } from '../simulation/options.ts'
 import { Simulation } from '../simulation/simulation.ts'
-import { type Call, Calls, type Final, PATIENCE_MS } from './calls.ts'
+import { Calls, PATIENCE_MS } from './calls.ts'
+import { Clients } from './clients.ts'
+import { Conditions } from './conditions.ts'
+import { PLAY_FIELDS, type RunOptions } from './options.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import { programScenario } from './programs.ts'
 import { Replays } from './replays.ts'
-import { type FailureKind, Measurement, type PlayFailure, type PlayReport } from './report.ts'
+import { type FailureKind, Measurement, type Outcome, type PlayFailure, type PlayReport } from './report.ts'
 import { type Aim, aimOf, isLeaseStep, latestMs, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
+import { LONGEST_MS } from '../scenario/table.ts'
+import type { Run } from './run.ts'
 import { Supervisor } from './supervisor.ts'
 import { Traffic } from './traffic.ts'
-
-/** What a scenario cannot hold: the user's own code. `S` is the type of the service, `M` that of the members' metadata. */
-export interface PlayOptions<S = undefined, M = unknown> {
-  /** Runs on each host, as in {@link SimulationOptions.service}. */
-  readonly service?: SimulationOptions<M, S>['service']
-  /**
-   * The entry file of each host, as in {@link SimulationOptions.program}. The scenario's settings, member options, metadata and messages
-   * are then ignored, a `leave` step sends SIGTERM, and a nonzero exit code fails the run unless a signal preceded it.
-   */
-  readonly program?: SimulationOptions<M, S>['program']
-  /** The options of each member, which override the scenario's settings, as in {@link SimulationOptions.options}. */
-  readonly options?: SimulationOptions<M, S>['options']
-  /** As {@link SimulationOptions.checks}. Default: true. */
-  readonly checks?: boolean | undefined
-  /** Each must return true after every event. Key: its name. */
-  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean>> | undefined
-  /**
-   * Carries out the steps `call`: runs on their host as its service's own code, with what the step says. What it returns is for
-   * `finally`.
-   */
-  readonly call?: Call<S> | undefined
-  /**
-   * Each must be true when all faults are over and all calls have settled. It may be async and let time pass, as with
-   * {@link Simulation.call}. Key: its name.
-   */
-  readonly finally?: Readonly<Record<string, Final<S, M>>> | undefined
-  /** Called with the simulation before anything runs: to listen, or to do what a scenario cannot express. */
-  readonly onSimulation?: ((sim: Simulation<S, M>) => void) | undefined
-}
-
-/** Key: name. Of `invariants` and `finally`. */
-const invariants: Check = (value, path, problems) => {
-  if (!isObject(value)) problems.push(problem(path, 'must be an object with a test by name', value))
-  else for (const [name, test] of Object.entries(value)) callable(test, `${path}.${name}`, problems)
-}
-
-export const PLAY_FIELDS: Readonly<Record<keyof PlayOptions, Field>> = {
-  service: optional(callable), options: optional(callable), checks: optional(flag), invariants: optional(invariants), call: optional(callable), finally: optional(invariants),
-  onSimulation: optional(callable), program: optional(callable),
-}
 
 /**
  * Plays a scenario to its end, or to its first failure, which is then in the report. The report is plain data.
@@ -75,10 +40,16 @@ export const PLAY_FIELDS: Readonly<Record<keyof PlayOptions, Field>> = {
  *
  * @throws SimulationError `SIMULATION_OPTIONS` if the scenario (see {@link parseScenario}) or an option is not valid.
  */
-export async function play<S = undefined, M = unknown>(written: Scenario, options: PlayOptions<S, M> = {}): Promise<PlayReport> {
+export async function play<S = undefined, M = unknown>(written: Scenario, options: RunOptions<S, M> = {}): Promise<PlayReport> {
+  return (await runScenario(written, options)).report
+}
+
+/** {@link play}, with what the run leaves behind. */
+export async function runScenario<S, M>(written: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
   refuseIf(problemsOf(options, objectOf(PLAY_FIELDS)), 'the options of play have')
-  const { program } = options
-  const scenario = program === undefined ? parseScenario(written) : programScenario(parseScenario(written))
+  const { program, backends = {} } = options
+  const parsed = withBackends(written, Object.keys(backends))
+  const scenario = program === undefined ? parsed : programScenario(parsed)
   const { seed, members, warm, settings, thread, hungAfterMs, network, clocks, receiveBufferBytes, silentPorts } = scenario
   const namesakes = namesakesIn(scenario)
   /** Those of each life of a member. */
@@ -93,28 +64,39 @@ export async function play<S = undefined, M = unknown>(written: Scenario, option
     return made
   }
   await using sim = new Simulation<S, M>({
-    seed, members, warm, network, receiveBufferBytes, silentPorts, service: options.service, program, options: own, checks: options.checks,
+    seed, members, warm, network, receiveBufferBytes, silentPorts, service: options.service, program, backends, options: own, checks: options.checks,
     clocks: (name) => clocks?.[name],
   })
   sim.history.scenario = scenario
   sim.checks?.paths.apply({ do: 'network', options: network ?? {} })
   sim.history.onStep = (step) => sim.checks?.paths.apply(changesPaths(step) ? step : undefined)
   sim.history.runsPrograms = program !== undefined
-  if ((options.service ?? program) !== undefined) sim.history.replayArguments = undefined
+  if ((options.service ?? program ?? options.backends) !== undefined) sim.history.replayArguments = undefined
+  for (const [host, ms] of Object.entries(scenario.startMs ?? {})) sim.delayStart(host, ms)
   const measured = new Measurement(sim, scenario, given)
-  for (const [name, test] of Object.entries(options.invariants ?? {})) sim.always(name, test)
+  const conditions = new Conditions(options)
+  conditions.watch(sim)
   options.onSimulation?.(sim)
+  const calls = new Calls(sim, options.call)
+  const ended = (outcome: Outcome): Run<S, M> => ({ scenario, options, report: measured.report(outcome), sim, conditions, calls })
   try {
-    const calls = new Calls(sim, options.call)
-    const supervisor = program === undefined ? undefined : new Supervisor(sim, program, measured)
-    await playThrough(sim, scenario, measured, calls, new Traffic(sim, options.service === undefined ? scenario.steps : []), supervisor)
-    await calls.check(options.finally ?? {})
+    await playThrough(sim, scenario, options, measured, calls)
+    await calls.check(conditions.finals())
   } catch (error) {
     const failure = failureOf(error, sim.now)
     sim.history.failure = failure
-    return measured.report(failure)
+    return ended(failure)
   }
-  return measured.report({ ok: true })
+  return ended({ ok: true })
+}
+
+/** The parsed scenario, whose steps may name these backends without listing them. */
+function withBackends(written: Scenario, names: readonly string[]): Scenario {
+  const lacksList = names.length > 0 && isObject(written) && written.backends === undefined
+  const scenario = parseScenario(lacksList ? { ...written, backends: names } : written)
+  const missing = (scenario.backends ?? []).filter((name) => !names.includes(name))
+  refuseIf(missing.map((name) => `backends.${name} is missing, but the scenario has that backend; add its program`), 'the options of play have')
+  return names.length === 0 ? scenario : { ...scenario, backends: names }
 }
 
 /** What members of a sealed world seal with. Nobody else has it, as long as nobody is given it. */
@@ -125,44 +107,54 @@ const LAYOUT: ReadonlySet<Step['do']> = new Set(['addresses', 'disconnect', 'tra
 
 /** Rejects with what ended it. */
 async function playThrough<S, M>(
-  sim: Simulation<S, M>, scenario: Scenario, measured: Measurement<S, M>, calls: Calls<S, M>, traffic: Traffic<S, M>,
-  supervisor: Supervisor<S, M> | undefined,
+  sim: Simulation<S, M>, scenario: Scenario, { service, program, call }: RunOptions<S, M>, measured: Measurement<S, M>, calls: Calls<S, M>,
 ): Promise<void> {
-  const endings = supervisor ?? new Endings(sim, scenario)
+  const { backends = [], clients, calmMs = 0 } = scenario
+  const traffic = new Traffic(sim, service === undefined ? scenario.steps : [], backends)
+  const exits = new Exits(sim, (host) => backends.includes(host) || program?.(host) !== undefined)
+  const supervisor = program && new Supervisor(sim, (host) => (backends.includes(host) ? undefined : program(host)), measured, exits)
+  const endings = program === undefined ? new Endings(sim, scenario) : undefined
+  const checkEndings = async (): Promise<void> => {
+    exits.check()
+    await endings?.check()
+  }
   const [holds, replays] = [new Holds(sim, scenario), new Replays(sim, scenario)]
   const carryOut = (step: Step): void => {
     measured.detections.before(step)
     if (step.do === 'leave' && supervisor?.manages(step.host) === true) sim.signal(step.host, 'SIGTERM')
     else perform(sim, { calls, holds, replays, traffic }, step)
     if (step.do === 'add' || step.do === 'restart') traffic.listen(step.host)
-    endings.after(step)
+    exits.after(step)
+    if (!('host' in step && backends.includes(step.host))) endings?.after(step)
     measured.detections.after()
   }
   const aimed = new Aimed(sim, scenario, carryOut)
+  if (clients !== undefined && call !== undefined) new Clients(sim, calls, scenario, clients).start()
   for (const step of scenario.steps) {
     if (step.atMs > 0 || !LAYOUT.has(step.do)) await runTo(sim, step.atMs)
-    await endings.check()
+    await checkEndings()
     if (aimOf(step) === undefined) carryOut(step)
     else aimed.begin(step)
   }
   await runTo(sim, measured.quietFromMs)
   sim.history.quietMs = sim.now
   endFaults(sim, scenario)
-  await (supervisor?.finish() ?? finish(sim, measured, () => endings.check()))
+  if (sim.awaitsStart) await sim.runUntil(() => !sim.awaitsStart, { withinMs: LONGEST_MS })
+  await (supervisor?.finish(calmMs) ?? finish(sim, measured, calmMs, checkEndings))
   replays.check()
   sim.checks?.end(measured.quietFromMs)
   await sim.run(0)
 }
 
 /** The fault-free phase of a run without programs. */
-async function finish<S, M>(sim: Simulation<S, M>, measured: Measurement<S, M>, checkEndings: () => Promise<void> | void): Promise<void> {
+async function finish<S, M>(sim: Simulation<S, M>, measured: Measurement<S, M>, leastCalmMs: number, checkEndings: () => Promise<void>): Promise<void> {
   // No setting promises how long services take before their members start.
-  await sim.runUntil(() => sim.running.every((host) => sim.cluster(host).state !== 'idle'), { withinMs: PATIENCE_MS })
+  await sim.runUntil(() => sim.running.every((host) => sim.memberOf(host)?.cluster.state !== 'idle'), { withinMs: PATIENCE_MS })
   const { tookMs } = await converge(sim, measured.boundMs)
   await checkEndings()
   measured.convergedAfterMs = tookMs
   sim.history.agreedMs = sim.now
-  await stayConverged(sim, measured.calmMs)
+  await stayConverged(sim, Math.max(leastCalmMs, measured.calmMs))
   await checkEndings()
 }
 
@@ -345,7 +337,7 @@ function endFaults<S, M>(sim: Simulation<S, M>, scenario: Scenario): void {
     if (step.do === 'link') sim.link(step.from, step.to, {})
     if (step.do === 'network' && step.uplink !== undefined) sim.uplink(step.uplink, {})
     if (step.do === 'drift') sim.driftClock(step.host, 0)
-    if (step.do === 'forward') sim.forward(step.address, sim.running)
+    if (step.do === 'forward') sim.forward(step.address, sim.running.filter((host) => scenario.backends?.includes(host) !== true))
     if (step.do !== 'translate') continue
     const told = scenario.options?.[step.host]?.advertise?.host
     if (told === undefined || told !== step.router) sim.translate(step.host)

@@ -1,6 +1,6 @@
 /** Scenarios for programs, which choose their own name, settings, keys, addresses, metadata and messages. */
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
-import type { DrawConstraints } from '../scenario/constraints.ts'
+import type { Constraints } from '../scenario/constraints.ts'
 import { isLeaseStep, type Scenario, type Step } from '../scenario/scenario.ts'
 
 /** A correct program survives these only if it was configured for such a network, or names no host by its address. */
@@ -28,7 +28,7 @@ const MESSAGE_STEPS: ReadonlySet<Step['do']> = new Set([
 ])
 
 /** Fills in the defaults for generating scenarios of programs. */
-export function programConstraints(given: DrawConstraints = {}): DrawConstraints {
+export function programConstraints(given: Constraints = {}): Constraints {
   return {
     ...given,
     membersAtMost: given.membersAtMost ?? Math.max(HOSTS_AT_MOST, given.membersAtLeast ?? 0),

@@ -1,11 +1,12 @@
 /** A service with all that it takes to play and to judge it, as one value: what `rollcall-sim --service` reads from a file. */
 import { callable, type Check, isObject, objectOf, optional, required } from '../../src/checks.ts'
 import { constraintsCheck, type DrawConstraints } from '../scenario/constraints.ts'
-import { PLAY_FIELDS, type PlayOptions } from './play.ts'
+import { PLAY_FIELDS, type PlayOptions } from './options.ts'
+import { PROPERTY_FIELDS } from './property/options.ts'
 
 /**
  * The default export of a module for `rollcall-sim swarm --service`: the options of {@link play}, and the worlds to draw. `S` is the type of
- * the service.
+ * the service. A module may export the options of `checkProperty` instead.
  *
  * ```ts
  * export default { service: () => new Ledger(), invariants: { ... }, worlds: { membersAtMost: 5 } } satisfies ServiceModule<Ledger>
@@ -16,8 +17,21 @@ export interface ServiceModule<S = unknown, M = unknown> extends PlayOptions<S, 
   readonly worlds?: DrawConstraints | undefined
 }
 
+/** Whether a module says which scenarios it wants in the way of `checkProperty`, and so gets the same ones. */
+export function isProperty(module: unknown): boolean {
+  return isObject(module) && module['worlds'] === undefined && searchOptionsIn(module).length > 0
+}
+
+/** The names of the given options that only `checkProperty` takes. */
+function searchOptionsIn(module: Readonly<Record<string, unknown>>): readonly string[] {
+  return Object.keys(PROPERTY_FIELDS).filter((name) => !(name in PLAY_FIELDS) && module[name] !== undefined)
+}
+
 /** Without a service or a program, there would be nothing of the user's to try. */
 export const serviceModuleCheck: Check = (value, path, problems) => {
   const service = isObject(value) && value['program'] !== undefined ? optional(callable) : required(callable)
-  objectOf({ ...PLAY_FIELDS, service, worlds: optional(constraintsCheck) })(value, path, problems)
+  const misplaced = isObject(value) ? searchOptionsIn(value) : []
+  if (misplaced.length > 0)
+    problems.push(`worlds cannot be combined with ${misplaced.join(', ')}; move what it has up beside them`)
+  else objectOf({ ...PROPERTY_FIELDS, service, worlds: optional(constraintsCheck) })(value, path, problems)
 }

@@ -6,9 +6,10 @@
 import { callable, type Field, number, objectOf, optional, problemsOf } from '../../src/checks.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
 import { scenarioProblems, scenarioText } from '../scenario/parse.ts'
-import { play, type PlayOptions } from './play.ts'
+import type { RunOptions } from './options.ts'
+import { play } from './play.ts'
 import type { Outcome, PlayFailure } from './report.ts'
-import { aimOf, firstHosts, namedIn, type Scenario, seedRunsInTheEnd, type Step, withOtherHosts } from '../scenario/scenario.ts'
+import { aimOf, firstHosts, isLeaseStep, namedIn, type Scenario, seedRunsInTheEnd, type Step, withOtherHosts } from '../scenario/scenario.ts'
 
 export interface ShrinkOptions {
   /** Stops after this many plays, with the smallest scenario found by then. Default: 1000. */
@@ -36,7 +37,7 @@ const OPTIONS: Readonly<Record<keyof ShrinkOptions, Field>> = {
 const DOES_NOT_FAIL = 'the scenario cannot be shrunk, as it does not fail: give the test the same service, options and invariants as the play that failed'
 
 /** The pass that removes most comes first. */
-const PASSES: readonly Pass[] = [fewerSteps, fewerHosts, fewerOptions, smallerGroups, shorterTimes]
+const PASSES: readonly Pass[] = [noCalls, fewerFaults, fewerPayloads, fewerCalls, fewerHosts, fewerOptions, smallerGroups, shorterTimes]
 
 /**
  * The smallest scenario found for which `fails` is still true. It must be true for the given one, or this rejects with
@@ -54,10 +55,17 @@ export async function shrink(
 ): Promise<Shrunk> {
   refuseIf(problemsOf(options, objectOf(OPTIONS)), 'the options of shrink have')
   if (!(await fails(scenario))) throw new SimulationError('SIMULATION_OPTIONS', DOES_NOT_FAIL)
+  return shrinkWithin(scenario, fails, options, () => true)
+}
+
+/** {@link shrink} for a scenario that is known to fail. Candidates that are not allowed cost no play. */
+export async function shrinkWithin(
+  scenario: Scenario, fails: (candidate: Scenario) => boolean | Promise<boolean>, options: ShrinkOptions, isAllowed: (candidate: Scenario) => boolean,
+): Promise<Shrunk> {
   const { playsAtMost = PLAYS_AT_MOST, onProgress } = options
   const needsSeed = seedRunsInTheEnd(scenario)
   // Options may depend on each other; and without a running seed no member is promised to find the others.
-  const isFair = (candidate: Scenario): boolean => (!needsSeed || seedRunsInTheEnd(candidate)) && scenarioProblems(candidate).length === 0
+  const isFair = (candidate: Scenario): boolean => isAllowed(candidate) && (!needsSeed || seedRunsInTheEnd(candidate)) && scenarioProblems(candidate).length === 0
   /** The texts of all scenarios that were tried. Bound: the plays. */
   const tried = new Set<string>([scenarioText(scenario)])
   let smallest = scenario
@@ -94,7 +102,7 @@ function isNew(tried: Set<string>, candidate: Scenario): boolean {
  * checker, and, for a crash, with the same first line of the message except for the numbers in it.
  */
 export function failsLike<S = undefined, M = unknown>(
-  failure: PlayFailure, options: PlayOptions<S, M> = {},
+  failure: PlayFailure, options: RunOptions<S, M> = {},
 ): (candidate: Scenario) => Promise<boolean> {
   return async (candidate) => {
     const { outcome } = await play(candidate, options)
@@ -120,15 +128,50 @@ function signature({ kind, checker = '', message }: PlayFailure): string {
 type Pass = (start: Scenario) => Walk
 type Walk = Generator<Scenario, Scenario, boolean>
 
+function isCall(step: Step): step is Extract<Step, { readonly do: 'call' }> {
+  return step.do === 'call' && !isLeaseStep(step)
+}
+
+/** Calls far outnumber faults, and many bugs need none. */
+function* noCalls(start: Scenario): Walk {
+  const { clients: _clients, ...rest } = start
+  const candidate = { ...rest, steps: start.steps.filter((step) => !isCall(step)) }
+  return (yield candidate) ? candidate : start
+}
+
+function* fewerFaults(start: Scenario): Walk {
+  return yield* fewerSteps(start, (step) => !isCall(step))
+}
+
+/** Removes all calls with one payload at once, and then those with the next. */
+function* fewerPayloads(start: Scenario): Walk {
+  let current = start
+  const payloads = [...(start.clients?.calls ?? []), ...start.steps.filter(isCall).map((step) => step.with)]
+  for (const text of new Set(payloads.map((payload) => JSON.stringify(payload)))) {
+    const stays = (payload: unknown): boolean => JSON.stringify(payload) !== text
+    const { clients, steps } = current
+    const candidate = {
+      ...current, ...(clients && { clients: { ...clients, calls: clients.calls.filter(stays) } }), steps: steps.filter((step) => !isCall(step) || stays(step.with)),
+    }
+    if (yield candidate) current = candidate
+  }
+  return current
+}
+
+function* fewerCalls(start: Scenario): Walk {
+  return yield* fewerSteps(start, isCall)
+}
+
 /**
- * Removes half of the steps at once, then a quarter, and finally each alone; the last ones first, as steps depend on earlier
+ * Removes half of these steps at once, then a quarter, and finally each alone; the last ones first, as steps depend on earlier
  * ones.
  */
-function* fewerSteps(start: Scenario): Walk {
+function* fewerSteps(start: Scenario, isTried: (step: Step) => boolean): Walk {
   let current = start
-  for (let size = Math.ceil(start.steps.length / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
-    for (let end = current.steps.length; end > 0; end = Math.min(end - size, current.steps.length)) {
-      const candidate = withoutSteps(current, Math.max(0, end - size), end)
+  const count = (): number => current.steps.filter(isTried).length
+  for (let size = Math.ceil(count() / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+    for (let end = count(); end > 0; end = Math.min(end - size, count())) {
+      const candidate = withoutSteps(current, isTried, Math.max(0, end - size), end)
       if (yield candidate) current = candidate
     }
   }
@@ -161,6 +204,9 @@ function* fewerOptions(start: Scenario): Walk {
   current = yield* eachWithout(current, (scenario) => scenario.network ?? {}, (scenario, network) => ({ ...scenario, network }))
   current = yield* eachWithout(current, (scenario) => scenario.options ?? {}, (scenario, options) => ({ ...scenario, options }))
   current = yield* eachWithout(current, (scenario) => scenario.clocks ?? {}, (scenario, clocks) => ({ ...scenario, clocks }))
+  const { startMs: _startMs, ...simultaneous } = current
+  if (yield simultaneous) current = simultaneous
+  current = yield* eachSmaller(current, ({ clients }) => clients?.count ?? 0, (scenario, count) => ({ ...scenario, clients: scenario.clients && { ...scenario.clients, count } }))
   const { warm: _warm, ...cold } = current
   if (yield cold) current = cold
   const { thread: _thread, hungAfterMs: _hungAfterMs, ...inline } = current
@@ -279,9 +325,10 @@ function smallerNumbers(number: number): readonly number[] {
   return [...new Set(less)].filter((smaller) => smaller < size).map((smaller) => Math.sign(number) * smaller)
 }
 
-/** Without the steps from index `from` up to `to`, and without steps about hosts that those added. */
-function withoutSteps(scenario: Scenario, from: number, to: number): Scenario {
-  return withHostsThere({ ...scenario, steps: scenario.steps.toSpliced(from, to - from) })
+/** Without those from index `from` up to `to` of the steps that are tried, and without steps about hosts that those added. */
+function withoutSteps(scenario: Scenario, isTried: (step: Step) => boolean, from: number, to: number): Scenario {
+  const removed = new Set(scenario.steps.flatMap((step, index) => (isTried(step) ? [index] : [])).slice(from, to))
+  return withHostsThere({ ...scenario, steps: scenario.steps.filter((_step, index) => !removed.has(index)) })
 }
 
 /** With the step at an index replaced. */
@@ -299,8 +346,13 @@ function withoutMember(scenario: Scenario, member: number): Scenario {
   const names = new Map(firstHosts(scenario).map((name, index) => [name, index > member ? `m${index - 1}` : index < member ? name : undefined]))
   const renamed = (host: string): string | undefined => (names.has(host) ? names.get(host) : host)
   const steps = scenario.steps.flatMap((step) => withOtherHosts(step, renamed) ?? [])
-  const { options, clocks } = scenario
-  return withHostsThere({ ...scenario, members: scenario.members - 1, options: withKeys(options, renamed), clocks: withKeys(clocks, renamed), steps })
+  return withHostsThere({ ...withHostKeys(scenario, renamed), members: scenario.members - 1, steps })
+}
+
+/** With the hosts renamed or removed in the fields that have an entry by host. */
+function withHostKeys(scenario: Scenario, renamed: (host: string) => string | undefined): Scenario {
+  const { options, clocks, startMs } = scenario
+  return { ...scenario, options: withKeys(options, renamed), clocks: withKeys(clocks, renamed), ...(startMs && { startMs: withKeys(startMs, renamed) }) }
 }
 
 /** With the keys renamed or removed; undefined if none is left. */
@@ -316,7 +368,7 @@ function withKeys<Value>(
 
 /** Without anything in its steps, options and clocks about hosts that do not exist at that time: what remains can be played. */
 function withHostsThere(scenario: Scenario): Scenario {
-  const present = new Set(firstHosts(scenario))
+  const present = new Set([...firstHosts(scenario), ...(scenario.backends ?? [])])
   const steps = scenario.steps.flatMap((step) => {
     if (step.do === 'add') {
       if (present.has(step.host) || (step.as !== undefined && !present.has(step.as))) return []
@@ -325,7 +377,7 @@ function withHostsThere(scenario: Scenario): Scenario {
     return withOtherHosts(step, (host) => (present.has(host) ? host : undefined)) ?? []
   })
   const there = (host: string): string | undefined => (present.has(host) ? host : undefined)
-  return { ...scenario, options: withKeys(scenario.options, there), clocks: withKeys(scenario.clocks, there), steps }
+  return { ...withHostKeys(scenario, there), steps }
 }
 
 /** With the step at an index and all later ones this much earlier. */

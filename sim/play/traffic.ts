@@ -28,10 +28,12 @@ export class Traffic<S, M> {
   /** Index: id. Bound: the calls of the scenario's steps. Payloads are not kept. */
   readonly #messages: TrackedMessage[] = []
   readonly #leases: Leases<S, M>
+  readonly #backends: readonly string[]
   #updates = 0
 
-  constructor(sim: Simulation<S, M>, steps: readonly Step[]) {
+  constructor(sim: Simulation<S, M>, steps: readonly Step[], backends: readonly string[]) {
     this.#sim = sim
+    this.#backends = backends
     this.#kinds = new Set(steps.flatMap((step) => (isTraffic(step) ? kindOf(step) : isLeaseStep(step) ? 'lease' : [])))
     this.#leases = new Leases(sim, steps)
     for (const host of sim.hosts) this.listen(host)
@@ -39,7 +41,7 @@ export class Traffic<S, M> {
 
   /** Must be called for each new process. */
   listen(host: string): void {
-    if (this.#kinds.size === 0) return
+    if (this.#kinds.size === 0 || this.#backends.includes(host)) return
     const cluster = this.#sim.cluster(host)
     cluster.on('message', ({ data, from, reply }) => {
       if (this.#receive(cluster, data, from.name)?.call === 'ask') reply(data)

@@ -10,6 +10,9 @@ export interface ConnectionCounts {
 
 /** Key: such as `db:5432` or `127.0.0.1:6379`, or a host name that does not resolve. */
 export class Connections extends Map<string, ConnectionCounts> {
+  /** How many stalls are not over yet. */
+  stalled: number = 0
+
   count(destination: string, answer: keyof ConnectionCounts): void {
     if (this.size === MOST_DESTINATIONS && !this.has(destination)) return
     const counts = this.get(destination) ?? { accepted: 0, refused: 0 }

@@ -33,7 +33,7 @@ export function assemble(
     ...withBackendSides(plan, draft.steps, names),
     ...backends.flatMap(({ name, crashes }) => (crashes ? backendCrash(plan, name) : [])),
   ]
-  const workload = clients === undefined ? drawCalls(plan, calls, faults) : lastingUntil(plan.lengthMs, faults)
+  const workload = clients === undefined ? drawCalls(plan, calls, faults, names) : lastingUntil(plan.lengthMs, faults)
   return {
     seed: plan.seed,
     members: plan.members,

@@ -443,6 +443,8 @@ function rejected(reason: unknown, promise: Promise<unknown>): void {
 function thrown(cause: unknown, origin: unknown): void {
   // The kernel counts uncaught errors there.
   if (testProcess !== mainProcess) testProcess.emit('uncaughtExceptionMonitor', cause as Error)
+  // Other rejections go to `rejected`, so this is that of the entry file. It cannot go on, and no run may report in its place.
+  if (origin === 'unhandledRejection' && presentOwner() === undefined) return passOn('uncaughtException', cause, origin)
   pass('uncaughtException', presentOwner(), cause, origin)
 }
 
@@ -452,6 +454,10 @@ function pass(event: NodeJS.UncaughtExceptionOrigin, owner: CodeOwner | undefine
     for (const { report } of strays) report(reason)
     return
   }
+  passOn(event, reason, detail)
+}
+
+function passOn(event: NodeJS.UncaughtExceptionOrigin, reason: unknown, detail: unknown): void {
   const listeners = replacedListeners.get(event) ?? []
   // Nobody listened before, so the error ends the process as usual.
   if (listeners.length === 0) throw reason

@@ -11,6 +11,15 @@ export interface Program {
 /** Chooses the program of a host, for each of its processes. Undefined gives the host no program. */
 export type ProgramFactory = (name: string) => Program | undefined
 
+/** The program of a host beside the members, such as a database. */
+export interface Backend extends Program {
+  /** Whether generated scenarios may crash and restart it. Default: false. */
+  readonly crashes?: boolean | undefined
+}
+
+/** By host name. A function is called for each process of that host. */
+export type Backends = Readonly<Record<string, Backend | ((name: string) => Backend)>>
+
 /** A snapshot of a host's current process, or of its last one. */
 export interface ProcessStatus {
   readonly pid: number

@@ -63,7 +63,9 @@ export class ConnectionWatch implements TcpWatch {
     // The end of a wait for the process is known at once, and one line says it all.
     if (of === 'connect' || of === 'send')
       this.#journal.note('stall', name, what, `stalls${preview}`, `${name} ${what}`, sinceMs)
+    this.#history.connections.stalled++
     return (outcome, bytesBehind) => {
+      this.#history.connections.stalled--
       const { nowMs } = this.#history
       const behind = bytesBehind > 0 ? ` (and ${bytesBehind} bytes behind it)` : ''
       const detail = `${outcome === 'delivered' ? success : outcome} after a stall of ${durationText(nowMs - sinceMs)}${preview}${behind}`

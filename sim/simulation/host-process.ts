@@ -83,13 +83,22 @@ export abstract class HostProcess<M> implements ProcessControl {
     return this.startedMs !== undefined
   }
 
+  get awaitsStart(): boolean {
+    return !this.started && this.ending === undefined
+  }
+
+  /** Whether its entry file or its service's factory is still running. */
+  get isLoading(): boolean {
+    return this.service?.present === false && !this.process.ended
+  }
+
   get status(): ProcessStatus {
     const running = this.started && !this.process.ended
     return { pid: this.pid, running, exitCode: this.#exitCode, signal: this.#signal, stdout: '', stderr: '' }
   }
 
   start(): void {
-    if (this.started || this.ending !== undefined) return
+    if (!this.awaitsStart) return
     this.startedMs = this.process.scheduler.nowMs
     this.run()
   }

@@ -14,7 +14,8 @@ import { linkCheck, type LinkOptions } from '../network/link-options.ts'
 import { firstHosts, SEEDS } from '../scenario/scenario.ts'
 import type { DeprecatedHostCalls } from '../service/deprecated/host-types.ts'
 import type { Host } from '../service/host.ts'
-import type { ProgramFactory } from '../service/program.ts'
+import type { Backends, ProgramFactory } from '../service/program.ts'
+import { backendsCheck } from './programs.ts'
 
 /** Which members there are, the options of each, and how they start. */
 export interface MemberChoices<M> {
@@ -47,6 +48,11 @@ export interface SimulationOptions<M = unknown, S = undefined> extends MemberCho
    * program's own options. A host without a program runs `service`, or a plain member. Needs `rollcall/sim/node`.
    */
   readonly program?: ProgramFactory | undefined
+  /**
+   * Named hosts beside the members, each with its program: `{ db: { entry: 'database.js' } }`. The members start once these entry
+   * files have run to their end, or after 10 s. Needs `rollcall/sim/node`.
+   */
+  readonly backends?: Backends | undefined
   /**
    * How many bytes of unread datagrams one socket holds, the member's or the service's. A datagram takes its length rounded up
    * to a power of two, and some overhead. Default: 2,097,152, which is what Linux grants for the 1 MiB that the library asks
@@ -82,6 +88,7 @@ const FIELDS: Readonly<Record<keyof SimulationOptions, Field>> = {
   network: optional(linkCheck),
   service: optional(callable),
   program: optional(callable),
+  backends: optional(backendsCheck),
   receiveBufferBytes: optional(number({ whole: true, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })),
   silentPorts: optional(flag),
   checks: optional(flag),
@@ -92,6 +99,8 @@ export function checkOptions<M, S>(options: SimulationOptions<M, S>): void {
   const problems: string[] = []
   objectOf(FIELDS)(options, '', problems)
   refuseIf(problems, 'the options have')
+  const taken = memberNames(options.members).filter((name) => Object.hasOwn(options.backends ?? {}, name))
+  refuseIf(taken.map((name) => `backends.${name} has the name of a member; choose another`), 'the options have')
 }
 
 const unlooked: Field = optional(() => {})
@@ -118,9 +127,10 @@ export function checkedMs(what: string, ms: number, leastMs: number): number {
 export function memberOptions<M>(
   name: string,
   names: readonly string[],
-  given: MemberChoices<M>['options'],
+  { options: given, backends = {} }: Pick<SimulationOptions<M>, 'options' | 'backends'>,
 ): ClusterOptions<M> {
-  const seeds = names.slice(0, SEEDS).flatMap((seed, number) => (seed === name ? [] : [dnsName(seed, number)]))
+  const first = names.filter((host) => !Object.hasOwn(backends, host)).slice(0, SEEDS)
+  const seeds = first.flatMap((seed) => (seed === name ? [] : [dnsName(seed, names.indexOf(seed))]))
   const chosen = given?.(name)
   // Default seeds would hide whether discovery works.
   const discovers = (normalizeOptions({ discover: chosen?.discover }) as ClusterOptions).discover !== undefined

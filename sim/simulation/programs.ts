@@ -1,9 +1,11 @@
-/** Validates what the `program` option returns. */
+/** Validates what the options `program` and `backends` give. */
 import { statSync } from 'node:fs'
 import { pathToFileURL } from 'node:url'
 import {
   arrayOf,
   type Check,
+  type Fields,
+  flag,
   isObject,
   objectOf,
   optional,
@@ -14,7 +16,8 @@ import {
 } from '../../src/checks.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import type { ResolvedProgram } from '../service/node.ts'
-import type { ProgramFactory } from '../service/program.ts'
+import type { Backend, Backends, Program, ProgramFactory } from '../service/program.ts'
+import { newName } from './arguments.ts'
 
 const text: Check = single((value) => (typeof value === 'string' ? undefined : 'must be a string'))
 
@@ -31,19 +34,40 @@ const env: Check = (value, path, problems) => {
   }
 }
 
-const program: Check = objectOf({
-  entry: required(entry),
-  env: optional(env),
-  argv: optional(arrayOf(text, 'strings')),
-})
+const PROGRAM_FIELDS: Fields = { entry: required(entry), env: optional(env), argv: optional(arrayOf(text, 'strings')) }
+
+const program: Check = objectOf(PROGRAM_FIELDS)
+
+const backend: Check = objectOf({ ...PROGRAM_FIELDS, crashes: optional(flag) })
+
+export const backendsCheck: Check = (value, path, problems) => {
+  if (!isObject(value)) return void problems.push(problem(path, 'must be an object with a program by host name', value))
+  for (const [name, given] of Object.entries(value)) {
+    newName(name, `each name in ${path}`, problems)
+    if (typeof given !== 'function') backend(given, `${path}.${name}`, problems)
+  }
+}
 
 /** Throws `SIMULATION_OPTIONS` with all problems. */
 export function resolveProgram(host: string, factory: ProgramFactory | undefined): ResolvedProgram | undefined {
   const given = factory?.(host)
-  if (given === undefined) return undefined
+  return given === undefined ? undefined : resolved(checked(given, program, `program(${printed(host)})`))
+}
+
+/** Likewise. */
+export function resolveBackend(host: string, given: Backends[string]): ResolvedProgram & Pick<Backend, 'crashes'> {
+  const chosen = checked(typeof given === 'function' ? given(host) : given, backend, `backends.${host}`)
+  return { ...resolved(chosen), crashes: chosen.crashes }
+}
+
+function checked<Value>(value: Value, check: Check, path: string): Value {
   const problems: string[] = []
-  program(given, `program(${printed(host)})`, problems)
+  check(value, path, problems)
   refuseIf(problems, 'the options have')
+  return value
+}
+
+function resolved(given: Program): ResolvedProgram {
   return { entry: urlOf(given.entry), env: given.env ?? {}, argv: given.argv ?? [] }
 }
 

@@ -3,12 +3,14 @@ import { printed } from '../../src/checks.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import type { FaultKind } from '../kernel/faults.ts'
+import { Appointment } from '../kernel/loop.ts'
 import { setClock } from '../machine/clock.ts'
 import type { Disk } from '../machine/disk.ts'
 import { Load, type LoadOptions } from '../machine/load.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { World } from '../process/process.ts'
 import { requirePrograms } from '../service/node.ts'
+import type { Backends } from '../service/program.ts'
 import type { Services } from '../service/services.ts'
 import type { Circle, HostMember } from './host-member.ts'
 import type { Ending, HostContext, HostProcess } from './host-process.ts'
@@ -16,10 +18,17 @@ import { MemberProcess } from './member-process.ts'
 import type { Observations } from './observations.ts'
 import { checkClocks, memberNames, memberOptions, type SimulationOptions } from './options.ts'
 import { ProgramProcess } from './program-process.ts'
-import { resolveProgram } from './programs.ts'
+import { resolveBackend, resolveProgram } from './programs.ts'
 
 /** How long convergence waits for a program that is likely to start a member. */
 const STARTUP_MS = 5000
+
+/** How long members wait for a backend whose entry file is still at a top-level await. */
+const BACKEND_STARTUP_MS = 10_000
+
+export function hasPrograms({ program, backends = {} }: Pick<SimulationOptions, 'program' | 'backends'>): boolean {
+  return program !== undefined || Object.keys(backends).length > 0
+}
 
 export class SimulatedHosts<M> {
   /** In the order in which they were added. Hosts are never removed. */
@@ -30,6 +39,8 @@ export class SimulatedHosts<M> {
   readonly #memberEntries = new Set<string>()
   /** The same hosts by name. */
   readonly #byName = new Map<string, SimulatedHost<M>>()
+  /** By host: how long after the others its first process starts. Bound: the hosts. */
+  readonly #delaysMs = new Map<string, number>()
   readonly #world: World
   readonly #context: HostContext<M>
   readonly #options: SimulationOptions<M, unknown>
@@ -40,11 +51,12 @@ export class SimulatedHosts<M> {
     services: Services<M, unknown>,
     options: SimulationOptions<M, unknown>,
   ) {
-    if (options.program !== undefined) requirePrograms()
+    if (hasPrograms(options)) requirePrograms()
     this.#world = world
     this.#context = { world, observations, services, onMembersChanged: () => this.#listMembers() }
     this.#options = options
-    const names = memberNames(options.members)
+    // Backends come last, so that they do not change the members' addresses.
+    const names = [...memberNames(options.members), ...Object.keys(options.backends ?? {})]
     for (const machine of names.map((name) => world.network.add(name))) this.#install(machine, names)
   }
 
@@ -53,17 +65,29 @@ export class SimulatedHosts<M> {
     return this.#install(this.#world.network.add(name), [...this.#byName.keys(), name])
   }
 
-  /** Starts the members that there are. */
-  start(): void {
-    /** Key: cluster. */
-    const circles = new Map<string, Circle>()
-    for (const host of this.all) {
-      if (this.#options.warm === true) host.current.member?.enter(circles)
-      host.start()
-    }
+  /** Must be called before {@link SimulatedHosts.start}. */
+  delayStart(name: string, ms: number): void {
+    this.#delaysMs.set(this.named(name).name, ms)
   }
 
-  /** Hosts whose young program has no member yet, although its entry file has started one before or no host has any. */
+  /** Starts the backends, and then the members that there are. */
+  start(): void {
+    const backends = this.all.filter(({ name }) => this.#backendOf(name) !== undefined)
+    for (const host of backends) host.start()
+    const startWhenReady = (): void => {
+      const isLate = this.#world.scheduler.nowMs >= BACKEND_STARTUP_MS
+      if (isLate || backends.every(({ current }) => !current.isLoading)) this.#startMembers()
+      else this.#after(1, startWhenReady)
+    }
+    startWhenReady()
+  }
+
+  /** Whether a process is still to be started. */
+  get awaitsStart(): boolean {
+    return this.all.some(({ current }) => current.awaitsStart)
+  }
+
+  /** Hosts that have yet to start, or whose young program has no member yet although it is likely to start one. */
   starting(): string[] {
     const isStarting = ({ program, member, running, startedMs = 0 }: HostProcess<M>): boolean => {
       if (program === undefined || member?.running === true || !running) return false
@@ -71,7 +95,11 @@ export class SimulatedHosts<M> {
       const ageMs = this.#world.scheduler.nowMs - startedMs
       return ageMs === 0 || (member === undefined && isLikely && ageMs < STARTUP_MS)
     }
-    return this.all.filter(({ current }) => isStarting(current)).map(({ name }) => name)
+    return this.all
+      .filter(
+        ({ name, current }) => current.awaitsStart || (this.#backendOf(name) === undefined && isStarting(current)),
+      )
+      .map(({ name }) => name)
   }
 
   named(name: string): SimulatedHost<M> {
@@ -84,12 +112,37 @@ export class SimulatedHosts<M> {
     return names.map((name) => this.named(name).machine)
   }
 
+  #backendOf(name: string): Backends[string] | undefined {
+    const { backends = {} } = this.#options
+    return Object.hasOwn(backends, name) ? backends[name] : undefined
+  }
+
+  #startMembers(): void {
+    /** Key: cluster. */
+    const circles = new Map<string, Circle>()
+    for (const { name, current } of this.all.filter((host) => !host.current.started)) {
+      if (this.#options.warm === true) current.member?.enter(circles)
+      const delayMs = this.#delaysMs.get(name) ?? 0
+      if (delayMs === 0) current.start()
+      else this.#after(delayMs, () => current.start())
+    }
+  }
+
+  #after(ms: number, then: () => void): void {
+    const { scheduler, settling } = this.#world
+    scheduler.schedule(new Appointment(settling, then), scheduler.nowMs + ms)
+  }
+
   #install(machine: Machine, names: readonly string[]): SimulatedHost<M> {
     this.#setClock(machine)
     const host = new SimulatedHost<M>(this.#context, machine, (count) => {
-      const program = resolveProgram(machine.name, this.#options.program)
+      const backend = this.#backendOf(machine.name)
+      const program =
+        backend === undefined
+          ? resolveProgram(machine.name, this.#options.program)
+          : resolveBackend(machine.name, backend)
       if (program !== undefined) return new ProgramProcess(this.#context, machine, count, program)
-      return new MemberProcess(this.#context, machine, count, memberOptions(machine.name, names, this.#options.options))
+      return new MemberProcess(this.#context, machine, count, memberOptions(machine.name, names, this.#options))
     })
     this.members.push(...host.current.members)
     this.all.push(host)

@@ -44,7 +44,7 @@ import { isInHandler } from '../service/outside.ts'
 import type { ProcessStatus } from '../service/program.ts'
 import type { HostMember } from './host-member.ts'
 import { Services } from '../service/services.ts'
-import { SimulatedHosts } from './simulated-hosts.ts'
+import { hasPrograms, SimulatedHosts } from './simulated-hosts.ts'
 import { Stranger } from './stranger.ts'
 
 /**
@@ -114,7 +114,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
       onActivity: this.#observations.onActivity,
       checks: this.checks,
     }
-    this.#services = new Services(this.#streams, this.#loop, this.#journal, options.service, this.#observations, options.program !== undefined)
+    this.#services = new Services(this.#streams, this.#loop, this.#journal, options.service, this.#observations, hasPrograms(options))
     this.#hosts = new SimulatedHosts<M>(world, this.#observations, this.#services, options)
     this.#agreement = new Agreement(this.#hosts.members)
   }
@@ -140,6 +140,16 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
    */
   get traceHash(): string {
     return this.#trace.hashWith(this.#streams.draws())
+  }
+
+  /** @internal Whether a host waits for the backends, or for its delay. */
+  get awaitsStart(): boolean {
+    return this.#hosts.awaitsStart
+  }
+
+  /** @internal */
+  get isDisposed(): boolean {
+    return this.#disposed
   }
 
   /** @internal How many random numbers each stream gave so far: the part of the hash that has no line in the trace. */
@@ -225,6 +235,11 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     promise.then(mark, mark)
     await this.runUntil(() => settled, { withinMs: options.withinMs ?? CALL_PATIENCE_MS })
     return promise
+  }
+
+  /** @internal The first process of this host starts this much later than the others. Must be called before the first run. */
+  delayStart(name: string, ms: number): void {
+    this.#hosts.delayStart(name, ms)
   }
 
   /** @internal Has code run in the process of a host, if one runs: once it goes on, if it stands still. */

@@ -1,13 +1,18 @@
 /** A property test in one call. */
 import type { Settings } from '../../../src/protocol/settings/settings.ts'
+import { refuseIf } from '../../kernel/errors.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
+import { notCovered, refusalLines } from '../exercised.ts'
+import { runOptionsOf } from '../options.ts'
+import { runScenario } from '../play.ts'
+import { causeOf, hasFailed, type Run } from '../run.ts'
+import { examine } from '../search.ts'
 import { Coverage, type PropertyCoverage } from './coverage.ts'
 import { PropertyError } from './error.ts'
 import { loadScenario, saveRun } from './files.ts'
 import { failureMessage, notCoveredMessage } from './messages.ts'
 import { minimize, type Minimized } from './minimize.ts'
 import { type Property, type PropertyOptions, resolveProperty } from './options.ts'
-import { causeOf, hasFailed, runScenario } from './run.ts'
 import { generateScenario, memberSettings } from './scenarios.ts'
 
 /**
@@ -22,39 +27,51 @@ import { generateScenario, memberSettings } from './scenarios.ts'
  * })
  * ```
  *
- * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if a `sometimes` condition never held.
+ * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if no call succeeded or a `sometimes` condition never held.
  * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid.
  */
 export async function checkProperty<S = undefined, M = unknown>(
   options: PropertyOptions<S, M> = {},
 ): Promise<PropertyCoverage> {
-  const property = resolveProperty(options)
+  const resolved = resolveProperty(options)
+  const onSimulation: typeof resolved.onSimulation = (sim) => {
+    sim.history.isProperty = true
+    resolved.onSimulation?.(sim)
+  }
+  const property = { ...resolved, onSimulation }
   return property.replay === undefined ? search(property) : replay(property, await loadScenario(property.replay))
 }
 
 async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage> {
   const coverage = new Coverage(property)
-  const hints = new Map<string, string>()
   let programSettings: readonly Settings[] = []
   for (let index = 0; index < property.runs; index++) {
-    const run = await runScenario(property, generateScenario(property, property.seed + index, programSettings))
+    const scenario = generateScenario(property, property.seed + index, { programSettings })
+    const run = wellFormed(await examine(scenario, runOptionsOf(property)))
     coverage.add(run)
     if (hasFailed(run)) throw await reportFailure(property, await minimize(property, run), coverage)
-    for (const [name, hint] of run.conditions.hints) hints.set(name, hint)
     if (property.program !== undefined) programSettings = memberSettings(run.sim)
   }
-  const missing = Object.keys(coverage.sometimes).filter((name) => coverage.sometimes[name] === 0)
-  if (missing.length > 0)
-    throw new PropertyError('PROPERTY_NOT_COVERED', notCoveredMessage(missing, hints, coverage), coverage)
+  const reasons = notCovered(coverage.exercised, coverage.runs)
+  if (reasons.length > 0)
+    throw new PropertyError('PROPERTY_NOT_COVERED', notCoveredMessage(reasons, coverage), coverage)
+  // Most tests never look at the result.
+  for (const line of refusalLines(coverage.exercised)) process.emitWarning(line, { code: 'PROPERTY_NOT_COVERED' })
   return coverage
 }
 
 async function replay<S, M>(property: Property<S, M>, scenario: Scenario): Promise<PropertyCoverage> {
   const coverage = new Coverage(property)
-  const run = await runScenario(property, scenario)
+  const run = wellFormed(await runScenario(scenario, runOptionsOf(property)))
   coverage.add(run)
   if (hasFailed(run)) throw await reportFailure(property, { run, shrinkRuns: 0, hitLimit: false }, coverage)
   return coverage
+}
+
+/** A mistake in the test itself is no counterexample. */
+function wellFormed<S, M>(run: Run<S, M>): Run<S, M> {
+  refuseIf([...run.conditions.problems], 'the conditions of checkProperty have')
+  return run
 }
 
 async function reportFailure<S, M>(
@@ -67,8 +84,8 @@ async function reportFailure<S, M>(
   const { reportFile, scenarioFile } = files
   const counterexample = {
     scenario: run.scenario,
-    failure: run.outcome,
-    traceHash: run.traceHash,
+    failure: run.report.outcome,
+    traceHash: run.report.traceHash,
     reportFile,
     scenarioFile,
   }

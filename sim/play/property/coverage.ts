@@ -1,8 +1,16 @@
 /** Counts what the runs of a property exercised. */
 import { counted } from '../../scenario/sentences.ts'
 import { PROPERTY_FAULTS, type PropertyFault } from '../../scenario/constraints.ts'
+import {
+  combined,
+  type Exercised,
+  exercisedBy,
+  NOTHING_EXERCISED,
+  refusalLines,
+  refusedAddresses,
+} from '../exercised.ts'
+import type { Run } from '../run.ts'
 import type { Property } from './options.ts'
-import type { Run } from './run.ts'
 
 /** What a property test exercised. Runs for shrinking are not counted. */
 export interface PropertyCoverage {
@@ -20,6 +28,8 @@ export interface PropertyCoverage {
   readonly finally: Readonly<Record<string, number>>
   /** For each `sometimes` condition, the runs in which it was true at least once. */
   readonly sometimes: Readonly<Record<string, number>>
+  /** The TCP addresses that refused every connection, such as `127.0.0.1:6379`, and host names that never resolved. Absent if there are none. */
+  readonly refused?: readonly string[]
   /** The same as a few lines of text. */
   toString(): string
 }
@@ -28,11 +38,13 @@ export class Coverage<S, M> implements PropertyCoverage {
   runs: number = 0
   readonly faults: Partial<Record<PropertyFault, number>>
   runsWithRemoval: number = 0
-  readonly calls: Run<S, M>['calls'] = { made: 0, succeeded: 0 }
+  calls: PropertyCoverage['calls'] = { made: 0, succeeded: 0 }
   readonly invariants: Record<string, number>
   readonly finally: Record<string, number>
-  readonly sometimes: Record<string, number>
+  sometimes: Readonly<Record<string, number>>
+  declare refused?: readonly string[]
   readonly #countedFaults: ReadonlySet<PropertyFault>
+  #exercised: Exercised = NOTHING_EXERCISED
 
   constructor(property: Property<S, M>) {
     const isReplay = property.replay !== undefined
@@ -43,17 +55,19 @@ export class Coverage<S, M> implements PropertyCoverage {
     this.sometimes = zeros(Object.keys(property.sometimes ?? {}))
   }
 
+  get exercised(): Exercised {
+    return this.#exercised
+  }
+
   add(run: Run<S, M>): void {
     this.runs++
-    if (run.stats.membership.leaves.failed > 0) this.runsWithRemoval++
-    this.calls.made += run.calls.made
-    this.calls.succeeded += run.calls.succeeded
+    if (run.report.stats.membership.leaves.failed > 0) this.runsWithRemoval++
+    this.#exercise(exercisedBy(run))
     increment(
       this.faults,
       [...this.#countedFaults].filter((fault) => occurred(fault, run)),
     )
-    increment(this.sometimes, run.conditions.occurred)
-    if (!run.outcome.ok) return
+    if (!run.report.outcome.ok) return
     increment(this.invariants, Object.keys(this.invariants))
     increment(this.finally, Object.keys(this.finally))
   }
@@ -66,11 +80,21 @@ export class Coverage<S, M> implements PropertyCoverage {
         lines.push(`  ${label} ${JSON.stringify(name)}: ${counted(runs, 'run')}`)
     }
     if (this.calls.made > 0) lines.push(`  ${counted(this.calls.made, 'call')}, ${this.calls.succeeded} succeeded`)
-    return lines.join('\n')
+    return [...lines, ...refusalLines(this.#exercised)].join('\n')
+  }
+
+  #exercise(more: Exercised): void {
+    this.#exercised = combined(this.#exercised, more)
+    const { calls: { made, succeeded } = this.calls, sometimes } = this.#exercised
+    this.calls = { made, succeeded }
+    this.sometimes = { ...this.sometimes, ...sometimes }
+    const refused = refusedAddresses(this.#exercised)
+    if (refused.length > 0) this.refused = refused
+    else delete this.refused
   }
 }
 
-function occurred<S, M>(fault: PropertyFault, { scenario, endedAtMs, stats }: Run<S, M>): boolean {
+function occurred<S, M>(fault: PropertyFault, { scenario, report: { endedAtMs, stats } }: Run<S, M>): boolean {
   if (fault === 'partition' || fault === 'leave' || fault === 'add') {
     return scenario.steps.some((step) => step.do === fault && step.atMs <= endedAtMs)
   }

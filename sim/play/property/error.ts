@@ -6,7 +6,7 @@ import type { PropertyCoverage } from './coverage.ts'
 /**
  * - `PROPERTY_FAILED`: a run failed.
  * - `PROPERTY_FLAKY`: a run failed, and its scenario ran differently the second time.
- * - `PROPERTY_NOT_COVERED`: all runs passed, but a `sometimes` condition was never true.
+ * - `PROPERTY_NOT_COVERED`: all runs passed, but no call succeeded or a `sometimes` condition was never true.
  */
 export type PropertyErrorCode = 'PROPERTY_FAILED' | 'PROPERTY_FLAKY' | 'PROPERTY_NOT_COVERED'
 

@@ -7,8 +7,8 @@ import { causeText } from '../../../src/errors.ts'
 import { SimulationError } from '../../kernel/errors.ts'
 import { parseScenario, scenarioText } from '../../scenario/parse.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
+import type { Run } from '../run.ts'
 import { isPath } from './options.ts'
-import type { Run } from './run.ts'
 
 export interface SavedFiles {
   scenarioFile?: string

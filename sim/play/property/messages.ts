@@ -3,20 +3,26 @@ import { SimulationError } from '../../kernel/errors.ts'
 import { parseScenario } from '../../scenario/parse.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
 import { counted, scenarioLines } from '../../scenario/sentences.ts'
+import { exercisedBy, refusalLines } from '../exercised.ts'
+import { causeOf } from '../run.ts'
 import type { PropertyCoverage } from './coverage.ts'
 import type { SavedFiles } from './files.ts'
 import type { Minimized } from './minimize.ts'
-import { causeOf } from './run.ts'
 
 /** A scenario of up to this many characters is printed in full, so that the log of a CI job is enough to replay it. */
 const MAX_INLINE_LENGTH = 2000
 
 export function failureMessage<S, M>(minimized: Minimized<S, M>, files: SavedFiles, runs: number): string {
-  const { scenario, outcome, sim } = minimized.run
+  const {
+    scenario,
+    report: { outcome },
+    sim,
+  } = minimized.run
   // The failure itself may take several lines; the long log after it goes last.
   const [headline = '', ...details] = outcome.message.split(/\n(?=Seed -?\d+, at )/)
   const paragraphs = [
     [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(causeOf(minimized.run))],
+    refusalLines(exercisedBy(minimized.run)),
     flakyLines(minimized.difference),
     [scenarioHeading(minimized), ...scenarioLines(scenario, sim.history.runsPrograms).map((line) => `  ${line}`)],
     fileLines(files),
@@ -62,14 +68,11 @@ function replayValue(scenario: Scenario, { scenarioFile }: SavedFiles): string {
   return scenarioFile === undefined || inline.length <= MAX_INLINE_LENGTH ? inline : JSON.stringify(scenarioFile)
 }
 
-export function notCoveredMessage(
-  missing: readonly string[],
-  hints: ReadonlyMap<string, string>,
-  coverage: PropertyCoverage,
-): string {
-  const lines = missing.map((name) => {
-    const hint = hints.has(name) ? `; ${hints.get(name)}` : ''
-    return `The sometimes condition ${JSON.stringify(name)} was never true in ${counted(coverage.runs, 'run')}${hint}`
-  })
-  return [...lines, 'Add the faults or calls that lead there, or raise runs.', '', coverage.toString()].join('\n')
+export function notCoveredMessage(reasons: readonly string[], coverage: PropertyCoverage): string {
+  const sentences = reasons.map((reason) => reason.charAt(0).toUpperCase() + reason.slice(1))
+  const noneSucceeded = coverage.calls.made > 0 && coverage.calls.succeeded === 0
+  const remedy = noneSucceeded
+    ? 'Make the calls succeed when there is no fault: until then the conditions say nothing about them.'
+    : 'Add the faults or calls that lead there, or raise runs.'
+  return [...sentences, remedy, '', coverage.toString()].join('\n')
 }

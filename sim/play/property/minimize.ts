@@ -3,9 +3,11 @@ import { isError } from '../../../src/input/realm.ts'
 import { drawLines } from '../../kernel/random.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
 import { TwoTraces } from '../../simulation/twice.ts'
-import { isLike, shrink } from '../shrink.ts'
+import { runOptionsOf } from '../options.ts'
+import { runScenario } from '../play.ts'
+import { causeOf, type FailedRun, hasFailed, type Run } from '../run.ts'
+import { isLike, shrinkWithin } from '../shrink.ts'
 import type { Property } from './options.ts'
-import { causeOf, type FailedRun, hasFailed, type Run, runScenario } from './run.ts'
 import { isInRange } from './scenarios.ts'
 
 export interface Minimized<S, M> {
@@ -26,21 +28,28 @@ export async function minimize<S, M>(property: Property<S, M>, original: FailedR
   }
   if (result.difference !== undefined) return result
 
-  // The limit is applied here because candidates that are out of range cost no run.
   const fails = async (candidate: Scenario): Promise<boolean> => {
-    if (candidate === original.scenario) return true
-    if (!isInRange(property, candidate)) return false
-    result.hitLimit = result.shrinkRuns === property.shrinkRuns
-    if (result.hitLimit) return false
     result.shrinkRuns++
     const run = await tryScenario(property, candidate)
     if (run === undefined || !hasFailed(run) || !isSameFailure(run, original)) return false
     result.run = run
     return true
   }
-  await shrink(original.scenario, fails, { playsAtMost: Number.MAX_SAFE_INTEGER })
+  const reached = withoutLaterCalls(original)
+  if (reached !== undefined && property.shrinkRuns > 0) await fails(reached)
+  const playsAtMost = property.shrinkRuns - result.shrinkRuns
+  const { isSmallest } = await shrinkWithin(result.run.scenario, fails, { playsAtMost }, (one) =>
+    isInRange(property, one),
+  )
+  result.hitLimit = !isSmallest
   if (result.run !== original) result.difference = await differenceOnRepeat(property, result.run)
   return result
+}
+
+/** Undefined if the run came to all calls. Removing the others in halves would take many runs. */
+function withoutLaterCalls<S, M>({ scenario, report }: FailedRun<S, M>): Scenario | undefined {
+  const steps = scenario.steps.filter((step) => step.do !== 'call' || step.atMs <= report.endedAtMs)
+  return steps.length === scenario.steps.length ? undefined : { ...scenario, steps }
 }
 
 /** Undefined if the user's setup throws, which must not hide the failure that was already found. */
@@ -49,13 +58,17 @@ function tryScenario<S, M>(
   scenario: Scenario,
   onTrace?: (line: string) => void,
 ): Promise<Run<S, M> | undefined> {
-  return runScenario(property, scenario, onTrace).catch(() => undefined)
+  const onSimulation: typeof property.onSimulation = (sim) => {
+    if (onTrace !== undefined) sim.on('trace', onTrace)
+    property.onSimulation?.(sim)
+  }
+  return runScenario(scenario, { ...runOptionsOf(property), onSimulation }).catch(() => undefined)
 }
 
 /** A condition that trips over a host or call that shrinking removed throws another type of error than its assertion does. */
 function isSameFailure<S, M>(run: FailedRun<S, M>, original: FailedRun<S, M>): boolean {
   const typeOf = (cause: unknown): string => (isError(cause) ? cause.name : typeof cause)
-  return isLike(run.outcome, original.outcome) && typeOf(causeOf(run)) === typeOf(causeOf(original))
+  return isLike(run.report.outcome, original.report.outcome) && typeOf(causeOf(run)) === typeOf(causeOf(original))
 }
 
 async function differenceOnRepeat<S, M>(
@@ -69,8 +82,11 @@ async function differenceOnRepeat<S, M>(
 function differenceBetween<S, M>(failed: FailedRun<S, M>, again: Run<S, M> | undefined): string | undefined {
   if (again === undefined) return 'a second run could not be set up.'
   if (!hasFailed(again)) return 'a second run passed.'
-  if (!isSameFailure(again, failed)) return `a second run failed with "${again.outcome.message.split('\n', 1)[0]}".`
-  return again.traceHash === failed.traceHash ? undefined : 'a second run failed too, but with another trace.'
+  if (!isSameFailure(again, failed))
+    return `a second run failed with "${again.report.outcome.message.split('\n', 1)[0]}".`
+  return again.report.traceHash === failed.report.traceHash
+    ? undefined
+    : 'a second run failed too, but with another trace.'
 }
 
 /** Tracing is slow, so it takes two more runs to locate a difference. */
@@ -78,6 +94,6 @@ async function divergence<S, M>(property: Property<S, M>, scenario: Scenario): P
   const traces = new TwoTraces()
   const first = await tryScenario(property, scenario, (line) => traces.first(line))
   const second = await tryScenario(property, scenario, (line) => traces.second(line))
-  if (first === undefined || second === undefined || first.traceHash === second.traceHash) return ''
+  if (first === undefined || second === undefined || first.report.traceHash === second.report.traceHash) return ''
   return ` Runs differ ${traces.where(drawLines(first.sim.draws), drawLines(second.sim.draws))}`
 }

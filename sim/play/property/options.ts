@@ -1,39 +1,15 @@
 /** The options of a property test: their types, defaults and validation. */
-import {
-  arrayOf,
-  type Field,
-  isObject,
-  number,
-  objectOf,
-  oneOf,
-  optional,
-  problemsOf,
-  single,
-} from '../../../src/checks.ts'
-import { fixedWord } from '../../../src/input/text.ts'
+import { type Field, isObject, number, objectOf, optional, problemsOf, single } from '../../../src/checks.ts'
 import type { Profile } from '../../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../../kernel/errors.ts'
-import { CONSTRAINT_FIELDS, type DrawConstraints } from '../../scenario/constraints.ts'
+import { CONSTRAINT_FIELDS, type DrawConstraints, type PropertyFault } from '../../scenario/constraints.ts'
 import { normalizeFields } from '../../scenario/normalize.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
-import { PROPERTY_FAULTS, type PropertyFault } from '../../scenario/constraints.ts'
-import type { Simulation } from '../../simulation/simulation.ts'
-import type { Called } from '../calls.ts'
-import { PLAY_FIELDS, type PlayOptions } from '../play.ts'
+import { PLAY_FIELDS, type RunOptions } from '../options.ts'
 
-/** The options of `play`, the constraints of `drawScenario`, and those of the search. `S` is the type of the service, `M` of the metadata. */
+/** The options of `play`, the constraints of `drawScenario`, and those of the search. A swarm's module may export the same object. `S` is the type of the service, `M` of the metadata. */
 export interface PropertyOptions<S = undefined, M = unknown>
-  extends Omit<PlayOptions<S, M>, 'invariants' | 'finally'>, Pick<DrawConstraints, 'calls' | 'moments'> {
-  /** Named conditions that must hold after every event. Each is synchronous, and returns a boolean or uses assertions. */
-  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean | void>> | undefined
-  /** Named conditions that must hold once the cluster has recovered. Each returns a boolean or uses assertions, and may be async. */
-  readonly finally?:
-    | Readonly<
-        Record<string, (sim: Simulation<S, M>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>>
-      >
-    | undefined
-  /** Named conditions that must return true after some event of at least one run. Each is synchronous; throwing counts as false. */
-  readonly sometimes?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean>> | undefined
+  extends RunOptions<S, M>, Pick<DrawConstraints, 'calls' | 'clients' | 'moments'> {
   /** The faults to inject, each in most scenarios. Default: `partition`, `crash` and `pause`. */
   readonly faults?: readonly PropertyFault[] | undefined
   /** The exact number of hosts at the start, instead of a range. */
@@ -50,11 +26,11 @@ export interface PropertyOptions<S = undefined, M = unknown>
   readonly sealed?: boolean | undefined
   /** Whether a second process may start under a name in use. Default: false. */
   readonly namesakes?: boolean | undefined
-  /** The number of scenarios. Default: 20, or 10 with `program`. */
+  /** The number of scenarios. Default: 20. */
   readonly runs?: number | undefined
   /** The seed of the first scenario; the others count up from it. Default: 1. */
   readonly seed?: number | undefined
-  /** The most smaller scenarios to try after a failure. Default: 60, or 25 with `program`. */
+  /** The most smaller scenarios to try after a failure. Default: 60. */
   readonly shrinkRuns?: number | undefined
   /** Where each failure gets a new folder for its report and scenario. Default: the system's temporary folder. */
   readonly reportDirectory?: string | URL | undefined
@@ -70,9 +46,8 @@ export const DEFAULTS = {
   profiles: ['lan'],
   /** Encryption slows a run down and rarely matters to a service. */
   encryptEvery: 10,
-  effort: { runs: 20, shrinkRuns: 60 },
-  /** Every process loads its program's modules again, which makes runs slow. */
-  programEffort: { runs: 10, shrinkRuns: 25 },
+  runs: 20,
+  shrinkRuns: 60,
 } as const
 
 type Defaulted = 'seed' | 'faults' | 'membersAtLeast' | 'membersAtMost' | 'profiles' | 'runs' | 'shrinkRuns'
@@ -88,11 +63,9 @@ export function isPath(value: unknown): value is string | URL {
   return value instanceof URL ? value.protocol === 'file:' : typeof value === 'string' && value !== ''
 }
 
-const FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
+export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   ...PLAY_FIELDS,
   ...CONSTRAINT_FIELDS,
-  sometimes: PLAY_FIELDS.invariants,
-  faults: optional(arrayOf(oneOf(PROPERTY_FAULTS), 'kinds of faults')),
   members: CONSTRAINT_FIELDS.membersAtMost,
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
@@ -112,15 +85,15 @@ const MISTAKEN_NAMES = {
   worlds: '...worlds',
 }
 
-const SUBJECT = 'the options of checkProperty have'
-
-/** Throws `SIMULATION_OPTIONS` with the problems, if there are any. */
-export function resolveProperty<S, M>(given: PropertyOptions<S, M>): Property<S, M> {
+/** Throws `SIMULATION_OPTIONS` with the problems, if there are any. `subject` introduces them. */
+export function resolveProperty<S, M>(
+  given: PropertyOptions<S, M>,
+  subject: string = 'the options of checkProperty have',
+): Property<S, M> {
   const options = isObject(given) ? normalized<S, M>(given) : given
-  refuseIf(mistakenNames(options), SUBJECT)
-  refuseIf(problemsOf(options, objectOf(FIELDS)), SUBJECT)
-  refuseIf(conflicts(options), SUBJECT)
-  const effort = options.program === undefined ? DEFAULTS.effort : DEFAULTS.programEffort
+  refuseIf(mistakenNames(options), subject)
+  refuseIf(problemsOf(options, objectOf(PROPERTY_FIELDS)), subject)
+  refuseIf(conflicts(options), subject)
   const membersAtMost =
     options.members ?? options.membersAtMost ?? Math.max(DEFAULTS.membersAtMost, options.membersAtLeast ?? 0)
   return {
@@ -130,21 +103,15 @@ export function resolveProperty<S, M>(given: PropertyOptions<S, M>): Property<S,
     seed: options.seed ?? DEFAULTS.seed,
     faults: options.faults ?? DEFAULTS.faults,
     profiles: options.profiles ?? DEFAULTS.profiles,
-    runs: options.runs ?? effort.runs,
-    shrinkRuns: options.shrinkRuns ?? effort.shrinkRuns,
+    runs: options.runs ?? DEFAULTS.runs,
+    shrinkRuns: options.shrinkRuns ?? DEFAULTS.shrinkRuns,
   }
 }
 
 /** Accepts durations and any letter case, as `drawScenario` does. */
 function normalized<S, M>(options: PropertyOptions<S, M>): PropertyOptions<S, M> {
   const { faults, lengthAtMostMs, moments, profiles } = options
-  const canonical = (fault: unknown): PropertyFault =>
-    (typeof fault === 'string' ? fixedWord(fault, PROPERTY_FAULTS) : fault) as PropertyFault
-  return {
-    ...options,
-    ...normalizeFields({ lengthAtMostMs, moments, profiles }),
-    faults: Array.isArray(faults) ? faults.map(canonical) : faults,
-  }
+  return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles }) }
 }
 
 function mistakenNames(options: unknown): readonly string[] {
@@ -169,6 +136,7 @@ function conflicts<S, M>(options: PropertyOptions<S, M>): readonly string[] {
   }
   if (call !== undefined && calls.length === 0 && replay === undefined)
     problems.push('call needs calls, the payloads to call it with')
+  if (options.clients !== undefined && call === undefined) problems.push('clients needs call and calls')
   if (call === undefined && calls.length > 0) problems.push('calls needs call, the function that performs them')
   return problems
 }

@@ -1,19 +1,27 @@
 /** The scenarios that a property ranges over. */
 import { normalizeOptions, resolveSettings, settingProblems } from '../../../src/cluster/options.ts'
 import { type Profile, profileSettings, SETTING_NAMES, type Settings } from '../../../src/protocol/settings/settings.ts'
+import type { FaultKind } from '../../kernel/faults.ts'
 import { Dice } from '../../scenario/dice.ts'
 import { parseScenario } from '../../scenario/parse.ts'
 import { firstHosts, type Scenario } from '../../scenario/scenario.ts'
 import { targetedScenario } from '../../scenario/targeted.ts'
 import type { Simulation } from '../../simulation/simulation.ts'
+import { applicationOf } from '../options.ts'
 import { programScenario } from '../programs.ts'
 import { DEFAULTS, type Property } from './options.ts'
 
-/** `programSettings` are those that programs chose in an earlier run: they cannot be known before one has run. */
+interface Variation {
+  /** The settings that programs chose in an earlier run. They cannot be known before one has run. */
+  readonly programSettings?: readonly Settings[]
+  /** A kind of fault to leave out. */
+  readonly without?: FaultKind | undefined
+}
+
 export function generateScenario<S, M>(
   property: Property<S, M>,
   seed: number,
-  programSettings: readonly Settings[],
+  { programSettings = [], without }: Variation = {},
 ): Scenario {
   const dice = new Dice(seed, 'property')
   const members = dice.whole(property.membersAtLeast, property.membersAtMost)
@@ -24,7 +32,7 @@ export function generateScenario<S, M>(
       : firstHosts({ members }).map((host) => settingsOf(property, profile, host))
   const isEncrypted = requiredEncryption(property) ?? seed % DEFAULTS.encryptEvery === 0
   const scenario = parseScenario({
-    ...targetedScenario(seed, { ...property, members, settings }),
+    ...targetedScenario(seed, { ...property, ...applicationOf(property), members, settings, without }),
     settings: profile === 'lan' ? undefined : { profile },
     sealed: isEncrypted ? true : undefined,
   })

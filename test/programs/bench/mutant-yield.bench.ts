@@ -14,7 +14,7 @@ async function generators() {
   const { resolveProperty } = await import('../../../sim/play/property/options.ts')
   const { generateScenario } = await import('../../../sim/play/property/scenarios.ts')
   const { drawScenario } = await import('../../../sim/scenario/draw.ts')
-  const property = (options: object) => (seed: number) => generateScenario(resolveProperty(options), seed, [])
+  const property = (options: object) => (seed: number) => generateScenario(resolveProperty(options), seed)
   const swarm = (constraints: object) => (seed: number) => drawScenario(seed, { membersAtMost: 5, ...constraints })
   return {
     'property: defaults': property({}),

@@ -54,6 +54,6 @@ it.each([{ membersAtLeast: 1 }, { lengthAtMostMs: 0 }, { lengthAtMostMs: 0.5 }, 
   'generates valid scenarios with all faults and %j',
   (options) => {
     const property = resolveProperty({ faults: PROPERTY_FAULTS, namesakes: true, moments: ['send'], ...options })
-    for (let seed = 0; seed < 50; seed++) expect(generateScenario(property, seed, []).steps).not.toEqual([])
+    for (let seed = 0; seed < 50; seed++) expect(generateScenario(property, seed).steps).not.toEqual([])
   },
 )

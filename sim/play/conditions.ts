@@ -1,9 +1,22 @@
-/** Adapts the user's conditions to those of `play`, which must return booleans, and records their results in one run. */
-import { isThenable } from '../../../src/checks.ts'
-import { causeText } from '../../../src/errors.ts'
-import type { Simulation } from '../../simulation/simulation.ts'
-import type { PlayOptions } from '../play.ts'
-import type { PropertyOptions } from './options.ts'
+/** The user's conditions in one run. `play`, `checkProperty` and swarms all judge them here. */
+import { isThenable } from '../../src/checks.ts'
+import { causeText } from '../../src/errors.ts'
+import type { Simulation } from '../simulation/simulation.ts'
+import type { Called, Final } from './calls.ts'
+
+/** `S` is the type of the service, `M` that of the members' metadata. */
+export interface ConditionOptions<S = undefined, M = unknown> {
+  /** Named conditions that must hold after every event. Each is synchronous, and returns a boolean or uses assertions. */
+  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean | void>> | undefined
+  /** Named conditions that must hold once the cluster has recovered. Each returns a boolean or uses assertions, and may be async. */
+  readonly finally?:
+    | Readonly<
+        Record<string, (sim: Simulation<S, M>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>>
+      >
+    | undefined
+  /** Named conditions that must return true after some event of at least one run. Each is synchronous; throwing counts as false. */
+  readonly sometimes?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean>> | undefined
+}
 
 /** Every collection has at most one entry per condition. */
 export class Conditions<S, M> {
@@ -15,9 +28,9 @@ export class Conditions<S, M> {
   readonly thrown: Map<string, unknown> = new Map()
   /** Mistakes in the test itself, which are no counterexamples. */
   readonly problems: Set<string> = new Set()
-  readonly #options: PropertyOptions<S, M>
+  readonly #options: ConditionOptions<S, M>
 
-  constructor(options: PropertyOptions<S, M>) {
+  constructor(options: ConditionOptions<S, M>) {
     this.#options = options
   }
 
@@ -25,21 +38,19 @@ export class Conditions<S, M> {
     for (const [name, test] of Object.entries(this.#options.invariants ?? {})) {
       sim.always(name, () => {
         try {
-          return passes(this.#synchronous('invariants', name, test(sim)))
+          const result = test(sim)
+          return this.#isPromise('invariants', name, result) ? refused(result) : passes(result)
         } catch (error) {
           return this.#rethrow(name, error)
         }
       })
     }
     for (const [name, test] of Object.entries(this.#options.sometimes ?? {})) {
-      sim.always(name, () => {
-        if (!this.occurred.has(name)) this.#observe(name, () => test(sim))
-        return true
-      })
+      sim.always(name, () => this.occurred.has(name) || this.#observe(name, () => test(sim)))
     }
   }
 
-  finals(): PlayOptions<S, M>['finally'] {
+  finals(): Readonly<Record<string, Final<S, M>>> {
     return Object.fromEntries(
       Object.entries(this.#options.finally ?? {}).map(([name, test]) => {
         const final = async (...parameters: Parameters<typeof test>): Promise<boolean> => {
@@ -54,23 +65,24 @@ export class Conditions<S, M> {
     )
   }
 
-  #observe(name: string, test: () => unknown): void {
+  #observe(name: string, test: () => unknown): boolean {
     try {
-      const result = this.#synchronous('sometimes', name, test())
+      const result = test()
+      if (this.#isPromise('sometimes', name, result)) return refused(result)
       if (result) this.occurred.add(name)
       else if (result === undefined) this.hints.set(name, 'it returned undefined, but must return true')
     } catch (error) {
       if (!this.hints.has(name)) this.hints.set(name, `it threw: ${causeText(error)}`)
     }
+    return true
   }
 
-  #synchronous(option: string, name: string, result: unknown): unknown {
-    if (!isThenable(result)) return result
-    result.then(undefined, () => undefined)
+  #isPromise(option: string, name: string, result: unknown): boolean {
+    if (!isThenable(result)) return false
     this.problems.add(
       `${option}.${name} returned a promise, but runs between events and must be synchronous; only finally may be async`,
     )
-    return false
+    return true
   }
 
   #rethrow(name: string, error: unknown): never {
@@ -82,4 +94,9 @@ export class Conditions<S, M> {
 /** An assertion that holds returns nothing or, in some libraries, an object for chaining. */
 function passes(result: unknown): boolean {
   return result === undefined || Boolean(result)
+}
+
+/** Hands a promise to `Simulation.always`, which ends the run and says that the test is at fault. */
+function refused(promise: unknown): boolean {
+  return promise as boolean
 }

@@ -1,0 +1,43 @@
+/** Fails a run in which a program gives up. Many catch their errors and exit, so no exception would show it. */
+import type { Step } from '../../scenario/scenario.ts'
+import type { Simulation } from '../../simulation/simulation.ts'
+
+const SHOWN_LINES = 10
+
+export class Exits<S, M> {
+  readonly #sim: Simulation<S, M>
+  readonly #runsProgram: (host: string) => boolean
+  /** By host: when its present process started, if it is not the first. */
+  readonly #restartedMs = new Map<string, number>()
+
+  constructor(sim: Simulation<S, M>, runsProgram: (host: string) => boolean) {
+    this.#sim = sim
+    this.#runsProgram = runsProgram
+  }
+
+  /** Must be called for each step that was carried out. */
+  after(step: Step): void {
+    if (step.do === 'restart') this.#restartedMs.set(step.host, this.#sim.now)
+  }
+
+  /** Throws if a program has exited with a nonzero code without being told to stop. */
+  check(): void {
+    for (const host of this.#sim.hosts.filter(this.#runsProgram)) {
+      const { exitCode, stdout, stderr } = this.#sim.process(host)
+      if ((exitCode ?? 0) === 0 || this.#wasSignalled(host)) continue
+      const output = (stderr || stdout)
+        .split('\n')
+        .filter((line) => line !== '')
+        .slice(-SHOWN_LINES)
+      throw this.#sim.failure(
+        'SIMULATION_UNCAUGHT',
+        [`the program of ${host} exited with code ${exitCode}`, ...output].join('\n'),
+      )
+    }
+  }
+
+  #wasSignalled(name: string): boolean {
+    const { signals, hosts } = this.#sim.history
+    return signals.some(({ host, atMs }) => hosts[host]?.name === name && atMs >= (this.#restartedMs.get(name) ?? 0))
+  }
+}

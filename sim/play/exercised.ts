@@ -1,0 +1,93 @@
+/** What runs have exercised of the user's code, and whether that is enough for a pass to mean something. */
+import { counted, enumerated } from '../scenario/sentences.ts'
+import type { Run } from './run.ts'
+
+/** Later addresses are not counted. */
+const MAX_ADDRESSES = 1000
+/** Addresses that one message names. */
+const MAX_NAMED = 10
+
+/** Plain data, since it crosses between threads and is saved with the result of a swarm. */
+export interface Exercised {
+  /** Undefined without the `call` option. `error` is what one failed call threw. */
+  readonly calls?:
+    | { readonly made: number; readonly succeeded: number; readonly error?: string | undefined }
+    | undefined
+  /** By `sometimes` condition: the runs in which it was true. */
+  readonly sometimes: Readonly<Record<string, number>>
+  /** By `sometimes` condition: what it did instead of returning a boolean. */
+  readonly hints: Readonly<Record<string, string>>
+  /** By TCP address: whether it accepted any connection. */
+  readonly addresses: Readonly<Record<string, boolean>>
+}
+
+export const NOTHING_EXERCISED: Exercised = { sometimes: {}, hints: {}, addresses: {} }
+
+export function exercisedBy<S, M>({ options, calls, conditions, sim }: Run<S, M>): Exercised {
+  const names = Object.keys(options.sometimes ?? {})
+  return {
+    calls: options.call && calls.counts,
+    sometimes: Object.fromEntries(names.map((name) => [name, conditions.occurred.has(name) ? 1 : 0])),
+    hints: Object.fromEntries(conditions.hints),
+    addresses: Object.fromEntries(
+      [...sim.history.connections].map(([address, { accepted }]) => [address, accepted > 0]),
+    ),
+  }
+}
+
+/** The order of the two does not matter, so a swarm's result does not depend on which worker was faster. */
+export function combined(one: Exercised, other: Exercised): Exercised {
+  const both = [one.calls, other.calls].filter((calls) => calls !== undefined)
+  const calls = {
+    made: both.reduce((sum, { made }) => sum + made, 0),
+    succeeded: both.reduce((sum, { succeeded }) => sum + succeeded, 0),
+    error: both.flatMap(({ error }) => error ?? []).sort()[0],
+  }
+  return {
+    calls: both.length === 0 ? undefined : calls,
+    sometimes: merged(one.sometimes, other.sometimes, (runs, more) => runs + more),
+    hints: merged(one.hints, other.hints, (hint, another) => (hint < another ? hint : another)),
+    addresses: merged(one.addresses, other.addresses, (before, now) => before || now, MAX_ADDRESSES),
+  }
+}
+
+function merged<Value>(
+  one: Readonly<Record<string, Value>>,
+  other: Readonly<Record<string, Value>>,
+  merge: (one: Value, other: Value) => Value,
+  limit: number = Infinity,
+): Readonly<Record<string, Value>> {
+  const all = new Map(Object.entries(one))
+  for (const [key, value] of Object.entries(other)) {
+    const before = all.get(key)
+    if (before !== undefined) all.set(key, merge(before, value))
+    else if (all.size < limit) all.set(key, value)
+  }
+  return Object.fromEntries([...all].sort(([first], [second]) => (first < second ? -1 : 1)))
+}
+
+/** Why the runs prove too little, as clauses. Empty if they are enough. */
+export function notCovered({ calls, sometimes, hints }: Exercised, runs: number): readonly string[] {
+  const never = Object.keys(sometimes)
+    .filter((name) => sometimes[name] === 0)
+    .map((name) => {
+      const hint = Object.hasOwn(hints, name) ? `; ${hints[name]}` : ''
+      return `the sometimes condition ${JSON.stringify(name)} was never true in ${counted(runs, 'run')}${hint}`
+    })
+  if (calls === undefined || calls.succeeded > 0) return never
+  const example = calls.error === undefined ? '' : `; one failed with: ${calls.error}`
+  return [`none of ${counted(calls.made, 'call')} succeeded in ${counted(runs, 'run')}${example}`, ...never]
+}
+
+export function refusedAddresses({ addresses }: Exercised): readonly string[] {
+  return Object.keys(addresses).filter((address) => addresses[address] === false)
+}
+
+/** One sentence with a remedy, or none. */
+export function refusalLines(exercised: Exercised): readonly string[] {
+  const refused = refusedAddresses(exercised)
+  if (refused.length === 0) return []
+  const more = refused.length > MAX_NAMED ? [`${refused.length - MAX_NAMED} more`] : []
+  const named = enumerated([...refused.slice(0, MAX_NAMED), ...more])
+  return [`Every connection to ${named} was refused. If the service needs a server there, add it to backends.`]
+}

@@ -1,0 +1,79 @@
+/** The user's code in a run. */
+import { callable, type Check, type Field, flag, isObject, optional, problem } from '../../src/checks.ts'
+import type { Application } from '../scenario/assemble.ts'
+import type { SimulationOptions } from '../simulation/options.ts'
+import { backendsCheck, resolveBackend } from '../simulation/programs.ts'
+import type { Simulation } from '../simulation/simulation.ts'
+import type { Call, Final } from './calls.ts'
+import type { ConditionOptions } from './conditions.ts'
+
+/** What a scenario cannot hold: the user's own code. `S` is the type of the service, `M` that of the members' metadata. */
+export interface PlayOptions<S = undefined, M = unknown> {
+  /** Runs on each host, as in {@link SimulationOptions.service}. */
+  readonly service?: SimulationOptions<M, S>['service']
+  /**
+   * The entry file of each host, as in {@link SimulationOptions.program}. The scenario's settings, member options, metadata and messages
+   * are then ignored, a `leave` step sends SIGTERM, and a nonzero exit code fails the run unless a signal preceded it.
+   */
+  readonly program?: SimulationOptions<M, S>['program']
+  /** Named hosts beside the members, such as a database, as in {@link SimulationOptions.backends}. They get no calls. */
+  readonly backends?: SimulationOptions<M, S>['backends']
+  /** The options of each member, which override the scenario's settings, as in {@link SimulationOptions.options}. */
+  readonly options?: SimulationOptions<M, S>['options']
+  /** As {@link SimulationOptions.checks}. Default: true. */
+  readonly checks?: boolean | undefined
+  /** Each must hold after every event: it returns a boolean or uses assertions. Key: its name. */
+  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean>> | undefined
+  /**
+   * Carries out the steps `call`: runs on their host as its service's own code, with what the step says. What it returns is for
+   * `finally`.
+   */
+  readonly call?: Call<S> | undefined
+  /**
+   * Each must be true when all faults are over and all calls have settled. It may be async and let time pass, as with
+   * {@link Simulation.call}. Key: its name.
+   */
+  readonly finally?: Readonly<Record<string, Final<S, M>>> | undefined
+  /** Called with the simulation before anything runs: to listen, or to do what a scenario cannot express. */
+  readonly onSimulation?: ((sim: Simulation<S, M>) => void) | undefined
+}
+
+/** {@link PlayOptions} whose conditions may use assertions. */
+export type RunOptions<S = undefined, M = unknown> = Omit<PlayOptions<S, M>, keyof ConditionOptions> &
+  ConditionOptions<S, M>
+
+/** Key: name. Of `invariants` and `finally`. */
+const invariants: Check = (value, path, problems) => {
+  if (!isObject(value)) problems.push(problem(path, 'must be an object with a test by name', value))
+  else for (const [name, test] of Object.entries(value)) callable(test, `${path}.${name}`, problems)
+}
+
+export const PLAY_FIELDS: Readonly<Record<keyof RunOptions, Field>> = {
+  service: optional(callable),
+  options: optional(callable),
+  checks: optional(flag),
+  invariants: optional(invariants),
+  call: optional(callable),
+  finally: optional(invariants),
+  onSimulation: optional(callable),
+  program: optional(callable),
+  backends: optional(backendsCheck),
+  sometimes: optional(invariants),
+}
+
+/** The options of `play` among those of a property. */
+export function runOptionsOf<S, M>(options: RunOptions<S, M>): RunOptions<S, M> {
+  return Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(PLAY_FIELDS, name)))
+}
+
+/** What the generator must know about the user's code. */
+export function applicationOf({
+  program,
+  backends = {},
+}: Pick<PlayOptions, 'program' | 'backends'>): Required<Application> {
+  const hosts = Object.entries(backends).map(([name, given]) => ({
+    name,
+    crashes: resolveBackend(name, given).crashes === true,
+  }))
+  return { runsPrograms: program !== undefined, backends: hosts }
+}
