@@ -132,7 +132,8 @@ export class TcpStack {
     // Listeners that share a port take turns.
     const listener = candidates[this.#incoming++ % candidates.length]
     if (listener === undefined) {
-      if (!this.surroundings.silent()) this.send(to, from, { flags: RST, id, number: 0, confirmed: 0 })
+      // The firewall that keeps ports silent is not between the processes of one machine.
+      if (!this.surroundings.silent() || this.surroundings.has(from.host)) this.send(to, from, { flags: RST, id, number: 0, confirmed: 0 })
       return
     }
     if (listener.isFull) return

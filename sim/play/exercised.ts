@@ -35,7 +35,7 @@ export function exercisedBy<S, M>({ options, calls, conditions, sim }: Run<S, M>
   }
 }
 
-/** The order of the two does not matter, so a swarm's result does not depend on which worker was faster. */
+/** The values do not depend on the order of the two, so neither does a swarm's verdict on which worker was faster. */
 export function combined(one: Exercised, other: Exercised): Exercised {
   const both = [one.calls, other.calls].filter((calls) => calls !== undefined)
   const calls = {
@@ -63,7 +63,7 @@ function merged<Value>(
     if (before !== undefined) all.set(key, merge(before, value))
     else if (all.size < limit) all.set(key, value)
   }
-  return Object.fromEntries([...all].sort(([first], [second]) => (first < second ? -1 : 1)))
+  return Object.fromEntries(all)
 }
 
 /** Why the runs prove too little, as clauses. Empty if they are enough. */
@@ -80,7 +80,9 @@ export function notCovered({ calls, sometimes, hints }: Exercised, runs: number)
 }
 
 export function refusedAddresses({ addresses }: Exercised): readonly string[] {
-  return Object.keys(addresses).filter((address) => addresses[address] === false)
+  return Object.keys(addresses)
+    .filter((address) => addresses[address] === false)
+    .sort()
 }
 
 /** One sentence with a remedy, or none. */

@@ -10,7 +10,7 @@ import { clientCount, json, LONGEST_MS } from './table.ts'
 /** A {@link FaultKind}, or: `partition`, which is `cut` without one-way cuts; `leave`, a graceful leave; `add`, a new host. */
 export type PropertyFault = FaultKind | 'partition' | 'leave' | 'add'
 
-export const PROPERTY_FAULTS: readonly PropertyFault[] = ['partition', 'leave', 'add', ...FAULT_KINDS]
+export const PROPERTY_FAULTS: readonly PropertyFault[] = [...FAULT_KINDS, 'partition', 'leave', 'add']
 
 /** The kinds under which these faults are counted, in the same order. A leave and a new host are not counted. */
 export function faultKinds(faults: readonly PropertyFault[]): readonly FaultKind[] {

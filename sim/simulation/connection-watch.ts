@@ -42,7 +42,7 @@ export class ConnectionWatch implements TcpWatch {
 
   failed(ends: Ends, code: string): void {
     const peer = this.#peerOf(ends)
-    if (code === 'ECONNREFUSED') this.#history.connections.count(peer, 'refused')
+    if (code === 'ECONNREFUSED' && ends.listeningPort === undefined) this.#history.connections.count(peer, 'refused')
     this.#noteFailure(
       `TCP connection ${ends.listeningPort === undefined ? 'to' : 'from'} ${peer}`,
       FAILURES[code] ?? code,

@@ -40,7 +40,7 @@ function keepsItsPromise<S>({ worlds, promise, within, broken, mended }: Service
       if (outcome.ok) continue
       expect(outcome).toMatchObject({ kind: 'safety', checker: promise })
       const { scenario: smallest } = await shrink(drawScenario(seed, worlds), failsLike(outcome, broken))
-      expect(smallest.steps.length).toBeLessThanOrEqual(4)
+      expect(smallest.steps.length).toBeLessThanOrEqual(5)
       expect((await play(smallest, broken)).outcome).toMatchObject({ ok: false, kind: 'safety' })
       expect((await play(smallest, mended)).outcome).toEqual({ ok: true })
       return

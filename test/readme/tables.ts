@@ -139,7 +139,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   faults: () => FAULT_KINDS.map((kind) => [kind]),
   scenario: () => options('Scenario'),
   'play-options': () => options('PlayOptions'),
-  'property-options': () => options('PropertyOptions'),
+  'property-options': () => options('ConditionOptions', 'PropertyOptions'),
   'property-coverage': () => calls('PropertyCoverage'),
   'draw-constraints': () => options('DrawConstraints'),
   'arbitrary-constraints': () => options('ScenarioConstraints', 'StepConstraints'),

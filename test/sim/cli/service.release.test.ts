@@ -29,6 +29,23 @@ describe('The program, with a service of a user', () => {
     expect(await program(again.replace(/ --service.*/, ''))).toMatchObject({ code: 2, errors: expect.stringMatching(/Give the module of that.* with --service/) })
   })
 
+  it('takes the options of checkProperty', LIMIT, async () => {
+    const property = written('property.mjs', `import assert from 'node:assert'
+      export default { members: 3, faults: ['partition'], runs: 1, service() {}, finally: { all: (sim) => assert.equal(sim.cluster('m0').members().length, 3) },
+        sometimes: { removal: (sim) => sim.cluster('m0').departed().length > 0, never: () => false } }`)
+    const { code, output } = await program(`swarm --seeds 1..3 --replays 1 --service ${property}`)
+    expect(code).toBe(5)
+    expect(output.match(/^(?:Made a|NOT PROVEN).*/gm)).toEqual(['Made a difference: cut.', 'NOT PROVEN: the sometimes condition "never" was never true in 3 runs.'])
+  })
+
+  it('is not proven if no call succeeds, also across shards', LIMIT, async () => {
+    const lacking = written('lacking.mjs', `export default { service() {}, call: () => fetch('http://127.0.0.1:5984'), worlds: { calls: [1], membersAtMost: 3, faults: [] } }`)
+    const shards = await Promise.all([1, 2].map((index) => program(`swarm --seeds 1..2 --length 2s --shard ${index}/2 --json --service ${lacking}`)))
+    const { code, output } = await program(`merge ${shards.map((shard, index) => written(`shard-${index}.json`, shard.output)).join(' ')}`)
+    expect([...shards.map((shard) => shard.code), code]).toEqual([0, 0, 5])
+    expect(output).toMatch(/to 127.0.0.1:5984 was refused[^]*NOT PROVEN: none of \d+ calls succeeded in 2 runs/)
+  })
+
   it('goes on when that never ends: the world has crashed', LIMIT, async () => {
     const endless = written('endless.mjs', `import fs from 'node:fs'
       const say = [console.log, (text) => process.stdout.write(text), (text) => fs.writeSync(1, text)]
@@ -47,6 +64,7 @@ describe('The program, with a service of a user', () => {
   it.each([
     ['has no default export', 'export const service = 1', 'it has no default export'],
     ['has another shape', 'export default { servise: 1, worlds: { membersAtMost: 0 } }', /3 problems: servise is not an option, did you mean service\?.* worlds\.membersAtMost must/],
+    ['mixes both forms', 'export default { service() {}, worlds: {}, members: 3 }', 'worlds cannot be combined with members'],
     ['throws', 'throw new Error("no database")', /loaded: Error: no database at .*own\.mjs:1:7 $/],
     ['has a call that is never made', 'export default { service() {}, call() {} }', 'so worlds.calls must say'],
   ])('says what is wrong with a module that %s', LIMIT, async (_, text, message) => {

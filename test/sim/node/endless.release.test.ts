@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { ROOT } from '../../repository.ts'
+import { built } from '../cli/support.ts'
 import { answersNode, hosts } from './hosts.ts'
 
 answersNode()
@@ -12,6 +13,16 @@ it('A service that calls itself back without end is named', { timeout: 60_000 },
   await expect(hosts({ a: () => {}, b: again }).run(1000)).rejects.toMatchObject({
     code: 'SIMULATION_STUCK', message: expect.stringContaining('b has asked 100000 times at one time to be called back at once'),
   })
+})
+
+it('A test script that throws while a run is under way fails, even if nobody awaits that run', () => {
+  const script = `import '${built('sim/node/index.js')}'
+    import { Simulation } from '${built('sim/index.js')}'
+    const sim = new Simulation({ seed: 1, service() {} })
+    sim.run(1000).catch(() => {})
+    await sim.run(1000)`
+  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], { encoding: 'utf8' })
+  expect([status === 0, stderr]).toEqual([false, expect.stringContaining('a run is still under way')])
 })
 
 it('A service that loops without a pause ends the program, which names it', { timeout: 120_000 }, () => {

@@ -70,8 +70,10 @@ describe('a step `call`', () => {
   })
 })
 
-it('A condition for the end that throws, or says nothing, does not hold', async () => {
-  for (const test of [() => undefined as unknown as boolean, () => Promise.reject(new Error('no'))]) {
-    expect((await play(scenario(), { finally: { never: test } })).outcome).toMatchObject({ kind: 'safety', checker: 'never' })
-  }
+it('A condition holds if it returns true or nothing, as in checkProperty, and fails if it returns false or throws', async () => {
+  const outcomeOf = async (test: () => boolean | void) =>
+    Promise.all([{ finally: { test } }, { invariants: { test } }].map(async (options) => (await play(scenario(), options)).outcome))
+  for (const test of [() => true, () => expect(1).toBe(1)]) expect(await outcomeOf(test)).toEqual([{ ok: true }, { ok: true }])
+  const failure = { kind: 'safety', checker: 'test' }
+  for (const test of [() => false, () => expect(1).toBe(2)]) expect(await outcomeOf(test)).toMatchObject([failure, failure])
 })

@@ -23,7 +23,8 @@ const writer = {
   service: () => open('/data/log', 'a'),
   calls: ['entry'],
   call: async (file, text) => {
-    await file.write(text)
+    // A full disk still has room in the last block of a file.
+    await file.write(text.padEnd(4096))
     await file.sync()
   },
 }
