@@ -1,8 +1,10 @@
-import '../../../sim/node/index.ts'
 import { describe, expect, it, onTestFinished } from 'vitest'
 import { checkProperty, parseScenario, play, scenarioText, Simulation } from '../../../sim/index.ts'
 import { resolveProperty } from '../../../sim/play/property/options.ts'
 import { generateScenario } from '../../../sim/play/property/scenarios.ts'
+import { answersNode } from '../node/hosts.ts'
+
+answersNode()
 
 const entry = new URL('./backend.mjs', import.meta.url)
 const count = async () => (await fetch('http://db:5000')).text()

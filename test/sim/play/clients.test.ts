@@ -1,7 +1,9 @@
-import '../../../sim/node/index.ts'
 import { describe, expect, it } from 'vitest'
 import { checkProperty, describeScenario, drawScenario, play, shrink } from '../../../sim/index.ts'
 import { endMs } from '../../../sim/scenario/scenario.ts'
+import { answersNode } from '../node/hosts.ts'
+
+answersNode()
 
 async function callsOf(scenario, call) {
   let all
