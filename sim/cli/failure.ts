@@ -39,7 +39,7 @@ export async function investigated(
 ): Promise<Finding> {
   const { calmMs } = examined
   const whole = { ...worldOf(worlds, examined, code), ...(calmMs === undefined ? {} : { calmMs }) }
-  const { scenario, note } = await smaller(examined, whole, signal, replayer)
+  const { scenario, note } = await smaller(examined, whole, signal, replayer, fewestMembers(worlds))
   try {
     const file = join(folder ?? mkdtempSync(join(tmpdir(), 'rollcall-')), scenarioFile(scenario))
     writeFileSync(file, scenarioText(scenario))
@@ -54,8 +54,13 @@ export async function investigated(
   }
 }
 
+/** The conditions of a property may rely on the size that it asks for. */
+function fewestMembers({ isProperty, members, constraints }: Worlds): number {
+  return isProperty === true ? members?.[0] ?? constraints?.membersAtLeast ?? 1 : 1
+}
+
 async function smaller(
-  { outcome, traceHash }: Examined, scenario: Scenario, signal: AbortSignal | undefined, replayer: Replayer,
+  { outcome, traceHash }: Examined, scenario: Scenario, signal: AbortSignal | undefined, replayer: Replayer, fewest: number,
 ): Promise<Pick<Finding, 'scenario' | 'note'>> {
   // What ended its worker would end this thread too.
   if (outcome.ok || traceHash === '') return { scenario, note: 'Not replayed, as it killed its worker.' }
@@ -65,7 +70,7 @@ async function smaller(
   }
   if (signal?.aborted === true) return { scenario, note: 'Not shrunk, as the swarm was interrupted.' }
   const fails = async (candidate: Scenario): Promise<boolean> => isLike((await replayer.play(candidate)).outcome, outcome)
-  const shrunk = await shrink(scenario, (one) => one === scenario || (signal?.aborted !== true && fails(one)))
+  const shrunk = await shrink(scenario, (one) => one === scenario || (signal?.aborted !== true && one.members >= fewest && fails(one)))
   const [before, after] = [scenario, shrunk.scenario].map(({ members, steps }) => `${counted(members, 'member')} and ${counted(steps.length, 'step')}`)
   return { scenario: shrunk.scenario, note: `Shrunk from ${before} to ${after}; it still fails.` }
 }

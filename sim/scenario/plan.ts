@@ -23,6 +23,8 @@ export interface Plan {
   readonly forcesLayout?: boolean
   /** The hosts that have each network layout, if that is not left to chance. */
   readonly layout?: readonly { readonly kind: FaultKind; readonly host: string }[]
+  /** There are no calls before this time. */
+  readonly callsFromMs?: number
   /** Whether the kind `cut` stands for partitions alone. */
   readonly omitsOneWayCuts?: boolean
 }

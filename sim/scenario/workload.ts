@@ -4,7 +4,7 @@
  */
 import { Dice } from './dice.ts'
 import { momentIn, type Plan } from './plan.ts'
-import { endMs, firstHosts, type JsonData, type Step } from './scenario.ts'
+import { aimOf, endMs, firstHosts, type JsonData, type Step } from './scenario.ts'
 
 export interface Workload {
   readonly calls?: readonly JsonData[] | undefined
@@ -43,7 +43,9 @@ export function drawCalls(
   const edges = [...new Set(faults.flatMap((step) => [step.atMs, endMs({ steps: [step] })]))].filter((ms) => ms > 0)
   const rounds = Array.from({ length: dice.whole(MIN_ROUNDS, MAX_ROUNDS) }, () =>
     round(dice, plan, roundTime(dice, plan, edges), payloads),
-  ).flat()
+  )
+    .flat()
+    .filter(({ atMs }) => atMs >= (plan.callsFromMs ?? 0))
   const outage = lastLongOutage(plan, faults, backends)
   if (outage === undefined || !dice.chance(STAGED)) return rounds
   const staged = aroundOutage(dice, plan, outage, payloads)
@@ -103,6 +105,7 @@ function lastLongOutage(plan: Plan, faults: readonly Step[], backends: readonly 
 
 function outageOf(plan: Plan, step: Step, following: readonly Step[], backends: readonly string[]): Outage | undefined {
   const members = firstHosts(plan)
+  if (aimOf(step) !== undefined) return undefined
   if (step.do === 'pause' || step.do === 'block' || step.do === 'disconnect') {
     return { fromMs: step.atMs, untilMs: step.atMs + step.forMs, serving: members.filter((host) => host !== step.host) }
   }

@@ -12,8 +12,8 @@ afterAll(() => rmSync(folder, { recursive: true }))
 
 async function checked(bugs, options) {
   const script = `
-    import { storeProperty } from '${built('examples/store/property.js')}'
-    import { checkProperty } from '${built('sim/index.js')}'
+    import { storeProperty } from '${built('examples/store/property.js').href}'
+    import { checkProperty } from '${built('sim/index.js').href}'
     const ends = []
     const property = storeProperty('${bugs}')
     const end = (sim) => void ends.push(sim.now - sim.history.quietMs)

@@ -16,8 +16,8 @@ it('A service that calls itself back without end is named', { timeout: 60_000 },
 })
 
 it('A test script that throws while a run is under way fails, even if nobody awaits that run', () => {
-  const script = `import '${built('sim/node/index.js')}'
-    import { Simulation } from '${built('sim/index.js')}'
+  const script = `import '${built('sim/node/index.js').href}'
+    import { Simulation } from '${built('sim/index.js').href}'
     const sim = new Simulation({ seed: 1, service() {} })
     sim.run(1000).catch(() => {})
     await sim.run(1000)`
