@@ -1,76 +1,109 @@
 /**
- * Topics beside Redis pub/sub, beside release 0.3, or on the protocol thread beside inline. src/docs/benchmarks.md has the method.
+ * Topics and requests beside Redis, NATS and bare datagrams. src/docs/benchmarks.md has the method.
  *
- *     node dist/test/programs/bench/topics/main.js [--thread | --previous]
+ *     node dist/test/programs/bench/topics/main.js [--quick] [--vs FOLDER | --previous | --thread]
+ *       [--path 1500|machine] [--warm-up SECONDS] [--rounds 5]
+ *
+ * `--vs` compares with the build in another checkout instead, `--previous` with release 0.3, and `--thread` the protocol thread
+ * with inline. `--quick` is for tuning: only rollcall's throughput, in short rounds.
  */
 import { cpus } from 'node:os'
+import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { median, spread } from '../figures.ts'
-import { startRedis } from './redis.ts'
-import { printHeader, printRow } from './table.ts'
+import { median } from '../figures.ts'
+import { idleLatency, type Measure, requestLatency, throughput } from './measures.ts'
+import { besideBrokers, builds, PATHS, type System } from './systems.ts'
+import { numberText, printHeader, printRow } from './table.ts'
 import { Trio } from './trio.ts'
 
-const ROUNDS = 3
-const ROUND_MS = 1000
-const WARM_UP_MS = 2500
-const LATENCY_SAMPLES = 300
-
-async function measureRate(trio: Trio, bytes: number): Promise<{ readonly rate: number; readonly cpuMicros: number }> {
-  const cpuBefore = await trio.total('cpuMicros')
-  const startedAt = performance.now()
-  const count = await trio.publisher.call('flood', bytes, ROUND_MS)
-  await trio.delivered(count)
-  const rate = (1000 * count) / (performance.now() - startedAt)
-  return { rate, cpuMicros: ((await trio.total('cpuMicros')) - cpuBefore) / count }
-}
-
-/** Milliseconds from each call of `publish` to each subscriber's handler. */
-async function measureLatencies(trio: Trio): Promise<readonly number[]> {
-  for (const remote of trio.subscribers) await remote.call('recordArrivals')
-  const sentAt = await trio.publisher.call('trickle', 100, LATENCY_SAMPLES)
-  await trio.delivered(LATENCY_SAMPLES)
-  const arrivals = await Promise.all(trio.subscribers.map((remote) => remote.call('arrivals')))
-  return arrivals.flatMap((times) => times.map((at, index) => (at - (sentAt[index] as number)) / 1000))
-}
-
-function compare<Result>(title: string, results: readonly Result[], figure: (result: Result) => number): void {
-  const [ours = NaN, theirs = NaN] = results.map(figure)
-  printRow(title, ours, theirs, (ours / theirs).toFixed(2))
-}
-
-const {
-  values: { thread, previous },
-} = parseArgs({
-  options: { thread: { type: 'boolean', default: false }, previous: { type: 'boolean', default: false } },
+const { values } = parseArgs({
+  options: {
+    quick: { type: 'boolean', default: false },
+    vs: { type: 'string' },
+    previous: { type: 'boolean', default: false },
+    thread: { type: 'boolean', default: false },
+    path: { type: 'string' },
+    /** For each system's throughput. Rates keep rising for about 11 s. */
+    'warm-up': { type: 'string' },
+    rounds: { type: 'string', default: '5' },
+  },
 })
-const redis = thread || previous ? undefined : await startRedis()
-const trios = [new Trio(), new Trio()] as const
-await Promise.all([
-  trios[0].open({ thread }),
-  trios[1].open(redis === undefined ? { version: previous ? '0.3' : 'current' } : { redis: redis.options }),
-])
+const rounds = Number(values.rounds)
+const roundMs = values.quick ? 400 : 1000
+const warmUpMs = 1000 * Number(values['warm-up'] ?? (values.quick ? 3 : 12))
+const paths = PATHS.filter(({ name }) => name === (values.path ?? name))
+if (!(Number.isInteger(rounds) && rounds > 0)) throw new Error('--rounds must be a positive integer')
+if (!(warmUpMs >= 0 && warmUpMs < Infinity)) throw new Error('--warm-up must be a number of seconds')
+if (paths.length === 0) throw new Error(`--path must be one of ${PATHS.map(({ name }) => name).join(', ')}`)
+if ([values.vs, values.previous, values.thread].filter(Boolean).length > 1) {
+  throw new Error('Give only one of --vs, --previous and --thread')
+}
 
-console.log(`Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]?.model}\n`)
-const builds = previous ? ['This build', '0.3'] : ['Thread', 'Inline']
-printHeader('Measure', ...(redis === undefined ? builds : ['rollcall, encrypted', redis.title]), 'Ratio')
-for (const [size, bytes] of [
-  ['100 B', 100],
-  ['5 kB', 5000],
-] as const) {
-  const results = trios.map((trio) => ({ trio, rates: [] as number[], costs: [] as number[] }))
-  for (const trio of trios) await trio.delivered(await trio.publisher.call('flood', bytes, WARM_UP_MS))
-  // The systems take turns, so that a change in the machine's speed affects both.
-  for (let round = 0; round < ROUNDS; round++) {
-    for (const { trio, rates, costs } of results) {
-      const { rate, cpuMicros } = await measureRate(trio, bytes)
-      rates.push(rate)
-      costs.push(cpuMicros)
+async function chooseSystems(): Promise<readonly System[]> {
+  const current = { title: 'This build' }
+  if (values.thread) return builds(paths, { title: 'Thread', thread: true }, { title: 'Inline' })
+  if (values.vs !== undefined) return builds(paths, current, { title: values.vs, root: resolve(values.vs) })
+  if (values.previous) {
+    const { rootOf } = await import('../../../compatibility/builds.ts') // builds the releases
+    return builds(paths, current, { title: '0.3', root: rootOf('0.3') })
+  }
+  return values.quick ? builds(paths, current) : besideBrokers(paths)
+}
+
+interface Row {
+  readonly system: System
+  readonly trio: Trio
+}
+
+interface Timing {
+  readonly warmUpMs: number
+  readonly roundMs: number
+}
+
+/** Prints the median of each column's samples, and in brackets its ratio to the baseline's. */
+async function printTable(rows: readonly Row[], measures: readonly Measure[], timing: Timing): Promise<void> {
+  // In rounds too, so that no broker builds up a long backlog.
+  for (let ms = 0; ms < timing.warmUpMs; ms += measures.length * timing.roundMs) {
+    for (const { trio } of rows) for (const measure of measures) await measure(trio, timing.roundMs)
+  }
+  const columns = new Map<string, Map<System, readonly number[]>>()
+  for (const measure of measures) {
+    for (let round = 0; round < rounds; round++) {
+      // The systems take turns, back and forth, so that a change in the machine's speed affects all alike.
+      for (const { system, trio } of round % 2 === 0 ? rows : rows.toReversed()) {
+        for (const [title, samples] of Object.entries(await measure(trio, timing.roundMs))) {
+          const column = columns.get(title) ?? new Map<System, readonly number[]>()
+          columns.set(title, column.set(system, [...(column.get(system) ?? []), ...samples]))
+        }
+      }
     }
   }
-  compare(`${size}, messages a second`, results, ({ rates }) => median(rates))
-  compare(`${size}, CPU per message, µs`, results, ({ costs }) => median(costs))
+  console.log()
+  printHeader('System', ...columns.keys())
+  for (const { system } of rows) {
+    const cells = [...columns.values()].map((column) => {
+      const figure = median(column.get(system) ?? [])
+      if (system.baseline === undefined) return figure
+      return `${numberText(figure)} (${(figure / median(column.get(system.baseline) ?? [])).toFixed(2)})`
+    })
+    printRow(system.title, ...cells)
+  }
 }
-const latencies = [spread(await measureLatencies(trios[0])), spread(await measureLatencies(trios[1]))]
-compare('Idle latency, median, ms', latencies, ({ medianMs }) => medianMs)
-compare('Idle latency, p99, ms', latencies, ({ mostMs }) => mostMs)
-await Promise.all(trios.map((trio) => trio.stop()))
+
+const rows: Row[] = []
+for (const system of await chooseSystems()) {
+  const trio = new Trio()
+  await trio.open(system.options)
+  rows.push({ system, trio })
+}
+
+console.log(`Node ${process.versions.node}, ${cpus().length} × ${cpus()[0]?.model}`)
+await printTable(rows, [throughput(100), throughput(5000)], { warmUpMs, roundMs })
+if (!values.quick) {
+  const withRequests = rows.filter(({ system }) => system.options.kind !== 'datagrams')
+  for (const { trio } of withRequests) await trio.subscribers[0].call('echo')
+  const measures = [requestLatency(100), requestLatency(5000), requestLatency(100_000), idleLatency]
+  await printTable(withRequests, measures, { warmUpMs: warmUpMs / 2, roundMs: roundMs / 2 })
+}
+await Promise.all(rows.map(({ trio }) => trio.stop()))
+process.exit() // ends the brokers

@@ -1,7 +1,10 @@
 /** A publisher or subscriber in a process of its own. trio.ts calls its methods over IPC. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { burn } from '../../../processes/blocking.ts'
-import { type Bus, type BusOptions, type Incidents, openBus } from './bus.ts'
+import { openNats, openRedis } from './broker-buses.ts'
+import type { Bus, BusOptions, Incidents, Peers, Requests } from './bus.ts'
+import { openDatagrams } from './datagram-bus.ts'
+import { openTopic } from './topic-bus.ts'
 
 export interface Report extends Incidents {
   readonly received: number
@@ -20,6 +23,19 @@ function nowMicros(): number {
   return Number(process.hrtime.bigint() / 1000n)
 }
 
+function openBus(options: BusOptions, peers: Peers, incidents: Incidents): Bus | Promise<Bus> {
+  switch (options.kind) {
+    case 'rollcall':
+      return openTopic(options, peers, incidents)
+    case 'datagrams':
+      return openDatagrams(peers)
+    case 'redis':
+      return openRedis(options)
+    case 'nats':
+      return openNats(options)
+  }
+}
+
 export class Participant {
   readonly #counts = { received: 0, outOfSequence: 0, suspicions: 0, gaps: 0 }
   readonly #arrivals: number[] = []
@@ -27,8 +43,8 @@ export class Participant {
   #sequence = 0
   #work: (() => void) | undefined
 
-  async open(options: BusOptions, role: 'publisher' | 'subscriber'): Promise<string> {
-    this.#bus = await openBus(options, this.#counts)
+  async open(options: BusOptions, peers: Peers, role: 'publisher' | 'subscriber'): Promise<string> {
+    this.#bus = await openBus(options, peers, this.#counts)
     if (role === 'subscriber') await this.#bus.subscribe((message) => this.#receive(message))
     return this.#bus.address
   }
@@ -41,13 +57,30 @@ export class Participant {
   }
 
   /** Publishes with pauses. Returns the time of each call. */
-  async trickle(bytes: number, count: number): Promise<readonly number[]> {
-    const next = this.#messages(bytes)
+  async trickle(bytes: number, ms: number): Promise<readonly number[]> {
+    const [next, until] = [this.#messages(bytes), performance.now() + ms]
     const times: number[] = []
-    while (times.length < count) {
+    while (performance.now() < until) {
       await sleep(IDLE_MS)
       times.push(nowMicros())
       await this.#bus.publish(next())
+    }
+    return times
+  }
+
+  async echo(): Promise<void> {
+    await this.#requests.echo()
+  }
+
+  /** Sends one request at a time. Returns the milliseconds that each took. */
+  async ask(bytes: number, ms: number): Promise<readonly number[]> {
+    const [message, until] = ['x'.repeat(bytes), performance.now() + ms]
+    const times: number[] = []
+    while (performance.now() < until) {
+      const startedAt = performance.now()
+      const reply = await this.#requests.ask(message)
+      times.push(performance.now() - startedAt)
+      if (reply !== message) throw new Error('The reply differs from the request')
     }
     return times
   }
@@ -65,8 +98,10 @@ export class Participant {
     this.#work = () => this.#arrivals.push(nowMicros())
   }
 
-  arrivals(): readonly number[] {
-    return this.#arrivals
+  /** Ends the recording. */
+  takeArrivals(): readonly number[] {
+    this.#work = undefined
+    return this.#arrivals.splice(0)
   }
 
   slowHandlers(ms: number): void {
@@ -88,6 +123,11 @@ export class Participant {
     gc?.()
     const { heapUsed, arrayBuffers } = process.memoryUsage()
     return heapUsed + arrayBuffers
+  }
+
+  get #requests(): Requests {
+    if (this.#bus.requests === undefined) throw new Error('This system has no requests')
+    return this.#bus.requests
   }
 
   #messages(bytes: number): () => string {

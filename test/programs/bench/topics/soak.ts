@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { ROOT } from '../../../repository.ts'
 import { printHeader, printRow } from './table.ts'
 import { type Remote, Trio } from './trio.ts'
 
@@ -48,7 +49,7 @@ async function sample(trio: Trio): Promise<Record<'received' | 'live' | 'residen
 /** Prints the load's row, and returns whether it passed. */
 async function soak({ title, bytes, hinder }: Load, ms: number, thread: boolean): Promise<boolean> {
   const trio = new Trio()
-  await trio.open({ thread })
+  await trio.open({ kind: 'rollcall', root: ROOT, thread })
   // It publishes until it is stopped. An earlier exit fails the next sample.
   trio.publisher.call('flood', bytes, Number.MAX_SAFE_INTEGER).catch(() => {})
   const [tenth, whole] = [sleep(ms / 10), sleep(ms)]

@@ -3,10 +3,12 @@ export function printHeader(...titles: readonly string[]): void {
   console.log(`|---|${'---:|'.repeat(titles.length - 1)}`)
 }
 
-/** Prints a row of a Markdown table, with numbers rounded to three digits. */
+/** Prints a row of a Markdown table. */
 export function printRow(...cells: readonly (string | number)[]): void {
-  const texts = cells.map((cell) =>
-    typeof cell === 'string' ? cell : cell.toLocaleString('en', { maximumSignificantDigits: 3 }),
-  )
-  console.log(`| ${texts.join(' | ')} |`)
+  console.log(`| ${cells.map((cell) => (typeof cell === 'string' ? cell : numberText(cell))).join(' | ')} |`)
+}
+
+/** Rounded to three digits. */
+export function numberText(value: number): string {
+  return value.toLocaleString('en', { maximumSignificantDigits: 3 })
 }

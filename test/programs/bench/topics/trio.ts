@@ -3,7 +3,6 @@ import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
-import type { Version } from '../../../compatibility/builds.ts'
 import type { BusOptions } from './bus.ts'
 import type { Participant, Report } from './participant.ts'
 
@@ -43,21 +42,12 @@ export class Trio {
   readonly all: readonly Remote[] = [this.publisher, ...this.subscribers]
   #published = 0
 
-  /** Connects the processes through that Redis, or else as an encrypted cluster. */
-  async open({
-    redis,
-    thread = false,
-    version = 'current',
-  }: {
-    readonly redis?: BusOptions
-    readonly thread?: boolean
-    readonly version?: Version
-  }): Promise<void> {
+  async open(options: BusOptions): Promise<void> {
     const key = randomBytes(32).toString('hex')
     const seeds: string[] = []
     for (const remote of this.all) {
       const role = remote === this.publisher ? 'publisher' : 'subscriber'
-      seeds.push(await remote.call('open', redis ?? { kind: 'rollcall', key, seeds, thread, version }, role))
+      seeds.push(await remote.call('open', options, { key, seeds }, role))
     }
     await sleep(SETTLE_MS)
   }
