@@ -35,6 +35,8 @@ export interface Transport {
    * known to keep IPv4 from such sockets.
    */
   readonly bound: Address & { readonly ipv6Only?: true }
+  /** What the system has granted for unread datagrams, its own overhead included. Undefined if it does not say. */
+  readonly receiveBufferBytes?: number | undefined
   /**
    * Never throws, never blocks: a failed send is reported as trouble. Does nothing after `close`. `message` is the one in the
    * datagram, which may be sealed. `mayCopy`: a reply is due, and if the address is silent a copy may leave from another port.
@@ -138,6 +140,10 @@ export interface Surroundings {
   advertisable(host: string): readonly string[]
   /** Whether that address is one of this machine's own at present, other than loopback. */
   owns(host: string): boolean
+  /** The MTU between the processes of this machine. */
+  readonly loopbackMtu?: number | undefined
+  /** That of the interface with this address, if the system tells. */
+  readonly interfaceMtu?: ((host: string) => number | undefined) | undefined
   /** This machine's name, for the default name of a member. */
   hostName(): string
   /**

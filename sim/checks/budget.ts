@@ -60,6 +60,12 @@ const NOTICES_PER_HANG = 4 * TOLD_AT_EXIT
 /** One more while it is about to make room. */
 const ABOUT_TO_GO = 1
 
+/** As the manual promises: within the option `mtu` if there is one, and otherwise large only on the sender's own machine. */
+function longestStreamDatagram({ mtu, host }: WatchedLife, to: WatchedLife | undefined): number {
+  if (mtu !== undefined) return LONGEST_DATAGRAM_BYTES + mtu - 1280
+  return to?.host === host ? Infinity : LONGEST_DATAGRAM_BYTES
+}
+
 export function budgetChecker(): Checker {
   const ratesOfLives = new WeakMap<WatchedLife, Rates>()
   const wiretap = new Wiretap()
@@ -79,8 +85,9 @@ export function budgetChecker(): Checker {
       if (life.gone > room + ABOUT_TO_GO) return `it remembers ${life.gone} gone members, and the limit is ${room}`
       return life.size > MOST_ON_A_LIST ? `it holds ${life.size} members, and the limit is ${MOST_ON_A_LIST}` : undefined
     },
-    sent(life, { kind, bytes, datagram }, world) {
-      if (bytes > LONGEST_DATAGRAM_BYTES) return `a ${kind} has ${bytes} bytes, and the limit is ${LONGEST_DATAGRAM_BYTES}`
+    sent(life, { kind, bytes, datagram, to }, world) {
+      const limit = kind === 'stream' ? longestStreamDatagram(life, to) : LONGEST_DATAGRAM_BYTES
+      if (bytes > limit) return `a ${kind} has ${bytes} bytes, and the limit is ${limit}`
       const budget = BUDGETS[kind]
       switch (budget) {
         case 'gossip':

@@ -68,6 +68,8 @@ export interface WatchedLife {
   readonly readsMessages: boolean
   /** It is bound to IPv6 addresses: others cannot send to any. */
   readonly sendsIpv6: boolean
+  /** The option of that name. */
+  readonly mtu: number | undefined
   /** With the protocol thread, events and `cluster` lag behind `entries` while the service is blocked. */
   readonly hasThread: boolean
   /** Those that have begun. An inline member has none. */

@@ -33,7 +33,7 @@ export interface RecordedMember {
   readonly host: string
   readonly cluster: WatchedCluster
   /** `seeds` grows where a function gives them. */
-  readonly options: ProtocolOptions & Pick<WatchedLife, 'discover'> & { readonly host?: string | undefined; readonly cluster?: string | undefined; readonly seeds?: readonly string[] | undefined; readonly observe?: boolean | undefined; readonly admit?: unknown; readonly readMetadata?: unknown; readonly readMessage?: unknown }
+  readonly options: ProtocolOptions & Pick<WatchedLife, 'discover'> & { readonly mtu?: number | undefined; readonly host?: string | undefined; readonly cluster?: string | undefined; readonly seeds?: readonly string[] | undefined; readonly observe?: boolean | undefined; readonly admit?: unknown; readonly readMetadata?: unknown; readonly readMessage?: unknown }
   /** Present if it has the protocol thread. */
   readonly hangs?: readonly Hang[] | undefined
   stats?(): WatchedStats | undefined
@@ -67,6 +67,7 @@ export class LifeRecorder implements WatchedLife, ClusterWatch {
   readonly hides: boolean
   readonly readsMessages: boolean
   readonly sendsIpv6: boolean
+  readonly mtu: number | undefined
   readonly clusterText: string
   readonly bornMs: number
   readonly entries: WatchedEntries = new WatchedEntries()
@@ -104,6 +105,7 @@ export class LifeRecorder implements WatchedLife, ClusterWatch {
     this.settings = resolveSettings(options)
     this.observes = options.observe === true
     this.sendsIpv6 = options.host?.includes(':') === true
+    this.mtu = options.mtu
     this.clusterText = options.cluster ?? 'default'
     this.readsMessages = options.readMessage !== undefined
     this.hides = options.admit !== undefined || options.readMetadata !== undefined

@@ -50,14 +50,14 @@ export async function runScenario<S, M>(written: Scenario, options: RunOptions<S
   const { program, backends = {} } = options
   const parsed = withBackends(written, Object.keys(backends))
   const scenario = program === undefined ? parsed : programScenario(parsed)
-  const { seed, members, warm, settings, thread, hungAfterMs, network, clocks, receiveBufferBytes, silentPorts } = scenario
+  const { seed, members, warm, settings, thread, hungAfterMs, mtu, network, clocks, receiveBufferBytes, silentPorts } = scenario
   const namesakes = namesakesIn(scenario)
   /** Those of each life of a member. */
   const given: Partial<ClusterOptions<M>>[] = []
   const own = (host: string): Partial<ClusterOptions<M>> => {
     const name = namesakes.get(host)
     const made = {
-      ...settings, thread, hungAfterMs, ...(scenario.sealed === true ? { keys: [KEY] } : {}), ...scenario.options?.[host], ...options.options?.(host),
+      ...settings, thread, hungAfterMs, mtu, ...(scenario.sealed === true ? { keys: [KEY] } : {}), ...scenario.options?.[host], ...options.options?.(host),
       ...(name === undefined ? {} : { name }),
     } as Partial<ClusterOptions<M>>
     given.push(made)

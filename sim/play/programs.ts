@@ -46,6 +46,7 @@ export function programScenario(scenario: Scenario): Scenario {
     settings: _settings,
     thread: _thread,
     hungAfterMs: _hung,
+    mtu: _mtu,
     sealed: _sealed,
     warm: _warm,
     options,

@@ -211,6 +211,8 @@ function* fewerOptions(start: Scenario): Walk {
   if (yield cold) current = cold
   const { thread: _thread, hungAfterMs: _hungAfterMs, ...inline } = current
   if (yield inline) current = inline
+  const { mtu: _mtu, ...small } = current
+  if (yield small) current = small
   const { sealed: _sealed, ...open } = current
   if (yield open) current = open
   const { receiveBufferBytes: _bytes, ...unbounded } = current

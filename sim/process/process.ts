@@ -59,6 +59,9 @@ export interface World {
 
 export class VirtualProcess implements Surroundings, TcpUser {
   readonly boundAddresses: Set<Address> = new Set()
+  /** As on Linux. */
+  readonly loopbackMtu: number = 32_768
+  readonly receiveBufferBytes: number
   readonly machine: Machine
   readonly network: Network
   readonly scheduler: Scheduler
@@ -103,6 +106,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
     this.network = world.network
     this.scheduler = world.scheduler
     this.randomness = randomness
+    this.receiveBufferBytes = world.receiveBufferBytes
     this.standstill = new Standstill(world.scheduler, world.faults, machine, world.receiveBufferBytes)
   }
 
@@ -464,6 +468,7 @@ export const LARGEST_PAYLOAD_BYTES = 65_507
 /** A bound socket of a process. */
 export class VirtualSocket implements Transport, PortListener {
   readonly bound: Address
+  readonly receiveBufferBytes: number
   readonly #process: VirtualProcess
   readonly #handlers: TransportHandlers
   /** What arrives while the process does not read. */
@@ -484,6 +489,7 @@ export class VirtualSocket implements Transport, PortListener {
     this.#handlers = handlers
     const claimed = process.machine.listen(host, port, this)
     this.bound = { host, port: claimed }
+    this.receiveBufferBytes = process.receiveBufferBytes
     this.#queue = process.standstill.open()
   }
 

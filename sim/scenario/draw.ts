@@ -83,7 +83,8 @@ export function randomScenario(seed: number, given: Constraints, application: Ap
   const hasService = (constraints.calls ?? constraints.moments) !== undefined
   const limits = { ...constraints, membersAtLeast, membersAtMost, lengthAtMostMs }
   const special = hasService || omitsOneWayCuts ? undefined : (drawLoad(new Dice(seed, 'load'), limits) ?? drawBrokenLinks(new Dice(seed, 'broken links'), limits))
-  if (special !== undefined) return { seed, ...special }
+  const jumbo = !hasService && new Dice(seed, 'jumbo frames').chance(JUMBO) ? { mtu: 9000 } : {}
+  if (special !== undefined) return { seed, ...special, ...jumbo }
   const members = drawMembers(new Dice(seed, 'size'), membersAtLeast, membersAtMost, hasService)
   const settings = drawSettings(seed, constraints.profiles)
   const scale = scaleOf(settings)
@@ -97,9 +98,12 @@ export function randomScenario(seed: number, given: Constraints, application: Ap
   const isSilent = constraints.faults?.includes('refused') === false
   const { sealed = (constraints.faults ?? FAULT_KINDS).includes('stranger') && new Dice(seed, 'sealed').chance(0.5) } = constraints
   const marks = { ...(sealed ? { sealed } : {}), ...(isSilent ? { silentPorts: true } : {}) }
-  const cluster = { settings, ...threading, ...marks, network, ...drawMachines(plan) }
+  const cluster = { settings, ...threading, ...jumbo, ...marks, network, ...drawMachines(plan) }
   return assemble(plan, { ...cluster, steps: [...changes, ...faults, ...blocks] }, { ...constraints, ...application })
 }
+
+/** The share of scenarios without a service whose members send large datagrams. */
+const JUMBO = 0.25
 
 /** Of the scenarios that do not mask `blocked-service`. It is small because threaded scenarios take longer to play. */
 const THREADED = 0.25

@@ -24,6 +24,8 @@ export interface Scenario {
   readonly thread?: boolean | undefined
   /** The option `hungAfterMs` of all members. Default: 30000. */
   readonly hungAfterMs?: number | undefined
+  /** The option `mtu` of all members. Default: none. */
+  readonly mtu?: number | undefined
   /** By host: where its member binds, what it advertises, and its seeds. Default: as for `Simulation`. */
   readonly options?: Readonly<Record<string, AddressOptions>> | undefined
   /** True if members seal what they send with a key that they share. Default: false. */

@@ -52,7 +52,7 @@ function ordinal(count: number): string {
   return `${count}${['th', 'st', 'nd', 'rd'][last] ?? 'th'}`
 }
 
-function opening({ seed, members, warm, settings, thread, hungAfterMs, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts, backends = [], startMs = {}, clients }: Scenario, runsPrograms: boolean): string {
+function opening({ seed, members, warm, settings, thread, hungAfterMs, mtu, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts, backends = [], startMs = {}, clients }: Scenario, runsPrograms: boolean): string {
   const { profile = 'lan', expert: _, ...single } = settings ?? {}
   const changes = Object.entries(single).filter(([, value]) => value !== undefined)
   const but = changes.length === 0 ? '' : `, but ${changes.map(([name, value]) => `${name} ${value}`).join(', ')}`
@@ -63,6 +63,7 @@ function opening({ seed, members, warm, settings, thread, hungAfterMs, options =
     ...(clients === undefined ? [] : [clientsText(clients)]),
     ...(thread === undefined ? [] : [`the protocol runs ${thread ? 'on a thread' : 'inline'}`]),
     ...(hungAfterMs === undefined ? [] : [`a service counts as hung after ${lengthText(hungAfterMs)}`]),
+    ...(mtu === undefined ? [] : [`members assume an MTU of ${mtu}`]),
     ...(warm === true ? ['all know one another from the beginning'] : []),
     ...(sealed === true ? ['traffic is encrypted'] : []),
     everyLink(network ?? {}),

@@ -159,6 +159,7 @@ export const SCENARIO_FIELDS: Readonly<Record<keyof Scenario, Field>> = {
   settings: optional(settings),
   thread: optional(flag),
   hungAfterMs: optional(number({ whole: false, atLeast: BUSY_AFTER_MS, atMost: 2_147_483_647 })),
+  mtu: optional(number({ whole: true, atLeast: 1280, atMost: 65_536 })),
   options: optional(byHost(objectOf(ADDRESS_FIELDS), 'options')),
   sealed: optional(flag),
   network: optional(linkCheck),

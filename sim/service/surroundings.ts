@@ -49,6 +49,8 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     storedFile: (location) => process.storedFile(location),
     advertisable: (host) => process.advertisable(host),
     owns: (host) => process.owns(host),
+    loopbackMtu: process.loopbackMtu,
+    interfaceMtu: undefined,
     hostName: () => process.hostName(),
     atExit: (last) => process.atExit(() => call(last)),
     onSignal: (signals) => process.onSignal(signals),
@@ -77,6 +79,7 @@ function sharedTransport(transport: Transport, call: Call): Required<Transport> 
   }
   return {
     bound: transport.bound,
+    receiveBufferBytes: transport.receiveBufferBytes,
     send: (to, bytes, message) => transport.send(to, bytes, message),
     waits: (then) => transport.waits?.(shared(then)) ?? false,
     sendConnected: (to, bytes, refused) => transport.sendConnected(to, bytes, () => call(refused)),

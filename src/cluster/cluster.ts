@@ -143,9 +143,9 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#listeners = new Listeners<M, D>(this.#view, surroundings, this.#warnings, { unref: this.#options.unref, losses: () => this.#messages.direct.losses })
     this.#settled = new SettledViews<M>({ view: this.#view, surroundings, unref: this.#options.unref })
     const ring = (this.#ring = newRing(this.#options, surroundings))
-    const { host, port, advertise, cluster, seeds, discover, seedsFile, allow, settings, unref, observe, thread, readMessage, readPresence, keySource } = this.#options
+    const { host, port, advertise, cluster, seeds, discover, seedsFile, allow, settings, unref, observe, thread, mtu, readMessage, readPresence, keySource } = this.#options
     const runtimeOptions: RuntimeOptions = {
-      host, port, advertise, cluster, discover, seedsFile, allow, settings, unref, observe, thread,
+      host, port, advertise, cluster, discover, seedsFile, allow, settings, unref, observe, thread, mtu,
       name: this.self.name, instance: this.self.instance, metadata: this.#own.bytes, keys: ring.state,
       seeds: typeof seeds === 'function' ? 'dynamic' : seeds,
     }

@@ -76,6 +76,11 @@ export interface BaseOptions extends ProtocolOptions, KeyOptions, DiscoveryOptio
    * loop resumes. Default: 30000.
    */
   readonly hungAfterMs?: number | undefined
+  /**
+   * The smallest MTU on the way to any peer, from 1280 to 65536, such as 9000 with jumbo frames. Messages then travel in datagrams
+   * of up to that size, which is faster. Default: 1280, and more between members on one machine.
+   */
+  readonly mtu?: number | undefined
 }
 
 /**
@@ -116,7 +121,7 @@ type BaseOptionsInput = {
 export type OptionsWithKeySource<M> = Omit<BaseOptions, 'keys'> & { readonly keys?: BaseOptions['keys'] | KeySource } & DataOptions<M, unknown, unknown>
 
 /** What each option accepts besides its canonical form. */
-interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs' | 'allow' | 'leaveOn', string> {
+interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs' | 'mtu' | 'allow' | 'leaveOn', string> {
   readonly advertise: { readonly host?: string | undefined; readonly port?: number | string | undefined }
   readonly seeds: string | (() => string | readonly string[] | Promise<string | readonly string[]>)
   readonly keys: KeyInput | KeySource
@@ -160,6 +165,7 @@ export interface ResolvedOptions<M, D = unknown> extends ResolvedKeyOptions {
   readonly observe: boolean
   readonly thread: boolean
   readonly hungAfterMs: number
+  readonly mtu: number | undefined
   readonly metadata: Metadata
   readonly readMetadata: ((raw: unknown) => M) | undefined
   readonly readMessage: ((raw: unknown) => D) | undefined
@@ -214,6 +220,7 @@ const FIELDS: Readonly<Record<keyof ClusterOptions<unknown>, Field>> = {
   observe: optional(flag),
   thread: optional(flag),
   hungAfterMs: optional(number({ whole: false, atLeast: BUSY_AFTER_MS, atMost: 2_147_483_647 })),
+  mtu: optional(number({ whole: true, atLeast: 1280, atMost: 65_536 })),
   metadata: readElsewhere,
   readMetadata: optional(callable),
   readMessage: optional(callable),
@@ -249,6 +256,7 @@ const normalizeScalars = optionsOf({
   observe: trueOrFalse,
   thread: trueOrFalse,
   hungAfterMs: durationMs,
+  mtu: numeric,
   profile: wordOf(PROFILES),
   ...Object.fromEntries(SETTING_NAMES.map((name) => [name, SETTING_RULES[name].unit === 'ms' ? durationMs : numeric])),
 })
@@ -303,6 +311,7 @@ export function resolveOptions<M, D = unknown>(written: unknown): ResolvedOption
     observe: options.observe ?? false,
     thread: options.thread ?? options.profile === 'fast',
     hungAfterMs: options.hungAfterMs ?? 30_000,
+    mtu: options.mtu,
     metadata,
     readMetadata: options.readMetadata,
     readMessage: options.readMessage,

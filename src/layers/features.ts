@@ -5,4 +5,5 @@ export const FEATURES = {
   lease: 0x4,
   presence: 0x8,
   relay: 0x10,
+  runs: 0x20,
 } as const

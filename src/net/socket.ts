@@ -72,6 +72,7 @@ function defaultsToIpv6Only(): boolean {
 
 class UdpTransport implements Transport {
   readonly bound: Transport['bound']
+  readonly receiveBufferBytes: number | undefined
   readonly #socket: Socket
   readonly #handlers: TransportHandlers
   readonly #overIpv6: boolean
@@ -99,7 +100,7 @@ class UdpTransport implements Transport {
     })
     this.#paths = new Paths(socket, this.#spares)
     if (unref) socket.unref()
-    enlargeBuffers(socket)
+    this.receiveBufferBytes = enlargeBuffers(socket)
     socket.on('message', (bytes, source) => this.#received(bytes, source, socket))
     socket.on('error', (cause) => this.#receiveFailed(cause))
   }
@@ -215,13 +216,14 @@ function plain(bytes: Uint8Array): Uint8Array {
   return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength)
 }
 
-/** As far as the system allows: some grant less, some refuse, and a smaller buffer is no reason not to start. */
-function enlargeBuffers(socket: Socket): void {
+/** As far as the system allows: some grant less, some refuse, and a smaller buffer is no reason not to start. Returns the receive buffer's size. */
+function enlargeBuffers(socket: Socket): number | undefined {
   try {
     socket.setRecvBufferSize(RECEIVE_BUFFER_BYTES)
     if (socket.getSendBufferSize() <= SEND_BUFFER_BYTES) socket.setSendBufferSize(SEND_BUFFER_BYTES)
+    return socket.getRecvBufferSize()
   } catch {
-    // The system's default remains.
+    return undefined // the system's default remains
   }
 }
 

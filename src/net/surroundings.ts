@@ -6,6 +6,7 @@ import type { Address } from '../protocol/types.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 import type { Threads } from '../thread/link.ts'
 import { canonicalIp, isLinkLocal } from './ip.ts'
+import { interfaceMtu, LOOPBACK_MTU } from './mtu.ts'
 import { joinGroup } from './multicast.ts'
 import { atExit, onSignal } from './process-end.ts'
 import { lookUpName } from './resolver.ts'
@@ -36,6 +37,8 @@ export function realSurroundings(): Surroundings & Threads {
       const present = readOr(interfaces, {})
       return external(present, 'IPv4').includes(host) || external(present, 'IPv6').includes(host)
     },
+    loopbackMtu: LOOPBACK_MTU,
+    interfaceMtu: (host) => interfaceMtu(host, readOr(interfaces, {})),
     hostName: () => readOr(hostname, 'member'),
     atExit,
     onSignal,

@@ -28,7 +28,7 @@ import { Departure, tellEnd } from './gossip/departure.ts'
 import { Gossip, type GossipParts } from './gossip/gossip.ts'
 import { GossipQueue } from './gossip/queue.ts'
 import { Incoming, type IncomingParts } from './incoming.ts'
-import type { Backpressure, LayerDefinition } from './layer.ts'
+import type { Backpressure, LayerDefinition, PathLimits } from './layer.ts'
 import { Layers } from './layers.ts'
 import { Greetings, type GreetingParts } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
@@ -67,6 +67,8 @@ export interface EngineOptions {
   readonly onActivity?: ActivityListener | undefined
   /** The features on top of membership. Default: none. */
   readonly layers?: readonly LayerDefinition[] | undefined
+  /** For the layers. Default: no datagram is large. */
+  readonly paths?: PathLimits | undefined
   /** For the layers. Default: a clock that stays at 0. */
   readonly wallClock?: (() => number) | undefined
 }
@@ -147,7 +149,7 @@ export class Engine {
     parts.detector = new Detector(parts, randomness('timing'), now)
     parts.listServer = new ListServer(parts, now)
     parts.greetings = new Greetings(parts, now)
-    parts.layers = new Layers(options.layers ?? [], { ...parts, randomness, wallClock, onActivity: options.onActivity }, now)
+    parts.layers = new Layers(options.layers ?? [], { ...parts, randomness, wallClock, onActivity: options.onActivity, paths: options.paths }, now)
     watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)

@@ -27,6 +27,16 @@ export interface Origin {
   readonly replyBytes: number
 }
 
+/** What is known about datagrams above the usual limit. */
+export interface PathLimits {
+  /** The option of that name. */
+  readonly mtu: number | undefined
+  /** As in `Transport`. */
+  readonly receiveBufferBytes: number | undefined
+  /** The largest datagram that gets from the one host to the other. */
+  datagramBytes(own: string, peer: string): number
+}
+
 /** What the core offers a layer. */
 export interface LayerContext<Event = unknown> {
   readonly members: Pick<MemberTable, 'get' | 'member' | 'peers' | 'left' | 'size'>
@@ -43,6 +53,7 @@ export interface LayerContext<Event = unknown> {
   readonly accepts?: ((claim: Claim) => boolean) | undefined
   readonly watch?: StateWatch | undefined
   readonly onActivity?: ActivityListener | undefined
+  readonly paths?: PathLimits | undefined
   /** Queues an event for the layer's client, in order with membership events. */
   readonly emit: (event: Event) => void
   /** A layer that this one builds on, which must come earlier in the list of layers. */

@@ -46,6 +46,10 @@ export function sameAddress(a: Address, b: Address): boolean {
   return a.port === b.port && a.host === b.host
 }
 
+export function isLoopback(host: string): boolean {
+  return host === '::1' || host.startsWith('127.')
+}
+
 /** What a claim says of a life, in rising order: of two claims about the same incarnation, the later state in this list wins. */
 export type ClaimState = 'alive' | 'suspect' | 'failed' | 'left'
 

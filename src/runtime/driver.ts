@@ -17,6 +17,7 @@ import type { Address, Instant, Packet, Sequence } from '../protocol/types.ts'
 import type { Surroundings, Timer, Transport } from '../surroundings.ts'
 import type { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
+import { DATAGRAM_LIMIT } from '../wire/limits.ts'
 import type { AllowList } from './allow-list.ts'
 import type { Dropped, TrafficCounters } from './traffic.ts'
 
@@ -111,7 +112,8 @@ export class Driver {
     this.#counters.countAccepted(decoded.packet.message.kind, bytes.length)
     const size = this.#codec.creditedBytes(bytes)
     this.input((engine, now) => {
-      const next = engine.forwardTo(decoded.packet, from, now)
+      // Nothing is known of the path onwards, so large datagrams are not relayed.
+      const next = bytes.length > DATAGRAM_LIMIT ? undefined : engine.forwardTo(decoded.packet, from, now)
       if (next === undefined) engine.receive(decoded.packet, from, size, now)
       else this.#forward(next, bytes, decoded.packet)
     })

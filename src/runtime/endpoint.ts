@@ -17,6 +17,7 @@ import { keyReportOf } from '../wire/key-report.ts'
 import { AddressChoice } from './address-choice.ts'
 import { AllowList } from './allow-list.ts'
 import { Driver, type DriverParts } from './driver.ts'
+import { pathLimits } from './path-limits.ts'
 import type { RuntimeOptions } from './port.ts'
 
 /** What exists once the socket is bound. */
@@ -60,6 +61,7 @@ export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): E
     wallClock: () => surroundings.wallClock(),
     watch: surroundings.watch,
     onActivity: surroundings.onActivity,
+    paths: pathLimits(options.mtu, transport, surroundings),
   })
   const driver = new Driver({ ...parts, engine, allow, unref: options.unref })
   return { engine, driver, transport, allow, addressChoice: new AddressChoice(options, transport.bound, surroundings) }

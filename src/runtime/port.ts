@@ -37,6 +37,7 @@ export interface RuntimeOptions {
   readonly settings: Settings
   readonly unref: boolean
   readonly observe: boolean
+  readonly mtu?: number | undefined
   /** The runtime is on a protocol thread. */
   readonly thread?: boolean
 }

@@ -15,6 +15,7 @@ import { bind, isPortTaken } from './bind.ts'
 import { createEndpoint, type Endpoint } from './endpoint.ts'
 import { Joining } from './joining.ts'
 import { familyOf, isPublic, publicError } from './own-address.ts'
+import { mtuWarning } from './path-limits.ts'
 import { type PlainError, startFailure, toPlain } from './plain-error.ts'
 import type { Command, Gone, Port, RuntimeEvent, RuntimeOptions } from './port.ts'
 import { profileWarning } from './profile-warning.ts'
@@ -207,6 +208,8 @@ export class Runtime implements Port {
     })
     this.#endpoint = endpoint
     this.#emit({ type: 'bound', claim: endpoint.engine.self })
+    const warning = mtuWarning(this.#options.mtu, address.host, this.#surroundings)
+    if (warning !== undefined) this.#warnings.warn({ kind: 'mtu' }, () => warning)
     if (this.#hasEnded) return
     if (this.#ring.isEmpty && isPublic(address)) this.#warnings.warn({ kind: 'public' }, () => publicError(address))
     if (transport.bound.ipv6Only && familyOf(address.host) === 'IPv4') {

@@ -7,7 +7,7 @@ import { printed } from '../checks.ts'
 import { reasonOf, RollcallError, withoutKeys } from '../errors.ts'
 import { hostAmbiguity, seedList } from '../input/address.ts'
 import type { Greetings } from '../protocol/lists/greetings.ts'
-import { type Address, addressText, sameAddress } from '../protocol/types.ts'
+import { type Address, addressText, sameAddress, isLoopback } from '../protocol/types.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 
 /** The port of members and seeds for which none is given. */
@@ -348,8 +348,4 @@ function apartWarning({ text }: Seed, bound: Address): RollcallError {
 function loopbackWarning(own: Address): RollcallError {
   const message = `this member advertises the loopback address ${addressText(own)}, which other machines cannot reach; set advertise.host`
   return new RollcallError('ROLLCALL_ADDRESS', message)
-}
-
-function isLoopback(host: string): boolean {
-  return host === '::1' || host.startsWith('127.')
 }

@@ -20,6 +20,8 @@ export type MessageOf<Kind extends MessageKind> = Extract<Message, { readonly ki
 export interface Body<Kind extends MessageKind> {
   /** The kind's number in the header. */
   readonly number: number
+  /** Whether a datagram with no updates may have up to `LARGE_DATAGRAM_LIMIT` bytes. */
+  readonly mayBeLarge?: boolean
   /** Bytes that `fields` takes at most; exact except for numbers, which are counted at their widest. */
   width(sender: string, message: MessageOf<Kind>): number
   fields(sender: string, message: MessageOf<Kind>): Fields

@@ -23,6 +23,10 @@ export class KindTable {
     return this.#bodies[kind].number
   }
 
+  mayBeLarge(number: number): boolean {
+    return this.#byNumber.get(number)?.mayBeLarge === true
+  }
+
   /** Undefined for a number that is reserved or unknown. */
   reader(number: number): ((fields: Fields) => Message | undefined) | undefined {
     return this.#byNumber.get(number)?.read

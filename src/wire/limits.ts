@@ -10,6 +10,12 @@ import { INCARNATION_LIMIT } from '../protocol/types.ts'
  */
 export const DATAGRAM_LIMIT = 1232
 
+/** The IPv6 and UDP headers. Those of IPv4 are shorter. */
+export const IP_HEADERS_BYTES = 48
+
+/** The longest datagram of a kind that may exceed {@link DATAGRAM_LIMIT}, on a path that is known to carry it. */
+export const LARGE_DATAGRAM_LIMIT: number = 0xffff - IP_HEADERS_BYTES
+
 /** The nonce of AES-GCM at the length that GCM is designed for: any other would be hashed down to it. */
 export const SEAL_NONCE_BYTES = 12
 

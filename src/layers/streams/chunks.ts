@@ -66,8 +66,9 @@ export class Segmenter<Message extends ChannelMessage> {
     return this.#bytes === 0
   }
 
-  get fillsSegment(): boolean {
-    return this.#bytes >= this.#capacity
+  /** Whether more messages could share a datagram with what is queued, without delaying the end of a long one. */
+  isWorthHolding(segments: number): boolean {
+    return Math.max(this.#bytes, this.#offset) < segments * this.#capacity
   }
 
   push(message: Message): void {

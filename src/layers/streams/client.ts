@@ -19,6 +19,14 @@ function warnAbout(event: StreamsEvent, { view, warn }: ClientContext<unknown, u
     const problem = `messages or presence changes for ${peer} have been stuck for ${NO_PATH_MS / 1000} s, and stay queued`
     return warn(key, 'ROLLCALL_TIMEOUT', `${problem}: ${STALL_ADVICE[event.cause]}`)
   }
+  if (event.type === 'narrow') {
+    const problem = `large datagrams to ${peer} keep getting lost, so its messages are sent in small ones, which is slower`
+    return warn(
+      key,
+      'ROLLCALL_SEND',
+      `${problem}; mtu is ${event.mtu}: set it to the smallest MTU on the path, or remove it`,
+    )
+  }
   const problem = `the direct link between ${JSON.stringify(view.self.name)} and ${peer} is broken`
   const remedy = 'check the firewalls, routes and MTU between the two'
   warn(key, 'ROLLCALL_SEND', `${problem}, so messages go through ${JSON.stringify(event.relay)}; ${remedy}`)

@@ -12,7 +12,7 @@ import {
   ZEROS,
 } from '../../wire/body.ts'
 import { type Fields, idBytes, idOf, isSafeUint, isUint32 } from '../../wire/fields.ts'
-import { HEADER_BYTES, PLAIN_LIMIT } from '../../wire/limits.ts'
+import { DATAGRAM_LIMIT, HEADER_BYTES, PLAIN_LIMIT } from '../../wire/limits.ts'
 import { isChunked } from './chunks.ts'
 import { WINDOW_SEGMENTS } from './limits.ts'
 
@@ -27,6 +27,8 @@ export interface Segment {
   readonly urgent: boolean
   /** Chunks (chunks.ts). Empty in a probe for credit, which takes no position. */
   readonly payload: Uint8Array
+  /** The payloads of the next positions, in a large datagram. Only for members with the feature `runs`. */
+  readonly more?: readonly Uint8Array[] | undefined
 }
 
 export interface Ack {
@@ -40,6 +42,8 @@ export interface Ack {
   readonly delayMs: number
   /** How many datagrams the sender may have in flight. */
   readonly credit: number
+  /** How many bytes, if that is more than as many small datagrams hold. */
+  readonly creditBytes?: number | undefined
 }
 
 /** Tests a path (routes.ts). The answer repeats the nonce. */
@@ -86,6 +90,9 @@ const SIGNAL_WIDTH = ARRAY_WIDTH + BYTE_WIDTH + UINT32_WIDTH
 /** How much more a segment's fields can take than a probe's, which follows two empty fields instead of one. */
 const PROBE_FILL = SEGMENT_WIDTH - SIGNAL_WIDTH - BYTE_WIDTH
 const ACK_WIDTH = ARRAY_WIDTH + 3 * UINT32_WIDTH + 2 * COUNTER_WIDTH
+const LONGEST_ACK_WIDTH = ACK_WIDTH + bytesWidth(WINDOW_SEGMENTS / 8) + UINT32_WIDTH
+/** An array of more than 15 elements has a longer header. */
+const LONG_ARRAY_EXTRA = 2
 
 /** The largest payload in a datagram from that sender. */
 export function segmentCapacity(sender: string): number {
@@ -93,22 +100,27 @@ export function segmentCapacity(sender: string): number {
   return PLAIN_LIMIT - HEADER_BYTES - addressingWidth(sender) - SEGMENT_WIDTH - lengthWidth - BYTE_WIDTH
 }
 
+/** How many segments fit into a datagram of that size. A run leaves room for an acknowledgement. */
+export function segmentsPerDatagram(datagramBytes: number, capacity: number): number {
+  const spare = datagramBytes - DATAGRAM_LIMIT - LONGEST_ACK_WIDTH - ARRAY_WIDTH - LONG_ARRAY_EXTRA
+  return 1 + Math.max(0, Math.floor(spare / bytesWidth(capacity)))
+}
+
 export const STREAM_BODIES: Bodies<'stream'> = {
   stream: {
     number: 18,
+    mayBeLarge: true,
     width: (sender, { segment, ack, signal }) =>
       addressingWidth(sender) +
-      (segment === undefined ? BYTE_WIDTH : SEGMENT_WIDTH + bytesWidth(segment.payload.length)) +
-      (ack === undefined ? BYTE_WIDTH : ACK_WIDTH + bytesWidth(ack.received.length)) +
+      (segment === undefined ? BYTE_WIDTH : segmentWidth(segment)) +
+      (ack === undefined ? BYTE_WIDTH : ackWidth(ack)) +
       (signal === undefined ? 0 : SIGNAL_WIDTH + bytesWidth(paddingOf(signal))),
     fields: (sender, { targetInstance, segment, ack, signal }) => {
       const fields = [
         sender,
         idBytes(targetInstance),
-        segment === undefined
-          ? null
-          : [segment.stream, segment.sequence, segment.packet, segment.urgent, segment.payload],
-        ack === undefined ? null : [ack.stream, ack.next, ack.received, ack.packet, ack.delayMs, ack.credit],
+        segment === undefined ? null : fieldsOfSegment(segment),
+        ack === undefined ? null : fieldsOfAck(ack),
       ]
       return signal === undefined ? fields : [...fields, signalFields(signal)]
     },
@@ -129,6 +141,26 @@ function addressingWidth(sender: string): number {
   return ARRAY_WIDTH + textWidth(sender) + ID_WIDTH
 }
 
+function segmentWidth({ payload, more }: Segment): number {
+  const further = more?.reduce((width, { length }) => width + bytesWidth(length), ARRAY_WIDTH + LONG_ARRAY_EXTRA) ?? 0
+  return SEGMENT_WIDTH + bytesWidth(payload.length) + further
+}
+
+function ackWidth({ received, creditBytes }: Ack): number {
+  return ACK_WIDTH + bytesWidth(received.length) + (creditBytes === undefined ? 0 : UINT32_WIDTH)
+}
+
+function fieldsOfSegment({ stream, sequence, packet, urgent, payload, more }: Segment): Fields {
+  return more === undefined
+    ? [stream, sequence, packet, urgent, payload]
+    : [stream, sequence, packet, urgent, payload, more]
+}
+
+function fieldsOfAck({ stream, next, received, packet, delayMs, credit, creditBytes }: Ack): Fields {
+  const fields = [stream, next, received, packet, delayMs, credit]
+  return creditBytes === undefined ? fields : [...fields, creditBytes]
+}
+
 function paddingOf(signal: PathSignal): number {
   return signal.type === 'probe' ? signal.padding + PROBE_FILL : 0
 }
@@ -146,16 +178,30 @@ function readSignal([index, value, zeros]: Fields): PathSignal | undefined {
   return { type, nonce: value as Sequence, padding: Math.max(0, zeros.length - PROBE_FILL) }
 }
 
-function readSegment([stream, sequence, packet, urgent, payload]: Fields): Segment | undefined {
+function readSegment([stream, sequence, packet, urgent, payload, more]: Fields): Segment | undefined {
   if (!isUint32(stream) || !isSafeUint(sequence) || !isSafeUint(packet) || typeof urgent !== 'boolean') return undefined
-  return isBytes(payload) && isChunked(payload)
-    ? { stream, sequence, packet, urgent, payload: payload.slice() }
-    : undefined
+  if (!isPayload(payload)) return undefined
+  if (!Array.isArray(more)) return { stream, sequence, packet, urgent, payload: payload.slice() }
+  if (more.length >= WINDOW_SEGMENTS || !more.every(isPayload)) return undefined
+  const [first, ...others] = copiedTogether([payload, ...more])
+  return { stream, sequence, packet, urgent, payload: first as Uint8Array, more: others }
 }
 
-function readAck([stream, next, received, packet, delayMs, credit]: Fields): Ack | undefined {
+function isPayload(value: unknown): value is Uint8Array {
+  return isBytes(value) && value.length <= DATAGRAM_LIMIT && isChunked(value)
+}
+
+/** Copies views of one datagram, in their order, with a single allocation. */
+function copiedTogether(views: readonly Uint8Array[]): Uint8Array[] {
+  const [{ buffer, byteOffset: start }, last] = [views[0] as Uint8Array, views.at(-1) as Uint8Array]
+  const copy = buffer.slice(start, last.byteOffset + last.length)
+  return views.map(({ byteOffset, length }) => new Uint8Array(copy, byteOffset - start, length))
+}
+
+function readAck([stream, next, received, packet, delayMs, credit, creditBytes]: Fields): Ack | undefined {
   if (!isUint32(stream) || !isSafeUint(next) || !isSafeUint(packet) || !isUint32(delayMs) || !isUint32(credit))
     return undefined
   if (!isBytes(received) || received.length > WINDOW_SEGMENTS / 8) return undefined
-  return { stream, next, received: received.slice(), packet, delayMs, credit }
+  const ack = { stream, next, received: received.slice(), packet, delayMs, credit }
+  return isUint32(creditBytes) ? { ...ack, creditBytes } : ack
 }

@@ -1,7 +1,8 @@
 import type { Instant } from '../../protocol/types.ts'
 import { MAX_CREDIT } from './limits.ts'
 
-const INITIAL_WINDOW = 10
+/** Three times the RFC's, so that 100 kB take two flights. With more than a few peers, their credit is the lower limit. */
+const INITIAL_WINDOW = 32
 const MINIMUM_WINDOW = 2
 
 /** NewReno congestion control (RFC 9002, section 7), counted in datagrams. */

@@ -11,6 +11,9 @@ const READS_PER_ITERATION = 32
 /** However slow the loop is, this leaves half of each iteration's reads for everything else. */
 const MIN_CREDIT = READS_PER_ITERATION / 2
 
+/** The system may charge a datagram twice its size, and half of the receive buffer stays free for probes and gossip. */
+const BUFFER_SHARE = 1 / 4
+
 /** What was observed during one {@link CREDIT_LIFETIME_MS}. Bound of both: the members. */
 class Period {
   slowestIterationMs = 0
@@ -23,6 +26,7 @@ class Period {
 /** Measures how fast the socket drains, and shares that among the peers that send. */
 export class CreditPool implements Task {
   readonly #maxQueueingMs: number
+  readonly #bytesPerCredit: number
   #current = new Period()
   #previous = new Period()
   #periodEndsAt = -Infinity
@@ -30,28 +34,31 @@ export class CreditPool implements Task {
   #sampleAt: Instant | undefined
 
   /** `maxQueueingMs`: how long a probe may wait behind data. */
-  constructor(maxQueueingMs: number) {
+  constructor(maxQueueingMs: number, receiveBufferBytes: number = 0) {
     this.#maxQueueingMs = maxQueueingMs
+    this.#bytesPerCredit = (BUFFER_SHARE * receiveBufferBytes) / MAX_CREDIT
   }
 
   /** With little credit every segment is urgent, but only a sender with a backlog fills one after the other. */
-  onSegment(name: string, urgent: boolean, isFull: boolean, now: Instant): void {
+  onSegment(name: string, urgent: boolean, fullSegments: number, now: Instant): void {
     this.#rotate(now)
-    const run = isFull ? (this.#current.senders.get(name) ?? this.#previous.senders.get(name) ?? 0) + 1 : 0
-    this.#current.senders.set(name, run)
-    if (urgent && run >= INITIAL_CREDIT) this.#current.busy.add(name)
+    const before = this.#current.senders.get(name) ?? this.#previous.senders.get(name) ?? 0
+    const inARow = fullSegments > 0 ? before + fullSegments : 0
+    this.#current.senders.set(name, inARow)
+    if (urgent && inARow >= INITIAL_CREDIT) this.#current.busy.add(name)
     this.#sampleAt ??= later(now, MAX_ACK_DELAY_MS)
   }
 
-  creditFor(name: string): number {
-    const [current, previous] = [this.#current, this.#previous]
-    const drainedPerMs = READS_PER_ITERATION / Math.max(current.slowestIterationMs, previous.slowestIterationMs)
-    const total = Math.min(MAX_CREDIT, Math.max(MIN_CREDIT, drainedPerMs * this.#maxQueueingMs))
-    const share =
-      current.busy.has(name) || previous.busy.has(name)
-        ? total / Math.max(current.busy.size, previous.busy.size)
-        : Math.min(INITIAL_CREDIT, total / Math.max(current.senders.size, previous.senders.size))
-    return Math.max(1, Math.floor(share))
+  /** In datagrams. `base` is the most for a peer without a backlog. */
+  creditFor(name: string, base: number = INITIAL_CREDIT): number {
+    const senders = Math.max(this.#current.senders.size, this.#previous.senders.size)
+    return Math.max(1, Math.floor(this.#backlogShare(name) ?? Math.min(base, this.#total / senders)))
+  }
+
+  /** What a peer with a backlog may have in flight in large datagrams. Undefined for others. */
+  bytesFor(name: string): number | undefined {
+    const share = this.#backlogShare(name)
+    return share && Math.floor(share * this.#bytesPerCredit)
   }
 
   earliest(): Instant | undefined {
@@ -63,6 +70,16 @@ export class CreditPool implements Task {
     this.#rotate(now)
     this.#current.slowestIterationMs = Math.max(this.#current.slowestIterationMs, now - this.#sampleAt)
     this.#sampleAt = undefined
+  }
+
+  get #total(): number {
+    const slowestMs = Math.max(this.#current.slowestIterationMs, this.#previous.slowestIterationMs)
+    return Math.min(MAX_CREDIT, Math.max(MIN_CREDIT, (READS_PER_ITERATION / slowestMs) * this.#maxQueueingMs))
+  }
+
+  #backlogShare(name: string): number | undefined {
+    const [current, previous] = [this.#current.busy, this.#previous.busy]
+    return current.has(name) || previous.has(name) ? this.#total / Math.max(current.size, previous.size) : undefined
   }
 
   #rotate(now: Instant): void {

@@ -6,3 +6,5 @@ export type StreamsEvent =
   | { readonly type: 'relayed'; readonly name: string; readonly relay: string }
   /** Nothing has reached that peer on any path for `NO_PATH_MS`. */
   | { readonly type: 'no-path'; readonly name: string; readonly cause: StallCause }
+  /** Datagrams as large as the option `mtu` allows do not reach that peer, but small ones do. */
+  | { readonly type: 'narrow'; readonly name: string; readonly mtu: number }

@@ -28,11 +28,26 @@ import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { FEATURES } from '../features.ts'
 import { type Carrier, Channel, type ChannelHandlers, type Outgoing } from './channel.ts'
 import { hasChunkOf, isFull } from './chunks.ts'
-import { type Ack, type Segment, segmentCapacity, STREAM_BODIES, type StreamMessage, successor } from './codec.ts'
+import {
+  type Ack,
+  type Segment,
+  segmentCapacity,
+  segmentsPerDatagram,
+  STREAM_BODIES,
+  type StreamMessage,
+  successor,
+} from './codec.ts'
 import { CreditPool } from './credit.ts'
 import type { StreamsEvent } from './events.ts'
 import { Forwarder } from './forwarder.ts'
-import { DEPARTED_LIMIT, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
+import {
+  baseCredit,
+  DEPARTED_LIMIT,
+  DEPARTED_REASSEMBLY_MS,
+  MAX_CREDIT,
+  NO_PATH_MS,
+  REASSEMBLY_LIMIT,
+} from './limits.ts'
 import { Receiver } from './receiver.ts'
 import { Routes } from './routes.ts'
 import { Sender } from './sender.ts'
@@ -70,7 +85,7 @@ const LINGER_INTERVALS = 5
 export const STREAMS: LayerDefinition<Streams> = {
   name: 'streams',
   bodies: STREAM_BODIES,
-  featureBit: FEATURES.streams | FEATURES.relay,
+  featureBit: FEATURES.streams | FEATURES.relay | FEATURES.runs,
   initialStats: NO_STATS,
   create: (context, now) => new Streams(context, now),
 }
@@ -125,10 +140,11 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   readonly #counts = { ...NO_STATS }
   /** A new connection numbers its streams from here, above those of any that has been forgotten. */
   #streamsOpened = 0
+  readonly #baseCredit = (): number => baseCredit(this.#context.members.peers.length)
 
   constructor(context: LayerContext<StreamsEvent>, now: Instant) {
     this.#context = context
-    this.#credit = new CreditPool(QUEUEING_SHARE * context.settings.probeTimeoutMs)
+    this.#credit = new CreditPool(QUEUEING_SHARE * context.settings.probeTimeoutMs, context.paths?.receiveBufferBytes)
     this.#queueingTargetMs = Math.min(UPLINK_QUEUEING_LIMIT_MS, UPLINK_QUEUEING_SHARE * context.settings.probeTimeoutMs)
     this.#directWindow = new SharedWindow(this.#queueingTargetMs)
     this.routes = new Routes(context, (name, at) => this.#onNewPath(name, at), now)
@@ -219,7 +235,14 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     if (connection.sender === undefined) {
       this.#streamsOpened++
       connection.stream = successor(connection.stream)
-      connection.sender = new Sender(connection.stream, segmentCapacity(memberRules.self.name), entry.roundTrip, now)
+      connection.sender = new Sender(
+        connection.stream,
+        segmentCapacity(memberRules.self.name),
+        entry.roundTrip,
+        now,
+        this.#baseCredit,
+      )
+      this.#limitRuns(connection)
     }
     connection.sender.write(message, now)
     if (this.#isLeaving) connection.sender.backoff.hint(NEVER)
@@ -359,7 +382,9 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     } else {
       // An update may bring a new address, or a new instance of the same process. The streams continue.
       this.#departed.delete(connection.peer.instance)
+      const hasMoved = !sameAddress(connection.peer.address, claim.address)
       connection.peer = claim
+      if (hasMoved) this.#limitRuns(connection)
       connection.releaseAt = NEVER
       if (type === 'recover' || type === 'update') connection.sender?.backoff.onPeerAlive(now)
     }
@@ -398,8 +423,20 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     former.update(connection, 0, false, false)
     connection.window = this.#windowFor(name)
     connection.sender?.onNewPath()
+    this.#limitRuns(connection)
     this.#flush(connection, now)
     if (former.next !== undefined) this.#flush(former.next, now)
+  }
+
+  /** Nothing is known about the path through a relay. */
+  #limitRuns({ peer, sender }: Connection): void {
+    const {
+      paths,
+      memberRules: { self },
+    } = this.#context
+    if (sender === undefined || paths === undefined || !hasFeature(peer, FEATURES.runs)) return
+    const bytes = this.routes.isBroken(peer.name) ? 0 : paths.datagramBytes(self.address.host, peer.address.host)
+    sender.runLength.limit = segmentsPerDatagram(bytes, segmentCapacity(self.name))
   }
 
   /** Sets aside the connection to another instance of that name, and restores this instance's if it has had one. */
@@ -426,15 +463,22 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   }
 
   #onUnlisted(origin: Origin, segment: Segment, now: Instant): void {
-    this.#unlisted.add(origin.sender.instance, segment, now)
+    // The rest of a run is retransmitted, and would multiply what an unverified sender can make this member hold.
+    const first =
+      segment.more === undefined ? segment : { ...segment, payload: segment.payload.slice(), more: undefined }
+    this.#unlisted.add(origin.sender.instance, first, now)
     for (const [channel, notify] of this.#unlistedWatchers)
-      if (hasChunkOf(channel, segment.payload)) notify(origin, now)
+      if ([segment.payload, ...(segment.more ?? [])].some((payload) => hasChunkOf(channel, payload)))
+        notify(origin, now)
   }
 
   #onAck(connection: Connection, ack: Ack, now: Instant): void {
     const { sender } = connection
     if (sender === undefined) return
     const outcome = sender.onAck(ack, now)
+    const mtu = this.#context.paths?.mtu
+    if (mtu !== undefined && sender.runLength.takeAlarm())
+      this.#context.emit({ type: 'narrow', name: connection.peer.name, mtu })
     connection.window.onAcknowledged(connection, sender.inFlight, sender.takeSample(), now)
     if (outcome !== 'reset') return this.#settle(connection, outcome, 'onDelivered', now)
     this.#counts.resets++
@@ -454,7 +498,8 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     if (isPaused && this.#isBlocked && segment.payload.length === 0) receiver.withholdAck()
     this.#counts.reassemblyBytes += receiver.heldBytes - heldBefore
     if (this.#counts.reassemblyBytes > REASSEMBLY_LIMIT) this.#releaseIncomplete(connection)
-    this.#credit.onSegment(peer.name, segment.urgent, isFull(segment.payload, segmentCapacity(peer.name)), now)
+    const fullSegments = segment.more?.length ?? Number(isFull(segment.payload, segmentCapacity(peer.name)))
+    this.#credit.onSegment(peer.name, segment.urgent, fullSegments, now)
     for (const { channel, data } of messages) this.#channels.get(channel)?.handlers.onMessage(peer, data, now)
   }
 
@@ -470,9 +515,10 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     const firstNew = sender?.nextSequence ?? 0
     const stalledMs = sender?.stall?.elapsedMs ?? 0
     const allowance = window.allowance(connection, now)
-    for (let left = allowance; ; left--) {
+    for (let left = allowance; ;) {
       const segment = sender?.poll(now, left)
       if (segment === undefined) break
+      left -= 1 + (segment.more?.length ?? 0)
       if (segment.sequence < firstNew) this.#counts.retransmissions++
       this.#transmit(connection, segment, now)
     }
@@ -498,14 +544,14 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     const ack =
       receiver === undefined || receiver.ackAt === NEVER
         ? undefined
-        : receiver.takeAck(this.#credit.creditFor(peer.name), now)
+        : receiver.takeAck(this.#credit.creditFor(peer.name, this.#baseCredit()), now, this.#credit.bytesFor(peer.name))
     if (segment === undefined && ack === undefined) return
     const message: StreamMessage = { kind: 'stream', targetInstance: peer.instance, segment, ack }
     if (ack === undefined) return writer.bare(this.routes.nextHop(peer), message)
     const back = this.routes.returnHop(peer)
     if (segment === undefined) return writer.bare(back, message)
     const to = this.routes.nextHop(peer)
-    if (sameAddress(to, back) && writer.fits(message)) return writer.bare(to, message)
+    if (sameAddress(to, back) && (segment.more !== undefined || writer.fits(message))) return writer.bare(to, message)
     writer.bare(back, { ...message, segment: undefined })
     writer.bare(to, { ...message, ack: undefined })
   }

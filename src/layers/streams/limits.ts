@@ -24,7 +24,7 @@ export const REASSEMBLY_LIMIT: number = 128 * MIB
 /** How far a sender may run ahead of its oldest unacknowledged segment. */
 export const WINDOW_SEGMENTS = 256
 
-/** What a peer may have in flight on a new or idle stream. */
+/** What a peer may have in flight on a new or idle stream, however many peers there are. */
 export const INITIAL_CREDIT = 4
 
 /**
@@ -33,10 +33,15 @@ export const INITIAL_CREDIT = 4
  */
 export const MAX_CREDIT = 64
 
+/** The credit of a stream without a backlog. With few peers it is larger, as long as all together stay within {@link MAX_CREDIT}. */
+export function baseCredit(peers: number): number {
+  return Math.max(INITIAL_CREDIT, Math.floor(MAX_CREDIT / Math.max(2, peers)))
+}
+
 /** The most datagrams that a member sends one peer as it ends. They hold 500 direct messages of 900 bytes. */
 export const LAST_BURST_LIMIT = 512
 
-/** Credit that goes unused for this long falls back to {@link INITIAL_CREDIT}. */
+/** Credit that goes unused for this long falls back to {@link baseCredit}. */
 export const CREDIT_LIFETIME_MS = 1000
 
 /** How long an acknowledgement waits for a reply to piggyback on, unless the sender wants it at once. */

@@ -34,7 +34,7 @@ export class Receiver {
   }
 
   /** Returns the messages that are now complete, in order. */
-  onSegment({ stream, sequence, packet, urgent, payload }: Segment, now: Instant): readonly ChannelMessage[] {
+  onSegment({ stream, sequence, packet, urgent, payload, more }: Segment, now: Instant): readonly ChannelMessage[] {
     if (isNewer(stream, this.#stream)) this.#follow(stream)
     const isExpected = stream === this.#stream && sequence === this.#next && this.#outOfOrder.size === 0
     this.#ackAt = urgent || !isExpected ? now : (Math.min(this.#ackAt, later(now, MAX_ACK_DELAY_MS)) as Instant)
@@ -44,23 +44,27 @@ export class Receiver {
       this.#largestPacket = packet
       this.#largestPacketAt = now
     }
-    const isInWindow = sequence >= this.#next && sequence < this.#next + LAST_BURST_LIMIT
-    if (!isInWindow || payload.length === 0 || this.#allowance <= 0) return messages
-    this.#allowance--
-    if (sequence === this.#next) this.#advance(payload, messages)
-    else this.#outOfOrder.set(sequence, payload)
+    if (more === undefined) this.#accept(sequence, payload, messages)
+    else {
+      // The payloads of a run share their memory, all of which one that is kept on its own would hold.
+      for (const [offset, next] of [payload, ...more].entries()) {
+        if (stream === this.#stream) this.#accept(sequence + offset, isExpected ? next : next.slice(), messages)
+      }
+    }
     return messages
   }
 
-  takeAck(credit: number, now: Instant): Ack {
+  takeAck(credit: number, now: Instant, creditBytes?: number): Ack {
     this.#ackAt = NEVER
+    const isPaused = this.#allowance !== Infinity
     return {
       stream: this.#stream,
       next: this.#next,
       received: this.#received(),
       packet: this.#largestPacket,
       delayMs: Math.min(MAX_ACK_DELAY_MS, Math.floor(now - this.#largestPacketAt)),
-      credit: this.#allowance === Infinity ? credit : 0,
+      credit: isPaused ? 0 : credit,
+      creditBytes: isPaused ? undefined : creditBytes,
     }
   }
 
@@ -82,6 +86,14 @@ export class Receiver {
   /** Frees what is held. The next acknowledgement names a newer stream, which makes the sender reset. */
   reset(): void {
     this.#follow(successor(this.#stream))
+  }
+
+  #accept(sequence: number, payload: Uint8Array, messages: ChannelMessage[]): void {
+    const isInWindow = sequence >= this.#next && sequence < this.#next + LAST_BURST_LIMIT
+    if (!isInWindow || payload.length === 0 || this.#allowance <= 0) return
+    this.#allowance--
+    if (sequence === this.#next) this.#advance(payload, messages)
+    else this.#outOfOrder.set(sequence, payload)
   }
 
   #follow(stream: number): void {

@@ -1,16 +1,18 @@
 /** The sending half of a stream: decides which segment may leave next, and keeps each until it is acknowledged. */
 import type { RoundTrip } from '../../protocol/detection/round-trip.ts'
 import { type Instant, later } from '../../protocol/types.ts'
+import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { Backoff } from './backoff.ts'
 import { type ChannelMessage, Segmenter } from './chunks.ts'
 import { type Ack, isNewer, type Segment } from './codec.ts'
 import { NewReno } from './congestion.ts'
 import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
 import { LossDetection } from './loss-detection.ts'
+import { RunLength } from './run-length.ts'
 import type { DelaySample } from './shared-window.ts'
 import { Stall } from './stall.ts'
 
-/** With this many datagrams in flight, a segment that is not full waits up to {@link BATCH_MS} for more messages. */
+/** With this many datagrams in flight, one that is not full waits up to {@link BATCH_MS} for more messages. */
 const BATCH_FROM = INITIAL_CREDIT
 const BATCH_MS = 1
 
@@ -36,10 +38,14 @@ interface Outstanding<Message> {
   /** Of the latest transmission. */
   packet: number
   sentAt: Instant
+  /** How many segments its datagram had, if it was the first of them, and otherwise 0. The first stands for the datagram. */
+  run: number
 }
 
 export class Sender<Message extends ChannelMessage> {
   readonly backoff: Backoff
+  readonly runLength: RunLength = new RunLength()
+  readonly #baseCredit: () => number
   readonly #stream: number
   readonly #segmenter: Segmenter<Message>
   readonly #lossDetection: LossDetection
@@ -48,11 +54,14 @@ export class Sender<Message extends ChannelMessage> {
   readonly #outstanding: Outstanding<Message>[] = []
   /** How many of those are in each state. */
   readonly #count = { unsent: 0, 'in-flight': 0, acknowledged: 0 }
+  #datagramsInFlight = 0
   #nextSequence = 0
   #lastPacket = 0
   #lastUrgentPacket = 0
   #largestAcknowledged = 0
-  #credit = INITIAL_CREDIT
+  /** In datagrams, and in segments. */
+  #credit: number
+  #segmentCredit: number
   /** Not counting early probes, which leave the regular schedule as it is. */
   #lastSentAt: Instant
   #progressAt: Instant
@@ -63,7 +72,15 @@ export class Sender<Message extends ChannelMessage> {
   #stall: Stall | undefined
   #acksDuringStall = 0
 
-  constructor(stream: number, capacity: number, roundTrip: RoundTrip | undefined, now: Instant) {
+  constructor(
+    stream: number,
+    capacity: number,
+    roundTrip: RoundTrip | undefined,
+    now: Instant,
+    baseCredit: () => number = () => INITIAL_CREDIT,
+  ) {
+    this.#baseCredit = baseCredit
+    this.#credit = this.#segmentCredit = baseCredit()
     this.#stream = stream
     this.#segmenter = new Segmenter(capacity)
     this.#lossDetection = new LossDetection(roundTrip)
@@ -76,7 +93,7 @@ export class Sender<Message extends ChannelMessage> {
     return this.#outstanding.length === 0 && this.#segmenter.isEmpty
   }
 
-  /** In datagrams. Those of a peer that has missed two probes are in no queue any more, and do not count. */
+  /** In segments. Those of a peer that has missed two probes are in no queue any more, and do not count. */
   get inFlight(): number {
     return this.backoff.unanswered >= 2 ? 0 : this.#count['in-flight']
   }
@@ -178,7 +195,8 @@ export class Sender<Message extends ChannelMessage> {
     if (ack.packet > this.#lastPacket || ack.next > this.#nextSequence || (isFresh && ack.next < oldest)) return 'reset'
     this.#largestAcknowledged = ack.packet
     this.#credit = ack.credit
-    const { 'in-flight': inFlight, acknowledged } = this.#count
+    this.#segmentCredit = Math.max(ack.credit, Math.floor((ack.creditBytes ?? 0) / DATAGRAM_LIMIT))
+    const [inFlight, { acknowledged }] = [this.#datagramsInFlight, this.#count]
     for (const segment of this.#outstanding) {
       if (covers(ack, segment.sequence)) this.#onAcknowledged(segment, ack, inFlight, now)
       // An earlier selective acknowledgement was forged or has been withdrawn.
@@ -204,7 +222,13 @@ export class Sender<Message extends ChannelMessage> {
 
   /** A silent peer gets nothing but probes. */
   get #hasWindow(): boolean {
-    return this.#count['in-flight'] < Math.min(this.#congestion.window, this.#credit) && this.backoff.unanswered === 0
+    const hasCredit = this.#datagramsInFlight < this.#window && this.#count['in-flight'] < this.#segmentCredit
+    return hasCredit && this.backoff.unanswered === 0
+  }
+
+  /** In datagrams. */
+  get #window(): number {
+    return Math.min(this.#congestion.window, this.#credit)
   }
 
   get #canCut(): boolean {
@@ -229,19 +253,40 @@ export class Sender<Message extends ChannelMessage> {
     const batchUntil = this.#batchUntil
     this.#batchUntil = NEVER
     if (now >= this.#probeAt) return this.#probe('regular', now)
-    const inFlight = this.#count['in-flight']
-    const window = Math.min(this.#congestion.window, this.#credit)
     if (allowance <= 0 || !this.#hasWindow) return undefined
     const lost = this.#count.unsent > 0 ? this.#outstanding.find(({ state }) => state === 'unsent') : undefined
     if (lost !== undefined) return this.#transmit(lost, true, now)
     if (!this.#canCut) return undefined
-    if (inFlight >= BATCH_FROM && !this.#segmenter.fillsSegment && now < batchUntil) {
+    const { segments } = this.runLength
+    if (this.#datagramsInFlight >= BATCH_FROM && now < batchUntil && this.#segmenter.isWorthHolding(segments)) {
       this.#batchUntil = Math.min(batchUntil, now + BATCH_MS) as Instant
       return undefined
     }
+    return this.#cutDatagram(allowance, now)
+  }
+
+  /** Cuts as many segments as one datagram and the windows allow. */
+  #cutDatagram(allowance: number, now: Instant): Segment {
+    const { segments } = this.runLength
+    const segmentWindow = Math.min(this.#segmentCredit, WINDOW_SEGMENTS)
+    const room = Math.min(allowance, segmentWindow - this.#count['in-flight'])
+    const first = this.#cut(now)
+    const more: Uint8Array[] = []
+    while (1 + more.length < Math.min(segments, room) && this.#canCut) {
+      const next = this.#cut(now)
+      next.packet = next.firstPacket
+      this.#setState(next, 'in-flight')
+      more.push(next.payload)
+    }
+    const length = 1 + more.length
     // Once half the window is in use, four acknowledgements per window keep it moving.
-    const urgent = 2 * (inFlight + 1) > window && 4 * (this.#lastPacket + 1 - this.#lastUrgentPacket) >= window
-    return this.#transmit(this.#cut(now), urgent || allowance === 1, now)
+    const window = Math.min(this.#window, segmentWindow / length)
+    const isDue =
+      2 * (this.#datagramsInFlight + 1) > window && 4 * (this.#lastPacket + 1 - this.#lastUrgentPacket) >= window
+    // After a flight that left all at once, no earlier acknowledgement is on its way to make room.
+    const endsFlight = this.#datagramsInFlight + 1 >= window && this.#outstanding[0]?.firstSentAt === now
+    const isLast = endsFlight || length === (segments === 1 ? allowance : room)
+    return this.#transmit(first, isDue || isLast, now, length === 1 ? undefined : more)
   }
 
   #resume(now: Instant): void {
@@ -249,7 +294,7 @@ export class Sender<Message extends ChannelMessage> {
     this.backoff.reset()
     this.#endStall()
     if (now - this.#lastSentAt < CREDIT_LIFETIME_MS) return
-    this.#credit = INITIAL_CREDIT
+    this.#credit = this.#segmentCredit = this.#baseCredit()
     this.#congestion.onIdle()
   }
 
@@ -269,6 +314,7 @@ export class Sender<Message extends ChannelMessage> {
       wasDeclaredLost: false,
       packet: 0,
       sentAt: now,
+      run: 0,
       firstPacket: this.#lastPacket + 1,
       firstSentAt: now,
     }
@@ -282,25 +328,31 @@ export class Sender<Message extends ChannelMessage> {
     this.#stall ??= new Stall(this.#lossDetection.probeTimeoutMs, now)
     this.#stall.onRetry(now)
     const oldest = kind === 'regular' ? this.#outstanding[0] : undefined
-    return oldest === undefined ? this.#packet(this.#nextSequence, NO_PAYLOAD, true) : this.#transmit(oldest, true, now)
+    if (oldest === undefined) return this.#packet(this.#nextSequence, NO_PAYLOAD, true)
+    if (oldest.state === 'in-flight' && oldest.run > 0) this.runLength.onLost(oldest.run, now)
+    return this.#transmit(oldest, true, now)
   }
 
-  #transmit(segment: Outstanding<Message>, urgent: boolean, now: Instant): Segment {
-    const sent = this.#packet(segment.sequence, segment.payload, urgent)
+  #transmit(segment: Outstanding<Message>, urgent: boolean, now: Instant, more?: readonly Uint8Array[]): Segment {
+    const sent = this.#packet(segment.sequence, segment.payload, urgent, more)
+    this.#setState(segment, 'unsent')
+    segment.run = 1 + (more?.length ?? 0)
     this.#setState(segment, 'in-flight')
     segment.packet = sent.packet
     segment.sentAt = now
     return sent
   }
 
-  #packet(sequence: number, payload: Uint8Array, urgent: boolean): Segment {
+  #packet(sequence: number, payload: Uint8Array, urgent: boolean, more?: readonly Uint8Array[]): Segment {
     const packet = ++this.#lastPacket
     if (urgent) this.#lastUrgentPacket = packet
-    return { stream: this.#stream, sequence, packet, urgent, payload }
+    return { stream: this.#stream, sequence, packet, urgent, payload, more }
   }
 
   #onAcknowledged(segment: Outstanding<Message>, ack: Ack, inFlight: number, now: Instant): void {
     if (segment.state === 'acknowledged') return
+    if (segment.run === 0) return this.#setState(segment, 'acknowledged')
+    this.runLength.onAcknowledged(segment.run, now)
     this.#sampleDelay(segment, ack, now)
     if (segment.packet === ack.packet) {
       this.#lossDetection.onSample(now - segment.sentAt, ack.delayMs)
@@ -342,12 +394,15 @@ export class Sender<Message extends ChannelMessage> {
       }
       this.#setState(segment, 'unsent')
       segment.wasDeclaredLost = true
+      if (segment.run > 0) this.runLength.onLost(segment.run, now)
       this.#lossDetection.onLoss(now)
       this.#congestion.onLost(segment.sentAt, now)
     }
   }
 
   #setState(segment: Outstanding<Message>, state: Outstanding<Message>['state']): void {
+    if (segment.run > 0)
+      this.#datagramsInFlight += Number(state === 'in-flight') - Number(segment.state === 'in-flight')
     this.#count[segment.state]--
     this.#count[state]++
     segment.state = state

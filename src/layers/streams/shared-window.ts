@@ -1,7 +1,7 @@
 import type { Instant } from '../../protocol/types.ts'
 import { CREDIT_LIFETIME_MS } from './limits.ts'
 
-/** In datagrams. */
+/** In segments, each of which is at most one small datagram. */
 export interface WindowSizes {
   readonly initial: number
   readonly minimum: number
@@ -13,7 +13,7 @@ const DIRECT_SIZES: WindowSizes = { initial: 64, minimum: 16 }
 /** Many members may share one relay, and none of them knows how many. */
 export const RELAYED_SIZES: WindowSizes = { initial: 4, minimum: 2 }
 
-/** The most datagrams that one stream sends while others wait. */
+/** The most segments that one stream sends while others wait. */
 const TURN = 8
 
 /** One acknowledged datagram's round trip. */
@@ -33,7 +33,7 @@ export interface DelaySample {
 export class SharedWindow<Stream> {
   readonly #targetMs: number
   readonly #sizes: WindowSizes
-  /** Streams with datagrams in flight, and how many. Bound: the members, as below. */
+  /** Streams with segments in flight, and how many. Bound: the members, as below. */
   readonly #flights = new Map<Stream, number>()
   /** In the order of their turns. */
   readonly #waiting = new Set<Stream>()
@@ -50,7 +50,7 @@ export class SharedWindow<Stream> {
     this.#size = sizes.initial
   }
 
-  /** In datagrams. */
+  /** In segments. */
   get size(): number {
     return this.#size
   }
@@ -69,7 +69,7 @@ export class SharedWindow<Stream> {
     return this.#waiting.has(stream)
   }
 
-  /** How many datagrams the stream may send now. */
+  /** How many segments the stream may send now. */
   allowance(stream: Stream, now: Instant): number {
     // The event loop may have turned slow, or the uplink busy, while nothing measured them.
     if (this.#inFlight === 0 && now - this.#progressAt > CREDIT_LIFETIME_MS)

@@ -8,7 +8,7 @@ import { FakeSurroundings } from '../../cluster/fakes.ts'
 
 describe('Credit', () => {
   const sendBacklog = (pool, name) => {
-    for (let segment = 0; segment < 4; segment++) pool.onSegment(name, true, true, 0)
+    for (let segment = 0; segment < 4; segment++) pool.onSegment(name, true, 1, 0)
   }
 
   it.each([
@@ -26,7 +26,7 @@ describe('Credit', () => {
   it('is shared by the busy peers, and never falls below one datagram', () => {
     const pool = new CreditPool(200)
     for (const name of ['a', 'b']) sendBacklog(pool, name)
-    for (const isFull of [true, false, true, true, false]) pool.onSegment('quiet', true, isFull, 0)
+    for (const full of [1, 0, 1, 1, 0]) pool.onSegment('quiet', true, full, 0)
     expect(['a', 'b', 'quiet'].map((name) => pool.creditFor(name))).toEqual([32, 32, 4])
     for (let peer = 0; peer < 200; peer++) sendBacklog(pool, `m${peer}`)
     expect([pool.creditFor('a'), pool.creditFor('quiet')]).toEqual([1, 1])

@@ -1,0 +1,23 @@
+/** What the operating system says about the size of datagrams. */
+import { readFileSync } from 'node:fs'
+import type { NetworkInterfaceInfo } from 'node:os'
+
+/** Linux carries twice this on loopback, which is no faster. macOS refuses datagrams above 9,216 bytes by default. */
+export const LOOPBACK_MTU: number = process.platform === 'linux' ? 32_768 : 9000
+
+/** Only Linux exposes it. The first file follows the network namespace, but needs IPv6. */
+export function interfaceMtu(
+  host: string,
+  interfaces: NodeJS.Dict<readonly NetworkInterfaceInfo[]>,
+): number | undefined {
+  const name = Object.keys(interfaces).find((one) => interfaces[one]?.some(({ address }) => address === host))
+  if (name === undefined) return undefined
+  for (const file of [`/proc/sys/net/ipv6/conf/${name}/mtu`, `/sys/class/net/${name}/mtu`]) {
+    try {
+      return Number(readFileSync(file, 'ascii')) || undefined
+    } catch {
+      // Not on this system.
+    }
+  }
+  return undefined
+}
