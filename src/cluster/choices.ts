@@ -7,6 +7,7 @@ import { callable, number, objectOf, optional, problem, problemsOf } from '../ch
 import { RollcallError } from '../errors.ts'
 import { naturalLogarithm } from '../protocol/tools/arithmetic.ts'
 import { hashText } from '../protocol/tools/hash.ts'
+import { firstWhere } from '../protocol/tools/lists.ts'
 import { UINT32_MAX } from '../wire/limits.ts'
 import type { Member } from '../client/member.ts'
 import { refused } from './options.ts'
@@ -27,7 +28,8 @@ export interface OwnersOptions<Each> {
 interface Candidate<Each> {
   readonly member: Each
   readonly rank: number
-  readonly zone: string | undefined
+  /** Rises along the list of members, and decides between two of the same name. */
+  readonly position: number
 }
 
 const OPTIONS = objectOf({
@@ -53,37 +55,55 @@ export function ownersOf<Each extends Pick<Member, 'name'>>(
 ): readonly Each[] {
   const problems = problemsOf(options, OPTIONS)
   if (problems.length > 0) throw refused(problems)
-  const { count = 1, weight = () => 1, zone } = options
+  const { count = 1, weight, zone } = options
   const seed = hashText(keyText(key))
-  const ranked: Candidate<Each>[] = []
+  // Each zone's best candidates in order, at most `count`. Zones do not affect the first owner.
+  const unzoned: Candidate<Each>[] = []
+  const zones = new Map<string, Candidate<Each>[]>()
+  let position = 0
   for (const member of members) {
-    const share = weight(member)
+    const share = weight === undefined ? 1 : weight(member)
     if (!(share >= 0 && share < Infinity)) throw refused([problem(`weight(${member.name})`, 'must be a number from 0 on', share)])
     if (share === 0) continue
+    const domain = zoneText(zone?.(member), member.name)
+    if (count === 0) continue
+    const best = domain === undefined || count === 1 ? unzoned : listOf(zones, domain)
+    const draw = (hashText(member.name, seed) + 1) / (UINT32_MAX + 2)
+    // -ln(x) > 1 - x, by far more than rounding errors, so most members are ruled out without a logarithm.
+    if (best.length === count && (1 - draw) / share > (best[count - 1] as Candidate<Each>).rank) continue
     // Exponentially distributed with the weight as its rate: the probability to be the first is the member's share of all weights.
-    const rank = -naturalLogarithm((hashText(member.name, seed) + 1) / (UINT32_MAX + 2)) / share
-    ranked.push({ member, rank, zone: zoneText(zone?.(member), member.name) })
+    insert(best, { member, rank: -naturalLogarithm(draw) / share, position: position++ }, count)
   }
-  if (count === 1 && ranked.length > 0) return [ranked.reduce((best, next) => (byRank(next, best) < 0 ? next : best)).member]
-  ranked.sort(byRank)
-  return (zone === undefined ? ranked : acrossZones(ranked)).slice(0, count).map(({ member }) => member)
+  return (zones.size === 0 ? unzoned : acrossZones([unzoned, ...zones.values()], count)).map(({ member }) => member)
 }
 
-function byRank<Each extends Pick<Member, 'name'>>(one: Candidate<Each>, other: Candidate<Each>): number {
-  return one.rank - other.rank || (one.member.name < other.member.name ? -1 : 1)
+function listOf<Item>(lists: Map<string, Item[]>, key: string): Item[] {
+  let list = lists.get(key)
+  if (list === undefined) lists.set(key, (list = []))
+  return list
+}
+
+/** Keeps `best` in order and at most `limit` long. */
+function insert<Each extends Pick<Member, 'name'>>(best: Candidate<Each>[], candidate: Candidate<Each>, limit: number): void {
+  best.splice(firstWhere(best, (other) => precedes(candidate, other)), 0, candidate)
+  if (best.length > limit) best.pop()
+}
+
+function precedes<Each extends Pick<Member, 'name'>>(one: Candidate<Each>, other: Candidate<Each>): boolean {
+  if (one.rank !== other.rank) return one.rank < other.rank
+  return one.member.name === other.member.name ? one.position < other.position : one.member.name < other.member.name
 }
 
 /** The best of each zone, then the second best of each, and so on. */
-function acrossZones<Each>(ranked: readonly Candidate<Each>[]): readonly Candidate<Each>[] {
-  const taken = new Map<string | undefined, number>()
-  const rounds: Candidate<Each>[][] = []
-  for (const candidate of ranked) {
-    const index = taken.get(candidate.zone) ?? 0
-    const round = (rounds[index] ??= [])
-    round.push(candidate)
-    taken.set(candidate.zone, index + 1)
+function acrossZones<Each extends Pick<Member, 'name'>>(zones: readonly (readonly Candidate<Each>[])[], count: number): Candidate<Each>[] {
+  const owners: Candidate<Each>[] = []
+  for (let depth = 0, remaining = zones; owners.length < count && remaining.length > 0; depth++) {
+    remaining = remaining.filter((best) => depth < best.length)
+    const round: Candidate<Each>[] = []
+    for (const best of remaining) insert(round, best[depth] as Candidate<Each>, count - owners.length)
+    for (const candidate of round) owners.push(candidate)
   }
-  return rounds.flat()
+  return owners
 }
 
 function zoneText(zone: unknown, name: string): string | undefined {
