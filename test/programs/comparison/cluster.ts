@@ -18,7 +18,7 @@ const TICK_MS = 10
 const [title, idleMs, waitMs] = process.argv.slice(2)
 const library = OTHERS.find((other) => other.title === title) as Other
 /** At least one probe interval. */
-const cycleMs = library.turn === undefined ? 2000 : 300
+const cycleMs = library.runsAlone ? 300 : 2000
 
 /** The members of one cluster, and whom each lists. */
 class Group {
@@ -135,12 +135,18 @@ const before = group.load
 await sleep(Number(idleMs))
 const after = group.load
 const rate = (of: keyof Load): number => (after[of] - before[of]) / MEMBERS / (Number(idleMs) / 1000)
+process.send?.('sampled')
+
+// No other cluster has a timed failure during this phase, except for a pause that it waits out.
+await once(process, 'message')
 const killedMs = await group.end('m7', 'SIGKILL')
 const leftMs = await group.end('m6', library.farewell)
-process.send?.('pausing')
+const pause = (): Promise<number> => group.end('m5', 'SIGSTOP')
+const frozenInTurnMs = library.waitsOutPause ? undefined : await pause()
+process.send?.('detected')
 
 await once(process, 'message')
-const frozenMs = await group.end('m5', 'SIGSTOP')
+const frozenMs = frozenInTurnMs ?? (await pause())
 const falseRemovals = runsInNode(library) ? await group.block() : undefined
 group.endAll()
 process.send?.({

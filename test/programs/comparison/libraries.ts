@@ -5,6 +5,8 @@ const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
 const MEMBER = fileURLToPath(new URL('member.js', import.meta.url))
 
 export interface Other {
+  /** Selects it on the command line. */
+  readonly name: string
   readonly title: string
   /** For the shell, in an empty folder. */
   readonly install: string
@@ -12,11 +14,10 @@ export interface Other {
   readonly start: (number: number) => readonly string[]
   /** The signal at which it leaves in order. */
   readonly farewell: NodeJS.Signals
-  /**
-   * For libraries that probe many times a second, whose clusters would disturb each other. They run one at a time:
-   * `first` before any other cluster exists, `last` while the slowest libraries wait for their timeouts.
-   */
-  readonly turn?: 'first' | 'last'
+  /** It probes many times a second, which would disturb other clusters, so each of its clusters runs alone. */
+  readonly runsAlone?: true
+  /** It takes a minute or more to notice a paused member and is idle meanwhile, so other clusters need not wait. */
+  readonly waitsOutPause?: true
 }
 
 const npm = (what: string): string => `npm init -y && npm install --no-audit --no-fund ${what}`
@@ -28,8 +29,9 @@ const inNode =
 const ERLANG = `spawn(fun() -> net_kernel:monitor_nodes(true), net_adm:ping('m0@127.0.0.1'), (fun Tell() -> receive
   {nodeup, Node} -> io:format("join: ~s~n", [Node]); {nodedown, Node} -> io:format("leave: ~s~n", [Node]) end, Tell() end)() end).`
 
-function serf(title: string, profile: string): Other {
+function serf(name: string, title: string, profile: string): Other {
   return {
+    name,
     title,
     install: 'apt-get download serf && dpkg -x serf_*.deb .',
     start: (number) => [
@@ -49,15 +51,24 @@ export const runsInNode = ({ start }: Other): boolean => start(0)[0] === process
 
 export const OTHERS: readonly Other[] = [
   {
+    name: 'rollcall',
     title: 'rollcall',
     install: 'true',
     start: inNode('rollcall', ROOT),
     farewell: 'SIGTERM',
   },
-  { title: 'rollcall, `fast`', install: 'true', start: inNode('fast', ROOT), turn: 'first', farewell: 'SIGTERM' },
-  serf('serf 0.9.4 (memberlist)', 'lan'),
-  serf('serf 0.9.4, `local`', 'local'),
   {
+    name: 'fast',
+    title: 'rollcall, `fast`',
+    install: 'true',
+    start: inNode('fast', ROOT),
+    runsAlone: true,
+    farewell: 'SIGTERM',
+  },
+  serf('serf', 'serf 0.9.4 (memberlist)', 'lan'),
+  serf('serf-local', 'serf 0.9.4, `local`', 'local'),
+  {
+    name: 'erlang',
     title: 'Erlang/OTP 25',
     install: 'apt-get download erlang-base && dpkg -x erlang-base_*.deb . && ln -s usr/lib/erlang/erts-* erts',
     start: (number) => [
@@ -75,20 +86,24 @@ export const OTHERS: readonly Other[] = [
       '-eval',
       ERLANG,
     ],
+    waitsOutPause: true,
     farewell: 'SIGTERM',
   },
   {
+    name: 'moleculer',
     title: 'moleculer 0.14.36, TCP',
     install: npm('moleculer@0.14.36'),
     start: inNode('moleculer'),
+    waitsOutPause: true,
     farewell: 'SIGTERM',
   },
   {
+    name: 'swim',
     title: 'swim 0.6.0',
     // Its msgpack does not compile on Node 20; msgpackr has the same functions.
     install: `echo '{"overrides":{"msgpack":"npm:msgpackr@1.11.5"}}' > package.json && npm install --no-audit --no-fund swim@0.6.0`,
     start: inNode('swim'),
-    turn: 'last',
+    runsAlone: true,
     farewell: 'SIGTERM',
   },
 ]

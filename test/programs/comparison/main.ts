@@ -1,9 +1,10 @@
 /**
  * Prints the comparison table of src/docs/benchmarks.md, which describes the method. After a build:
  *
- *     node dist/test/programs/comparison/main.js [--rounds 5] [--idle 30] [--wait 80] [--cache FOLDER] [WORD]
+ *     node dist/test/programs/comparison/main.js [--rounds 5] [--idle 30] [--wait 80] [--cache FOLDER] [LIBRARY...]
  *
- * WORD selects libraries by title. Needs Debian 12, npm, `ip` and `unshare`.
+ * The libraries are rollcall, fast, serf, serf-local, erlang, moleculer and swim; the default is all.
+ * Needs Debian 12, npm, `ip` and `unshare`.
  */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
@@ -33,17 +34,12 @@ const ISOLATED = [
   '-c',
   NETWORK,
 ]
-/** A cluster that has not noticed a paused member by then is idle, waiting for a long timeout. */
-const DETECTION_MS = 12_000
 /** By then a cluster's processes have loaded, and any remaining wait is for timers. */
 const STARTUP_MS = 5000
-/** Caps `--wait` for clusters that take turns, since their waits add up. */
-const TURN_WAIT_MS = 20_000
+/** Caps `--wait` for clusters that run alone, since their waits add up. */
+const ALONE_WAIT_MS = 20_000
 
-const {
-  values,
-  positionals: [word = ''],
-} = parseArgs({
+const { values, positionals: names } = parseArgs({
   allowPositionals: true,
   options: {
     rounds: { type: 'string', default: '5' },
@@ -59,8 +55,10 @@ const [rounds, idleMs, waitMs] = [Number(values.rounds), Number(values.idle) * 1
 if (!(Number.isInteger(rounds) && rounds > 0 && idleMs > 0 && waitMs > 0)) {
   throw new Error('--rounds must be a positive integer, and --idle and --wait positive numbers of seconds')
 }
-const chosen = OTHERS.filter(({ title }) => title.includes(word))
-if (chosen.length === 0) throw new Error(`no library has "${word}" in its title`)
+const known = OTHERS.map(({ name }) => name)
+const unknown = names.find((name) => !known.includes(name))
+if (unknown !== undefined) throw new Error(`${unknown} is not one of the libraries: ${known.join(', ')}`)
+const chosen = OTHERS.filter(({ name }) => names.length === 0 || names.includes(name))
 
 const cache = values.cache ?? mkdtempSync(join(tmpdir(), 'others-'))
 if (values.cache === undefined) process.once('exit', () => rmSync(cache, { recursive: true, force: true }))
@@ -86,7 +84,7 @@ function fail(message: string): void {
   process.exitCode = 1
 }
 
-const waitOf = ({ turn }: Other): number => (turn === undefined ? waitMs : Math.min(waitMs, TURN_WAIT_MS))
+const waitOf = ({ runsAlone }: Other): number => (runsAlone ? Math.min(waitMs, ALONE_WAIT_MS) : waitMs)
 const atMost = (ms: number, work: Promise<unknown>): Promise<unknown> =>
   Promise.race([work, sleep(ms, undefined, { ref: false })])
 
@@ -97,6 +95,9 @@ interface Run {
   readonly library: Other
   readonly formed: Promise<unknown>
   sample(): Promise<unknown>
+  /** Kills, removes and pauses a member. Clusters take turns at this: side by side they delay each other's detection. */
+  detect(): Promise<unknown>
+  /** What remains is waiting: for blocked event loops, and for a pause that the library waits out. */
   finish(): Promise<Result | undefined>
 }
 
@@ -117,6 +118,7 @@ function start(library: Other, sampleMs: number): Run {
     library,
     formed: reply(),
     sample: nextPhase,
+    detect: nextPhase,
     async finish() {
       const result = (await nextPhase()) as Result | undefined
       if (child.connected) child.disconnect()
@@ -135,42 +137,48 @@ function printRow(library: Other, results: readonly (Result | undefined)[]): voi
   )
 }
 
-async function measureInTurn(library: Other): Promise<void> {
+async function measureAlone(library: Other): Promise<void> {
   const results: (Result | undefined)[] = []
   while (results.length < rounds) {
     const run = start(library, idleMs / 10)
     await run.formed
     await run.sample()
+    await run.detect()
     results.push(await run.finish())
   }
   printRow(library, results)
 }
 
-const installed = chosen.filter(install)
-const withTurn = (turn: Other['turn']): readonly Other[] => installed.filter((library) => library.turn === turn)
-
-console.log(HEAD)
-for (const library of withTurn('first')) await measureInTurn(library)
-
-// Startup is CPU-bound, so clusters start one at a time. The other phases wait for timers and can overlap.
-const runs: Run[] = []
-for (const library of withTurn(undefined)) {
+async function measureTogether(libraries: readonly Other[]): Promise<void> {
+  // Startup is CPU-bound, so clusters start one at a time.
+  const runs: Run[] = []
   for (let round = 0; round < rounds; round++) {
-    const run = start(library, idleMs)
-    runs.push(run)
-    await atMost(STARTUP_MS, run.formed)
+    for (const library of libraries) {
+      const run = start(library, idleMs)
+      runs.push(run)
+      await atMost(STARTUP_MS, run.formed)
+    }
+  }
+  await Promise.all(runs.map(({ formed }) => formed))
+  await Promise.all(runs.map((run) => run.sample()))
+
+  // The long waits begin first, and pass during the other clusters' turns.
+  const waitsLong = ({ library }: Run): number => Number(library.waitsOutPause === true)
+  const results = new Map<Run, Promise<Result | undefined>>()
+  for (const run of runs.toSorted((one, other) => waitsLong(other) - waitsLong(one))) {
+    await run.detect()
+    results.set(run, run.finish())
+  }
+  for (const library of libraries) {
+    const own = [...results].filter(([run]) => run.library === library)
+    printRow(library, await Promise.all(own.map(([, result]) => result)))
   }
 }
-await Promise.all(runs.map(({ formed }) => formed))
-await Promise.all(runs.map((run) => run.sample()))
-const finished = Promise.all(
-  withTurn(undefined).map(async (library) => {
-    printRow(library, await Promise.all(runs.filter((run) => run.library === library).map((run) => run.finish())))
-  }),
-)
-await atMost(DETECTION_MS, finished)
-for (const library of withTurn('last')) await measureInTurn(library)
-await finished
+
+const installed = chosen.filter(install)
+console.log(HEAD)
+await measureTogether(installed.filter(({ runsAlone }) => !runsAlone))
+for (const library of installed.filter(({ runsAlone }) => runsAlone)) await measureAlone(library)
 
 const hardware = `${cpus()[0]?.model}, ${cpus().length} cores, Node ${process.versions.node}`
 console.log(`\nMedian (maximum) of ${rounds} clusters each on ${hardware}.`)
