@@ -40,7 +40,7 @@ export async function openTopic(options: TopicOptions, { key, seeds }: Peers, in
 function hasMtuOption(Cluster: typeof Rollcall.Cluster): boolean {
   const options = { host: '127.0.0.1', mtu: 1500 }
   try {
-    void new Cluster(options)
+    new Cluster(options)
     return true
   } catch (error) {
     if (String(error).includes('mtu is not an option')) return false
