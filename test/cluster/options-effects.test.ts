@@ -42,7 +42,7 @@ async function pair(first: Options, second: Options): Promise<{ readonly town: T
 }
 
 // The protocol thread and discovery have their own tests.
-const OPTIONS: Effects<Exclude<keyof ClusterOptions<unknown>, keyof ProfileSettings | 'thread' | 'hungAfterMs' | 'discover' | 'seedsFile'>> = {
+const OPTIONS: Effects<Exclude<keyof ClusterOptions<unknown>, keyof ProfileSettings | 'thread' | 'hungAfterMs' | 'mtu' | 'discover' | 'seedsFile'>> = {
   async name() {
     expect((await pair({}, { name: 'called-so' })).seen()).toEqual(['called-so'])
     expect((await alone({})).cluster.self.name).toMatch(/^machine-[0-9a-f]{6}$/)
@@ -270,7 +270,7 @@ describe('An option', () => {
     expect(problemWith('any-other')).toContain('any-other is not an option')
     // None of them is optional any more where a cluster runs on them; the settings have become one.
     const resolved = Object.keys(resolveOptions({})).filter((name) => name !== 'settings')
-    expect([...resolved, 'profile'].sort()).toEqual([...Object.keys(OPTIONS), 'thread', 'hungAfterMs', 'discover', 'seedsFile'].sort())
+    expect([...resolved, 'profile'].sort()).toEqual([...Object.keys(OPTIONS), 'thread', 'hungAfterMs', 'mtu', 'discover', 'seedsFile'].sort())
   })
 })
 

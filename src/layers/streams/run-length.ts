@@ -1,7 +1,8 @@
 import type { Instant } from '../../protocol/types.ts'
 
 const FIRST_PAUSE_MS = 25
-const LONGEST_PAUSE_MS = 60_000
+/** To nearly a minute. */
+const MAX_DOUBLINGS = 11
 
 /** Packet loss rarely takes this many runs, in this many rounds, while none as long gets through. */
 const SUSPICIOUS_RUNS = 8
@@ -46,6 +47,6 @@ export class RunLength {
     if (length > this.segments) return
     losses.shortest = Math.min(losses.shortest, length)
     this.#length = Math.ceil(length / 2)
-    this.#growAt = now + Math.min(LONGEST_PAUSE_MS, FIRST_PAUSE_MS * 2 ** losses.rounds++)
+    this.#growAt = now + (FIRST_PAUSE_MS << Math.min(losses.rounds++, MAX_DOUBLINGS))
   }
 }

@@ -153,9 +153,11 @@ describe.each([
     const { sim, a, b } = await trio()
     const received = listen(b)
     sim.pause('m1', 400)
-    for (const index of range(5000)) void codeOf(a.ask('m1', index, { timeoutMs: 100 + (index % 100) }))
+    for (const index of range(5000)) void codeOf(a.ask('m1', 'x'.repeat(1100), { timeoutMs: 100 + (index % 100) }))
     await sim.settle(a.ask('m1', 'wanted'))
-    expect(received).toEqual([0, 1, 2, 3, 'wanted'])
+    // Only the first flight has left, and the message that was being cut.
+    expect(received.length).toBeLessThan(40)
+    expect(received.at(-1)).toBe('wanted')
   })
 
   it('never give a restarted member the reply to its predecessor', async () => {

@@ -48,9 +48,9 @@ describe.each([
   const options = { ...others, mtu: 9000 }
 
   it('only streams use large datagrams, and those fit', async () => {
-    await using sim = await started(members, options, { network: { mtu: 9000 } })
+    await using sim = await started(members, options, { network: { mtu: 9000, latencyMs: 0.5 } })
     await transfer(sim, 100)
-    expect(new Set(sim.seen.large.map(({ link, kind }) => `${link} ${kind}`))).toEqual(
+    expect(new Set(sim.seen.large.map(({ link, kind }) => `${String(link)} ${String(kind)}`))).toEqual(
       new Set([`m0 m1 ${STREAM_KIND}`]),
     )
     expect(Math.max(...sim.seen.large.map(({ bytes }) => bytes))).toBeGreaterThan(8000)

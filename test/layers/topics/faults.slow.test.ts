@@ -110,7 +110,8 @@ describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
     sim.pause('b', 1000)
     void flood(20)
     await sim.run(500)
-    sim.pause('a', 8000)
+    // Longer than a subscriber may stall. After seven seconds it would give up on its own stuck report, with a gap.
+    sim.pause('a', 6500)
     await sim.run(15_000)
     expect(log).toEqual(range(20))
   })

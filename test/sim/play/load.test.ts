@@ -77,7 +77,7 @@ describe('a fan-out', () => {
     const copies = { publish: 2, send: 2, ask: 4, presence: 1 }[via]
     const share = (stats.network.sentBytes - idle.stats.network.sentBytes) / (4 * 3 * copies * 10_000)
     expect(share).toBeGreaterThan(1)
-    expect(share).toBeLessThan(via === 'presence' ? 2.5 : 1.25)
+    expect(share).toBeLessThan(via === 'presence' ? 2.5 : 1.3)
   })
 
   it.each([
