@@ -129,7 +129,9 @@ export class Incoming {
     // Whom a stranger speaks of need not be asked if the stranger itself is: once it has answered, it is a member.
     if (!isProven && !proofs.heardFrom(sender, unproven, allowance, now)) for (const update of unproven) proofs.ask(update, allowance, now)
     this.#act(packet, from, { isProven, allowance, size }, now)
-    if (member !== undefined && packet.isLate !== true) this.#parts.layers.onPacket(sender.name, now)
+    if (member === undefined || packet.isLate === true) return
+    this.#parts.layers.onPacket(sender.name, now)
+    if (packet.message.kind === 'stream') this.#parts.detector.onData(sender, now)
   }
 
   /**

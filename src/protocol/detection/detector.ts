@@ -23,7 +23,7 @@ import { type Address, type Claim, type Instance, type Instant, later, type Life
 import type { LocalHealth } from './local-health.ts'
 import {
   answers, beginProbe, isRefused, noteOther, noteRefusal, type Probe, type ProbeCause, probeWakesAt, putOff, repeatsConnectedPing,
-  type Sequences, turnsIndirect,
+  type Sequences, takeRetry, turnsIndirect,
 } from './probe.ts'
 import type { Relay, Relays } from './relays.ts'
 import { PredecessorWait } from './predecessor.ts'
@@ -233,6 +233,13 @@ export class Detector {
   askSome(count: number, now: Instant): void {
     const { helperRandom, members } = this.#parts
     for (const entry of sample(helperRandom, members.peers, count, () => true)) if (!this.#asks(entry)) this.#askMember(entry, 'round', now)
+  }
+
+  /** A member whose stream data arrives is running, so a missing ack is probably packet loss, and worth another ping (P10). */
+  onData(sender: Life, now: Instant): void {
+    for (const probe of this.#open) {
+      if (answers(probe, sender) && takeRetry(probe, now)) this.#ping(probe, this.#parts.members.get(probe.target), now)
+    }
   }
 
   /** Does everything that is due except verdicts. */

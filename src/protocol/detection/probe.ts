@@ -64,6 +64,8 @@ export interface Probe {
   /** How many helpers were asked, and how many of them said they had no answer. */
   helpers: number
   nacks: number
+  /** Pings that were repeated because the target's data kept arriving (P10). */
+  retries: number
 }
 
 /** Refusals that make a testimony. One does not: a port may refuse while its process restarts. */
@@ -107,6 +109,7 @@ export function beginProbe(target: ProbeTarget, settings: Settings, health: Loca
     connectedPingAt: undefined,
     helpers: 0,
     nacks: 0,
+    retries: 0,
   }
 }
 
@@ -121,6 +124,18 @@ export function putOff(probe: Probe, byMs: number): void {
 export function turnsIndirect(probe: Probe, now: Instant): boolean {
   if (probe.phase === 'indirect' || now < probe.indirectAt) return false
   probe.phase = 'indirect'
+  return true
+}
+
+/** Evenly spaced between the time at which the ack is overdue and the deadline. */
+const MAX_RETRIES = 6
+
+/** True if an overdue probe may repeat its ping now. */
+export function takeRetry(probe: Probe, now: Instant): boolean {
+  const spacingMs = (probe.deadline - probe.indirectAt) / (MAX_RETRIES + 1)
+  const due = Math.min(MAX_RETRIES, Math.floor((now - probe.indirectAt) / spacingMs))
+  if (!(due > probe.retries)) return false
+  probe.retries = due
   return true
 }
 

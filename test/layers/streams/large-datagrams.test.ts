@@ -74,6 +74,17 @@ describe.each([
   })
 })
 
+it('Two members that exchange messages do not suspect each other in ten minutes of 10 % loss (P10)', async () => {
+  await using sim = await started(2, {})
+  sim.network({ loss: 0.1 })
+  sim.cluster('m1').on('message', () => {})
+  for (let sent = 0; sent < 12_000; sent++) {
+    sim.cluster('m0').send('m1', sent)
+    await sim.run(50)
+  }
+  expect(sim.seen.suspicions).toBe(0)
+})
+
 describe('Datagrams stay small', () => {
   it.each([undefined, 1500])('with mtu %s', async (mtu) => {
     await using sim = await started(2, { mtu })
