@@ -5,7 +5,7 @@
  * has walked; the settings shut out the rest a second time.
  */
 // Not 'msgpackr': that also loads streams and looks for native code, a tenth of the time that it takes to import rollcall.
-import { Packr } from 'msgpackr/pack'
+import { Packr, RESET_BUFFER_MODE } from 'msgpackr/pack'
 import { DATAGRAM_LIMIT, DEPTH_LIMIT } from './limits.ts'
 
 const packr = new Packr({
@@ -22,6 +22,11 @@ const packr = new Packr({
 /** The bytes of `value`, in memory that msgpackr uses again: copy them at once. */
 export function pack(value: unknown): Uint8Array {
   return packr.pack(value)
+}
+
+/** Like {@link pack}, but allocates no new buffers as it goes: the very next call of either overwrites the bytes. */
+export function packInPlace(value: unknown): Uint8Array {
+  return packr.pack(value, RESET_BUFFER_MODE)
 }
 
 /**
