@@ -60,7 +60,7 @@ export interface World {
 export class VirtualProcess implements Surroundings, TcpUser {
   readonly boundAddresses: Set<Address> = new Set()
   /** As on Linux. */
-  readonly loopbackMtu: number = 32_768
+  readonly loopbackMtu: number = 65_536
   readonly receiveBufferBytes: number
   readonly machine: Machine
   readonly network: Network

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs'
 import type { NetworkInterfaceInfo } from 'node:os'
 
-/** Linux carries twice this on loopback, which is no faster. macOS refuses datagrams above 9,216 bytes by default. */
-export const LOOPBACK_MTU: number = process.platform === 'linux' ? 32_768 : 9000
+/** Linux's default for loopback. macOS refuses datagrams above 9,216 bytes by default. */
+export const LOOPBACK_MTU: number = process.platform === 'linux' ? 65_536 : 9000
 
 /** Only Linux exposes it. The first file follows the network namespace, but needs IPv6. */
 export function interfaceMtu(
