@@ -20,30 +20,44 @@ export interface Minimized<S, M> {
 }
 
 export async function minimize<S, M>(property: Property<S, M>, original: FailedRun<S, M>): Promise<Minimized<S, M>> {
-  const result = {
-    run: original,
-    shrinkRuns: 0,
-    hitLimit: false,
-    difference: await differenceOnRepeat(property, original),
-  }
-  if (result.difference !== undefined) return result
+  const difference = await differenceOnRepeat(property, original)
+  if (difference !== undefined) return { run: original, shrinkRuns: 0, hitLimit: false, difference }
+  const shrunk = (await shrinkQuickly(property, original)) ?? (await shrinkRun(property, original))
+  return shrunk.run === original ? shrunk : { ...shrunk, difference: await differenceOnRepeat(property, shrunk.run) }
+}
 
+/**
+ * Shrinks without the long fault-free phase that has confirmed the failure, since that takes most of a run's time.
+ * Undefined if there is none, or if the result only fails for lack of it.
+ */
+async function shrinkQuickly<S, M>(property: Property<S, M>, original: FailedRun<S, M>): Promise<Minimized<S, M> | undefined> {
+  const { calmMs, ...scenario } = original.scenario
+  const quick = calmMs === undefined ? undefined : await failureLike(property, scenario, original)
+  if (quick === undefined) return undefined
+  const shrunk = await shrinkRun(property, quick)
+  return (await failureLike(property, { ...shrunk.run.scenario, calmMs }, original)) && shrunk
+}
+
+async function shrinkRun<S, M>(property: Property<S, M>, original: FailedRun<S, M>): Promise<Minimized<S, M>> {
+  let run = original
+  let shrinkRuns = 0
   const fails = async (candidate: Scenario): Promise<boolean> => {
-    result.shrinkRuns++
-    const run = await tryScenario(property, candidate)
-    if (run === undefined || !hasFailed(run) || !isSameFailure(run, original)) return false
-    result.run = run
-    return true
+    shrinkRuns++
+    const smaller = await failureLike(property, candidate, original)
+    run = smaller ?? run
+    return smaller !== undefined
   }
   const reached = withoutLaterCalls(original)
   if (reached !== undefined && property.shrinkRuns > 0) await fails(reached)
-  const playsAtMost = property.shrinkRuns - result.shrinkRuns
-  const { isSmallest } = await shrinkWithin(result.run.scenario, fails, { playsAtMost }, (one) =>
-    isInRange(property, one),
-  )
-  result.hitLimit = !isSmallest
-  if (result.run !== original) result.difference = await differenceOnRepeat(property, result.run)
-  return result
+  const playsAtMost = property.shrinkRuns - shrinkRuns
+  const { isSmallest } = await shrinkWithin(run.scenario, fails, { playsAtMost }, (one) => isInRange(property, one))
+  return { run, shrinkRuns, hitLimit: !isSmallest }
+}
+
+/** The run of the scenario, if it fails as the original does. */
+async function failureLike<S, M>(property: Property<S, M>, scenario: Scenario, original: FailedRun<S, M>): Promise<FailedRun<S, M> | undefined> {
+  const run = await tryScenario(property, scenario)
+  return run !== undefined && hasFailed(run) && isSameFailure(run, original) ? run : undefined
 }
 
 /** Undefined if the run came to all calls. Removing the others in halves would take many runs. */
