@@ -30,7 +30,10 @@ export async function minimize<S, M>(property: Property<S, M>, original: FailedR
  * Shrinks without the long fault-free phase that has confirmed the failure, since that takes most of a run's time.
  * Undefined if there is none, or if the result only fails for lack of it.
  */
-async function shrinkQuickly<S, M>(property: Property<S, M>, original: FailedRun<S, M>): Promise<Minimized<S, M> | undefined> {
+async function shrinkQuickly<S, M>(
+  property: Property<S, M>,
+  original: FailedRun<S, M>,
+): Promise<Minimized<S, M> | undefined> {
   const { calmMs, ...scenario } = original.scenario
   const quick = calmMs === undefined ? undefined : await failureLike(property, scenario, original)
   if (quick === undefined) return undefined
@@ -55,7 +58,11 @@ async function shrinkRun<S, M>(property: Property<S, M>, original: FailedRun<S, 
 }
 
 /** The run of the scenario, if it fails as the original does. */
-async function failureLike<S, M>(property: Property<S, M>, scenario: Scenario, original: FailedRun<S, M>): Promise<FailedRun<S, M> | undefined> {
+async function failureLike<S, M>(
+  property: Property<S, M>,
+  scenario: Scenario,
+  original: FailedRun<S, M>,
+): Promise<FailedRun<S, M> | undefined> {
   const run = await tryScenario(property, scenario)
   return run !== undefined && hasFailed(run) && isSameFailure(run, original) ? run : undefined
 }

@@ -314,6 +314,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
 
   onWakeUp(lateMs: number, now: Instant): void {
     this.#forwarder.onWakeUp(lateMs, now)
+    this.#directWindow.onWakeUp(lateMs, now)
   }
 
   onPacket(name: string, now: Instant): void {

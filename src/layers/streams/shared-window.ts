@@ -42,6 +42,7 @@ export class SharedWindow<Stream> {
   #roundStart = -Infinity
   #roundMinimumMs = Infinity
   #roundPeak = 0
+  #slowUntil = -Infinity
   #progressAt = -Infinity as Instant
 
   constructor(targetMs: number, sizes: WindowSizes = DIRECT_SIZES) {
@@ -52,7 +53,7 @@ export class SharedWindow<Stream> {
 
   /** In segments. */
   get size(): number {
-    return this.#size
+    return Math.floor(this.#size)
   }
 
   /** When any stream was last acknowledged. */
@@ -96,9 +97,18 @@ export class SharedWindow<Stream> {
     if (sample === undefined) return
     const isLimiting = this.#waiting.size > 0
     // Doubling stops at half the target, because its effect shows only a round trip later.
-    if (isLimiting && sample.queuedMs < this.#targetMs / 2) this.#size += acknowledged
+    if (isLimiting && sample.queuedMs < this.#targetMs / 2)
+      this.#size += now < this.#slowUntil ? acknowledged / this.#size : acknowledged
     this.#roundMinimumMs = Math.min(this.#roundMinimumMs, sample.queuedMs)
     if (sample.sentAt >= this.#roundStart) this.#endRound(now)
+  }
+
+  /**
+   * A slow event loop reads a whole flight's acknowledgements at once, before any of them can show a queue. Doubling
+   * would overshoot by several iterations, so the window grows by one segment per flight instead.
+   */
+  onWakeUp(lateMs: number, now: Instant): void {
+    if (lateMs > this.#targetMs / 2) this.#slowUntil = now + CREDIT_LIFETIME_MS
   }
 
   #endRound(now: Instant): void {

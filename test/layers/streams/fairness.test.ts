@@ -83,3 +83,21 @@ describe('Presence among 50 members', () => {
     expect(Math.max(...delays.flat())).toBeLessThan(250)
   })
 })
+
+it('A publisher that works in slices of 250 ms is not suspected once its 40 subscribers have reported', async () => {
+  await using sim = new Simulation({ seed: 1, members: 41, warm: true, network: { latencyMs: 0.05 } })
+  await sim.run(1500)
+  for (const name of sim.hosts.slice(1))
+    sim
+      .cluster(name)
+      .topic('news')
+      .subscribe(() => {})
+  const suspectedAtMs = []
+  sim.on('suspect', () => suspectedAtMs.push(sim.now))
+  sim.work('m0', 30_000, 250)
+  for (let slice = 0; slice < 120; slice++) {
+    for (let sent = 0; sent < 10; sent++) void sim.cluster('m0').topic('news').publish('x'.repeat(200))
+    await sim.run(250)
+  }
+  expect(suspectedAtMs.filter((atMs) => atMs > 8000)).toEqual([])
+})
