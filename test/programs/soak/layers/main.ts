@@ -1,6 +1,7 @@
 /**
- * Real processes use topics, presence, a lease and the thread together, beside members of 0.2, under kills, freezes, blocked event
- * loops and partitions: `node dist/test/programs/soak/layers/main.js [--seconds 1200] [--seed 1]`. It needs root, for a network namespace.
+ * Real processes use topics, presence, a lease and the thread together, beside members of 0.2 and 0.3, under kills, freezes,
+ * blocked event loops, partitions, broken links and a slow uplink:
+ * `node dist/test/programs/soak/layers/main.js [--seconds 1200] [--seed 1]`. It needs root, for a network namespace.
  */
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
@@ -12,13 +13,29 @@ import { rootOf } from '../../../compatibility/builds.ts'
 import { Namespaces, obstacle, removeOnSignal } from '../../hosts/namespaces.ts'
 import { endProblems, leaseProblems, memoryTrend, type Report, type Snapshot, type Term } from './reports.ts'
 
-const CURRENT = ['a', 'b', 'c', 'd', 'e']
-const NAMES = [...CURRENT, 'old-1', 'old-2']
+/** The first three vote for the lease. */
+const RELEASES = {
+  a: 'current',
+  b: 'current',
+  c: '0.3',
+  d: 'current',
+  e: 'current',
+  f: '0.3',
+  'old-1': '0.2',
+  'old-2': '0.2',
+} as const
+const NAMES = Object.keys(RELEASES)
+const CURRENT = NAMES.filter((name) => RELEASES[name] === 'current')
+const WITH_TOPICS = NAMES.filter((name) => RELEASES[name] !== '0.2')
 /** Never restarted, so that their memory can be followed. The first has a thread. */
 const LONG_LIVED = ['a', 'e']
-const INLINE = ['e', 'old-1', 'old-2']
+const INLINE = ['e', 'f', 'old-1', 'old-2']
 const SPACE = 'soak'
 const RECOVERY_MS = 60_000
+/** By then, the removals that earlier faults have caused are over. */
+const SETTLED_MS = 6000
+/** Just above what the manual requires, and below what a member publishes. */
+const UPLINK = '1400kbit'
 /** Shorter runs are all warm-up, so their memory is not judged. */
 const MEMORY_FROM_SECONDS = 600
 const GROWTH_LIMITS = { liveBytes: 1.15, residentBytes: 1.25 }
@@ -41,6 +58,9 @@ class Soak {
   readonly #tally: Record<string, number> = {}
   readonly #samples = new Map<string, Snapshot[]>(LONG_LIVED.map((name) => [name, []]))
 
+  /** The only fault in effect, if that must get nobody removed. */
+  #harmless: string | undefined
+
   constructor(spaces: Namespaces) {
     this.#spaces = spaces
   }
@@ -51,9 +71,10 @@ class Soak {
     while (performance.now() < endAt) {
       // A second fault on another member overlaps the first in every third round.
       const [one, other] = dice.some(NAMES, 2)
+      const overlaps = dice.chance(1 / 3)
       await Promise.all([
-        this.#fault(one),
-        dice.chance(1 / 3) && sleep(dice.whole(0, 2000)).then(() => this.#hostFault(other)),
+        this.#fault(one, !overlaps),
+        overlaps && sleep(dice.whole(0, 2000)).then(() => this.#hostFault(other)),
       ])
       await sleep(dice.whole(500, 4000))
       for (const [name, samples] of this.#samples) samples.push(await this.#snapshot(name))
@@ -74,13 +95,14 @@ class Soak {
       ...(!INLINE.includes(name) && { thread: true }),
     }
     const child = this.#spaces.spawn(SPACE, '../soak/layers/member.js', [
-      rootOf(CURRENT.includes(name) ? 'current' : '0.2'),
+      rootOf(RELEASES[name]),
       JSON.stringify(options),
     ])
     this.#processes.set(name, child)
     child.on('message', (report: Report) => {
       if (report.type === 'term') this.#terms.set(`${child.pid} ${report.term.token}`, report.term)
       else if (report.type === 'violation') this.problems.push(`${name} ${report.text}`)
+      else if (report.type === 'removed') this.#onRemoved(name, report.name)
       else if (report.type === 'warning') this.#count(report.code)
       else child.emit(report.type, report)
     })
@@ -98,8 +120,56 @@ class Soak {
     this.#tally[what] = (this.#tally[what] ?? 0) + 1
   }
 
-  async #fault(name: string) {
-    if (!dice.chance(0.3)) return this.#hostFault(name)
+  #onRemoved(observer: string, name: string) {
+    if (this.#harmless !== undefined) this.problems.push(`${observer} removed ${name} during ${this.#harmless}`)
+  }
+
+  #fault(name: string, isAlone: boolean) {
+    const kind = dice.one(['host', 'host', 'host', 'host', 'partition', 'partition', 'link', 'link', 'uplink'])
+    if (kind === 'link') return this.#breakLink(name, isAlone)
+    if (kind === 'uplink') return this.#slowUplink(dice.one(CURRENT), isAlone)
+    return kind === 'host' ? this.#hostFault(name) : this.#partition(name)
+  }
+
+  async #endure(fault: string, isAlone: boolean) {
+    await sleep(SETTLED_MS)
+    if (isAlone) this.#harmless = fault
+    await sleep(dice.whole(2000, 12_000))
+    this.#harmless = undefined
+  }
+
+  async #breakLink(name: string, isAlone: boolean) {
+    this.#count('broken links')
+    const peer = dice.one(NAMES.filter((other) => other !== name))
+    const directions = [
+      [name, peer],
+      [peer, name],
+    ].slice(0, dice.whole(1, 2))
+    const size = dice.one(['', '', 'meta length > 1000'])
+    this.#spaces.rules(SPACE, [
+      'add table ip link',
+      'add chain ip link in { type filter hook input priority 0; }',
+      ...directions.map(
+        ([from, to]) => `add rule ip link in ip saddr ${hostOf(from)} ip daddr ${hostOf(to)} ${size} drop`,
+      ),
+    ])
+    await this.#endure(`a broken link between ${name} and ${peer}`, isAlone)
+    this.#spaces.rules(SPACE, ['delete table ip link'])
+  }
+
+  async #slowUplink(name: string, isAlone: boolean) {
+    this.#count('slow uplinks')
+    const commands = [
+      'tc qdisc add dev lo root handle 1: htb',
+      `tc class add dev lo parent 1: classid 1:2 htb rate ${UPLINK} quantum 1500`,
+      `tc filter add dev lo parent 1: protocol ip u32 match ip src ${hostOf(name)} flowid 1:2`,
+    ]
+    this.#spaces.inside(SPACE, commands.join(' && '))
+    await this.#endure(`the slow uplink of ${name}`, isAlone)
+    this.#spaces.inside(SPACE, 'tc qdisc del dev lo root')
+  }
+
+  async #partition(name: string) {
     this.#count('partitions')
     const side = `{ ${[...new Set([name, ...dice.some(NAMES, dice.whole(0, 2))])].map(hostOf).join(', ')} }`
     this.#spaces.rules(SPACE, [
@@ -140,7 +210,7 @@ class Soak {
     for (;;) {
       await sleep(2000)
       const finals = new Map(await Promise.all(NAMES.map(async (name) => [name, await this.#snapshot(name)] as const)))
-      const problems = endProblems(new Map([...finals].filter(([name]) => CURRENT.includes(name))), this.#killed)
+      const problems = endProblems(new Map([...finals].filter(([name]) => WITH_TOPICS.includes(name))), this.#killed)
       for (const [name, { members, replies }] of finals)
         if (members !== NAMES.join() || replies === 0)
           problems.push(`${name} lists ${members}, and got ${replies} replies`)

@@ -100,6 +100,7 @@ process.on('message', (command: Command) => {
   else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.forMs)
 })
 cluster.on('warning', ({ code }) => report({ type: 'warning', code }))
+cluster.on('leave', ({ name }, reason) => reason === 'failed' && report({ type: 'removed', name }))
 cluster.on('message', ({ how, data, reply }) => how === 'ask' && reply(data))
 const topic = cluster.topic?.<Published>('soak')
 if (topic !== undefined) {

@@ -38,6 +38,7 @@ export type Report =
   | { readonly type: 'started' }
   | { readonly type: 'term'; readonly term: Term }
   | { readonly type: 'violation'; readonly text: string }
+  | { readonly type: 'removed'; readonly name: string }
   | { readonly type: 'warning'; readonly code: string }
   | { readonly type: 'snapshot'; readonly snapshot: Snapshot }
 
@@ -54,7 +55,7 @@ export function leaseProblems(terms: readonly Term[]): string[] {
   })
 }
 
-/** `finals` are the last snapshots of the running 0.3 members, and `killed` the instances that were killed while they published. */
+/** `finals` are the last snapshots of the members that have topics, and `killed` the instances that were killed while they published. */
 export function endProblems(finals: ReadonlyMap<string, Snapshot>, killed: readonly string[]): string[] {
   const problems: string[] = []
   const [first] = finals.values()
