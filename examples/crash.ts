@@ -10,5 +10,5 @@ await sim.runUntil(() => sim.running.every((name) => sim.cluster(name).member('m
 
 sim.restart('m3')
 await sim.runUntil(() => sim.converged(), { withinMs: 5_000 })
-console.log(`all is well again after ${Math.round(sim.now)} ms; trace hash ${sim.traceHash}`)
+console.log(`converged again after ${Math.round(sim.now)} ms; trace hash ${sim.traceHash}`)
 // #endregion

@@ -7,7 +7,7 @@ async function startServer(name: string, seeds: string[]) {
   const changes = cluster.topic('changes', { read: String })
   changes.subscribe((key, from) => {
     cache.delete(key)
-    console.log(`${name} has heard ${from.name}, and keeps ${cache.size} entries`)
+    console.log(`${name} got the flush from ${from.name}, and keeps ${cache.size} entries`)
   })
   // An invalidation may be missing, so any entry may be stale.
   changes.on('gap', () => cache.clear())

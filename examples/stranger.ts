@@ -10,4 +10,4 @@ sim.crash('m3')
 await sim.runUntil(() => sim.converged(), { withinMs: 15_000 })
 for (const { from, to, bytes } of tape.datagrams) stranger.send(to, bytes, { from }) // once more, in the name of m3
 await sim.run(10_000)
-console.log(`${tape.packets} old datagrams of m3 were sent again, and m3 is ${sim.converged() ? 'still gone' : 'back'}`)
+console.log(`${tape.packets} old datagrams of m3 were replayed, and m3 is ${sim.converged() ? 'still gone' : 'back'}`)

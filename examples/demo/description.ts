@@ -3,7 +3,7 @@ import type { Report } from './messages.ts'
 import type { Told } from './watch.ts'
 
 export function describeReport(report: Report): string {
-  if (report.type === 'started') return `started at ${report.address}, life ${shortLife(report.instance)}`
+  if (report.type === 'started') return `started at ${report.address}, instance ${shortLife(report.instance)}`
   const { event } = report
   return `${event.type.padEnd(7)}  ${event.member.name.padEnd(4)}  ${describeEvent(event)}`
 }
@@ -12,15 +12,15 @@ function describeEvent(event: Told): string {
   const { member } = event
   switch (event.type) {
     case 'join':
-      return `${member.metadata.status}, life ${shortLife(member.instance)}`
+      return `${member.metadata.status}, instance ${shortLife(member.instance)}`
     case 'update':
       return `${statusOf(event.previous)} -> ${statusOf(member)}`
     case 'leave':
       return event.reason
     case 'suspect':
-      return 'it did not answer'
+      return 'no reply to a probe'
     case 'recover':
-      return 'it has answered'
+      return 'suspicion refuted'
     case 'message':
       return event.message.how
     default:

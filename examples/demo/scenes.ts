@@ -62,7 +62,7 @@ export const SCENES: readonly Scene[] = [
     name: 'join',
     text:
       'Five services start and find each other: api has no seed, the others are given the address of api. ' +
-      'Each must see the other four join. A life is one run of a process: its id tells it from the next under the same name.',
+      'Each must see the other four join. An instance is one run of a process: its ID distinguishes it from the next under the same name.',
     async play(stage) {
       await stage.act(ALL.map((observer) => ({ observer, sights: others(observer).map(join) })), async () => {
         const { address } = await stage.start('api', [])
@@ -86,7 +86,7 @@ export const SCENES: readonly Scene[] = [
     name: 'pause',
     text:
       'mail blocks its event loop for less time than a suspicion lasts, as in a long garbage collection. Others may suspect it, but ' +
-      'nobody must see it leave. Once awake it goes on as the same life, and changes its metadata to show it.',
+      'nobody must see it leave. It then resumes as the same instance, and changes its metadata to show it.',
     async play(stage) {
       const expectations = bySome(others('mail'), update('mail', 'awake')).map((each) => ({ ...each, never: leave('mail', 'failed') }))
       await stage.act(expectations, async () => {
@@ -101,8 +101,8 @@ export const SCENES: readonly Scene[] = [
   {
     name: 'restart',
     text:
-      'auth is killed and started again at once, under the same name and at another port. Nobody has noticed its end yet: the ' +
-      'old address is asked, nobody answers there, and the new life gets the name. The others must see "replaced", and the new life join.',
+      'auth is killed and started again at once, under the same name and at another port. Nobody has noticed the crash yet: the ' +
+      'old address is probed without reply, and the new instance gets the name. The others must see "replaced", and the new instance join.',
     async play(stage) {
       const [former, { address }] = await Promise.all([stage.started('auth'), stage.started('api')])
       const byOthers = others('auth').map((observer) => ({ observer, sights: [leave('auth', 'replaced'), newLife('auth', former)] }))
@@ -117,8 +117,8 @@ export const SCENES: readonly Scene[] = [
   {
     name: 'leave',
     text:
-      'web says good-bye and ends. The other four must see it leave with the reason "left". ' +
-      'Then it comes back under the same name: another life, which they must see join.',
+      'web leaves gracefully and exits. The other four must see it leave with the reason "left". ' +
+      'Then it comes back under the same name: a new instance, which they must see join.',
     async play(stage) {
       const former = await stage.started('web')
       await stage.act(bySome(others('web'), leave('web', 'left')), async () => {
@@ -136,7 +136,7 @@ export const SCENES: readonly Scene[] = [
   {
     name: 'keys',
     text:
-      'All datagrams are sealed with a key. It is replaced while everything runs: all get the new one, then all seal with it, then all ' +
+      'All datagrams are encrypted. The key is rotated while everything runs: all get the new one, then all encrypt with it, then all ' +
       'remove the old one. api changes its metadata to show it: the others must see that, and must not see api leave.',
     async play(stage) {
       const key = randomBytes(32).toString('base64')
@@ -170,11 +170,11 @@ export const SCENES: readonly Scene[] = [
   },
   {
     name: 'kill',
-    text: 'jobs is killed and cannot say good-bye. The other four must find out, and see it leave with the reason "failed".',
+    text: 'jobs is killed and cannot leave gracefully. The other four must find out, and see it leave with the reason "failed".',
     async play(stage) {
       await stage.act(bySome(others('jobs'), leave('jobs', 'failed')), async () => {
         stage.say('sends SIGKILL to jobs')
-        stage.say('waits 1 to 6 s: a probe must go unanswered, then the suspicion must run out, so that a living process could refute it')
+        stage.say('waits 1 to 6 s: a probe must go unanswered, then the suspicion must time out, so that a healthy process could refute it')
         // Sabotage: jobs lives on.
         if (!stage.sabotaged) await stage.kill('jobs')
       })
@@ -197,7 +197,7 @@ function join(name: string): Sight {
 function newLife(name: string, former: Started): Sight {
   const isIt = ({ type, member }: Told): boolean =>
     type === 'join' && member.name === name && member.instance !== former.instance
-  return { what: `another life of ${name} join`, isIt }
+  return { what: `a new instance of ${name} join`, isIt }
 }
 
 function update(name: string, status: string): Sight {

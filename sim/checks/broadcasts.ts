@@ -80,7 +80,7 @@ export function broadcastsChecker(): Checker {
 function receive(life: WatchedLife, said: Said | undefined, world: CheckedWorld): string | undefined {
   if (said === undefined) return undefined
   const what = `what ${said.by.host} broadcast at ${said.atMs.toFixed(3)} ms`
-  if (said.heard.has(life)) return `it receives a second time ${what}`
+  if (said.heard.has(life)) return `it receives ${what} a second time`
   said.heard.add(life)
   // A broadcast does not age on a suspended machine, which cannot tell that from a step of its wall clock.
   if (life.bornMs <= said.atMs + LONGEST_WAY_MS + world.faults.suspendedMs(said.atMs)) return undefined

@@ -82,7 +82,7 @@ export function budgetChecker(): Checker {
     take({ kind, life }) {
       if (kind !== 'verdict') return undefined
       const room = Math.max(GONE_ROOM, 2 * life.peak)
-      if (life.gone > room + ABOUT_TO_GO) return `it remembers ${life.gone} gone members, and the limit is ${room}`
+      if (life.gone > room + ABOUT_TO_GO) return `it remembers ${life.gone} removed members, and the limit is ${room}`
       return life.size > MOST_ON_A_LIST ? `it holds ${life.size} members, and the limit is ${MOST_ON_A_LIST}` : undefined
     },
     sent(life, { kind, bytes, datagram, to }, world) {
@@ -134,7 +134,7 @@ const SECOND_SURELY_OVER_MS = 2000
  * member whose sends are blocked queues no further gossip, so what had waited is at most one full bucket.
  */
 function tooMuchGossip(life: WatchedLife, rates: Rates, { faults, nowMs }: CheckedWorld): string | undefined {
-  if (faults.happenedTo(life.host, EXITS, nowMs)) return ++rates.atExit <= TOLD_AT_EXIT ? undefined : `it tells more than ${TOLD_AT_EXIT} members that it exits`
+  if (faults.happenedTo(life.host, EXITS, nowMs)) return ++rates.atExit <= TOLD_AT_EXIT ? undefined : `it sends an exit notice to more than ${TOLD_AT_EXIT} members`
   const { gossip, released } = rates
   const keepsToGossip = gossip.take(life.now())
   const keepsToReleased = released.take(life.now())

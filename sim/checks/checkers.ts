@@ -51,34 +51,34 @@ interface CheckerEntry {
 /** Every rule that runs are held to. The checker of each is in a file of its name in this folder. */
 export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
   incarnation: { make: incarnationChecker, demands: 'the claim that an observer holds about a name only rises while it holds one' },
-  return: { make: returnChecker, demands: 'no member comes back from gone without a higher claim' },
-  'self-belief': { make: selfBeliefChecker, demands: 'no running member believes itself gone' },
+  return: { make: returnChecker, demands: 'no removed member returns without a higher claim' },
+  'self-belief': { make: selfBeliefChecker, demands: 'no running member considers itself removed' },
   'suspicion-least': {
-    make: suspicionLeastChecker, demands: 'a member that removes another has suspected that life for the minimum, by its own clock',
+    make: suspicionLeastChecker, demands: 'a member that removes another has suspected that instance for the minimum time, by its own clock',
   },
   blameless: {
     make: blamelessChecker,
-    demands: 'a running member is removed only with a cause: since the suspicion can have arisen, datagrams between it and other members failed, or it or the observer stood still',
+    demands: 'a running member is removed only with a cause: since the suspicion can have arisen, datagrams between it and other members failed, or it or the observer stalled',
   },
   story: { make: storyChecker, demands: 'events and `members()` agree at every event, and the events about a name come in their order' },
   budget: { make: budgetChecker, demands: 'datagrams, gossip, pages and remembered names stay within their limits' },
-  repair: { make: repairChecker, demands: 'lists that are the same are not compared' },
+  repair: { make: repairChecker, demands: 'anti-entropy does not run between identical lists' },
   answer: { make: answerChecker, demands: 'a stale claim is answered with the newer one' },
-  heal: { make: healChecker, demands: 'the gone are asked whether they are back' },
+  heal: { make: healChecker, demands: 'failed members are probed in case they are back' },
   turn: {
     make: turnChecker,
-    demands: 'everybody is asked in turn: each member is probed again within 2 (2n - 1) intervals, or twice that where local health has stretched them',
+    demands: 'probes go round-robin: each member is probed again within 2 (2n - 1) intervals, or twice that where local health has stretched them',
   },
-  namesake: { make: namesakeChecker, demands: 'two processes of one name do not outbid each other for ever' },
-  calm: { make: calmChecker, demands: 'once they have converged and no more faults happen, no living member is lost again' },
+  namesake: { make: namesakeChecker, demands: 'two processes in a name conflict do not take the name from each other forever' },
+  calm: { make: calmChecker, demands: 'after convergence in the fault-free phase, no running member is removed' },
   flapping: {
     make: flappingChecker,
-    demands: 'a member whose address leads nobody to it joins each list at most once in ten minutes',
+    demands: 'a member that is unreachable at its advertised address joins each list at most once in ten minutes',
   },
   separation: { make: separationChecker, demands: 'only members that seeds connect see one another, so two services stay two' },
   'ended-lives': {
     make: endedLivesChecker,
-    demands: 'nobody lists a life that has ended for longer than it takes to ask each member in turn and suspect it for the longest time, each doubled',
+    demands: 'nobody lists an ended instance for longer than it takes to probe each member in turn and suspect it for the longest time, each doubled',
   },
   hung: { make: hungChecker, demands: 'a blocked service stays listed until `hungAfterMs`, and is removed within a second after that' },
   'at-most-once': { make: atMostOnceChecker, demands: 'no message is delivered twice' },
@@ -90,7 +90,7 @@ export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
   'lease-progress': { make: leaseProgressChecker, demands: 'a lease gets a holder within a bound once a candidate reaches a majority' },
   broadcasts: {
     make: broadcastsChecker,
-    demands: 'what a service says to all is told once to each life that was listed by then and stays, and to none that came later',
+    demands: 'a broadcast is delivered once to each instance that was listed by then and stays, and to none that started later',
   },
   // Counted in each run, and judged by a swarm over all its runs.
   chance: { demands: 'where packets are lost independently, running members are removed at most three times as often as `bounds` expects' },
@@ -98,8 +98,8 @@ export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
   convergence: {
     demands: 'when the faults of a scenario are over, all see the same within `bounds(settings).convergenceMs`, and still do 20 probe intervals and a longest suspicion later',
   },
-  endings: { demands: 'a member of a scenario ends by itself only for another process of its name, and of the two only one does' },
-  strangers: { demands: 'nobody lists whom the stranger of a scenario has made up, and nobody who is no member is sent more than three times the bytes that it has sent' },
+  endings: { demands: 'a member of a scenario closes by itself only in a name conflict, and only one of the two does' },
+  strangers: { demands: 'nobody lists a member that an attacker forged, and no non-member is sent more than three times the bytes that it has sent' },
 }
 
 export class Checkers implements CheckedWorld {
@@ -289,7 +289,7 @@ function changeWords(transition: Transition): string {
     case 'verdict':
       return `verdict ${transition.before === undefined ? '' : `${transition.before} -> `}${transition.after} (holding ${claimWords(transition.claim)})`
     case 'stale':
-      return `heard ${claimWords(transition.heard)}`
+      return `received ${claimWords(transition.heard)}`
     case 'forgotten':
       return 'forgotten'
     case 'event':

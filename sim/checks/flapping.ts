@@ -24,7 +24,7 @@ export function flappingChecker(): Checker {
       const wasAway = stalled(world, life, beforeMs) || world.faults.lastDatagramMs(life.host, ['cut']) >= beforeMs
       if (atMs - beforeMs > ONCE_IN_MS) return undefined
       if (wasAway) return world.waive('flapping')
-      return `it joins again at ${member.address}, which does not lead to it, ${Math.round(atMs - beforeMs)} ms after it last did`
+      return `it joins again at ${member.address}, where it is unreachable, ${Math.round(atMs - beforeMs)} ms after it last did`
     },
   }
 }

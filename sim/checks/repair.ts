@@ -26,7 +26,7 @@ export function repairChecker(): Checker {
       const isExcused = stalled(world, life, sinceMs) || stalled(world, to, sinceMs)
         || failedBeyondLoss(world, sinceMs, life, to) || world.faults.lastMs('stranger') >= sinceMs
       if (isExcused) return world.waive('repair')
-      return `it compares its list with that of ${to.host}, although both have held the same since ${sinceMs.toFixed(3)} ms`
+      return `it starts anti-entropy with ${to.host}, although their lists have been identical since ${sinceMs.toFixed(3)} ms`
     },
   }
 }

@@ -17,7 +17,7 @@ export function returnChecker(): Checker {
       const { goneBy } = entry
       if (goneBy === undefined || isHigher(claim, goneBy)) return undefined
       if (goneBy.state === 'alive' && cause.by === 'packet') return undefined
-      return `it is back from gone on ${claimWords(claim)}, which is not above ${claimWords(goneBy)}`
+      return `it returns after its removal with ${claimWords(claim)}, which is not above ${claimWords(goneBy)}`
     },
   }
 }

@@ -29,7 +29,7 @@ export function suspicionLeastChecker(): Checker {
       const { before, life, suspicion, ownMs, atMs } = transition
       const { settings } = life
       if (before !== 'alive' && before !== 'suspect') return undefined
-      if (suspicion === undefined) return 'it is gone without having been suspected'
+      if (suspicion === undefined) return 'it is removed without having been suspected'
       const wantedMs = leastMs(settings, suspicion)
       const pace = (ownMs - suspicion.sinceOwnMs) / Math.max(ROUNDING_MS, atMs - suspicion.sinceMs)
       // A suspended machine's clock has left that time out already.
@@ -37,7 +37,7 @@ export function suspicionLeastChecker(): Checker {
       const stoodMs = Math.max(0, stoodStillMs(faults, life, suspicion.sinceMs, atMs) - behindMs) * Math.max(1, pace)
       const lastedMs = ownMs - suspicion.sinceOwnMs - stoodMs
       if (lastedMs >= wantedMs - ROUNDING_MS) return undefined
-      return `it is gone after ${lastedMs.toFixed(3)} ms of suspicion, and the minimum is ${wantedMs.toFixed(3)} ms`
+      return `it is removed after ${lastedMs.toFixed(3)} ms of suspicion, and the minimum is ${wantedMs.toFixed(3)} ms`
     },
   }
 }

@@ -66,7 +66,7 @@ const ARGUMENTS = {
 type RunValues = Values<typeof ARGUMENTS>
 
 export const run: Command = command({
-  what: 'Plays one scenario: a cluster over a virtual network, with faults at set times, then quiet until all members agree.',
+  what: 'Plays one scenario: a cluster over a virtual network, with faults at set times, then a fault-free phase until all members agree.',
   example: '--members 200 --loss 5% --partition 50/50@30s..90s --crash 3@20s --seed 7',
   table: ARGUMENTS,
 }, async (values, console) => {
@@ -80,10 +80,10 @@ export const run: Command = command({
   const scenario = lengthened(runsPrograms ? programScenario(written) : written, values.for)
   if (save !== undefined) blaming(`--save ${save}`, () => writeFileSync(save, scenarioText(scenario)))
   if (service?.options.call === undefined && (scenario.clients !== undefined || scenario.steps.some((step) => step.do === 'call' && step.lease === undefined))) {
-    throw new UsageError(`--scenario ${values.scenario}: it calls a service. Give the module of that, which must have call, with --service`)
+    throw new UsageError(`--scenario ${values.scenario}: it calls a service. Pass a module that has call with --service`)
   }
   const missing = scenario.backends?.find((name) => service?.options.backends?.[name] === undefined)
-  if (missing !== undefined) throw new UsageError(`--scenario ${values.scenario}: it has the backend ${missing}. Give the module that has it with --service`)
+  if (missing !== undefined) throw new UsageError(`--scenario ${values.scenario}: it has the backend ${missing}. Pass the module that defines it with --service`)
   using trace = traceFile === undefined ? undefined : blaming(`--trace ${traceFile}`, () => new TraceFile(traceFile))
   const timeline = new Timeline(scenario)
   const begunAt = console.now()

@@ -34,14 +34,14 @@ export async function loaded(file: string, program?: RunOptions['program']): Pro
   if (!fs.existsSync(path)) throw refused('there is no such file')
   await import('../node/index.ts')
   const { default: exported } = await (import(pathToFileURL(path).href) as Promise<{ readonly default?: unknown }>).catch((error: unknown) => {
-    if (Object(error).code === 'ERR_UNKNOWN_FILE_EXTENSION') throw refused(`Node ${process.versions.node} cannot load such a file. TypeScript needs Node 22.18, or to be compiled before`)
+    if (Object(error).code === 'ERR_UNKNOWN_FILE_EXTENSION') throw refused(`Node ${process.versions.node} cannot load such a file. For TypeScript, use Node 22.18 or later, or compile it first`)
     // Of the stack, only what is the user's.
     const why = thrownText(error).replace(/\n +at (?:\S+ )*\(?node:[^]*/, '')
-    throw refused(`it cannot be loaded:\n${why}${error instanceof SyntaxError ? `\n\`node ${file}\` says in which line` : ''}`)
+    throw refused(`it cannot be loaded:\n${why}${error instanceof SyntaxError ? `\n\`node ${file}\` shows the line` : ''}`)
   })
   // As compilers write a default export for CommonJS.
   const own = isObject(exported) && exported['__esModule'] === true ? exported['default'] : exported
-  if (own === undefined) throw refused('it has no default export. That must be an object with service, and what else play() takes')
+  if (own === undefined) throw refused('it has no default export. Export an object with service and any other options of play()')
   if (program !== undefined && isObject(own) && (own['service'] ?? own['program']) !== undefined) {
     throw refused('it has its own service or program, so it cannot be combined with --program')
   }

@@ -140,7 +140,7 @@ async function prepared(code: UserCode): Promise<Partial<Loaded>> {
   const { options: { call, program }, constraints } = service
   const file = code.service
   blaming(`--service ${file}`, () => drawable({ constraints }))
-  if (call !== undefined && constraints.calls === undefined) throw new UsageError(`--service ${file}: it has call, so worlds.calls must say what clients may ask for`)
+  if (call !== undefined && constraints.calls === undefined) throw new UsageError(`--service ${file}: it has call, so worlds.calls must list the payloads that clients may send`)
   if (program !== undefined) return { ...service, constraints: service.isProperty === true ? constraints : programConstraints(constraints) }
   await silence()
   return service

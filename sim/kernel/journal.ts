@@ -91,7 +91,7 @@ export class Journal {
   lost(who: string, losses: readonly Loss[]): void {
     const lines = losses.slice(0, LOSSES).map(({ atMs, what, unsynced }) => `${timeText(atMs).padStart(14)}  ${what} (${unsynced} was not synced after that)`)
     const more = losses.length > LOSSES ? [`${' '.repeat(16)}and ${losses.length - LOSSES} more`] : []
-    this.#losses.push([`What ${who} had done and lost with its power at ${timeText(this.#scheduler.nowMs)}:`, ...lines, ...more].map(escaped).join('\n'))
+    this.#losses.push([`Unsynced changes that ${who} lost in the power failure at ${timeText(this.#scheduler.nowMs)}:`, ...lines, ...more].map(escaped).join('\n'))
     if (this.#losses.length > POWER_CUTS) this.#losses.shift()
   }
 

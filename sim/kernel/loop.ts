@@ -160,9 +160,9 @@ export class Loop {
 
   #isDone(done: () => boolean): boolean {
     try {
-      return this.#answer(done, 'what the run waits for') && this.#failure === undefined
+      return this.#answer(done, 'the condition of runUntil') && this.#failure === undefined
     } catch (cause) {
-      this.fail('SIMULATION_UNCAUGHT', `uncaught in what the run waits for: ${causeText(cause)}`, { cause })
+      this.fail('SIMULATION_UNCAUGHT', `uncaught in the condition of runUntil: ${causeText(cause)}`, { cause })
       return false
     }
   }
@@ -175,7 +175,7 @@ export class Loop {
     // The failure below says that it is a promise; its rejection is not reported as well.
     if (types.isPromise(answer)) answer.catch(() => undefined)
     const got = types.isPromise(answer) ? 'a Promise' : printed(answer)
-    this.fail('SIMULATION_OPTIONS', `${what}: the test must answer true or false at once; got ${got}`)
+    this.fail('SIMULATION_OPTIONS', `${what}: the test must return true or false synchronously; got ${got}`)
     return true
   }
 }

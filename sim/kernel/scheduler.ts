@@ -48,7 +48,7 @@ export function causeWords(cause: Cause): string {
     case 'packet':
       return `by packet ${cause.number} from ${cause.from}, sent at ${cause.sentMs.toFixed(3)} ms`
     case 'refusal':
-      return 'by a port that refused'
+      return 'by an ICMP port unreachable'
     default:
       return cause satisfies never
   }

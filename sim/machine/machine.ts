@@ -154,7 +154,7 @@ export class Machine {
   /** An address that no machine was given before. It depends on this machine alone, so the others keep theirs. */
   nextAddress(isIpv6: boolean): string {
     if (this.#moves === MOST_MOVES) {
-      throw new SimulationError('SIMULATION_HOST', `${this.name} has had all ${MOST_MOVES + 1} addresses that there are for it`)
+      throw new SimulationError('SIMULATION_HOST', `${this.name} has used all of its ${MOST_MOVES + 1} addresses; restart it without newAddress`)
     }
     this.#moves++
     return isIpv6 ? `fd00::${this.#moves.toString(16)}:${(1 + this.number).toString(16)}` : addressAfter(this.number, this.#moves)

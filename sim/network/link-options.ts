@@ -116,7 +116,7 @@ const FIELDS: Readonly<Record<keyof LinkOptions, Field>> = {
 export const linkCheck: Check = (value, path, problems) => {
   objectOf(FIELDS)(value, path, problems)
   if (!isObject(value) || value['queueBytes'] === undefined || value['bytesPerSecond'] !== undefined) return
-  problems.push(problem(path === '' ? 'queueBytes' : `${path}.queueBytes`, 'says nothing without bytesPerSecond', value['queueBytes']))
+  problems.push(problem(path === '' ? 'queueBytes' : `${path}.queueBytes`, 'has no effect without bytesPerSecond', value['queueBytes']))
 }
 
 /** The options given, on top of `otherwise`. Throws a {@link SimulationError} that lists all problems. */

@@ -139,7 +139,7 @@ export class Network {
    */
   addStranger(address: string | undefined, hear: (from: Address, to: Address, bytes: Uint8Array) => void): Machine {
     const own = address ?? this.#routes.freeAddress()
-    if (own === undefined) throw new SimulationError('SIMULATION_HOST', 'there is no address left for one more stranger')
+    if (own === undefined) throw new SimulationError('SIMULATION_HOST', 'there is no address left for another attacker; reuse one that stranger() returned')
     const stranger = new StrangerMachine(own, NOBODY - ++this.#strangers, new MachineClock(this.#scheduler), hear)
     if (address === undefined) this.#routes.add(stranger)
     else this.#routes.readdress(stranger, [own])

@@ -38,7 +38,7 @@ export function checkedVerdict(verdict: unknown): PacketVerdict {
   if (verdict === undefined || verdict === 'pass' || verdict === 'drop' || verdict === 'hold') return verdict
   const delayMs = typeof verdict === 'object' && verdict !== null && 'delayMs' in verdict ? verdict.delayMs : undefined
   if (typeof delayMs === 'number' && delayMs >= 0 && delayMs < Infinity) return { delayMs }
-  throw new SimulationError('SIMULATION_OPTIONS', `a packet is to 'pass', 'drop', 'hold' or { delayMs }, not ${JSON.stringify(verdict)}`)
+  throw new SimulationError('SIMULATION_OPTIONS', `a packet handler must return 'pass', 'drop', 'hold' or { delayMs }, not ${JSON.stringify(verdict)}`)
 }
 
 export function simulatedPacket(number: number, from: string, to: string, bytes: Uint8Array): SimulatedPacket {

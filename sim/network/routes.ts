@@ -15,9 +15,9 @@ import { Translation } from './translation.ts'
 /** An address of a host: as text on the network that all share, or on another one, which has a name. */
 export type HostAddress = string | { readonly address: string; readonly network: string }
 
-/** An address that one machine can have, as the system spells it. */
+/** An address that one machine can have, in canonical form. */
 export const addressCheck: Check = single((value) => {
-  return isHost(value) && !isLoopback(value) ? undefined : 'must be the IP address of a host, as the system spells it'
+  return isHost(value) && !isLoopback(value) ? undefined : 'must be the IP address of a host, in canonical form'
 })
 
 const hostAddress: Check = (value, path, problems) => {

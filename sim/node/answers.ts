@@ -74,7 +74,7 @@ export class SimulatedNode {
   /** Calls back at the present time, after everything that is already due then. */
   soon(then: () => void): Timer {
     this.#count()
-    if (++this.#immediates > MOST_IMMEDIATES) this.host.stuck(`has asked ${MOST_IMMEDIATES} times at one time to be called back at once`)
+    if (++this.#immediates > MOST_IMMEDIATES) this.host.stuck(`has scheduled ${MOST_IMMEDIATES} immediate callbacks while no virtual time passed: wait with a timer instead`)
     const release = this.hold()
     const timer = this.host.after(0, inThisContext(() => {
       release()
@@ -93,7 +93,7 @@ export class SimulatedNode {
     const { nowMs } = this.host.process.scheduler
     if (nowMs !== this.#countedMs) this.#reads = this.#immediates = 0
     this.#countedMs = nowMs
-    if (++this.#reads > MOST_READS) this.host.stuck(`has looked at its clock ${MOST_READS} times at one time: time passes only between events`)
+    if (++this.#reads > MOST_READS) this.host.stuck(`has read its clock ${MOST_READS} times while no virtual time passed: time passes only between events, so wait with a timer`)
   }
 }
 

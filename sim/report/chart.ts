@@ -43,7 +43,7 @@ export function runChart(history: History, width: number): readonly string[] {
     ...bands.map((band) => indent + bandLine(band, picture, room)),
     ...(omitted > 0 ? [`${indent}and ${omitted} more`] : []),
     ...rows.slice(0, MOST_LINES),
-    ...(rows.length > MOST_LINES ? [`and ${rows.length - MOST_LINES} more lines: the report as HTML has room for them`] : []),
+    ...(rows.length > MOST_LINES ? [`and ${rows.length - MOST_LINES} more lines: the HTML report shows them all`] : []),
     ...(width >= legend.length ? [legend] : legend.split('  ')),
   ]
 }

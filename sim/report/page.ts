@@ -130,13 +130,13 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
         lines.push(told)
         const next = earlier(by, sinceMs, kind === JOIN || kind === RECOVER ? [JOIN, RECOVER] : kind === SUSPECT ? [SUSPECT] : [kind, LEFT, FAILED, REPLACED])
         if (next !== -1) at = next
-      } else if (by >= 0) lines.push(`${time}: ${who} heard from ${whom} itself, in a packet sent ${Math.max(0, atMs - sinceMs).toFixed(1)} ms before.`)
+      } else if (by >= 0) lines.push(`${time}: ${who} learned it from ${whom} itself, in a packet sent ${Math.max(0, atMs - sinceMs).toFixed(1)} ms before.`)
       else if (kind === FAILED && by === -1) {
         const began = earlier(observer, atMs, [SUSPECT])
         lines.push(`${time}: ${who} had suspected ${whom} for ${seconds(atMs - (events[began]?.atMs ?? atMs), 2)}, and nobody refuted it. The suspicion timed out.`)
         if (began !== -1) at = began
       } else if (by === -1 && kind === SUSPECT) lines.push(`${time}: ${who} had probed ${whom} itself and got no answer in time.`)
-      else if (by === -2) lines.push(`${time}: ${who} sent to ${whom}, whose machine refused: nothing listens at that port.`)
+      else if (by === -2) lines.push(`${time}: ${who} sent to ${whom}, whose machine replied with ICMP port unreachable.`)
       else lines.push(`${time}: ${who} did so ${by === -1 ? 'by a timer' : 'at a command, or as it started'}.`)
     }
     return lines

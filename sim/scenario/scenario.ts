@@ -55,6 +55,7 @@ export interface Scenario {
 
 /** Each client calls a running host with one of the payloads, and again when that call has settled, at most every 200 ms. */
 export interface ScenarioClients {
+  /** How many clients call concurrently. */
   readonly count: number
   /** The payloads for the `call` option of `play`. */
   readonly calls: readonly JsonData[]
@@ -68,6 +69,7 @@ export type JsonData = null | boolean | number | string | readonly JsonData[] | 
  * fault comes before all that follows from it.
  */
 export interface Aim {
+  /** What the host must have done. */
   readonly moment: Moment
   /** At least 1. */
   readonly count: number
@@ -77,8 +79,11 @@ export interface Aim {
 
 /** Makes a `publish` step sustained: rounds of `count` awaited calls to all peers, each round `everyMs` after the last has finished. */
 export interface FanOut {
+  /** The API that carries the data. */
   readonly via: 'publish' | 'send' | 'ask' | 'presence'
+  /** How long the rounds go on, in milliseconds. */
   readonly forMs: number
+  /** The pause between two rounds, in milliseconds. */
   readonly everyMs: number
 }
 
@@ -86,6 +91,7 @@ export interface FanOut {
 export interface LeaseVoting {
   /** How many members vote: `m0`, `m1` and so on. */
   readonly voters: number
+  /** The `leaseMs` option of the lease. */
   readonly leaseMs: number
 }
 

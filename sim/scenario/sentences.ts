@@ -146,7 +146,7 @@ function clause(step: Step): string {
       return `${step.host} neither sends nor receives for ${lengthText(step.forMs)} while its timers run`
     case 'busy': {
       const effects = [
-        ...(step.lateMs === undefined ? [] : [`wakes ${lengthText(step.lateMs)} late on the average`]),
+        ...(step.lateMs === undefined ? [] : [`wakes ${lengthText(step.lateMs)} late on average`]),
         ...(step.datagramMs === undefined ? [] : [`takes ${lengthText(step.datagramMs)} for a datagram`]),
       ]
       return `the machine of ${step.host} is busy for ${lengthText(step.forMs)}${effects.length === 0 ? '' : `: its process ${effects.join(', and ')}`}`

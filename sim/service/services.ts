@@ -90,19 +90,19 @@ export class Services<M, S> {
     const running = [...this.#services.values()].filter((hosted) => !hosted.ended)
     const unsettled = running.map((hosted) => hosted.unsettled).filter((line) => line !== undefined)
     if (running.length === 0 || running.some((hosted) => hosted.waits)) return unsettled
-    return [...unsettled, 'no service has a timer: nothing is scheduled that could wake one but what members and messages bring']
+    return [...unsettled, 'no service has a timer: only a member event or a message could wake one']
   }
 
   /** This service lets nothing else run, so neither the run nor the program can go on. */
   endless(host: string, made: number, cause: Error): never {
-    const { code, message } = this.#journal.error('SIMULATION_STUCK', `${host} goes on without end: ${made} promises at one time`)
+    const { code, message } = this.#journal.error('SIMULATION_STUCK', `${host} is in an endless loop: ${made} promises while no virtual time passed`)
     return endProgram(`${code}: ${message}\n${userStack(cause)}`)
   }
 
   /** Runs `run`. It fails if a service uses something outside the virtual world, or has an error that nobody handles. */
   watch<Result>(run: () => Promise<Result>): Promise<Result> {
     return this.#watched(run, (cause) => {
-      this.#loop.fail('SIMULATION_UNCAUGHT', `uncaught, and nothing tells of which host: ${causeText(cause)}`, { cause })
+      this.#loop.fail('SIMULATION_UNCAUGHT', `uncaught on an unknown host: ${causeText(cause)}`, { cause })
     })
   }
 
@@ -225,7 +225,7 @@ export class HostedService<M, S> implements CodeOwner {
   get unsettled(): string | undefined {
     if (this.#state.type !== 'starting') return undefined
     const isIdle = this.#cluster?.state === 'idle'
-    return `${this.name}: ${this.#absence('starting')}${isIdle ? '. Its member starts after that: a service that waits for others must call cluster.start() before' : ''}`
+    return `${this.name}: ${this.#absence('starting')}${isIdle ? '. Its member starts after that: a service that waits for others must call cluster.start() first' : ''}`
   }
 
   /**
@@ -274,7 +274,7 @@ export class HostedService<M, S> implements CodeOwner {
 
   outside(what: string, cause: Error): void {
     this.#usedOutside(what, cause, this.node === undefined
-      ? "no seed repeats. Import 'rollcall/sim/node' before all else: it simulates Node's timers, clocks, random numbers, HTTP and more"
+      ? "is not deterministic. Import 'rollcall/sim/node' first: it simulates Node's timers, clocks, random numbers, HTTP and more"
       : "cannot be simulated, or which a module took from Node before 'rollcall/sim/node' was imported")
   }
 

@@ -34,12 +34,12 @@ const partitioned: Check = (value, path, problems) => {
   if (problems.length > before) return
   const hosts = (value as readonly (readonly string[])[]).flat()
   const twice = hosts.find((name, index) => hosts.indexOf(name) < index)
-  if (twice !== undefined) problems.push(problem(path, `must have each host once at most, and ${printed(twice)} stands in them twice`, value))
+  if (twice !== undefined) problems.push(problem(path, `must name each host at most once, but ${printed(twice)} appears twice`, value))
 }
 
 const healed: Check = (value, path, problems) => {
   arrayOf(names, 'arrays of names of hosts')(value, path, problems)
-  if (Array.isArray(value) && value.length === 1) problems.push(problem(path, 'must be none or at least two, to be mended between', value))
+  if (Array.isArray(value) && value.length === 1) problems.push(problem(path, 'must be none, to heal everything, or at least two, to reconnect them', value))
 }
 
 /** The most bytes that UDP carries in one datagram. */
@@ -64,7 +64,7 @@ const CALLS: Readonly<Record<Call, Fields>> = {
   runUntil: { test: then, options: within },
   settle: { promise: required(single((value) => (isThenable(value) ? undefined : 'must be a promise'))), options: patience },
   call: { then, options: patience },
-  always: { name: required(single((value) => (typeof value === 'string' && value !== '' ? undefined : 'must be a text'))), test: then },
+  always: { name: required(single((value) => (typeof value === 'string' && value !== '' ? undefined : 'must be a string'))), test: then },
   at: { ms, then },
   on: { event: required(oneOf(EVENTS)), handler: then },
   release: { test: then },

@@ -28,7 +28,9 @@ export type Plain<Value> = Value extends Instance | Nonce ? string
 export interface ForgedClaim extends Plain<Life> {
   /** The first incarnation of this life. Default: this one. */
   readonly first?: number | undefined
+  /** The state that is claimed for the member. */
   readonly state: ClaimState
+  /** The address that is claimed for the member. */
   readonly address: Address
   /** Encoded with msgpack. Default: null, where it is alive or suspect. */
   readonly metadata?: Uint8Array | undefined
@@ -38,14 +40,17 @@ export interface ForgedClaim extends Plain<Life> {
 
 /** A datagram to write. `instance` has 16 hexadecimal digits, and so has a nonce. */
 export interface ForgedDatagram {
+  /** The instance that the datagram claims to come from. */
   readonly sender: Plain<Life>
+  /** The protocol message, such as a ping. */
   readonly message: Plain<Message>
-  /** Default: none. */
+  /** The updates that are piggybacked on the message. Default: none. */
   readonly updates?: readonly ForgedUpdate[] | undefined
 }
 
 /** A claim as it is passed on. */
 export interface ForgedUpdate {
+  /** What the update claims about a member. */
   readonly claim: ForgedClaim
   /** Who suspects the member, if the claim says suspect. Default: the sender. */
   readonly accuser?: string | undefined
@@ -74,7 +79,7 @@ const update: Check = objectOf({ claim: required(object), accuser: optional(newN
 
 const datagram: Check = objectOf({ sender: required(life), message: required(object), updates: optional(arrayOf(update, 'updates')) })
 
-const text: Check = single((value) => (typeof value === 'string' ? undefined : 'must be a text'))
+const text: Check = single((value) => (typeof value === 'string' ? undefined : 'must be a string'))
 
 const key: Check = (value, path, problems) => {
   const read = readKey(value)

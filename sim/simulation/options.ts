@@ -76,7 +76,7 @@ const DEFAULT_MEMBERS = 3
 const members: Check = (value, path, problems) => {
   if (Array.isArray(value)) return arrayOf(newName, 'names')(value, path, problems)
   const isCount = Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= MOST_HOSTS
-  if (!isCount) problems.push(problem(path, `must be how many there are, at most ${MOST_HOSTS}, or an array of their names`, value))
+  if (!isCount) problems.push(problem(path, `must be a count of at most ${MOST_HOSTS}, or an array of their names`, value))
 }
 
 const FIELDS: Readonly<Record<keyof SimulationOptions, Field>> = {

@@ -294,7 +294,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
         this.#network.inspect((packet) => observations.guard(() => checkedVerdict(handler(packet))))
         return this
       case 'trace':
-        this.#trace.watch((line) => observations.guard(() => handler(line)), (number) => this.#hosts.all[number]?.name ?? (number < NOBODY ? 'a stranger' : 'nobody'))
+        this.#trace.watch((line) => observations.guard(() => handler(line)), (number) => this.#hosts.all[number]?.name ?? (number < NOBODY ? 'an attacker' : 'nobody'))
         return this
       case 'moment':
         observations.onMoment(handler)

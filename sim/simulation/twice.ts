@@ -96,7 +96,7 @@ function differing(index: number, first: string | undefined, second: string | un
 /** Undefined if every stream gave the same number of words in both runs. */
 function differingDraw(first: readonly string[], second: readonly string[]): string | undefined {
   const index = Array.from({ length: Math.max(first.length, second.length) }).findIndex((_, at) => first[at] !== second[at])
-  return index === -1 ? undefined : `in no line kept of what happened, but in the random numbers that were drawn:${versus(first[index], second[index])}`
+  return index === -1 ? undefined : `in no recorded trace line, but in the random numbers that were drawn:${versus(first[index], second[index])}`
 }
 
 function versus(first: string | undefined, second: string | undefined): string {

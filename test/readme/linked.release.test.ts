@@ -58,7 +58,7 @@ the job has moved, and a late write is rejected`,
 [ 'online/ada' ]`,
   pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
   flush: `
-api-2 has heard api-1, and keeps 0 entries`,
+api-2 got the flush from api-1, and keeps 0 entries`,
   'lease/property': /^20 runs, [^]*always "one owner": 20 runs\n.*failover": [1-9]/,
   'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
   stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,

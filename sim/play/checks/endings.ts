@@ -49,7 +49,7 @@ export class Endings<S, M> {
     for (const [host, reason] of ended) {
       if (reason instanceof NameConflictError && this.#sharedName(host)) continue
       const { seed, now } = this.#sim
-      const message = `${NAME}: ${host} ended by itself, and not for another process of its name: ${reason.message}\nSeed ${seed}, by ${now} ms.`
+      const message = `${NAME}: ${host} ended by itself without a name conflict: ${reason.message}\nSeed ${seed}, by ${now} ms.`
       throw new SimulationError('SIMULATION_CHECK', message, { checker: NAME })
     }
     this.#checkedMs = this.#sim.now

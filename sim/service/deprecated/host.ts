@@ -85,5 +85,5 @@ function sleep(host: NodeHost, ms: number, signal: AbortSignal | undefined): Pro
 
 function checkedDelay(call: string, ms: number): number {
   if (ms <= MAX_DELAY_MS) return Math.max(1, ms)
-  throw new RangeError(`${call} takes at most ${MAX_DELAY_MS} ms, not ${ms}: Node would make 1 ms of it`)
+  throw new RangeError(`${call} takes at most ${MAX_DELAY_MS} ms, not ${ms}: Node would use 1 ms instead`)
 }

@@ -7,7 +7,7 @@ const SABOTAGES: readonly (readonly [scene: SceneName, observers: readonly strin
   ['join', ['api', 'jobs', 'mail', 'auth'], 'web join', /^ +\S+ s (?:api|jobs|mail|auth) +join +web/m],
   ['metadata', ['api', 'web', 'mail', 'auth'], 'jobs become draining', /^ +\S+ s \w+ +update/m],
   ['pause', ['api', 'web', 'jobs', 'auth'], 'mail become awake', /^ +\S+ s \w+ +(?:recover|update) +mail/m],
-  ['restart', ['api', 'web', 'jobs', 'mail'], 'auth leave (replaced) and another life of auth join', /^ +\S+ s \w+ +leave +auth +replaced/m],
+  ['restart', ['api', 'web', 'jobs', 'mail'], 'auth leave (replaced) and a new instance of auth join', /^ +\S+ s \w+ +leave +auth +replaced/m],
   ['leave', ['api', 'jobs', 'mail', 'auth'], 'web leave (left)', /^ +\S+ s \w+ +leave +web +left/m],
   ['keys', ['web'], 'api become rotated', /^ +\S+ s web +update +api/m],
   ['busy', ['api', 'jobs', 'mail', 'auth'], 'web become busy', /\(busy\)/],

@@ -66,7 +66,7 @@ describe('The checker of what is said to all', () => {
     history.told(b.life, 'a-1', 1)
     history.wait(5001)
     history.told(history.member('d').life, 'a-1', 1)
-    expect(history.found).toEqual(['it receives a second time what a broadcast at 1000.000 ms', 'it receives what a broadcast at 1000.000 ms, but started only at 6001.000 ms'])
+    expect(history.found).toEqual(['it receives what a broadcast at 1000.000 ms a second time', 'it receives what a broadcast at 1000.000 ms, but started only at 6001.000 ms'])
   })
 
   it('takes no offence at what comes late while a stranger sends old datagrams again', () => {

@@ -74,6 +74,6 @@ describe('the checker of budgets', () => {
     goes('n1025')
     expect(history.found).toEqual([])
     goes('n1026')
-    expect(history.found).toEqual(['it remembers 1026 gone members, and the limit is 1024'])
+    expect(history.found).toEqual(['it remembers 1026 removed members, and the limit is 1024'])
   })
 })

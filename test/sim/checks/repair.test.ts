@@ -22,7 +22,7 @@ function compared(before: (pair: Pair) => void = () => {}): readonly string[] {
   return history.found
 }
 
-const IN_VAIN = [expect.stringContaining('although both have held the same since')]
+const IN_VAIN = [expect.stringContaining('although their lists have been identical since')]
 
 describe('the checker of repairs', () => {
   it('finds lists compared that have long been the same', () => {

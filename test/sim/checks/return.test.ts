@@ -28,7 +28,7 @@ describe('the checker of returns', () => {
     const writer = goneAt(history)
     if (claim !== undefined) writer.holds(claim)
     writer.judges('b', 'alive')
-    expect(history.found).toEqual([expect.stringContaining('it is back from gone on')])
+    expect(history.found).toEqual([expect.stringContaining('it returns after its removal with')])
   })
 
   it('measures by what is held of it at the end of its absence too: a tombstone can have been raised', () => {

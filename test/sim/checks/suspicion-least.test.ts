@@ -25,7 +25,7 @@ function endedAfter(ms: number, { refusedBy = [], meanwhile, others = 0 }: Suspi
   return history.found
 }
 
-const TOO_SOON = [expect.stringMatching(/^it is gone after \d+\.\d{3} ms of suspicion, and the minimum is \d+\.\d{3} ms$/)]
+const TOO_SOON = [expect.stringMatching(/^it is removed after \d+\.\d{3} ms of suspicion, and the minimum is \d+\.\d{3} ms$/)]
 
 describe('the checker of suspicions', () => {
   it('lets one be declared that was suspected for the minimum, and not a moment sooner', () => {
@@ -36,7 +36,7 @@ describe('the checker of suspicions', () => {
   it('finds one that is gone without having been suspected', () => {
     const history = new History(suspicionLeastChecker())
     history.member('a').joins('b', 5).holds(claimOf('b', 'failed', 5)).judges('b', 'gone')
-    expect(history.found).toEqual(['it is gone without having been suspected'])
+    expect(history.found).toEqual(['it is removed without having been suspected'])
   })
 
   it('counts from the last time that it was taken for alive', () => {

@@ -26,7 +26,7 @@ describe('The program, with a service of a user', () => {
       const { code: same, output: shown } = await program(line)
       expect([same, /^FAILED.*\n.*/m.exec(shown)?.[0]]).toEqual([1, 'FAILED: safety\n  final check failed: what was confirmed was bought once'])
     }
-    expect(await program(again.replace(/ --service.*/, ''))).toMatchObject({ code: 2, errors: expect.stringMatching(/Give the module of that.* with --service/) })
+    expect(await program(again.replace(/ --service.*/, ''))).toMatchObject({ code: 2, errors: expect.stringMatching(/Pass a module that has call with --service/) })
   })
 
   it('takes the options of checkProperty', LIMIT, async () => {

@@ -131,12 +131,12 @@ describe('the event loop', () => {
     'fails where a test answers neither true nor false at once, but %s', async (_what, answer, got) => {
       const test = answer as unknown as () => boolean
       const refused = (what: string): unknown => ({
-        code: 'SIMULATION_OPTIONS', message: expect.stringMatching(`^${what}: the test must answer true or false at once; got ${got}\n`),
+        code: 'SIMULATION_OPTIONS', message: expect.stringMatching(`^${what}: the test must return true or false synchronously; got ${got}\n`),
       })
       const always = made()
       always.loop.always('it holds', test)
       await expect(always.loop.advance(1)).rejects.toMatchObject(refused('always "it holds"') as object)
-      await expect(made().loop.advance(1, test)).rejects.toMatchObject(refused('what the run waits for') as object)
+      await expect(made().loop.advance(1, test)).rejects.toMatchObject(refused('the condition of runUntil') as object)
     },
   )
 

@@ -134,7 +134,7 @@ describe('The cause of what happens', () => {
     ]
     expect(causes.map(causeWords)).toEqual([
       'as the members start', 'on the command: crash m3', 'by a callback of the user', 'by a timer due at 1.500 ms',
-      'by packet 8 from m1, sent at 2.000 ms', 'by a port that refused',
+      'by packet 8 from m1, sent at 2.000 ms', 'by an ICMP port unreachable',
     ])
   })
 })

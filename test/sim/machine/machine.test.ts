@@ -21,7 +21,7 @@ describe('A machine that moves', () => {
     expect(addresses.at(-1)).toBe('223.255.0.4')
     expect(new Set(addresses).size).toBe(MOST_MOVES + 1)
     expect(addresses.filter((address) => !isHost(address) || address.startsWith('127.'))).toEqual([])
-    expect(() => moving.move()).toThrow(expect.objectContaining({ code: 'SIMULATION_HOST', message: 'm3 has had all 54528 addresses that there are for it' }))
+    expect(() => moving.move()).toThrow(expect.objectContaining({ code: 'SIMULATION_HOST', message: 'm3 has used all of its 54528 addresses; restart it without newAddress' }))
     expect(moving.address).toBe('223.255.0.4')
   })
 

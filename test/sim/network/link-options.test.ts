@@ -46,7 +46,7 @@ describe('The options of a link', () => {
     [{ spikes: { chance: 1, byMs: 1 } }, ['spikes.byMs is not an option, only chance, ms; got 1', 'spikes.ms must be a number from 0 to 86400000; got undefined']],
     [{ slowPairs: { share: 0.5 } }, ['slowPairs needs a factor or addMs; got {"share":0.5}']],
     [{ slowPairs: { share: 0.5, factor: 0.5 } }, ['slowPairs.factor must be a number from 1 to 1000000; got 0.5']],
-    [{ queueBytes: 100 }, ['queueBytes says nothing without bytesPerSecond; got 100']],
+    [{ queueBytes: 100 }, ['queueBytes has no effect without bytesPerSecond; got 100']],
     [{ bytesPerSecond: 0, queueBytes: 1.5 }, [
       'bytesPerSecond must be a number from 1 to 9007199254740991; got 0', 'queueBytes must be a whole number from 1 to 9007199254740991; got 1.5',
     ]],

@@ -11,7 +11,7 @@ answersNode()
 it('A service that calls itself back without end is named', { timeout: 60_000 }, async () => {
   const again = (): void => randomBytes(1, again)
   await expect(hosts({ a: () => {}, b: again }).run(1000)).rejects.toMatchObject({
-    code: 'SIMULATION_STUCK', message: expect.stringContaining('b has asked 100000 times at one time to be called back at once'),
+    code: 'SIMULATION_STUCK', message: expect.stringContaining('b has scheduled 100000 immediate callbacks while no virtual time passed'),
   })
 })
 

@@ -55,7 +55,7 @@ describe('A scenario that is played', () => {
   it('fails as a crash where an invariant is an async function, which no event waits for', async () => {
     const { outcome } = await play(QUIET, { invariants: { later: (async () => false) as unknown as () => boolean } })
     expect(outcome).toMatchObject({ ok: false, kind: 'crash', atMs: 0 })
-    expect(outcome.ok ? '' : outcome.message).toMatch(/^always "later": the test must answer true or false at once; got a Promise\n/)
+    expect(outcome.ok ? '' : outcome.message).toMatch(/^always "later": the test must return true or false synchronously; got a Promise\n/)
   })
 
   it('fails as a crash where code throws', async () => {

@@ -99,7 +99,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await chromium.click(x, y)
     const why = await chromium.evaluate<string>(`document.querySelector('#why').textContent`)
     expect(why).toMatch(/^Why was m3 declared failed by m\d\?/)
-    expect(why).toMatch(/(?:had probed m3 itself and got no answer in time|sent to m3, whose machine refused: nothing listens at that port)\.In fact, m3 had crashed at 5\.0\ss\.$/)
+    expect(why).toMatch(/(?:had probed m3 itself and got no answer in time|sent to m3, whose machine replied with ICMP port unreachable)\.In fact, m3 had crashed at 5\.0\ss\.$/)
   })
 
   it('can be read by keyboard: arrows go from change to change, and Enter on a change tells why', async () => {

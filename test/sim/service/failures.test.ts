@@ -116,7 +116,7 @@ describe('what a service throws', () => {
       for (const [index, sim] of sims.entries()) {
         await expect(sim.run(1_000)).rejects.toMatchObject({
           code: 'SIMULATION_UNCAUGHT',
-          message: expect.stringMatching(new RegExp(`^uncaught, and nothing tells of which host: ${causes[index]}\nSeed 42, at 1[05]\.000 ms`)),
+          message: expect.stringMatching(new RegExp(`^uncaught on an unknown host: ${causes[index]}\nSeed 42, at 1[05]\.000 ms`)),
           cause: new Error(causes[index]),
         })
       }
@@ -133,7 +133,7 @@ describe('what a service throws', () => {
     sims[0]?.at(10, reject)
     const ends = await Promise.allSettled(sims.map((sim) => sim.run(60_000)))
     expect(ends.map((end) => end.status === 'rejected' && (end.reason as Error).message.split('\n')[0])).toEqual([
-      'uncaught, and nothing tells of which host: boom', 'uncaught, and nothing tells of which host: boom',
+      'uncaught on an unknown host: boom', 'uncaught on an unknown host: boom',
     ])
   })
 

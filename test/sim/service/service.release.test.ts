@@ -172,7 +172,7 @@ describe('waiting for a service', () => {
     const error: unknown = await sim.settle(new Promise(() => {}), { withinMs: 1_000 }).catch((thrown: unknown) => thrown)
     expect(error).toMatchObject({ code: 'SIMULATION_NOT_REACHED' })
     expect(String(error)).toContain('\na: its factory has not settled and waits while nothing is scheduled on its host. Its member starts after that: ')
-    expect(String(error)).toContain('no service has a timer: nothing is scheduled that could wake one')
+    expect(String(error)).toContain('no service has a timer: only a member event or a message could wake one')
     const ticking = new Simulation({ seed: 1, members: ['a'], service: () => setInterval(() => {}, 100) })
     await expect(ticking.runUntil(() => false, { withinMs: 1_000 })).rejects.toThrow(expect.not.objectContaining({ message: expect.stringContaining('timer') }))
   })

@@ -25,7 +25,7 @@ describe('The options of a simulation', () => {
     [{}, 'seed must be a whole number; got undefined'],
     [{ seed: '7' }, 'seed must be a whole number; got "7"'],
     [{ seed: 1, member: 50 }, 'member is not an option, did you mean members?; got 50'],
-    [{ seed: 1, members: '5' }, 'members must be how many there are, at most 64000, or an array of their names; got "5"'],
+    [{ seed: 1, members: '5' }, 'members must be a count of at most 64000, or an array of their names; got "5"'],
     [{ seed: 1, members: ['a', 7] }, 'members[1] must be a string of 1 to 96 UTF-8 bytes; got 7'],
     [{ seed: 1, options: {} }, 'options must be a function; got {}'],
     [{ seed: 1, clocks: () => ({ drift: 5 }) }, 'clocks("m0").drift is not an option, only upForMs, aheadMs, perMillion; got 5'],
@@ -44,7 +44,7 @@ describe('The options of a simulation', () => {
   it('are refused with all that is wrong', () => {
     expect(refusal(() => made({ seed: 0.5, members: -1 }))).toEqual(told(
       'the options have 2 problems:\n  seed must be a whole number; got 0.5\n  ' +
-        'members must be how many there are, at most 64000, or an array of their names; got -1',
+        'members must be a count of at most 64000, or an array of their names; got -1',
     ))
   })
 })
@@ -63,15 +63,15 @@ describe('The arguments of a simulation', () => {
     ['runUntil', [() => true, { withinMs: 1, within: 2 }], 'options.within is not an option, did you mean withinMs?; got 2'],
     ['runUntil', [true, { withinMs: 1 }], 'test must be a function; got true'],
     ['settle', [7, { withinMs: 1 }], 'promise must be a promise; got 7'],
-    ['always', [() => true], 'name must be a text; got a function\n  test must be a function; got undefined'],
+    ['always', [() => true], 'name must be a string; got a function\n  test must be a function; got undefined'],
     ['at', [-1, () => {}], `ms ${ms}; got -1`],
     ['at', [5], 'then must be a function; got undefined'],
     ['on', ['leaves', () => {}], 'event must be one of "join", "update", "suspect", "recover", "leave", "datagram", "packet", "trace", "moment"; got "leaves"'],
     ['on', ['join'], 'handler must be a function; got undefined'],
     ['release', ['all'], 'test must be a function; got "all"'],
     ['partition', ['m0', 'm1'], 'groups[0] must be an array of names of hosts; got "m0"\n  groups[1] must be an array of names of hosts; got "m1"'],
-    ['partition', [['m0'], ['m1', 'm0']], 'groups must have each host once at most, and "m0" stands in them twice; got [["m0"],["m1","m0"]]'],
-    ['heal', [['m0']], 'groups must be none or at least two, to be mended between; got [["m0"]]'],
+    ['partition', [['m0'], ['m1', 'm0']], 'groups must name each host at most once, but "m0" appears twice; got [["m0"],["m1","m0"]]'],
+    ['heal', [['m0']], 'groups must be none, to heal everything, or at least two, to reconnect them; got [["m0"]]'],
     ['cut', ['m0', ['m1']], 'from must be an array of names of hosts; got "m0"'],
     ['cut', [['m0'], ['m0']], 'to must be another host than from; got "m0"'],
     ['link', ['m0', 'm1'], 'options must be an object of link options; got undefined'],

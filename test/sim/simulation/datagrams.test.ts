@@ -49,7 +49,7 @@ describe('A codec of datagrams', () => {
     [{ key: KEY }, 'key is not an option'],
     [{ keys: { key: KEY } }, 'keys must be an array of at most 4 keys; got object'],
     [{ keys: ['AAAA'] }, 'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 4 characters'],
-    [{ cluster: 7 }, 'cluster must be a text; got 7'],
+    [{ cluster: 7 }, 'cluster must be a string; got 7'],
   ])('refuses options that are %j, and prints no key', (options, message) => {
     expect(() => new DatagramCodec(options as DatagramOptions)).toThrow(expect.objectContaining({ code: 'SIMULATION_OPTIONS', message: expect.stringContaining(message) as unknown }))
     expect(() => new DatagramCodec(options as DatagramOptions)).not.toThrow(/7,7/)

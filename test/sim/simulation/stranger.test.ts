@@ -152,7 +152,7 @@ describe('What a stranger is told to do', () => {
   const place = 'must be an address such as "10.0.0.1:7390", or the name of a host'
 
   it.each<readonly [what: string, call: () => unknown, code: string, message: string]>([
-    ['an address of no host', () => sim.stranger('m0'), 'SIMULATION_OPTIONS', 'the arguments of stranger have a problem:\n  address must be the IP address of a host, as the system spells it; got "m0"'],
+    ['an address of no host', () => sim.stranger('m0'), 'SIMULATION_OPTIONS', 'the arguments of stranger have a problem:\n  address must be the IP address of a host, in canonical form; got "m0"'],
     ['a port beyond all', () => stranger.send('m0:99999', new Uint8Array()), 'SIMULATION_OPTIONS', `the arguments of send have a problem:\n  to ${place}; got "m0:99999"`],
     ['a host that is not there', () => stranger.send('m7', new Uint8Array()), 'SIMULATION_HOST', 'there is no host named "m7"'],
     ['a text', () => stranger.send('m0', 'hello' as unknown as Uint8Array), 'SIMULATION_OPTIONS', 'the arguments of send have a problem:\n  bytes must be a Uint8Array of at most 65507 bytes; got "hello"'],

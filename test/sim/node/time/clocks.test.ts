@@ -85,7 +85,7 @@ describe('On a simulated host', () => {
       const until = Date.now() + 10
       while (Date.now() < until);
     }
-    await expect(said(program)).rejects.toMatchObject({ code: 'SIMULATION_STUCK', message: expect.stringContaining('a has looked at its clock') })
+    await expect(said(program)).rejects.toMatchObject({ code: 'SIMULATION_STUCK', message: expect.stringContaining('a has read its clock') })
   })
 })
 

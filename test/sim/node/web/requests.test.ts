@@ -50,7 +50,7 @@ it('A failure and the picture name what a disk has lost with its power, and when
     await sim.run(10)
     const isLost = !(await sim.call('a', () => fs.existsSync('/data/a')))
     const { message } = await sim.runUntil(() => false, { withinMs: 10 }).catch((error: Error) => error) as Error
-    expect(/^What a had done and lost with its power at 1000\.000 ms:\n +1\d\.\d+ ms {2}create \/data\/a \(\/data was not synced after that\)$/m.test(message)).toBe(isLost)
+    expect(/^Unsynced changes that a lost in the power failure at 1000\.000 ms:\n +1\d\.\d+ ms {2}create \/data\/a \(\/data was not synced after that\)$/m.test(message)).toBe(isLost)
     expect(reportSvg(sim.history).includes('>lost: create /data/a<')).toBe(isLost)
     expect(pictureOf(sim.history).bands.map(({ label }) => label)).toContain('a vanished and restarted')
     return isLost

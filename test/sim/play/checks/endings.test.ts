@@ -53,7 +53,7 @@ describe('Members that end by themselves', () => {
 
   it('are found where nobody else goes by their name', async () => {
     const ended = { m2: TAKEN }
-    expect(await found([ADDED], (step) => ({ now: 1000 + 5000 * step, ended: step === 1 ? ended : {} }))).toMatch(/^endings: m2 ended by itself, and not for another process of its name: /)
+    expect(await found([ADDED], (step) => ({ now: 1000 + 5000 * step, ended: step === 1 ? ended : {} }))).toMatch(/^endings: m2 ended by itself without a name conflict: /)
   })
 
   it('are found where both of a name gave way to each other, at once or one after the other', async () => {
