@@ -181,7 +181,7 @@ function phaseRows(scenario: Scenario, { quietFromMs, convergedAfterMs = Infinit
   const heal = needsFinalHeal(scenario) ? 'the network heals; ' : ''
   const agreedAtMs = quietFromMs + convergedAfterMs
   return [
-    ...(endedAtMs >= quietFromMs ? [row(quietFromMs, `quiet: ${heal}no more ${ended.length === 0 ? 'faults' : `${ended.join(', ')} or other faults`}`)] : []),
+    ...(endedAtMs >= quietFromMs ? [row(quietFromMs, `fault-free phase: ${heal}no more ${ended.length === 0 ? 'faults' : `${ended.join(', ')} or other faults`}`)] : []),
     ...(agreedAtMs < Infinity && !isAlone(scenario) ? [row(agreedAtMs, `converged, ${duration(convergedAfterMs)} later`)] : []),
     // The run goes on for a while: agreement that does not last is none.
     ...(outcome.ok ? [row(endedAtMs, isAlone(scenario) ? 'the end' : 'still converged')] : [row(outcome.atMs, `failed: ${outcome.kind}`)]),

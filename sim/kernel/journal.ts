@@ -62,6 +62,7 @@ export class Journal {
   #disturbance: Disturbance | undefined
   /** For each of the last `POWER_CUTS`: what was lost, as text. */
   readonly #losses: string[] = []
+  #omitsFaults = false
 
   constructor(seed: number, scheduler: Scheduler) {
     this.#seed = seed
@@ -70,7 +71,19 @@ export class Journal {
 
   /** The parameters are the fields of a `JournalEvent`. The text is put together only if it is shown. */
   note(kind: EventKind, who: string, what: string, detail: string, subject?: string, atMs: number = this.#scheduler.nowMs): void {
+    if (kind === 'fault' && this.#omitsFaults) return
     this.#events.add({ kind, atMs, who, what, detail, subject })
+  }
+
+  /** Runs the commands without a line for each. The summary, if there is one, takes their place. */
+  summarize(commands: () => void, summary?: string): void {
+    if (summary !== undefined) this.note('fault', '', summary, '')
+    this.#omitsFaults = true
+    try {
+      commands()
+    } finally {
+      this.#omitsFaults = false
+    }
   }
 
   request(who: string, what: string): Asked {

@@ -26,6 +26,7 @@ import { programScenario } from './programs.ts'
 import { Replays } from './replays.ts'
 import { type FailureKind, Measurement, type Outcome, type PlayFailure, type PlayReport } from './report.ts'
 import { type Aim, aimOf, isLeaseStep, latestMs, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
+import { onlyBeginsQuiet } from '../scenario/sentences.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { Run } from './run.ts'
 import { Supervisor } from './supervisor.ts'
@@ -130,15 +131,16 @@ async function playThrough<S, M>(
   }
   const aimed = new Aimed(sim, scenario, carryOut)
   if (clients !== undefined && call !== undefined) new Clients(sim, calls, scenario, clients).start()
-  for (const step of scenario.steps) {
+  for (const [index, step] of scenario.steps.entries()) {
     if (step.atMs > 0 || !LAYOUT.has(step.do)) await runTo(sim, step.atMs)
     await checkEndings()
-    if (aimOf(step) === undefined) carryOut(step)
+    if (onlyBeginsQuiet(scenario, index)) sim.summarize(() => carryOut(step))
+    else if (aimOf(step) === undefined) carryOut(step)
     else aimed.begin(step)
   }
   await runTo(sim, measured.quietFromMs)
   sim.history.quietMs = sim.now
-  endFaults(sim, scenario)
+  sim.summarize(() => endFaults(sim, scenario), 'all faults end')
   if (sim.awaitsStart) await sim.runUntil(() => !sim.awaitsStart, { withinMs: LONGEST_MS })
   await (supervisor?.finish(calmMs) ?? finish(sim, measured, calmMs, checkEndings))
   replays.check()

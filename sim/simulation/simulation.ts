@@ -247,6 +247,11 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     this.#hosts.named(name).tell(then)
   }
 
+  /** @internal A failure's last events show the summary, if any, in place of these commands. The trace has them all. */
+  summarize(commands: () => void, summary?: string): void {
+    this.#journal.summarize(commands, summary)
+  }
+
   /** @internal The error of a run in which something does not hold: with the seed, the time and the last events. */
   failure(code: SimulationErrorCode, headline: string, options?: SimulationErrorOptions): SimulationError {
     return this.#journal.error(code, headline, options)

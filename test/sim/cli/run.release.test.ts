@@ -78,7 +78,7 @@ describe('The scenario of a command line', () => {
 
   it('lets faults of links last for a minute if nothing has a time, and says when they are over', async () => {
     const { output } = await said('run --members 3 --loss 20% --network duplication=0.1')
-    expect(output).toMatch(/^ *60\.0 s {2}= quiet: no more loss, duplication or other faults$/m)
+    expect(output).toMatch(/^ *60\.0 s {2}= fault-free phase: no more loss, duplication or other faults$/m)
     const quiet = await Promise.all(['', '--loss 5% --for 7s', '--loss 5% --crash 1@9s'].map(async (line) => (await played(`--members 3 ${line}`)).report.quietFromMs))
     expect(quiet).toEqual([0, 7000, 9000])
   })

@@ -66,7 +66,7 @@ describe('The program, with a service of a user', () => {
     ['has another shape', 'export default { servise: 1, worlds: { membersAtMost: 0 } }', /3 problems: servise is not an option, did you mean service\?.* worlds\.membersAtMost must/],
     ['mixes both forms', 'export default { service() {}, worlds: {}, members: 3 }', 'worlds cannot be combined with members'],
     ['throws', 'throw new Error("no database")', /loaded: Error: no database at .*own\.mjs:1:7 $/],
-    ['has a call that is never made', 'export default { service() {}, call() {} }', 'so worlds.calls must say'],
+    ['has a call that is never made', 'export default { service() {}, call() {} }', 'so worlds.calls must list'],
   ])('says what is wrong with a module that %s', LIMIT, async (_, text, message) => {
     const { code, errors } = await program(`swarm --service ${written('own.mjs', text)}`)
     expect([code, errors.replaceAll(/\s+/g, ' ')]).toEqual([2, expect.stringMatching(message)])
