@@ -7,19 +7,19 @@ groups:
         expr: max by (job, cluster) (rollcall_members_failed_lately) > 0
         for: 1m
         annotations:
-          summary: A member of {{ $labels.job }} {{ $labels.cluster }} has failed within the last hour and is not back. `npx rollcall members`, called in the service's folder, names it.
+          summary: A member of {{ $labels.job }} {{ $labels.cluster }} has failed within the last hour and has not rejoined. `npx rollcall members`, run in the service's folder, names it.
       - alert: MembersCrashAndReturn
         expr: >-
           max by (job, cluster) (
           sum by (job, cluster, instance) (increase(rollcall_leaves_total{reason=~"failed|replaced"}[15m])) > 2.5
           and sum by (job, cluster, instance) (increase(rollcall_joins_total[15m])) > 2.5)
         annotations:
-          summary: Three times in 15 minutes members of {{ $labels.job }} {{ $labels.cluster }} were gone without a good-bye and came back. If it was one of them, it crashes again and again, or its network comes and goes. `npx rollcall watch`, called in the service's folder, shows who returns how often.
+          summary: Three times in 15 minutes members of {{ $labels.job }} {{ $labels.cluster }} disappeared without a graceful leave and rejoined. If it is always the same member, it is in a crash loop or its network is flapping. `npx rollcall watch`, run in the service's folder, shows who returns how often.
       - alert: ListsDiffer
         expr: max by (job, cluster) (rollcall_members{state="alive"}) - min by (job, cluster) (rollcall_members{state="alive"}) > 0
         for: 2m
         annotations:
-          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} see fewer than others. The network is parted, or one cannot be reached.
+          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} see fewer than others. The network is partitioned, or a member is unreachable. Check that UDP passes between them.
       - alert: NotJoined
         expr: rollcall_joined == 0
         for: 2m
@@ -48,11 +48,11 @@ groups:
         for: 2m
         annotations:
           summary: No member of {{ $labels.job }} {{ $labels.cluster }} holds the lease {{ $labels.lease_name }}, so its job does not run. The ROLLCALL_LEASE warnings name the missing voters.
-      - alert: ProcessStandsStill
+      - alert: ProcessStalls
         expr: increase(rollcall_loop_late_total[10m]) > 20
         annotations:
-          summary: The event loop of {{ $labels.instance }} stands still again and again. Others may drop it when that takes 3 s.
-      - alert: StrangersOrWrongKeys
+          summary: The event loop of {{ $labels.instance }} stalls repeatedly. Peers may declare it failed after a stall of 3 s. Split up the blocking work, or use the option thread.
+      - alert: ForeignPacketsOrWrongKeys
         expr: sum by (job, cluster, instance, reason) (increase(rollcall_dropped_packets_total{reason=~"address|cluster|sealed|unsealed|seal"}[10m])) > 10
         annotations:
-          summary: "{{ $labels.instance }} drops datagrams ({{ $labels.reason }}): another cluster, other keys or none, or a stranger."
+          summary: "{{ $labels.instance }} drops datagrams ({{ $labels.reason }}): they come from another cluster, a sender with other keys or none, or an address that allow excludes. Check the sender's cluster and keys."

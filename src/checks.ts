@@ -176,5 +176,5 @@ export function isThenable(value: unknown): value is Thenable {
 export function atOnce<Value>(returned: Value, whose: string): Value {
   if (!isThenable(returned)) return returned
   returned.then(undefined, () => {})
-  throw new RollcallError('ROLLCALL_OPTIONS', `${whose} returned a promise, but must answer at once`)
+  throw new RollcallError('ROLLCALL_OPTIONS', `${whose} returned a promise, but must be synchronous`)
 }

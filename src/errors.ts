@@ -84,7 +84,7 @@ export class NameConflictError extends RollcallError {
   readonly holder: { readonly name: string; readonly address: string }
 
   constructor(holder: { readonly name: string; readonly address: string }) {
-    super('ROLLCALL_NAME_TAKEN', `the name ${JSON.stringify(holder.name)} is taken by a living process at ${holder.address}; give this one another name. If that one is about to exit, as in a reload, set or raise waitForPredecessorMs in start()`)
+    super('ROLLCALL_NAME_TAKEN', `the name ${JSON.stringify(holder.name)} is taken by a running process at ${holder.address}; give this one another name to resolve the name conflict. If that one is about to exit, as in a reload, set or raise waitForPredecessorMs in start()`)
     this.name = 'NameConflictError'
     this.holder = Object.freeze({ ...holder })
   }
@@ -107,7 +107,7 @@ export function messageOf(thrown: unknown): string {
   try {
     return inShort(String(isError(thrown) ? thrown.message : thrown))
   } catch {
-    return 'what was thrown cannot be read'
+    return 'the thrown value cannot be read'
   }
 }
 

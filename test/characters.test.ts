@@ -53,7 +53,7 @@ describe('What others have written', () => {
     expect(first.peers().map(({ name }) => name)).toEqual(['m2'])
     expect(warnings.map(({ code }) => code)).toEqual(['ROLLCALL_METADATA_TYPE'])
     const [warning] = warnings as [RollcallError]
-    expect(warning.message).toMatch(/^the metadata of "m1" at .* cannot be read \(.+\); it stays hidden, or as it was$/)
+    expect(warning.message).toMatch(/^the metadata of "m1" at .* cannot be read \(.+\); the member stays hidden or keeps its previous metadata. Correct it there, or change readMetadata$/)
     const line = diagnosticsLine({ type: 'warning', self: first.self, warning })
     for (const text of [warning.message, inspect(warning), inspect(warning, { colors: true }), line]) expect(isPlain(text), escaped(text)).toBe(true)
     expect(inspect(warning)).toContain('ROLLCALL_METADATA_TYPE')

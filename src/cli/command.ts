@@ -16,7 +16,7 @@ export const STATUSES: Readonly<Record<Status, { readonly code: number; readonly
   safety: { code: 1, when: 'a safety property was violated' },
   usage: { code: 2, when: 'invalid arguments; nothing ran' },
   unreached: { code: 1, when: 'no member replied, or a check failed' },
-  liveness: { code: 3, when: 'the cluster did not converge within its bound' },
+  liveness: { code: 3, when: 'no convergence in time; keys: --wait expired' },
   crash: { code: 4, when: 'an unexpected exception, or a worker crashed' },
   unproven: { code: 5, when: 'swarm: a fault never had an effect, or a bound is too loose' },
   hash: { code: 6, when: 'run: the trace hash differs from --trace-hash' },
@@ -142,7 +142,7 @@ function valueOf(name: string, { form, example, repeats, verbatim, read = String
 export function notKnown(word: string, known: readonly string[]): UsageError {
   const typed = word.replace(/=[^]*/, '')
   const near = nearest(typed, known)
-  return new UsageError(`${word}: is not known here; ${near === undefined ? `there are ${known.join(', ')}` : `did you mean ${near}?`}`)
+  return new UsageError(`${word}: is not recognized; ${near === undefined ? `use one of ${known.join(', ')}` : `did you mean ${near}?`}`)
 }
 
 /** The data that a text stands for: `5%` is 0.05, `20ms` is 20, `1..5` is both ends; anything else is JSON, or a word. */

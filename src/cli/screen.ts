@@ -35,7 +35,7 @@ export interface Screen {
 const MOST_HAPPENED = 8
 
 /** What matters most comes first: columns that do not fit are left out. */
-const HEAD = ['name', 'state', 'returned', 'answers in', 'up', 'address']
+const HEAD = ['name', 'state', 'returned', 'round trip', 'up', 'address']
 
 function fitting(rows: readonly (readonly string[])[], width: number): readonly string[] {
   const lines = columns(rows, 2)

@@ -21,13 +21,15 @@ export class Lifecycle {
 
   checkIsMember(): void {
     if (!this.observes) return
-    throw new RollcallError('ROLLCALL_STATE', 'an observer only listens, because the others do not know it')
+    throw new RollcallError('ROLLCALL_STATE', 'an observer cannot send, because members do not list it; remove the option observe')
   }
 
-  checkCanSend(): void {
+  checkCanSend(method: string): void {
     this.checkIsMember()
     if (this.isActive && this.isBound) return
-    throw this.error('it can say something once start() has resolved, and until leave()')
+    const isTooEarly = this.state === 'idle' || this.state === 'starting'
+    if (isTooEarly) throw this.error(`call start() before ${method}(), and await it`)
+    throw this.error(`call ${method}() before leave() or close(), or start a new Cluster`)
   }
 
   error(problem: string): RollcallError {

@@ -122,7 +122,7 @@ export class ItemStream<Item> implements AsyncIterableIterator<Item> {
     this.#unread = this.#unread.filter((item) => !this.#mayBeDropped(item))
     if (this.#unread.length <= this.#mostUnread) return this.#onDrop(before - this.#unread.length)
     this.#unread = []
-    this.end(new RollcallError('ROLLCALL_OVERFLOW', `a reader of events() left more than ${this.#mostUnread} events unread, so its stream has ended`))
+    this.end(new RollcallError('ROLLCALL_OVERFLOW', `a reader of events() left more than ${this.#mostUnread} events unread, so its stream has ended; move slow work out of the loop`))
   }
 
   #finish(reader: Reader<Item>): void {

@@ -180,7 +180,7 @@ export class Admission<M> {
       this.#refused.metadata++
       this.#warnings.warn({ kind: 'metadata', about: claim.name }, () => {
         const whose = `${JSON.stringify(claim.name)} at ${addressText(claim.address)}`
-        return new RollcallError('ROLLCALL_METADATA_TYPE', `the metadata of ${whose} cannot be read (${messageOf(cause)}); it stays hidden, or as it was`, { cause })
+        return new RollcallError('ROLLCALL_METADATA_TYPE', `the metadata of ${whose} cannot be read (${messageOf(cause)}); the member stays hidden or keeps its previous metadata. Correct it there, or change readMetadata`, { cause })
       })
       return undefined
     }

@@ -63,7 +63,7 @@ export function ownersOf<Each extends Pick<Member, 'name'>>(
   let position = 0
   for (const member of members) {
     const share = weight === undefined ? 1 : weight(member)
-    if (!(share >= 0 && share < Infinity)) throw refused([problem(`weight(${member.name})`, 'must be a number from 0 on', share)])
+    if (!(share >= 0 && share < Infinity)) throw refused([problem(`weight(${member.name})`, 'must be a number, at least 0', share)])
     if (share === 0) continue
     const domain = zoneText(zone?.(member), member.name)
     if (count === 0) continue

@@ -293,7 +293,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * changes anything.
    */
   async start(options: WithText<StartOptions> = {}): Promise<Started> {
-    if (this.#lifecycle.state !== 'idle') throw this.#lifecycle.error('only an idle one can be started; make a new Cluster')
+    if (this.#lifecycle.state !== 'idle') throw this.#lifecycle.error('start() can be called only once; create a new Cluster')
     const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false, waitForPredecessorMs = 0 } = checkArguments<StartOptions>('start', options)
     this.#placement?.onStart(this)
     const close = (): void => this.#port.post({ type: 'close' })
@@ -640,7 +640,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#announcements.end()
     this.#probes.end()
     this.#settled.end()
-    const failure = this.#lifecycle.error('nobody will answer any more')
+    const failure = this.#lifecycle.error('no more replies can arrive; await requests before leave() or close()')
     this.#clients.inbox.end()
     for (const client of this.#clients) client.end?.(failure, reason)
     this.#listeners.end(this.#lifecycle.error('its members no longer change'))

@@ -29,7 +29,7 @@ export function ownMetadata<M>(written: unknown, read: ((raw: unknown) => M) | u
   try {
     return { bytes: encoded.bytes, value: read === undefined ? (raw as M) : atOnce(read(raw), 'readMetadata') }
   } catch (cause) {
-    throw new RollcallError('ROLLCALL_METADATA_TYPE', "readMetadata threw at this member's own metadata (see cause)", {
+    throw new RollcallError('ROLLCALL_METADATA_TYPE', "readMetadata threw on this member's own metadata (see cause)", {
       cause,
     })
   }

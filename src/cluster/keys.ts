@@ -137,7 +137,7 @@ export function keyOptionsOf({ keys: written, sealing }: { readonly keys?: unkno
   if (wrong.length > 0 && problems.length === 0) throw new RollcallError('ROLLCALL_KEY', wrong.join('\n  '))
   problems.push(...wrong)
   const isEmpty = keys.length === 0 && wrong.length === 0
-  if (isEmpty && (sealing === 'send' || sealing === 'require')) problems.push(`sealing (${printed(sealing)}) needs keys to seal with`)
+  if (isEmpty && (sealing === 'send' || sealing === 'require')) problems.push(`sealing (${printed(sealing)}) needs keys to encrypt with; set the option keys`)
   return { keys, sealing: (sealing as Sealing | undefined) ?? (keys.length > 0 ? 'require' : 'accept') }
 }
 
@@ -148,7 +148,7 @@ export function keysOf(written: unknown): { readonly keys: readonly RingKey[]; r
   for (const [index, value] of written.slice(0, KEY_LIMIT + 1).entries()) {
     const key = readKey(value)
     if ('problem' in key) wrong.push(`keys[${index}] ${key.problem}`)
-    else if (keys.some((other) => other.equals(key))) wrong.push(`keys[${index}] is the key ${key.fingerprint}, which is listed before`)
+    else if (keys.some((other) => other.equals(key))) wrong.push(`keys[${index}] is the key ${key.fingerprint}, which is listed twice`)
     else keys.push(key)
   }
   return { keys, wrong }

@@ -208,7 +208,7 @@ export const ADDRESS_FIELDS: Readonly<Record<keyof AddressOptions, Field>> = {
 }
 
 const FIELDS: Readonly<Record<keyof ClusterOptions<unknown>, Field>> = {
-  name: optional(single((value) => (typeof value === 'string' && PADDED_KEY.test(value) ? 'must not be a key, as everybody is told the name' : nameFault(value)))),
+  name: optional(single((value) => (typeof value === 'string' && PADDED_KEY.test(value) ? 'must not be a key, because the name is sent to every peer' : nameFault(value)))),
   port: optional(port(0)),
   cluster: optional(single((value) => (typeof value === 'string' && value.length > 0 && value.length <= 256 ? labelFault(value) : 'must be a string of 1 to 256 characters'))),
   // An empty list would allow nobody, which is hardly ever meant.

@@ -30,7 +30,7 @@ export interface Started extends DeprecatedStarted {
 }
 
 export function cutShort(by: 'leave' | 'close'): RollcallError {
-  return new RollcallError('ROLLCALL_STATE', `start() was cut short: ${by}() was called before it had resolved`)
+  return new RollcallError('ROLLCALL_STATE', `start() was interrupted: ${by}() was called before it had resolved`)
 }
 
 /** Settles once, by whatever comes first, and then leaves no listener on the signal. */

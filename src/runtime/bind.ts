@@ -7,7 +7,7 @@ import type { RuntimeOptions } from './port.ts'
 /** Key: the system's code. What to do about it. */
 const BIND_FAILURES: Readonly<Record<string, string>> = {
   EADDRINUSE:
-    ': another process has this port; end it, or set port to another one, or to 0 for any that is free. If it is about to exit, as in a reload, set or raise waitForPredecessorMs in start()',
+    ': another process has this port; end it, or set port to another one, or to 0 for any free port. If it is about to exit, as in a reload, set or raise waitForPredecessorMs in start()',
   EADDRNOTAVAIL:
     ': no interface of this machine has this address; set host to one of its own, and advertise.host to the one that others see',
   EMFILE: ': this process is out of file descriptors; raise its limit (ulimit -n)',

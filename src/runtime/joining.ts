@@ -275,7 +275,7 @@ export class Joining {
     this.#isFounder = this.#awaitsOnlySavedPeers
     // Peers may have found this member meanwhile, as they do when all its other seeds are gone.
     if (!this.joined) {
-      const problem = 'no seed has sent its member list yet, and this member goes on trying'
+      const problem = 'no seed has sent its member list yet, and this member keeps trying'
       this.#parts.warnings.warn({ kind: this.#isUnreached ? 'unreached' : 'no-seed' }, () => this.#notJoined(problem))
     }
     this.#finishWait(this.joined)
@@ -297,7 +297,7 @@ export class Joining {
     if (endpoint !== undefined && this.#isUnreached)
       return endpoint.addressChoice.unreachedError(endpoint.engine.self.address)
     const outcome = (address: Address): string => {
-      const reported = endpoint?.engine.seedOutcome(address) ?? 'not greeted yet'
+      const reported = endpoint?.engine.seedOutcome(address) ?? 'no handshake attempted yet'
       return this.#wait?.silentSeeds.outcome(address, reported) ?? reported
     }
     const { options, ring } = this.#parts

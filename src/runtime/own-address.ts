@@ -104,7 +104,7 @@ export function unreachedError(own: Address, seen: Address | undefined, isHeldBa
   const where = isElsewhere ? `; they see it at ${isHeldBack ? seen.host : addressText(seen)}` : ''
   const todo = isElsewhere && isHeldBack
     ? 'set advertise.host and host to that address, or leave out the options, so that it finds its address by itself'
-    : 'set advertise.host and advertise.port to where they can reach it, and let UDP datagrams in there'
+    : 'set advertise.host and advertise.port to an address that they can reach, and allow inbound UDP there'
   return new RollcallError('ROLLCALL_ADDRESS', `no other member has reached this one at ${addressText(own)}, which it advertises${where}: ${todo}`)
 }
 
@@ -130,5 +130,5 @@ export function isPublic({ host }: Address): boolean {
 
 /** A member without keys believes whoever can send to it. */
 export function publicError(own: Address): RollcallError {
-  return new RollcallError('ROLLCALL_KEY', `this member has no keys, and its address ${addressText(own)} is a public one, so that anybody may be able to speak to it as a member: give all members the same keys`)
+  return new RollcallError('ROLLCALL_KEY', `this member has no keys, and its address ${addressText(own)} is public, so anybody may be able to join or forge messages: give all members the same keys`)
 }

@@ -203,15 +203,15 @@ export class SeedLookUps {
     }
     const lines = this.#lookUps.map(({ seed, addresses, failure }) => {
       if (failure !== undefined) return `${seed.text}: ${failure}`
-      if (addresses === undefined) return `${seed.text}: the look-up has not answered`
+      if (addresses === undefined) return `${seed.text}: the DNS lookup has not finished`
       if (addresses.length === 0) return `${seed.text}: has no address`
       if (bound !== undefined && isApart(addresses, bound)) return `${seed.text}: has IPv6 addresses only, and this member is bound to an IPv4 address`
       const [only, ...more] = addresses
       if (more.length === 0 && only !== undefined && addressText(only) === seed.text) return `${seed.text}: ${came(only)}`
       return `${seed.text}: ${addresses.map((address) => `${addressText(address)} ${came(address)}`).join(', ')}`
     })
-    if (this.#sourceFailure !== undefined) lines.unshift(`the function seeds failed: ${this.#sourceFailure}`)
-    else if (lines.length === 0) lines.push('the function seeds has not given any')
+    if (this.#sourceFailure !== undefined) lines.unshift(`the seeds function failed: ${this.#sourceFailure}`)
+    else if (lines.length === 0) lines.push('the seeds function has returned no seeds')
     return isSilent ? [...lines, silenceHint(shared), ...boundHint(bound, this.#lookUps)] : lines
   }
 
@@ -256,12 +256,12 @@ function newLookUp(seed: Seed): LookUp {
 }
 
 function sourceWarning(failure: string): RollcallError {
-  return new RollcallError('ROLLCALL_OPTIONS', `the function seeds failed: ${failure}; the seeds that it gave last are still used`)
+  return new RollcallError('ROLLCALL_OPTIONS', `the seeds function failed: ${failure}; its previous seeds are still used`)
 }
 
 /** All seeds lead to this member itself, time and again. */
 export function aloneWarning(seeds: string): RollcallError {
-  const message = `all seeds (${seeds}) only ever lead to this member itself, and it knows of no other: name other members, or a name that stands for the addresses of all of them (in Kubernetes a headless service), not "localhost" or a balancer`
+  const message = `all seeds (${seeds}) lead only to this member itself, and it knows no other: list other members, or a DNS name that resolves to all of them (in Kubernetes a headless service), not "localhost" or a load balancer`
   return new RollcallError('ROLLCALL_ADDRESS', message)
 }
 
@@ -310,14 +310,14 @@ export function sharedText(cluster: string, fingerprints: readonly string[]): st
 
 /** A member drops what does not belong to its cluster without an answer, so only the seed can say why. */
 function silenceHint(shared: string): string {
-  return `where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): then the seed's own warnings say why`
+  return `where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): check the seed's own warnings`
 }
 
 /** Not where all is on one machine. */
 function boundHint(bound: Address | undefined, lookUps: readonly LookUp[]): readonly string[] {
   if (bound === undefined || bound.host === '0.0.0.0' || bound.host === '::') return []
   const isAbroad = lookUps.some(({ addresses }) => addresses?.some(({ host }) => host !== bound.host && !isLoopback(host)))
-  return isAbroad ? [`this member is bound to ${bound.host} alone: if the seeds cannot answer there, leave out the option host`] : []
+  return isAbroad ? [`this member is bound to ${bound.host} only: if the seeds cannot reply to that address, leave out the option host`] : []
 }
 
 /** True if this member advertises a loopback address while a seed is on another machine, which would find itself at it. */
@@ -326,7 +326,7 @@ export function tellsLoopbackAbroad(own: Address, seeds: readonly Address[]): bo
 }
 
 function crowdedWarning({ text }: Seed, surplus: number): RollcallError {
-  const message = `the seed ${text} has ${SEED_ADDRESSES_LIMIT + surplus} addresses; only the first ${SEED_ADDRESSES_LIMIT} are greeted`
+  const message = `the seed ${text} has ${SEED_ADDRESSES_LIMIT + surplus} addresses; only the first ${SEED_ADDRESSES_LIMIT} are contacted`
   return new RollcallError('ROLLCALL_LIMIT', message)
 }
 

@@ -67,13 +67,13 @@ export function foreignWarning(reason: ForeignReason, from: Address, fingerprint
   const came = `a datagram from ${addressText(from)} was refused:`
   switch (reason) {
     case 'cluster':
-      return new RollcallError('ROLLCALL_CLUSTER', `${came} it is of another cluster; check its sender's option "cluster" and its seeds`)
+      return new RollcallError('ROLLCALL_CLUSTER', `${came} it belongs to another cluster; check its sender's option "cluster" and its seeds`)
     case 'sealed':
-      return new RollcallError('ROLLCALL_KEY', `${came} it is sealed, and this member has no keys; give all members the same keys`)
+      return new RollcallError('ROLLCALL_KEY', `${came} it is encrypted, and this member has no keys; give all members the same keys`)
     case 'unsealed':
-      return new RollcallError('ROLLCALL_KEY', `${came} it is not sealed, and this member requires it; give all members the same keys`)
+      return new RollcallError('ROLLCALL_KEY', `${came} it is not encrypted, and this member requires encryption; give all members the same keys`)
     case 'seal':
-      return new RollcallError('ROLLCALL_KEY', `${came} no key here opens it (${fingerprints.join(', ')}); its sender has other keys, or it was changed in transit`)
+      return new RollcallError('ROLLCALL_KEY', `${came} no key here decrypts it (${fingerprints.join(', ')}); its sender has other keys, or it was changed in transit; give all members the same keys`)
     default:
       return reason satisfies never
   }
@@ -81,21 +81,21 @@ export function foreignWarning(reason: ForeignReason, from: Address, fingerprint
 
 /** What of a seed's datagrams is foreign, for the report about seeds. */
 export const FOREIGN: Readonly<Record<ForeignReason, string>> = {
-  cluster: 'is of another cluster',
-  sealed: 'seals what it sends, and this member has no keys',
-  unsealed: 'does not seal what it sends, and this member requires it',
+  cluster: 'belongs to another cluster',
+  sealed: 'encrypts its packets, and this member has no keys',
+  unsealed: 'does not encrypt its packets, and this member requires encryption',
   seal: 'has other keys',
 }
 
 /** Key: the system's code. What is behind it, as far as that is known. */
 const SEND_FAILURES: Readonly<Record<string, string>> = {
-  EPERM: ': a firewall of this machine forbids it',
-  EACCES: ': a firewall of this machine forbids it, or it is a broadcast address',
-  ENETUNREACH: ': this machine has no route there',
-  EHOSTUNREACH: ': this machine has no route there',
-  EINVAL: ': not from the address that this member is bound to; leave out the option host if that is a loopback address, or may change',
-  EMSGSIZE: ': the network interface takes only smaller ones',
-  ENOBUFS: ': more waits to be sent than the system takes',
+  EPERM: ': a local firewall blocks it; allow outbound UDP',
+  EACCES: ': a local firewall blocks it, or it is a broadcast address; check both',
+  ENETUNREACH: ': this machine has no route there; check the address and the routes',
+  EHOSTUNREACH: ': this machine has no route there; check the address and the routes',
+  EINVAL: ': the address that this member is bound to cannot reach it; leave out the option host if that is a loopback address, or may change',
+  EMSGSIZE: ': they are too large for the network interface; check its MTU and the option mtu',
+  ENOBUFS: ': the send buffer is full; send less',
 }
 
 const IPV6_ONLY = 'net.ipv6.bindv6only is 1, so a socket bound to "::" has no IPv4; set that sysctl to 0, or host to "0.0.0.0"'
@@ -113,32 +113,32 @@ export function ipv6OnlyWarning(own: Address): RollcallError {
 }
 
 export function unreadWarning(): RollcallError {
-  return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: take each event at once, and do what takes long meanwhile')
+  return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: move slow work out of the loop')
 }
 
 export function removedWarning(silentMs: number, suggestsThread: boolean): RollcallError {
-  const why = silentMs > 0 ? `it stood still or was cut off for ${(silentMs / 1000).toFixed(1)} s` : 'some did not reach it'
-  const remedy = suggestsThread ? '. If the service blocks its event loop, set thread: true to stay listed' : ''
-  return new RollcallError('ROLLCALL_REMOVED', `others had removed this member as failed: ${why}, and it may have missed what they said meanwhile${remedy}`)
+  const why = silentMs > 0 ? `it was stalled or isolated for ${(silentMs / 1000).toFixed(1)} s` : 'some could not reach it'
+  const remedy = suggestsThread ? '. If the service blocks its event loop, set thread: true to stay listed' : '. Check its network and CPU load'
+  return new RollcallError('ROLLCALL_REMOVED', `peers had declared this member failed: ${why}, and it may have missed messages in the meantime${remedy}`)
 }
 
 /** The warning about an event of the engine that an operator should know of. `self` is this member. */
 export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limit' | 'namesake' | 'duplicate' | 'cut-off' | 'resumed' }>, self: Claim): RollcallError {
   switch (event.type) {
     case 'limit':
-      return new RollcallError('ROLLCALL_LIMIT', `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored`)
+      return new RollcallError('ROLLCALL_LIMIT', `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`)
     case 'cut-off':
-      return new RollcallError('ROLLCALL_CUT_OFF', `no other member has answered this one for ${(event.silentMs / 1000).toFixed(1)} s: its network may be down, or all others have failed at once`)
+      return new RollcallError('ROLLCALL_CUT_OFF', `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`)
     case 'resumed':
       return new RollcallError('ROLLCALL_REMOVED', `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`)
     case 'duplicate':
-      return new RollcallError('ROLLCALL_NAME_TAKEN', `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name`)
+      return new RollcallError('ROLLCALL_NAME_TAKEN', `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name to resolve the name conflict`)
     case 'namesake': {
       const { name, address } = event.claim
       const aheadMs = startOf(event.claim) - startOf(self)
       // Of two copies of one process, nobody can say which.
       const listed = aheadMs === 0 ? 'one of the two' : `the one that started first, which is ${aheadMs > 0 ? 'this one' : 'that one'}`
-      return new RollcallError('ROLLCALL_NAME_TAKEN', `another process at ${addressText(address)} claims this member's name ${JSON.stringify(name)}. While both run, the others list only ${listed}: end one of them, or rename it`)
+      return new RollcallError('ROLLCALL_NAME_TAKEN', `another process at ${addressText(address)} claims this member's name ${JSON.stringify(name)}. While both run, the others list only ${listed}: stop or rename one to resolve the name conflict`)
     }
     default:
       return event satisfies never

@@ -154,7 +154,7 @@ export class KeyRing {
 
   /** Returns the reason if it cannot. */
   setSealing(sealing: Sealing): string | undefined {
-    if (this.isEmpty && sealing !== 'accept') return 'there is no key to seal with: add one first'
+    if (this.isEmpty && sealing !== 'accept') return 'there is no key to encrypt with: add one first'
     this.#sealing = sealing
     return undefined
   }
@@ -213,7 +213,7 @@ export class KeyRing {
   }
 
   #unknown(key: RingKey): string {
-    return `the key ${key.fingerprint} is not held: add it first`
+    return `the key ${key.fingerprint} is unknown: add it first`
   }
 }
 
@@ -289,7 +289,7 @@ export function readKey(written: unknown): RingKey | { readonly problem: string 
   if (typeof entry !== 'string') return wrong(entry === null ? 'null' : typeof entry)
   if (entry.includes('\0')) return wrong('text with NUL characters: read a UTF-16 file as bytes, without an encoding')
   const text = parseKeyText(entry)
-  return text === undefined ? wrong(`a text of ${entry.trim().length} characters`) : keyOfText(text)
+  return text === undefined ? wrong(`a text of ${entry.trim().length} characters (if it is a path, pass the contents of the file)`) : keyOfText(text)
 }
 
 /** The bytes get memory of their own for a moment. `Buffer.from` would leave them in a pool that each small buffer of the process shows. */

@@ -141,7 +141,7 @@ class Copier {
       return new Uint8Array(value)
     }
     if (this.#around.includes(value)) throw new Refusal('type', path, 'contains itself')
-    if (this.#around.length === DEPTH_LIMIT) throw new Refusal('type', path, `lies within ${DEPTH_LIMIT} arrays and objects`)
+    if (this.#around.length === DEPTH_LIMIT) throw new Refusal('type', path, `is nested inside ${DEPTH_LIMIT} arrays and objects`)
     this.#around.push(value)
     const copy = this.#container(value, path)
     this.#around.pop()

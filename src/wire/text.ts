@@ -58,7 +58,7 @@ function isWord(text: string): boolean {
 export function nameFault(value: unknown): string | undefined {
   const length = `must be a string of 1 to ${NAME_LIMIT} UTF-8 bytes`
   if (typeof value !== 'string' || value.length === 0 || value.length > NAME_LIMIT) return length
-  if (value === '__proto__') return 'must not be what sets the prototype of an object that has names as its keys'
+  if (value === '__proto__') return 'must not be "__proto__"'
   return labelFault(value) ?? (utf8Length(value) > NAME_LIMIT ? length : undefined)
 }
 
@@ -67,7 +67,7 @@ export function labelFault(text: string): string | undefined {
   const at = hiddenAt(text)
   if (at >= 0) {
     const code = text.codePointAt(at)?.toString(16).toUpperCase().padStart(4, '0')
-    return `must not have characters that cannot be seen, such as U+${code} at index ${at}`
+    return `must not contain invisible characters, such as U+${code} at index ${at}`
   }
   if (text.startsWith(' ') || text.endsWith(' ')) return 'must not begin or end with a space'
   const isComposed = text.normalize() === text || text.split(NOT_COMPOSED).every((part) => part.normalize() === part)

@@ -153,7 +153,7 @@ describe('This member’s own metadata', () => {
     const readMetadata = (): never => {
       throw cause
     }
-    const message = "readMetadata threw at this member's own metadata (see cause)"
+    const message = "readMetadata threw on this member's own metadata (see cause)"
     expect(() => rig({ readMetadata })).toThrow(expect.objectContaining({ code: 'ROLLCALL_METADATA_TYPE', message, cause }))
   })
 
@@ -212,7 +212,7 @@ describe('The socket', () => {
   })
 
   it.each([
-    ['EADDRINUSE', 'another process has this port; end it, or set port to another one, or to 0 for any that is free. If it is about to exit, as in a reload, set or raise waitForPredecessorMs in start()'],
+    ['EADDRINUSE', 'another process has this port; end it, or set port to another one, or to 0 for any free port. If it is about to exit, as in a reload, set or raise waitForPredecessorMs in start()'],
     ['EACCES', 'this process may not take this port; set port to one above 1023'],
   ])('that cannot be bound ends the start with the reason of the system, %s, and says what to do', async (code, todo) => {
     const cause = systemError(code)
@@ -341,9 +341,9 @@ describe('A start', () => {
     expect(await outcome(starting)).toMatchObject({
       rejected: {
         message: [
-          'no seed sent its member list within 300 ms:', '10.0.0.2: 10.0.0.2:7390 no answer', 'hangs: the look-up has not answered',
+          'no seed sent its member list within 300 ms:', '10.0.0.2: 10.0.0.2:7390 no answer', 'hangs: the DNS lookup has not finished',
           'fails: cannot be looked up (ENOTFOUND)',
-          'where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (cluster "test", no key): then the seed\'s own warnings say why',
+          'where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (cluster "test", no key): check the seed\'s own warnings',
         ].join('\n  '),
       },
     })
@@ -385,7 +385,7 @@ describe('A start', () => {
       await pass(1000, ...OTHERS)
       expect(await outcome(starting)).toEqual({ joined: false, size: 1 })
       expect(warnings).toEqual([[
-        'ROLLCALL_NO_SEED no seed has sent its member list yet, and this member goes on trying:',
+        'ROLLCALL_NO_SEED no seed has sent its member list yet, and this member keeps trying:',
         ...OTHERS.map((address) => `${address}: refuses: nothing listens at this port`),
       ].join('\n  ')])
     })
@@ -410,13 +410,13 @@ describe('A start', () => {
       transport?.handlers.datagram({ host: '10.0.0.3', port: 7390 }, foreign)
       surroundings.runTo(5000)
       await outcome(starting)
-      expect(warnings.at(-1)?.split('\n  ').slice(1)).toEqual(['10.0.0.2:7390: cannot be sent to (EPERM)', '10.0.0.3:7390: is of another cluster'])
+      expect(warnings.at(-1)?.split('\n  ').slice(1)).toEqual(['10.0.0.2:7390: cannot be sent to (EPERM)', '10.0.0.3:7390: belongs to another cluster'])
     })
   })
 
   it.each<[says: string, own: readonly string[], theirs: readonly string[]]>([
-    ['seals what it sends, and this member has no keys', [], [K1]],
-    ['does not seal what it sends, and this member requires it', [K1], []],
+    ['encrypts its packets, and this member has no keys', [], [K1]],
+    ['does not encrypt its packets, and this member requires encryption', [K1], []],
     ['has other keys', [K1], [K2]],
   ])('says of a seed that does not answer but is heard: it %s', async (says, own, theirs) => {
     const { surroundings, warnings, starting } = await greeting({ seeds: ['10.0.0.2'], keys: own })

@@ -144,8 +144,8 @@ const WARNINGS: Readonly<Record<string, readonly [code: ErrorCode, brings: () =>
       surroundings.transports[0]?.handlers.trouble({ type: 'send-failed', to: STRANGE, cause: systemError(code) })
     }
     expect(warnings.map(({ message }) => message)).toEqual([
-      'datagrams to 192.0.2.7:7 cannot be sent (EPERM): a firewall of this machine forbids it',
-      'datagrams to 192.0.2.7:7 cannot be sent (ENETUNREACH): this machine has no route there',
+      'datagrams to 192.0.2.7:7 cannot be sent (EPERM): a local firewall blocks it; allow outbound UDP',
+      'datagrams to 192.0.2.7:7 cannot be sent (ENETUNREACH): this machine has no route there; check the address and the routes',
     ])
     expect(warnings[0]?.cause).toMatchObject({ code: 'EPERM' })
     return warnings[0]
@@ -250,7 +250,7 @@ describe('A warning', () => {
 
   it('of a name that another process claims says where that is, and nobody has to end for it while nobody answers there', async () => {
     const warning = await WARNINGS.namesake[1]()
-    expect(warning?.message).toBe('another process at 192.0.2.7:7 claims this member\'s name "a". While both run, the others list only the one that started first, which is this one: end one of them, or rename it')
+    expect(warning?.message).toBe('another process at 192.0.2.7:7 claims this member\'s name "a". While both run, the others list only the one that started first, which is this one: stop or rename one to resolve the name conflict')
     expect(warning).not.toBeInstanceOf(NameConflictError)
   })
   it.runIf(IS_FULL)('of the kind limit is given once where the list is full; who is on it already is still heard of', { timeout: 120_000 }, async () => {
@@ -269,7 +269,7 @@ describe('A warning', () => {
     }
     await town.run(5)
     expect(cluster.size).toBe(MOST_MEMBERS)
-    expect(warnings).toEqual([`ROLLCALL_LIMIT: this member holds ${MOST_MEMBERS} members, which is the maximum: any more are ignored`])
+    expect(warnings).toEqual([`ROLLCALL_LIMIT: this member holds ${MOST_MEMBERS} members, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`])
     expect(cluster.stats().protocol.surplusNames).toBe(surplus)
     stranger.gossip(addressOf(cluster), update('n2', { state: 'left' }))
     await town.run(5)

@@ -67,12 +67,12 @@ describe('cluster.keys', () => {
   })
 
   it.each<[string, (keys: Cluster['keys']) => void, string]>([
-    ['a malformed key is added', (keys) => keys.add('secret text'), 'a key must be 32 random bytes, or those as base64 or hex text; got a text of 11 characters'],
+    ['a malformed key is added', (keys) => keys.add('secret text'), 'a key must be 32 random bytes, or those as base64 or hex text; got a text of 11 characters (if it is a path, pass the contents of the file)'],
     ['a malformed key is used', (keys) => keys.use(new Uint8Array(31)), 'a key must be 32 random bytes, or those as base64 or hex text; got 31 bytes'],
     ['a malformed key is removed', (keys) => keys.remove(7 as unknown as string), 'a key must be 32 random bytes, or those as base64 or hex text; got number'],
     ['a fifth key is added', (keys) => [3, 4, 5].forEach((byte) => keys.add(new Uint8Array(32).fill(byte))), 'there are 4 keys already: remove one that is not used any more'],
-    ['a key is used that is not held', (keys) => keys.use(k3), `the key ${printOf(k3)} is not held: add it first`],
-    ['a key is removed that is not held', (keys) => keys.remove(k3), `the key ${printOf(k3)} is not held: add it first`],
+    ['a key is used that is not held', (keys) => keys.use(k3), `the key ${printOf(k3)} is unknown: add it first`],
+    ['a key is removed that is not held', (keys) => keys.remove(k3), `the key ${printOf(k3)} is unknown: add it first`],
     ['the key in use is removed', (keys) => keys.remove(k1), `the key ${printOf(k1)} is in use: use another one first`],
   ])('throws ROLLCALL_KEY where %s, and what was there stays', (_, change, message) => {
     const { keys } = make({ keys: [k1, k2] })
@@ -82,7 +82,7 @@ describe('cluster.keys', () => {
 
   it('refuses to seal without a key, and a value of sealing that there is not', () => {
     const { keys } = make({})
-    expect(refusal(() => keys.setSealing('send'))).toMatchObject({ code: 'ROLLCALL_KEY', message: 'there is no key to seal with: add one first' })
+    expect(refusal(() => keys.setSealing('send'))).toMatchObject({ code: 'ROLLCALL_KEY', message: 'there is no key to encrypt with: add one first' })
     const wrong = refusal(() => keys.setSealing('always' as unknown as 'send'))
     expect(wrong).toMatchObject({ code: 'ROLLCALL_OPTIONS', message: 'sealing must be one of "accept", "send", "require"; got "always"' })
     expect(keys.sealing).toBe('accept')
@@ -104,10 +104,10 @@ describe('cluster.keys', () => {
 
 describe('A datagram that does not belong here', () => {
   const cases = [
-    ['cluster', 'ROLLCALL_CLUSTER', { cluster: 'staging' }, {}, 'of another cluster'],
-    ['seal', 'ROLLCALL_KEY', { keys: [k2] }, { keys: [k1] }, `no key here opens it (${printOf(k1)})`],
-    ['unsealed', 'ROLLCALL_KEY', {}, { keys: [k1] }, 'it is not sealed, and this member requires it'],
-    ['sealed', 'ROLLCALL_KEY', { keys: [k2] }, {}, 'it is sealed, and this member has no keys'],
+    ['cluster', 'ROLLCALL_CLUSTER', { cluster: 'staging' }, {}, 'belongs to another cluster'],
+    ['seal', 'ROLLCALL_KEY', { keys: [k2] }, { keys: [k1] }, `no key here decrypts it (${printOf(k1)})`],
+    ['unsealed', 'ROLLCALL_KEY', {}, { keys: [k1] }, 'it is not encrypted, and this member requires encryption'],
+    ['sealed', 'ROLLCALL_KEY', { keys: [k2] }, {}, 'it is encrypted, and this member has no keys'],
   ] as const
 
   it.each(cases)('for its `%s` is counted, and warned of with %s once a minute', async (reason, code, theirs, ours, text) => {

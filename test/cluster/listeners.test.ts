@@ -354,7 +354,7 @@ describe('Events that nobody reads', () => {
       joinAndLeave(parts, 1)
     }
     await Promise.all(quickly)
-    const message = `a reader of events() left more than ${UNREAD_LIMIT} events unread, so its stream has ended`
+    const message = `a reader of events() left more than ${UNREAD_LIMIT} events unread, so its stream has ended; move slow work out of the loop`
     expect(await read(slow, 2)).toMatchObject([{ rejected: { code: 'ROLLCALL_OVERFLOW', message } }, 'done'])
     parts.happen('join', 'c')
     expect(await read(quick, 1)).toEqual(['join c'])
@@ -425,7 +425,7 @@ describe('Waiting for members', () => {
 
   it('is refused for a test that returns a promise, as that would pass for true', async () => {
     const { listeners: { waits } } = rig()
-    const refusal = { rejected: { code: 'ROLLCALL_OPTIONS', message: 'the test of waitFor() returned a promise, but must answer at once' } }
+    const refusal = { rejected: { code: 'ROLLCALL_OPTIONS', message: 'the test of waitFor() returned a promise, but must be synchronous' } }
     for (const test of [async () => false, () => Promise.reject(new Error('too late'))]) {
       expect(await outcome(waits.add(test as unknown as MembersTest<null>, {}))).toMatchObject(refusal)
     }

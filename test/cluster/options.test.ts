@@ -72,10 +72,10 @@ describe('Options', () => {
 
   it.each<[string, unknown, string]>([
     ['name', 'é'.repeat(49), 'must be a string of 1 to 96 UTF-8 bytes'],
-    ['name', 'a\nb', 'must not have characters that cannot be seen, such as U+000A at index 1; got "a\\nb"'],
+    ['name', 'a\nb', 'must not contain invisible characters, such as U+000A at index 1; got "a\\nb"'],
     ['name', 'api ', 'must not begin or end with a space; got "api "'],
-    ['name', '__proto__', 'must not be what sets the prototype of an object that has names as its keys'],
-    ['cluster', 'prod\n', 'must not have characters that cannot be seen, such as U+000A at index 4; got "prod\\n"'],
+    ['name', '__proto__', 'must not be "__proto__"'],
+    ['cluster', 'prod\n', 'must not contain invisible characters, such as U+000A at index 4; got "prod\\n"'],
     ['cluster', 'gro\u0308ße', "must be in Unicode's normal form C"],
     ['name', 7, 'got 7'],
     ['name', null, 'got null'],
@@ -192,8 +192,8 @@ describe('Keys in the options', () => {
 
   it.each<[string, unknown, string]>([
     ['one that is too short', [text, secret.subarray(1)], 'keys[1] must be 32 random bytes, or those as base64 or hex text; got 31 bytes'],
-    ['two that are', ['x', 7], 'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 1 characters\n  keys[1] must be'],
-    ['the same one twice', [secret, other, text], `keys[2] is the key ${new RingKey(secret).fingerprint}, which is listed before`],
+    ['two that are', ['x', 7], 'keys[0] must be 32 random bytes, or those as base64 or hex text; got a text of 1 characters (if it is a path, pass the contents of the file)\n  keys[1] must be'],
+    ['the same one twice', [secret, other, text], `keys[2] is the key ${new RingKey(secret).fingerprint}, which is listed twice`],
     ['more than four', [text, text, text, text, text], 'keys must hold at most 4 keys; got 5'],
     ['null', null, 'keys must be a key or an array of keys; got object'],
   ])('are refused with a code of their own where they are %s, and never printed', (_, keys, message) => {
@@ -207,8 +207,8 @@ describe('Keys in the options', () => {
   })
 
   it('are needed to seal with', () => {
-    expect(problemsOf({ sealing: 'send' })).toEqual(['sealing ("send") needs keys to seal with'])
-    expect(problemsOf({ sealing: 'require', keys: [] })).toEqual(['sealing ("require") needs keys to seal with'])
+    expect(problemsOf({ sealing: 'send' })).toEqual(['sealing ("send") needs keys to encrypt with; set the option keys'])
+    expect(problemsOf({ sealing: 'require', keys: [] })).toEqual(['sealing ("require") needs keys to encrypt with; set the option keys'])
     expect(problemsOf({ sealing: 'always', keys: [text] })).toEqual(['sealing must be one of "accept", "send", "require"; got "always"'])
   })
 
@@ -252,7 +252,7 @@ describe('Settings', () => {
 
   it('that contradict each other are refused with both values, also where one comes from the profile', () => {
     const problem = (timeoutMs: number, intervalMs: number): string =>
-      `probeTimeoutMs (${timeoutMs}) must be below probeIntervalMs (${intervalMs}): helpers need the rest of the interval`
+      `probeTimeoutMs (${timeoutMs}) must be below probeIntervalMs (${intervalMs}): indirect probes need the rest of the interval`
     expect(problemsOf({ probeIntervalMs: 100, probeTimeoutMs: 100 })).toEqual([problem(100, 100)])
     expect(problemsOf({ probeIntervalMs: 200 })).toEqual([problem(500, 200)])
     expect(resolveOptions({ probeIntervalMs: 501 }).settings.probeIntervalMs).toBe(501)

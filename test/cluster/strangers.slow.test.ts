@@ -90,7 +90,7 @@ describe('A seed whose name stands for very many addresses', () => {
     const [transport] = surroundings.transports as [FakeTransport]
     expect(transport.sent.map(({ to }) => to.host)).toEqual(many.slice(0, SEED_ADDRESSES_LIMIT))
     expect(cluster.stats().queues.greetings).toBe(SEED_ADDRESSES_LIMIT)
-    expect(warned).toContain(`ROLLCALL_LIMIT: the seed peers has ${many.length} addresses; only the first ${SEED_ADDRESSES_LIMIT} are greeted`)
+    expect(warned).toContain(`ROLLCALL_LIMIT: the seed peers has ${many.length} addresses; only the first ${SEED_ADDRESSES_LIMIT} are contacted`)
     await started
     await cluster.close()
   })

@@ -18,6 +18,12 @@ const BROADCAST_REMEDY: Exception = {
   now: 'message: expect.stringContaining($1)',
 }
 
+const UNSENT_REPLY: Exception = {
+  why: 'Since 0.4 the error for a reply that cannot be sent names the warning to look for.',
+  before: /the answer of "b" cannot be sent, as the warnings there say/g,
+  now: 'the reply from "b" cannot be sent; see the ROLLCALL_MESSAGE warning on that member',
+}
+
 const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.1': [
     {
@@ -48,8 +54,9 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
       now: "reply('x'.repeat(2_000_000))",
     },
     BROADCAST_REMEDY,
+    UNSENT_REPLY,
   ],
-  '0.3': [BROADCAST_REMEDY],
+  '0.3': [BROADCAST_REMEDY, UNSENT_REPLY],
 }
 
 /** The suites import nothing else of the package. */

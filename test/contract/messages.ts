@@ -197,7 +197,7 @@ export function messagesContract(driver: ContractDriver): void {
       const warnings: string[] = []
       b.on('warning', ({ code }) => warnings.push(code)).on('message', ({ reply }) => reply(OVERSIZE))
       c.on('message', ({ reply }) => reply('fits'))
-      await expect(world.settle(a.ask('b', 1))).rejects.toMatchObject({ code: 'ROLLCALL_MESSAGE', message: 'the answer of "b" cannot be sent, as the warnings there say' })
+      await expect(world.settle(a.ask('b', 1))).rejects.toMatchObject({ code: 'ROLLCALL_MESSAGE', message: 'the reply from "b" cannot be sent; see the ROLLCALL_MESSAGE warning on that member' })
       expect(warnings).toContain('ROLLCALL_MESSAGE')
       const answers: unknown[] = []
       await world.settle((async () => {

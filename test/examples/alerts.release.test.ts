@@ -94,8 +94,8 @@ it.each<[Record<string, string>, string[]]>([
   [{ rollcall_members_failed_lately: '1+0x15' }, ['MemberFailed']],
   [{ 'rollcall_leaves_total{reason="failed"}': '0+1x15', rollcall_joins_total: '0+1x15' }, ['MembersCrashAndReturn']],
   [{ 'rollcall_leaves_total{reason="left"}': '0+1x15', rollcall_joins_total: '0+1x15' }, []],
-  [{ rollcall_loop_late_total: '0+3x15' }, ['ProcessStandsStill']],
-  [{ 'rollcall_dropped_packets_total{reason="seal"}': '0+2x15' }, ['StrangersOrWrongKeys']],
+  [{ rollcall_loop_late_total: '0+3x15' }, ['ProcessStalls']],
+  [{ 'rollcall_dropped_packets_total{reason="seal"}': '0+2x15' }, ['ForeignPacketsOrWrongKeys']],
 ])('%j fires %j', (series, alerts) => expectAlerts(series, alerts))
 
 it.each([

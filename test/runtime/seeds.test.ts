@@ -222,7 +222,7 @@ describe('The look-up of seeds', () => {
 })
 
 const SHARED = 'cluster "default", no key'
-const HINT = `where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (${SHARED}): then the seed's own warnings say why`
+const HINT = `where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (${SHARED}): check the seed's own warnings`
 
 describe('The report on seeds', () => {
   it('has a line for each as it was written: what came of each address, why the look-up failed, or that it hangs', async () => {
@@ -235,7 +235,7 @@ describe('The report on seeds', () => {
     await answer(asked[5])
     expect(lookUps.report(({ host }) => (host === '10.0.0.2' ? 'no answer' : 'answered'), DUAL, SHARED)).toEqual([
       'peers:1: 10.0.0.1:1 answered, 10.0.0.2:1 no answer', '[::1]:2: answered', 'fails: cannot be looked up (ENOTFOUND)',
-      'odd: cannot be looked up (no reason)', 'hangs: the look-up has not answered', 'empty: has no address', HINT,
+      'odd: cannot be looked up (no reason)', 'hangs: the DNS lookup has not finished', 'empty: has no address', HINT,
     ])
   })
 

@@ -63,7 +63,7 @@ describe('A name', () => {
     ]
     for (const code of hidden) {
       const digits = code.toString(16).toUpperCase().padStart(4, '0')
-      expect(nameFault(`api${String.fromCodePoint(code)}1`)).toBe(`must not have characters that cannot be seen, such as U+${digits} at index 3`)
+      expect(nameFault(`api${String.fromCodePoint(code)}1`)).toBe(`must not contain invisible characters, such as U+${digits} at index 3`)
     }
   })
 

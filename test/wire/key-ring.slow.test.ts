@@ -79,7 +79,7 @@ describe('A ring of keys', () => {
 
   it('refuses to use or remove what it does not hold, and to remove what it uses', () => {
     const ring = ringOf([k1, k2])
-    const unknown = `the key ${k3.fingerprint} is not held: add it first`
+    const unknown = `the key ${k3.fingerprint} is unknown: add it first`
     expect([ring.use(k3), ring.remove(k3)]).toEqual([unknown, unknown])
     expect(ring.remove(k1)).toBe(`the key ${k1.fingerprint} is in use: use another one first`)
     expect(ring.fingerprints).toEqual([k1.fingerprint, k2.fingerprint])
@@ -90,7 +90,7 @@ describe('A ring of keys', () => {
     expect(ring.remove(k1)).toBeDefined()
     expect(ring.setSealing('accept')).toBeUndefined()
     expect([ring.remove(k1), ring.isEmpty]).toEqual([undefined, true])
-    for (const sealing of ['send', 'require'] as const) expect(ring.setSealing(sealing)).toBe('there is no key to seal with: add one first')
+    for (const sealing of ['send', 'require'] as const) expect(ring.setSealing(sealing)).toBe('there is no key to encrypt with: add one first')
     expect([ring.setSealing('accept'), ring.add(k2), ring.setSealing('require')]).toEqual([undefined, undefined, undefined])
     expect(read(ringOf([k2]), datagram(ring))).toBe('taken')
   })
@@ -271,9 +271,9 @@ describe('A written key', () => {
     ['too few bytes', keyBytes.subarray(1), '31 bytes'],
     ['too many bytes', new Uint8Array(33), '33 bytes'],
     ['no bytes', new Uint8Array(0), '0 bytes'],
-    ['a text cut short', text.slice(1), 'a text of 43 characters'],
-    ['a text with a line break inside', `${text.slice(0, 20)}\n${text.slice(20)}`, 'a text of 45 characters'],
-    ['a passphrase', 'correct horse battery staple', 'a text of 28 characters'],
+    ['a text cut short', text.slice(1), 'a text of 43 characters (if it is a path, pass the contents of the file)'],
+    ['a text with a line break inside', `${text.slice(0, 20)}\n${text.slice(20)}`, 'a text of 45 characters (if it is a path, pass the contents of the file)'],
+    ['a passphrase', 'correct horse battery staple', 'a text of 28 characters (if it is a path, pass the contents of the file)'],
     ['an array', [...keyBytes], 'object'],
     ['words of 16 bits', new Uint16Array(16), 'object'],
     ['null', null, 'null'],

@@ -162,7 +162,7 @@ describe('Metadata', () => {
   it('may be 32 arrays and objects deep', () => {
     const nested = (depth: number): Metadata => (depth === 0 ? 1 : depth % 2 === 0 ? [nested(depth - 1)] : { a: nested(depth - 1) })
     expect(arrived(nested(DEPTH_LIMIT))).toEqual(nested(DEPTH_LIMIT))
-    expect(refusal(nested(DEPTH_LIMIT + 1))).toMatch(/^type: metadata\.a\[0\].* lies within 32 arrays and objects$/)
+    expect(refusal(nested(DEPTH_LIMIT + 1))).toMatch(/^type: metadata\.a\[0\].* is nested inside 32 arrays and objects$/)
   })
 
   it('of undefined is null, and a property that is undefined is left out', () => {

@@ -65,7 +65,7 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
   /** Resolves when enough members have been sent it. */
   broadcast(value: D): Promise<void> {
     const data = this.#parts.encode(value)
-    this.#parts.lifecycle.checkCanSend()
+    this.#parts.lifecycle.checkCanSend('broadcast')
     return this.#parts.keepAlive(this.#send(data))
   }
 
@@ -84,7 +84,7 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
   ): ItemStream<Answer<M, D>> {
     const { surroundings, lifecycle, view, post, encode } = this.#parts
     const data = encode(value)
-    lifecycle.checkCanSend()
+    lifecycle.checkCanSend('askAll')
     const peers = view.peers().filter((peer) => to === undefined || atOnce(to(peer), 'to'))
     const silent = new Set(peers.map(({ name }) => name))
     const id = this.#nextId++

@@ -96,7 +96,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   ask(name: string, value: D, options: AskOptions): Promise<D> {
     checkName(name)
     const payload = encodedDirect(value)
-    this.#parts.lifecycle.checkCanSend()
+    this.#parts.lifecycle.checkCanSend('ask')
     return this.#parts.keepAlive(this.request(name, payload, options))
   }
 
@@ -240,12 +240,12 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       asked.answer.reject(
         new RollcallError(
           'ROLLCALL_MESSAGE',
-          `the answer of ${JSON.stringify(from.name)} cannot be ${problem}`,
+          `the reply from ${JSON.stringify(from.name)} cannot be ${problem}`,
           options,
         ),
       )
-    const read = data.length === 0 ? undefined : this.read(data, member, 'an answer')
-    if (read === undefined) refused('sent, as the warnings there say')
+    const read = data.length === 0 ? undefined : this.read(data, member, 'a reply')
+    if (read === undefined) refused('sent; see the ROLLCALL_MESSAGE warning on that member')
     else if ('cause' in read) refused(`read (${messageOf(read.cause)})`, read)
     else asked.answer.resolve(read.data)
   }
@@ -257,7 +257,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     this.#queue.withdrawAll(member.name)
     for (const { name, answer } of [...this.#asked.values()]) {
       if (name === member.name)
-        answer.reject(noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without an answer`))
+        answer.reject(noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without a reply`))
     }
   }
 
@@ -285,13 +285,13 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   }
 
   #warnOfReply(name: string, cause: unknown): void {
-    const message = `what this service answers ${JSON.stringify(name)} cannot be sent: ${messageOf(cause)}`
+    const message = `the reply to ${JSON.stringify(name)} cannot be sent: ${messageOf(cause)}`
     this.#parts.warn({ kind: 'message', about: 'answer' }, 'ROLLCALL_MESSAGE', message, { cause })
   }
 
   #warnOfFlood(name: string): void {
-    const problem = `${JSON.stringify(name)} says more than ${TAKEN_PER_SECOND} things a second`
-    this.#parts.warn({ kind: 'flood' }, 'ROLLCALL_LIMIT', `${problem}: the rest is not taken`)
+    const problem = `${JSON.stringify(name)} sends more than ${TAKEN_PER_SECOND} messages a second`
+    this.#parts.warn({ kind: 'flood' }, 'ROLLCALL_LIMIT', `${problem}: the excess is dropped; send less, or use a topic`)
   }
 
   /** As the user's type. If it cannot be read, that is counted and warned about. */
@@ -304,14 +304,14 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const { readMessage, refused, warn } = this.#parts
     try {
       const decoded = decode(bytes)
-      if (!decoded.ok) throw new RollcallError('ROLLCALL_MESSAGE', 'the bytes are no valid data')
+      if (!decoded.ok) throw new RollcallError('ROLLCALL_MESSAGE', 'the payload is malformed')
       return {
         data: (readMessage === undefined ? decoded.value : atOnce(readMessage(decoded.value), 'readMessage')) as D,
       }
     } catch (cause) {
       refused.messages++
-      const problem = `${what} of ${JSON.stringify(name)} at ${address} cannot be read (${messageOf(cause)})`
-      warn({ kind: 'message', about: name }, 'ROLLCALL_MESSAGE', `${problem}, and is ignored`, { cause })
+      const problem = `${what} from ${JSON.stringify(name)} at ${address} cannot be read (${messageOf(cause)})`
+      warn({ kind: 'message', about: name }, 'ROLLCALL_MESSAGE', `${problem}, and is ignored; check the sender and readMessage`, { cause })
       return { cause }
     }
   }
@@ -322,12 +322,12 @@ function timedOut(name: string, timeoutMs: number, stall: StallCause | undefined
     stall === undefined
       ? 'it may be slow, or its service does not call reply() when it gets this "message"'
       : STALL_ADVICE[stall]
-  const problem = `${JSON.stringify(name)} has not answered within ${timeoutMs} ms`
+  const problem = `${JSON.stringify(name)} has not replied within ${timeoutMs} ms`
   return new RollcallError('ROLLCALL_TIMEOUT', `${problem}: ${causes}`)
 }
 
 function noMember(name: string, problem: string): RollcallError {
-  return new RollcallError('ROLLCALL_NO_MEMBER', `${JSON.stringify(name)} cannot be asked: ${problem}`)
+  return new RollcallError('ROLLCALL_NO_MEMBER', `${JSON.stringify(name)} cannot receive the request: ${problem}`)
 }
 
 function checkName(name: unknown): void {

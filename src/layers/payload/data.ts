@@ -144,8 +144,8 @@ class DataEncoder {
   #enter(container: object): void {
     if (this.#parents.includes(container)) throw new Unsupported('contains itself')
     if (this.#parents.length === DATA_DEPTH_LIMIT)
-      throw new Unsupported(`lies within ${DATA_DEPTH_LIMIT} arrays and objects`)
-    if (this.#parents.length === DEPTH_LIMIT) this.#noteNotPlain(`lies within ${DEPTH_LIMIT} arrays and objects`)
+      throw new Unsupported(`is nested inside ${DATA_DEPTH_LIMIT} arrays and objects`)
+    if (this.#parents.length === DEPTH_LIMIT) this.#noteNotPlain(`is nested inside ${DEPTH_LIMIT} arrays and objects`)
     this.#parents.push(container)
   }
 

@@ -92,7 +92,7 @@ export class Subscriber<M> {
       warn(
         { kind: 'topic-pile-up', about: topic },
         'ROLLCALL_LIMIT',
-        `${problem}, and take ever more memory; ${remedy}`,
+        `${problem}, and their memory use keeps growing; ${remedy}`,
       )
     }
     this.#isWatchingPile = true

@@ -194,10 +194,10 @@ export class Greetings {
   }
 
   /** What came of greeting an address, for people. */
-  outcome(address: Address): 'no answer' | 'answered, but its list did not come' | 'this member itself' {
+  outcome(address: Address): 'no answer' | 'replied, but its list did not arrive' | 'this member itself' {
     const state = this.#greetings.get(addressText(address))?.state
     if (state === 'self') return 'this member itself'
-    return state === 'answered' ? 'answered, but its list did not come' : 'no answer'
+    return state === 'answered' ? 'replied, but its list did not arrive' : 'no answer'
   }
 
   /** From now on seeds are looked up and greeted, for as long as this member runs. */

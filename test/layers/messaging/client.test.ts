@@ -180,8 +180,8 @@ describe('An answer that readMessage refuses', () => {
       for await (const { from, data } of asker.askAll('?', { timeoutMs: 60_000 })) answers.push(`${from.name} ${String(data)}`)
     }
     await town.settled(read(), 1000)
-    expect([answers, warnings]).toEqual([['m2 fine'], [expect.stringMatching(/^an answer of "m1" .* cannot be read \(not understood\)/)]])
-    const refusal = { code: 'ROLLCALL_MESSAGE', message: 'the answer of "m1" cannot be read (not understood)', cause: new TypeError('not understood') }
+    expect([answers, warnings]).toEqual([['m2 fine'], [expect.stringMatching(/^a reply from "m1" .* cannot be read \(not understood\)/)]])
+    const refusal = { code: 'ROLLCALL_MESSAGE', message: 'the reply from "m1" cannot be read (not understood)', cause: new TypeError('not understood') }
     await expect(town.settled(asker.ask('m1', '?'))).rejects.toMatchObject(refusal)
     expect(asker.stats().refused.messages).toBe(2)
   })

@@ -159,7 +159,7 @@ it.each([
   breakLink(sim)
   await sim.settle(sim.cluster('m0').ask('m1', 1, { timeoutMs: 2000 }))
   sim.cut(['m3'], ['m1'])
-  await expect(sim.settle(sim.cluster('m0').ask('m1', 2, { timeoutMs: 2000 }))).rejects.toThrow('has not answered')
+  await expect(sim.settle(sim.cluster('m0').ask('m1', 2, { timeoutMs: 2000 }))).rejects.toThrow('has not replied')
   expect(relaysOf(sim)).toEqual(['m3'])
 })
 
@@ -263,7 +263,7 @@ describe('Where no path works', () => {
     const received = inboxOf(sim.cluster('m1'))
     sim.network({ mtu: 1000 })
     sim.cluster('m0').send('m1', 'x'.repeat(2000))
-    await expect(sim.settle(sim.cluster('m0').ask('m1', 1))).rejects.toThrow(/"m1" has not answered.*MTU/)
+    await expect(sim.settle(sim.cluster('m0').ask('m1', 1))).rejects.toThrow(/"m1" has not replied.*MTU/)
     for (const number of range(9)) {
       sim.cluster('m0').send('m1', number)
       await sim.run(1000)

@@ -292,7 +292,7 @@ describe('What came of a seed', () => {
     const [hello] = greet(table, 0, B)
     expect([table.greetings.outcome(B), table.greetings.outcome(C)]).toEqual(['no answer', 'no answer'])
     challenge(table, hello, 10)
-    expect(table.greetings.outcome(B)).toBe('answered, but its list did not come')
+    expect(table.greetings.outcome(B)).toBe('replied, but its list did not arrive')
   })
 })
 

@@ -16,10 +16,10 @@ describe('The command line', () => {
   })
 
   it.each([
-    ['run --los=5%', '--los=5%: is not known here; did you mean --loss?'],
-    ['run loss 5%', 'loss: is not known here; did you mean --loss?'],
-    ['run --quorum', '--quorum: is not known here; there are --seed, --for, --members,'],
-    ['run --constructor', '--constructor: is not known here; there are'],
+    ['run --los=5%', '--los=5%: is not recognized; did you mean --loss?'],
+    ['run loss 5%', 'loss: is not recognized; did you mean --loss?'],
+    ['run --quorum', '--quorum: is not recognized; use one of --seed, --for, --members,'],
+    ['run --constructor', '--constructor: is not recognized; use one of'],
     ['run --loss', '--loss: needs a value, such as --loss 5%'],
     ['run --loss --json', '--loss: needs a value, such as --loss 5%'],
     ['run --json=yes', '--json=yes: --json takes no value'],
@@ -30,8 +30,8 @@ describe('The command line', () => {
     ['swarm --members 0..1', '--members 0..1: no scenario can be generated: membersAtLeast must be a whole number from 1 to'],
     ['swarm --kinds rain', '--kinds rain: no scenario can be generated: faults[0] must be one of "loss"'],
     ['swarm --out package.json/a', '--out package.json/a: ENOTDIR: not a directory'],
-    ['swram', 'swram: is not known here; did you mean swarm?'],
-    ['walk', 'walk: is not known here; there are run, swarm'],
+    ['swram', 'swram: is not recognized; did you mean swarm?'],
+    ['walk', 'walk: is not recognized; use one of run, swarm'],
   ])('refuses "%s": %s', async (line, message) => {
     const { status, output, errors } = await said(line)
     expect([status, output]).toEqual(['usage', ''])

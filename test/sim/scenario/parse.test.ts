@@ -78,7 +78,7 @@ describe('What is no scenario', () => {
     [{ do: 'add', host: 'm9', as: 'm3' }, 'steps[0].as must be the name of a host that exists at 0 ms; got "m3"'],
     [{ do: 'add', host: 'm9', as: 'm9' }, 'steps[0].as must be the name of a host that exists at 0 ms; got "m9"'],
     [{ do: 'add', host: 'm9', as: 1 }, 'steps[0].as must be the name of a host; got 1'],
-    [{ do: 'add', host: 'a\nb' }, expect.stringMatching(/^steps\[0\]\.host must not have characters that cannot be seen/)],
+    [{ do: 'add', host: 'a\nb' }, expect.stringMatching(/^steps\[0\]\.host must not contain invisible characters/)],
     [{ do: 'pause', host: 'm0' }, 'steps[0].forMs must be a number from 0 to 31536000000; got undefined'],
     [{ do: 'leap', host: 'm0', byMs: 'tomorrow' }, 'steps[0].byMs must be a whole number from -315360000000 to 315360000000; got "tomorrow"'],
     [{ do: 'drift', host: 'm0', perMillion: 1_000_000 }, 'steps[0].perMillion must be a number from -100000 to 100000; got 1000000'],

@@ -1,0 +1,55 @@
+/** An operator who searches the manual for a printed message or its code must find it. */
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { describe, expect, it } from 'vitest'
+import { statRules } from '../src/cluster/prometheus.ts'
+import { repositoryFiles, ROOT } from './repository.ts'
+
+const COMMENT_OR_STRING = /\/\*[^]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/g
+
+/** Terms for which the manual has a standard one. */
+const NONSTANDARD =
+  /\b(life|lives|living|(un)?seal(s|ed)?|opens it|(stands?|stood) still|mends?|strangers?|says?|said|hears?|heard|news|greet(s|ed|ings?)?|good-bye|namesakes?|anew|in vain)\b/i
+
+/** Environment variables, which look like codes. */
+const VARIABLES = ['ROLLCALL_SEEDS']
+
+function read(path: string): string {
+  return readFileSync(join(ROOT, path), 'utf8')
+}
+
+/** The string literals of the sources in a folder, without their quotes. */
+function stringsIn(folder: string): readonly string[] {
+  return repositoryFiles()
+    .filter((path) => path.startsWith(`${folder}/`) && path.endsWith('.ts'))
+    .flatMap((path) => read(path).match(COMMENT_OR_STRING) ?? [])
+    .filter((token) => !token.startsWith('/'))
+    .map((literal) => literal.slice(1, -1))
+}
+
+/** Single words, label values in backticks and interpolated expressions are names, which may use any term. */
+function isNonstandard(text: string): boolean {
+  return text.includes(' ') && NONSTANDARD.test(text.replaceAll(/`\w+`|\$\{[^}]*\}/g, ''))
+}
+
+describe('printed text', () => {
+  it('uses the terms of the manual in metric descriptions', () => {
+    const descriptions = statRules().map(({ help }) => help)
+    expect(descriptions.filter(isNonstandard)).toEqual([])
+  })
+
+  it('uses the terms of the manual in messages', () => {
+    // A key derivation label ends in NUL, and is part of the wire format.
+    const messages = stringsIn('src').filter((text) => !text.endsWith('\\0'))
+    expect(messages).toContain('must be a function')
+    expect(messages.filter(isNonstandard)).toEqual([])
+  })
+
+  it('has only codes that the errors page explains', () => {
+    const page = read('src/docs/errors.md')
+    const strings = new Set([...stringsIn('src'), ...stringsIn('sim')])
+    const codes = [...strings].filter((text) => /^(ROLLCALL|SIMULATION|PROPERTY)_[A-Z_]+$/.test(text))
+    expect(codes).toEqual(expect.arrayContaining(['ROLLCALL_KEY', 'SIMULATION_CHECK', 'PROPERTY_FAILED']))
+    expect(codes.filter((code) => !VARIABLES.includes(code) && !page.includes(`\`${code}\``))).toEqual([])
+  })
+})
