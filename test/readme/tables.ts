@@ -95,6 +95,16 @@ function codes(type: string): Rows {
   return [...commentOn(type).matchAll(/^ \* (?:\| |- )`([\w-]+)`(?: \| |: )/gm)].map(([, code = '']) => [code])
 }
 
+/** A row for each constraint on scenarios: its default in `checkProperty`, `drawScenario` and the arbitrary, or `n/a`. */
+function constraints(): Rows {
+  const drawn = options('DrawConstraints')
+  const arbitrary = options('ScenarioConstraints', 'StepConstraints')
+  const inherited = drawn.map(([name = '']) => [name])
+  const columns = [[...options('PropertyOptions'), ...inherited], drawn, arbitrary]
+  const names = new Set([...drawn, ...arbitrary].map(([name = '']) => name))
+  return [...names].map((name) => [name, ...columns.flatMap((rows) => rows.find(([each]) => each === name)?.slice(1) ?? ['n/a'])])
+}
+
 /** The cluster for which the manual shows bounds. */
 const SHOWN = { members: 50, loss: 0.05 }
 
@@ -139,10 +149,9 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   faults: () => FAULT_KINDS.map((kind) => [kind]),
   scenario: () => options('Scenario'),
   'play-options': () => options('PlayOptions'),
-  'property-options': () => options('ConditionOptions', 'PropertyOptions'),
+  'property-options': () => options('ConditionOptions', 'PropertyOptions').filter(([name]) => !constraints().some(([constraint]) => constraint === name)),
   'property-coverage': () => calls('PropertyCoverage'),
-  'draw-constraints': () => options('DrawConstraints'),
-  'arbitrary-constraints': () => options('ScenarioConstraints', 'StepConstraints'),
+  constraints,
   'exit-statuses': () => statuses(SIMULATOR),
   'command-statuses': () => statuses(ROLLCALL),
 }
@@ -157,7 +166,9 @@ function tablesIn(markdown: string): ReadonlyMap<string, Rows> {
   for (const [, name = '', block = ''] of markdown.matchAll(/^<!-- table: ([\w-]+) -->\n([^]*?)<!-- end -->/gm)) {
     const lines = block.replaceAll(/^\|.*\n\|[-:| ]+$/gm, '').match(/^\|.*/gm) ?? []
     const rows = lines.map((line) => line.replaceAll('`', '').split(/(?<!\\)\|/).slice(1, -1).map((cell) => cell.trim()))
-    tables.set(name, [...(tables.get(name) ?? []), ...rows])
+    // Fault kinds are shown in groups, so each quoted word counts as a row.
+    const shown = name === 'faults' ? [...block.matchAll(/`([\w-]+)`/g)].map(([, kind = '']) => [kind]) : rows
+    tables.set(name, [...(tables.get(name) ?? []), ...shown])
   }
   return tables
 }
