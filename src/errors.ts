@@ -20,10 +20,10 @@ import { isError } from './input/realm.ts'
  * | `ROLLCALL_MESSAGE` | a message is too large (1 MiB; 900 bytes for a broadcast or a 0.2 peer), or would not arrive as it was given; as a warning: one that arrived cannot be read |
  * | `ROLLCALL_NO_MEMBER` | who was asked is no other member, or is gone without an answer |
  * | `ROLLCALL_REFUSED` | only as a warning: `admit` did not admit a member, which stays hidden |
- * | `ROLLCALL_KEY` | a key is malformed, not held, in use or one too many; as a warning: the seal of datagrams does not fit the keys or `sealing` here |
+ * | `ROLLCALL_KEY` | a key is malformed, not held, in use or one too many, or the first read of a `keys` function failed; as a warning: the seal of datagrams does not fit the keys or `sealing` here |
  * | `ROLLCALL_CLUSTER` | only as a warning: datagrams of another cluster arrive |
  * | `ROLLCALL_TIMEOUT` | what `waitFor` waited for did not happen in time, or who was asked has not answered; as a warning: messages to a listed peer are stuck on every path |
- * | `ROLLCALL_OVERFLOW` | a reader of `events()` left too many events unread; as a warning: messages were dropped, or may not have arrived |
+ * | `ROLLCALL_OVERFLOW` | a reader of `events()` or a blocked service fell too far behind; as a warning: messages were dropped, or may not have arrived |
  * | `ROLLCALL_LIMIT` | subscribe() beyond 4,096 topics, lease() beyond 256 leases, presence.set() beyond a size limit; as a warning: a limit was reached, and what exceeds it is ignored |
  * | `ROLLCALL_THREAD` | the protocol thread cannot start, or has died |
  * | `ROLLCALL_LEASE` | the reason of a term's aborted signal; as a warning: a lease has no majority, differing settings or a failing store |

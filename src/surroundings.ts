@@ -109,6 +109,7 @@ export interface Timer {
 /** Signals by which a process is asked to end, and that it can hear. */
 export const LEAVE_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT', 'SIGBREAK'] as const
 
+/** A signal that the option `leaveOn` accepts. */
 export type LeaveSignal = (typeof LEAVE_SIGNALS)[number]
 
 export interface Surroundings {

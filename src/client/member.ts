@@ -10,7 +10,10 @@ export type MemberState = 'alive' | 'suspect' | LeaveReason
 /** A frozen snapshot of one member. `M` is the type that the user's `readMetadata` returns; without one it is `unknown`. */
 export interface Member<M = unknown> {
   readonly name: string
-  /** Random id of one life, that is one run of a process: a restart under the same name has another. */
+  /**
+   * The random ID of this run: a restart under the same name has another. A running member rarely renews it, which is
+   * an `update`.
+   */
   readonly instance: string
   readonly host: string
   readonly port: number

@@ -6,14 +6,15 @@ export type MessageHow = 'send' | 'broadcast' | 'ask'
 
 /** What another member's service has said. Frozen. `M` is the type of its metadata, `D` that of all that services say. */
 export interface Message<M = unknown, D = unknown> {
-  /** Who said it, as this member sees it now. */
+  /** The sender, as this member sees it now. It may have left; a broadcast's sender may never have been listed here. */
   readonly from: Member<M>
   readonly data: D
   /** `send`: to this member alone. `broadcast`: to all. `ask`: a question to this member or to all, for {@link Message.reply}. */
   readonly how: MessageHow
   /**
-   * Answers the question, at once or later; only the first answer counts. Takes what `send()` takes. If that cannot be sent, here is a
-   * warning, and who has asked gets an error. Does nothing if this is no question.
+   * Replies to a request, immediately or later; only the first call counts. Takes what `send()` takes. Given invalid
+   * data it warns, and the caller's `ask()` rejects or its `askAll()` skips the reply. Does nothing unless `how` is
+   * `ask`.
    */
   readonly reply: Reply<D>
 }

@@ -120,9 +120,11 @@ function keyText(key: unknown): string {
 }
 
 /**
- * The member that has run longest, by the members' own clocks: `undefined` for an empty list. It stays the same until it ends, whoever
- * joins. So it suits work that one member should do and two may do while a fault keeps them apart, and up to `convergenceMs` of `bounds`
- * after it.
+ * The member with the earliest `startedAtMs`, or `undefined` for an empty list. It compares the members' own clocks, so
+ * a new member with a lagging clock takes over.
+ *
+ * It is not a lock: members can choose differently during a partition, for `convergenceMs` afterwards, and after the
+ * seeds restart. Use it for work that two members may do at once, and `Cluster.lease` otherwise.
  */
 export function oldestOf<Each extends Pick<Member, 'name' | 'startedAtMs'>>(members: readonly Each[]): Each | undefined {
   return members.toSorted((one, other) => one.startedAtMs - other.startedAtMs || (one.name < other.name ? -1 : 1))[0]

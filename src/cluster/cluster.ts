@@ -54,7 +54,7 @@ import { Admission, View } from '../client/view.ts'
 
 /** Options of {@link Cluster.leave}. */
 export interface LeaveOptions {
-  /** How long saying good-bye may take, 0 to 2^31 - 1 ms. Default: 1000. */
+  /** How long to flush messages and wait for acknowledgements, 0 to 2^31 - 1 ms. Default: 1000. */
   readonly timeoutMs?: number | undefined
   /** When aborted, the cluster closes at once, and leave() still resolves. */
   readonly signal?: AbortSignal | undefined
@@ -81,12 +81,15 @@ const HOLD_MS = 1e12
  * `M` is the type of the members' metadata, and `D` that of all that their services say to one another, answers included.
  * `P` is the type of presence values.
  *
- * No event but `close` and `warning` is about this member itself. `members()` is this member plus the replay of all events so far, even inside a handler.
+ * No event but `error`, `close` and `warning` is about this member itself. `members()` is this member plus the replay of all events so far, even inside a handler.
  */
 export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisposable {
   /** Resolves when the cluster has ended: with the error that ended it, or undefined if none did. Never rejects. */
   readonly closed: Promise<RollcallError | undefined>
-  /** The keys that seal and open datagrams. They can be changed at any time before the end. */
+  /**
+   * The encryption keys. They can be changed until the cluster closes; if the option `keys` is a function, only by that
+   * function.
+   */
   readonly keys: Keys
   /** Entries that each member shares with all others, and that disappear with it. */
   readonly presence: ClusterPresence<P, M>
@@ -186,7 +189,10 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     return this.#lifecycle.state !== 'closed' && this.#port.joined
   }
 
-  /** This member as others see it. Its address is final once start() has bound the socket. */
+  /**
+   * This member as peers see it. Its address can change while it runs, unless a specific `host` or `advertise.host`
+   * pins it.
+   */
   get self(): Member<M> {
     return this.#view.self
   }
@@ -282,12 +288,12 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   /**
    * Binds the socket and looks for the others. Resolves with whether it has found them; if not, it goes on trying.
    *
-   * Resolves once the whole member list of one seed is in (its joins fire first); at once if there are no seeds or all seeds are this
-   * member; or with `joined: false` and a warning: after `joinTimeoutMs`, or as soon as all seeds have refused twice, because nothing
-   * listens at their ports.
+   * Resolves once it has a full member list (its joins fire first) and a peer has reached it; at once if it has no seed but itself, or
+   * with `discover` after half a second without a peer; or with `joined: false` and a warning: after `joinTimeoutMs`, or as soon
+   * as every seed's port is known to be closed.
    *
    * Rejects with `ROLLCALL_ADDRESS` or `ROLLCALL_NAME_TAKEN` (for a held port or name, after `waitForPredecessorMs`), `ROLLCALL_NO_SEED` (only if `required`),
-   * `ROLLCALL_KEY` if the first call of a `keys` function fails, the signal's reason, or
+   * `ROLLCALL_KEY` if the first call of a `keys` function fails, `ROLLCALL_THREAD` if the thread cannot start, the signal's reason, or
    * `ROLLCALL_STATE` if leave() or close() came first: the cluster is then closed. It never settles if a signal of `leaveOn`
    * comes first and ends the process. A second call rejects with `ROLLCALL_STATE`, wrong arguments with `ROLLCALL_OPTIONS`: neither
    * changes anything.
@@ -313,9 +319,10 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   /**
-   * Replaces this member's metadata at once. Resolves when others have been told, or at the end.
+   * Replaces this member's metadata at once. Resolves once the update has been gossiped, which does not confirm
+   * delivery, or on close.
    *
-   * That is when gossip has sent it as often as it sends an update. Rejects with `ROLLCALL_METADATA_SIZE`, `ROLLCALL_METADATA_TYPE`, or `ROLLCALL_STATE` after leave() or the end.
+   * Rejects with `ROLLCALL_METADATA_SIZE`, `ROLLCALL_METADATA_TYPE`, or `ROLLCALL_STATE` after leave() or close().
    */
   async setMetadata(metadata: M): Promise<void> {
     if (this.#lifecycle.state === 'leaving' || this.#lifecycle.state === 'closed') throw this.#lifecycle.error('its metadata can no longer be changed')
@@ -340,7 +347,10 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * What happens to members and what they say, from now on, after a join for each peer. Throws the signal's reason, or `ROLLCALL_OVERFLOW` if
    * too many events are unread, of which messages are dropped first.
    */
-  events(options: { readonly signal?: AbortSignal | undefined } = {}): AsyncIterableIterator<ClusterEvent<M, D>> {
+  events(options: {
+    /** When aborted, the iteration throws the signal's reason. */
+    readonly signal?: AbortSignal | undefined
+  } = {}): AsyncIterableIterator<ClusterEvent<M, D>> {
     checkArguments('events', options)
     const stream = this.#listeners.events(options.signal)
     if (this.#lifecycle.state === 'closed') stream.end()
@@ -360,9 +370,12 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   /**
-   * Sends one member a message, reliably and in order. `data` is what a topic takes, of up to 1 MiB. False if it is not sent: no
-   * other member of that name is listed, or its queue is full. A 0.2 peer gets one unacknowledged datagram of up to 900 bytes, 500 a second.
-   * Throws `ROLLCALL_MESSAGE` for data that cannot be sent, and `ROLLCALL_STATE` for an observer, which nobody listens to.
+   * Sends one peer a message, which is retransmitted until the peer acknowledges it or is removed. Messages arrive in
+   * order. `data` is what a topic takes, of up to 1 MiB. Returns true if it is queued, and false if the peer is not
+   * listed, its queue is full, or this member is not running.
+   *
+   * A 0.2 peer gets one unacknowledged datagram of up to 900 bytes, 500 a second. Throws `ROLLCALL_MESSAGE` for data
+   * that cannot be sent, and `ROLLCALL_STATE` for an observer.
    */
   send(name: string, data: D): boolean {
     warnOfExtraArgument(this.#warn, 'send(name, data)', arguments[2])
@@ -370,10 +383,12 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   /**
-   * Says something to all others, also to those that are hidden here: each hears it once, in any order. Resolves when it has been sent to
-   * enough of them that all will hear it, or at the end; while much is said in the whole cluster, that takes longer. Rejects with
-   * `ROLLCALL_MESSAGE` for data that cannot be sent (see {@link Cluster.send}), and with `ROLLCALL_STATE` before start(), after leave(), and
-   * for an observer.
+   * Sends up to 900 bytes of plain data to all peers by gossip, including those that are hidden here. Each receives it
+   * at most once, in any order; one that is cut off for over a minute, or overloaded, can miss it. Resolves when the
+   * message has left the send queue, which takes longer under load and does not confirm delivery, or on close.
+   *
+   * Rejects with `ROLLCALL_MESSAGE` for data that is too large or not plain, such as a `Date`, and with
+   * `ROLLCALL_STATE` before start(), after leave(), and for an observer.
    */
   async broadcast(data: D): Promise<void> {
     warnOfExtraArgument(this.#warn, 'broadcast(data)', arguments[1])
@@ -381,18 +396,23 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   /**
-   * Asks one member, and resolves with what its service replies. Request and reply take what {@link Cluster.send} takes; the other's handler of
-   * `message` runs at most once. Rejects with `ROLLCALL_TIMEOUT`, `ROLLCALL_NO_MEMBER` if there is no other member of that name on the list
-   * or it is gone before it has answered, the signal's reason, or like {@link Cluster.broadcast}.
+   * Sends a request to one peer and resolves with the reply. Both take what {@link Cluster.send} takes. The peer's
+   * `message` handler runs at most once; after a rejection it may or may not have run.
+   *
+   * Rejects with `ROLLCALL_TIMEOUT`, `ROLLCALL_NO_MEMBER` if the peer is not listed or leaves before replying,
+   * `ROLLCALL_MESSAGE` for an invalid request or reply, the signal's reason, or `ROLLCALL_STATE` unless this member is
+   * running and is no observer.
    */
   async ask(name: string, data: D, options: WithText<AskOptions> = {}): Promise<D> {
     return this.#messages.direct.ask(name, data, checkArguments<AskOptions>('ask', options))
   }
 
   /**
-   * Asks all others. Yields the answers as they come, and ends when all have answered or are gone, or when the time is up. An answer that
-   * cannot be sent or read is left out, and there is a warning where it cannot. Throws at once what {@link Cluster.broadcast} rejects with;
-   * reading throws the signal's reason.
+   * Sends a request to all peers, or to those that `to` selects. It takes what {@link Cluster.broadcast} takes. Yields
+   * the replies as they arrive, until every peer has replied or left, or `timeoutMs` passes. An invalid reply is
+   * skipped, with a warning on the member that cannot send or read it.
+   *
+   * Throws at once what broadcast() rejects with; reading throws the signal's reason.
    */
   askAll(data: D, options: WithText<AskAllOptions<M>> = {}): AsyncIterableIterator<Answer<M, D>> {
     return this.#messages.broadcasts.askAll(data, checkArguments<AskAllOptions<M>>('askAll', options))

@@ -36,12 +36,20 @@ export interface ProtocolOptions extends Partial<{ readonly [Name in keyof Profi
 export interface BaseOptions extends ProtocolOptions, KeyOptions, DiscoveryOptions {
   /** Unique in the cluster: 1 to 96 bytes of text without invisible characters. Default: the host name and a random suffix. */
   readonly name?: string | undefined
-  /** Where to bind, exclusively: an IP address or a host name of this machine. Default: `'0.0.0.0'`, all its IPv4 addresses. */
+  /**
+   * The local IP address or host name to bind. Use `'::'` for IPv6 as well. Default: `'0.0.0.0'`, but 127.0.0.1 with
+   * `discover: 'machine'`.
+   */
   readonly host?: string | undefined
   /** The UDP port to bind; 0 takes any free one. Default: 7390, but 0 with `discover`. */
   readonly port?: number | undefined
   /** What others are told, if it differs (containers, NAT). Default: the bound address; for a wildcard, one of the machine. */
-  readonly advertise?: { readonly host?: string | undefined; readonly port?: number | undefined } | undefined
+  readonly advertise?: {
+    /** The IP address or host name at which peers reach this member. */
+    readonly host?: string | undefined
+    /** The UDP port at which peers reach this member. Default: the bound port. */
+    readonly port?: number | undefined
+  } | undefined
   /** The cluster's name, 1 to 256 characters: clusters of different names never mix. Default: `'default'`. */
   readonly cluster?: string | undefined
   /**
@@ -64,7 +72,10 @@ export interface BaseOptions extends ProtocolOptions, KeyOptions, DiscoveryOptio
    * process, unless it is listened to elsewhere too. Default: none.
    */
   readonly leaveOn?: readonly LeaveSignal[] | undefined
-  /** True: sees the member list and its events without being on it. It needs `seeds`, as nobody finds it. Default: false. */
+  /**
+   * True: follows the member list without being on it. Needs `seeds` or `discover`, since nobody contacts an observer.
+   * Default: false.
+   */
   readonly observe?: boolean | undefined
   /**
    * True: the protocol runs on a worker thread, so a blocked event loop makes this member `busy` rather than failed.
@@ -78,28 +89,23 @@ export interface BaseOptions extends ProtocolOptions, KeyOptions, DiscoveryOptio
   readonly hungAfterMs?: number | undefined
   /**
    * The smallest MTU on the way to any peer, from 1280 to 65536, such as 9000 with jumbo frames. Messages then travel in datagrams
-   * of up to that size, which is faster. Default: 1280, and more between members on one machine.
+   * of up to that size, which is faster; below about 2500 it has no effect. Default: 1280, and more between members on one machine.
    */
   readonly mtu?: number | undefined
 }
 
 /**
- * All options.
+ * All options: {@link BaseOptions}, and these, which depend on the types `M`, `D` and `P`.
  *
- * `metadata` is what others see of this member: plain data, at most 512 bytes encoded and 64 arrays, objects and byte arrays. Default: `null`.
+ * `metadata` is published to peers. Default: `null`.
  *
- * `readMetadata` checks the metadata of other members, which is untrusted, and turns it into the type `M`. If it throws, that is
- * counted and warned about, and the member stays hidden until its metadata can be read. It also reads this member's own metadata;
- * throwing at that rejects it. Default: metadata is taken as it is.
+ * `readMetadata` validates metadata and converts it to `M`.
  *
- * `readMessage` checks what services of other members say and answer, which is untrusted too, and turns it into the type `D`. If it throws,
- * that is counted and warned about, and the message or answer is ignored. Default: data is taken as it is.
+ * `readMessage` validates messages and replies and converts them to `D`.
  *
- * `readPresence` checks each presence value and turns it into the type `P`. If it throws, a peer's entry counts as absent, with a
- * warning, and this member's own is rejected. Default: values are taken as they are.
+ * `readPresence` validates presence values and converts them to `P`.
  *
- * `admit` is asked about each member that would join the list here. Unless it returns `true`, the member stays hidden in the same
- * way, and `admit` is asked again when the member changes. Default: all are admitted.
+ * `admit` chooses the peers that appear in this member's list.
  */
 export type ClusterOptions<M = unknown, D = unknown, P = unknown> = BaseOptions & DataOptions<M, D, P>
 
@@ -122,7 +128,12 @@ export type OptionsWithKeySource<M> = Omit<BaseOptions, 'keys'> & { readonly key
 
 /** What each option accepts besides its canonical form. */
 interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs' | 'mtu' | 'allow' | 'leaveOn', string> {
-  readonly advertise: { readonly host?: string | undefined; readonly port?: number | string | undefined }
+  readonly advertise: {
+    /** The IP address or host name at which peers reach this member. */
+    readonly host?: string | undefined
+    /** The UDP port at which peers reach this member. Default: the bound port. */
+    readonly port?: number | string | undefined
+  }
   readonly seeds: string | (() => string | readonly string[] | Promise<string | readonly string[]>)
   readonly keys: KeyInput | KeySource
   readonly discover: Uppercase<DiscoverScope>
@@ -135,11 +146,35 @@ interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs
 
 /** The options that depend on the types of metadata, messages and presence values. */
 type DataOptions<M, D, P> = {
+  /**
+   * Validates metadata, which is untrusted, and converts it to `M`, synchronously. If it throws, there is a warning,
+   * and the peer keeps its previous metadata or, if new, stays hidden. This member's own metadata is then rejected.
+   * Default: no validation.
+   */
   readonly readMetadata?: ((raw: unknown) => M) | undefined
+  /**
+   * Validates incoming messages and replies, which are untrusted, and converts them to `D`, synchronously. If it
+   * throws, the message is dropped with a warning; an invalid reply makes ask() reject and is skipped by askAll().
+   * Default: no validation.
+   */
   readonly readMessage?: ((raw: unknown) => D) | undefined
+  /**
+   * Validates presence values and converts them to `P`, synchronously. If it throws, so does `presence.set()`, and a
+   * peer's entry counts as absent, with a warning. Default: no validation.
+   */
   readonly readPresence?: ((raw: unknown, key: string) => P) | undefined
+  /**
+   * Returns `true`, synchronously, for each peer that should appear in this member's list. Any other peer stays hidden
+   * until it changes and is checked again. This is not access control: use `keys` for that. Default: all are admitted.
+   */
   readonly admit?: Admit<M> | undefined
-} & (undefined extends M ? { readonly metadata?: M } : { readonly metadata: M })
+} & (undefined extends M ? {
+  /** Plain data that is published to peers: at most 512 bytes encoded, and 64 arrays, objects and byte arrays. Default: `null`. */
+  readonly metadata?: M
+} : {
+  /** Plain data that is published to peers: at most 512 bytes encoded, and 64 arrays, objects and byte arrays. */
+  readonly metadata: M
+})
 
 /**
  * Whether a member may join the list here. Declared as a method, so that parameters are bivariant: otherwise `Cluster<Status>`

@@ -12,7 +12,7 @@ export interface Counters {
   suspicions: number
   /** Times this member raised its incarnation because others accused it. */
   refutations: number
-  /** Times this member became another life because a clone spoke as this one. */
+  /** Times this member took a new instance ID, to renew its subkey or because a clone used the same ID. */
   renewals: number
   /** Times this member's own loop stood still for half a probe timeout or more. */
   stalls: number

@@ -22,7 +22,7 @@ import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
 import { STALL_ADVICE, type StallCause } from '../streams/stall.ts'
 
-/** Options of `Cluster.ask` and `Cluster.askAll`. */
+/** Options of `Cluster.ask`. */
 export interface AskOptions {
   /** How long to wait for answers, 0 to 2^31 - 1 ms. Default: 1000. */
   readonly timeoutMs?: number | undefined

@@ -32,7 +32,10 @@ interface LeaseEvents {
   readonly holder: string | undefined
 }
 
-/** This member's candidacy for a lease, which at most one member holds at a time. */
+/**
+ * This member's candidacy for a lease. At most one member holds it at a time, under the assumptions that the manual
+ * lists about voters, clocks and keys. A holder can pause before it writes, so the resource must check the token.
+ */
 export interface Lease {
   /** The name given to `Cluster.lease`. */
   readonly name: string

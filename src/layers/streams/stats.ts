@@ -1,6 +1,6 @@
 import { counter, gauge, type StatRule } from '../../client/metrics.ts'
 
-/** The reliable streams that carry direct messages and topics. */
+/** The reliable streams that carry direct messages, topics and presence. */
 export interface StreamStats {
   /** Bytes that peers have not acknowledged yet. */
   readonly queuedBytes: number

@@ -44,6 +44,7 @@ export interface Topic<T = unknown, M = unknown> {
   /**
    * From now on, each message of another member reaches the handler once and in its publisher's order, or is followed
    * by a `gap`. The handler gets its own copy of the data. Returns a function that ends the subscription.
+   * A partition delays the gap, and can hide a publisher that starts and ends during it.
    *
    * Throws `ROLLCALL_OPTIONS`, `ROLLCALL_LIMIT` beyond 4,096 topics, and `ROLLCALL_STATE` for an observer.
    */

@@ -10,13 +10,14 @@ export interface NumberRange {
   readonly atMost: number
 }
 
+/** A preset of settings: `lan`, `wan` for very slow links, `local` for one machine, or `fast` for one data centre. */
 export type Profile = 'lan' | 'wan' | 'local' | 'fast'
 
 /** The settings that a profile sets. */
 export interface ProfileSettings {
   /** Milliseconds between two probes of a member; also the time within which a probe is answered or has failed. */
   readonly probeIntervalMs: number
-  /** Milliseconds without an ack after which helpers are asked to probe too. */
+  /** The longest wait for an ack, in milliseconds, before probing indirectly through other members. */
   readonly probeTimeoutMs: number
   /** How many helpers are asked to probe for this member. */
   readonly indirectProbes: number
