@@ -22,7 +22,7 @@ export function ownMetadata<M>(written: unknown, read: ((raw: unknown) => M) | u
   if (!encoded.ok)
     throw new RollcallError(
       encoded.code === 'size' ? 'ROLLCALL_METADATA_SIZE' : 'ROLLCALL_METADATA_TYPE',
-      `${encoded.path} ${encoded.problem}`,
+      `${encoded.path} ${encoded.problem}; ${encoded.code === 'size' ? 'publish less, or use presence' : 'use plain data'}`,
     )
   const decoded = decodeMetadata(encoded.bytes)
   const raw: Metadata = decoded.ok ? decoded.value : null

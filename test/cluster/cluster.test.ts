@@ -158,11 +158,11 @@ describe('This member’s own metadata', () => {
   })
 
   it.each<[unknown, string, string]>([
-    ['x'.repeat(600), 'ROLLCALL_METADATA_SIZE', 'metadata takes 603 bytes encoded, the limit is 512'],
-    ['x'.repeat(510), 'ROLLCALL_METADATA_SIZE', 'metadata takes 513 bytes encoded, the limit is 512'],
-    [{ at: [1, { when: new Date(0) }] }, 'ROLLCALL_METADATA_TYPE', 'metadata.at[1].when is of class Date'],
-    [{ 'a b': Number.NaN }, 'ROLLCALL_METADATA_TYPE', 'metadata["a b"] is NaN'],
-    [() => 1, 'ROLLCALL_METADATA_TYPE', 'metadata is a function'],
+    ['x'.repeat(600), 'ROLLCALL_METADATA_SIZE', 'metadata takes 603 bytes encoded, the limit is 512; publish less, or use presence'],
+    ['x'.repeat(510), 'ROLLCALL_METADATA_SIZE', 'metadata takes 513 bytes encoded, the limit is 512; publish less, or use presence'],
+    [{ at: [1, { when: new Date(0) }] }, 'ROLLCALL_METADATA_TYPE', 'metadata.at[1].when is of class Date; use plain data'],
+    [{ 'a b': Number.NaN }, 'ROLLCALL_METADATA_TYPE', 'metadata["a b"] is NaN; use plain data'],
+    [() => 1, 'ROLLCALL_METADATA_TYPE', 'metadata is a function; use plain data'],
   ])('is refused where it is %j, and the former one stays', async (metadata, code, message) => {
     expect(() => rig({ metadata })).toThrow(expect.objectContaining({ code, message }))
     const { cluster } = rig({ metadata: 'x'.repeat(509) })

@@ -20,7 +20,8 @@ export function ownEntry(key: string, value: unknown, read: ReadPresence): Entry
   const encoded = encodePlain(value ?? null, 'value', VALUE_LIMIT)
   if (!encoded.ok) {
     const code = encoded.code === 'size' ? 'ROLLCALL_LIMIT' : 'ROLLCALL_MESSAGE'
-    throw new RollcallError(code, `${printed(key)} cannot be set: ${encoded.path} ${encoded.problem}`)
+    const remedy = encoded.code === 'size' ? 'use a smaller value' : 'use plain data'
+    throw new RollcallError(code, `${printed(key)} cannot be set: ${encoded.path} ${encoded.problem}; ${remedy}`)
   }
   try {
     return { record: encodeRecord(key, encoded.bytes), value: readValue(key, encoded.bytes, read) }
