@@ -19,6 +19,12 @@ it.each(PAGES)('%s shows what its programs print', LIMIT, async (path) => {
   expect(read(path), HOW).toBe(current)
 })
 
+it('the orders example finds the double purchase, as the page on services says', LIMIT, async () => {
+  await using search = new Terminal(join(ROOT, 'dist/examples/orders/simulate.js'), [])
+  expect(await search.ended).toBe(0)
+  expect(search.output).toMatch(/^keepEach fails:\n[^]*\nkeepOnce passes 50 runs\n$/)
+})
+
 describe.skipIf(process.platform === 'win32')('The services in the READMEs', () => {
   it('see each other from two terminals, as the front page shows', LIMIT, async () => {
     await expectTwoTerminals(read('README.md'), join(ROOT, 'dist/examples/member.js'))
