@@ -21,7 +21,10 @@ export class Lifecycle {
 
   checkIsMember(): void {
     if (!this.observes) return
-    throw new RollcallError('ROLLCALL_STATE', 'an observer cannot send, because members do not list it; remove the option observe')
+    throw new RollcallError(
+      'ROLLCALL_STATE',
+      'an observer cannot send, because members do not list it; remove the option observe',
+    )
   }
 
   checkCanSend(method: string): void {

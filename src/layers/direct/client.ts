@@ -291,7 +291,11 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   #warnOfFlood(name: string): void {
     const problem = `${JSON.stringify(name)} sends more than ${TAKEN_PER_SECOND} messages a second`
-    this.#parts.warn({ kind: 'flood' }, 'ROLLCALL_LIMIT', `${problem}: the excess is dropped; send less, or use a topic`)
+    this.#parts.warn(
+      { kind: 'flood' },
+      'ROLLCALL_LIMIT',
+      `${problem}: the excess is dropped; send less, or use a topic`,
+    )
   }
 
   /** As the user's type. If it cannot be read, that is counted and warned about. */
@@ -311,7 +315,12 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     } catch (cause) {
       refused.messages++
       const problem = `${what} from ${JSON.stringify(name)} at ${address} cannot be read (${messageOf(cause)})`
-      warn({ kind: 'message', about: name }, 'ROLLCALL_MESSAGE', `${problem}, and is ignored; check the sender and readMessage`, { cause })
+      warn(
+        { kind: 'message', about: name },
+        'ROLLCALL_MESSAGE',
+        `${problem}, and is ignored; check the sender and readMessage`,
+        { cause },
+      )
       return { cause }
     }
   }

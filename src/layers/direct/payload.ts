@@ -18,7 +18,8 @@ export function encodeMessage(value: unknown): EncodedMetadata {
 export function encoded(data: unknown): Uint8Array {
   const result = encodeMessage(data)
   if (result.ok) return result.bytes
-  const remedy = result.code === 'size' ? '; a topic, send() and ask() take up to 1 MiB' : '; broadcast plain data, or use a topic'
+  const remedy =
+    result.code === 'size' ? '; a topic, send() and ask() take up to 1 MiB' : '; broadcast plain data, or use a topic'
   throw new RollcallError('ROLLCALL_MESSAGE', `${result.path} ${result.problem}${remedy}`)
 }
 
