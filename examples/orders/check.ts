@@ -2,7 +2,6 @@
 import type { DrawConstraints, PlayOptions } from 'rollcall/sim'
 import { type Keep, openShop, order, type Order } from './shop.ts'
 
-// #region check
 /** Two to four hosts, of which `m0` has the shop. On each, customers order tea now and then, while links and processes fail. */
 export const WORLDS: DrawConstraints = {
   membersAtLeast: 2, membersAtMost: 4, profiles: ['local'], lengthAtMostMs: 8_000, namesakes: false, calls: ['tea'],
@@ -21,4 +20,3 @@ export function checked(keep: Keep): PlayOptions<unknown> {
     },
   }
 }
-// #endregion

@@ -16,7 +16,6 @@ export interface Order {
 /** Keeps an order in the database. */
 export type Keep = (orders: Order[], order: Order) => void
 
-// #region shop
 /** Takes orders at port 3000. `orders` stands for a database: it is still there when the shop starts anew. */
 export function openShop(orders: Order[], keep: Keep): Server {
   const server = createServer(async (request, response) => {
@@ -54,4 +53,3 @@ export const keepEach: Keep = (orders, order) => void orders.push(order)
 export const keepOnce: Keep = (orders, order) => {
   if (!orders.some(({ reference }) => reference === order.reference)) orders.push(order)
 }
-// #endregion

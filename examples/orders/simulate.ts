@@ -2,7 +2,6 @@
  * Finds a scenario in which a customer buys something twice, and prints it shrunk. The fixed version then passes.
  * Run it with `node dist/examples/orders/simulate.js [runs]`.
  */
-// #region simulate
 import 'rollcall/sim/node' // before the service
 import { checkProperty, describeScenario, PropertyError } from 'rollcall/sim'
 import { checked, WORLDS } from './check.ts'
@@ -17,4 +16,3 @@ for (const keep of [keepEach, keepOnce]) {
     console.log(`${keep.name} fails:\n${describeScenario(error.counterexample.scenario)}`)
   }
 }
-// #endregion
