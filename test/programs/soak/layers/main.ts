@@ -6,6 +6,7 @@
 import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { Dice } from '../../../../sim/scenario/dice.ts'
@@ -121,7 +122,11 @@ class Soak {
   }
 
   #onRemoved(observer: string, name: string) {
-    if (this.#harmless !== undefined) this.problems.push(`${observer} removed ${name} during ${this.#harmless}`)
+    if (this.#harmless === undefined) return
+    const atSeconds = Math.round(performance.now() / 1000)
+    this.problems.push(
+      `${observer} removed ${name} during ${this.#harmless}, at ${atSeconds} s and a load of ${loadavg()[0]}`,
+    )
   }
 
   #fault(name: string, isAlone: boolean) {
