@@ -13,7 +13,7 @@ export function phasesLine({ members, cpuSeconds, bytesPerPair }: PhasesRow): st
   return `| ${grouped(members)} | ${PHASES.map((phase) => short(cpuSeconds[phase])).join(' | ')} | ${grouped(bytesPerPair)} |`
 }
 
-export const AGREEMENT_HEAD = '| loss | start | one update | one vanishes | halves | healed | living ones removed |\n| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
+export const AGREEMENT_HEAD = '| loss | start | one update | one vanishes | halves | healed | false positives |\n| ---: | ---: | ---: | ---: | ---: | ---: | ---: |'
 
 export function agreementLine({ loss, medianMs, removedAlive }: AgreementRow): string {
   return `| ${100 * loss} % | ${CHANGES.map((change) => grouped(medianMs[change])).join(' | ')} | ${removedAlive} |`
@@ -31,7 +31,7 @@ export function datagramTable(rows: readonly DatagramRow[]): string {
   return [`${'microseconds'.padEnd(width)}  median    95 %`, ...lines].join('\n')
 }
 
-export const DEATHS_HEAD = '| members | death | median, ms | 99 % | longest | living ones removed |\n| ---: | --- | ---: | ---: | ---: | ---: |'
+export const DEATHS_HEAD = '| members | death | median, ms | 99 % | longest | false positives |\n| ---: | --- | ---: | ---: | ---: | ---: |'
 
 export function deathsLine({ members, death, profile, loss, talking, medianMs, mostMs, worstMs, removedAlive }: DeathsRow): string {
   const setting = `${profile === undefined ? '' : `, \`${profile}\``}${loss === undefined ? '' : `, ${100 * loss} % loss`}`

@@ -73,7 +73,7 @@ for (let count = 0; count < kills; count++) {
 }
 await sleep(PATIENCE_MS)
 
-say('\n| build | gone everywhere: median, ms | worst | living ones removed | local health | late wake-ups |\n| --- | ---: | ---: | ---: | ---: | ---: |')
+say('\n| build | gone everywhere: median, ms | worst | false positives | local health | late wake-ups |\n| --- | ---: | ---: | ---: | ---: | ---: |')
 for (const fleet of fleets) {
   const { goneAfterMs, removedAlive } = fleet.findings()
   const { localHealth, timesLate } = fleet.condition

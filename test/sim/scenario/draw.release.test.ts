@@ -117,7 +117,7 @@ describe('A drawn scenario', () => {
   })
 
   it('leaves to a service what members say and what metadata they have', () => {
-    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, ...world } of DRAWN.slice(0, 50).filter((one) => !isHeavy(one) && !hasBrokenLinks(one))) {
+    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, mtu: _mtu, ...world } of DRAWN.slice(0, 50).filter((one) => !isHeavy(one) && !hasBrokenLinks(one))) {
       const { seed } = world
       const { steps, ...drawn } = drawScenario(seed, { calls: [] })
       expect(steps.filter((step) => step.do === 'metadata' || step.do === 'broadcast' || 'bytes' in step)).toEqual([])
