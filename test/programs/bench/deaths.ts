@@ -70,7 +70,8 @@ export async function measureDeaths(options: DeathsOptions): Promise<DeathsRow> 
   if (talking) sim.at(0, talk)
   await sim.run(5000)
   for (let count = 0; count < deaths; count++) {
-    await sim.run(dice.whole(1000, 3000))
+    // The only victim of two needs time to regain its ICMP errors, which the previous death has used up.
+    await sim.run(dice.whole(1000, 3000) + (members === 2 ? 10_000 : 0))
     // The survivor of two is always the same one: what one death teaches it must not delay the next.
     victim = members === 2 ? 'm1' : `m${dice.whole(0, members - 1)}`
     for (const name of sim.running) if (name !== victim) untold.add(name)
