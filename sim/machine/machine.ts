@@ -2,7 +2,7 @@
  * One machine of the virtual network: a name, its present addresses, its clocks, and the ports on which its processes listen. It
  * outlives the processes: after a crash it is still there and its port refuses. After it vanishes, its addresses are silent.
  */
-import { type Address, addressText } from '../../src/protocol/types.ts'
+import { type Address, addressText, isLoopback } from '../../src/protocol/types.ts'
 import { interned } from '../../src/wire/interned.ts'
 import { SimulationError, systemError } from '../kernel/errors.ts'
 import { hears, isIpv6, isWildcard } from './bound.ts'
@@ -217,10 +217,6 @@ function covers(binding: Binding, host: string): boolean {
 function conflicts(one: Binding, other: Binding): boolean {
   if (one.listener.sharesPort === true && other.listener.sharesPort === true) return false
   return covers(one, other.host) || covers(other, one.host)
-}
-
-export function isLoopback(host: string): boolean {
-  return host === '::1' || host.startsWith('127.')
 }
 
 /** The address that the machine with this number has at first. */

@@ -1,7 +1,7 @@
 /** Which machines have joined which multicast group. A group is known by its port. */
 import { isIPv4 } from 'node:net'
-import type { Address } from '../../src/protocol/types.ts'
-import { isLoopback, type Machine, type PortListener } from '../machine/machine.ts'
+import { type Address, isLoopback } from '../../src/protocol/types.ts'
+import type { Machine, PortListener } from '../machine/machine.ts'
 
 type Receiver = PortListener['receive']
 

@@ -8,8 +8,8 @@ import {
 } from '../../src/checks.ts'
 import { isHost } from '../../src/wire/fields.ts'
 import { isIpv6, isWildcard } from '../machine/bound.ts'
-import { isLoopback, type Machine, type OwnAddress, SHARED_NETWORK } from '../machine/machine.ts'
-import type { Address } from '../../src/protocol/types.ts'
+import { type Machine, type OwnAddress, SHARED_NETWORK } from '../machine/machine.ts'
+import { type Address, isLoopback } from '../../src/protocol/types.ts'
 import { Translation } from './translation.ts'
 
 /** An address of a host: as text on the network that all share, or on another one, which has a name. */

@@ -1,7 +1,7 @@
 /** Records what becomes of the TCP connections of one machine, under the names that the user knows. */
-import { addressText } from '../../src/protocol/types.ts'
+import { addressText, isLoopback } from '../../src/protocol/types.ts'
 import type { Journal } from '../kernel/journal.ts'
-import { isLoopback, type Machine } from '../machine/machine.ts'
+import type { Machine } from '../machine/machine.ts'
 import type { Ends, EndStall, Stall, TcpWatch } from '../machine/tcp-watch.ts'
 import type { Network } from '../network/network.ts'
 import type { History } from '../report/history.ts'

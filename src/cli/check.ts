@@ -9,7 +9,7 @@ import { resolveOptions } from '../cluster/options.ts'
 import { sharedText } from '../runtime/seeds.ts'
 import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
-import { type Address, addressText, type Message, type Nonce } from '../protocol/types.ts'
+import { type Address, addressText, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
 import type { Transport } from '../surroundings.ts'
 import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
@@ -149,7 +149,7 @@ async function findingsAt(address: Address, shared: Shared, patienceMs: number):
 
 function ownAddress(seen: Address, owns: (host: string) => boolean): Finding {
   const says = `it sees this machine at ${seen.host}`
-  if (owns(seen.host) || seen.host === '::1' || seen.host.startsWith('127.')) return { about: 'own address', state: 'good', says }
+  if (owns(seen.host) || isLoopback(seen.host)) return { about: 'own address', state: 'good', says }
   return {
     about: 'own address', state: 'note', says: `${says}, which is not a local address: this machine is behind NAT`,
     todo: `for members on this machine, set advertise to an address and port that the cluster can reach`,

@@ -1,8 +1,8 @@
 /** Look-ups find the other hosts by their names, as in a cluster with DNS. `localhost` is the host itself. */
+import { isLoopback } from '../../../src/protocol/types.ts'
 import dns from 'node:dns'
 import { isIP } from 'node:net'
 import os from 'node:os'
-import { isLoopback } from '../../machine/machine.ts'
 import { constants } from '../private-parts.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { addressesOf } from './resolvers.ts'

@@ -2,9 +2,9 @@
  * DNS queries of simulated hosts. Every `resolve…` and `reverse` function, with a callback or a promise, ends in a method of one native
  * channel class. Only those methods are patched, so argument checks and errors are Node's own.
  */
+import { isLoopback } from '../../../src/protocol/types.ts'
 import dns from 'node:dns'
 import { isIP } from 'node:net'
-import { isLoopback } from '../../machine/machine.ts'
 import { addressesFor } from '../../process/process.ts'
 import { runHandler } from '../../service/outside.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
