@@ -227,8 +227,8 @@ function enlargeBuffers(socket: Socket): number | undefined {
   }
 }
 
-/** How many datagrams the loop reads from one socket per turn, a constant of libuv: on Windows it is one. */
-export const READS_PER_TURN: number = process.platform === 'win32' ? 1 : 32
+/** How many datagrams the loop reads from one socket per turn, a constant of libuv. Windows reads up to one more. */
+export const READS_PER_TURN = 32
 
 /**
  * More datagrams than a receive buffer of 1 MiB can hold: the system doubles the size for its own bookkeeping, and charges each
