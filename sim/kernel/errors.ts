@@ -60,8 +60,13 @@ export function systemError(code: string, call: string, about: string): NodeJS.E
   return Object.assign(new Error(`${call} ${code} ${about}`), { code, syscall: call })
 }
 
-/** Where the code of the simulator and of its members is, as stacks name it. */
-const INSIDE: readonly string[] = ['../', '../../src/'].map((folder) => new URL(folder, import.meta.url).pathname)
+/** Where the code of the simulator and of its members is, as stacks name it: in a URL, or as a path, which is not percent-encoded. */
+const INSIDE: readonly string[] = ['../', '../../src/'].flatMap((folder) => {
+  const { pathname } = new URL(folder, import.meta.url)
+  const path = decodeURIComponent(pathname).replace(/^\/(?=[a-z]:)/i, '')
+  // On Windows, source maps give backslashes and test runners slashes.
+  return [pathname, path, path.replaceAll('/', '\\')]
+})
 
 /** The stack of an error without what lies above the first line of the user's code; the whole of it if there is no such line. */
 export function userStack({ stack = '' }: Error): string {

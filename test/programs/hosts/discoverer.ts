@@ -4,6 +4,7 @@ import workers from 'node:cluster'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { fileURLToPath } from 'node:url'
 import { Cluster } from '../../../src/index.ts'
 import { DISCOVERY_GROUPS } from '../../../src/wire/discovery.ts'
 
@@ -12,7 +13,7 @@ const udpSockets = () => readFileSync('/proc/net/udp', 'ascii').trim().split('\n
 
 if (role === 'primary') {
   // Three members as node:cluster workers. The first reports for all, once all are ready.
-  workers.setupPrimary({ exec: new URL('member.js', import.meta.url).pathname, args: [options] })
+  workers.setupPrimary({ exec: fileURLToPath(new URL('member.js', import.meta.url)), args: [options] })
   const forked = [workers.fork(), workers.fork(), workers.fork()]
   await Promise.all(forked.map((worker) => once(worker, 'message')))
   forked[0]?.on('message', (report) => process.send?.(report))
