@@ -3,17 +3,12 @@
  * as long as time, chance and the network are handed in (src/surroundings.ts) and nothing is computed that differs between
  * machines. No compiler sees to that, so this file does.
  */
-import { readFileSync } from 'node:fs'
-import { dirname, join, normalize } from 'node:path'
+import { dirname, join } from 'node:path/posix'
 import { describe, expect, it } from 'vitest'
-import { repositoryFiles, ROOT } from './repository.ts'
+import { read, repositoryFiles } from './repository.ts'
 
 const files = repositoryFiles()
 const sources = files.filter((path) => path.endsWith('.ts'))
-
-function read(path: string): string {
-  return readFileSync(join(ROOT, path), 'utf8')
-}
 
 const COMMENT_OR_TEXT = /\/\*[^]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"/g
 
@@ -174,7 +169,7 @@ function isRealWorld(path: string): boolean {
 function importsOf(path: string): readonly string[] {
   const statements = read(path).matchAll(/^(?:import|export)\b[^'"=()]*?\bfrom '([^']+)'|^import '([^']+)'/gm)
   const specifiers = [...statements].map((match) => match[1] ?? (match[2] as string))
-  return specifiers.map((to) => (to.startsWith('.') ? normalize(join(dirname(path), to)) : to))
+  return specifiers.map((to) => (to.startsWith('.') ? join(dirname(path), to) : to))
 }
 
 describe('Imports', () => {
@@ -227,7 +222,7 @@ interface Manifest {
 describe('The repository', () => {
   it('has at its top what the design names and tools demand', () => {
     expect([...new Set(files.map((path) => path.split('/', 1)[0]))].sort()).toEqual([
-      '.ci', '.gitignore', 'CHANGELOG.md', 'LICENSE', 'README.md', 'examples', 'package-lock.json', 'package.json', 'sim', 'src', 'test', 'tsconfig.json',
+      '.ci', '.gitattributes', '.gitignore', 'CHANGELOG.md', 'LICENSE', 'README.md', 'examples', 'package-lock.json', 'package.json', 'sim', 'src', 'test', 'tsconfig.json',
     ])
   })
 

@@ -1,6 +1,5 @@
 /** Where the repository is, and what is in it, for tests that read its files or run its programs. */
-import { execFileSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
+import { existsSync, readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
@@ -9,8 +8,23 @@ const above = existsSync(new URL('../package.json', import.meta.url)) ? '..' : '
 
 export const ROOT: string = fileURLToPath(new URL(above, import.meta.url))
 
-/** All files but those that git ignores; git also lists files that were deleted just now. */
+/** What .gitignore lists, and the hidden files of git, editors and file managers. */
+const IGNORED = /(?:^|\/)(?:node_modules|dist|[^/]*\.tgz|database\.tar|\.(?!ci$|gitignore$|gitattributes$)[^/]*)$/
+
+function filesIn(folder: string): string[] {
+  return readdirSync(join(ROOT, folder), { withFileTypes: true }).flatMap((entry) => {
+    const path = folder + entry.name
+    if (IGNORED.test(path)) return []
+    return entry.isDirectory() ? filesIn(`${path}/`) : [path]
+  })
+}
+
+/** The project's files, with `/` on every platform. It does not ask git, which a downloaded archive lacks. */
 export function repositoryFiles(): readonly string[] {
-  const listed = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard'], { cwd: ROOT, encoding: 'utf8' })
-  return listed.split('\n').filter((path) => path !== '' && existsSync(join(ROOT, path)))
+  return filesIn('').sort()
+}
+
+/** A text file of the repository, with LF whatever the checkout has. */
+export function read(path: string): string {
+  return readFileSync(join(ROOT, path), 'utf8').replaceAll('\r\n', '\n')
 }

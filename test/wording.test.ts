@@ -1,9 +1,7 @@
 /** An operator who searches the manual for a printed message or its code must find it. */
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { statRules } from '../src/cluster/prometheus.ts'
-import { repositoryFiles, ROOT } from './repository.ts'
+import { read, repositoryFiles } from './repository.ts'
 
 const COMMENT_OR_STRING = /\/\*[^]*?\*\/|\/\/.*|'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"|`(?:\\.|[^`\\])*`/g
 
@@ -13,10 +11,6 @@ const NONSTANDARD =
 
 /** Environment variables, which look like codes. */
 const VARIABLES = ['ROLLCALL_SEEDS']
-
-function read(path: string): string {
-  return readFileSync(join(ROOT, path), 'utf8')
-}
 
 /** The string literals of the sources in a folder, without their quotes. */
 function stringsIn(folder: string): readonly string[] {

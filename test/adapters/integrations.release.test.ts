@@ -9,9 +9,8 @@ import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
-import { read } from '../readme/pages.ts'
 import { blocksIn } from '../readme/programs.ts'
-import { ROOT } from '../repository.ts'
+import { read, ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
 
 const PACKAGES = [

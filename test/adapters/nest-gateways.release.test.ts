@@ -8,9 +8,8 @@ import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
-import { read } from '../readme/pages.ts'
 import { blocksIn } from '../readme/programs.ts'
-import { ROOT } from '../repository.ts'
+import { read, ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
 
 /** This version pins socket.io 4.8.1. */

@@ -3,8 +3,7 @@ import { cpSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll, beforeAll, expect, it } from 'vitest'
 import { LIMIT_MS, output, Project } from '../package/packed.ts'
-import { read } from '../readme/pages.ts'
-import { ROOT } from '../repository.ts'
+import { read, ROOT } from '../repository.ts'
 
 const PACKAGES = ['@electric-sql/pglite@0.6.3', '@electric-sql/pglite-socket@0.3.4', 'pg@8.23.1']
 const NPM_FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', '--legacy-peer-deps']

@@ -1,13 +1,8 @@
 /** The pages of the manual: every Markdown file of the repository outside `test`. */
-import { readFileSync } from 'node:fs'
-import { join, posix } from 'node:path'
-import { repositoryFiles, ROOT } from '../repository.ts'
+import { posix } from 'node:path'
+import { read, repositoryFiles } from '../repository.ts'
 
 export const PAGES: readonly string[] = repositoryFiles().filter((path) => /^(?!test\/).*\.md$/.test(path))
-
-export function read(path: string): string {
-  return readFileSync(join(ROOT, path), 'utf8')
-}
 
 /** Without code blocks, in which nothing is a heading or a link. */
 function proseOf(path: string): string {

@@ -6,11 +6,9 @@
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { expect } from 'vitest'
-import { repositoryFiles, ROOT } from '../repository.ts'
+import { read, repositoryFiles, ROOT } from '../repository.ts'
 
 /** Far more than any of them takes: one that hangs is ended. */
 const LONGEST_MS = 180_000
@@ -32,7 +30,7 @@ export function blocksIn(markdown: string): readonly Block[] {
 }
 
 const examples = repositoryFiles().filter((path) => /^examples\/.*\.ts$/.test(path)).map((path) => {
-  const text = readFileSync(join(ROOT, path), 'utf8')
+  const text = read(path)
   const regions = [...text.matchAll(/^\/\/ #region .*\n([^]*?)\n\/\/ #endregion$/gm)].map((match) => match[1] as string)
   return { built: `dist/${path.replace(/ts$/, 'js')}`, quotable: [text.trimEnd(), ...regions] }
 })

@@ -1,17 +1,17 @@
 /**
  * The manual's programs run and print what the pages show.
- * `UPDATE_TABLES=1 npx vitest run --dir test test/readme` rewrites the outputs.
+ * `npm run record` rewrites the outputs.
  */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { ROOT } from '../repository.ts'
-import { PAGES, read } from './pages.ts'
+import { read, ROOT } from '../repository.ts'
+import { PAGES } from './pages.ts'
 import { expectTwoTerminals, Terminal, withOutputs } from './programs.ts'
 
 /** Programs run in real time here: one that an overloaded machine has stopped for seconds gets a second chance. */
 const LIMIT = { timeout: 240_000, retry: 1 }
-const HOW = 'if the code is right, update the page: UPDATE_TABLES=1 npx vitest run --dir test test/readme'
+const HOW = 'if the code is right, update the page: npm run record'
 
 it.each(PAGES)('%s shows what its programs print', LIMIT, async (path) => {
   const current = await withOutputs(read(path))

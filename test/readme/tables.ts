@@ -5,8 +5,6 @@
  *     <!-- table: settings -->
  *     <!-- end -->
  */
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { CHECKERS } from '../../sim/checks/checkers.ts'
 import { SIMULATOR } from '../../sim/cli/program.ts'
 import { FAULT_KINDS } from '../../sim/kernel/faults.ts'
@@ -16,12 +14,12 @@ import { ROLLCALL } from '../../src/cli/rollcall.ts'
 import { type Bounds, bounds } from '../../src/cluster/bounds.ts'
 import { statRules } from '../../src/cluster/prometheus.ts'
 import { PROFILES, SETTING_RULES } from '../../src/protocol/settings/settings.ts'
-import { repositoryFiles, ROOT } from '../repository.ts'
+import { read, repositoryFiles } from '../repository.ts'
 
 /** For each row: the name in its first cell, then the values that its other cells must contain, in order. */
 type Rows = readonly (readonly string[])[]
 
-const sources = repositoryFiles().filter((path) => /^(?:src|sim)\/.*\.ts$/.test(path)).map((path) => readFileSync(join(ROOT, path), 'utf8'))
+const sources = repositoryFiles().filter((path) => /^(?:src|sim)\/.*\.ts$/.test(path)).map(read)
 
 /** The declaration of a type, which the pattern finds in one source. */
 function declaration(type: string, pattern: RegExp): string {
