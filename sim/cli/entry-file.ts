@@ -4,8 +4,8 @@ import { pathToFileURL } from 'node:url'
 import { blaming, UsageError } from '../../src/cli/command.ts'
 import { KEY_BYTES } from '../../src/wire/limits.ts'
 import type { RunOptions } from '../play/options.ts'
-import { quoted, shellWord } from '../scenario/parse.ts'
 import { firstHosts, SEEDS } from '../scenario/scenario.ts'
+import { shellPath, shellWord } from '../scenario/shell.ts'
 
 /** The flags as they were typed: plain data, since it goes to worker threads. */
 export interface EntryFile {
@@ -27,7 +27,7 @@ const HOST_PREFIX = /^@(m\d+(?:,m\d+)*):/
 /** Follows the failure of members that never found each other. */
 export const DISCOVERY_HINT: string =
   'Each host gets NAME, SEEDS and ROLLCALL_KEY in its environment, and no arguments. If the program ' +
-  "reads something else, pass it: --env 'PEERS={seeds}', or --arg '{name}' --arg 7390 --arg '{seeds}'."
+  'reads something else, pass it: --env "PEERS={seeds}", or --arg "{name}" --arg 7390 --arg "{seeds}".'
 
 export function readVariable(text: string): string {
   if (/^[^\s=@:]+=/.test(text.replace(HOST_PREFIX, ''))) return text
@@ -48,7 +48,7 @@ export function programOf({ file, env, args }: EntryFile): NonNullable<RunOption
 /** The same flags for a shell, with a leading space. */
 export function entryFileArguments({ file, env, args }: EntryFile): string {
   const flags = [...env.map((text) => ` --env ${shellWord(text)}`), ...args.map((text) => ` --arg=${shellWord(text)}`)]
-  return ` --program ${quoted(file)}${flags.join('')}`
+  return ` --program ${shellPath(file)}${flags.join('')}`
 }
 
 function checkFile(file: string): void {

@@ -8,6 +8,7 @@ import { readScenarioData } from './json.ts'
 import { normalizeScenario } from './normalize.ts'
 import { firstProblems, invalidScenario } from './problems.ts'
 import { firstHosts, hostsOf, isLeaseStep, isTraffic, namedIn, type Scenario, type Step } from './scenario.ts'
+import { shellPath } from './shell.ts'
 import { SCENARIO_FIELDS, scenarioCheck, stepFields } from './table.ts'
 
 /**
@@ -168,19 +169,10 @@ export function scenarioFile({ seed }: Pick<Scenario, 'seed'>): string {
  * file.
  */
 export function replayCommand(scenario: Pick<Scenario, 'seed'>, file: string = scenarioFile(scenario), program = 'npx rollcall-sim'): string {
-  return `${program} run --scenario ${quoted(file)}`
+  return `${program} run --scenario ${shellPath(file)}`
 }
 
 /** What the command takes besides, if a module has the service that is played. */
 export function serviceArgument(service: string | undefined): string {
-  return service === undefined ? '' : ` --service ${quoted(service)}`
-}
-
-/** As one shell word, in single quotes where needed. A leading dash would make it an option, so `./` goes in front. */
-export function quoted(file: string): string {
-  return shellWord(file.startsWith('-') ? `./${file}` : file)
-}
-
-export function shellWord(text: string): string {
-  return /^[\w./@:-]+$/.test(text) ? text : `'${text.replaceAll("'", String.raw`'\''`)}'`
+  return service === undefined ? '' : ` --service ${shellPath(service)}`
 }
