@@ -35,6 +35,13 @@ export const SIGNALS: readonly string[] = [
   'SIGSYS',
 ]
 
+/** As in `os.constants.signals`, which has two aliases. */
+export const SIGNAL_NUMBERS: Readonly<Record<string, number>> = Object.freeze({
+  ...Object.fromEntries(SIGNALS.map((name, index) => [name, index + 1])),
+  SIGIOT: 6,
+  SIGPOLL: 29,
+})
+
 /** Node itself ignores SIGPIPE and SIGXFSZ, and takes SIGUSR1 for its debugger. */
 const IGNORED: ReadonlySet<string> = new Set([
   'SIGCHLD',

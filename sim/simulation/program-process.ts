@@ -22,7 +22,11 @@ export class ProgramProcess<M> extends HostProcess<M> {
   declare protected readonly service: HostedService<M, unknown>
   readonly #stdout = new Output((line) => this.context.observations.printed(this.machine, line))
   readonly #stderr = new Output((line) => this.context.observations.printed(this.machine, line))
-  readonly #signals: SignalState = { signals: new Map(), beforeRaise: () => this.process.runExitHooks() }
+  readonly #signals: SignalState = {
+    signals: new Map(),
+    canRaise: true,
+    beforeRaise: () => this.process.runExitHooks(),
+  }
   #lastCreated: Cluster<M> | undefined
 
   get cluster(): Cluster<M> {

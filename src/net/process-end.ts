@@ -38,7 +38,7 @@ type Leave = (ends: boolean) => Promise<unknown>
 /** One signal, and what comes before it takes effect. */
 class HeardSignal {
   readonly #signal: LeaveSignal
-  readonly #beforeRaise: () => void
+  readonly #state: SignalState
   /** Bound: the clusters that run in this process. */
   readonly #leaves = new Set<Leave>()
   #stopListening: (() => void) | undefined
@@ -46,8 +46,8 @@ class HeardSignal {
   #ending = false
   readonly #heard = marked(() => void this.#end())
 
-  constructor(signal: LeaveSignal, beforeRaise: () => void) {
-    this.#beforeRaise = beforeRaise
+  constructor(signal: LeaveSignal, state: SignalState) {
+    this.#state = state
     this.#signal = signal
   }
 
@@ -93,7 +93,7 @@ class HeardSignal {
     stopDeferring?.()
     this.#ending = false
     this.#listen()
-    if (ends) endBy(this.#signal, this.#beforeRaise)
+    if (ends) endBy(this.#signal, this.#state)
   }
 }
 
@@ -103,9 +103,8 @@ const FIRST_PROCESS = 1
 /** What shells add to the number of the signal that ended a process. */
 const ENDED_BY_SIGNAL = 128
 
-/** On Windows a process cannot send itself most of them. */
-function endBy(signal: LeaveSignal, beforeRaise: () => void): void {
-  const cannotRaise = process.platform === 'win32' || (process.pid === FIRST_PROCESS && process.listenerCount(signal) === 0)
+function endBy(signal: LeaveSignal, { canRaise, beforeRaise }: SignalState): void {
+  const cannotRaise = !canRaise || (process.pid === FIRST_PROCESS && process.listenerCount(signal) === 0)
   if (cannotRaise) process.exit(ENDED_BY_SIGNAL + constants.signals[signal])
   // Node emits no `exit` then. What is left are clusters that did not ask for the signal.
   beforeRaise()
@@ -118,20 +117,22 @@ function endBy(signal: LeaveSignal, beforeRaise: () => void): void {
 export interface SignalState {
   /** Key: the signal. Bound: the signals that there are. */
   readonly signals: Map<LeaveSignal, HeardSignal>
+  /** Whether the process can send itself a signal. On Windows it cannot. */
+  readonly canRaise: boolean
   /** Runs the exit hooks. */
   readonly beforeRaise: () => void
 }
 
-const realState: SignalState = { signals: new Map(), beforeRaise: exiting }
+const realState: SignalState = { signals: new Map(), canRaise: process.platform !== 'win32', beforeRaise: exiting }
 
 /**
  * Calls `leave` at the first of these signals. When all clusters have left, the process ends by that signal, as it would have
  * without them; if somebody else listened to it, that is theirs to decide. Returns how to take it back.
  */
-export function onSignal(named: readonly LeaveSignal[], leave: Leave, { signals, beforeRaise }: SignalState = realState): () => void {
+export function onSignal(named: readonly LeaveSignal[], leave: Leave, state: SignalState = realState): () => void {
   const heard = [...new Set(named)].map((signal) => {
-    const known = signals.get(signal) ?? new HeardSignal(signal, beforeRaise)
-    signals.set(signal, known)
+    const known = state.signals.get(signal) ?? new HeardSignal(signal, state)
+    state.signals.set(signal, known)
     known.add(leave)
     return known
   })

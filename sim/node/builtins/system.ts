@@ -3,7 +3,9 @@ import { isIPv6 } from 'node:net'
 import os from 'node:os'
 import v8 from 'node:v8'
 import workerThreads from 'node:worker_threads'
+import { SIGNAL_NUMBERS } from '../../process/signals.ts'
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
+import { replaceGetter } from '../patching.ts'
 
 const KIB = 1024
 const MIB = 1024 * KIB
@@ -21,6 +23,7 @@ export const MEMORY: Readonly<NodeJS.MemoryUsage> = {
 
 export function patchSystem(): void {
   patchMachine()
+  patchConventions()
   patchUsage()
   patchHeap()
   patchThreadIdentity()
@@ -41,6 +44,15 @@ function patchMachine(): void {
   for (const name of ['availableParallelism', 'freemem', 'hostname', 'totalmem', 'uptime'] as const) {
     Reflect.set(os[name], Symbol.toPrimitive, () => os[name]())
   }
+}
+
+/**
+ * A host follows Linux on every platform. `process.platform` and `node:path` stay real, because programs need them to find
+ * real files and native addons.
+ */
+function patchConventions(): void {
+  replaceGetter(os, 'EOL', (_, real) => (presentNode() === undefined ? real() : '\n'))
+  replaceGetter(os.constants, 'signals', (_, real) => (presentNode() === undefined ? real() : SIGNAL_NUMBERS))
 }
 
 function networkInterfaces({ host }: SimulatedNode): Record<string, object[]> {

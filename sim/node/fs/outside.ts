@@ -3,7 +3,7 @@
  * the real ones, and can only be read.
  */
 import fs from 'node:fs'
-import { posix } from 'node:path'
+import { posix, sep } from 'node:path'
 import { StringDecoder } from 'node:string_decoder'
 import { isBytes } from '../../../src/input/realm.ts'
 import { runHandler } from '../../service/outside.ts'
@@ -64,7 +64,7 @@ export class OutsideFiles {
   prepare(name: FileCall, given: readonly unknown[], real: (...given: readonly unknown[]) => unknown): () => unknown {
     const [subject, ...others] = given
     const isPath = typeof subject === 'string' || subject instanceof URL || isBytes(subject)
-    const path = isPath ? posix.normalize(textOfPath(subject)) : ''
+    const path = isPath ? posix.normalize(textOfPath(subject).replaceAll(sep, '/')) : ''
     const standard = STANDARD.get(isPath ? path : subject)
     if (standard !== undefined) return () => this.#standardCall(name, standard, others)
     if (!onlyReads(name, others[0])) refuseReal(this.#node)

@@ -60,8 +60,8 @@ export function optionsOf<Known extends object>(options: Options<Known>): Partia
   return (typeof options === 'string' ? { encoding: options } : options ?? {}) as Partial<Known>
 }
 
-/** Windows has no such flag. */
-export const O_SYNC: number = (fs.constants as { readonly O_SYNC?: number }).O_SYNC ?? 0
+/** Node does not export this flag on Windows, where libuv gives it this value. */
+export const O_SYNC: number = (fs.constants as { readonly O_SYNC?: number }).O_SYNC ?? 0x0800_0000
 
 const FLAGS = /^(?:rs?|sr|[aw]x?|x[aw]|as|sa)\+?$/
 

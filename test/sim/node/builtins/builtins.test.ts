@@ -1,6 +1,7 @@
 import { hasSubscribers } from 'node:diagnostics_channel'
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../../sim/index.ts'
+import { pretendPlatform } from '../../../pretend-platform.ts'
 import { answersNode } from '../hosts.ts'
 import { entryFiles } from '../process/programs.ts'
 
@@ -31,6 +32,50 @@ describe('A program', () => {
       fs.writeFileSync(os.tmpdir() + '/' + process.argv[3], '')
       console.log(...fs.readdirSync(os.tmpdir()))`),
     ).toEqual(['m0', 'm1'])
+  })
+
+  it('has the line ending and the signal numbers of Linux', async () => {
+    const [output] = await outputs(`import os, { EOL, constants } from 'node:os'
+      process.on('SIGUSR2', (...given) => console.log(...given, JSON.stringify(EOL + os.EOL)))
+      process.kill(process.pid, constants.signals.SIGUSR2)
+      setTimeout(() => {}, 100)`)
+    expect(output).toBe(String.raw`SIGUSR2 12 "\n\n"`)
+  })
+
+  it('keeps what it wrote in synchronous mode when its machine vanishes', async () => {
+    const entry = save(`import fs from 'node:fs'
+      if (fs.existsSync('/data/log')) console.log(fs.readFileSync('/data/log', 'utf8'))
+      else {
+        fs.writeFileSync('/data/log', '')
+        fs.fsyncSync(fs.openSync('/data', 'r'))
+        fs.writeSync(fs.openSync('/data/log', 'as'), 'kept')
+      }
+      setInterval(() => {}, 1000)`)
+    for (let seed = 1; seed <= 8; seed++) {
+      await using sim = new Simulation({ seed, members: 1, program: () => ({ entry }) })
+      await sim.run(100)
+      sim.vanish('m0')
+      sim.restart('m0')
+      await sim.run(100)
+      expect(sim.process('m0').stdout).toBe('kept\n')
+    }
+  })
+
+  it('ends by the signal of leaveOn, also when the simulator runs on Windows', async () => {
+    const entry = save(`import { Cluster } from 'rollcall'
+      await new Cluster({ leaveOn: ['SIGTERM'] }).start()`)
+    await using sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry }) })
+    await sim.run(1000)
+    pretendPlatform('win32')
+    sim.signal('m0', 'SIGTERM')
+    await sim.run(5000)
+    expect(sim.process('m0').signal).toBe('SIGTERM')
+  })
+
+  it('finds /proc by a path that it has joined', async () => {
+    const [output] = await outputs(`import fs from 'node:fs'; import path from 'node:path'
+      console.log(...fs.readdirSync(path.join('/proc', 'self', 'fd')))`)
+    expect(output).toBe('0 1 2 3')
   })
 
   it('gets only its own diagnostics, until it unsubscribes or ends', async () => {

@@ -1,14 +1,11 @@
-import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { afterAll } from 'vitest'
 import { ROOT } from '../../../repository.ts'
 
-/** Returns a function that saves source text as an entry file, in a folder where `rollcall` is installed. */
+/** Returns a function that saves source text as an entry file, inside the package so that it can import `rollcall`. */
 export function entryFiles() {
-  const folder = mkdtempSync(join(tmpdir(), 'rollcall-programs-'))
-  mkdirSync(join(folder, 'node_modules'))
-  symlinkSync(ROOT, join(folder, 'node_modules/rollcall'), 'junction')
+  const folder = mkdtempSync(join(ROOT, 'dist', 'programs-'))
   afterAll(() => rmSync(folder, { recursive: true }))
   let count = 0
   return (source: string) => {
