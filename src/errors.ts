@@ -143,7 +143,10 @@ const WHOLE_KEY = /[\w+/-]{43}=(?![\w=])|(?<![\w+/-])(?:--)?(?:[\w+/-]{43}|(?:0[
 
 /** The text without whole keys. For texts with paths of files, which {@link withoutKeys} would take for parts of keys. */
 export function withoutWholeKeys(text: string): string {
-  return text.replace(WHOLE_KEY, (run) => (mayBeKey(run) ? 'what may be a key' : run))
+  const keys = (text.match(WHOLE_KEY) ?? []).filter(mayBeKey)
+  // Windows repeats a key that was given as a file with backslashes.
+  const spellings = keys.flatMap((key) => [key, key.replace(/\/+/g, '\\')])
+  return spellings.reduce((rest, key) => rest.replaceAll(key, 'what may be a key'), text)
 }
 
 /** The name of a host can be as long, but has small letters, and hyphens in between. Of 10^9 keys less than one has no capital. */

@@ -113,6 +113,12 @@ describe('A key in the wrong place', () => {
     expect([errors.length > 0, PARTS.filter((part) => (output + errors).includes(part))]).toEqual([true, []])
   })
 
+  it('is not printed where Windows repeats it as a path', () => {
+    const key = 'ZSJGtCFs9kR3Rb1xyd//GxkyNUrYcp/AAAAAAAAAAAA'
+    const message = String.raw`--key-file ${key}: open 'C:\app\ZSJGtCFs9kR3Rb1xyd\GxkyNUrYcp\AAAAAAAAAAAA'`
+    expect(new UsageError(message).message).toBe(String.raw`--key-file what may be a key: open 'C:\app\what may be a key'`)
+  })
+
   it('leaves paths of files in messages of the command line as they are', () => {
     const message = '--scenario /home/Alice/projects/orders/test/rollcall/found/seed-7.json: ENOENT'
     expect(new UsageError(message).message).toBe(message)
