@@ -10,3 +10,6 @@ export const REPORTS_CLOSED_PORTS = process.platform !== 'win32'
 
 /** On Windows, `kill()` terminates a process without running its signal handlers. */
 export const HAS_SIGNALS = process.platform !== 'win32'
+
+/** Windows has no permission bits, and lets only privileged users create symbolic links. */
+export const HAS_POSIX_FILES = process.platform !== 'win32'

@@ -1,42 +1,39 @@
 import { describe, expect, it } from 'vitest'
 import { bindSocket, DrainWatch, READS_PER_TURN, WHOLE_TURNS_AT_MOST } from '../../src/net/socket.ts'
 import type { Transport } from '../../src/surroundings.ts'
-import { block, bound, bytesOf, deaf, Inbox, socketsBoundFromNowOn } from './sockets.ts'
-
-const sendAll = (sender: Transport, to: Transport, count: number): void => {
-  for (let number = 0; number < count; number++) sender.send(to.bound, bytesOf('x'))
-}
+import { block, bound, bytesOf, deaf, Inbox, socketsBoundFromNowOn, stallUntilArrived } from './sockets.ts'
 
 /** Goes on in the part of a turn that runs after sockets were read and before timers. */
 const afterReading = (): Promise<void> => new Promise((resolve) => setImmediate(resolve))
 
 describe('a socket after a stall', () => {
-  it('is read 32 datagrams a turn, which is what the rest of this relies on', async () => {
+  it('is read at least 32 datagrams a turn until it is empty, which is what the rest of this relies on', async () => {
+    const count = 6 * READS_PER_TURN + 4
     const inbox = new Inbox()
     const receiver = await bound(inbox)
     await afterReading()
     await afterReading()
-    sendAll(await bound(deaf), receiver, 3 * READS_PER_TURN + 4)
-    await afterReading()
+    stallUntilArrived(receiver, count)
     const readByTurn: number[] = []
-    for (let before = inbox.datagrams.length; inbox.datagrams.length < 3 * READS_PER_TURN + 4; before = inbox.datagrams.length) {
+    for (let before = 0; before < count; before = inbox.datagrams.length) {
       await afterReading()
       readByTurn.push(inbox.datagrams.length - before)
     }
-    expect(Math.max(...readByTurn)).toBe(READS_PER_TURN)
+    // Windows goes back to the socket several times in a turn.
+    if (process.platform === 'win32') expect(Math.min(...readByTurn.slice(0, -1))).toBeGreaterThanOrEqual(READS_PER_TURN)
+    else expect(readByTurn).toEqual([...Array.from({ length: 6 }, () => READS_PER_TURN), 4])
   })
 
   it('is not read before late timers fire, and is drained only when all has been read', async () => {
     const inbox = new Inbox()
     const receiver = await bound(inbox)
-    const sender = await bound(deaf)
     await afterReading()
     const [atTimer, whenDrained] = await new Promise<[number, number]>((resolve) => {
       setTimeout(() => {
         const readAtTimer = inbox.datagrams.length
         receiver.whenDrained(() => resolve([readAtTimer, inbox.datagrams.length]))
       }, 5)
-      sendAll(sender, receiver, 100)
+      stallUntilArrived(receiver, 100)
       block(20)
     })
     expect(atTimer).toBe(0)
@@ -46,8 +43,7 @@ describe('a socket after a stall', () => {
   it('is drained however full the stall left it', async () => {
     const inbox = new Inbox()
     const receiver = await bound(inbox)
-    const sender = await bound(deaf)
-    sendAll(sender, receiver, 1_000)
+    stallUntilArrived(receiver, 1_000)
     await new Promise<void>((resolve) => receiver.whenDrained(resolve))
     const read = inbox.datagrams.length
     await new Promise<void>((resolve) => receiver.whenDrained(resolve))
@@ -113,14 +109,13 @@ describe('a turn', () => {
 })
 
 describe('asking when a socket is drained', () => {
-  /** From each of these places 100 datagrams are sent and then it is asked; all must have been read when it calls back. */
+  /** From each of these places 100 datagrams arrive and then it is asked; all must have been read when it calls back. */
   async function readWhenAsked(from: (ask: () => void) => void): Promise<number> {
     const inbox = new Inbox()
     const receiver = await bound(inbox)
-    const sender = await bound(deaf)
     return new Promise((resolve) => {
       from(() => {
-        sendAll(sender, receiver, 100)
+        stallUntilArrived(receiver, 100)
         receiver.whenDrained(() => resolve(inbox.datagrams.length))
       })
     })
@@ -156,7 +151,7 @@ describe('asking when a socket is drained', () => {
       const datagram = (): void => {
         received++
         if (received > 1) return
-        sendAll(sender, receiver, 100)
+        stallUntilArrived(receiver, 100)
         receiver.whenDrained(() => resolve(received))
       }
       let receiver: Transport
@@ -196,10 +191,9 @@ describe('asking when a socket is drained', () => {
   it('from within the answer is a new question, answered after whole turns of its own', async () => {
     const inbox = new Inbox()
     const receiver = await bound(inbox)
-    const sender = await bound(deaf)
     const read = await new Promise<number>((resolve) => {
       receiver.whenDrained(() => {
-        sendAll(sender, receiver, 100)
+        stallUntilArrived(receiver, 100)
         receiver.whenDrained(() => resolve(inbox.datagrams.length))
       })
     })
@@ -220,21 +214,20 @@ describe('asking when a socket is drained', () => {
   })
 
   it('is answered in a flood too, after as many turns as a full buffer takes to read', async () => {
-    let flooding = true
-    let received = 0
-    // Each datagram that is read sends another: there are always more than one turn reads.
-    const datagram = (): void => {
-      received++
-      if (flooding) transport.send(transport.bound, bytesOf('more'))
+    const sockets = socketsBoundFromNowOn()
+    const receiver = await bound(deaf)
+    const source = { address: '127.0.0.1', family: 'IPv4', port: 9, size: 1 }
+    let answered = false
+    receiver.whenDrained(() => {
+      answered = true
+    })
+    await afterReading()
+    let wholeTurns = 0
+    // No sender can promise to fill every turn, so the datagrams are injected.
+    for (; !answered && wholeTurns < 2 * WHOLE_TURNS_AT_MOST; wholeTurns++) {
+      for (let number = 0; number < READS_PER_TURN; number++) sockets[0]?.emit('message', Buffer.from('x'), source)
+      await afterReading()
     }
-    const transport: Transport = await bound({ ...deaf, datagram })
-    sendAll(transport, transport, 3 * READS_PER_TURN)
-    await new Promise<void>((resolve) => transport.whenDrained(resolve))
-    const readInFlood = received
-    flooding = false
-    await new Promise<void>((resolve) => transport.whenDrained(resolve))
-    expect(readInFlood).toBeGreaterThanOrEqual(WHOLE_TURNS_AT_MOST * READS_PER_TURN)
-    expect(readInFlood).toBeLessThanOrEqual((WHOLE_TURNS_AT_MOST + 1) * READS_PER_TURN)
-    expect(received).toBe(readInFlood + 3 * READS_PER_TURN)
+    expect(wholeTurns).toBe(WHOLE_TURNS_AT_MOST)
   })
 })

@@ -5,7 +5,7 @@ import { bindSocket, ConnectedSend } from '../../src/net/socket.ts'
 import type { Address } from '../../src/protocol/types.ts'
 import { CONNECTED_SENDS_LIMIT, type Transport } from '../../src/surroundings.ts'
 import { HAS_IPV6, REPORTS_CLOSED_PORTS } from '../platform.ts'
-import { block, bound, bytesOf, deaf, Inbox, openSockets, socketsBoundFromNowOn, textOf } from './sockets.ts'
+import { block, bound, bytesOf, countingSockets, deaf, Inbox, socketsBoundFromNowOn, stallUntilArrived, textOf } from './sockets.ts'
 
 describe('binding', () => {
   it('tells the real port where any free one was asked for', async () => {
@@ -19,15 +19,15 @@ describe('binding', () => {
   })
 
   it('rejects a taken port with the error of the system, and leaves nothing behind', async () => {
+    const openSockets = countingSockets()
     const holder = await bound(deaf)
     const { port } = holder.bound
-    const before = await openSockets()
     await expect(bindSocket({ host: '127.0.0.1', port, unref: false }, deaf)).rejects.toMatchObject({ code: 'EADDRINUSE', port })
     // Windows lets a wildcard address share its port with a specific one.
     if (process.platform !== 'win32') {
       await expect(bindSocket({ host: '0.0.0.0', port, unref: false }, deaf)).rejects.toMatchObject({ code: 'EADDRINUSE' })
     }
-    expect(await openSockets()).toBe(before)
+    expect(await openSockets()).toBe(1)
     await holder.close()
     expect((await bound(deaf, '127.0.0.1', port)).bound.port).toBe(port)
   })
@@ -211,7 +211,7 @@ describe('trouble', () => {
 
 describe('closing', () => {
   it('frees the port at once, 64 times in a row, and leaves no handle', async () => {
-    const before = await openSockets()
+    const openSockets = countingSockets()
     const first = await bindSocket({ host: '127.0.0.1', port: 0, unref: false }, deaf)
     const { port } = first.bound
     await first.close()
@@ -220,7 +220,7 @@ describe('closing', () => {
       again.whenDrained(() => {})
       await again.close()
     }
-    expect(await openSockets()).toBe(before)
+    expect(await openSockets()).toBe(0)
   })
 
   it('is done once: the second call gives the same promise', async () => {
@@ -257,7 +257,7 @@ describe('closing', () => {
     }
     const transport: Transport = await bound({ ...deaf, datagram })
     const other = await bound(deaf)
-    for (let number = 0; number < 10; number++) other.send(transport.bound, bytesOf('x'))
+    stallUntilArrived(transport, 10)
     await new Promise<void>((resolve) => other.whenDrained(resolve))
     expect(received).toBe(1)
   })
@@ -286,7 +286,8 @@ describe('sending from a connected socket', () => {
     const to = await closedPort()
     await new Promise<void>((refused) => {
       transport.sendConnected(to, Uint8Array.of(1), refused)
-      block(300)
+      // The datagram leaves a tick later.
+      setImmediate(() => block(300))
     })
   })
 
@@ -305,13 +306,13 @@ describe('sending from a connected socket', () => {
   })
 
   it('leaves no socket open once the transport is closed, and is told nothing more', async () => {
-    const before = await openSockets()
+    const openSockets = countingSockets()
     const transport = await bindSocket({ host: '127.0.0.1', port: 0, unref: false }, deaf)
     const to = await closedPort()
     let refusals = 0
     for (let count = 0; count < 2 * CONNECTED_SENDS_LIMIT; count++) transport.sendConnected(to, Uint8Array.of(1), () => void refusals++)
     await transport.close()
-    expect([await openSockets(), refusals]).toEqual([before, 0])
+    expect([await openSockets(), refusals]).toEqual([0, 0])
   })
 
   it.runIf(REPORTS_CLOSED_PORTS)('uses a limited number of sockets at once', async () => {

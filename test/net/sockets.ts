@@ -1,5 +1,7 @@
 /** Sockets for tests of src/net, and what they were told. */
+import { execFileSync } from 'node:child_process'
 import { Socket } from 'node:dgram'
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { onTestFinished, vi } from 'vitest'
 import { bindSocket } from '../../src/net/socket.ts'
 import type { Address } from '../../src/protocol/types.ts'
@@ -19,10 +21,19 @@ export function socketsBoundFromNowOn(): readonly Socket[] {
   return spy.mock.contexts as Socket[]
 }
 
-/** How many sockets this process holds open, once the loop has let go of those that were closed: at the end of a turn. */
-export async function openSockets(): Promise<number> {
-  for (let turn = 0; turn < 2; turn++) await new Promise((resolve) => setImmediate(resolve))
-  return process.getActiveResourcesInfo().filter((kind) => kind === 'UDPWrap').length
+/**
+ * Returns a function that counts the sockets that were created since this call and have not closed. Node's list of handles
+ * would not do: on Windows a closed socket stays in it for an unknown number of turns.
+ */
+export function countingSockets(): () => Promise<number> {
+  let open = 0
+  const created = (message: unknown): void => {
+    open++
+    void (message as { socket: Socket }).socket.once('close', () => open--)
+  }
+  subscribe('udp.socket', created)
+  onTestFinished(() => void unsubscribe('udp.socket', created))
+  return () => new Promise((resolve) => setImmediate(() => resolve(open)))
 }
 
 export interface Datagram {
@@ -67,6 +78,26 @@ export function bytesOf(text: string): Uint8Array {
 
 export function textOf(bytes: Uint8Array | undefined): string {
   return new TextDecoder().decode(bytes)
+}
+
+/** Loopback keeps the order, so a batch has arrived once the marker behind it has. Batches keep its queue from overflowing. */
+const SENDER = `
+  const [port, count] = process.argv.slice(1).map(Number)
+  const socket = require('node:dgram').createSocket('udp4')
+  let sent = 0
+  const sendBatch = () => {
+    if (sent === count) return socket.close()
+    for (const end = Math.min(count, sent + 100); sent < end; sent++) socket.send('x', port, '127.0.0.1')
+    socket.send('marker', socket.address().port, '127.0.0.1')
+  }
+  socket.on('message', sendBatch).bind(0, '127.0.0.1', sendBatch)`
+
+/**
+ * Stalls this process until `count` datagrams have arrived at the receiver, unread. `send()` alone would not do: macOS
+ * delivers over loopback some time after the call has returned.
+ */
+export function stallUntilArrived(receiver: Transport, count: number): void {
+  execFileSync(process.execPath, ['--eval', SENDER, `${receiver.bound.port}`, `${count}`], { stdio: 'ignore', timeout: 30_000 })
 }
 
 /** Keeps the process from everything else for so long. */

@@ -34,6 +34,7 @@ describe('the real surroundings', () => {
     const inbox = new Inbox()
     const transport = await surroundings.bind({ host: '127.0.0.1', port: 0, unref: false }, inbox)
     transport.send(transport.bound, bytesOf('hello'))
+    await inbox.until(() => inbox.datagrams.length > 0)
     await new Promise<void>((resolve) => transport.whenDrained(resolve))
     expect(inbox.datagrams.map(({ from }) => from)).toEqual([transport.bound])
     await transport.close()

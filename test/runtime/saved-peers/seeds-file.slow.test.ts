@@ -20,6 +20,7 @@ import { pathToFileURL } from 'node:url'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { formatPeers, parsePeers } from '../../../src/runtime/saved-peers/format.ts'
+import { HAS_POSIX_FILES } from '../../platform.ts'
 import { ROOT } from '../../repository.ts'
 
 const PATIENT = { timeout: 20_000 }
@@ -53,7 +54,7 @@ describe('seedsFile', () => {
     })
   })
 
-  it('rejoins a member whose seed is gone, given as a URL of a symbolic link', async () => {
+  it.runIf(HAS_POSIX_FILES)('rejoins a member whose seed is gone, given as a URL of a symbolic link', async () => {
     const { folder, file } = temporaryFile()
     const link = join(folder, 'link')
     writeFileSync(file, '')
@@ -98,19 +99,22 @@ describe('seedsFile', () => {
     await expect.poll(() => JSON.parse(readFileSync(file, 'utf8')).peers, PATIENT).toHaveLength(1)
   })
 
-  it.each([0o600, 0o666])('keeps the mode %i, also where Node denies fdatasync and fchmod', async (mode) => {
-    const { file } = temporaryFile()
-    const handle = await open(file, 'w')
-    await handle.close()
-    chmodSync(file, mode)
-    for (const method of ['datasync', 'chmod']) {
-      const denied = vi.spyOn(Object.getPrototypeOf(handle), method).mockRejectedValue({ code: 'ERR_ACCESS_DENIED' })
-      onTestFinished(() => denied.mockRestore())
-    }
-    const { warnings } = await member({ seeds: [(await member()).address], seedsFile: file })
-    await expect.poll(() => savedPorts(file), PATIENT).toHaveLength(1)
-    expect([statSync(file).mode & 0o777, warnings]).toEqual([mode, []])
-  })
+  it.each(HAS_POSIX_FILES ? [0o600, 0o666] : [0o666])(
+    'keeps the mode %i, also where Node denies fdatasync and fchmod',
+    async (mode) => {
+      const { file } = temporaryFile()
+      const handle = await open(file, 'w')
+      await handle.close()
+      chmodSync(file, mode)
+      for (const method of ['datasync', 'chmod']) {
+        const denied = vi.spyOn(Object.getPrototypeOf(handle), method).mockRejectedValue({ code: 'ERR_ACCESS_DENIED' })
+        onTestFinished(() => denied.mockRestore())
+      }
+      const { warnings } = await member({ seeds: [(await member()).address], seedsFile: file })
+      await expect.poll(() => savedPorts(file), PATIENT).toHaveLength(1)
+      expect([statSync(file).mode & 0o777, warnings]).toEqual([mode, []])
+    },
+  )
 
   it.each([
     ['another name', formatPeers('other', [])],
