@@ -9,6 +9,14 @@ export const RECORDED: readonly string[] = [
   'sim/pinned/pinned.slow.test.ts',
 ]
 
+/** Tests use deprecated options and invalid delays on purpose. */
+const PROVOKED_WARNINGS = [
+  'ROLLCALL_DEPRECATED_EXPERT',
+  'TimeoutOverflowWarning',
+  'TimeoutNegativeWarning',
+  'TimeoutNaNWarning',
+]
+
 export const SUITES: Readonly<Record<string, TestUserConfig>> = {
   test: {
     include: [
@@ -43,8 +51,7 @@ export default defineConfig(({ mode }) => {
       maxWorkers: '100%',
       reporters: ['minimal'],
       experimental: { fsModuleCache: true },
-      // Tests provoke these warnings on purpose.
-      execArgv: ['--disable-warning=ROLLCALL_DEPRECATED_EXPERT', '--disable-warning=TimeoutOverflowWarning'],
+      execArgv: PROVOKED_WARNINGS.map((name) => `--disable-warning=${name}`),
       ...suite,
     },
   }

@@ -2,8 +2,8 @@
  * What users can name, and its types: a change of either is on purpose, or it is a mistake that breaks them.
  *
  * The types of each entry are written down in `public/`: all that it exports and all that those refer to, as the build declares it,
- * by name. In which file something stands makes no difference. After a change that is meant, and a build,
- * `npx vitest run --dir test test/package/public -u` writes them anew.
+ * by name. In which file something stands makes no difference. After an intended change,
+ * `npm run record` rewrites them.
  */
 import { readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'

@@ -16,7 +16,7 @@ export const GUARANTEE_TESTS = {
   "A member's own traffic gets nobody removed": [
     ['layers/streams/slow-uplink.slow.test.ts', 'A publisher fills an uplink of'],
     ['sim/mutants/own-traffic.slow.test.ts', 'catches an unbounded window'],
-    ['layers/streams/fairness.test.ts', 'Subscribers that have vanished delay a burst to the others'],
+    ['layers/streams/fairness.slow.test.ts', 'Subscribers that have vanished delay a burst to the others'],
   ],
   'With a thread, a busy member stays and a hung one goes': [
     ['runtime/service-state.slow.test.ts', 'is removed, silent for'],
@@ -74,7 +74,7 @@ export const GUARANTEE_TESTS = {
   ],
   'Saved peers survive a crash': [
     ['runtime/saved-peers/seeds-file.slow.test.ts', 'is readable after its writer is killed while it saves'],
-    ['runtime/seed-sources.test.ts', 'rejoins a member whose only seed is gone'],
+    ['runtime/seed-sources.slow.test.ts', 'rejoins a member whose only seed is gone'],
   ],
   'A seed reproduces a simulation': [['sim/pinned/pinned.slow.test.ts', 'has the trace hash that is written down']],
 }

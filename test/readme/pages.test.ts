@@ -58,6 +58,7 @@ describe('The manual', () => {
     ['a wrong default', '| `port` | 7390 |', '| `port` | 7391 |', 'options needs a row with: port | 7390'],
     ['a missing option', /^\| `unref`.*\n/m, '', 'options needs a row with: unref | false'],
     ['an unknown option', '| `unref`', '| `detach`', 'options has a row that differs from the code: detach'],
+    ['a block that it cannot read', /\n/g, '\r\n', 'options is marked, but its block cannot be read'],
   ])('fails its table check with %s', (_, right, wrong, problem) => {
     expect(tableProblems(read('src/docs/options.md').replace(right, wrong))).toContain(problem)
   })

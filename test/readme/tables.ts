@@ -184,7 +184,11 @@ function isSameRow([shownName, ...cells]: readonly string[], [name, ...values]: 
 
 /** Where the marked tables of a page differ from the code. Rows may be in any order. */
 export function tableProblems(markdown: string): readonly string[] {
-  return [...tablesIn(markdown)].flatMap(([table, shown]) => {
+  const tables = tablesIn(markdown)
+  const marked = new Set([...markdown.matchAll(/<!-- *table: *([\w-]+)/g)].map(([, name = '']) => name))
+  return [...marked].flatMap((table) => {
+    const shown = tables.get(table)
+    if (shown === undefined) return [`${table} is marked, but its block cannot be read`]
     const expected = TABLES[table]?.() ?? []
     if (expected.length === 0) return [`there is no table ${table}; there are ${Object.keys(TABLES).join(', ')}`]
     const missing = expected.filter((row) => !shown.some((cells) => isSameRow(cells, row)))

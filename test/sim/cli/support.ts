@@ -42,11 +42,12 @@ export function fakeConsole(stepMs = 1): FakeConsole {
   }
 }
 
-/** What the program says to a command line without quotes, in a terminal of this width. */
-export async function said(line: string, columns = 80): Promise<FakeConsole['written'] & { readonly status: string }> {
+/** What the program says to a command line without quotes, or to its words, in a terminal of this width. */
+export async function said(line: string | readonly string[], columns = 80): Promise<FakeConsole['written'] & { readonly status: string }> {
   const console = fakeConsole()
   const { output, errors } = console
-  const status = await runProgram(SIMULATOR, line.split(' ').filter((word) => word !== ''), { ...console, output: { ...output, columns }, errors: { ...errors, columns } })
+  const words = typeof line === 'string' ? line.split(' ').filter((word) => word !== '') : line
+  const status = await runProgram(SIMULATOR, words, { ...console, output: { ...output, columns }, errors: { ...errors, columns } })
   return { status, ...console.written }
 }
 

@@ -6,7 +6,7 @@ const BEFORE = 3
 
 /** What is wrong with a run that was pinned, in words; undefined where it is as it was. */
 export function pinProblem(name: string, pinned: Pin | undefined, now: Pin, { lines }: Pick<Traced, 'lines'>): string | undefined {
-  if (pinned === undefined) return `${name} has no pin; npm run pin writes all`
+  if (pinned === undefined) return `${name} has no pin; npm run record writes all`
   if (pinned.traceHash === now.traceHash) return undefined
   const number = differingLine(pinned, now)
   const where = number === undefined
@@ -15,7 +15,7 @@ export function pinProblem(name: string, pinned: Pin | undefined, now: Pin, { li
   return [
     `${name} has the trace hash ${now.traceHash}, and ${pinned.traceHash} is pinned;`, ...where,
     `See the whole trace with: node dist/test/sim/pinned/main.js trace ${name}`,
-    'Where runs were meant to change, npm run pin writes all pins anew.',
+    'Where runs were meant to change, npm run record rewrites all pins.',
   ].join('\n')
 }
 

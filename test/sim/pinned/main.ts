@@ -3,7 +3,7 @@
  *
  * - `node dist/test/sim/pinned/main.js` prints the pins as they come out here, `main.js <name>...` only those of these names.
  * - `node dist/test/sim/pinned/main.js trace <name>` prints the whole trace of one.
- * - `npm run pin` writes all pins after a change that was meant to change runs. The READMEs show runs too: test/readme renews them.
+ * - `npm run pin` writes all pins after a change that was meant to change runs. `npm run record` also renews the runs that the manual shows.
  */
 import { install } from '../../../sim/node/install.ts'
 import { NAMES, playPins, traced, writePins } from './pins.ts'

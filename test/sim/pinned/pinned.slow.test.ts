@@ -1,4 +1,4 @@
-/** Runs that must stay what they are until somebody means to change them; `npm run pin` writes the pins anew. */
+/** Runs that must stay what they are until somebody means to change them; `npm run record` rewrites the pins. */
 import { describe, expect, it, vi } from 'vitest'
 import { FAULT_KINDS, type Step } from '../../../sim/index.ts'
 import { STEP_KINDS } from '../../../sim/scenario/table.ts'
@@ -67,7 +67,7 @@ describe('A run that is no longer as it is pinned', () => {
     expect(problem).toContain('a has the trace hash after, and before is pinned;\nthe first line that differs is 301:\n')
     expect(problem).toContain('  before: 299 ms: line 299\n  now:    300 ms: another line\n')
     expect(problem).toContain('trace a\n')
-    expect(problem).toContain('npm run pin writes all pins anew')
+    expect(problem).toContain('npm run record rewrites all pins')
   })
 
   it('is told with its end where it is shorter, and with what is more where it is longer', () => {

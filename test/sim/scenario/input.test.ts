@@ -91,11 +91,13 @@ describe('A scenario file', () => {
 describe('The run command', () => {
   const folder = mkdtempSync(join(tmpdir(), 'rollcall-'))
   afterAll(() => rmSync(folder, { recursive: true }))
-  const played = async (line) => JSON.parse((await said(`run --json ${line}`)).output).scenario
+  const played = async (words) => JSON.parse((await said(['run', '--json', ...words])).output).scenario
 
   it('takes the arguments of 0.1, and a profile in capitals', async () => {
     expect(
-      await played('--members 2 --profile LAN --set expert.buddy=false --set expert.witnesses=0 --crash m1,@0'),
+      await played(
+        '--members 2 --profile LAN --set expert.buddy=false --set expert.witnesses=0 --crash m1,@0'.split(' '),
+      ),
     ).toMatchObject({
       settings: { profile: 'lan', expert: { buddy: false, witnesses: 0 } },
       steps: [{ atMs: 0, do: 'crash', host: 'm1' }],
@@ -105,9 +107,9 @@ describe('The run command', () => {
   it('reads UTF-16, and refuses a file past the limit', async () => {
     const file = join(folder, 'scenario.json')
     writeFileSync(file, `\ufeff${text}`, 'utf16le')
-    expect(await played(`--scenario ${file}`)).toEqual(scenario)
+    expect(await played(['--scenario', file])).toEqual(scenario)
     truncateSync(file, 2 * MAX_BYTES)
-    expect(await said(`run --scenario ${file}`, 500)).toMatchObject({
+    expect(await said(['run', '--scenario', file], 500)).toMatchObject({
       status: 'usage',
       errors: expect.stringMatching(/16\s+MiB/),
     })

@@ -38,6 +38,8 @@ function told(value: unknown, folder: string): unknown {
   const plain = (part: string): string => part.replaceAll(folder, '').replaceAll('\\', '/')
   if (value instanceof Error) {
     const { code, syscall, errno, path, dest, message } = value as NodeJS.ErrnoException & { readonly dest?: string }
+    // Some releases of Node, such as 26.10, add the path to an error of `read`.
+    if (syscall === 'read') return { code, syscall, errno, message: message.replace(/ '.*'$/, '') }
     return code?.startsWith('ERR_') === true || code === 'ABORT_ERR' ? code : { code, syscall, errno, message: plain(message), path: path && plain(path), dest: dest && plain(dest) }
   }
   if (typeof value === 'string') return plain(value)

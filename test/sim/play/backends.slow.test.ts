@@ -1,4 +1,4 @@
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkProperty, parseScenario, play, scenarioText, Simulation } from '../../../sim/index.ts'
 import { resolveProperty } from '../../../sim/play/property/options.ts'
 import { generateScenario } from '../../../sim/play/property/scenarios.ts'
@@ -105,13 +105,13 @@ describe('A property whose database is missing', () => {
   })
 
   it('warns if the service hides the error', async () => {
-    const warnings = []
-    const listener = ({ message }) => warnings.push(message)
-    process.on('warning', listener)
-    onTestFinished(() => void process.off('warning', listener))
+    const emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    onTestFinished(() => emitWarning.mockRestore())
     const { refused } = await checkProperty({ ...options, call: () => fetch('http://m0:6379').catch(() => 500) })
-    await new Promise((resolve) => process.nextTick(resolve))
-    expect([refused, warnings]).toEqual([['m0:6379'], [expect.stringContaining('m0:6379 was refused')]])
+    expect(refused).toEqual(['m0:6379'])
+    expect(emitWarning.mock.calls).toEqual([
+      [expect.stringContaining('m0:6379 was refused'), { code: 'PROPERTY_NOT_COVERED' }],
+    ])
   })
 
   it('names no address once the backend is there', async () => {
