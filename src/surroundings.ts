@@ -32,9 +32,9 @@ export const CONNECTED_SENDS_LIMIT = 16
 export interface Transport {
   /**
    * Where it is bound. The port is the real one, even if 0 was asked for. `ipv6Only` is set if the host is `::` and the system is
-   * known to keep IPv4 from such sockets.
+   * known to keep IPv4 from such sockets. `ipv6Host` is set if a second socket has the same port at that address.
    */
-  readonly bound: Address & { readonly ipv6Only?: true }
+  readonly bound: Address & { readonly ipv6Only?: true; readonly ipv6Host?: string }
   /** What the system has granted for unread datagrams, its own overhead included. Undefined if it does not say. */
   readonly receiveBufferBytes?: number | undefined
   /**

@@ -6,7 +6,9 @@ import { randomBytes } from 'node:crypto'
 import type { Member } from '../client/member.ts'
 import { newRing } from '../cluster/keys.ts'
 import { resolveOptions } from '../cluster/options.ts'
+import { familyOf } from '../runtime/own-address.ts'
 import { sharedText } from '../runtime/seeds.ts'
+import { sendAdvice } from '../runtime/send-warnings.ts'
 import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import { type Address, addressText, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
@@ -50,6 +52,13 @@ interface Answer {
   readonly seen: Address | undefined
 }
 
+const CLOSED_PORT: Finding = { about: 'port', state: 'wrong', says: 'unreachable: nothing is listening on this port', todo: 'start a member there, or correct the address' }
+
+function sendFailure(cause: unknown): Finding {
+  const reason = reasonOf(cause)
+  return { about: 'port', state: 'wrong', says: `send failed (${reason})`, todo: sendAdvice(reason) ?? 'check the address, and the network of this machine' }
+}
+
 /** Greets one address. */
 class Greeter implements AsyncDisposable {
   readonly #to: Address
@@ -58,7 +67,7 @@ class Greeter implements AsyncDisposable {
   /** Key: nonce. Bound: the datagrams sent. */
   readonly #asked = new Map<string, { readonly guess: number; readonly padded: boolean }>()
   #transport: Transport | undefined
-  #settle: (outcome: Answer | string | undefined) => void = () => {}
+  #settle: (outcome: Answer | Finding | undefined) => void = () => {}
   #wantsPadded = false
 
   constructor(to: Address, codecs: readonly WireCodec[]) {
@@ -66,21 +75,25 @@ class Greeter implements AsyncDisposable {
     this.#codecs = codecs
   }
 
-  /** The answer; the reason if the system reports that nobody can be there; undefined if nothing comes. */
-  async greet(forMs: number, { padded = false } = {}): Promise<Answer | string | undefined> {
-    this.#transport ??= await realSurroundings().bind({ host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false }, {
-      datagram: (_, bytes) => this.#take(bytes),
-      trouble: (trouble) => {
-        if (trouble.type === 'send-failed') this.#settle(`send failed (${reasonOf(trouble.cause)})`)
-      },
-    })
+  /** The answer; a finding if the system reports that nobody can be there; undefined if nothing comes. */
+  async greet(forMs: number, { padded = false } = {}): Promise<Answer | Finding | undefined> {
+    try {
+      this.#transport ??= await realSurroundings().bind({ host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false }, {
+        datagram: (_, bytes) => this.#take(bytes),
+        trouble: (trouble) => {
+          if (trouble.type === 'send-failed') this.#settle(sendFailure(trouble.cause))
+        },
+      })
+    } catch (cause) {
+      return sendFailure(cause)
+    }
     this.#wantsPadded = padded
     let round = 0
     const ask = (): void => {
       // The options as given are tried alone at first: other guesses make the member warn of this machine.
       for (const guess of round < 2 || padded ? [0] : this.#codecs.keys()) this.#send(guess, padded)
       // A port may refuse once while its process starts.
-      if (++round >= 2 && !padded) this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle('unreachable: nothing is listening on this port'))
+      if (++round >= 2 && !padded) this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle(CLOSED_PORT))
     }
     return new Promise((resolve) => {
       const [again, over] = [setInterval(ask, ASKED_AGAIN_MS), setTimeout(() => this.#settle(undefined), forMs)]
@@ -125,26 +138,39 @@ async function findingsAt(address: Address, shared: Shared, patienceMs: number):
   const rings = tried.map((guess) => newRing(resolveOptions({ ...(guess.cluster !== undefined && { cluster: guess.cluster }), ...(guess.keys !== undefined && { keys: guess.keys }) }), surroundings))
   await using greeter = new Greeter(address, rings.map((ring, index) => new WireCodec({ cluster: tried[index]?.cluster ?? 'default', ring })))
   const answer = await greeter.greet(patienceMs)
-  if (typeof answer === 'string') return [{ about: 'port', state: 'wrong', says: answer, todo: 'start a member there, or correct the address' }]
   if (answer === undefined) {
     const own = sharedText(shared.cluster ?? 'default', rings[0]?.fingerprints ?? [])
     return [{
       about: 'port', state: 'wrong', says: `no reply within ${duration(patienceMs)}`,
-      todo: `check that member's log for a warning about a refused datagram. If there is one, the cluster name or keys differ (here: ${own}), or its allow option excludes this machine. If there is none, UDP is blocked, the address is wrong, or the member is stalled. The warning appears at most once a minute, so it may name another sender`,
+      todo: `check that a member runs there, since Windows and some firewalls do not report a closed port. Then check that member's log for a warning about a refused datagram. If there is one, the cluster name or keys differ (here: ${own}), or its allow option excludes this machine. If there is none, UDP is blocked, the address is wrong, or the member is stalled. The warning appears at most once a minute, so it may name another sender`,
     }]
   }
+  if (!('guess' in answer)) return [answer]
   const findings: Finding[] = [{ about: 'port', state: 'good', says: 'a member replied' }]
   const { wrong, todo } = tried[answer.guess] ?? {}
   if (wrong !== undefined) return [...findings, { about: 'cluster and keys', state: 'wrong', says: wrong, ...(todo !== undefined && { todo }) }]
   findings.push({ about: 'cluster and keys', state: 'good', says: `the cluster name matches${shared.keys === undefined ? ', and no key is needed' : ', and so does the key'}` })
   if (answer.seen !== undefined) findings.push(ownAddress(answer.seen, (host) => surroundings.owns(host)))
   const longest = shared.keys === undefined ? PLAIN_LIMIT : DATAGRAM_LIMIT
-  const passes = typeof (await greeter.greet(ASKED_LONG * ASKED_AGAIN_MS, { padded: true })) === 'object'
+  const padded = await greeter.greet(ASKED_LONG * ASKED_AGAIN_MS, { padded: true })
+  const passes = padded !== undefined && 'guess' in padded
   findings.push(passes ? { about: 'long datagrams', state: 'good', says: `full-size datagrams (${grouped(longest)} bytes) arrive` } : {
     about: 'long datagrams', state: 'wrong', says: `small datagrams arrive, but full-size ones (${grouped(longest)} bytes) are dropped`,
     todo: 'raise the path MTU to at least 1,280 bytes (check tunnels and overlay networks), and allow IP fragments through the firewall',
   })
   return findings
+}
+
+/** A name may also have addresses of a family that the cluster does not use. That is no fault if the other family replies. */
+async function findingsOfName(addresses: readonly Address[], shared: Shared, patienceMs: number): Promise<ReadonlyMap<Address, readonly Finding[]>> {
+  const found = new Map(await Promise.all(addresses.map(async (address) => [address, await findingsAt(address, shared, patienceMs)] as const)))
+  const replying = addresses.filter((address) => found.get(address)?.[0]?.state === 'good')
+  const [family, another] = new Set(replying.map(({ host }) => familyOf(host)))
+  if (family === undefined || another !== undefined) return found
+  for (const address of addresses.filter(({ host }) => familyOf(host) !== family)) {
+    found.set(address, [{ about: 'port', state: 'note', says: `no member replies over ${familyOf(address.host)}, so members here need ${family}` }])
+  }
+  return found
 }
 
 function ownAddress(seen: Address, owns: (host: string) => boolean): Finding {
@@ -200,9 +226,9 @@ export const check: Command = command({
     const { text } = seed
     const addresses = await addressesOf(seed)
     if (typeof addresses === 'string') tell(text, [{ about: 'port', state: 'wrong', says: addresses, todo: 'correct the name, or use an IP address' }])
-    else for (const address of addresses) tell(addressText(address) === text ? text : `${text}, ${addressText(address)}`, await findingsAt(address, shared, patienceMs))
+    else for (const [address, findings] of await findingsOfName(addresses, shared, patienceMs)) tell(addressText(address) === text ? text : `${text}, ${addressText(address)}`, findings)
   }
-  const isReached = all.some(({ findings }) => findings.length > 0 && findings.every(({ state }) => state !== 'wrong'))
+  const isReached = all.some(({ findings }) => findings[0]?.state === 'good' && findings.every(({ state }) => state !== 'wrong'))
   const cluster = isReached ? await observing(values, seeds, console) : undefined
   if (cluster !== undefined) tell('The cluster', aboutMembers(cluster.members()))
   else if (isReached) tell('The cluster', [{ about: 'list', state: 'wrong', says: 'members reply, but none has sent its full member list', todo: 'see the warnings above, and those of the members' }])

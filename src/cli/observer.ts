@@ -7,6 +7,8 @@ import { seedList } from '../input/address.ts'
 import { decodeText } from '../input/text.ts'
 import type { DiscoverScope } from '../runtime/port.ts'
 import { type Argument, blaming, type Console, time, UsageError, type Values } from './command.ts'
+import { observerHost } from './observer-host.ts'
+import { seedOf } from './targets.ts'
 import { print, widthOf, wrapped } from './text.ts'
 
 export const SEEDS = {
@@ -61,7 +63,10 @@ export async function observing(values: ObserverValues, operands: readonly strin
   const seeds = seedsOf(operands, discover)
   const shared = sharedOf(values)
   blaming(`--discover ${discover}`, () => resolveOptions({ discover, ...shared }))
-  const cluster = blaming(seeds.join(' '), () => new Cluster({ observe: true, port: 0, seeds, discover, ...shared }))
+  blaming(seeds.join(' '), () => resolveOptions({ seeds }))
+  // Discovery uses IPv4.
+  const host = discover?.trim() ? undefined : await observerHost(seeds.map(seedOf))
+  const cluster = new Cluster({ observe: true, host, port: 0, seeds, discover, ...shared })
   cluster.on('warning', ({ code, message }) => {
     // Services go on trying. This command does not.
     const told = code === 'ROLLCALL_NO_SEED' ? message.replace(/^[^:]*(?=:\n)/, 'no member has sent its list') : message

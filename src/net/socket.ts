@@ -6,10 +6,10 @@
  * told if nothing listens at its destination.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
-import { readFileSync } from 'node:fs'
 import { isIPv6 } from 'node:net'
 import type { Address, Message } from '../protocol/types.ts'
 import { type BindOptions, CONNECTED_SENDS_LIMIT, type Transport, type TransportHandlers } from '../surroundings.ts'
+import { defaultsToIpv6Only } from './dual-stack.ts'
 import { canonicalIp, mapped, takeAsIs, unmapped } from './ip.ts'
 import { Paths } from './paths.ts'
 import { closeSocket, isBlocked, SpareSockets } from './spare-sockets.ts'
@@ -34,9 +34,10 @@ const REFUSALS_AT_MOST = 4
  * Binds a socket for this process alone: without `exclusive` the workers of a `node:cluster` would share one socket, and each
  * would get some of the answers meant for the others. Rejects with the system's error.
  */
-export function bindSocket(options: BindOptions, handlers: TransportHandlers): Promise<Transport> {
+export async function bindSocket(options: BindOptions, handlers: TransportHandlers): Promise<Transport> {
+  const host = canonicalIp(options.host) ?? options.host
+  const ipv6Only = host === '::' && (await defaultsToIpv6Only())
   return new Promise((resolve, reject) => {
-    const host = canonicalIp(options.host) ?? options.host
     const socket = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', lookup: takeAsIs })
     // Only the error event reports a taken port: the callback of `bind` is called on success only.
     const refused = (cause: unknown): void => {
@@ -46,7 +47,7 @@ export function bindSocket(options: BindOptions, handlers: TransportHandlers): P
     socket.once('error', refused)
     socket.once('listening', () => {
       socket.off('error', refused)
-      attempt(() => resolve(new UdpTransport(socket, handlers, options.unref)), refused)
+      attempt(() => resolve(new UdpTransport(socket, handlers, options.unref, ipv6Only)), refused)
     })
     attempt(() => socket.bind({ address: host, port: options.port, exclusive: true }), refused)
   })
@@ -58,15 +59,6 @@ function attempt(call: () => void, failed: (cause: unknown) => void): void {
     call()
   } catch (cause) {
     failed(cause)
-  }
-}
-
-/** Node can neither read nor clear `IPV6_V6ONLY`, so a socket keeps the system's default. Only Linux exposes that. */
-function defaultsToIpv6Only(): boolean {
-  try {
-    return readFileSync('/proc/sys/net/ipv6/bindv6only', 'ascii').trim() === '1'
-  } catch {
-    return false
   }
 }
 
@@ -86,9 +78,9 @@ class UdpTransport implements Transport {
   #closed: Promise<void> | undefined
   #isFullOfData = false
 
-  constructor(socket: Socket, handlers: TransportHandlers, unref: boolean) {
+  constructor(socket: Socket, handlers: TransportHandlers, unref: boolean, ipv6Only: boolean) {
     const { address, port, family } = socket.address()
-    this.bound = { host: address, port, ...(address === '::' && defaultsToIpv6Only() && { ipv6Only: true }) }
+    this.bound = { host: address, port, ...(ipv6Only && { ipv6Only }) }
     this.#socket = socket
     this.#handlers = handlers
     this.#overIpv6 = family === 'IPv6'

@@ -1,7 +1,10 @@
 import { reasonOf, RollcallError } from '../errors.ts'
-import type { Address } from '../protocol/types.ts'
+import { type Address, isLoopback } from '../protocol/types.ts'
 import type { Surroundings, Transport, TransportHandlers } from '../surroundings.ts'
 import { isHost } from '../wire/fields.ts'
+import { advertisedAddress, preferredAddress } from './families.ts'
+import { LoopbackPair } from './loopback-pair.ts'
+import { familyOf } from './own-address.ts'
 import type { RuntimeOptions } from './port.ts'
 
 /** Key: the system's code. What to do about it. */
@@ -14,29 +17,44 @@ const BIND_FAILURES: Readonly<Record<string, string>> = {
   EACCES: ': this process may not take this port; set port to one above 1023',
 }
 
+const FIRST_UNPRIVILEGED_PORT = 1024
+
+const RESERVED_PORT =
+  ': the system reserves or forbids this port; set port to another one. On Windows, Hyper-V and WSL2 reserve the ranges that "netsh interface ipv4 show excludedportrange protocol=udp" lists'
+
+/** How binding fails on a machine without IPv6, whose hosts file may still list ::1. */
+const NO_IPV6: ReadonlySet<string> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'EPROTONOSUPPORT'])
+
 /**
  * Binds the socket, and finds the address that others are told. Rejects with `ROLLCALL_ADDRESS` if a host cannot be looked up, the
  * port is taken, or an address is not this machine's or of no use to others.
  */
 export async function bind(
-  { host: asked, port, advertise, unref }: RuntimeOptions,
+  options: RuntimeOptions,
   surroundings: Surroundings,
   signal: AbortSignal,
   handlers: TransportHandlers,
 ): Promise<{ readonly transport: Transport; readonly address: Address }> {
-  const bindHost = await hostAddress(surroundings, asked, 'host', signal)
-  const told =
-    advertise.host === undefined ? undefined : await hostAddress(surroundings, advertise.host, 'advertise.host', signal)
-  const transport = await surroundings.bind({ host: bindHost, port, unref }, handlers).catch((cause: unknown) => {
-    const reason = reasonOf(cause)
-    throw new RollcallError(
-      'ROLLCALL_ADDRESS',
-      `${bindHost} port ${port} cannot be bound (${reason})${BIND_FAILURES[reason] ?? ''}`,
-      { cause },
-    )
-  })
+  const { advertise, unref } = options
+  const hosts = await hostAddresses(surroundings, options.host, 'host', signal)
+  const advertised =
+    advertise.host === undefined
+      ? undefined
+      : await hostAddresses(surroundings, advertise.host, 'advertise.host', signal)
+  const open: Open = (host, port) =>
+    surroundings.bind({ host, port, unref }, handlers).catch((cause: unknown) => {
+      throw bindError({ host, port }, cause)
+    })
+  const preferred = preferredAddress(hosts, options)
+  const other = hosts.every(isLoopback) ? hosts.find((host) => familyOf(host) !== familyOf(preferred)) : undefined
+  const transport = await (other === undefined
+    ? open(preferred, options.port)
+    : openLoopback(open, preferred, other, options.port))
   try {
-    const host = told ?? likeliestHost(surroundings, transport.bound)
+    const host =
+      advertised === undefined
+        ? likeliestHost(surroundings, transport.bound)
+        : advertisedAddress(advertised, transport.bound, options)
     if (isHost(host)) return { transport, address: { host, port: advertise.port ?? transport.bound.port } }
     throw new RollcallError(
       'ROLLCALL_ADDRESS',
@@ -46,6 +64,37 @@ export async function bind(
     await transport.close()
     throw error
   }
+}
+
+type Open = (host: string, port: number) => Promise<Transport>
+
+/** For a loopback name with both families. IPv6 is used only as far as the machine has it. */
+async function openLoopback(open: Open, preferred: string, other: string, port: number): Promise<Transport> {
+  if (familyOf(preferred) === 'IPv6') {
+    return open(preferred, port).catch((error: unknown) =>
+      lacksIpv6(error) ? open(other, port) : Promise.reject(error),
+    )
+  }
+  const ipv4 = await open(preferred, port)
+  try {
+    return new LoopbackPair(ipv4, await open(other, ipv4.bound.port))
+  } catch (error) {
+    // Whoever has a fixed port there would get half of what is sent to the name, and may be this member's predecessor.
+    if (port === 0 || !isPortTaken(error)) return ipv4
+    await ipv4.close()
+    throw error
+  }
+}
+
+function bindError({ host, port }: Address, cause: unknown): RollcallError {
+  const reason = reasonOf(cause)
+  const isReserved = reason === 'EACCES' && port >= FIRST_UNPRIVILEGED_PORT
+  const remedy = isReserved ? RESERVED_PORT : (BIND_FAILURES[reason] ?? '')
+  return new RollcallError('ROLLCALL_ADDRESS', `${host} port ${port} cannot be bound (${reason})${remedy}`, { cause })
+}
+
+function lacksIpv6(error: unknown): boolean {
+  return error instanceof RollcallError && NO_IPV6.has(reasonOf(error.cause))
 }
 
 export function isPortTaken(error: unknown): boolean {
@@ -67,17 +116,17 @@ function likeliestHost(surroundings: Surroundings, bound: Address): string {
   }
 }
 
-async function hostAddress(
+async function hostAddresses(
   surroundings: Surroundings,
   host: string,
   option: string,
   signal: AbortSignal,
-): Promise<string> {
-  const addresses = await surroundings.resolve(host, signal).catch((cause: unknown) => {
+): Promise<readonly [string, ...string[]]> {
+  const [first, ...others] = await surroundings.resolve(host, signal).catch((cause: unknown) => {
     throw new RollcallError('ROLLCALL_ADDRESS', `${option}: ${host} cannot be looked up (${reasonOf(cause)})`, {
       cause,
     })
   })
-  if (addresses[0] === undefined) throw new RollcallError('ROLLCALL_ADDRESS', `${option}: ${host} has no address`)
-  return addresses[0]
+  if (first === undefined) throw new RollcallError('ROLLCALL_ADDRESS', `${option}: ${host} has no address`)
+  return [first, ...others]
 }

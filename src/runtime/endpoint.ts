@@ -39,7 +39,9 @@ interface EndpointParts extends Pick<DriverParts, 'transport' | 'surroundings' |
 
 export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): Endpoint {
   const { transport, surroundings, counters, codec, layers, address } = parts
-  const allow = options.allow && new AllowList(options.allow, [address.host, transport.bound.host])
+  const allow =
+    options.allow &&
+    new AllowList(options.allow, [address.host, transport.bound.host, transport.bound.ipv6Host ?? address.host])
   const accepts =
     allow &&
     ((claim: Claim): boolean => {

@@ -6,6 +6,7 @@ import { CONNECTED_SENDS_LIMIT, type Surroundings, type Timer } from '../surroun
 import type { KeyRing } from '../wire/key-ring.ts'
 import { Discovery } from './discovery/discovery.ts'
 import type { Endpoint } from './endpoint.ts'
+import { withoutIpv6Twins } from './families.ts'
 import type { RuntimeEvent, RuntimeOptions, SeedsReply } from './port.ts'
 import { SavedPeers } from './saved-peers/saved-peers.ts'
 import type { SeedSource } from './seed-source.ts'
@@ -36,6 +37,11 @@ interface Wait {
   portCheck?: Timer
   /** The timeout expired before the socket was bound. */
   isOverdue?: boolean
+  /**
+   * Until the first port check, a seed at both loopback addresses is contacted over IPv4 alone. If it sent its list from another
+   * address than it advertises, it would be listed only after `start()` has resolved.
+   */
+  defersIpv6: boolean
 }
 
 export class Joining {
@@ -72,7 +78,7 @@ export class Joining {
   }
 
   beginWait(timeoutMs: number, required: boolean): void {
-    this.#wait = { required, timeoutMs, timeout: undefined, silentSeeds: new SilentSeeds() }
+    this.#wait = { required, timeoutMs, timeout: undefined, silentSeeds: new SilentSeeds(), defersIpv6: true }
     this.startTimeout()
   }
 
@@ -232,15 +238,25 @@ export class Joining {
       const freshOnly = engine.joined && engine.hasPeers
       const addresses = this.#addresses(endpoint, freshOnly)
       const isComplete = this.#isComplete(bound)
-      engine.greet(addresses, isComplete, now)
+      engine.greet(this.#wait?.defersIpv6 === true ? withoutIpv6Twins(addresses) : addresses, isComplete, now)
       const hasNobodyToAsk = isComplete && addresses.length === 0 && this.#discovery?.isAvailable === false
       if (hasNobodyToAsk && this.#wait?.required === false) this.#continueWithoutSeed()
     })
   }
 
+  #contactDeferredSeeds(wait: Wait, endpoint: Endpoint): void {
+    wait.defersIpv6 = false
+    const addresses = this.#addresses(endpoint)
+    if (withoutIpv6Twins(addresses).length < addresses.length) this.#contactSeeds()
+  }
+
   #checkPortsLater(endpoint: Endpoint): void {
     const wait = this.#wait
-    if (wait !== undefined) wait.portCheck = this.#after(PORT_CHECK_MS, () => this.#checkPorts(wait, endpoint))
+    if (wait === undefined) return
+    wait.portCheck = this.#after(PORT_CHECK_MS, () => {
+      if (wait.defersIpv6) this.#contactDeferredSeeds(wait, endpoint)
+      this.#checkPorts(wait, endpoint)
+    })
   }
 
   /**

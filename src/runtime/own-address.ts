@@ -3,7 +3,7 @@
  * member, and it takes the one of its machine's own addresses that works. One that is not its machine's is never taken, as it may
  * be a router's or a balancer's: it only tells by which family others see this member.
  */
-import { BlockList, isIPv4 } from 'node:net'
+import { BlockList, isIP, isIPv4 } from 'node:net'
 import { RollcallError } from '../errors.ts'
 import { type Address, addressText } from '../protocol/types.ts'
 import type { Surroundings } from '../surroundings.ts'
@@ -71,6 +71,11 @@ export class AddressRest {
 }
 
 export type Family = 'IPv4' | 'IPv6'
+
+/** Whether the host is written as an IP address, not as a name. */
+export function isLiteral(host: string): boolean {
+  return isIP(host) !== 0
+}
 
 export function familyOf(host: string): Family {
   return isIPv4(host) ? 'IPv4' : 'IPv6'

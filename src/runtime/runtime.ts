@@ -19,17 +19,9 @@ import { mtuWarning } from './path-limits.ts'
 import { type PlainError, startFailure, toPlain } from './plain-error.ts'
 import type { Command, Gone, Port, RuntimeEvent, RuntimeOptions } from './port.ts'
 import { profileWarning } from './profile-warning.ts'
+import { ipv6OnlyWarning, sendWarning } from './send-warnings.ts'
 import { type RuntimeStats, TrafficCounters } from './traffic.ts'
-import {
-  engineWarning,
-  FOREIGN,
-  foreignWarning,
-  ipv6OnlyWarning,
-  isForeign,
-  removedWarning,
-  sendWarning,
-  Warnings,
-} from './warnings.ts'
+import { engineWarning, FOREIGN, foreignWarning, isForeign, removedWarning, Warnings } from './warnings.ts'
 
 /** Short, because the member is absent from its predecessor's exit until the next attempt. */
 const BIND_RETRY_MS = 50

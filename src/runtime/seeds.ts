@@ -8,7 +8,11 @@ import { reasonOf, RollcallError, withoutKeys } from '../errors.ts'
 import { hostAmbiguity, seedList } from '../input/address.ts'
 import type { Greetings } from '../protocol/lists/greetings.ts'
 import { type Address, addressText, sameAddress, isLoopback } from '../protocol/types.ts'
-import type { Surroundings, Timer } from '../surroundings.ts'
+import type { Surroundings, Timer, Transport } from '../surroundings.ts'
+import { canSend } from './families.ts'
+import { type Family, familyOf, isLiteral } from './own-address.ts'
+
+type Bound = Transport['bound']
 
 /** The port of members and seeds for which none is given. */
 export const DEFAULT_PORT = 7390
@@ -128,13 +132,13 @@ export class SeedLookUps {
   }
 
   /** All addresses known at present that a socket bound there can send to; if `isNew`, only of names that are not being looked up again. */
-  addresses(bound: Address, isNew: boolean = false): readonly Address[] {
+  addresses(bound: Bound, isNew: boolean = false): readonly Address[] {
     const known = isNew ? this.#lookUps.filter(({ pending }) => !pending) : this.#lookUps
-    return known.flatMap(({ addresses }) => (addresses ?? []).filter(({ host }) => canSend(bound.host, host)))
+    return known.flatMap(({ addresses }) => (addresses ?? []).filter(({ host }) => canSend(bound, host)))
   }
 
   /** True if the addresses of every seed are known, and none of them has only such as a socket bound there cannot send to. */
-  complete(bound: Address): boolean {
+  complete(bound: Bound): boolean {
     if (this.#source !== undefined && (this.#askedForRounds !== undefined || this.#sourceFailure !== undefined || this.#lookUps.length === 0)) return false
     return this.#lookUps.every(({ addresses }) => addresses !== undefined && !isApart(addresses, bound))
   }
@@ -177,13 +181,13 @@ export class SeedLookUps {
   }
 
   /** What is wrong with the seeds at present that an operator should know of, by kind. */
-  *troubles(own: Address, bound: Address): Generator<{ readonly kind: 'loopback' | 'seeds'; readonly warning: RollcallError }> {
+  *troubles(own: Address, bound: Bound): Generator<{ readonly kind: 'loopback' | 'seeds'; readonly warning: RollcallError }> {
     if (this.#sourceFailure !== undefined) yield { kind: 'seeds', warning: sourceWarning(this.#sourceFailure) }
     if (tellsLoopbackAbroad(own, this.addresses(bound))) yield { kind: 'loopback', warning: loopbackWarning(own) }
     // All members may have the same addresses of both families as seeds: then some are not meant for this one.
     const mayBeApart = this.addresses(bound).length > 0
     const apart = this.#lookUps.find(({ seed, addresses }) => {
-      return addresses !== undefined && isApart(addresses, bound) && !(mayBeApart && isIpv6(seed.host))
+      return addresses !== undefined && isApart(addresses, bound) && !(mayBeApart && isLiteral(seed.host))
     })
     if (apart !== undefined) yield { kind: 'seeds', warning: apartWarning(apart.seed, bound) }
     const crowded = this.#lookUps.find(({ addresses, surplus }) => addresses !== undefined && surplus > 0)
@@ -194,9 +198,10 @@ export class SeedLookUps {
    * One line per seed: its addresses, and what came of greeting them. One more says what to look for if a seed did not answer; `shared` is
    * what this member must have in common with it.
    */
-  report(outcome: (address: Address) => string, bound: Address | undefined, shared: string): readonly string[] {
+  report(outcome: (address: Address) => string, bound: Bound | undefined, shared: string): readonly string[] {
     let isSilent = false
     const came = (address: Address): string => {
+      if (bound !== undefined && !canSend(bound, address.host)) return `not tried (${familyOf(address.host)})`
       const told = outcome(address)
       isSilent ||= told === SILENT
       return told
@@ -205,13 +210,14 @@ export class SeedLookUps {
       if (failure !== undefined) return `${seed.text}: ${failure}`
       if (addresses === undefined) return `${seed.text}: the DNS lookup has not finished`
       if (addresses.length === 0) return `${seed.text}: has no address`
-      if (bound !== undefined && isApart(addresses, bound)) return `${seed.text}: has IPv6 addresses only, and this member is bound to an IPv4 address`
+      if (bound !== undefined && isApart(addresses, bound)) return `${seed.text}: ${apartText(bound)}`
       const [only, ...more] = addresses
       if (more.length === 0 && only !== undefined && addressText(only) === seed.text) return `${seed.text}: ${came(only)}`
       return `${seed.text}: ${addresses.map((address) => `${addressText(address)} ${came(address)}`).join(', ')}`
     })
     if (this.#sourceFailure !== undefined) lines.unshift(`the seeds function failed: ${this.#sourceFailure}`)
     else if (lines.length === 0) lines.push('the seeds function has returned no seeds')
+    if (bound !== undefined) lines.push(...familyHint(bound, this.#lookUps))
     return isSilent ? [...lines, silenceHint(shared), ...boundHint(bound, this.#lookUps)] : lines
   }
 
@@ -310,11 +316,18 @@ export function sharedText(cluster: string, fingerprints: readonly string[]): st
 
 /** A member drops what does not belong to its cluster without an answer, so only the seed can say why. */
 function silenceHint(shared: string): string {
-  return `where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): check the seed's own warnings`
+  return `where there is no answer, no member runs there yet (Windows does not report a closed port), the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): check the seed's own warnings`
+}
+
+/** For seeds with both families, of which this member has tried one. */
+function familyHint(bound: Bound, lookUps: readonly LookUp[]): readonly string[] {
+  const isPartlyTried = lookUps.some(({ addresses = [] }) => !isApart(addresses, bound) && addresses.some(({ host }) => !canSend(bound, host)))
+  if (!isPartlyTried) return []
+  return [`this member is bound to an ${familyOf(bound.host)} address, so it cannot reach a seed that listens on ${otherFamily(bound)} only: ${familyRemedy(bound)}`]
 }
 
 /** Not where all is on one machine. */
-function boundHint(bound: Address | undefined, lookUps: readonly LookUp[]): readonly string[] {
+function boundHint(bound: Bound | undefined, lookUps: readonly LookUp[]): readonly string[] {
   if (bound === undefined || bound.host === '0.0.0.0' || bound.host === '::') return []
   const isAbroad = lookUps.some(({ addresses }) => addresses?.some(({ host }) => host !== bound.host && !isLoopback(host)))
   return isAbroad ? [`this member is bound to ${bound.host} only: if the seeds cannot reply to that address, leave out the option host`] : []
@@ -330,19 +343,26 @@ function crowdedWarning({ text }: Seed, surplus: number): RollcallError {
   return new RollcallError('ROLLCALL_LIMIT', message)
 }
 
-/** An IPv4 socket cannot send to an IPv6 address. An IPv6 one can send to both, unless it is bound to one address. */
-export function canSend(from: string, to: string): boolean {
-  return from.includes(':') || !to.includes(':')
-}
-
 /** Whether there are addresses, and none that a socket bound there can send to. */
-function isApart(addresses: readonly Address[], bound: Address): boolean {
-  return addresses.length > 0 && !addresses.some(({ host }) => canSend(bound.host, host))
+function isApart(addresses: readonly Address[], bound: Bound): boolean {
+  return addresses.length > 0 && !addresses.some(({ host }) => canSend(bound, host))
 }
 
-function apartWarning({ text }: Seed, bound: Address): RollcallError {
-  const message = `the seed ${text} has IPv6 addresses only, and this member is bound to an IPv4 address, ${addressText(bound)}; set host to "::" for both`
-  return new RollcallError('ROLLCALL_ADDRESS', message)
+function otherFamily(bound: Bound): Family {
+  return familyOf(bound.host) === 'IPv4' ? 'IPv6' : 'IPv4'
+}
+
+function apartText(bound: Bound): string {
+  return `has ${otherFamily(bound)} addresses only, and this member is bound to an ${familyOf(bound.host)} address`
+}
+
+/** A member on loopback is not told to listen on every interface. */
+function familyRemedy(bound: Bound): string {
+  return isLoopback(bound.host) ? 'give all members on this machine the same host, "127.0.0.1" or "::1"' : 'set host to "::" for both'
+}
+
+function apartWarning({ text }: Seed, bound: Bound): RollcallError {
+  return new RollcallError('ROLLCALL_ADDRESS', `the seed ${text} ${apartText(bound)}, ${addressText(bound)}; ${familyRemedy(bound)}`)
 }
 
 function loopbackWarning(own: Address): RollcallError {

@@ -1,5 +1,5 @@
 /** Warnings to operators: how many are given, and what those say that come from datagrams and from the engine. */
-import { reasonOf, RollcallError } from '../errors.ts'
+import { RollcallError } from '../errors.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import { type Address, addressText, type Claim, startOf } from '../protocol/types.ts'
 import type { Surroundings } from '../surroundings.ts'
@@ -85,31 +85,6 @@ export const FOREIGN: Readonly<Record<ForeignReason, string>> = {
   sealed: 'encrypts its packets, and this member has no keys',
   unsealed: 'does not encrypt its packets, and this member requires encryption',
   seal: 'has other keys',
-}
-
-/** Key: the system's code. What is behind it, as far as that is known. */
-const SEND_FAILURES: Readonly<Record<string, string>> = {
-  EPERM: ': a local firewall blocks it; allow outbound UDP',
-  EACCES: ': a local firewall blocks it, or it is a broadcast address; check both',
-  ENETUNREACH: ': this machine has no route there; check the address and the routes',
-  EHOSTUNREACH: ': this machine has no route there; check the address and the routes',
-  EINVAL: ': the address that this member is bound to cannot reach it; leave out the option host if that is a loopback address, or may change',
-  EMSGSIZE: ': they are too large for the network interface; check its MTU and the option mtu',
-  ENOBUFS: ': the send buffer is full; send less',
-}
-
-const IPV6_ONLY = 'net.ipv6.bindv6only is 1, so a socket bound to "::" has no IPv4; set that sysctl to 0, or host to "0.0.0.0"'
-
-/** `ipv6Only` is that of the transport: such a socket reports IPv4 destinations as if their route were missing. */
-export function sendWarning(to: Address, cause: unknown, ipv6Only: boolean = false): RollcallError {
-  const reason = reasonOf(cause)
-  const why = ipv6Only && !to.host.includes(':') ? `: ${IPV6_ONLY}` : SEND_FAILURES[reason] ?? ''
-  return new RollcallError('ROLLCALL_SEND', `datagrams to ${addressText(to)} cannot be sent (${reason})${why}`, { cause })
-}
-
-/** For a member that advertises an IPv4 address. If it is the first seed, it has no failed send to learn this from. */
-export function ipv6OnlyWarning(own: Address): RollcallError {
-  return new RollcallError('ROLLCALL_ADDRESS', `this member cannot be reached at ${addressText(own)}: ${IPV6_ONLY}`)
 }
 
 export function unreadWarning(): RollcallError {

@@ -179,13 +179,24 @@ describe('The look-up of seeds', () => {
     await answer(asked[1], 'fd00::2')
     const [four, six] = ['0.0.0.0', 'fd00::9'].map((host) => ({ host, port: 7390 })) as [Address, Address]
     expect(lookUps.addresses(four).map(addressText)).toEqual(['10.0.0.1:7390'])
-    expect(lookUps.addresses(six).map(addressText)).toEqual(['10.0.0.1:7390', '[fd00::1]:7390', '[fd00::2]:7390'])
+    expect(lookUps.addresses(six).map(addressText)).toEqual(['[fd00::1]:7390', '[fd00::2]:7390'])
+    expect(lookUps.addresses(DUAL).map(addressText)).toEqual(['10.0.0.1:7390', '[fd00::1]:7390', '[fd00::2]:7390'])
     expect([...lookUps.troubles({ host: '10.0.0.9', port: 1 }, four)].map(({ warning: { message } }) => message)).toEqual([
       'the seed six has IPv6 addresses only, and this member is bound to an IPv4 address, 0.0.0.0:7390; set host to "::" for both'])
     expect([...lookUps.troubles({ host: '10.0.0.9', port: 1 }, six)]).toEqual([])
     expect([lookUps.complete(four), lookUps.complete(six)]).toEqual([false, true])
     expect(lookUps.report(() => 'answered', four, SHARED)).toEqual([
-      'both: 10.0.0.1:7390 answered, [fd00::1]:7390 answered', 'six: has IPv6 addresses only, and this member is bound to an IPv4 address'])
+      'both: 10.0.0.1:7390 answered, [fd00::1]:7390 not tried (IPv6)', 'six: has IPv6 addresses only, and this member is bound to an IPv4 address',
+      'this member is bound to an IPv4 address, so it cannot reach a seed that listens on IPv6 only: set host to "::" for both'])
+  })
+
+  it('says that a socket bound to one IPv6 address cannot reach an IPv4 seed', async () => {
+    const { lookUps, asked } = rig('127.0.0.1:7001')
+    lookUps.lookUpAll()
+    await answer(asked[0], '127.0.0.1')
+    const six = { host: '::1', port: 7002 }
+    expect(lookUps.report(() => 'no answer', six, SHARED)).toEqual(['127.0.0.1:7001: has IPv4 addresses only, and this member is bound to an IPv6 address'])
+    expect([...lookUps.troubles(six, six)].map(({ warning }) => warning.message)).toEqual([expect.stringContaining('the same host, "127.0.0.1" or "::1"')])
   })
 
   it('warns of no address of the other family where there are others: all members may have the same list', async () => {
@@ -222,7 +233,7 @@ describe('The look-up of seeds', () => {
 })
 
 const SHARED = 'cluster "default", no key'
-const HINT = `where there is no answer, the address is wrong, UDP is blocked, or the seed refuses this member (${SHARED}): check the seed's own warnings`
+const HINT = `where there is no answer, no member runs there yet (Windows does not report a closed port), the address is wrong, UDP is blocked, or the seed refuses this member (${SHARED}): check the seed's own warnings`
 
 describe('The report on seeds', () => {
   it('has a line for each as it was written: what came of each address, why the look-up failed, or that it hangs', async () => {

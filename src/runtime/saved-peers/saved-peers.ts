@@ -5,7 +5,7 @@ import type { StoredFile, Surroundings, Timer } from '../../surroundings.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { RuntimeOptions } from '../port.ts'
 import type { SeedSource } from '../seed-source.ts'
-import { canSend } from '../seeds.ts'
+import { canSend } from '../families.ts'
 import type { Warnings } from '../warnings.ts'
 import {
   FILE_BYTES_LIMIT,
@@ -79,7 +79,7 @@ export class SavedPeers implements SeedSource {
     const { engine, transport, allow } = this.#parts.endpoint
     const usable = this.#peers
       .map(({ address }) => address)
-      .filter(({ host }) => canSend(transport.bound.host, host) && allow?.holds(host) !== false)
+      .filter(({ host }) => canSend(transport.bound, host) && allow?.holds(host) !== false)
     if (!engine.joined || !engine.hasPeers) return usable
     const listed = new Set(engine.peerAddresses.map(addressText))
     const unlisted = usable.filter((address) => !listed.has(addressText(address)))
