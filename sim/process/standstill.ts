@@ -24,6 +24,9 @@ import type { Machine } from '../machine/machine.ts'
 /** Node reads at most this many datagrams of a socket in one turn of its loop. */
 const READS_PER_TURN = 32
 
+/** As on a real socket, the wait for an empty one ends after this many turns, in which a full buffer has been read. */
+const DRAIN_TURNS_AT_MOST = 128
+
 /** What waits of one process while it stands still or is blocked. */
 export class Standstill {
   readonly #scheduler: Scheduler
@@ -172,7 +175,7 @@ export class Standstill {
     }
     for (const { queue, isEmpty } of read) {
       // The socket may have been closed meanwhile.
-      if (isEmpty && this.#queues.has(queue)) queue.callBack()
+      if (this.#queues.has(queue)) queue.endTurn(isEmpty)
     }
     if (!this.#active) return // it ended meanwhile
     if (this.#wakeUp.place !== -1) return // what it did has made it stand still again
@@ -233,7 +236,8 @@ export class SocketQueue {
   readonly #unread: UnreadDatagram[] = []
   #bytes = 0
   /** Called once the socket is empty. Bound: those that the process asks for. */
-  readonly #callBacks: (() => void)[] = []
+  readonly #callBacks: { readonly then: () => void; readonly lastTurn: number }[] = []
+  #turns = 0
 
   /** `dropped` is called for each datagram for which there is no room. */
   constructor(roomBytes: number, handlers: { readonly dropped: () => void; readonly closed: () => void }) {
@@ -255,7 +259,7 @@ export class SocketQueue {
 
   /** Calls back once the socket is empty. */
   whenDrained(then: () => void): void {
-    this.#callBacks.push(then)
+    this.#callBacks.push({ then, lastTurn: this.#turns + DRAIN_TURNS_AT_MOST })
   }
 
   /** The socket was closed: nothing of it is read any more. */
@@ -272,9 +276,11 @@ export class SocketQueue {
     return true
   }
 
-  /** Calls all who have asked for the socket to be empty. */
-  callBack(): void {
-    for (const then of this.#callBacks.splice(0)) then()
+  /** Calls those who wait for the socket to be empty, if it is or they have waited long enough. */
+  endTurn(isEmpty: boolean): void {
+    this.#turns++
+    const due = this.#callBacks.filter(({ lastTurn }) => isEmpty || lastTurn <= this.#turns)
+    for (const { then } of this.#callBacks.splice(0, due.length)) then()
   }
 }
 

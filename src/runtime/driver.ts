@@ -29,6 +29,9 @@ type Input = (engine: Engine, now: Instant) => void
  */
 const VAIN_WAKE_MS = 100
 
+/** Verdicts stay due while the socket drains, which can take seconds. Duties go on meanwhile, at Node's shortest delay. */
+const DRAINING_TICK_MS = 1
+
 export interface DriverParts {
   readonly engine: Engine
   readonly codec: WireCodec
@@ -205,9 +208,9 @@ export class Driver {
 
   /** A timer that is armed for a little too early is left alone: when it finds nothing due, it is armed anew. */
   #arm(): void {
-    if (this.#stopped || this.#draining) return
+    if (this.#stopped) return
     const now = this.#now()
-    const wakesAt = this.#engine.wakesAt(now)
+    const wakesAt = Math.max(this.#engine.wakesAt(now), this.#draining ? now + DRAINING_TICK_MS : -Infinity)
     if (this.#timer !== undefined && this.#timerAt <= wakesAt && wakesAt - this.#timerAt < VAIN_WAKE_MS) return
     this.#timer?.cancel()
     this.#timerAt = wakesAt
@@ -220,7 +223,7 @@ export class Driver {
     const due = this.#now()
     this.#codec.forgetOld(due)
     if (this.#codec.needsRenewal(this.#engine.self)) this.input((engine, now) => engine.renewInstance(now))
-    if (this.#engine.hasVerdictsDue(due)) {
+    if (!this.#draining && this.#engine.hasVerdictsDue(due)) {
       this.#draining = true
       this.#transport.whenDrained(() => {
         this.#draining = false

@@ -317,14 +317,13 @@ describe('Verdicts', () => {
     expect(log).toEqual(['duties at 1000', 'what was read', 'judge 1000 at 1040'])
   })
 
-  it('wait without a timer, whatever comes in meanwhile, and with one again afterwards', () => {
-    const { driver, surroundings, transport } = due()
-    driver.input(() => {})
-    driver.datagram(TO, CODEC.encode(GOSSIP))
-    expect(surroundings.armed).toEqual([])
+  it('wait for one drain while duties go on', () => {
+    const { surroundings, transport, log } = due()
+    surroundings.runTo(3000)
     expect(transport.draining).toBe(1)
     transport.drain()
-    expect(surroundings.armed).toEqual([2000])
+    expect(log).toEqual(['duties at 1000', 'duties at 2000', 'duties at 3000', 'judge 1000 at 3000'])
+    expect(surroundings.armed).toEqual([4000])
   })
 })
 
