@@ -8,6 +8,7 @@
  * 1. After every input the driver takes transmits and events, and asks again when to wake the engine.
  * 2. At that time it calls {@link Engine.duties}, which sends what is due. Then it reads its socket empty, and only then calls
  *    {@link Engine.judge} with the time at which it began to read: an ack that was in the buffer then has come in time.
+ *    It goes on calling `duties` while it reads.
  * 3. `now` never goes back. Waking too early or too late is allowed.
  * 4. While the driver cannot send, it takes no transmits, and each part that has sent something waits ({@link Waiting}). Suspicions
  *    wait too.
@@ -149,7 +150,8 @@ export class Engine {
     parts.detector = new Detector(parts, randomness('timing'), now)
     parts.listServer = new ListServer(parts, now)
     parts.greetings = new Greetings(parts, now)
-    parts.layers = new Layers(options.layers ?? [], { ...parts, randomness, wallClock, onActivity: options.onActivity, paths: options.paths }, now)
+    const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.ping(peer, at) : undefined)
+    parts.layers = new Layers(options.layers ?? [], { ...parts, randomness, wallClock, ping, onActivity: options.onActivity, paths: options.paths }, now)
     watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)

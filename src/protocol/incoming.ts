@@ -130,7 +130,7 @@ export class Incoming {
     if (!isProven && !proofs.heardFrom(sender, unproven, allowance, now)) for (const update of unproven) proofs.ask(update, allowance, now)
     this.#act(packet, from, { isProven, allowance, size }, now)
     if (member === undefined || packet.isLate === true) return
-    this.#parts.layers.onPacket(sender.name, now)
+    this.#parts.layers.onPacket(sender.name, now, packet.message)
     if (packet.message.kind === 'stream') this.#parts.detector.onData(sender, now)
   }
 

@@ -8,13 +8,13 @@ import type { ActivityListener } from './activity.ts'
 import type { Counters } from './counters.ts'
 import type { Sequences } from './detection/probe.ts'
 import type { MemberRules } from './members/rules.ts'
-import type { MemberTable, StateWatch } from './members/table.ts'
+import type { Entry, MemberTable, StateWatch } from './members/table.ts'
 import type { PeerEvent } from './outbox.ts'
 import type { PacketWriter } from './packet-writer.ts'
 import type { Task } from './schedule.ts'
 import type { Settings } from './settings/settings.ts'
 import type { Randomness } from './tools/random.ts'
-import type { Address, Claim, Instant, LayerMessage, Life, Packet, Sequence } from './types.ts'
+import type { Address, Claim, Instant, LayerMessage, Life, Message, Packet, Sequence } from './types.ts'
 
 /** What the core knows about the sender of a packet. */
 export interface Origin {
@@ -39,7 +39,7 @@ export interface PathLimits {
 
 /** What the core offers a layer. */
 export interface LayerContext<Event = unknown> {
-  readonly members: Pick<MemberTable, 'get' | 'member' | 'peers' | 'left' | 'size'>
+  readonly members: Pick<MemberTable, 'get' | 'member' | 'peers' | 'left' | 'size' | 'agrees'>
   readonly memberRules: Pick<MemberRules, 'self' | 'isOwn' | 'renew' | 'removedAs'>
   readonly writer: Pick<PacketWriter, 'fits' | 'bare' | 'sendConnected'>
   readonly settings: Settings
@@ -48,6 +48,8 @@ export interface LayerContext<Event = unknown> {
   readonly randomness: Randomness
   /** Milliseconds since 1970. It may be wrong, and may jump. */
   readonly wallClock: () => number
+  /** Probes a peer at once, and returns the sequence number of its ack. Undefined while this member is leaving or hung. */
+  readonly ping: (peer: Entry, now: Instant) => Sequence | undefined
   readonly observes: boolean
   /** False for a claim at an address that `allow` excludes. */
   readonly accepts?: ((claim: Claim) => boolean) | undefined
@@ -81,7 +83,7 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   /** The engine was woken `lateMs` after its deadline, so unread datagrams may be that old. */
   onWakeUp?(lateMs: number, now: Instant): void
   /** A packet of any kind from that member has been handled. */
-  onPacket?(name: string, now: Instant): void
+  onPacket?(name: string, now: Instant, message: Message): void
   /** The port refused a datagram from `sendConnected`, which may be another layer's. */
   onRefused?(sequence: Sequence): void
   /** A graceful leave is announced, within its timeout, once this is false for every layer. Silent peers must not count. */

@@ -1,7 +1,7 @@
 import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
 import type { Outbox } from './outbox.ts'
 import type { Task } from './schedule.ts'
-import type { Address, Instant, LayerMessage, Packet, Sequence } from './types.ts'
+import type { Address, Instant, LayerMessage, Message, Packet, Sequence } from './types.ts'
 
 export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer'> {
   readonly outbox: Outbox
@@ -84,9 +84,9 @@ export class Layers {
     for (const layer of this.#all) layer.onSelfRemoved?.(now)
   }
 
-  onPacket(name: string, now: Instant): void {
+  onPacket(name: string, now: Instant, message: Message): void {
     this.reportChanges(now)
-    for (const layer of this.#all) layer.onPacket?.(name, now)
+    for (const layer of this.#all) layer.onPacket?.(name, now, message)
   }
 
   onBackpressure(backpressure: Backpressure, now: Instant): void {

@@ -1,3 +1,4 @@
+import { SUSPEND_MS } from '../../protocol/detection/stall.ts'
 import { fraction, type Random } from '../../protocol/tools/random.ts'
 import { Ballot, type RequestVote } from './ballot.ts'
 import type { LeaseAction, LeaseReply } from './codec.ts'
@@ -221,12 +222,20 @@ export class Candidate {
     const mayHaveVotes = this.#term !== undefined || this.#ballot?.proposal.action === 'acquire'
     const token = this.#term?.token ?? 0
     this.#shared?.clear()
-    if (this.#term !== undefined) this.#context.emit({ type: 'loss', token: this.#term.token })
+    if (this.#term !== undefined) this.#reportLoss(this.#term, now)
     this.#term = this.#ballot = undefined
     this.#concludeAt = Infinity
     this.#nextBallotAt = this.#isRetiring ? Infinity : now + this.#jitterMs()
     if (mayHaveVotes) this.#release = { round: this.#round, token, copies: RELEASE_COPIES, sendAt: now }
     this.#transmitRelease(now)
+  }
+
+  #reportLoss({ token, expiry, wallExpiry }: Term, now: number): void {
+    const { wallClock, emit } = this.#context
+    const overdueMs = wallClock() - wallExpiry
+    const byMs = overdueMs + (expiry - now)
+    if (overdueMs >= 0 && now < expiry && byMs >= SUSPEND_MS) emit({ type: 'clock-jump', byMs })
+    emit({ type: 'loss', token })
   }
 
   #transmitRelease(now: number): void {

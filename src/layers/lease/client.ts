@@ -10,7 +10,7 @@ import { LEASE } from './layer.ts'
 import type { Lease, LeaseOptions, LeaseStore } from './lease.ts'
 import { isCandidate, LEASES_LIMIT, type LeaseSettings, resolveSettings } from './settings.ts'
 import { LEASE_METRICS, type LeaseStats } from './stats.ts'
-import { cutShort, mismatch, noMajority, storeFailed } from './warnings.ts'
+import { cutShort, endedByClock, mismatch, noMajority, storeFailed } from './warnings.ts'
 
 interface Entry {
   readonly settings: LeaseSettings
@@ -106,6 +106,8 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
         return
       case 'cut-short':
         return warnings.warn({ kind: 'lease-cut-short', about: event.lease }, () => cutShort(event.lease))
+      case 'clock-jump':
+        return warnings.warn({ kind: 'lease-clock', about: event.lease }, () => endedByClock(event.lease, event.byMs))
       case 'released':
         return this.#onReleased(event.candidacy)
       case 'load':

@@ -33,6 +33,8 @@ export type LeaseNotice =
   | { readonly type: 'opened' | 'load' | 'voting' }
   /** The leave has run out of time while the term's job was running. */
   | { readonly type: 'cut-short' }
+  /** A term has ended early, by the wall clock alone. */
+  | { readonly type: 'clock-jump'; readonly byMs: number }
   | { readonly type: 'holder'; readonly holder: string | undefined }
   | { readonly type: 'gain' | 'loss' | 'save'; readonly token: number }
   | { readonly type: 'released'; readonly candidacy: number }

@@ -1,4 +1,5 @@
 import { messageOf, RollcallError } from '../../errors.ts'
+import { clockJumped } from '../clock-jump.ts'
 import type { Obstacle, Obstacles } from './commands.ts'
 import { type LeaseSettings, majorityOf } from './settings.ts'
 
@@ -40,4 +41,8 @@ export function cutShort(name: string): RollcallError {
   const remedy =
     'make it end when its signal aborts, or raise timeoutMs; a handler that awaits leave() must call release() first'
   return leaseError(name, `was released at the timeout of leave(), while its gain handler was still running; ${remedy}`)
+}
+
+export function endedByClock(name: string, byMs: number): RollcallError {
+  return leaseError(name, `has expired early, because ${clockJumped(byMs)}, or raise leaseMs`)
 }

@@ -19,6 +19,8 @@ export type TopicsEvent =
   | { readonly type: 'unaccounted'; readonly from: Source; readonly flushed: readonly string[] }
   /** This member was away, so publishers that it will never hear of may have come and gone. */
   | { readonly type: 'absent' }
+  /** The cause of the `absent` that follows. */
+  | { readonly type: 'clock-jump'; readonly byMs: number }
   /** A publisher has tried to reach this member, which never came to list it. */
   | { readonly type: 'unlisted'; readonly from: Life & Pick<Claim, 'address'>; readonly state: 'left' | 'failed' }
   /** `all`: no subscriber of any other topic is congested either. `window`: the bytes to publish before asking again. */

@@ -2,7 +2,7 @@
 import type { Layer, LayerContext, LayerDefinition } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
-import { type Claim, deniesLeaveBit, hasFeature, type Instant, later } from '../../protocol/types.ts'
+import { type Claim, deniesLeaveBit, hasFeature, type Instant, later, type Message } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
 import { type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
 import { STREAMS } from '../streams/layer.ts'
@@ -148,6 +148,10 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
 
   onWakeUp(lateMs: number, now: Instant): void {
     this.#absences.onWakeUp(lateMs, now)
+  }
+
+  onPacket(name: string, now: Instant, message: Message): void {
+    if (message.kind === 'ack') this.#absences.onAck(name, message, now)
   }
 
   onLeave(now: Instant): void {

@@ -235,6 +235,11 @@ export class Detector {
     for (const entry of sample(helperRandom, members.peers, count, () => true)) if (!this.#asks(entry)) this.#askMember(entry, 'round', now)
   }
 
+  /** Probes a member out of turn, even beside an open probe. Returns the number that its ack will carry. */
+  ping(entry: Entry, now: Instant): Sequence {
+    return this.#askMember(entry, 'round', now).sequence
+  }
+
   /** A member whose stream data arrives is running, so a missing ack is probably packet loss, and worth another ping (P10). */
   onData(sender: Life, now: Instant): void {
     for (const probe of this.#open) {

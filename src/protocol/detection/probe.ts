@@ -28,7 +28,7 @@ import { overdueAfterMs, type RoundTrip } from './round-trip.ts'
 /**
  * Why a life is asked.
  *
- * - `round`: its turn has come, or it is one of those asked after a stall.
+ * - `round`: its turn has come, or it is one of those asked after a stall or a jump of the clock.
  * - `suspicion`: this member's own probe of it has just made it a suspect.
  * - `witness`: asked out of turn, because a first suspicion was heard (S5), nobody declared it in time (S7), or others say that it
  *   lives, and it has never answered here (V2).

@@ -78,14 +78,19 @@ export class ClockWatch {
 
   /** True if the wall clock has leapt ahead since the last call. */
   leapt(now: Instant, wallClockMs: number): boolean {
+    return this.jumpMs(now, wallClockMs) > 0
+  }
+
+  /** The size of that leap, or 0. */
+  jumpMs(now: Instant, wallClockMs: number): number {
     const aheadMs = wallClockMs - this.#lastWallClockMs - (now - this.#lastNowMs)
     this.#lastNowMs = now
     this.#lastWallClockMs = wallClockMs
-    return aheadMs >= this.#leapMs
+    return aheadMs >= this.#leapMs ? aheadMs : 0
   }
 }
 
-/** A wall clock that gains this much on the monotonic clock between two wake-ups shows a suspend. */
+/** A wall clock that gains this much on the monotonic clock between two wake-ups shows a suspend, or a clock step. */
 export const SUSPEND_MS = 250
 
 /** How late this member's engine was woken, for `stats()`. */
