@@ -18,11 +18,11 @@ function posixWord(text: string): string {
 /** cmd.exe knows only double quotes, which PowerShell and Git Bash take too. Where the three disagree, cmd.exe wins. */
 function windowsWord(text: string): string {
   if (/^[\w./:-]+$/.test(text)) return text
-  // cmd.exe expands %NAME% even in quotes, and a caret escapes only outside them.
+  // cmd.exe expands %NAME% even in quotes, but leaves %"NAME% alone.
   return text
-    .split(/(?<=%[a-z_][^%]*)%/i)
+    .split(/%(?=[a-z_][^%]*%)/i)
     .map(doubleQuoted)
-    .join('^%')
+    .join('%')
 }
 
 /** Backslashes are literal, except before a quote. A doubled quote, unlike `\"`, does not end the quoting for cmd.exe. */

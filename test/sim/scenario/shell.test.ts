@@ -21,7 +21,7 @@ describe('A printed command', () => {
     ['{"a":1}', '"{""a"":1}"'],
     ['a\\b\\', '"a\\b\\\\"'],
     ['5% of 10%', '"5% of 10%"'],
-    ['a%OS%b', '"a%OS"^%"b"'],
+    ['a%OS%b', '"a"%"OS%b"'],
   ])('on Windows has the word %j as %s', (word, printed) => {
     pretendPlatform('win32')
     expect(shellWord(word)).toBe(printed)
