@@ -136,7 +136,8 @@ describe('Files below /data', () => {
       stop.abort()
       const results = (await Promise.allSettled(stopped)).map((each) => each.status === 'rejected' && told(each.reason, folder))
       await mkdir(join(folder, 'b/c/d'), { recursive: true })
-      await Promise.all([1, 2].map(() => rm(join(folder, 'b'), { recursive: true, force: true })))
+      // On Windows a removed entry stays until the other call has closed it.
+      await Promise.all([1, 2].map(() => rm(join(folder, 'b'), { recursive: true, force: true, maxRetries: 5 })))
       return [...results, await readFile(path, 'utf8'), fs.existsSync(join(folder, 'b'))]
     }
     const sim = hosts({ a: () => {} })
