@@ -95,7 +95,10 @@ function resolveOptions<M, D>(cluster: Cluster<M, D>, options: AdapterOptions): 
 }
 
 function gapWarning(from: Member, self: Member): Error {
-  const source = from.name === self.name ? 'any server, because this one was stalled, suspended or removed, or its clock jumped' : from.name
+  const source =
+    from.name === self.name
+      ? 'any server, because this one was stalled, suspended or removed, or its clock jumped'
+      : from.name
   const problem = `clients may have missed events from ${source}; pass onGap to resynchronize them`
   return new RollcallError('ROLLCALL_MESSAGE', `Socket.IO adapter: ${problem}`)
 }

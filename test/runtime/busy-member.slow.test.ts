@@ -37,6 +37,11 @@ describe.each(KEYS)('A member that reads 32 datagrams in every turn of its loop,
     // Each verdict waits for 128 turns.
     await sendFor(14_000)
     expect(lease.token).toBe(token)
-    expect(busy.members().map(({ name }) => name).toSorted()).toEqual(['busy', ...SENDERS].toSorted())
+    expect(
+      busy
+        .members()
+        .map(({ name }) => name)
+        .toSorted(),
+    ).toEqual(['busy', ...SENDERS].toSorted())
   })
 })
