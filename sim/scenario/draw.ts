@@ -16,8 +16,9 @@ import { drawBrokenLinks } from './broken-links.ts'
 import { type Constraints, constraintsCheck, faultKinds } from './constraints.ts'
 import { Dice } from './dice.ts'
 import { drawMachines, drawNetwork } from './environment.ts'
-import { drawLoad } from './heavy-load.ts'
+import { drawLoad, type Limits } from './heavy-load.ts'
 import { drawFaults, isLateNetwork } from './incidents.ts'
+import { drawLateReplies } from './late-replies.ts'
 import { normalizeFields } from './normalize.ts'
 import { momentIn, type Plan } from './plan.ts'
 import { isSpan, type Ranges, SETTING_RANGES } from './ranges.ts'
@@ -82,7 +83,7 @@ export function randomScenario(seed: number, given: Constraints, application: Ap
   }
   const hasService = (constraints.calls ?? constraints.moments) !== undefined
   const limits = { ...constraints, membersAtLeast, membersAtMost, lengthAtMostMs }
-  const special = hasService || omitsOneWayCuts ? undefined : (drawLoad(new Dice(seed, 'load'), limits) ?? drawBrokenLinks(new Dice(seed, 'broken links'), limits))
+  const special = hasService || omitsOneWayCuts ? undefined : drawSpecial(seed, limits)
   const jumbo = !hasService && new Dice(seed, 'jumbo frames').chance(JUMBO) ? { mtu: 9000 } : {}
   if (special !== undefined) return { seed, ...special, ...jumbo }
   const members = drawMembers(new Dice(seed, 'size'), membersAtLeast, membersAtMost, hasService)
@@ -100,6 +101,11 @@ export function randomScenario(seed: number, given: Constraints, application: Ap
   const marks = { ...(sealed ? { sealed } : {}), ...(isSilent ? { silentPorts: true } : {}) }
   const cluster = { settings, ...threading, ...jumbo, ...marks, network, ...drawMachines(plan) }
   return assemble(plan, { ...cluster, steps: [...changes, ...faults, ...blocks] }, { ...constraints, ...application })
+}
+
+/** A few seeds get a scenario that isolates one situation. A new kind goes last, so that the others keep their seeds. */
+function drawSpecial(seed: number, limits: Limits): Omit<Scenario, 'seed'> | undefined {
+  return drawLoad(new Dice(seed, 'load'), limits) ?? drawBrokenLinks(new Dice(seed, 'broken links'), limits) ?? drawLateReplies(new Dice(seed, 'late replies'), limits)
 }
 
 /** The share of scenarios without a service whose members send large datagrams. */

@@ -14,7 +14,9 @@ const DRAWN: readonly Scenario[] = Array.from({ length: 300 }, (_, seed) => draw
 
 const isHeavy = (scenario: Scenario): boolean => scenario.warm === true
 
-const hasBrokenLinks = ({ network, warm }: Scenario): boolean => network === undefined && warm !== true
+const hasLateReplies = ({ network, steps }: Scenario): boolean => network === undefined && steps.some((step) => step.do === 'leave')
+
+const hasBrokenLinks = (scenario: Scenario): boolean => scenario.network === undefined && !isHeavy(scenario) && !hasLateReplies(scenario)
 
 /** Enough to see how often something is drawn. */
 const SEEDS = Array.from({ length: 300 }, (_, seed) => seed)
@@ -66,8 +68,18 @@ describe('A drawn scenario', () => {
     for (const word of ['presence', 'acquire', 'release', 'suspend']) expect(others).toContain(`"${word}"`)
   })
 
+  it('has for some seeds a responder that leaves while its caller is paused or unreachable', () => {
+    const late = DRAWN.filter(hasLateReplies)
+    expect(late.length).toBeGreaterThan(DRAWN.length / 50)
+    expect(new Set(late.map(({ steps }) => steps.map((step) => step.do).slice(0, 3).join()))).toEqual(new Set(['ask,pause,leave', 'ask,cut,leave']))
+    for (const { seed, steps } of late) {
+      expect(steps[0]).toMatchObject({ to: steps[2].host })
+      expect(doing('ask', drawScenario(seed, { calls: [] }))).toEqual([])
+    }
+  })
+
   it('has times and numbers that read well', () => {
-    const long = DRAWN.flatMap(({ steps }) => steps).filter(({ atMs }) => atMs % 50 !== 0)
+    const long = DRAWN.filter((one) => !hasLateReplies(one)).flatMap(({ steps }) => steps).filter(({ atMs }) => atMs % 50 !== 0)
     expect(long).toEqual([])
     expect(JSON.stringify(DRAWN).match(/[\d.]+\.\d{5}\d*/g) ?? []).toEqual([])
   })
@@ -117,7 +129,7 @@ describe('A drawn scenario', () => {
   })
 
   it('leaves to a service what members say and what metadata they have', () => {
-    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, mtu: _mtu, ...world } of DRAWN.slice(0, 50).filter((one) => !isHeavy(one) && !hasBrokenLinks(one))) {
+    for (const { steps: _, thread: _thread, hungAfterMs: _hungAfterMs, mtu: _mtu, ...world } of DRAWN.slice(0, 50).filter((one) => one.network !== undefined)) {
       const { seed } = world
       const { steps, ...drawn } = drawScenario(seed, { calls: [] })
       expect(steps.filter((step) => step.do === 'metadata' || step.do === 'broadcast' || 'bytes' in step)).toEqual([])
