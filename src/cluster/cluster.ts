@@ -449,9 +449,9 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   /**
-   * Says good-bye and ends, within `timeoutMs`. `spread` tells whether enough others have heard it.
+   * Leaves gracefully: delivers queued messages, tells the peers and closes. It ends when that is done, and within `timeoutMs`.
    *
-   * That is, whether gossip has sent the good-bye as often as an update, and min(3, others) members have acknowledged it. A second call
+   * `spread` is true if enough peers have acknowledged the leave: min(3, peers), or one after two probe intervals. A second call
    * returns the same promise. Rejects only for wrong arguments.
    */
   leave(options: WithText<LeaveOptions> = {}): Promise<{ readonly spread: boolean }> {

@@ -2,13 +2,15 @@
  * Leaving well: this member tells others in pings, and counts their acks. And {@link tellEnd}, for a process that ends without.
  *
  * A leave has spread once it was sent as often as gossip sends an update, and min(3, others) members have acknowledged it:
- * three that know it can spread it without this member. Members that have not answered are pinged again until the time is up.
+ * three that know it can spread it without this member. Members that have not answered are pinged again, but they may be down or out
+ * of reach, which this member no longer detects. So after two probe intervals one ack is enough, and without any it gives up after five.
  */
 import type { Sequences } from '../detection/probe.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
-import { updateSends } from '../settings/formulas.ts'
+import { lingerMs, updateSends } from '../settings/formulas.ts'
+import type { Settings } from '../settings/settings.ts'
 import { type Random, sample } from '../tools/random.ts'
 import {
   BLOCKED_BIT, type Claim, type Codec, exitTail, HUNG_TAIL, type Instant, later, LEAVE_BITS_VALID, type Life, type Sequence,
@@ -20,6 +22,9 @@ export const AT_ONCE = 4
 export const SPACING_MS = 20
 export const ACKS_WANTED = 3
 
+/** Probe intervals after which one ack is enough. */
+const PATIENCE_INTERVALS = 2
+
 /** Good-byes that wait for an ack: those of the last five seconds. The oldest is given up, as its ack is surely lost. */
 export const GOOD_BYES_LIMIT = 1024
 
@@ -30,6 +35,7 @@ export const GOOD_BYES_LIMIT = 1024
 export const TOLD_OF_THE_END = 64
 
 export interface DepartureParts {
+  readonly settings: Settings
   readonly members: MemberTable
   readonly sequences: Sequences
   readonly writer: PacketWriter
@@ -51,6 +57,8 @@ export class Departure {
   /** Key: name. Bound: the members. */
   readonly #acknowledged = new Set<string>()
   #sends = 0
+  /** For how long groups have been told. Stalls of this member do not count. */
+  #triedMs = 0
   #nextAt: Instant
   #over = false
 
@@ -74,6 +82,8 @@ export class Departure {
     // At least one group is told, however short the time.
     if (now >= this.#deadline && this.#sends > 0) return this.#end(false)
     if (now < this.#nextAt) return
+    if (this.#triedMs >= lingerMs(this.#parts.settings) && this.#lingersUntil() === undefined) return this.#end(false)
+    this.#triedMs += SPACING_MS
     this.#nextAt = later(now, SPACING_MS)
     const { members, random } = this.#parts
     const silent = sample(random, members.peers, AT_ONCE, (peer) => !this.#acknowledged.has(peer.name))
@@ -98,14 +108,14 @@ export class Departure {
   }
 
   #hasSpread(): boolean {
-    const { members } = this.#parts
+    const { members, settings } = this.#parts
     const others = members.peers.length
     if (others === 0) return true
     if (this.#sends < updateSends(others + 1)) return false
     // A member that has acknowledged and left since tells nobody: where many leave at once, members that stay must know.
     let staying = 0
     for (const name of this.#acknowledged) if (members.get(name)?.verdict !== 'gone') staying++
-    return staying >= Math.min(ACKS_WANTED, others)
+    return staying >= Math.min(this.#triedMs > PATIENCE_INTERVALS * settings.probeIntervalMs ? 1 : ACKS_WANTED, others)
   }
 
   #end(spread: boolean): void {

@@ -40,6 +40,14 @@ export function bucketedSpreadMs(settings: Settings, members: number): number {
   return plainMs + (Math.max(0, packets - gossipBurst) * 1000) / gossipPerSecond
 }
 
+/**
+ * Milliseconds of silence after which a leaving member and a peer give up on each other. The failure detector no longer runs between
+ * them, and would have decided by then.
+ */
+export function lingerMs({ probeIntervalMs }: Settings): number {
+  return 5 * probeIntervalMs
+}
+
 /** The minimum and the maximum of a suspicion, and how many confirmations bring it down to the minimum. */
 export interface SuspicionSpan {
   readonly leastMs: number

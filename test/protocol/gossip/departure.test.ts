@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { AT_ONCE, Departure, GOOD_BYES_LIMIT, SPACING_MS } from '../../../src/protocol/gossip/departure.ts'
+import { profileSettings } from '../../../src/protocol/settings/settings.ts'
 import { addressText, type Sequence } from '../../../src/protocol/types.ts'
 import { at, claim, ofKind, readUpdates, seeded, type Tables, tables, update, words } from '../support.ts'
 
@@ -18,7 +19,9 @@ function leavingIn(timeoutMs: number, ...peers: readonly string[]): Rig {
   table.memberRules.depart(at(0))
   table.outbox.takeEvents()
   const { members, sequences, writer, outbox } = table
-  return { ...table, departure: new Departure({ members, sequences, writer, outbox, random: seeded(3) }, timeoutMs, at(0)) }
+  // With these intervals the member does not give up on silent peers within a test.
+  const settings = profileSettings('wan')
+  return { ...table, departure: new Departure({ settings, members, sequences, writer, outbox, random: seeded(3) }, timeoutMs, at(0)) }
 }
 
 interface Asked {
