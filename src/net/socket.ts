@@ -219,7 +219,7 @@ function enlargeBuffers(socket: Socket): number | undefined {
   }
 }
 
-/** How many datagrams the loop reads from one socket per turn, a constant of libuv. Windows reads up to one more. */
+/** How many datagrams the loop reads from one socket per turn, a constant of libuv. Windows may read more. */
 export const READS_PER_TURN = 32
 
 /**

@@ -32,16 +32,17 @@ import { lacksOnlyAnswer, type MemberRules, type Reception } from './members/rul
 import type { Entry, MemberTable, StateWatch } from './members/table.ts'
 import type { Outbox } from './outbox.ts'
 import { accusedOf, type PacketWriter } from './packet-writer.ts'
+import { lingerMs } from './settings/formulas.ts'
 import type { Settings } from './settings/settings.ts'
 import { fraction, type Random } from './tools/random.ts'
 import {
-  type Address, type Claim, type Codec, type Instant, type Life, type Message, type Nonce, type Packet, sameAddress, type Sequence, type Update,
+  type Address, type Claim, type Codec, type Instant, type Life, type Message, type Nonce, type Packet, sameAddress, saysEnded, type Sequence, type Update,
 } from './types.ts'
 
 /** If one list brings more records than this, they are not gossiped on: the others have lists too. */
 export const PASSED_ON_LIMIT = 32
 
-/** Milliseconds for which a member that has left is still heard, from its leave or its latest datagram. */
+/** Milliseconds for which a member that has exited is still heard, from its notice or its latest datagram. One that leaves may linger. */
 export const LAST_WORDS_MS = 1000
 
 /** A stranger is sent at most this many times the bytes that it sent. */
@@ -214,7 +215,8 @@ export class Incoming {
     if (isLate === true || entry?.shown?.instance !== sender.instance) return undefined
     if (entry.verdict !== 'gone') return entry.shown.address
     const { claim, heldSince } = entry
-    if (claim.state !== 'left' || now - (this.#lastWordsAt.get(claim) ?? heldSince) >= LAST_WORDS_MS) return undefined
+    const heardForMs = saysEnded(claim) ? LAST_WORDS_MS : Math.max(LAST_WORDS_MS, lingerMs(this.#parts.settings))
+    if (claim.state !== 'left' || now - (this.#lastWordsAt.get(claim) ?? heldSince) >= heardForMs) return undefined
     this.#lastWordsAt.set(claim, now)
     return entry.shown.address
   }

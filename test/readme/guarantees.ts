@@ -44,6 +44,11 @@ export const GUARANTEE_TESTS = {
     ['layers/direct/direct.slow.test.ts', 'arrive once and in order under loss'],
     ['layers/direct/direct.slow.test.ts', 'are refused at a full queue, which delays no other peer'],
   ],
+  'A reply survives a graceful leave': [
+    ['layers/direct/last-replies.slow.test.ts', 'arrive although the caller stalls'],
+    ['layers/direct/last-replies.slow.test.ts', 'arrive after an outage'],
+    ['layers/direct/last-replies.slow.test.ts', 'is rejected as soon as'],
+  ],
   'A subscriber gets every message or a gap': [
     ['contract/topics.ts', 'deliver everything between start() and leave()'],
     ['layers/topics/faults.slow.test.ts', 'recover from a partition that is noticed by'],

@@ -7,6 +7,7 @@ import { ItemStream } from '../../client/stream.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { ReplyTimeouts } from '../../client/reply-timeouts.ts'
+import { isGracefulLeave } from '../direct/last-replies.ts'
 import type { BroadcastEvent, Loss } from './commands.ts'
 import { Deliveries, type DeliveryParts } from './deliveries.ts'
 import type { AskAllOptions } from './options.ts'
@@ -26,6 +27,8 @@ interface Request<M, D> {
   readonly answers: ItemStream<Answer<M, D>>
   /** The names of those that have not replied. Bound: the members at the time of the call. */
   readonly silent: Set<string>
+  /** Those of them that have left, and whose reply may still be in transit. */
+  readonly left: Set<string>
   /** Ends the direct requests, if the call has a filter. Bound: the same. */
   readonly direct: AbortController[]
 }
@@ -100,7 +103,7 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
         if (this.#requests.delete(id)) post({ type: 'cancel', id })
       },
     })
-    const request: Request<M, D> = { answers, silent, direct: [] }
+    const request: Request<M, D> = { answers, silent, left: new Set(), direct: [] }
     const cancelTimer = this.#time(
       timeoutMs,
       () => post({ type: 'remind', id, names: [...silent] }),
@@ -142,7 +145,15 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
   onPeer(event: PeerEvent, shown: MemberEvent<M> | undefined): void {
     this.#deliveries.onPeer(event, shown)
     if (shown?.type !== 'leave') return
-    for (const request of this.#requests.values()) if (request.direct.length === 0) settle(request, event.claim.name)
+    for (const request of this.#requests.values()) {
+      if (request.direct.length > 0) continue
+      if (isGracefulLeave(event)) request.left.add(event.claim.name)
+      else settle(request, event.claim.name)
+    }
+  }
+
+  onRepliesEnded(name: string): void {
+    for (const request of this.#requests.values()) if (request.left.delete(name)) settle(request, name)
   }
 
   end(): void {

@@ -14,6 +14,7 @@ import type { Instant } from '../../protocol/types.ts'
 import type { Decoded } from '../payload/format.ts'
 import { decodeDirectPayload, decodePlainPayload } from '../payload/message.ts'
 import type { DirectCommand, DirectEvent, Outbound, Payload } from './commands.ts'
+import { isGracefulLeave } from './last-replies.ts'
 import { SENT_PER_SECOND } from './legacy/datagram-queue.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
 import { encodedDirect, NO_REPLY, notPlainError, oversizeError, readsOnlyPlainData } from './payload.ts'
@@ -46,6 +47,8 @@ type AnswerEvent = Extract<DirectEvent, { type: 'reply' }>
 interface Asked<D> {
   readonly name: string
   readonly answer: Pending<D>
+  /** The member has left, and its reply may still be in transit. */
+  hasLeft: boolean
 }
 
 export class DirectClient<M, D> implements Client<M, DirectEvent> {
@@ -108,10 +111,11 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       answer.reject(noMember(name, 'there is no other member of that name on the list'))
     if (answer.isSettled) return answer.promise
     const id = this.#nextId++
-    this.#asked.set(id, { name, answer })
+    const asked: Asked<D> = { name, answer, hasLeft: false }
+    this.#asked.set(id, asked)
     const request: Outbound = { type: 'ask', id, name, ...payload }
     const timeout = this.timeouts.start(timeoutMs, () =>
-      answer.reject(timedOut(name, timeoutMs, this.#stalls.get(name))),
+      answer.reject(asked.hasLeft ? goneWithoutReply(name, 'left') : timedOut(name, timeoutMs, this.#stalls.get(name))),
     )
     answer.onSettled = () => {
       this.#asked.delete(id)
@@ -130,6 +134,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       case 'reply':
         this.losses.stats.repliesReceived++
         return this.#onReply(event)
+      case 'replies-ended':
+        return this.#onRepliesEnded(event.name)
       case 'drained':
         this.#stalls = new Map(event.stalls)
         return this.timeouts.onDrained()
@@ -161,7 +167,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     else this.#plainOnly.add(claim.name)
     // It is back, perhaps hidden this time, so its messages no longer count as those of a departed member.
     if (type === 'join') this.#departed.delete(claim.instance)
-    if (shown?.type === 'leave') this.#onLeave(shown.member, shown.reason)
+    if (shown?.type === 'leave') this.#onLeave(shown.member, shown.reason, isGracefulLeave(change))
     if (shown?.type === 'update' && shown.previous.instance !== shown.member.instance)
       this.#departed.set(shown.previous.instance, shown.previous)
     if (shown?.type === 'join')
@@ -250,15 +256,23 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     else asked.answer.resolve(read.data)
   }
 
-  /** Nobody waits for its answers any more. */
-  #onLeave(member: Member<M>, reason: LeaveReason): void {
+  #onLeave(member: Member<M>, reason: LeaveReason, mayStillReply: boolean): void {
     this.#departed.set(member.instance, member)
     this.#sendTokens.delete(member.name)
     this.#queue.withdrawAll(member.name)
-    for (const { name, answer } of [...this.#asked.values()]) {
-      if (name === member.name)
-        answer.reject(noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without a reply`))
+    for (const asked of this.#askedOf(member.name)) {
+      if (mayStillReply) asked.hasLeft = true
+      else asked.answer.reject(goneWithoutReply(member.name, reason))
     }
+  }
+
+  /** Requests to a successor of that name stay open. */
+  #onRepliesEnded(name: string): void {
+    for (const { answer, hasLeft } of this.#askedOf(name)) if (hasLeft) answer.reject(goneWithoutReply(name, 'left'))
+  }
+
+  #askedOf(name: string): readonly Asked<D>[] {
+    return [...this.#asked.values()].filter((asked) => asked.name === name)
   }
 
   /** Nothing more is said or heard. */
@@ -333,6 +347,10 @@ function timedOut(name: string, timeoutMs: number, stall: StallCause | undefined
       : STALL_ADVICE[stall]
   const problem = `${JSON.stringify(name)} has not replied within ${timeoutMs} ms`
   return new RollcallError('ROLLCALL_TIMEOUT', `${problem}: ${causes}`)
+}
+
+function goneWithoutReply(name: string, reason: LeaveReason): RollcallError {
+  return noMember(name, `it has ${reason === 'left' ? 'left' : 'ended'} without a reply`)
 }
 
 function noMember(name: string, problem: string): RollcallError {

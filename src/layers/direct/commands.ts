@@ -38,6 +38,8 @@ export type DirectEvent =
       readonly data: Uint8Array
     }
   | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
+  /** Follows each graceful leave of a peer, once no further reply can come from it. */
+  | { readonly type: 'replies-ended'; readonly name: string }
   /** Messages of 0.2 peers were dropped on their way to a blocked service. `name` is the latest sender. */
   | { readonly type: 'overrun'; readonly name: string; readonly count: number }
   /** `stalls` are the peers that do not acknowledge their stream. */

@@ -13,10 +13,12 @@ export type Frame =
       readonly asker: Instance
       readonly data: Uint8Array
     }
+  /** No further reply follows. Its data is empty. */
+  | { readonly type: 'end'; readonly data: Uint8Array }
 
 /** In the order of their numbers on the wire. */
-const TYPES: readonly Frame['type'][] = ['send', 'ask', 'reply', 'reply-all']
-const HEADER_BYTES = { send: 1, ask: 7, reply: 15, 'reply-all': 15 } as const
+const TYPES: readonly Frame['type'][] = ['send', 'ask', 'reply', 'reply-all', 'end']
+const HEADER_BYTES = { send: 1, ask: 7, reply: 15, 'reply-all': 15, end: 1 } as const
 const NUMBER_AT = 1
 const ASKER_AT = 7
 
@@ -43,7 +45,7 @@ export function decodeFrame(bytes: Uint8Array): Frame | undefined {
   const type = frameType(bytes)
   if (type === undefined || bytes.length < HEADER_BYTES[type]) return undefined
   const data = bytes.subarray(HEADER_BYTES[type])
-  if (type === 'send') return { type, data }
+  if (type === 'send' || type === 'end') return { type, data }
   const number = uint48At(bytes, NUMBER_AT)
   return type === 'ask' ? { type, number, data } : { type, number, asker: readId(bytes, ASKER_AT) as Instance, data }
 }

@@ -8,6 +8,7 @@ import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import { CallNumbers } from './call-numbers.ts'
 import type { DirectEvent, Outbound, Sender } from './commands.ts'
 import { decodeFrame, encodeFrame, frameType } from './frames.ts'
+import { AwaitedReplies, OwedReplies } from './last-replies.ts'
 
 /** Withdrawing requests scans the queues, so the pause between two sweeps grows with them. */
 const SWEPT_BYTES_PER_MS = 2000 * MESSAGE_OVERHEAD
@@ -22,6 +23,8 @@ export interface StreamedParts extends LayerContext<DirectEvent> {
 export class StreamedMessages implements ChannelHandlers, Task {
   /** `send()` has no promise to await, so a program may end right after a burst. */
   readonly lastBurst: number = LAST_BURST_LIMIT
+  readonly owed: OwedReplies
+  readonly awaited: AwaitedReplies
   readonly #parts: StreamedParts
   readonly #streams: Streams
   readonly #channel: Channel
@@ -37,13 +40,16 @@ export class StreamedMessages implements ChannelHandlers, Task {
     this.#parts = parts
     this.#streams = parts.layer(STREAMS)
     this.#channel = this.#streams.open(CHANNELS.messaging, this)
+    this.owed = new OwedReplies(parts.members, this.#channel)
+    this.awaited = new AwaitedReplies(parts, this.#streams)
     this.#nextSweepAt = now
   }
 
   write(message: Outbound, now: Instant): void {
     const frame = this.#frameFor(message)
     if (message.type === 'send') this.#unacknowledgedSends++
-    if (!this.#channel.write(message.name, frame, now)) this.onLost(message, [frame])
+    if (message.type === 'reply') this.owed.add(message.name)
+    if (!this.#channel.write(message.name, frame, now)) this.onLost(message, [frame], now)
   }
 
   cancel(id: number): void {
@@ -58,6 +64,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
     const frame = decodeFrame(bytes)
     const from = { name, instance }
     if (frame === undefined) counters.ignored.unexpected++
+    else if (frame.type === 'end') this.awaited.onEndFrame(name)
     else if (frame.type === 'send' || frame.type === 'ask') {
       const number = frame.type === 'ask' ? frame.number : 0
       emit({ type: 'message', from, how: frame.type, number, toAll: false, streamed: true, data: frame.data })
@@ -67,19 +74,20 @@ export class StreamedMessages implements ChannelHandlers, Task {
   }
 
   onDelivered({ name }: Claim, frames: readonly Uint8Array[], now: Instant): void {
-    this.#release(name, frames)
+    this.#release(name, frames, now)
     // The acknowledgement has opened the window, and more is about to be transmitted.
     this.duties(now)
   }
 
   /** A lost request or reply needs no report: the call fails. */
-  onLost({ name }: Pick<Claim, 'name'>, frames: readonly Uint8Array[]): void {
-    const count = this.#release(name, frames)
+  onLost({ name }: Pick<Claim, 'name'>, frames: readonly Uint8Array[], now: Instant): void {
+    const count = this.#release(name, frames, now)
     if (count > 0) this.#parts.emit({ type: 'lost', name, count })
   }
 
   onEnd(now: Instant): void {
     this.#sweep(now)
+    this.owed.onEnd(now)
     if (this.#unacknowledgedSends > 0)
       this.#parts.emit({ type: 'lost', name: undefined, count: this.#unacknowledgedSends })
     this.#unacknowledgedSends = 0
@@ -127,6 +135,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
       this.#release(
         name,
         this.#channel.discard(name, (frame) => frames.has(frame), now),
+        now,
       )
     }
     this.#abandoned.clear()
@@ -134,12 +143,15 @@ export class StreamedMessages implements ChannelHandlers, Task {
   }
 
   /** Gives the client back the room of these frames. Returns how many of them came from `send()`. */
-  #release(name: string, frames: readonly Uint8Array[]): number {
+  #release(name: string, frames: readonly Uint8Array[], now: Instant): number {
     let bytes = 0
     let sends = 0
     for (const frame of frames) {
-      bytes += costOf(frame)
-      if (frameType(frame) === 'send') sends++
+      const type = frameType(frame)
+      // The client has charged every frame but that one.
+      if (type !== 'end') bytes += costOf(frame)
+      if (type === 'send') sends++
+      if (type === 'reply' || type === 'reply-all') this.owed.settle(name, now)
     }
     this.#unacknowledgedSends -= sends
     if (bytes > 0) this.#parts.emit({ type: 'released', name, bytes })

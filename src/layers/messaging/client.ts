@@ -43,6 +43,7 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
   }
 
   onEvent(event: MessagingEvent): void {
+    if (event.type === 'replies-ended') this.broadcasts.onRepliesEnded(event.name)
     if (event.type !== 'broadcast') return this.direct.onEvent(event)
     if (event.event.type === 'reply') this.direct.losses.stats.repliesReceived++
     this.broadcasts.onEvent(event.event)

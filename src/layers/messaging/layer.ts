@@ -58,11 +58,15 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
       now,
     )
     this.#router = new Router(context, this.#streamed, this.#direct)
-    this.tasks = [this.#broadcasts.protocol, this.#direct, this.#streamed, this.#router]
+    this.tasks = [this.#broadcasts.protocol, this.#direct, this.#streamed, this.#streamed.awaited, this.#router]
   }
 
   get hasUnsent(): boolean {
     return this.#broadcasts.protocol.hasUnsent || this.#direct.hasUnsent
+  }
+
+  get leaveBits(): number {
+    return this.#streamed.owed.leaveBit
   }
 
   get stats(): { readonly broadcasts: BroadcastStats } {
@@ -111,6 +115,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
 
   onPeer(event: PeerEvent, now: Instant): void {
     this.#broadcasts.onPeer(event, now)
+    this.#streamed.awaited.onPeer(event, now)
   }
 
   afterJoin(peer: Claim, now: Instant): void {
@@ -121,8 +126,9 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
     this.#broadcasts.protocol.onLeave(now)
   }
 
-  onDepart(): void {
+  onDepart(now: Instant): void {
     this.#broadcasts.protocol.onDepart()
+    this.#streamed.owed.onDepart(now)
   }
 
   onEnd(now: Instant): void {

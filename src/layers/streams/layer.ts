@@ -8,6 +8,7 @@ import type { InboxCommand } from '../../client/inbox.ts'
 import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
+import { lingerMs } from '../../protocol/settings/formulas.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import { Deadlines } from '../../protocol/tools/deadlines.ts'
@@ -79,9 +80,6 @@ const UPLINK_QUEUEING_LIMIT_MS = 250
 const PORT_CHECKS_PER_SECOND = 20
 const PORT_CHECK_BURST = 2
 
-/** Probe intervals of silence after which a leave gives up on a peer, which the failure detector no longer watches. */
-const LINGER_INTERVALS = 5
-
 export const STREAMS: LayerDefinition<Streams> = {
   name: 'streams',
   bodies: STREAM_BODIES,
@@ -104,6 +102,8 @@ interface Connection {
   wakeAt: Instant
   /** For a departed peer: when its incomplete messages are dropped. */
   releaseAt: Instant
+  /** When its latest datagram arrived. */
+  heardAt?: Instant
   /** Identifies the refusal of an early probe. */
   portCheck?: Sequence
 }
@@ -162,7 +162,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   }
 
   get lingers(): boolean {
-    const limitMs = LINGER_INTERVALS * this.#context.settings.probeIntervalMs
+    const limitMs = lingerMs(this.#context.settings)
     for (const { sender } of this.#sending) {
       if (sender?.backoff.isRefused === false && sender.backoff.silentMs < limitMs) return true
     }
@@ -211,6 +211,11 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     if (connection?.sender?.isIdle !== false) return undefined
     // Waiting for its turn is not the peer's fault.
     return connection.window.isWaiting(connection) ? connection.window.progressAt : connection.sender.progressAt
+  }
+
+  /** When the latest stream datagram of that peer arrived, even after it has left. */
+  heardAt(name: string): Instant | undefined {
+    return this.#connections.get(name)?.heardAt
   }
 
   /** An upper bound. */
@@ -293,6 +298,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     if (signal?.type === 'stuck') return this.#stalls.onNotice(peer, signal, now)
     if (signal !== undefined) return this.routes.onProbe(signal, origin, peer, now)
     const connection = this.#connectionTo(peer)
+    connection.heardAt = now
     if (ack !== undefined) this.#onAck(connection, ack, now)
     if (segment !== undefined) {
       this.routes.onRequest(origin)
@@ -582,7 +588,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   }
 
   #markDeparted(connection: Connection, now: Instant): void {
-    connection.releaseAt = later(now, DEPARTED_REASSEMBLY_MS)
+    connection.releaseAt = later(now, Math.max(DEPARTED_REASSEMBLY_MS, lingerMs(this.#context.settings)))
     this.#departed.set(connection.peer.instance, connection)
   }
 

@@ -54,7 +54,7 @@ export const UNLISTED_MS = 5000
 /** Departed peers whose stream position is kept, so that nothing is delivered twice if they return. */
 export const DEPARTED_LIMIT = 4096
 
-/** How long the incomplete messages of a departed peer are kept. */
+/** How long the incomplete messages of a departed peer are kept, at least. */
 export const DEPARTED_REASSEMBLY_MS = 5000
 
 /** A stream that has made no progress for this long is reported. Retries are up to 2 s apart, so that is within 10 s. */

@@ -27,6 +27,10 @@ export class Deadlines<Key> {
     return this.#current.size
   }
 
+  has(key: Key): boolean {
+    return this.#current.has(key)
+  }
+
   set(key: Key, at: Instant): void {
     const node: Node<Key> = { key, at, order: this.#order++, isSuperseded: false }
     const before = this.#current.get(key)

@@ -10,6 +10,7 @@ it.each([
   ['01ffeeddccbbaac0', { type: 'ask', number: 0xffee_ddcc_bbaa, data }],
   [`02000000000001${asker}c0`, { type: 'reply', number: 1, asker, data }],
   [`03000000000001${asker}c0`, { type: 'reply-all', number: 1, asker, data }],
+  ['04c0', { type: 'end', data }],
 ])('The frame %s has the documented format, and is ignored if its header is truncated', (hex, frame) => {
   const bytes = encodeFrame(frame)
   expect([Buffer.from(bytes).toString('hex'), decodeFrame(bytes), costOf(bytes)]).toEqual([
@@ -21,5 +22,5 @@ it.each([
 })
 
 it('A frame of an unknown type is ignored', () => {
-  expect(decodeFrame(new Uint8Array(32).fill(4))).toBeUndefined()
+  expect(decodeFrame(new Uint8Array(32).fill(5))).toBeUndefined()
 })
