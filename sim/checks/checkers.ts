@@ -24,6 +24,7 @@ import { LifeRecorder, type RecordedMember } from './life.ts'
 import { atMostOnceChecker } from './messages/at-most-once.ts'
 import { deliveryChecker } from './messages/delivery.ts'
 import type { ApiEvent } from './messages/events.ts'
+import { lastRepliesChecker } from './messages/last-replies.ts'
 import { orderChecker } from './messages/order.ts'
 import { topicsChecker } from './messages/topics.ts'
 import { namesakeChecker } from './namesake.ts'
@@ -44,8 +45,8 @@ import type { WaiverCounts, WaivingChecker } from './waivers.ts'
 interface CheckerEntry {
   /** What it demands of the members: a clause, for tables. */
   readonly demands: string
-  /** Makes its checker, for one run. Undefined for rules that are not judged while a run goes on. */
-  readonly make?: (() => Checker) | undefined
+  /** Makes its checkers, for one run. Undefined for rules that are not judged while a run goes on. */
+  readonly make?: (() => Checker | readonly Checker[]) | undefined
 }
 
 /** Every rule that runs are held to. The checker of each is in a file of its name in this folder. */
@@ -83,7 +84,10 @@ export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
   hung: { make: hungChecker, demands: 'a blocked service stays listed until `hungAfterMs`, and is removed within a second after that' },
   'at-most-once': { make: atMostOnceChecker, demands: 'no message is delivered twice' },
   order: { make: orderChecker, demands: 'the direct messages of one sender arrive in order, and so do its topic messages' },
-  delivery: { make: deliveryChecker, demands: 'between members that stay connected, every message arrives intact and every request gets its reply' },
+  delivery: {
+    make: () => [deliveryChecker(), lastRepliesChecker()],
+    demands: 'between members that stay connected, every message arrives intact and every request gets its reply, also from a member that then leaves',
+  },
   topics: { make: topicsChecker, demands: 'a subscriber gets every message or a gap, and every message if no fault occurs' },
   'message-progress': { make: messageProgressChecker, demands: 'a message to a listed member arrives within a bound, or there is no path and the user is told' },
   'presence-progress': { make: presenceProgressChecker, demands: 'a presence change reaches a listed member within a bound, or there is no path and the owner is told' },

@@ -4,7 +4,7 @@ import type { WaivingChecker } from '../waivers.ts'
 import { type Reach, reachBetween, readyMs, searchMs } from './reach.ts'
 
 /** The least that a stream carries: its initial credit in each round trip over two good links. */
-const BYTES_PER_MS = 10
+export const BYTES_PER_MS = 10
 
 /** A warning is not repeated within this time. */
 const WARNING_LASTS_MS = 60_000
