@@ -9,14 +9,8 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { Terminal } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
+import { installSocketIo } from './install.ts'
 
-const PACKAGES = [
-  'socket.io@4.8.4',
-  'socket.io-oldest@npm:socket.io@4.7.0',
-  'socket.io-client@4.8.4',
-  'socket.io-adapter@2.5.9',
-  '@types/node@20.19.43',
-]
 const LOAD_SECONDS = Number(process.env['ROLLCALL_LOAD_SECONDS'] ?? 3)
 const NETWORK = { host: '127.0.0.1', port: 0, keys: [randomBytes(32).toString('base64')] }
 
@@ -75,17 +69,7 @@ async function received() {
 
 beforeAll(async () => {
   const { file } = await pack(project.folder)
-  await output(
-    project.folder,
-    'npm',
-    'install',
-    '--prefer-offline',
-    '--ignore-scripts',
-    '--no-audit',
-    '--no-fund',
-    file,
-    ...PACKAGES,
-  )
+  await installSocketIo(project.folder, file, 'socket.io-oldest@npm:socket.io@4.7.0', '@types/node@20.19.43')
   project.write('server.mjs', read('test/adapters/server.mjs'))
   seed = new (installed('rollcall').Cluster)({ ...NETWORK, name: 'seed' })
   cleanups.push(() => seed.close())

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { LIMIT, load, RELEASES, type Version } from './releases.ts'
+import { LIMIT, load, RELEASES, since, type Version } from './releases.ts'
 
 /** The exports of an entry point, and the methods and accessors of its classes. */
 function namesIn(version: Version, entry: string) {
@@ -33,7 +33,7 @@ describe.each(RELEASES)('This build keeps from %s', LIMIT, (release) => {
     'rollcall',
     'rollcall/sim',
     'rollcall/sim/arbitraries',
-    ...(release === '0.3' ? ['rollcall/socket.io'] : []),
+    ...(since('0.3').includes(release) ? ['rollcall/socket.io'] : []),
   ]
   it.each(entries)('every export and method of %s', (entry) => {
     // `attach` was marked internal, and is in no release's declarations.
@@ -48,11 +48,12 @@ describe.each(RELEASES)('This build keeps from %s', LIMIT, (release) => {
 
 describe('ownersOf', LIMIT, () => {
   const strings = fc.oneof(fc.string({ unit: 'binary' }), fc.string({ size: 'large' }), fc.integer().map(String))
+  const allKeys = fc.oneof(strings, fc.maxSafeInteger(), fc.bigInt())
   const zone = fc.constant(({ cores }: { cores: number }) => cores % 3)
 
   it.each([
     ['0.2', 'string keys', strings, {}],
-    ['0.3', 'all keys, and with zones', fc.oneof(strings, fc.maxSafeInteger(), fc.bigInt()), { zone }],
+    ...since('0.3').map((release) => [release, 'all keys, and with zones', allKeys, { zone }] as const),
   ] as const)('gives the same owners as %s for %s', (release, _, keys, more) => {
     const [before, now] = [load(release).ownersOf, load('current').ownersOf]
     const member = fc.record({ name: fc.string({ unit: 'grapheme', minLength: 1 }), cores: fc.nat(64) })

@@ -16,11 +16,16 @@ const COMMITS = {
 export type Release = keyof typeof COMMITS
 export type Version = Release | 'current'
 
-export const RELEASES = (Object.keys(COMMITS) as Release[]).filter((release) => release !== '0.4')
+export const RELEASES = Object.keys(COMMITS) as Release[]
 export const TSC = join(ROOT, 'node_modules/typescript/bin/tsc')
 
 /** Inside node_modules, releases resolve this checkout's dependencies and are discarded with them. */
 const CACHE = join(ROOT, 'node_modules/.cache/rollcall-releases')
+
+/** A release and all later ones. */
+export function since(release: Release): Release[] {
+  return RELEASES.slice(RELEASES.indexOf(release))
+}
 
 /** The root folder of a version's built package. */
 export function rootOf(version: Version): string {
@@ -76,4 +81,4 @@ async function build(release: Release): Promise<void> {
   }
 }
 
-await Promise.all((Object.keys(COMMITS) as Release[]).map(build))
+await Promise.all(RELEASES.map(build))

@@ -2,8 +2,9 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { Fleet, type MemberProcess } from './fleet.ts'
-import { cli, LIMIT, temporaryFolder } from './releases.ts'
+import { KEYS } from '../layers/topics/support.ts'
+import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
+import { cli, LIMIT, temporaryFolder, type Version } from './releases.ts'
 
 const KEY = randomBytes(32).toString('base64')
 const folder = temporaryFolder()
@@ -35,47 +36,35 @@ async function exchange(members: readonly MemberProcess[]) {
   )
 }
 
-async function exchangeDuring(change: Promise<unknown>, members: readonly MemberProcess[]) {
-  const done = new AbortController()
-  const traffic = async () => {
-    while (!done.signal.aborted) await exchange(members)
-  }
-  await Promise.all([change.finally(() => done.abort()), traffic()])
-}
-
-async function expectNoDuplicatesOrFailures(fleet: Fleet) {
-  for (const log of await fleet.runAll(({ messages, leaves }) => ({ messages, leaves }))) {
-    expect(new Set(log.messages.map((message) => JSON.stringify(message))).size).toBe(log.messages.length)
-    expect(log.leaves.filter(({ reason }) => reason !== 'left')).toEqual([])
+async function expectNoDuplicates(fleet: Fleet) {
+  for (const log of await fleet.runAll(({ messages }) => messages)) {
+    expect(new Set(log.map((message) => JSON.stringify(message))).size).toBe(log.length)
   }
 }
 
-describe.each([
-  ['with keys', { keys: [KEY] }],
-  ['without keys', {}],
-])('Processes of 0.2 and this build, %s,', (_title, options) => {
-  it('lose no message during a rolling upgrade and a rollback', LIMIT, async () => {
+describe.each(['0.2', '0.4'] as const)('Processes of %s and this build', LIMIT, (release) => {
+  it.each(KEYS)('lose no message during a rolling upgrade and a rollback, %s', async (_title, options) => {
     const fleet = new Fleet(options)
-    for (const name of ['a', 'b', 'c']) await fleet.start(name, '0.2', { metadata: '0.2' })
-    for (const version of ['current', '0.2'] as const) {
-      for (const member of fleet.members) {
-        const others = fleet.members.filter((other) => other !== member)
-        // The same name and port, so that peers must discard what they knew about the previous instance.
-        const restart = () => fleet.start(member.name, version, { port: member.port, metadata: version })
-        await exchangeDuring(fleet.stop(member).then(restart), others)
-        await exchange(fleet.members)
-        await expectNoDuplicatesOrFailures(fleet)
-      }
-      const seen = await fleet.runAll(({ cluster }) => cluster.members().map(({ metadata }) => metadata))
-      expect(seen.flat()).toEqual(Array(9).fill(version))
+    const versions: Record<string, Version> = {}
+    function start(name: string, version: Version, port = 0) {
+      versions[name] = version
+      const thread = hasThread(release, name) && { thread: true }
+      return fleet.start(name, version, { port, metadata: version, ...thread })
     }
+    async function check() {
+      await expectNoDuplicates(fleet)
+      const lists = await fleet.runAll(({ cluster }) => cluster.members().map(({ name, metadata }) => [name, metadata]))
+      for (const list of lists) expect(Object.fromEntries(list)).toEqual(versions)
+    }
+    for (const name of ['a', 'b', 'c']) await start(name, release)
+    await fleet.upgradeAndRollBack(release, { start, exchange, check })
   })
 
-  it('see each other’s metadata updates and crashes', LIMIT, async () => {
+  it.each(KEYS)('see each other’s metadata updates and crashes, %s', async (_title, options) => {
     const fleet = new Fleet(options)
     await fleet.start('a', 'current')
-    await fleet.start('b', '0.2')
-    const victims = [await fleet.start('c', 'current'), await fleet.start('d', '0.2')]
+    await fleet.start('b', release)
+    const victims = [await fleet.start('c', 'current'), await fleet.start('d', release)]
     await fleet.runAll(({ cluster }) => cluster.setMetadata({ owner: cluster.self.name, shards: [1, 2] }))
     await fleet.converged()
     for (const victim of victims) await fleet.stop(victim, 'kill')
@@ -84,11 +73,11 @@ describe.each([
   })
 })
 
-describe('An encrypted cluster of 0.2 and this build', LIMIT, () => {
-  it('rotates to a key made by 0.2, whose key file the command lines of both versions read', async () => {
+describe.each(['0.2', '0.4'] as const)('An encrypted cluster of %s and this build', LIMIT, (release) => {
+  it('rotates to a key made by that release, whose key file the command lines of both versions read', async () => {
     const fleet = new Fleet({ keys: [KEY] })
-    const [old, current] = [await fleet.start('old-member', '0.2'), await fleet.start('new-member', 'current')]
-    const text = await cli('0.2', 'rollcall', 'key')
+    const [old, current] = [await fleet.start('old-member', release), await fleet.start('new-member', 'current')]
+    const text = await cli(release, 'rollcall', 'key')
     for (const [step, key] of [
       ['add', text.trim()],
       ['use', text.trim()],
@@ -99,13 +88,14 @@ describe('An encrypted cluster of 0.2 and this build', LIMIT, () => {
         await exchange(fleet.members)
       }
     }
-    await expectNoDuplicatesOrFailures(fleet)
+    await expectNoDuplicates(fleet)
+    await fleet.expectNoFailures()
 
     const file = join(folder, 'rollcall.key')
     writeFileSync(file, `${text}${KEY}\n`)
     for (const [version, seed] of [
       ['current', old],
-      ['0.2', current],
+      [release, current],
     ] as const) {
       const listed = await cli(version, 'rollcall', 'members', seed.address, '--key-file', file, '--patience', '30s')
       for (const { name } of fleet.members) expect(listed).toContain(name)

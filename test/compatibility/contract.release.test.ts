@@ -57,6 +57,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
     UNSENT_REPLY,
   ],
   '0.3': [BROADCAST_REMEDY, UNSENT_REPLY],
+  '0.4': [],
 }
 
 /** The suites import nothing else of the package. */
@@ -65,7 +66,7 @@ const ENTRY = JSON.stringify(join(rootOf('current'), 'src/index.ts'))
 /** The suites of a release, and the options that it gave to every member. */
 async function suitesOf(release: Release) {
   const copy = temporaryFolder()
-  // The suites of 0.3 import a helper from the tests of topics.
+  // Since 0.3, the suites import a helper from the tests of topics.
   for (const path of ['contract', 'layers/topics']) {
     const source = join(rootOf(release), 'test', path)
     if (existsSync(source)) cpSync(source, join(copy, path), { recursive: true })

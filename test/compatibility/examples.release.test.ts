@@ -1,6 +1,7 @@
 /**
- * Some programs are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts and deploy/service.ts
- * listen on every interface (that of 0.3 runs simulated), and workers.ts and discover.ts need fixed ports.
+ * Some programs are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts, next.ts and
+ * deploy/service.ts listen on every interface (since 0.3 the last runs simulated), and workers.ts and discover.ts need fixed
+ * ports. Those in integrations/ and postgres/ need other packages, and do not run here.
  */
 import { once } from 'node:events'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
@@ -10,7 +11,7 @@ import { describe, expect, it } from 'vitest'
 import { output } from '../package/packed.ts'
 import { Fleet } from './fleet.ts'
 import { startExample, upgradedProject } from './project.ts'
-import { LIMIT, type Release, RELEASES, TSC } from './releases.ts'
+import { LIMIT, type Release, RELEASES, since, TSC } from './releases.ts'
 
 const SINCE_0_1 = {
   'quick-start.js': /joined: true[^]*draining[^]*reason: left/,
@@ -59,6 +60,17 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
     'ledger/simulate.js 2': /openFileAndSyncFolder passes 2 runs/,
     'orders/simulate.js 2': /keepOnce passes 2 runs/,
   },
+  // The others are those of 0.3, byte for byte and with all that they import.
+  '0.4': {
+    'crash.js': /converged again after \d+ ms/,
+    'cron.js': /a late write is rejected/,
+    'deploy-test.js': /while draining: 503\nexit code: 0/,
+    'flush.js': /api-2 got the flush from api-1, and keeps 0 entries/,
+    'partition-property.js': /m0 removes a peer/,
+    'pool.js': /(?:(?:resize|encode|upload) done by [bc]\n){3}/,
+    'stranger.js': /m3 is still gone/,
+    'orders/simulate.js 2': /keepOnce passes 2 runs/,
+  },
 }
 
 const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<
@@ -67,7 +79,7 @@ const projects = Object.fromEntries(RELEASES.map((release) => [release, upgraded
 >
 
 // Further passing seeds repeat the same calls, and the lease has its own campaign in test/examples. The search for a
-// failing seed keeps its length, but in 0.3 the failure is hardly shrunk.
+// failing seed keeps its length, but since 0.3 the failure is hardly shrunk.
 for (const project of [projects['0.1'], projects['0.2']]) {
   rewrite(join(project, 'dist/examples/lease/property.js'), /numRuns: \d+/, 'numRuns: 10')
   rewrite(
@@ -76,16 +88,15 @@ for (const project of [projects['0.1'], projects['0.2']]) {
     '<= (ownership === ownershipByLease ? 10 : SEEDS)',
   )
 }
-for (const file of ['lease/property.js', 'partition-property.js']) {
-  rewrite(join(projects['0.3'], 'dist/examples', file), /faults:/, 'runs: 10, faults:')
-}
-rewrite(
-  join(projects['0.3'], 'dist/examples/lease/simulate.js'),
-  /runs: SEEDS/,
-  'runs: ownership === ownershipByLease ? 10 : SEEDS',
-)
-for (const example of ['lease', 'ledger', 'orders']) {
-  rewrite(join(projects['0.3'], 'dist/examples', example, 'simulate.js'), /runs:/, 'shrinkRuns: 3, runs:')
+for (const release of since('0.3')) {
+  const examples = join(projects[release], 'dist/examples')
+  for (const file of ['lease/property.js', 'partition-property.js']) {
+    rewrite(join(examples, file), /faults:/, 'runs: 10, faults:')
+  }
+  rewrite(join(examples, 'lease/simulate.js'), /runs: SEEDS/, 'runs: ownership === ownershipByLease ? 10 : SEEDS')
+  for (const example of ['lease', 'ledger', 'orders']) {
+    rewrite(join(examples, example, 'simulate.js'), /runs:/, 'shrinkRuns: 3, runs:')
+  }
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {
@@ -155,19 +166,28 @@ it('The production host of 0.1 runs against this build', LIMIT, async () => {
   expect(await node('0.1', '--input-type=module', '--eval', program)).toBe('a hello\n')
 })
 
-it('The metadata example of 0.3 runs against this build', LIMIT, async () => {
+it('The store of 0.4 passes its property against this build', LIMIT, async () => {
+  const program = `
+    import property from './dist/examples/store/property.js'
+    import { checkProperty } from 'rollcall/sim'
+    console.log((await checkProperty({ ...property, runs: 3, seed: 1 })).runs)`
+  expect(await node('0.4', '--input-type=module', '--eval', program)).toBe('3\n')
+})
+
+it.each(since('0.3'))('The metadata example of %s runs against this build', LIMIT, async (release) => {
   const { address } = await new Fleet().start('seed', 'current', { metadata: { status: 'draining' } })
   await expect(
-    startExample(projects['0.3'], `metadata.js api ${address}`).prints('seed is draining'),
+    startExample(projects[release], `metadata.js api ${address}`).prints('seed is draining'),
   ).resolves.toBeUndefined()
 })
 
+it.each(since('0.2'))('The examples of %s type-check against this build', LIMIT, async (release) => {
+  expect(await node(release, TSC, '--noEmit')).toBe('')
+})
+
+// 0.4 changed none of these.
 describe.each(['0.2', '0.3'] as const)('The examples of %s', LIMIT, (release) => {
   const project = projects[release]
-
-  it('type-check against this build', async () => {
-    expect(await node(release, TSC, '--noEmit')).toBe('')
-  })
 
   it('pass their own tests', async () => {
     copyFileSync(join(project, 'examples/testing.ts'), join(project, 'cache.test.ts'))

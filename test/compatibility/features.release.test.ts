@@ -1,10 +1,11 @@
-/** Topics, presence, leases and saved peers between real processes of 0.3 and this build. */
-import { randomBytes, randomUUID } from 'node:crypto'
+/** Topics, presence, leases and saved peers between real processes of earlier releases and this build. */
+import { randomUUID } from 'node:crypto'
 import { existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
-import { Fleet, type MemberProcess } from './fleet.ts'
-import { LIMIT, temporaryFolder } from './releases.ts'
+import { describe, expect, it } from 'vitest'
+import { KEYS } from '../layers/topics/support.ts'
+import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
+import { LIMIT, since, temporaryFolder } from './releases.ts'
 
 const folder = temporaryFolder()
 const VOTERS = ['a', 'b', 'c']
@@ -53,17 +54,16 @@ async function publish({ cluster, state }, names, round) {
   return names.map((name) => [...cluster.presence.of(name).keys()])
 }
 
-it.each([
-  ['with keys', { keys: [randomBytes(32).toString('base64')] }],
-  ['without keys', {}],
-])(
-  'Topics, presence and a lease work through a rolling upgrade from 0.3 and a rollback, %s',
-  LIMIT,
-  async (_, options) => {
+function expectRising(values: readonly number[]) {
+  expect(values).toEqual([...new Set(values)].toSorted((one, other) => one - other))
+}
+
+describe.each(since('0.3'))('Through an upgrade from %s and a rollback,', LIMIT, (release) => {
+  it.each(KEYS)('topics, presence and a lease work, %s', async (_title, options) => {
     const fleet = new Fleet(options)
     const prefix = join(folder, randomUUID())
     const start = (name, version, port = 0) =>
-      fleet.start(name, version, { port }, async (member) => {
+      fleet.start(name, version, { port, thread: hasThread(release, name) }, async (member) => {
         await member.run(subscribe)
         await member.run(vote, VOTERS, `${prefix}-${name}`)
       })
@@ -87,66 +87,50 @@ it.each([
       }
     }
 
-    for (const name of VOTERS) await start(name, '0.3')
-    await exchange(fleet.members)
-    await passLeaseAround()
-    for (const version of ['current', '0.3'] as const) {
-      for (const member of fleet.members) {
-        const others = fleet.members.filter((other) => other !== member)
-        const done = new AbortController()
-        const traffic = async () => {
-          while (!done.signal.aborted) await exchange(others)
-        }
-        const restart = fleet.stop(member).then(() => start(member.name, version, member.port))
-        await Promise.all([restart.finally(() => done.abort()), traffic()])
-        await exchange(fleet.members)
-        await passLeaseAround()
-        for (const { rounds, leaves } of await fleet.runAll(({ state, leaves }) => ({
-          rounds: state['rounds'],
-          leaves,
-        }))) {
-          for (const received of Object.values<number[]>(Object(rounds))) expectRising(received)
-          expect(leaves.filter(({ reason }) => reason !== 'left')).toEqual([])
-        }
+    async function check() {
+      await passLeaseAround()
+      for (const rounds of await fleet.runAll(({ state }) => state['rounds'])) {
+        for (const received of Object.values<number[]>(Object(rounds))) expectRising(received)
       }
     }
+
+    for (const name of VOTERS) await start(name, release)
+    await exchange(fleet.members)
+    await passLeaseAround()
+    await fleet.upgradeAndRollBack(release, { start, exchange, check })
     expectRising(tokens)
-  },
-)
+  })
 
-function expectRising(values: readonly number[]) {
-  expect(values).toEqual([...new Set(values)].toSorted((one, other) => one - other))
-}
+  it('a stored lease token keeps rising', async () => {
+    const fleet = new Fleet()
+    const file = join(folder, `token-${release}.json`)
+    // Far ahead of the wall clock, from which a voter would continue if it ignored the store.
+    const tokens = [2 ** 50]
+    writeFileSync(file, JSON.stringify(tokens[0]))
+    for (const version of [release, 'current', release] as const) {
+      const member = await fleet.start('a', version)
+      await member.run(vote, ['a'], file)
+      tokens.push(await member.run(acquire))
+      await fleet.stop(member, 'kill')
+    }
+    expectRising(tokens)
+  })
 
-it('A lease token stored by 0.3 keeps rising after an upgrade and a rollback', LIMIT, async () => {
-  const fleet = new Fleet()
-  const file = join(folder, 'token.json')
-  // Far ahead of the wall clock, from which a voter would continue if it ignored the store.
-  const tokens = [2 ** 50]
-  writeFileSync(file, JSON.stringify(tokens[0]))
-  for (const version of ['0.3', 'current', '0.3'] as const) {
-    const member = await fleet.start('a', version)
-    await member.run(vote, ['a'], file)
-    tokens.push(await member.run(acquire))
-    await fleet.stop(member, 'kill')
-  }
-  expectRising(tokens)
-})
-
-it('Peers saved by 0.3 let a member rejoin without seeds after an upgrade and a rollback', LIMIT, async () => {
-  const fleet = new Fleet({ cluster: 'shop' })
-  const seedsFile = join(folder, 'peers.json')
-  let peer = await fleet.start('peer', '0.3')
-  let member = await fleet.start('member', '0.3', { seedsFile })
-  for (const version of ['current', '0.3'] as const) {
-    // Replace the peer, so that only an address saved by the running version leads back to the cluster.
-    const successor = await fleet.start(`peer-of-${version}`, version)
-    await fleet.stop(peer)
-    peer = successor
-    const saved = () => existsSync(seedsFile) && readFileSync(seedsFile, 'utf8')
-    await expect.poll(saved, { timeout: 60_000 }).toContain(`"${peer.address}"`)
-    await fleet.stop(member)
-    member = await fleet.start('member', version, { seedsFile, seeds: [] })
-    expect(await member.run(({ cluster }) => cluster.peers().map(({ name }) => name))).toEqual([peer.name])
-  }
+  it('saved peers let a member rejoin without seeds', async () => {
+    const fleet = new Fleet({ cluster: 'shop' })
+    const seedsFile = join(folder, `peers-${release}.json`)
+    let peer = await fleet.start('peer', release)
+    let member = await fleet.start('member', release, { seedsFile })
+    for (const version of ['current', release] as const) {
+      // Replace the peer, so that only an address saved by the running version leads back to the cluster.
+      const successor = await fleet.start(`peer-of-${version}`, version)
+      await fleet.stop(peer)
+      peer = successor
+      const saved = () => existsSync(seedsFile) && readFileSync(seedsFile, 'utf8')
+      await expect.poll(saved, { timeout: 60_000 }).toContain(`"${peer.address}"`)
+      await fleet.stop(member)
+      member = await fleet.start('member', version, { seedsFile, seeds: [] })
+      expect(await member.run(({ cluster }) => cluster.peers().map(({ name }) => name))).toEqual([peer.name])
+    }
+  })
 })

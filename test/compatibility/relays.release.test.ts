@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest'
-import { Fleet } from './fleet.ts'
-import { LIMIT } from './releases.ts'
+import { KEYS } from '../layers/topics/support.ts'
+import { Fleet, type MemberProcess } from './fleet.ts'
+import { LIMIT, type Version } from './releases.ts'
 
 it('A sender warns of stuck streams to both versions, and tries no member of 0.3 as a relay', LIMIT, async () => {
   // This profile keeps the stopped receivers listed until the warnings are due.
@@ -31,3 +32,68 @@ it('A sender warns of stuck streams to both versions, and tries no member of 0.3
   expect(oldStats.protocol.ignored.misdirected).toBe(0)
   expect(Object.values(oldStats.received.dropped).filter(Boolean)).toEqual([])
 })
+
+/** Runs in a member without the thread: notes the largest datagram to and from each port, and drops those of `state.cut`. */
+function tapSockets({ state }) {
+  const { prototype } = process.getBuiltinModule('node:dgram').Socket
+  const { send, emit } = prototype
+  Object.assign(state, { sent: {}, received: {} })
+  function passes(largest, port, { length }) {
+    largest[port] = Math.max(largest[port] ?? 0, length)
+    return port !== state.cut
+  }
+  prototype.send = function (bytes, port, ...rest) {
+    // A connected socket, which carries only probes, passes a callback in place of the port.
+    if (typeof port !== 'number' || passes(state.sent, port, bytes)) send.call(this, bytes, port, ...rest)
+    else process.nextTick(rest.at(-1), null)
+  }
+  prototype.emit = function (event, ...args) {
+    return (event !== 'message' || passes(state.received, args[1].port, args[0])) && emit.call(this, event, ...args)
+  }
+}
+
+/** Every member sends all the others a request of many datagrams, whose echo must be intact. */
+async function exchange(members: readonly MemberProcess[]) {
+  const data = { at: new Date(7), text: Array.from({ length: 20_000 }, (_, index) => index).join() }
+  const ask = ({ cluster, messages }, name, value) =>
+    cluster.ask(name, value, { timeoutMs: 60_000 }).finally(() => messages.splice(0))
+  await Promise.all(
+    members.flatMap((from) =>
+      members
+        .filter((to) => to !== from)
+        .map(async (to) => expect(await from.run(ask, to.name, data)).toEqual({ echo: data })),
+    ),
+  )
+}
+
+it.each([
+  [...KEYS[0], 'relay'],
+  [...KEYS[1], 'far'],
+])(
+  'Relays and large datagrams work through an upgrade from 0.4 and a rollback, %s',
+  LIMIT,
+  async (_title, options, threaded) => {
+    const fleet = new Fleet(options)
+    const start = (name: string, version: Version, port = 0) =>
+      fleet.start(name, version, { port, thread: name === threaded }, async (member) => {
+        if (name === 'near') await member.run(tapSockets)
+      })
+    const names = ['relay', 'near', 'far']
+
+    async function check() {
+      const [relay, near, far] = names.map((name) => fleet.members.find((member) => member.name === name))
+      const forwarded = () => relay.run(({ cluster }) => cluster.stats().streams.forwarded)
+      const before = await forwarded()
+      await near.run(({ state }, cut) => void Object.assign(state, { cut, sent: {}, received: {} }), far.port)
+      await exchange(fleet.members)
+      await expect.poll(forwarded, LIMIT).toBeGreaterThan(before)
+      const largest = await near.run(({ state }, port) => [state.sent[port], state.received[port]], relay.port)
+      expect(Math.min(...largest)).toBeGreaterThan(1500)
+      await near.run(({ state }) => delete state.cut)
+    }
+
+    // The relay restarts first, so that each version relays between two members of the other.
+    for (const name of names) await start(name, '0.4')
+    await fleet.upgradeAndRollBack('0.4', { start, exchange, check })
+  },
+)

@@ -3,8 +3,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { Fleet } from './fleet.ts'
-import { cli, LIMIT, load, RELEASES, rootOf, temporaryFolder, type Version } from './releases.ts'
+import { cli, LIMIT, load, RELEASES, rootOf, since, temporaryFolder, type Version } from './releases.ts'
 
+const SWARM = 'swarm --members 3..3 --workers 1 --kinds crash --replays 0 --seeds'
 const folder = temporaryFolder()
 const { parseScenario, scenarioText } = load('current', 'rollcall/sim')
 
@@ -53,11 +54,10 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
   })
 
   it('a swarm result, which is added with all JSON fields', async () => {
-    const swarm = 'swarm --members 3..3 --workers 1 --kinds crash --replays 0 --seeds'
     const file = join(folder, `swarm-${release}.json`)
-    const before = await simulate(release, swarm, '1..2')
+    const before = await simulate(release, SWARM, '1..2')
     writeFileSync(file, JSON.stringify(before))
-    const now = await simulate('current', swarm, '3..3', '--add', file)
+    const now = await simulate('current', SWARM, '3..3', '--add', file)
     expect(now).toMatchObject({ seeds: [3, 3], added: [{ first: 1, last: 2 }], worlds: 3 })
     expect(now.virtualMs).toBeGreaterThan(before.virtualMs)
     // The releases disagree on the shape of `seeds`, and that of 0.2 stands.
@@ -65,16 +65,19 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
   })
 })
 
-describe('What only 0.3 could store opens in this build:', LIMIT, () => {
+describe.each(since('0.3'))('What %s stored in newer forms opens in this build:', LIMIT, (release) => {
   it('the shards of a swarm, which merge with all JSON fields, also with a shard of this build', async () => {
     const shard = async (version: Version, part: string) => {
       const file = join(folder, `shard-${version}-${part[0]}.json`)
-      const swarm = 'swarm --members 3..3 --workers 1 --kinds crash --replays 0 --seeds 1..2 --shard'
-      writeFileSync(file, JSON.stringify(await simulate(version, swarm, part)))
+      writeFileSync(file, JSON.stringify(await simulate(version, SWARM, '1..2', '--shard', part)))
       return file
     }
-    const [first, second, own] = await Promise.all([shard('0.3', '1/2'), shard('0.3', '2/2'), shard('current', '2/2')])
-    const before = await simulate('0.3', 'merge', first, second)
+    const [first, second, own] = await Promise.all([
+      shard(release, '1/2'),
+      shard(release, '2/2'),
+      shard('current', '2/2'),
+    ])
+    const before = await simulate(release, 'merge', first, second)
     const { version: _, ...totals } = before
     expect(await simulate('current', 'merge', first, second)).toMatchObject(totals)
     const mixed = await simulate('current', 'merge', first, own)
@@ -91,14 +94,14 @@ describe('What only 0.3 could store opens in this build:', LIMIT, () => {
       ] }`
     writeFileSync(file, text, 'utf16le')
     const [before, now] = await Promise.all([
-      simulate('0.3', 'run --scenario', file),
+      simulate(release, 'run --scenario', file),
       simulate('current', 'run --scenario', file),
     ])
     expect(now).toMatchObject({ scenario: before.scenario, report: { outcome: { ok: true } } })
   })
 
   it('a key file in each form, with the same keys in the same order', async () => {
-    const made = (await cli('0.3', 'rollcall', 'key')).trim()
+    const made = (await cli(release, 'rollcall', 'key')).trim()
     const other = randomBytes(32)
     const [base64, hex] = [other.toString('base64'), other.toString('hex')]
     const files = [
@@ -109,9 +112,9 @@ describe('What only 0.3 could store opens in this build:', LIMIT, () => {
     ].map((text) => Buffer.from(text))
     files.push(Buffer.from(`\ufeff${made}\r\n${base64}`, 'utf16le'))
     const fingerprints = (version: Version, keys: unknown) => new (load(version).Cluster)({ keys }).keys.fingerprints
-    const expected = fingerprints('0.3', [made, base64])
+    const expected = fingerprints(release, [made, base64])
     expect(expected).toHaveLength(2)
-    for (const version of ['0.3', 'current'] as const) {
+    for (const version of [release, 'current'] as const) {
       for (const file of files) expect(fingerprints(version, file), `${version}: ${file.toString()}`).toEqual(expected)
       expect(fingerprints(version, other)).toEqual(expected.slice(1))
     }
@@ -119,11 +122,11 @@ describe('What only 0.3 could store opens in this build:', LIMIT, () => {
     const keyFile = join(folder, 'rollcall.key')
     writeFileSync(keyFile, files[1])
     const fleet = new Fleet({ keyFile })
-    const { address } = await fleet.start('old', '0.3')
+    const { address } = await fleet.start('old', release)
     await fleet.start('new', 'current')
     const keys = async (version: Version) =>
       JSON.parse(await cli(version, 'rollcall', 'keys', address, '--key-file', keyFile, '--wait', '30s', '--json'))
-    const [before, now] = await Promise.all([keys('0.3'), keys('current')])
+    const [before, now] = await Promise.all([keys(release), keys('current')])
     expect([before.ready, now.ready]).toEqual([true, true])
     expect(missingFields(before, now)).toEqual([])
   })

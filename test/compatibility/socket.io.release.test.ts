@@ -1,0 +1,104 @@
+/** Real Socket.IO servers, some with the adapter of 0.4 and some with that of this build. Each has one client. */
+import { randomUUID } from 'node:crypto'
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, expect, it } from 'vitest'
+import { installSocketIo } from '../adapters/install.ts'
+import { KEYS } from '../layers/topics/support.ts'
+import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
+import { LIMIT, temporaryFolder, type Version } from './releases.ts'
+
+const project = temporaryFolder()
+const manifest = join(project, 'package.json')
+
+beforeAll(async () => {
+  writeFileSync(manifest, '{ "private": true }')
+  await installSocketIo(project)
+}, LIMIT.timeout)
+
+/** Runs in a member: starts a server with the adapter of its own version, and connects a client to it. */
+async function serve({ cluster, state }, packages, name) {
+  const { createRequire } = process.getBuiltinModule('node:module')
+  const { once } = process.getBuiltinModule('node:events')
+  const installed = createRequire(packages)
+  const { createAdapter } = createRequire(`${process.cwd()}/package.json`)('rollcall/socket.io')
+  Object.assign(state, { gaps: [], errors: [] })
+  const adapter = createAdapter(cluster, installed('socket.io-adapter').ClusterAdapterWithHeartbeat, {
+    onGap: ({ from }) => state.gaps.push(from.name),
+    onError: ({ message }) => state.errors.push(message),
+  })
+  const http = process.getBuiltinModule('node:http').createServer()
+  state.io = new (installed('socket.io').Server)(http, { adapter })
+  state.io
+    .on('echo', (value, reply) => reply({ name, value }))
+    .on('connection', (socket) => {
+      socket.data = { name, since: new Date(7) }
+      void socket.join(name)
+    })
+  await once(http.listen(0, '127.0.0.1'), 'listening')
+
+  const events = {}
+  const client = installed('socket.io-client')
+    .io(`http://127.0.0.1:${http.address().port}`, { transports: ['websocket'], reconnection: false })
+    .on('event', (round, value) => (events[round] ??= []).push(value))
+    .on('report', (round, reply) => reply({ name, events: events[round] }))
+  await once(client, 'connect')
+}
+
+/** Runs in a member: uses each feature once, and resolves with what the servers in `names` and their clients reply. */
+async function useEverything({ state: { io } }, names, round) {
+  io.emit('event', round, Buffer.from('all'))
+  for (const name of names) io.to(name).emit('event', round, `room ${name}`)
+  io.in(names).socketsJoin(round)
+  io.to(round).emit('event', round, 'joined')
+  io.socketsLeave(round)
+  io.to(round).emit('event', round, 'left')
+  // Events are ordered, so each client has all of the above when it reports. Requests also wait for a restarting server.
+  const reports = await io.to(names).timeout(60_000).emitWithAck('report', round)
+  const sockets = await io.in(names).fetchSockets()
+  const echoes = await io.serverSideEmitWithAck('echo', [new Date(7), 5n])
+  return {
+    reports,
+    sockets: sockets.map(({ data }) => data),
+    echoes: echoes.filter(({ name }) => names.includes(name)),
+  }
+}
+
+async function exchange(members: readonly MemberProcess[]) {
+  const names = members.map(({ name }) => name)
+  await Promise.all(
+    members.map(async (member) => {
+      const { reports, sockets, echoes } = await member.run(useEverything, names, randomUUID())
+      const peers = names.filter((name) => name !== member.name)
+      expect(new Set(reports)).toEqual(
+        new Set(names.map((name) => ({ name, events: [Buffer.from('all'), `room ${name}`, 'joined'] }))),
+      )
+      expect(new Set(sockets)).toEqual(new Set(names.map((name) => ({ name, since: new Date(7) }))))
+      expect(new Set(echoes)).toEqual(new Set(peers.map((name) => ({ name, value: [new Date(7), 5n] }))))
+    }),
+  )
+}
+
+it.each(KEYS)('Socket.IO works through an upgrade from 0.4 and a rollback, %s', LIMIT, async (_title, options) => {
+  const fleet = new Fleet(options)
+  async function start(name: string, version: Version, port = 0) {
+    const thread = hasThread('0.4', name)
+    await fleet.start(name, version, { port, thread }, (member) => member.run(serve, manifest, name))
+    await expect
+      .poll(() => fleet.runAll(({ state }) => state.io.of('/').adapter.serverCount()), LIMIT)
+      .toEqual(fleet.members.map(() => fleet.members.length))
+  }
+  async function check() {
+    // The restarted server has subscribed to a busy topic, which is a documented cause of gaps. The others may have none.
+    const gaps = await fleet.runAll(({ state }) => state.gaps.splice(0))
+    expect(gaps.slice(0, -1)).toEqual([[], []])
+    expect(await fleet.runAll(({ state }) => state.errors)).toEqual([[], [], []])
+  }
+  for (const name of ['a', 'b', 'c']) await start(name, '0.4')
+  await fleet.upgradeAndRollBack('0.4', {
+    start,
+    drain: (member) => member.run(({ state }) => state.io.close()),
+    exchange,
+    check,
+  })
+})
