@@ -7,7 +7,7 @@ import { reportHtml } from '../report/html.ts'
 import { normalizeScenario } from '../scenario/normalize.ts'
 import { parseScenario, scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import { exercisedBy, refusalLines } from '../play/exercised.ts'
-import { runScenario } from '../play/play.ts'
+import { retryWithLongCalm, runScenario } from '../play/play.ts'
 import { programScenario } from '../play/programs.ts'
 import { endMs, type Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -84,17 +84,24 @@ export const run: Command = command({
   }
   const missing = scenario.backends?.find((name) => service?.options.backends?.[name] === undefined)
   if (missing !== undefined) throw new UsageError(`--scenario ${values.scenario}: it has the backend ${missing}. Pass the module that defines it with --service`)
-  using trace = traceFile === undefined ? undefined : blaming(`--trace ${traceFile}`, () => new TraceFile(traceFile))
-  const timeline = new Timeline(scenario)
   const begunAt = console.now()
-  let sim: Simulation<unknown> | undefined
-  const progress = (): string => `${duration(sim?.now ?? 0)} of virtual time, faults until ${duration(endMs(scenario))}, ${counted(sim?.stats().events ?? 0, 'event')}`
-  const ended = await shownWhile(console.errors, progress, runScenario(scenario, shownTo((made) => {
-    sim = made
-    made.history.replayArguments = replayArguments(code)
-    timeline.listen(made)
-    trace?.listen(made)
-  }, service?.options)))
+  const show = async (shown: Scenario) => {
+    using trace = traceFile === undefined ? undefined : blaming(`--trace ${traceFile}`, () => new TraceFile(traceFile))
+    const timeline = new Timeline(shown)
+    let sim: Simulation<unknown> | undefined
+    const progress = (): string => `${duration(sim?.now ?? 0)} of virtual time, faults until ${duration(endMs(shown))}, ${counted(sim?.stats().events ?? 0, 'event')}`
+    const ended = await shownWhile(console.errors, progress, runScenario(shown, shownTo((made) => {
+      sim = made
+      made.history.replayArguments = replayArguments(code)
+      timeline.listen(made)
+      trace?.listen(made)
+    }, service?.options)))
+    return { ended, timeline }
+  }
+  const first = await show(scenario)
+  // The retry is not traced, so that a confirmed failure keeps the trace of its first run.
+  const longer = await retryWithLongCalm(first.ended, service?.options)
+  const { ended, timeline } = longer?.report.outcome.ok === true ? await show(longer.scenario) : first
   const { report, sim: { history } } = ended
   if (html !== undefined) blaming(`--html ${html}`, () => writeFileSync(html, reportHtml(history)))
   const played = { scenario, report, timeline, tookMs: Math.round(console.now() - begunAt) }

@@ -29,11 +29,12 @@ import { type Aim, aimOf, isLeaseStep, latestMs, namesakesIn, type Scenario, typ
 import { onlyBeginsQuiet } from '../scenario/sentences.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { Run } from './run.ts'
-import { Supervisor } from './supervisor.ts'
+import { LONG_CALM_MS, Supervisor } from './supervisor.ts'
 import { Traffic } from './traffic.ts'
 
 /**
  * Plays a scenario to its end, or to its first failure, which is then in the report. The report is plain data.
+ * If programs fail a final condition, they get a second run with a minute to recover, unless the scenario has `calmMs`.
  *
  * ```ts
  * const { outcome, convergedAfterMs } = await play(drawScenario(7))
@@ -42,10 +43,28 @@ import { Traffic } from './traffic.ts'
  * @throws SimulationError `SIMULATION_OPTIONS` if the scenario (see {@link parseScenario}) or an option is not valid.
  */
 export async function play<S = undefined, M = unknown>(written: Scenario, options: RunOptions<S, M> = {}): Promise<PlayReport> {
-  return (await runScenario(written, options)).report
+  return (await replayScenario(written, options)).report
 }
 
-/** {@link play}, with what the run leaves behind. */
+/** {@link play}, with what the run leaves behind. A failure that is confirmed keeps the time and trace of its first run. */
+export async function replayScenario<S, M>(written: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
+  const run = await runScenario(written, options)
+  const longer = await retryWithLongCalm(run)
+  return longer?.report.outcome.ok === true ? longer : run
+}
+
+/**
+ * A run of programs ends soon after their members agree, when a slow application may still be recovering. So a failed
+ * final condition counts only if it also fails with a long fault-free phase, unless the scenario sets that length.
+ * Undefined if the run leaves no such doubt.
+ */
+export async function retryWithLongCalm<S, M>({ scenario, options, report: { outcome } }: Run<S, M>, retryOptions: RunOptions<S, M> = options): Promise<Run<S, M> | undefined> {
+  const failedFinally = !outcome.ok && Object.hasOwn(options.finally ?? {}, outcome.checker ?? '')
+  if (!failedFinally || options.program === undefined || scenario.calmMs !== undefined) return undefined
+  return runScenario({ ...scenario, calmMs: LONG_CALM_MS }, retryOptions)
+}
+
+/** One run, with exactly the fault-free phase that the scenario asks for. */
 export async function runScenario<S, M>(written: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
   refuseIf(problemsOf(options, objectOf(PLAY_FIELDS)), 'the options of play have')
   const { program, backends = {} } = options

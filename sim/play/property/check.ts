@@ -4,7 +4,7 @@ import { refuseIf } from '../../kernel/errors.ts'
 import type { Scenario } from '../../scenario/scenario.ts'
 import { notCovered, refusalLines } from '../exercised.ts'
 import { runOptionsOf } from '../options.ts'
-import { runScenario } from '../play.ts'
+import { replayScenario } from '../play.ts'
 import { causeOf, hasFailed, type Run } from '../run.ts'
 import { examine } from '../search.ts'
 import { Coverage, type PropertyCoverage } from './coverage.ts'
@@ -62,7 +62,7 @@ async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage>
 
 async function replay<S, M>(property: Property<S, M>, scenario: Scenario): Promise<PropertyCoverage> {
   const coverage = new Coverage(property)
-  const run = wellFormed(await runScenario(scenario, runOptionsOf(property)))
+  const run = wellFormed(await replayScenario(scenario, runOptionsOf(property)))
   coverage.add(run)
   if (hasFailed(run)) throw await reportFailure(property, { run, shrinkRuns: 0, hitLimit: false }, coverage)
   return coverage
