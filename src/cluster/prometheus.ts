@@ -67,7 +67,7 @@ export function prometheusText(stats: ClusterStats | readonly PrometheusSource[]
   const sources = given.map((source) => ({ stats: source.stats, labels: { ...labels, ...source.labels } }))
   const duplicates = duplicateProblems(sources)
   if (duplicates.length > 0) throw refused(duplicates)
-  return metricFamilies({ prefix }).map((family) => familyText(family, sources)).join('')
+  return statRules().map((rule) => (rule.metric === undefined ? '' : familyText(rule, prefix + rule.metric, sources))).join('')
 }
 
 /**
@@ -88,7 +88,8 @@ export function metricFamilies(options: PrometheusOptions = {}): readonly Metric
   return statRules().flatMap((rule) => (rule.metric === undefined ? [] : familyOf(rule, prefix + rule.metric, { ...labels })))
 }
 
-function familyOf(rule: StatRule, name: string, common: MetricSample['labels']): MetricFamily {
+function familyOf(given: StatRule, name: string, common: MetricSample['labels']): MetricFamily {
+  const rule = given.label !== undefined && Object.hasOwn(common, given.label) ? { ...given, label: PREFIX + given.label } : given
   return {
     name,
     help: rule.help.replaceAll('`', ''),
@@ -101,9 +102,10 @@ function familyOf(rule: StatRule, name: string, common: MetricSample['labels']):
   }
 }
 
-function familyText({ name, help, type, samples }: MetricFamily, sources: readonly PrometheusSource[]): string {
-  const lines = sources.flatMap(({ stats, labels: common }) =>
-    samples(stats).map(({ labels, value }) => `${name}${labelsText({ ...common, ...labels })} ${value}\n`))
+function familyText(rule: StatRule, name: string, sources: readonly PrometheusSource[]): string {
+  const { help, type } = familyOf(rule, name, {})
+  const lines = sources.flatMap(({ stats, labels: common = {} }) =>
+    familyOf(rule, name, common).samples(stats).map(({ labels, value }) => `${name}${labelsText(labels)} ${value}\n`))
   return `# HELP ${name} ${help}\n# TYPE ${name} ${type}\n${lines.join('')}`
 }
 
@@ -151,12 +153,13 @@ function prefixProblems(prefix: unknown): readonly string[] {
   return [`prefix must be a letter, _ or :, followed by more of these and digits; got ${printed(prefix)}`]
 }
 
+/** The labels of features came later, when users may have had them already. So they give way, and get a prefix. */
 function labelProblems(labels: unknown): readonly string[] {
   if (typeof labels !== 'object' || labels === null) return [`labels must be an object of strings; got ${printed(labels)}`]
   const problems: string[] = []
   for (const [name, value] of Object.entries(labels)) {
     if (!LABEL_NAME.test(name)) problems.push(`labels.${name} is not a valid label name: it must begin with a letter or a single _, followed by letters, digits and _`)
-    else if (statRules().some(({ label }) => label === name)) problems.push(`labels.${name} is a label that rollcall sets itself`)
+    else if (CORE_RULES.some(({ label }) => label === name)) problems.push(`labels.${name} is a label that rollcall sets itself`)
     if (typeof value !== 'string') problems.push(`labels.${name} must be a string; got ${printed(value)}`)
   }
   return problems

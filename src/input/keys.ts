@@ -44,12 +44,13 @@ export function keyList(value: unknown): unknown {
 }
 
 /**
- * Whether a file holds comments and nothing else. Random bytes can begin with a comment sign, and so can a generated
- * password, but the former are not text and the latter has no whitespace.
+ * Whether a file holds comments and nothing else. Random bytes can begin with a comment sign, and so can a
+ * passphrase, but the former are not text and the latter has no line break, and no byte order mark or UTF-16.
  */
 export function isOnlyComments(bytes: Uint8Array): boolean {
   const text = readableText(bytes) ?? ''
-  return COMMENT_START.test(text) && /\s/.test(text) && splitKeys(text).length === 0
+  const isFile = /[\r\n]/.test(text) || (/\s/.test(text) && (bytes.includes(0) || (bytes[0] ?? 0) >= 0xef))
+  return COMMENT_START.test(text) && isFile && splitKeys(text).length === 0
 }
 
 /** Whether a raw key is text rather than random. One repeated byte does not count: that is the customary key of tests. */

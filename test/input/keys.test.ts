@@ -43,6 +43,7 @@ describe('Keys', () => {
   it.each([
     Buffer.alloc(32, '#'),
     Buffer.alloc(32, '\n'),
+    Buffer.from('#1 correct horse battery staple!'),
     Buffer.from('#kT9!vQ2'.repeat(4)),
     Buffer.alloc(32, 0xab).fill('# ', 0, 2),
     Buffer.alloc(32, 0x4e).fill('#\0 \0', 0, 4),

@@ -1,6 +1,6 @@
 /** A singleton job through deploys, at the public API. */
 import { describe, expect, it } from 'vitest'
-import { prometheusText } from '../../../src/index.ts'
+import { metricFamilies, prometheusText } from '../../../src/index.ts'
 import { KEYS, LeaseWorld } from './world.ts'
 
 const MODES = [
@@ -187,4 +187,12 @@ it('The metrics show who holds a lease, and its terms', async () => {
   expect(prometheusText(world.sim.cluster(holder).stats(), { labels: { lease: 'mine' } })).toContain(
     'rollcall_lease_terms_total{lease="mine",lease_name="job"} 1',
   )
+  const stats = world.sim.cluster(holder).stats()
+  const labels = { lease_name: 'mine' }
+  const text = prometheusText([{ stats, labels }, { stats }])
+  expect(text).toContain('rollcall_joined{lease_name="mine"} 1')
+  expect(text).toContain('rollcall_lease_held{lease_name="mine",rollcall_lease_name="job"} 1')
+  expect(text).toContain('rollcall_lease_held{lease_name="job"} 1')
+  const held = metricFamilies({ labels }).find(({ name }) => name === 'rollcall_lease_held')
+  expect(held.labelNames).toEqual(['lease_name', 'rollcall_lease_name'])
 })
