@@ -19,5 +19,5 @@ export interface Message<M = unknown, D = unknown> {
   readonly reply: Reply<D>
 }
 
-/** Declared as a method, as is `Admit`: otherwise `Cluster<Status, Note>` could not be passed where `Cluster` is expected. */
-type Reply<D> = { reply(data: D): void }['reply']
+/** Replies to a request. Declared as a method, as is `Admit`: otherwise `Cluster<Status, Note>` could not be passed where `Cluster` is expected. */
+export type Reply<D> = { reply(data: D): void }['reply']

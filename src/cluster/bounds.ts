@@ -1,6 +1,6 @@
 /** What can be promised for a cluster of given settings and size, in closed formulas. Each is derived where it is defined. */
 import { type Fields, number, optional, required } from '../checks.ts'
-import { numeric, optionsOf, type WithText } from '../input/normalize.ts'
+import { type MethodOptions, numeric, optionsOf, type WithText } from '../input/normalize.ts'
 import { LATE_PING_MS, RING_FROM } from '../protocol/detection/ring.ts'
 import { bucketedSpreadMs, convergenceMs, spreadMs, suspicionMs, suspicionSpan, updateSends } from '../protocol/settings/formulas.ts'
 import type { Settings } from '../protocol/settings/settings.ts'
@@ -82,6 +82,7 @@ const FIELDS: Fields = {
  *
  * @throws RollcallError `ROLLCALL_OPTIONS`, with every problem found.
  */
+export function bounds<Use extends string = 'call'>(options: MethodOptions<BoundsOptions, Use>): Bounds
 export function bounds(options: WithText<BoundsOptions>): Bounds {
   const normal = normalizeFields(normalizeOptions(options)) as BoundsOptions
   const problems = settingProblems(normal, FIELDS)

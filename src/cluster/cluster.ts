@@ -8,7 +8,7 @@ import type { Warn } from '../client/client.ts'
 import { warnOfExtraArgument } from '../client/extra-argument.ts'
 import { withMembersAlias } from '../deprecated.ts'
 import { INSPECT, reasonOf, RollcallError } from '../errors.ts'
-import type { WithText } from '../input/normalize.ts'
+import type { MethodOptions, WithText } from '../input/normalize.ts'
 // Keeps the layers' message kinds in the emitted declarations, which drop imports that only the implementation uses.
 import '../layers/index.ts'
 import { LAYERS } from '../layers/index.ts'
@@ -298,6 +298,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * comes first and ends the process. A second call rejects with `ROLLCALL_STATE`, wrong arguments with `ROLLCALL_OPTIONS`: neither
    * changes anything.
    */
+  start<Use extends string = 'call'>(options?: MethodOptions<StartOptions, Use>): Promise<Started>
   async start(options: WithText<StartOptions> = {}): Promise<Started> {
     if (this.#lifecycle.state !== 'idle') throw this.#lifecycle.error('start() can be called only once; create a new Cluster')
     const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false, waitForPredecessorMs = 0 } = checkArguments<StartOptions>('start', options)
@@ -338,6 +339,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * with `ROLLCALL_TIMEOUT`, the signal's reason, what the test throws, `ROLLCALL_OPTIONS` for wrong arguments or a test that returns a
    * promise, or `ROLLCALL_STATE` at the end.
    */
+  waitFor<Use extends string = 'call'>(test: string | number | MembersTest<M>, options?: MethodOptions<WaitOptions, Use>): Promise<readonly Member<M>[]>
   async waitFor(test: string | number | MembersTest<M>, options: WithText<WaitOptions> = {}): Promise<readonly Member<M>[]> {
     if (this.#lifecycle.state === 'closed') throw this.#lifecycle.error('its members no longer change')
     return this.#awaited(this.#listeners.waits.add(test, checkArguments<WaitOptions>('waitFor', options)))
@@ -365,6 +367,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * for await (const { members } of cluster.settled()) await reshard(members)
    * ```
    */
+  settled<Use extends string = 'call'>(options?: MethodOptions<SettledOptions, Use>): AsyncIterableIterator<SettledView<M>>
   settled(options: WithText<SettledOptions> = {}): AsyncIterableIterator<SettledView<M>> {
     return this.#settled.open(checkArguments<SettledOptions>('settled', options))
   }
@@ -403,6 +406,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * `ROLLCALL_MESSAGE` for an invalid request or reply, the signal's reason, or `ROLLCALL_STATE` unless this member is
    * running and is no observer.
    */
+  ask<Use extends string = 'call'>(name: string, data: D, options?: MethodOptions<AskOptions, Use>): Promise<D>
   async ask(name: string, data: D, options: WithText<AskOptions> = {}): Promise<D> {
     return this.#messages.direct.ask(name, data, checkArguments<AskOptions>('ask', options))
   }
@@ -414,6 +418,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    *
    * Throws at once what broadcast() rejects with; reading throws the signal's reason.
    */
+  askAll<Use extends string = 'call'>(data: D, options?: MethodOptions<AskAllOptions<M>, Use>): AsyncIterableIterator<Answer<M, D>>
   askAll(data: D, options: WithText<AskAllOptions<M>> = {}): AsyncIterableIterator<Answer<M, D>> {
     return this.#messages.broadcasts.askAll(data, checkArguments<AskAllOptions<M>>('askAll', options))
   }
@@ -444,6 +449,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * lease.on('gain', ({ token, signal }) => run(token, signal))
    * ```
    */
+  lease<Use extends string = 'call'>(name: string, options: MethodOptions<LeaseOptions, Use>): Lease
   lease(name: string, options: WithText<LeaseOptions>): Lease {
     return this.#clients.get(LEASE_CLIENT).lease(name, options)
   }
@@ -454,6 +460,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * `spread` is true if enough peers have acknowledged the leave: min(3, peers), or one after two probe intervals. A second call
    * returns the same promise. Rejects only for wrong arguments.
    */
+  leave<Use extends string = 'call'>(options?: MethodOptions<LeaveOptions, Use>): Promise<{ readonly spread: boolean }>
   leave(options: WithText<LeaveOptions> = {}): Promise<{ readonly spread: boolean }> {
     try {
       const { timeoutMs = LEAVE_TIMEOUT_MS, signal } = checkArguments<LeaveOptions>('leave', options)

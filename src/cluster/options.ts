@@ -119,7 +119,8 @@ export type ClusterOptionsInput<M = unknown, D = unknown, P = unknown> = BaseOpt
 /** What `new Cluster()` accepts: {@link ClusterOptionsInput}, and text that only the constructor can check. */
 export type UncheckedOptions<M, D, P> = WithText<BaseOptionsInput> & DataOptions<M, D, P>
 
-type BaseOptionsInput = {
+/** {@link BaseOptions}, each also in its {@link TextForms}. */
+export type BaseOptionsInput = {
   readonly [Name in keyof BaseOptions]: BaseOptions[Name] | (Name extends keyof TextForms ? TextForms[Name] : never)
 }
 
@@ -127,7 +128,7 @@ type BaseOptionsInput = {
 export type OptionsWithKeySource<M> = Omit<BaseOptions, 'keys'> & { readonly keys?: BaseOptions['keys'] | KeySource } & DataOptions<M, unknown, unknown>
 
 /** What each option accepts besides its canonical form. */
-interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs' | 'mtu' | 'allow' | 'leaveOn', string> {
+export interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs' | 'mtu' | 'allow' | 'leaveOn', string> {
   readonly advertise: {
     /** The IP address or host name at which peers reach this member. */
     readonly host?: string | undefined
@@ -145,7 +146,7 @@ interface TextForms extends Record<keyof ProfileSettings | 'port' | 'hungAfterMs
 }
 
 /** The options that depend on the types of metadata, messages and presence values. */
-type DataOptions<M, D, P> = {
+export type DataOptions<M, D, P> = {
   /**
    * Validates metadata, which is untrusted, and converts it to `M`, synchronously. If it throws, there is a warning,
    * and the peer keeps its previous metadata or, if new, stays hidden. This member's own metadata is then rejected.

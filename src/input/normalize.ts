@@ -13,12 +13,41 @@ export type Normalizer = (value: unknown) => unknown
 /** `Options` whose numbers, booleans, words and lists may also be text, such as the value of an environment variable. */
 export type WithText<Options> = { readonly [Name in keyof Options]: Options[Name] | TextFor<Options[Name]> }
 
-/** The intersection keeps an editor's suggestions for fixed words, which a plain `string` would absorb. */
-type TextFor<Value> = Value extends readonly string[]
+/** The text that may stand for a value. The intersection keeps an editor's suggestions for fixed words. */
+export type TextFor<Value> = Value extends readonly string[]
   ? string | readonly string[] | undefined
   : Value extends string | number | boolean
     ? (string & Record<never, never>) | undefined
     : never
+
+/**
+ * `Call` where a method is called, and `Stub` in a typed stub of it and in `Parameters<…>`. The method declares
+ * `Use extends string = 'call'`: a call takes the default, while the others see only the constraint. Never pass `Use`.
+ */
+export type CallOrStub<Use extends string, Call, Stub> = Use extends unknown
+  ? string extends Use
+    ? Stub
+    : Call
+  : never
+
+/**
+ * The options of a method. A call may give {@link WithText}. A stub may treat each number, boolean or word as such or as
+ * text, and sees a list as a list unless it tests for text.
+ */
+export type MethodOptions<Options, Use extends string> =
+  | Options
+  | CallOrStub<
+      Use,
+      WithText<Options>,
+      {
+        readonly [Name in keyof Options]: NonNullable<Options[Name]> extends readonly string[]
+          ? Options[Name] | (string & Options[Name])
+          : NonNullable<Options[Name]> extends string | number | boolean
+            ? // oxlint-disable-next-line typescript/no-explicit-any -- no other type serves both kinds of stub
+              any
+            : Options[Name]
+      }
+    >
 
 /** Decimal notation only: `Number()` would read an empty variable as 0. */
 export function numeric(value: unknown): unknown {

@@ -47,7 +47,7 @@ export interface FeatureStats {
   readonly streams: StreamStats
   readonly topics: TopicStats
   readonly presence: PresenceStats
-  /** By the name of the lease. */
+  /** By the name of the lease. It always exists. */
   readonly leases?: Readonly<Record<string, LeaseStats>>
 }
 

@@ -217,6 +217,7 @@ export interface LayerMessages {}
 
 export type LayerMessage = LayerMessages[keyof LayerMessages]
 
+/** The kinds of packet, by which `stats()` counts traffic. */
 export type MessageKind = Message['kind']
 
 /** What came in, decoded and checked. */

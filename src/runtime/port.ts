@@ -14,6 +14,7 @@ import type { PlainError } from './plain-error.ts'
 import type { Seed } from './seeds.ts'
 import type { RuntimeStats } from './traffic.ts'
 
+/** The values of the option `discover`. */
 export const DISCOVER_SCOPES = ['machine', 'lan'] as const
 
 /** How far multicast discovery reaches. */

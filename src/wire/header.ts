@@ -133,4 +133,5 @@ export const DROP_REASONS = [
   'update',
 ] as const
 
+/** Why a datagram could not be decrypted or decoded. */
 export type DropReason = (typeof DROP_REASONS)[number]

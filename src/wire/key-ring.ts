@@ -23,7 +23,7 @@ import {
 } from './limits.ts'
 import { type Arrival, GENERATION_MS, ReplayWindow } from './replay-window.ts'
 
-/** In the order in which a cluster goes through them. */
+/** The stages of encryption, in the order in which a cluster goes through them. */
 export const SEALINGS = ['accept', 'send', 'require'] as const
 
 /** What a member sends and takes while it holds keys; without any there is nothing to seal with. */

@@ -3,6 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { run } from '../package/packed.ts'
+import { DOUBLES } from './doubles.ts'
 import { upgradedProject } from './project.ts'
 import { LIMIT, load, rootOf, TSC } from './releases.ts'
 
@@ -30,8 +31,13 @@ const NOMINAL = new Set([
   'Tape',
 ])
 
-it.each(['.', './sim'])('The types of 0.3 in %s gain no required field and lose none', LIMIT, async (entry) => {
-  const declarations = join(rootOf('0.3'), load('0.3', './package.json').exports[entry].types)
+it.each([
+  ['0.3', '.'],
+  ['0.3', './sim'],
+  ['0.4', '.'],
+  ['0.4', './sim'],
+] as const)('The types of %s in %s gain no required field and lose none', LIMIT, async (release, entry) => {
+  const declarations = join(rootOf(release), load(release, './package.json').exports[entry].types)
   const names = [...readFileSync(declarations, 'utf8').matchAll(/export (type )?\{(.*?)\}/g)]
     .flatMap(([, onlyTypes, list = '']) => list.split(',').filter((item) => onlyTypes ?? item.includes('type ')))
     .map((item) => item.replace('type ', '').trim())
@@ -47,6 +53,20 @@ it.each(['.', './sim'])('The types of 0.3 in %s gain no required field and lose 
     import type * as Before from ${JSON.stringify(declarations.replace('.d.ts', '.js'))}
     import type * as Now from '${join('rollcall', entry)}'`
   expect(await errorsIn([imports, ...lines].join('\n'))).toBe('')
+})
+
+it.each(['0.3', '0.4'] as const)(
+  'Test doubles for %s compile against it and against this build',
+  LIMIT,
+  async (release) => {
+    const declarations = join(rootOf(release), 'dist/src/index.js')
+    expect(await errorsIn(DOUBLES[release].replace("'rollcall'", JSON.stringify(declarations)))).toBe('')
+    expect(await errorsIn(DOUBLES[release])).toBe('')
+  },
+)
+
+it('A store may load text or a bigint, and wrong types are still errors', LIMIT, async () => {
+  expect(await errorsIn(DOUBLES.current)).toBe('')
 })
 
 it('Programs of 0.3 compile that rule out restoring the types of 0.2', LIMIT, async () => {

@@ -202,6 +202,11 @@ describe('What users import', () => {
     expect(augmentationsOf(ENTRIES[entry].built).map(({ source }) => source)).toContain('src/layers/index.d.ts')
   })
 
+  it('includes every type that the signatures of rollcall use', () => {
+    const hidden = [...typesOf('rollcall').matchAll(/^(?:declare \w+|interface|type) (\w+)/gm)].map(([, name]) => name)
+    expect(hidden).toEqual([])
+  })
+
   it.each(Object.keys(ENTRIES) as readonly Entry[])('has the types that are written down: %s', async (entry) => {
     await expect(`${typesOf(entry)}\n`).toMatchFileSnapshot(`./public/${entry.replaceAll('/', '.')}.txt`)
   })

@@ -10,5 +10,5 @@ export interface AskAllOptions<M = unknown> {
   readonly to?: MemberFilter<M> | undefined
 }
 
-/** Declared as a method, so that `Cluster<Status>` stays assignable to `Cluster`. */
-type MemberFilter<M> = { to(member: Member<M>): boolean }['to']
+/** Selects peers for `askAll()`. Declared as a method, so that `Cluster<Status>` stays assignable to `Cluster`. */
+export type MemberFilter<M> = { to(member: Member<M>): boolean }['to']

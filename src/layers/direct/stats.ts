@@ -2,13 +2,13 @@ import { counter, type StatRule } from '../../client/metrics.ts'
 
 /** Direct messages: `send()`, `ask()` and replies. */
 export interface MessagingStats {
-  /** Messages and requests that were queued, each counted once however many datagrams it took. */
+  /** Messages and requests that were queued, each counted once however many datagrams it took. It always exists. */
   readonly sent?: number
-  /** Messages and requests that arrived. */
+  /** Messages and requests that arrived. It always exists. */
   readonly received?: number
-  /** Replies that were queued, including those to `askAll()`. */
+  /** Replies that were queued, including those to `askAll()`. It always exists. */
   readonly repliesSent?: number
-  /** Replies that arrived for an open `ask()` or `askAll()`. */
+  /** Replies that arrived for an open `ask()` or `askAll()`. It always exists. */
   readonly repliesReceived?: number
   /** Calls of `send()` that returned false because of a full queue or a rate limit. */
   readonly rejected: number

@@ -1,7 +1,20 @@
+import type { CallOrStub } from '../../input/normalize.ts'
+
+/** What {@link LeaseStore.load} yields: a number for its callers, and for an implementation also text or a bigint. */
+export type LoadedToken<Token = number> = number | null | undefined | (unknown extends Token ? string | bigint : never)
+
 /** One voter's durable record of its highest token. Calls never overlap, and tokens are saved in rising order. */
 export interface LeaseStore {
-  /** The last saved token, or nothing if none was ever saved. Must throw if the record cannot be read. */
-  load(): number | null | undefined | PromiseLike<number | null | undefined>
+  /**
+   * The last saved token, or nothing if none was ever saved. Must throw if the record cannot be read.
+   * A store may return it as a number, a bigint or text. Code that calls this method sees the type `number`.
+   */
+  load<Token extends number = number>(): LoadedToken<Token> | PromiseLike<LoadedToken<Token>>
+  /**
+   * The same. The compiler compares overloads with `any` as `Token`. So the first lets an implementation return text,
+   * and this one lets a `LeaseStore` be assigned to a type that loads only numbers.
+   */
+  load<Token extends number = number>(): Token | null | undefined | PromiseLike<Token | null | undefined>
   /** Must return or resolve only once the token would survive a power loss, and throw or reject otherwise. */
   save(token: number): unknown
 }
@@ -27,7 +40,7 @@ export interface LeaseTerm {
 }
 
 /** What each event of a lease passes to its handlers. */
-interface LeaseEvents {
+export interface LeaseEvents {
   readonly gain: LeaseTerm
   readonly holder: string | undefined
 }
@@ -42,25 +55,37 @@ export interface Lease {
   /** The fencing token if this member holds the lease right now. Each read checks the clocks. */
   readonly token: number | undefined
   /**
-   * The name of the holder, as a hint for routing: it can be out of date for up to `leaseMs`. Undefined while the lease
-   * is vacant, while this member is cut off from the voters, and after release().
+   * The name of the holder, as a hint for routing: it can be out of date for up to `leaseMs`, plus the network's delay.
+   * Undefined while the lease is vacant, while this member is cut off from the voters, and after release().
+   * The property always exists; it is optional only so that stubs compile.
    */
   readonly holder?: string | undefined
-  /** True once this member, if it is a voter, takes part in ballots. A voter abstains for `leaseMs` after it starts. */
+  /**
+   * True once this member, if it is a voter, takes part in ballots. A voter abstains for `leaseMs` after it starts.
+   * It always exists; it is optional only so that stubs compile.
+   */
   readonly isVoting?: boolean
   /**
-   * Calls the handler at the start of each term, and for one that no handler and no reader of `token` has seen yet.
+   * With `gain`: calls the handler at the start of each term. A current term that no handler and no reader of `token` has
+   * seen begins for the service 60 ms later, with that call; until then `token` is undefined.
    * `Cluster.leave` keeps the term until a promise that the handler returns has settled. What it throws is an uncaught error.
+   *
+   * With `holder`: calls the handler whenever that property changes.
    */
-  on(event: 'gain', handler: (term: LeaseTerm) => void): this
-  /** With `holder`: calls the handler whenever that property changes. */
-  on<Event extends keyof LeaseEvents>(event: Event, handler: (value: LeaseEvents[Event]) => void): this
+  on<Event extends keyof LeaseEvents, Use extends string = 'call'>(
+    event: CallOrStub<Use, Event, 'gain'>,
+    handler: CallOrStub<Use, (value: LeaseEvents[Event]) => void, (term: LeaseTerm) => void>,
+  ): this
   /** Like on(), for the next event only. */
-  once(event: 'gain', handler: (term: LeaseTerm) => void): this
-  once<Event extends keyof LeaseEvents>(event: Event, handler: (value: LeaseEvents[Event]) => void): this
+  once<Event extends keyof LeaseEvents, Use extends string = 'call'>(
+    event: CallOrStub<Use, Event, 'gain'>,
+    handler: CallOrStub<Use, (value: LeaseEvents[Event]) => void, (term: LeaseTerm) => void>,
+  ): this
   /** Removes a handler. */
-  off(event: 'gain', handler: (term: LeaseTerm) => void): this
-  off<Event extends keyof LeaseEvents>(event: Event, handler: (value: LeaseEvents[Event]) => void): this
+  off<Event extends keyof LeaseEvents, Use extends string = 'call'>(
+    event: CallOrStub<Use, Event, 'gain'>,
+    handler: CallOrStub<Use, (value: LeaseEvents[Event]) => void, (term: LeaseTerm) => void>,
+  ): this
   /**
    * Ends the term and the candidacy at once, and resolves when the votes have been sent back. Never rejects.
    * A voter keeps voting. Call `Cluster.lease` again for a new candidacy.
