@@ -30,6 +30,7 @@ export interface CandidateContext {
   /** Whether the service's event loop is blocked, so that a job could not start. */
   readonly isBusy: () => boolean
   readonly request: RequestVote
+  readonly onGain: (token: number, now: number) => void
   readonly emit: (notice: LeaseNotice) => void
 }
 
@@ -71,6 +72,10 @@ export class Candidate {
   /** Whether a leave is waiting for the job of a term. */
   get isDraining(): boolean {
     return this.#isRetiring && this.#term !== undefined
+  }
+
+  get ballot(): Ballot | undefined {
+    return this.#ballot
   }
 
   get dueAt(): number {
@@ -191,7 +196,9 @@ export class Candidate {
     this.#nextBallotAt = action === 'acquire' ? now : Math.max(now, openedAt + leaseMs / RENEWALS_PER_LEASE)
     this.#backoffMs = 0
     this.#obstructedBallots = 0
-    if (action === 'acquire') emit({ type: 'gain', token })
+    if (action !== 'acquire') return
+    emit({ type: 'gain', token })
+    this.#context.onGain(token, now)
   }
 
   #onFailed({ proposal, obstacles, openedAt }: Ballot, now: number): void {

@@ -4,11 +4,12 @@ import type { Client, ClientContext, ClientDefinition } from '../../client/clien
 import { RollcallError } from '../../errors.ts'
 import { numeric, type WithText } from '../../input/normalize.ts'
 import { isSafeUint } from '../../wire/fields.ts'
-import type { LeaseCommand, LeaseEvent } from './commands.ts'
+import type { Holder, LeaseCommand, LeaseEvent } from './commands.ts'
 import { LeaseHandle } from './handle.ts'
 import { LEASE } from './layer.ts'
 import type { Lease, LeaseOptions, LeaseStore } from './lease.ts'
 import { isCandidate, LEASES_LIMIT, type LeaseSettings, resolveSettings } from './settings.ts'
+import { SharedTerm } from './shared-term.ts'
 import { LEASE_METRICS, type LeaseStats } from './stats.ts'
 import { cutShort, endedByClock, mismatch, noMajority, storeFailed } from './warnings.ts'
 
@@ -18,7 +19,9 @@ interface Entry {
   handle?: LeaseHandle
   /** Of the latest handle. */
   isCandidate?: boolean
-  holder?: string | undefined
+  holder?: Holder | undefined
+  /** Until when `holder` is valid. The event that ends it is late after a pause, and while the service is blocked. */
+  readonly holderTerm: SharedTerm
   isVoting: boolean
   terms: number
 }
@@ -142,10 +145,10 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
         `a member can take part in ${LEASES_LIMIT} leases; let one cover several jobs`,
       )
     }
-    const entry: Entry = { settings, store, isVoting: false, terms: 0 }
+    const entry: Entry = { settings, store, holderTerm: new SharedTerm(), isVoting: false, terms: 0 }
     this.#entries.set(settings.name, entry)
     this.#postClock()
-    this.#post({ type: 'open', settings, hasStore: store !== undefined })
+    this.#post({ type: 'open', settings, hasStore: store !== undefined, memory: entry.holderTerm.memory })
     return entry
   }
 
@@ -155,7 +158,8 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     const handle = new LeaseHandle(lease, {
       surroundings: this.#context.surroundings,
       self: this.#context.view.self.name,
-      holder: () => entry.holder,
+      holder: () => entry.holder?.name,
+      isHolderCurrent: () => this.#isHolderCurrent(entry),
       isVoting: () => entry.isVoting && this.#state === 'open',
       retire: () => this.#post({ type: 'retire', lease, candidacy }),
       expire: (token) => this.#post({ type: 'expire', lease, token }),
@@ -174,11 +178,16 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
     return handle
   }
 
-  #statsOf({ handle, holder, terms }: Entry): LeaseStats {
+  #isHolderCurrent({ holder, holderTerm }: Entry): boolean {
+    return holder !== undefined && holderTerm.read(this.#context.surroundings)?.token === holder.token
+  }
+
+  #statsOf(entry: Entry): LeaseStats {
+    const { handle, terms } = entry
     const isHeld = handle?.isHeld === true
     return {
       held: Number(isHeld),
-      vacant: Number(!isHeld && holder === undefined),
+      vacant: Number(!isHeld && !this.#isHolderCurrent(entry)),
       voting: Number(handle?.isVoting === true),
       terms,
     }

@@ -1,11 +1,17 @@
 /** What the lease layer and its client exchange across the port. */
-import type { LeaseVerdict } from './codec.ts'
+import type { HolderReport, LeaseVerdict } from './codec.ts'
 import type { LeaseSettings } from './settings.ts'
 
 export type LeaseCommand =
   /** A reading of the service's monotonic clock. */
   | { readonly type: 'clock'; readonly now: number }
-  | { readonly type: 'open'; readonly settings: LeaseSettings; readonly hasStore: boolean }
+  | {
+      readonly type: 'open'
+      readonly settings: LeaseSettings
+      readonly hasStore: boolean
+      /** For the term that `holder` names. */
+      readonly memory: SharedArrayBuffer
+    }
   | {
       readonly type: 'campaign'
       readonly lease: string
@@ -29,13 +35,15 @@ export type Obstacle =
 
 export type Obstacles = readonly (readonly [voter: string, obstacle: Obstacle])[]
 
+export type Holder = Pick<HolderReport, 'name' | 'token'>
+
 export type LeaseNotice =
   | { readonly type: 'opened' | 'load' | 'voting' }
   /** The leave has run out of time while the term's job was running. */
   | { readonly type: 'cut-short' }
   /** A term has ended early, by the wall clock alone. */
   | { readonly type: 'clock-jump'; readonly byMs: number }
-  | { readonly type: 'holder'; readonly holder: string | undefined }
+  | { readonly type: 'holder'; readonly holder: Holder | undefined }
   | { readonly type: 'gain' | 'loss' | 'save'; readonly token: number }
   | { readonly type: 'released'; readonly candidacy: number }
   | { readonly type: 'mismatch'; readonly member: string }

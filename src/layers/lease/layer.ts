@@ -13,7 +13,7 @@ import type { Proposal, RequestVote } from './ballot.ts'
 import { Candidate } from './candidate.ts'
 import { LEASE_BODIES, type LeaseMessage, type LeaseRequest } from './codec.ts'
 import type { LeaseCommand, LeaseEvent, LeaseNotice } from './commands.ts'
-import { HolderHint } from './holder-hint.ts'
+import { Follower } from './follower.ts'
 import type { LeaseSettings } from './settings.ts'
 import { SharedTerm } from './shared-term.ts'
 import { Voter } from './voter.ts'
@@ -32,7 +32,7 @@ interface OpenLease {
   readonly settings: LeaseSettings
   readonly voter: Voter | undefined
   readonly candidate: Candidate
-  readonly hint: HolderHint
+  readonly follower: Follower
   candidacy?: number
   mismatchReportedAt: number
 }
@@ -68,7 +68,7 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
 
   command(command: LeaseCommand, now: Instant): void {
     if (command.type === 'clock') this.#clockOffset = Math.max(this.#clockOffset, command.now - now)
-    else if (command.type === 'open') this.#open(command.settings, command.hasStore, now)
+    else if (command.type === 'open') this.#open(command, now)
     else this.#apply(command, now)
     this.#flush(now)
   }
@@ -93,7 +93,7 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
   duties(now: Instant): void {
     for (let due = this.#deadlines.takeDue(now); due !== undefined; due = this.#deadlines.takeDue(now)) {
       this.#touched.add(due)
-      due.hint.expire(now)
+      due.follower.hint.expire(now)
       due.voter?.duties(now)
       due.candidate.duties(now)
     }
@@ -102,7 +102,11 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
 
   /** A suspend or a step of the wall clock can end a term before its deadline. */
   onWakeUp(_lateMs: number, now: Instant): void {
-    if (this.#clocks.leapt(now, this.#context.wallClock())) this.#forEach(({ candidate }) => candidate.duties(now), now)
+    if (!this.#clocks.leapt(now, this.#context.wallClock())) return
+    this.#forEach(({ follower, candidate }) => {
+      follower.hint.expire(now)
+      candidate.duties(now)
+    }, now)
   }
 
   onBackpressure({ isBlocked }: Backpressure, now: Instant): void {
@@ -129,10 +133,12 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     this.#flush(now)
   }
 
-  #open(settings: LeaseSettings, hasStore: boolean, now: Instant): void {
+  #open({ settings, hasStore, memory }: Extract<LeaseCommand, { type: 'open' }>, now: Instant): void {
     const { memberRules, randomness, wallClock } = this.#context
     const emit = (notice: LeaseNotice): void => this.#context.emit({ ...notice, lease: settings.name })
-    const hint = new HolderHint((holder) => emit({ type: 'holder', holder }))
+    const toServiceTime = (at: number): number => at + this.#clockOffset
+    const follower = new Follower({ settings, shared: new SharedTerm(memory), wallClock, toServiceTime, emit })
+    const { hint } = follower
     const voter = settings.voters.includes(memberRules.self.name)
       ? new Voter({ settings, hint, wallClock, emit, send: (to, message) => this.#send(to, message) }, hasStore, now)
       : undefined
@@ -142,10 +148,11 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
       emit,
       random: randomness('messages'),
       isBusy: () => this.#isBlocked,
-      toServiceTime: (at) => at + this.#clockOffset,
+      toServiceTime,
+      onGain: (token, at) => hint.end(token - 1, at),
       request: (to, proposal, at) => this.#request(to, settings, proposal, at as Instant),
     })
-    const lease: OpenLease = { settings, voter, candidate, hint, mismatchReportedAt: -Infinity }
+    const lease: OpenLease = { settings, voter, candidate, follower, mismatchReportedAt: -Infinity }
     this.#leases.set(settings.name, lease)
     this.#touched.add(lease)
     emit({ type: 'opened' })
@@ -173,7 +180,6 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
   #dispatch(message: LeaseMessage, sender: Claim, now: Instant): void {
     const lease = this.#leases.get(message.lease)
     if (lease !== undefined) this.#touched.add(lease)
-    if (message.kind !== 'lease-request' && message.holder !== undefined) lease?.hint.take(message.holder, now)
     switch (message.kind) {
       case 'lease-request':
         if (lease === undefined) return this.#refuse(sender, message, 'unknown', 0)
@@ -182,8 +188,10 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
         return this.#refuse(sender, message, 'mismatch', lease.voter?.onMismatch(sender, message, now) ?? 0)
       case 'lease-reply':
         if (lease !== undefined && message.verdict === 'mismatch') this.#reportMismatch(lease, sender, now)
+        lease?.follower.onReply(sender.name, message, lease.candidate.ballot, now)
         return lease?.candidate.onReply(sender.name, message, now)
       case 'lease-vacancy':
+        if (message.holder !== undefined) lease?.follower.onNotice(sender.name, message.holder, now)
         if ((message.holder?.remainingMs ?? 0) === 0) lease?.candidate.onVacancy(sender.name, now)
     }
   }
@@ -252,7 +260,7 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     while (this.#loopback.length > 0)
       this.#dispatch(this.#loopback.shift() as LeaseMessage, this.#context.memberRules.self, now)
     for (const lease of this.#touched) {
-      const dueAt = Math.min(lease.candidate.dueAt, lease.voter?.dueAt ?? Infinity, lease.hint.dueAt)
+      const dueAt = Math.min(lease.candidate.dueAt, lease.voter?.dueAt ?? Infinity, lease.follower.hint.dueAt)
       if (dueAt === Infinity) this.#deadlines.delete(lease)
       else this.#deadlines.set(lease, dueAt as Instant)
     }

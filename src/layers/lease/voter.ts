@@ -3,7 +3,7 @@ import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import type { Claim, Instance, Life } from '../../protocol/types.ts'
 import type { HolderReport, LeaseMessage, LeaseRequest, LeaseVerdict } from './codec.ts'
 import type { LeaseNotice } from './commands.ts'
-import type { HolderHint } from './holder-hint.ts'
+import { HolderHint } from './holder-hint.ts'
 import { type LeaseSettings, TERM_SHARE } from './settings.ts'
 import { TokenRecord } from './token-record.ts'
 
@@ -15,13 +15,14 @@ const FOLLOWERS_LIMIT = 1024
 
 export interface VoterContext {
   readonly settings: LeaseSettings
+  /** This member's own, which also takes the reports of other voters. */
   readonly hint: HolderHint
   readonly wallClock: () => number
   readonly send: (to: string, message: LeaseMessage) => void
   readonly emit: (notice: LeaseNotice) => void
 }
 
-interface Follower {
+interface Poller {
   readonly instance: Instance
   readonly isWatching: boolean
   readonly polledAt: number
@@ -43,7 +44,9 @@ export class Voter {
   /** The latest refused candidates. Key: name. */
   readonly #waiters = new BoundedMap<string, Instance>(WAITERS_LIMIT)
   /** Those who have polled, and are told of each new term. Key: name. */
-  readonly #followers = new BoundedMap<string, Follower>(FOLLOWERS_LIMIT)
+  readonly #followers = new BoundedMap<string, Poller>(FOLLOWERS_LIMIT)
+  /** Only what the holder itself has sent is passed on: a report of a report would gain its time in transit. */
+  readonly #witnessed: HolderHint
   #vote: Vote | undefined
   /** A member that has other settings, and holds a term or is about to. */
   #rival: { readonly instance: Instance; readonly until: number } | undefined
@@ -57,6 +60,7 @@ export class Voter {
     const { leaseMs } = context.settings
     this.#context = context
     this.#readyAt = now + leaseMs
+    this.#witnessed = new HolderHint(TERM_SHARE * leaseMs, context.wallClock)
     this.#record = hasStore ? new TokenRecord(context.emit, leaseMs / 4) : undefined
     this.#record?.ensure(0, now)
   }
@@ -99,20 +103,20 @@ export class Voter {
 
   /** Only a holder renews, so a renewal proves a term, whoever has this voter's vote. */
   #track({ name, instance }: Claim, { action, token, isWatching = false }: LeaseRequest, now: number): void {
-    const { hint, settings } = this.#context
+    const hints = [this.#witnessed, this.#context.hint]
     if (action === 'poll') this.#followers.set(name, { instance, isWatching, polledAt: now })
-    else if (action === 'release') hint.end(token)
+    else if (action === 'release') for (const hint of hints) hint.end(token, now)
     else if (action === 'renew') {
       this.#followers.delete(name)
-      hint.take({ name, token, remainingMs: TERM_SHARE * settings.leaseMs }, now)
+      for (const hint of hints) hint.take({ name, token, remainingMs: Infinity }, now)
     }
     if (action !== 'poll') this.#tellFollowers(now)
   }
 
   /** Tells them once that a term has begun, and once that it has been released. */
   #tellFollowers(now: number): void {
-    const { hint, settings } = this.#context
-    const report = hint.report(now)
+    const { settings } = this.#context
+    const report = this.#witnessed.report(now)
     if (report === undefined) return
     const isKnown = report.token === this.#told?.token && (report.remainingMs > 0 || this.#told.remainingMs === 0)
     if (isKnown) return
@@ -171,7 +175,7 @@ export class Voter {
     const isWaiting = verdict === 'starting' || verdict === 'taken'
     const freeAt = Math.max(this.#vote?.expiry ?? this.#readyAt, this.#rival?.until ?? 0)
     const waitMs = isWaiting ? Math.ceil(freeAt - now) : 0
-    const holder = this.#context.hint.report(now)
+    const holder = this.#witnessed.report(now)
     const token = this.#highestToken
     this.#context.send(name, {
       kind: 'lease-reply',
@@ -190,7 +194,7 @@ export class Voter {
   #takeBack(vote: Vote, now: number): void {
     vote.expiry = now
     vote.isReturned = true
-    const report = this.#context.hint.report(now)
+    const report = this.#witnessed.report(now)
     // Beside a live term, this vote was a loser's, and its return must still make the waiters ask again.
     const ended = report?.remainingMs === 0 ? report : undefined
     for (const [name, instance] of this.#waiters) this.#notify(name, instance, ended)
