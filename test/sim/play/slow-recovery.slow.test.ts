@@ -11,15 +11,12 @@ const folder = mkdtempSync(join(tmpdir(), 'rollcall-recovery-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
 const FILES = {
-  'router.mjs': `
-    import { Cluster } from '${built('src/index.js').href}'
-    const cluster = new Cluster({ name: process.env.NAME, seeds: 'm0,m1' })
-    export const routes = { count: 0 }
-    setInterval(() => (routes.count = cluster.size), 30_000)
-    await cluster.start()`,
   'service.mjs': `
     export default {
-      program: (NAME) => ({ entry: new URL('router.mjs', import.meta.url), env: { NAME } }),
+      program: (NAME) => ({
+        entry: new URL('${new URL('router.mjs', import.meta.url).href}'),
+        env: { NAME, LIBRARY: '${built('src/index.js').href}' },
+      }),
       finally: { routed: (sim) => [...sim.services.values()].every(({ routes }) => routes.count === 2) },
     }`,
   'scenario.json': JSON.stringify({ seed: 1, members: 2, steps: [{ atMs: 1037, do: 'heal' }] }),
