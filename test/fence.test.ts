@@ -81,8 +81,9 @@ const BANS: readonly Ban[] = [
   },
   {
     what: 'type `any`, which turns the compiler off',
-    pattern: /(?::|\bas|[,|=<]) ?any\b(?=\s*(?:[,;)\]=>|&{[]|$))/,
-    example: 'let a: any', within: ['src/', 'sim/', 'examples/'],
+    pattern: /(?::|\bas|[,|=<]|^ *) ?any\b(?=\s*(?:[,;)\]=>|&{[]|$))/,
+    // The options in a typed stub: those written for 0.3 treat a value as a number, and those for 0.4 as text.
+    example: 'let a: any', within: ['src/', 'sim/', 'examples/'], except: ['src/input/normalize.ts'],
   },
   {
     what: 'real time in a test: it would be slow on a good day and red on a bad one',

@@ -67,7 +67,7 @@ export interface Lease {
   readonly isVoting?: boolean
   /**
    * With `gain`: calls the handler at the start of each term. A current term that no handler and no reader of `token` has
-   * seen begins for the service 60 ms later, with that call; until then `token` is undefined.
+   * seen begins for the service with that call, in the next turn of the event loop; until then `token` is undefined.
    * `Cluster.leave` keeps the term until a promise that the handler returns has settled. What it throws is an uncaught error.
    *
    * With `holder`: calls the handler whenever that property changes.

@@ -22,17 +22,26 @@ describe.each([
     return jobs
   }
 
-  it.each(['on', 'once'].flatMap((method) => [undefined, 0, 1, 50].map((ms) => [method, ms])))(
-    'starts one job if %s() is followed by a read of the token after %s ms',
-    async (method, ms) => {
-      const jobs = await jobsOf(async ({ lease, start, startIfHeld, sim }) => {
+  it.each(['on', 'once'].flatMap((method) => [0, 3].map((awaits) => [method, awaits])))(
+    'starts one job if %s() is followed by %i awaits and a read of the token',
+    async (method, awaits) => {
+      const jobs = await jobsOf(async ({ lease, start, startIfHeld }) => {
         lease[method]('gain', start)
-        if (ms !== undefined) await sim.run(ms)
+        for (let left = awaits; left > 0; left--) await Promise.resolve()
         startIfHeld()
       })
       expect(jobs).toEqual(['current'])
     },
   )
+
+  it('reaches the handler at once', async () => {
+    await jobsOf(async ({ lease, sim }) => {
+      const tokens = []
+      lease.on('gain', ({ token }) => tokens.push(token))
+      await sim.run(1)
+      expect(tokens).toEqual([lease.token])
+    })
+  })
 
   it('starts one job if the token is read first', async () => {
     const jobs = await jobsOf(({ lease, start, startIfHeld }) => {

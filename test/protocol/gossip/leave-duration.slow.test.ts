@@ -19,7 +19,7 @@ async function leaveAfter(members: number, options: object, fault: () => void, l
   fault()
   await sim.run(17)
   lastCalls(sim.cluster('m0'))
-  const told = []
+  const told: string[] = []
   sim.on('leave', (observer, { name }, reason) => name === 'm0' && told.push(`${observer} ${reason}`))
   const began = sim.now
   const { spread } = await sim.settle(sim.cluster('m0').leave({ timeoutMs: 30_000 }))
