@@ -145,7 +145,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'sim/arbitraries.ts': ['sim/', 'src/', 'fast-check'],
   'sim/kernel/settle.ts': ['sim/', 'node:timers', 'node:async_hooks'],
   'sim/service/': ['sim/', 'src/', 'node:async_hooks', 'node:crypto', 'node:module', 'node:fs', 'node:zlib', 'node:child_process', 'node:events', 'node:util', 'node:vm', 'node:worker_threads'],
-  'sim/play/property/files.ts': ['sim/', 'src/', 'node:fs', 'node:os', 'node:path', 'node:url'],
+  'sim/search/files.ts': ['sim/', 'src/', 'node:fs', 'node:os', 'node:path', 'node:url'],
   'sim/simulation/programs.ts': ['sim/', 'src/', 'node:fs', 'node:url'],
   // It stands for Node, and passes on what comes from no simulated host.
   'sim/node/': ['sim/', 'src/', 'node:'],
@@ -158,7 +158,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** The simulator from top to bottom. Each part may import only the parts after it. */
 const SIM_ORDER = [
-  'index.ts', 'arbitraries.ts', 'cli', 'node', 'play', 'simulation', 'report', 'scenario', 'service', 'process',
+  'index.ts', 'arbitraries.ts', 'cli', 'node', 'search', 'play', 'simulation', 'report', 'scenario', 'service', 'process',
   'checks', 'network', 'machine', 'kernel',
 ]
 

@@ -11,8 +11,8 @@ import type { History } from '../report/history.ts'
 import type { Called } from '../play/calls.ts'
 import type { Constraints } from '../scenario/constraints.ts'
 import { type RunOptions, runOptionsOf } from '../play/options.ts'
-import { type PropertyOptions, resolveProperty } from '../play/property/options.ts'
-import { isProperty, type ServiceModule, serviceModuleCheck } from '../play/service-module.ts'
+import { type PropertyOptions, resolveProperty } from '../search/options.ts'
+import { isProperty, type ServiceModule, serviceModuleCheck } from '../search/service-module.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 
 export const SERVICE: Argument & { readonly form: string } = {

@@ -11,8 +11,8 @@ const ONCE = { iterations: 1, time: 0, warmupIterations: 0, warmupTime: 0, throw
 const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000
 
 async function generators() {
-  const { resolveProperty } = await import('../../../sim/play/property/options.ts')
-  const { generateScenario } = await import('../../../sim/play/property/scenarios.ts')
+  const { resolveProperty } = await import('../../../sim/search/options.ts')
+  const { generateScenario } = await import('../../../sim/search/scenarios.ts')
   const { drawScenario } = await import('../../../sim/scenario/draw.ts')
   const property = (options: object) => (seed: number) => generateScenario(resolveProperty(options), seed)
   const swarm = (constraints: object) => (seed: number) => drawScenario(seed, { membersAtMost: 5, ...constraints })

@@ -1,6 +1,6 @@
 /** Counts what the runs of a property exercised. */
-import { counted } from '../../scenario/sentences.ts'
-import { PROPERTY_FAULTS, type PropertyFault } from '../../scenario/constraints.ts'
+import { counted } from '../scenario/sentences.ts'
+import { PROPERTY_FAULTS, type PropertyFault } from '../scenario/constraints.ts'
 import {
   combined,
   type Exercised,
@@ -8,8 +8,8 @@ import {
   NOTHING_EXERCISED,
   refusalLines,
   refusedAddresses,
-} from '../exercised.ts'
-import type { Run } from '../run.ts'
+} from '../play/exercised.ts'
+import type { Run } from '../play/run.ts'
 import type { Property } from './options.ts'
 
 /** What a property test exercised. Runs for shrinking are not counted. */

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { promisify } from 'node:util'
 import { expect, it, onTestFinished } from 'vitest'
-import { ROOT } from '../../../repository.ts'
+import { ROOT } from '../../repository.ts'
 
 const built = (path) => JSON.stringify(pathToFileURL(join(ROOT, 'dist', path)))
 

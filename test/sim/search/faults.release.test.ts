@@ -1,10 +1,10 @@
-import '../../../../sim/node/index.ts'
+import '../../../sim/node/index.ts'
 import { open } from 'node:fs/promises'
 import { expect, it } from 'vitest'
-import { checkProperty } from '../../../../sim/index.ts'
-import { generateScenario } from '../../../../sim/play/property/scenarios.ts'
-import { resolveProperty } from '../../../../sim/play/property/options.ts'
-import { PROPERTY_FAULTS } from '../../../../sim/scenario/constraints.ts'
+import { checkProperty } from '../../../sim/index.ts'
+import { generateScenario } from '../../../sim/search/scenarios.ts'
+import { resolveProperty } from '../../../sim/search/options.ts'
+import { PROPERTY_FAULTS } from '../../../sim/scenario/constraints.ts'
 
 const REMOVING = [
   'partition',

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { runInThisContext } from 'node:vm'
 import { afterAll, describe, expect, it } from 'vitest'
-import { checkProperty, describeScenario, parseScenario } from '../../../../sim/index.ts'
+import { checkProperty, describeScenario, parseScenario } from '../../../sim/index.ts'
 
 const reportDirectory = mkdtempSync(join(tmpdir(), 'rollcall-property-'))
 afterAll(() => rmSync(reportDirectory, { recursive: true }))

@@ -1,11 +1,11 @@
 /** The options of a property test: their types, defaults and validation. */
-import { type Field, isObject, number, objectOf, optional, problemsOf, single } from '../../../src/checks.ts'
-import type { Profile } from '../../../src/protocol/settings/settings.ts'
-import { refuseIf } from '../../kernel/errors.ts'
-import { CONSTRAINT_FIELDS, type DrawConstraints, type PropertyFault } from '../../scenario/constraints.ts'
-import { normalizeFields } from '../../scenario/normalize.ts'
-import type { Scenario } from '../../scenario/scenario.ts'
-import { PLAY_FIELDS, type RunOptions } from '../options.ts'
+import { type Field, isObject, number, objectOf, optional, problemsOf, single } from '../../src/checks.ts'
+import type { Profile } from '../../src/protocol/settings/settings.ts'
+import { refuseIf } from '../kernel/errors.ts'
+import { CONSTRAINT_FIELDS, type DrawConstraints, type PropertyFault } from '../scenario/constraints.ts'
+import { normalizeFields } from '../scenario/normalize.ts'
+import type { Scenario } from '../scenario/scenario.ts'
+import { PLAY_FIELDS, type RunOptions } from '../play/options.ts'
 
 /** The options of `play`, the constraints of `drawScenario`, and those of the search. A swarm's module may export the same object. `S` is the type of the service, `M` of the metadata. */
 export interface PropertyOptions<S = undefined, M = unknown>

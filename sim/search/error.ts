@@ -1,6 +1,6 @@
 /** The error of a property test. */
-import type { Scenario } from '../../scenario/scenario.ts'
-import type { PlayFailure } from '../report.ts'
+import type { Scenario } from '../scenario/scenario.ts'
+import type { PlayFailure } from '../play/report.ts'
 import type { PropertyCoverage } from './coverage.ts'
 
 /**

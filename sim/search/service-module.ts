@@ -1,8 +1,8 @@
 /** A service with all that it takes to play and to judge it, as one value: what `rollcall-sim --service` reads from a file. */
 import { callable, type Check, isObject, objectOf, optional, required } from '../../src/checks.ts'
 import { constraintsCheck, type DrawConstraints } from '../scenario/constraints.ts'
-import { PLAY_FIELDS, type PlayOptions } from './options.ts'
-import { PROPERTY_FIELDS } from './property/options.ts'
+import { PLAY_FIELDS, type PlayOptions } from '../play/options.ts'
+import { PROPERTY_FIELDS } from './options.ts'
 
 /**
  * The default export of a module for `rollcall-sim swarm --service`: the options of {@link play}, and the worlds to draw. `S` is the type of
