@@ -1,7 +1,7 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkProperty, parseScenario, play, scenarioText, Simulation } from '../../../sim/index.ts'
-import { resolveProperty } from '../../../sim/play/property/options.ts'
-import { generateScenario } from '../../../sim/play/property/scenarios.ts'
+import { resolveProperty } from '../../../sim/search/options.ts'
+import { generateScenario } from '../../../sim/search/scenarios.ts'
 import { answersNode } from '../node/hosts.ts'
 
 answersNode()
