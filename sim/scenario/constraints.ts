@@ -12,6 +12,23 @@ export type PropertyFault = FaultKind | 'partition' | 'leave' | 'add'
 
 export const PROPERTY_FAULTS: readonly PropertyFault[] = [...FAULT_KINDS, 'partition', 'leave', 'add']
 
+/** What `faults: 'thorough'` stands for: faults that any service meets in production, and that need no configuration to survive. */
+export const THOROUGH_FAULTS: readonly PropertyFault[] = [
+  'partition',
+  'cut',
+  'held',
+  'crash',
+  'vanish',
+  'restart',
+  'leave',
+  'pause',
+  'clock-offset',
+  'clock-jump',
+]
+
+/** The `faults` of a property: kinds, `'thorough'`, or a list with both. */
+export type FaultChoice = 'thorough' | readonly (PropertyFault | 'thorough')[]
+
 /** The kinds under which these faults are counted, in the same order. A leave and a new host are not counted. */
 export function faultKinds(faults: readonly PropertyFault[]): readonly FaultKind[] {
   const kinds = faults.flatMap((fault) =>

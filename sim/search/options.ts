@@ -1,17 +1,41 @@
 /** The options of a property test: their types, defaults and validation. */
-import { type Field, isObject, number, objectOf, optional, problemsOf, single } from '../../src/checks.ts'
+import {
+  arrayOf,
+  type Field,
+  isObject,
+  number,
+  objectOf,
+  oneOf,
+  optional,
+  problemsOf,
+  single,
+} from '../../src/checks.ts'
+import { fixedWord } from '../../src/input/text.ts'
 import type { Profile } from '../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../kernel/errors.ts'
-import { CONSTRAINT_FIELDS, type DrawConstraints, type PropertyFault } from '../scenario/constraints.ts'
+import {
+  CONSTRAINT_FIELDS,
+  type DrawConstraints,
+  type FaultChoice,
+  PROPERTY_FAULTS,
+  type PropertyFault,
+  THOROUGH_FAULTS,
+} from '../scenario/constraints.ts'
 import { normalizeFields } from '../scenario/normalize.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { PLAY_FIELDS, type RunOptions } from '../play/options.ts'
 
-/** The options of `play`, the constraints of `drawScenario`, and those of the search. A swarm's module may export the same object. `S` is the type of the service, `M` of the metadata. */
-export interface PropertyOptions<S = undefined, M = unknown>
+/**
+ * The options of `play`, the constraints of `drawScenario`, and those of the search. A swarm's module may export the same object.
+ * `S` is the type of the service, `M` of the metadata, and `Faults` of `faults`, as in `PropertyOptions<Store, unknown, 'thorough'>`.
+ */
+export interface PropertyOptions<S = undefined, M = unknown, Faults extends FaultChoice = readonly PropertyFault[]>
   extends RunOptions<S, M>, Pick<DrawConstraints, 'calls' | 'clients' | 'moments'> {
-  /** The faults to inject, each in most scenarios. Default: `partition`, `crash` and `pause`. */
-  readonly faults?: readonly PropertyFault[] | undefined
+  /**
+   * The faults to inject. Default: `partition`, `crash` and `pause`. `'thorough'`, alone or in the list, has those and adds power loss,
+   * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks.
+   */
+  readonly faults?: Faults | undefined
   /** The exact number of hosts at the start, instead of a range. */
   readonly members?: number | undefined
   /** The fewest hosts at the start, also when shrinking. Default: 3, or `membersAtMost` if that is less. */
@@ -26,7 +50,7 @@ export interface PropertyOptions<S = undefined, M = unknown>
   readonly sealed?: boolean | undefined
   /** Whether a second process may start under a name in use. Default: false. */
   readonly namesakes?: boolean | undefined
-  /** The number of scenarios. Default: 20. */
+  /** The number of scenarios. Default: 20, or 60 with `'thorough'`. */
   readonly runs?: number | undefined
   /** The seed of the first scenario; the others count up from it. Default: 1. */
   readonly seed?: number | undefined
@@ -47,6 +71,7 @@ export const DEFAULTS = {
   /** Encryption slows a run down and rarely matters to a service. */
   encryptEvery: 10,
   runs: 20,
+  thoroughRuns: 60,
   shrinkRuns: 60,
 } as const
 
@@ -66,6 +91,7 @@ export function isPath(value: unknown): value is string | URL {
 export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   ...PLAY_FIELDS,
   ...CONSTRAINT_FIELDS,
+  faults: optional(arrayOf(oneOf([...PROPERTY_FAULTS, 'thorough']), 'kinds of faults')),
   members: CONSTRAINT_FIELDS.membersAtMost,
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
@@ -87,7 +113,7 @@ const MISTAKEN_NAMES = {
 
 /** Throws `SIMULATION_OPTIONS` with the problems, if there are any. `subject` introduces them. */
 export function resolveProperty<S, M>(
-  given: PropertyOptions<S, M>,
+  given: PropertyOptions<S, M, FaultChoice>,
   subject: string = 'the options of checkProperty have',
 ): Property<S, M> {
   const options = isObject(given) ? normalized<S, M>(given) : given
@@ -101,17 +127,27 @@ export function resolveProperty<S, M>(
     membersAtMost,
     membersAtLeast: options.members ?? options.membersAtLeast ?? Math.min(DEFAULTS.membersAtLeast, membersAtMost),
     seed: options.seed ?? DEFAULTS.seed,
-    faults: options.faults ?? DEFAULTS.faults,
+    faults: kindsOf(options.faults ?? DEFAULTS.faults, membersAtMost),
     profiles: options.profiles ?? DEFAULTS.profiles,
-    runs: options.runs ?? DEFAULTS.runs,
+    runs: options.runs ?? ([options.faults].flat().includes('thorough') ? DEFAULTS.thoroughRuns : DEFAULTS.runs),
     shrinkRuns: options.shrinkRuns ?? DEFAULTS.shrinkRuns,
   }
 }
 
 /** Accepts durations and any letter case, as `drawScenario` does. */
-function normalized<S, M>(options: PropertyOptions<S, M>): PropertyOptions<S, M> {
-  const { faults, lengthAtMostMs, moments, profiles } = options
+function normalized<S, M>(options: PropertyOptions<S, M, FaultChoice>): PropertyOptions<S, M, FaultChoice> {
+  const { lengthAtMostMs, moments, profiles } = options
+  const listed = typeof options.faults === 'string' ? [options.faults] : options.faults
+  const faults = Array.isArray(listed) ? listed.map((fault) => fixedWord(fault, ['thorough'])) : listed
   return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles }) }
+}
+
+/** Faults that need two members. */
+const BETWEEN_MEMBERS: readonly PropertyFault[] = ['partition', 'cut', 'held']
+
+function kindsOf(choice: FaultChoice, membersAtMost: number): readonly PropertyFault[] {
+  const thorough = THOROUGH_FAULTS.filter((fault) => membersAtMost > 1 || !BETWEEN_MEMBERS.includes(fault))
+  return [...new Set([choice].flat().flatMap((fault) => (fault === 'thorough' ? thorough : fault)))]
 }
 
 function mistakenNames(options: unknown): readonly string[] {
@@ -119,8 +155,9 @@ function mistakenNames(options: unknown): readonly string[] {
   return used.map(([name, meant]) => `${name} is not an option, did you mean ${meant}?`)
 }
 
-function conflicts<S, M>(options: PropertyOptions<S, M>): readonly string[] {
-  const { members, membersAtLeast, membersAtMost, call, calls = [], faults = [], replay } = options
+function conflicts<S, M>(options: PropertyOptions<S, M, FaultChoice>): readonly string[] {
+  const { members, membersAtLeast, membersAtMost, call, calls = [], replay } = options
+  const faults = [options.faults].flat()
   const problems: string[] = []
   if (members !== undefined && (membersAtLeast ?? membersAtMost) !== undefined) {
     problems.push('members cannot be combined with membersAtLeast or membersAtMost')
