@@ -100,7 +100,7 @@ export async function runScenario<S, M>(written: Scenario, options: RunOptions<S
   const calls = new Calls(sim, options.call)
   const ended = (outcome: Outcome): Run<S, M> => ({ scenario, options, report: measured.report(outcome), sim, conditions, calls })
   try {
-    await playThrough(sim, scenario, options, measured, calls)
+    await sim.batch(() => playThrough(sim, scenario, options, measured, calls))
     await calls.check(conditions.finals())
   } catch (error) {
     const failure = failureOf(error, sim.now)

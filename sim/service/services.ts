@@ -106,7 +106,17 @@ export class Services<M, S> {
     })
   }
 
-  /** The same while everything ends. An error without a known owner goes to the listeners before, as no run is left to fail. */
+  /** Keeps the guards of {@link watchOutside} in place between the runs and calls that `task` makes. */
+  async keepWatching(task: () => Promise<void>): Promise<void> {
+    const stop = this.#hasUserCode ? watchOutside() : undefined
+    try {
+      await task()
+    } finally {
+      stop?.()
+    }
+  }
+
+  /** As {@link Services.watch}, while everything ends. An error without a known owner goes to the listeners before, as no run is left to fail. */
   watchEnd<Result>(end: () => Promise<Result>): Promise<Result> {
     return this.#watched(end, undefined)
   }

@@ -237,6 +237,14 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     return promise
   }
 
+  /**
+   * @internal For a task that makes many runs and calls, with no code of the test between them. Patching Node's modules for each of
+   * them would cost as much as dozens of events, so it is done once.
+   */
+  batch(task: () => Promise<void>): Promise<void> {
+    return this.#services.keepWatching(task)
+  }
+
   /** @internal The first process of this host starts this much later than the others. Must be called before the first run. */
   delayStart(name: string, ms: number): void {
     this.#hosts.delayStart(name, ms)
