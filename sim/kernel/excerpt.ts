@@ -10,6 +10,8 @@ const SHARES = {
   lease: 3,
   stall: 2,
   gap: 2,
+  /** An `ask()` that failed. */
+  request: 2,
   /** A presence key is set while another member has it. */
   'shared-key': 1,
   /** Joins, leaves, and the end of a member. */

@@ -4,7 +4,7 @@
  */
 import { escaped, escapedLines } from '../../src/characters.ts'
 import { SimulationError, type SimulationErrorCode, type SimulationErrorOptions } from './errors.ts'
-import { type EventKind, Excerpt, timeText } from './excerpt.ts'
+import { type EventKind, Excerpt, type JournalEvent, timeText } from './excerpt.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /** Something that was not synced and is lost. */
@@ -71,8 +71,12 @@ export class Journal {
 
   /** The parameters are the fields of a `JournalEvent`. The text is put together only if it is shown. */
   note(kind: EventKind, who: string, what: string, detail: string, subject?: string, atMs: number = this.#scheduler.nowMs): void {
-    if (kind === 'fault' && this.#omitsFaults) return
-    this.#events.add({ kind, atMs, who, what, detail, subject })
+    this.add({ kind, atMs, who, what, detail, subject })
+  }
+
+  /** The caller may complete the event later. */
+  add(event: JournalEvent): void {
+    if (event.kind !== 'fault' || !this.#omitsFaults) this.#events.add(event)
   }
 
   /** Runs the commands without a line for each. The summary, if there is one, takes their place. */

@@ -5,6 +5,7 @@
 import { causeText } from '../../src/errors.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import { runHandler } from '../service/outside.ts'
+import { errorText } from '../simulation/plain-text.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { JsonData } from '../scenario/scenario.ts'
 
@@ -20,7 +21,13 @@ export interface Called {
 }
 
 /** Carries out a step `call`. */
-export type Call<S> = (service: S, what: JsonData) => unknown
+export type Call<S, C = JsonData> = (service: S, what: Payload<C>) => unknown
+
+/**
+ * One of the `calls`, which is always assignable to `JsonData`. TypeScript gives the objects of a mixed list each other's keys as
+ * `?: undefined`, and those alone would not be.
+ */
+type Payload<C> = [C] extends [never] ? JsonData : C extends JsonData ? C : C & JsonData
 
 /** Must be true in the end. */
 export type Final<S, M> = (sim: Simulation<S, M>, calls: readonly Called[]) => boolean | Promise<boolean>
@@ -67,12 +74,12 @@ export class Calls<S, M> {
       this.#calls[index] = { atMs, host, with: what, ...result }
       this.#open--
       if ('answer' in result) this.#succeeded++
-      else if (wasMade) this.#firstError ??= withCause(result.error)
+      else if (wasMade) this.#firstError ??= errorText(result.error)
       if (!this.#sim.isDisposed) onSettled?.()
     }
     this.#open++
     // As in a handler, where it lets no time pass by itself.
-    runHandler(() => this.#sim.call(host, make)).then((answer) => settle({ answer }), (error: unknown) => settle({ error }))
+    runHandler(() => this.#sim.callWith(host, what, make)).then((answer) => settle({ answer }), (error: unknown) => settle({ error }))
   }
 
   /** Rejects if a condition does not hold, or a call gets no answer although nothing is in its way any more. */
@@ -106,10 +113,4 @@ export class Calls<S, M> {
       throw this.#sim.failure('SIMULATION_FINALLY', `final check failed: ${name}: ${causeText(cause)}`, { cause, checker: name })
     }
   }
-}
-
-/** `fetch` says only that it failed, and leaves the reason to its cause. */
-function withCause(error: unknown): string {
-  const { cause } = Object(error) as ErrorOptions
-  return cause === undefined ? causeText(error) : `${causeText(error)} (${causeText(cause)})`
 }

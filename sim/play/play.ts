@@ -142,7 +142,7 @@ async function playThrough<S, M>(
   const carryOut = (step: Step): void => {
     measured.detections.before(step)
     if (step.do === 'leave' && supervisor?.manages(step.host) === true) sim.signal(step.host, 'SIGTERM')
-    else perform(sim, { calls, holds, replays, traffic }, step)
+    else sim.withoutWarnings(() => perform(sim, { calls, holds, replays, traffic }, step))
     if (step.do === 'add' || step.do === 'restart') traffic.listen(step.host)
     exits.after(step)
     if (!('host' in step && backends.includes(step.host))) endings?.after(step)

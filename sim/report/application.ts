@@ -1,4 +1,4 @@
-/** What a report shows of the application: the terms of leases, and marks for gaps, presence, relays and connections. */
+/** What a report shows of the application: the terms of leases, and marks for gaps, presence, relays, connections, requests and calls. */
 
 /** Of terms, and of each kind of mark. The oldest are dropped, because a failure is at the end. */
 const KEPT = 1000
@@ -17,7 +17,17 @@ export interface Term {
   supersededMs?: number
 }
 
-export const MARK_KINDS = ['gap', 'presence', 'shared-key', 'relay', 'stall', 'connection'] as const
+export const MARK_KINDS = [
+  'gap',
+  'presence',
+  'shared-key',
+  'relay',
+  'stall',
+  'connection',
+  'request',
+  'call',
+  'failed-call',
+] as const
 export type MarkKind = (typeof MARK_KINDS)[number]
 
 export interface Mark {

@@ -7,7 +7,7 @@ import { KINDS, type Said, TRAFFIC_BIN_MS } from './history.ts'
 import { applicationLanes } from './lanes.ts'
 import type { Band, Picture, Samples, Seen } from './picture.ts'
 import { momentText } from '../scenario/sentences.ts'
-import { cutTo, fitted, short, text, textWidth } from './svg.ts'
+import { cutTo, fitted, headingWidth, short, text, textWidth } from './svg.ts'
 import { hostsText } from './words.ts'
 
 /** A row of the drawing, for whoever points at it. */
@@ -139,7 +139,8 @@ function lanesOf(bands: readonly Band[], x: (ms: number) => number, width: numbe
   /** By lane: where it is free. */
   const lanes: number[] = []
   const marks = bands.map((band) => {
-    const wide = textWidth(band.label)
+    // The failure's label is bold, and must end before its line at the right edge.
+    const wide = band.kind === 'failure' ? headingWidth(band.label) : textWidth(band.label)
     const textX = Math.max(0, Math.min(x(band.fromMs), width - wide))
     const free = lanes.findIndex((end) => end <= textX)
     const lane = free === -1 ? lanes.length : free
@@ -160,7 +161,7 @@ interface Label {
  * In each panel a block for each group of members. Members that something was done to have high rows of their own; those that no observer
  * ever doubted share one. If the others are too many to be named, they are sorted by when they were first doubted: then noise becomes a curve.
  */
-function rowsOf({ hosts, bands, events, panels, headings, memberless }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
+function rowsOf({ hosts, bands, events, panels, headings, memberless, backends }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
   const special = new Set(bands.flatMap((band) => band.hosts))
   if (special.size * panels.length > 24) special.clear()
   const doubtedMs = panels.map((panel) => {
@@ -212,8 +213,9 @@ function rowsOf({ hosts, bands, events, panels, headings, memberless }: Picture,
     }
     y += index === panels.length - 1 ? 16 : isSelf ? 0 : 5
   }
-  if (memberless.length > 0) {
-    texts.push({ y: y + 8, words: `No member on ${hostsText(memberless.map(nameOf), 4)}`, kind: 'head' })
+  const unexpected = memberless.filter((host) => !backends.includes(host))
+  if (unexpected.length > 0) {
+    texts.push({ y: y + 8, words: `No member on ${hostsText(unexpected.map(nameOf), 4)}`, kind: 'head' })
     y += 20
   }
   return { rows, texts, height: y - 6 }
@@ -315,7 +317,7 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
   const isSaid = said.length + losses.length > 0
   const head = `${isSaid ? 'Service logs' : 'Requests of the services'}${rest === 0 ? '' : `; ${rest} more ${isSaid ? 'logged less' : 'made fewer'}`}`
   const about = width < 600 && isSaid ? 'below: requests' : `${isSaid ? 'below: requests, ' : ''}orange if they failed`
-  const out = [text(x(0), top + 21, head, 'head'), requests.length > 0 ? text(x(0) + 1.2 * textWidth(head), top + 21, about, 'soft') : '']
+  const out = [text(x(0), top + 21, head, 'head'), requests.length > 0 ? text(x(0) + headingWidth(head), top + 21, about, 'soft') : '']
   let y = top + 30
   for (const speaker of speakers) {
     const lines = spoken(speaker, x, width, Math.min(MOST_LINES, Math.floor(SPOKEN_LINES / speakers.length)))

@@ -102,6 +102,8 @@ export class History {
   scenario: Scenario | undefined
   /** What the replay command needs after the scenario; undefined if the run has code that only the user's own test can supply. */
   replayArguments: string | undefined = ''
+  /** The names of the backends. */
+  backends: readonly string[] = []
   /** Whether the scenario is played with programs. */
   runsPrograms: boolean = false
   /** When its last fault was over. */

@@ -57,7 +57,7 @@ export function reportHtml(history: History): string {
   const { picture, samples } = lookedAt(history)
   const drawings = Object.entries(WIDTHS).map(([name, width]) => ({ name, ...drawn(picture, samples, history.traffic, width) }))
   const data: PageData = {
-    hosts: picture.hosts, endMs: picture.endMs, shownMs: tellingMs(picture, samples), facts: picture.facts, bands: picture.bands, panels: picture.panels, events: columnsOf(picture),
+    hosts: picture.hosts, endMs: picture.endMs, shownMs: tellingMs(picture, samples), facts: picture.facts, bands: picture.bands, panels: picture.panels, memberless: picture.memberless, events: columnsOf(picture),
     said: [...picture.said, ...picture.losses].sort((one, other) => one.atMs - other.atMs), requests: picture.requests, stretches: picture.scale.stretches,
     terms: picture.terms, marks: picture.marks, hasFailed: history.failure !== undefined,
     drawings: Object.fromEntries(drawings.map(({ name, svg: _, ...drawing }) => [name, drawing])),
@@ -115,7 +115,7 @@ const NOUNS: Readonly<Partial<Record<Step['do'], readonly [one: string, many: st
   'block-service': ['a blocked service', 'blocked services'],
 }
 
-function titleOf({ hosts, steps, signals }: History, { memberless }: Picture): string {
+function titleOf({ hosts, steps, signals }: History, { memberless, backends }: Picture): string {
   const added = steps.filter((step) => step.do === 'add').length
   const kinds = [...new Set(steps.map((step) => step.do))].flatMap((kind) => {
     const [one, many] = NOUNS[kind] ?? []
@@ -123,7 +123,7 @@ function titleOf({ hosts, steps, signals }: History, { memberless }: Picture): s
     return one === undefined ? [] : [count === 1 ? one : `${count} ${many}`]
   })
   if (signals.length > 0) kinds.push(signals.length === 1 ? 'a signal' : `${signals.length} signals`)
-  return `${counted(hosts.length - added, memberless.length > 0 ? 'host' : 'member')}${kinds.length === 0 ? '' : `, ${enumerated(kinds)}`}`
+  return `${counted(hosts.length - added - backends.length, memberless.length > backends.length ? 'host' : 'member')}${kinds.length === 0 ? '' : `, ${enumerated(kinds)}`}`
 }
 
 /** Empty if nothing says whether the run went well. */
@@ -162,7 +162,7 @@ function applicationHtml({ application: { terms, marks, dropped }, hosts }: Hist
   const ofMarks = marks.map(({ atMs, host, words, count }) => ({ atMs, host, words: count === 1 ? words : `${words} (and ${count - 1} more)` }))
   const all = [...ofTerms, ...ofMarks].sort((one, other) => one.atMs - other.atMs)
   const rest = dropped === 0 ? '' : `; ${dropped} earlier ones are not shown`
-  return listHtml(`Leases, topics, presence and connections: ${counted(all.length, 'event')}${rest}`, all, hosts)
+  return listHtml(`Leases, topics, presence, connections and calls: ${counted(all.length, 'event')}${rest}`, all, hosts)
 }
 
 /** The drawing has no room for most lines, and the side bar shows only the latest. */
@@ -178,12 +178,13 @@ function listHtml(summary: string, all: readonly Said[], hosts: History['hosts']
 }
 
 /** What was done, in sentences, and how to do it again. */
-function storyHtml({ seed, hosts, steps, signals, scenario, replayArguments, runsPrograms, isProperty, fullMs }: History): string {
+function storyHtml({ seed, hosts, backends, steps, signals, scenario, replayArguments, runsPrograms, isProperty, fullMs }: History): string {
   const done = [
     ...steps.map((step) => ({ atMs: step.atMs, text: sentence(step) })),
     ...signals.map(({ atMs, host, words }) => ({ atMs, text: `At ${momentText(atMs)}, ${hosts[host]?.name} gets ${words}.` })),
   ].sort((one, other) => one.atMs - other.atMs)
-  const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(hosts.length, hosts.some(({ cluster }) => cluster === '') ? 'host' : 'member')}.`, ...done.map(({ text }) => text)] : scenarioLines(scenario, runsPrograms)
+  const others = hosts.filter(({ name, cluster }) => cluster !== '' || !backends.includes(name))
+  const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(others.length, others.some(({ cluster }) => cluster === '') ? 'host' : 'member')}.`, ...done.map(({ text }) => text)] : scenarioLines(scenario, runsPrograms)
   const list = lines.map((line) => `<li>${escaped(shortened(line))}</li>`).join('')
   const how = isProperty ? 'pass this as the <code>replay</code> option of the same <code>checkProperty</code> call'
     : replayArguments === undefined ? 'play this with the same options: <code>play(parseScenario(text), options)</code>'

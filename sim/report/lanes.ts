@@ -1,10 +1,12 @@
 /** Draws the application: a lane per lease with a row per holder, and a row of marks per host and kind. */
 import type { Mark, MarkKind, Term } from './application.ts'
 import type { Picture } from './picture.ts'
-import { cutTo, fitted, short, text, textWidth } from './svg.ts'
+import { cutTo, fitted, headingWidth, short, text, textWidth } from './svg.ts'
 
 const ROW = 17
-const CAPTION = 13
+const CAPTION = 15
+/** Between two labels. */
+const SPACING = 12
 /** More would push the rest off the screen. Those with the latest events are drawn. */
 const MOST_LEASES = 6
 const MOST_ROWS = 8
@@ -16,6 +18,9 @@ interface Section {
   /** The later of two kinds is drawn on top, and gets its labels first. */
   readonly kinds: readonly MarkKind[]
 }
+
+/** These are routine, and get a label only where the row itself has room. */
+const ROUTINE: ReadonlySet<MarkKind> = new Set(['presence', 'call'])
 
 const SECTIONS: readonly Section[] = [
   { title: 'Topic gaps', key: 'by subscriber', kinds: ['gap'] },
@@ -30,6 +35,8 @@ const SECTIONS: readonly Section[] = [
     key: 'bars: stalled; marks: refused, reset or timed out',
     kinds: ['connection', 'stall'],
   },
+  { title: 'Failed requests', key: 'ask(), by sender', kinds: ['request'] },
+  { title: 'Calls', key: 'when they settled; orange if they failed', kinds: ['call', 'failed-call'] },
 ]
 
 type Scale = (ms: number) => number
@@ -45,7 +52,7 @@ export function applicationLanes(picture: Picture, x: Scale, width: number, top:
   const out: string[] = []
   let y = top
   const heading = (title: string, key: string): void => {
-    const keyX = x(0) + 1.2 * textWidth(title) + 10
+    const keyX = x(0) + headingWidth(title)
     out.push(text(x(0), y + 21, cutTo(title, width - x(0)), 'head'))
     if (keyX + 0.85 * textWidth(key) <= width) out.push(text(keyX, y + 21, key, 'soft'))
     y += 28
@@ -102,7 +109,9 @@ function marksRow(marks: readonly Mark[], kinds: readonly MarkKind[], x: Scale, 
   const spanOf = ({ atMs, toMs = endMs }: Mark): Span => [Math.round(x(atMs)), Math.round(x(toMs))]
   const byKind = kinds.map((kind) => marks.filter((mark) => mark.kind === kind))
   const labels = new Labels([x(0), x(endMs)], y, marks.map(spanOf))
-  for (const mark of byKind.flat().reverse()) labels.add(spanOf(mark), mark.words, mark.kind !== 'presence')
+  // With several labels below a row of marks, nobody could tell which belongs to which.
+  for (const mark of byKind.flat().reverse())
+    labels.add(spanOf(mark), mark.words, !ROUTINE.has(mark.kind) && labels.height === ROW)
   const paths = byKind.map((own, index) => {
     const boxes = new Set(own.map((mark) => box(...spanOf(mark), y)))
     return boxes.size === 0 ? '' : `<path class="mark ${kinds[index]}" d="${[...boxes].join('')}"/>`
@@ -146,14 +155,14 @@ class Labels {
     const isClear = (start: number): boolean =>
       this.#items.every((other) => !overlap(other, [start, start + wide]) || overlap(other, item))
     const place = (start: number, taken: Span[], y: number): void => {
-      taken.push([start - 4, start + wide + 4])
+      taken.push([start - SPACING, start + wide + SPACING])
       this.svg += start < from ? text(start + wide, y, words, 'label', 'end') : text(start, y, words, 'label')
     }
     const inside = wide + 4 <= to - from ? [from + 4] : []
     const beside = [...inside, to + 4, from - 6 - wide].find((start) => isFree(start, this.#beside) && isClear(start))
     if (beside !== undefined) return place(beside, this.#beside, this.#y + 12)
     const below = [from, Math.max(left, to - wide)].find((start) => isImportant && isFree(start, this.#below))
-    if (below !== undefined) place(below, this.#below, this.#y + 12 + CAPTION)
+    if (below !== undefined) place(below, this.#below, this.#y + 11 + CAPTION)
   }
 }
 

@@ -11,6 +11,8 @@ import type { Fact, Stretch, TimeScale, Views } from './views.ts'
 /** Everything that the page knows of the run. */
 export interface PageData {
   readonly hosts: readonly RecordedHost[]
+  /** The hosts that never had a member, such as backends. */
+  readonly memberless: readonly number[]
   readonly endMs: number
   /** The moment that is shown first. */
   readonly shownMs: number
@@ -166,22 +168,24 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
 
   const drawMatrix = (): void => {
     const matrix = find('#matrix')
-    matrix.hidden = size === 1
-    if (size === 1) return
+    const count = size - data.memberless.length
+    matrix.hidden = count <= 1
+    if (count <= 1) return
     const side = matrix.clientWidth
     const [ink, soft, paper] = [colour('ink'), colour('soft'), colour('paper')]
     const fills = [colour('gone'), colour('alive'), colour('suspect')]
-    const isNamed = size <= 16
+    const isNamed = count <= 16
     const margin = isNamed ? 36 : 18
-    const cell = Math.min(30, (side - margin - 3 * (panels.length - 1)) / size)
-    const high = margin + size * cell + 3 * (panels.length - 1)
+    const cell = Math.min(30, (side - margin - 3 * (panels.length - 1)) / count)
+    const high = margin + count * cell + 3 * (panels.length - 1)
     const ratio = browser.devicePixelRatio
     matrix.width = Math.round(side * ratio)
     matrix.height = Math.round(high * ratio)
     matrix.style['height'] = `${high}px`
     const canvas = matrix.getContext('2d')
     canvas.scale(ratio, ratio)
-    const places = panels.flatMap((panel, index) => panel.map((host) => ({ host, gap: 3 * index }))).map(({ host, gap }, index) => ({ host, at: margin + gap + index * cell }))
+    const places = panels.flatMap((panel, index) => panel.map((host) => ({ host, gap: 3 * index })))
+      .filter(({ host }) => !data.memberless.includes(host)).map(({ host, gap }, index) => ({ host, at: margin + gap + index * cell }))
     canvas.font = `${isNamed ? 10 : 11}px system-ui, sans-serif`
     canvas.fillStyle = soft
     canvas.textBaseline = 'middle'

@@ -43,6 +43,8 @@ export interface Picture extends Panels {
   readonly scale: TimeScale
   /** The hosts whose programs never started a member. */
   readonly memberless: readonly number[]
+  /** Those of them that are backends, and so not meant to. */
+  readonly backends: readonly number[]
 }
 
 export function pictureOf(history: History): Picture {
@@ -53,10 +55,12 @@ export function pictureOf(history: History): Picture {
   const { words: said, losses, requests } = history
   const { terms, marks } = history.application
   const uptime = new Uptime(events)
+  const memberless = [...hosts.keys()].filter((host) => !uptime.hadMember(host))
   return {
     hosts, endMs, events, facts, bands, busy: history.busy.all, said, losses, requests, terms, marks,
     ...panelsOf(facts, hosts, uptime, endMs),
-    memberless: [...hosts.keys()].filter((host) => !uptime.hadMember(host)),
+    memberless,
+    backends: memberless.filter((host) => history.backends.includes(hosts[host]?.name ?? '')),
     scale: scaleOf(history, events, bands, endMs),
   }
 }
@@ -76,7 +80,7 @@ const LEAST_SHOWN_MS = 1000
 function scaleOf({ hosts, steps, words, requests, losses, application }: History, events: readonly Event[], bands: readonly Band[], endMs: number): TimeScale {
   const known = new Set<string>()
   const news = [...words, ...requests, ...application.marks].filter((said) => {
-    const line = `${hosts[said.host]?.name} ${said.words.replace(/ after \d+ ms$/, '')}`
+    const line = `${hosts[said.host]?.name} ${said.words.replace(/ after [\d.]+ m?s\b/, '')}`
     return !known.has(line) && known.add(line)
   })
   const whole = [{ fromMs: 0, toMs: endMs, from: 0, to: 1, isCut: false }]

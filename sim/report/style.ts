@@ -16,7 +16,7 @@ path.alive,path.busy,path.suspect,path.gone{shape-rendering:crispEdges}
 .band{stroke-width:4} .band.split{stroke:var(--split)} .band.link{stroke:var(--link)} .band.still{stroke-dasharray:3 2}
 circle{fill:var(--soft)} circle.failure{fill:var(--alarm)}
 .said{stroke:var(--split);stroke-width:3;fill:none} .said.lost{stroke:var(--alarm)} .asked{stroke:var(--link);fill:none} .asked.failed{stroke:var(--suspect);stroke-width:2} .truth{stroke-width:1.5} .truth.still{stroke-dasharray:2 3}
-.term{fill:var(--alive)} .stale,.mark{fill:var(--suspect)} .mark.presence,.mark.relay{fill:var(--alive)} .mark.stall{fill:var(--busy)}
+.term{fill:var(--alive)} .stale,.mark{fill:var(--suspect)} .mark.presence,.mark.relay,.mark.call{fill:var(--alive)} .mark.stall{fill:var(--busy)}
 .curve{stroke-width:1.4} .under{stroke:var(--line)} .traffic{fill:var(--link);opacity:.75}
 `
 

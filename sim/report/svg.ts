@@ -24,9 +24,15 @@ export function short(value: number): string {
 /** About as wide as the widest common font draws it at 11.5 px: nothing here can measure text. */
 export function textWidth(words: string): number {
   return Array.from(words).reduce(
-    (sum, sign) => sum + (/[filjrt.,:;|' ]/.test(sign) ? 4.3 : /[mwMW→—]/.test(sign) ? 10.5 : 7),
+    (sum, sign) =>
+      sum + (/[filjrt.,:;|' ]/.test(sign) ? 4.3 : /[mwMW→—]/.test(sign) ? 10.5 : /[A-Z]/.test(sign) ? 8.5 : 7),
     0,
   )
+}
+
+/** The room for a heading, which is bold and larger, and for the space after it. */
+export function headingWidth(words: string): number {
+  return 1.2 * textWidth(words) + 10
 }
 
 /** Shortened in the middle if it is too long for the margin. */

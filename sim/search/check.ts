@@ -3,7 +3,7 @@ import type { CallOrStub } from '../../src/input/normalize.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import type { FaultChoice, PropertyFault } from '../scenario/constraints.ts'
-import type { Scenario } from '../scenario/scenario.ts'
+import type { JsonData, Scenario } from '../scenario/scenario.ts'
 import { notCovered, refusalLines } from '../play/exercised.ts'
 import { runOptionsOf } from '../play/options.ts'
 import { replayScenario } from '../play/play.ts'
@@ -32,10 +32,10 @@ import { generateScenario, memberSettings } from './scenarios.ts'
  * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if no call succeeded or a `sometimes` condition never held.
  * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid.
  */
-export async function checkProperty<S = undefined, M = unknown, Use extends string = 'call'>(
-  options: PropertyOptions<S, M, CallOrStub<Use, FaultChoice, readonly PropertyFault[]>> = {},
+export async function checkProperty<S = undefined, M = unknown, Use extends string = 'call', C = JsonData>(
+  options: PropertyOptions<S, M, CallOrStub<Use, FaultChoice, readonly PropertyFault[]>, C> = {},
 ): Promise<PropertyCoverage> {
-  const resolved = resolveProperty<S, M>(options)
+  const resolved = resolveProperty(options as PropertyOptions<S, M, FaultChoice>)
   const onSimulation: typeof resolved.onSimulation = (sim) => {
     sim.history.isProperty = true
     resolved.onSimulation?.(sim)

@@ -22,15 +22,26 @@ import {
   THOROUGH_FAULTS,
 } from '../scenario/constraints.ts'
 import { normalizeFields } from '../scenario/normalize.ts'
-import type { Scenario } from '../scenario/scenario.ts'
+import type { JsonData, Scenario } from '../scenario/scenario.ts'
+import type { Call } from '../play/calls.ts'
 import { PLAY_FIELDS, type RunOptions } from '../play/options.ts'
 
 /**
  * The options of `play`, the constraints of `drawScenario`, and those of the search. A swarm's module may export the same object.
  * `S` is the type of the service, `M` of the metadata, and `Faults` of `faults`, as in `PropertyOptions<Store, unknown, 'thorough'>`.
+ * `C` is the type of a payload in `calls`.
  */
-export interface PropertyOptions<S = undefined, M = unknown, Faults extends FaultChoice = readonly PropertyFault[]>
-  extends RunOptions<S, M>, Pick<DrawConstraints, 'calls' | 'clients' | 'moments'> {
+export interface PropertyOptions<
+  S = undefined,
+  M = unknown,
+  Faults extends FaultChoice = readonly PropertyFault[],
+  C = JsonData,
+>
+  extends Omit<RunOptions<S, M>, 'call'>, Pick<DrawConstraints, 'clients' | 'moments'> {
+  /** The payloads that clients may send, as JSON data. Default: none. */
+  readonly calls?: readonly (C & JsonData)[] | undefined
+  /** Performs one of `calls` on a host, as its service's own code. What it returns is for `finally`. */
+  readonly call?: Call<S, C> | undefined
   /**
    * The faults to inject. Default: `partition`, `crash` and `pause`. `'thorough'`, alone or in the list, has those and adds power loss,
    * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks.

@@ -1,4 +1,4 @@
-/** Records the leases, topic gaps, presence changes and relays of all members, for a failure's text and the report. */
+/** Records the leases, topic gaps, presence changes, relays, failed requests and calls of all hosts, for a failure's text and the report. */
 import type { Activity } from '../../src/protocol/activity.ts'
 import { BoundedMap } from '../../src/protocol/tools/bounded-map.ts'
 import type { Journal } from '../kernel/journal.ts'
@@ -6,6 +6,7 @@ import type { Machine } from '../machine/machine.ts'
 import type { Mark, Term } from '../report/application.ts'
 import type { History } from '../report/history.ts'
 import { durationText, hostsText } from '../report/words.ts'
+import { brief, errorText, plainText } from './plain-text.ts'
 
 /** For how many presence keys of one member it is known that it has them. */
 const KEYS_LIMIT = 10_000
@@ -19,6 +20,11 @@ interface Holdings {
   readonly keys: BoundedMap<string, true>
   /** Key: peer. Bound: the members. */
   readonly detours: Map<string, Mark>
+}
+
+interface CallOutcome {
+  readonly answered: (text: string) => void
+  readonly failed: (error: unknown) => void
 }
 
 export class Activities {
@@ -46,6 +52,26 @@ export class Activities {
         return this.#onPresence(host, activity)
       case 'route':
         return this.#onRoute(host, activity)
+      case 'request-failure':
+        return this.#onRequestFailure(host, activity)
+    }
+  }
+
+  /** The test calls this host, with a payload if a scenario gives one. The outcome joins the call's line of the journal. */
+  call(host: Machine, payload: unknown): CallOutcome {
+    const { nowMs: fromMs, application } = this.#history
+    const given = payload === undefined ? '' : ` with ${brief(plainText(payload))}`
+    const event = { kind: 'call' as const, atMs: fromMs, who: '', what: 'call', detail: `${host.name}${given}` }
+    this.#journal.add(event)
+    const settle = (kind: 'call' | 'failed-call', verb: string, result: string): void => {
+      const { nowMs } = this.#history
+      const outcome = `${nowMs - fromMs < 1 ? '' : `after ${durationText(nowMs - fromMs)}, `}${verb} ${result}`
+      event.detail += `: ${outcome}`
+      application.mark(kind, host.number, nowMs, `call${given}: ${outcome}`)
+    }
+    return {
+      answered: (text) => settle('call', 'answers', brief(text)),
+      failed: (error) => settle('failed-call', 'fails:', errorText(error)),
     }
   }
 
@@ -122,6 +148,14 @@ export class Activities {
     const detail = `to ${peer} through ${relay}`
     detours.set(peer, application.begin('relay', host.number, nowMs, `relays ${detail}`))
     this.#journal.note('relay', host.name, 'relays', detail, peer)
+  }
+
+  #onRequestFailure(host: Machine, { peer, data, error }: Of<'request-failure'>): void {
+    const { nowMs, application } = this.#history
+    const cause = errorText(error)
+    const detail = `${peer} with ${brief(plainText(data))} fails: ${cause}`
+    application.mark('request', host.number, nowMs, `ask ${detail}`, cause)
+    this.#journal.note('request', host.name, 'ask', detail, cause)
   }
 
   /** Returns the other members that have the key. */

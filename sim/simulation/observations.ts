@@ -9,7 +9,6 @@ import type { Message } from '../../src/client/message.ts'
 import type { RollcallError } from '../../src/errors.ts'
 import type { Activity } from '../../src/protocol/activity.ts'
 import type { LeaveReason } from '../../src/protocol/outbox.ts'
-import { isPlainObject } from '../../src/input/realm.ts'
 import type { FaultKind } from '../kernel/faults.ts'
 import { causeText } from '../../src/errors.ts'
 import type { Loop } from '../kernel/loop.ts'
@@ -23,6 +22,7 @@ import type { Moment } from '../kernel/moments.ts'
 import type { History } from '../report/history.ts'
 import { runHandler } from '../service/outside.ts'
 import { Activities } from './activities.ts'
+import { plainText } from './plain-text.ts'
 
 export type JoinHandler<M> = (observer: string, member: Member<M>) => void
 export type LeaveHandler<M> = (observer: string, member: Member<M>, reason: LeaveReason) => void
@@ -74,6 +74,7 @@ export class Observations<M> {
   readonly #ofMoments: MomentHandler[] = []
   readonly #counts: Record<MembershipKind, number> = { join: 0, leave: 0, update: 0, suspect: 0, recover: 0 }
   readonly #leaves: Record<LeaveReason, number> = { left: 0, failed: 0, replaced: 0 }
+  #isClosed = false
 
   constructor(scheduler: Scheduler, trace: Trace, journal: Journal, loop: Loop, settling: Settling, history: History) {
     this.#scheduler = scheduler
@@ -164,9 +165,30 @@ export class Observations<M> {
     this.#trace.service(this.#scheduler.nowMs, host.number, words, bytes)
   }
 
-  /** What comes of a call of the test to this host. An error is told by its code, as its words differ between versions of Node. */
-  answers(host: Machine, called: Promise<unknown>): void {
-    called.then((answer) => this.did(host, `answers ${plainText(answer)}`), (error: unknown) => this.did(host, `fails ${String(Object(error).code ?? '')}`.trimEnd()))
+  /** Makes a call of the test to this host, and records what comes of it. The trace has an error's code, as its words differ between versions of Node. */
+  called<Value>(host: Machine, payload: unknown, perform: () => Promise<Value>): Promise<Value> {
+    this.#traceCommand(`call ${host.name}`)
+    const { answered, failed } = this.#activities.call(host, payload)
+    try {
+      const called = perform()
+      called.then((answer) => {
+        const text = plainText(answer)
+        this.did(host, `answers ${text}`)
+        if (!this.#isClosed) answered(text)
+      }, (error: unknown) => {
+        this.did(host, `fails ${String(Object(error).code ?? '')}`.trimEnd())
+        if (!this.#isClosed) failed(error)
+      })
+      return called
+    } catch (error) {
+      failed(error)
+      throw error
+    }
+  }
+
+  /** The run is over. The calls that fail as its processes end are no part of its report. */
+  close(): void {
+    this.#isClosed = true
   }
 
   said(host: Machine, words: string): void {
@@ -191,10 +213,13 @@ export class Observations<M> {
 
   /** A command of the user, which is part of the trace. */
   commanded(command: string, about: string): void {
-    const words = `${command} ${about}`
+    this.#traceCommand(`${command} ${about}`)
+    this.#journal.note('fault', '', command, about)
+  }
+
+  #traceCommand(words: string): void {
     this.#trace.command(this.#scheduler.nowMs, words)
     this.#scheduler.doing = { cause: () => ({ by: 'command', words }) }
-    this.#journal.note(command === 'call' ? 'call' : 'fault', '', command, about)
   }
 
   startFailed(observer: Machine, cause: unknown): void {
@@ -220,19 +245,4 @@ export class Observations<M> {
       return undefined
     }
   }
-}
-
-/** Plain data as it is. All else has its type only, as its getters may be the service's code, and there may be no end of it. */
-function plainText(answer: unknown): string {
-  try {
-    return JSON.stringify(answer, (_key, value: unknown) => (isPlain(value) ? value : Object.prototype.toString.call(value))) ?? 'nothing'
-  } catch {
-    return 'something that refers to itself'
-  }
-}
-
-function isPlain(value: unknown): boolean {
-  if (typeof value !== 'object' || value === null) return typeof value !== 'bigint' && typeof value !== 'function' && typeof value !== 'symbol'
-  if (!isPlainObject(value)) return Array.isArray(value)
-  return Object.values(Object.getOwnPropertyDescriptors(value)).every(({ get }) => get === undefined)
 }

@@ -34,12 +34,13 @@ import { Network, NOBODY } from '../network/network.ts'
 import type { HostAddress } from '../network/routes.ts'
 import type { UplinkOptions } from '../network/uplink.ts'
 import { checkedVerdict, type PacketHandler, type SimulatedPacket } from '../network/packets.ts'
+import { NoEffectWarnings } from './no-effect.ts'
 import { type DatagramHandler, type JoinHandler, type LeaveHandler, type MomentHandler, Observations, type SimulationStats, type SuspectHandler } from './observations.ts'
 import { checkedMs, checkOptions, type SimulationOptions } from './options.ts'
 import { History } from '../report/history.ts'
 import { writeReport } from '../report/html.ts'
 import { runChart } from '../report/chart.ts'
-import type { Step } from '../scenario/scenario.ts'
+import type { JsonData, Step } from '../scenario/scenario.ts'
 import { isInHandler } from '../service/outside.ts'
 import type { ProcessStatus } from '../service/program.ts'
 import type { HostMember } from './host-member.ts'
@@ -78,6 +79,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   readonly #journal: Journal
   readonly #loop: Loop
   readonly #faults = new Faults()
+  readonly #noEffect = new NoEffectWarnings()
   readonly #network: Network
   readonly #observations: Observations<M>
   readonly #services: Services<M, S>
@@ -95,6 +97,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     this.#network = new Network(this.seed, this.#scheduler, this.#trace, this.#faults, options.network ?? {})
     this.#network.silentPorts = options.silentPorts === true
     this.history = new History(this.seed, this.#scheduler)
+    this.history.backends = Object.keys(options.backends ?? {})
     this.#network.watch((from, _to, { length }) => {
       if (from.number >= 0) this.history.sent(length)
     })
@@ -192,12 +195,18 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
    * passes anyway. Rejects with `SIMULATION_STATE` if the process ends before, and with `SIMULATION_NOT_REACHED` after `withinMs`.
    * Default: a minute.
    */
-  async call<Value>(name: string, then: (service: S) => Value | Promise<Value>, options: { readonly withinMs?: number | undefined } = {}): Promise<Value> {
+  call<Value>(name: string, then: (service: S) => Value | Promise<Value>, options: { readonly withinMs?: number | undefined } = {}): Promise<Value> {
+    return this.callWith(name, undefined, then, options)
+  }
+
+  /** @internal {@link Simulation.call} for a step of a scenario, whose payload the events show. */
+  async callWith<Value>(
+    name: string, payload: JsonData | undefined, then: (service: S) => Value | Promise<Value>, options: { readonly withinMs?: number | undefined } = {},
+  ): Promise<Value> {
     const host = this.#hosts.named(name)
     checkArguments('call', { then, options })
-    this.#command('call', name)
-    const performed = this.#services.perform(host.name, then)
-    this.#observations.answers(host.machine, performed)
+    this.#change()
+    const performed = this.#observations.called(host.machine, payload, () => this.#services.perform(host.name, then))
     return isInHandler() ? performed : this.settle(performed, options)
   }
 
@@ -258,6 +267,11 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   /** @internal A failure's last events show the summary, if any, in place of these commands. The trace has them all. */
   summarize(commands: () => void, summary?: string): void {
     this.#journal.summarize(commands, summary)
+  }
+
+  /** @internal For the steps of a scenario, which the generator or shrinking may leave without effect. */
+  withoutWarnings(commands: () => void): void {
+    this.#noEffect.mute(commands)
   }
 
   /** @internal The error of a run in which something does not hold: with the seed, the time and the last events. */
@@ -330,6 +344,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   partition(...groups: readonly (readonly string[])[]): void {
     checkArguments('partition', { groups })
     const hosts = groups.map((group) => this.#hosts.machines(group))
+    this.#noEffect.partition(groups, this.#hosts.all.length)
     this.#command('partition', groupsText(groups), { do: 'partition', groups })
     this.#network.partition(hosts)
   }
@@ -339,6 +354,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     checkArguments('cut', { from, to })
     const [senders, receivers] = [this.#hosts.machines(from), this.#hosts.machines(to)]
     refuseLoop('cut', from, to)
+    this.#noEffect.cut(from, to)
     this.#command('cut', `${from.join(' ')} -> ${to.join(' ')}`, { do: 'cut', from, to })
     this.#network.cut(senders, receivers)
   }
@@ -347,6 +363,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   heal(...groups: readonly (readonly string[])[]): void {
     checkArguments('heal', { groups })
     const hosts = groups.map((group) => this.#hosts.machines(group))
+    this.#noEffect.heal(groups)
     this.#command('heal', groupsText(groups), { do: 'heal', groups })
     if (groups.length === 0) this.#network.healAll()
     else this.#network.healBetween(hosts)
@@ -401,6 +418,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   disconnect(name: string, forMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('disconnect', { forMs })
+    this.#noEffect.amounts('disconnect', { forMs })
     this.#command('disconnect', `${name} for ${forMs} ms`)
     const reconnect = this.#network.disconnect(host.machine)
     this.#scheduler.schedule(new Appointment(this.#settling, reconnect), this.now + forMs)
@@ -456,6 +474,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
    */
   crash(name: string): void {
     const host = this.#hosts.named(name)
+    this.#noEffect.oneHost('crash', arguments)
     this.#command('crash', name, { do: 'crash', host: name })
     host.end('crashed')
   }
@@ -466,6 +485,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
    */
   exit(name: string): void {
     const host = this.#hosts.named(name)
+    this.#noEffect.oneHost('exit', arguments)
     this.#command('exit', name, { do: 'exit', host: name })
     host.end('exited')
   }
@@ -476,6 +496,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
    */
   vanish(name: string): void {
     const host = this.#hosts.named(name)
+    this.#noEffect.oneHost('vanish', arguments)
     this.#command('vanish', name, { do: 'vanish', host: name })
     // First, so that its kernel does not end the connections of the process.
     this.#observations.lost(host.machine, host.machine.vanish())
@@ -513,6 +534,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   leapWallClock(name: string, byMs: number): void {
     const { machine } = this.#hosts.named(name)
     checkedLeap(machine.clock, byMs)
+    this.#noEffect.amounts('leapWallClock', { byMs })
     this.#command('leap the wall clock of', `${name} by ${byMs} ms`, { do: 'leap', host: name, byMs })
     machine.clock.leapWall(byMs)
     this.#faults.note('clock-jump', this.now, name)
@@ -533,6 +555,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   pause(name: string, forMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('pause', { forMs })
+    this.#noEffect.amounts('pause', { forMs })
     this.#command('pause', `${name} for ${forMs} ms`, { do: 'pause', host: name, forMs })
     host.pause(forMs)
   }
@@ -544,6 +567,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   suspend(name: string, forMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('suspend', { forMs })
+    this.#noEffect.amounts('suspend', { forMs })
     this.#command('suspend', `${name} for ${forMs} ms`, { do: 'pause', host: name, forMs, suspend: true })
     host.suspend(forMs)
   }
@@ -555,6 +579,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   block(name: string, forMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('block', { forMs })
+    this.#noEffect.amounts('block', { forMs })
     this.#command('block', `${name} for ${forMs} ms`, { do: 'block', host: name, forMs })
     host.block(forMs)
   }
@@ -566,6 +591,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   blockService(name: string, forMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('blockService', { forMs })
+    this.#noEffect.amounts('blockService', { forMs })
     this.#command('block the service of', `${name} for ${forMs} ms`, { do: 'block-service', host: name, forMs })
     host.blockService(forMs)
   }
@@ -577,6 +603,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   work(name: string, forMs: number, sliceMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('work', { forMs, sliceMs })
+    this.#noEffect.amounts('work', { forMs })
     this.#command('work', `${name} in slices of ${sliceMs} ms for ${forMs} ms`, { do: 'block-service', host: name, forMs, sliceMs })
     host.work(forMs, sliceMs)
   }
@@ -588,6 +615,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   busy(name: string, forMs: number, load: LoadOptions = {}): void {
     const host = this.#hosts.named(name)
     checkArguments('busy', { forMs, load })
+    this.#noEffect.amounts('busy', { forMs })
     this.#command('busy', `${name} for ${forMs} ms ${JSON.stringify(load)}`, { do: 'busy', host: name, forMs, ...load })
     host.busy(forMs, load)
   }
@@ -596,6 +624,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   fillDisk(name: string, forMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('fillDisk', { forMs })
+    this.#noEffect.amounts('fillDisk', { forMs })
     this.#command('fill the disk of', `${name} for ${forMs} ms`, { do: 'full-disk', host: name, forMs })
     host.disk.fill(forMs)
   }
@@ -604,6 +633,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   slowDisk(name: string, forMs: number, byMs: number): void {
     const host = this.#hosts.named(name)
     checkArguments('slowDisk', { forMs, byMs })
+    this.#noEffect.amounts('slowDisk', { forMs, byMs })
     this.#command('slow down the disk of', `${name} by ${byMs} ms for ${forMs} ms`, { do: 'slow-disk', host: name, forMs, byMs })
     host.disk.slow(forMs, byMs)
   }
@@ -623,6 +653,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   /** The member leaves, then its process ends. A program that listens to `SIGTERM` is sent that instead. Does nothing if no process runs. */
   leave(name: string): void {
     const host = this.#hosts.named(name)
+    this.#noEffect.oneHost('leave', arguments)
     this.#command('leave', name, { do: 'leave', host: name })
     host.current.leave()
   }
@@ -670,6 +701,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   /** Ends all processes at once. Runs and commands fail afterwards. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#disposed = true
+    this.#observations.close()
     await this.#services.watchEnd(() => {
       for (const host of this.#hosts.all) host.end('closed')
       this.#scheduler.clear()

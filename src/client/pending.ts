@@ -6,6 +6,8 @@ export interface PendingOptions {
   /** Default: no limit. */
   readonly timeoutMs?: number | undefined
   readonly unref: boolean
+  /** Unlike a handler on the promise, it leaves the rejection unhandled. */
+  readonly onRejected?: ((reason: unknown) => void) | undefined
 }
 
 export class Pending<Value> {
@@ -15,15 +17,17 @@ export class Pending<Value> {
   onSettled: () => void = () => {}
   readonly #surroundings: Pick<Surroundings, 'handedOver'>
   readonly #signal: AbortSignal | undefined
+  readonly #onRejected: PendingOptions['onRejected']
   readonly #timer: Timer | undefined
   readonly #aborted = (): void => this.reject(this.#signal?.reason)
   #resolve!: (value: Value) => void
   #reject!: (reason: unknown) => void
 
   /** `late` makes the error for when the time is up. */
-  constructor(surroundings: Pick<Surroundings, 'timer' | 'handedOver'>, { signal, timeoutMs, unref }: PendingOptions, late?: () => unknown) {
+  constructor(surroundings: Pick<Surroundings, 'timer' | 'handedOver'>, { signal, timeoutMs, unref, onRejected }: PendingOptions, late?: () => unknown) {
     this.#surroundings = surroundings
     this.#signal = signal
+    this.#onRejected = onRejected
     this.promise = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
@@ -38,6 +42,7 @@ export class Pending<Value> {
   }
 
   reject(reason: unknown): void {
+    if (!this.isSettled) this.#onRejected?.(reason)
     this.#settle(() => this.#reject(reason))
   }
 

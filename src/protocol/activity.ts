@@ -12,6 +12,8 @@ export type Activity =
   | { readonly type: 'presence'; readonly key: string; readonly isSet: boolean }
   /** `relay` is undefined when the detour ends. */
   | { readonly type: 'route'; readonly peer: string; readonly relay: string | undefined }
+  /** An `ask()` was rejected, for any reason. */
+  | { readonly type: 'request-failure'; readonly peer: string; readonly data: unknown; readonly error: unknown }
 
 /** Must not act on the member. */
 export type ActivityListener = (activity: Activity) => void

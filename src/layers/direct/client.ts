@@ -98,15 +98,28 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   ask(name: string, value: D, options: AskOptions): Promise<D> {
     checkName(name)
-    const payload = encodedDirect(value)
-    this.#parts.lifecycle.checkCanSend('ask')
-    return this.#parts.keepAlive(this.request(name, payload, options))
+    const { onActivity } = this.#parts.surroundings
+    const onRejected =
+      onActivity && ((error: unknown) => onActivity({ type: 'request-failure', peer: name, data: value, error }))
+    try {
+      const payload = encodedDirect(value)
+      this.#parts.lifecycle.checkCanSend('ask')
+      return this.#parts.keepAlive(this.request(name, payload, options, onRejected))
+    } catch (error) {
+      onRejected?.(error)
+      throw error
+    }
   }
 
-  async request(name: string, payload: Payload, { timeoutMs = ASK_TIMEOUT_MS, signal }: AskOptions): Promise<D> {
+  async request(
+    name: string,
+    payload: Payload,
+    { timeoutMs = ASK_TIMEOUT_MS, signal }: AskOptions,
+    onRejected?: (error: unknown) => void,
+  ): Promise<D> {
     const { surroundings, unref, view, post } = this.#parts
     this.#checkSize(name, payload.data)
-    const answer = new Pending<D>(surroundings, { signal, unref })
+    const answer = new Pending<D>(surroundings, { signal, unref, onRejected })
     if (view.peer(name) === undefined)
       answer.reject(noMember(name, 'there is no other member of that name on the list'))
     if (answer.isSettled) return answer.promise

@@ -1,5 +1,6 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkProperty, parseScenario, play, scenarioText, Simulation } from '../../../sim/index.ts'
+import { reportHtml } from '../../../sim/report/html.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { generateScenario } from '../../../sim/search/scenarios.ts'
 import { answersNode } from '../node/hosts.ts'
@@ -15,6 +16,15 @@ function scenarios(options) {
 }
 
 describe('A backend', () => {
+  it('is neither counted nor missed as a member in a report', async () => {
+    await using sim = new Simulation({ seed: 1, members: 2, backends: { db: { entry } } })
+    await sim.run(1370)
+    const html = reportHtml(sim.history)
+    expect(html).toContain('<h1>2 members</h1>')
+    expect(html).toContain('Seed 1: 2 members.')
+    expect(html).not.toContain('No member on')
+  })
+
   it.each([1, 50])('is ready before %i members start, and is not one of them', async (members) => {
     const backends = { db: { entry, env: { STARTUP_MS: '700' } } }
     await using sim = new Simulation({ seed: 1, members, backends, service: count })

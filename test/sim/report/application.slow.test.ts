@@ -102,7 +102,7 @@ describe('A TCP connection', () => {
     const socket = await connect()
     await sim.run(100)
     const write = () => sim.call('api', () => void socket.write('PING'))
-    const marks = () => sim.history.application.marks.map(({ words }) => words)
+    const marks = () => sim.history.application.marks.filter(({ kind }) => kind !== 'call').map(({ words }) => words)
     return { sim, connect, write, marks, [Symbol.asyncDispose]: () => sim[Symbol.asyncDispose]() }
   }
 

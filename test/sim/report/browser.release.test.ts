@@ -6,7 +6,7 @@ import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { Chromium, type Look } from './chromium.ts'
-import { pausedHolder } from './planted.ts'
+import { failureOf, pausedHolder } from './planted.ts'
 
 const LOOKS: readonly Look[] = ([1280, 760, 400] as const).flatMap((width) => (['light', 'dark'] as const).map((scheme) => ({ width, scheme })))
 
@@ -114,6 +114,42 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await chromium.press('Enter', 13, '\r')
     expect(await chromium.evaluate(`document.querySelector('#why').textContent`)).toMatch(/^Why was m3 declared failed/)
     expect(await chromium.evaluate(`document.activeElement.getAttribute('aria-pressed')`)).toBe('true')
+  })
+
+  it('keeps its labels apart, with many gaps and calls, and "FAILED" clear of the edge', async () => {
+    await using sim = new Simulation({ seed: 1, members: 4, warm: true, service: ({ cluster }) => {
+      const topic = cluster.topic('prices')
+      topic.subscribe(() => {})
+      return topic
+    } })
+    for (const name of ['m1', 'm2', 'm3']) {
+      await sim.run(1370)
+      sim.partition([name])
+      await sim.call('m0', (topic) => void topic.publish('WARM'))
+      await sim.run(9100)
+      sim.heal()
+    }
+    await sim.run(2000)
+    sim.always('never', () => false)
+    await failureOf(sim)
+    const crowded = join(folder, 'crowded.html')
+    await sim.report(crowded)
+    for (const width of [1280, 760, 400]) {
+      await chromium.open(crowded, { width, scheme: 'light' })
+      const seen = await chromium.evaluate(`(() => {
+        const plot = [...document.querySelectorAll('.plot')].find((one) => one.offsetWidth > 0)
+        const labels = [...plot.querySelectorAll('text')].map((text) => ({ words: text.textContent, box: text.getBBox() }))
+        // A box includes a little of the space between lines.
+        const meet = (a, b) => a.x < b.x + b.width && b.x < a.x + a.width && Math.abs(a.y - b.y) < 10
+        const { box } = labels.find(({ words }) => words === 'FAILED')
+        return {
+          overlaps: labels.flatMap((a, at) => labels.slice(0, at).filter((b) => meet(a.box, b.box)).map((b) => [a.words, b.words])),
+          hasGaps: labels.some(({ words }) => words.startsWith('gap in topic')),
+          isClear: box.x + box.width < plot.querySelector('svg').viewBox.baseVal.width - 3,
+        }
+      })()`)
+      expect(seen, `${width} px`).toEqual({ overlaps: [], hasGaps: true, isClear: true })
+    }
   })
 
   it('of 50 members and ten minutes takes less than 1 MB', async () => {

@@ -1,0 +1,58 @@
+/** Warns of commands whose arguments are valid but inject nothing. A test with one would pass without testing. */
+import { printed } from '../../src/checks.ts'
+import { runHandler } from '../service/outside.ts'
+
+type Group = readonly string[]
+
+export class NoEffectWarnings {
+  /** Each is given once in a simulation. Bound: the problems below, for each method. */
+  readonly #given = new Set<string>()
+  #isMuted = false
+
+  mute(commands: () => void): void {
+    const wasMuted = this.#isMuted
+    this.#isMuted = true
+    try {
+      commands()
+    } finally {
+      this.#isMuted = wasMuted
+    }
+  }
+
+  partition(groups: readonly Group[], hostCount: number): void {
+    const named = groups.flat().length
+    if (named === 0) this.#warn('partition', 'separates nobody: it names no host', groups)
+    else if (groups.some(({ length }) => length === hostCount))
+      this.#warn('partition', 'separates nobody: one group has all hosts', groups)
+  }
+
+  cut(from: Group, to: Group): void {
+    if (from.length === 0 || to.length === 0) this.#warn('cut', 'blocks no link: each side needs a host', [from, to])
+  }
+
+  heal(groups: readonly Group[]): void {
+    if (groups.length > 0 && groups.filter(({ length }) => length > 0).length < 2)
+      this.#warn('heal', 'reconnects nobody: it needs two groups with a host each, or no groups', groups)
+  }
+
+  /** Only strings count as further names, since `forEach` passes an index and an array. */
+  oneHost(method: string, given: ArrayLike<unknown>): void {
+    if (typeof given[1] === 'string')
+      this.#warn(method, 'affects only the first host: call it once for each', Array.from(given))
+  }
+
+  /** For a duration or another amount, by the name of its parameter. */
+  amounts(method: string, amounts: Readonly<Record<string, number>>): void {
+    for (const [name, amount] of Object.entries(amounts))
+      if (amount === 0) this.#warn(method, `injects no fault: ${name} must not be 0`, [])
+  }
+
+  #warn(method: string, problem: string, given: readonly unknown[]): void {
+    const message = `${method}() ${problem}`
+    if (this.#isMuted || this.#given.has(message)) return
+    this.#given.add(message)
+    const got = given.length === 0 ? '' : `; got ${given.map((one) => printed(one)).join(', ')}`
+    // As the test's own warning, even if a service has given the command.
+    runHandler(() => process.emitWarning(message + got, { code: 'SIMULATION_OPTIONS' }))
+  }
+}

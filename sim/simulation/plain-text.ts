@@ -1,0 +1,38 @@
+/** The user's values as text, for the trace and for the events of a failure. */
+import { causeText } from '../../src/errors.ts'
+import { isPlainObject } from '../../src/input/realm.ts'
+
+const BRIEF_LENGTH = 60
+
+/** Plain data as it is. All else has its type only, as its getters may be the service's code, and there may be no end of it. */
+export function plainText(value: unknown): string {
+  const replacer = (_key: string, part: unknown): unknown =>
+    isPlain(part) ? part : Object.prototype.toString.call(part)
+  try {
+    return JSON.stringify(value, replacer) ?? 'nothing'
+  } catch {
+    return 'something that refers to itself'
+  }
+}
+
+/** As much of a text as leaves room for others in a line. */
+export function brief(text: string): string {
+  return text.length <= BRIEF_LENGTH ? text : `${text.slice(0, BRIEF_LENGTH).replace(/[\ud800-\udbff]$/, '')}…`
+}
+
+/** With its cause, since `fetch` says only that it failed. */
+export function errorText(error: unknown): string {
+  try {
+    const { cause } = Object(error) as ErrorOptions
+    return cause === undefined ? causeText(error) : `${causeText(error)} (${causeText(cause)})`
+  } catch {
+    // Anything can be thrown, such as an object without `toString`.
+    return brief(plainText(error))
+  }
+}
+
+function isPlain(value: unknown): boolean {
+  if (typeof value !== 'object' || value === null) return !['bigint', 'function', 'symbol'].includes(typeof value)
+  if (!isPlainObject(value)) return Array.isArray(value)
+  return Object.values(Object.getOwnPropertyDescriptors(value)).every(({ get }) => get === undefined)
+}
