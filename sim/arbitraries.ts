@@ -67,7 +67,7 @@ function fieldsOf<Name extends keyof typeof CONSTRAINT_FIELDS>(...names: readonl
 const fraction = fc.nat(4095).map((numerator) => numerator / 4096)
 
 /** Enough to feed the dice of one incident. They shrink to 0 all at once, or else one by one. */
-const choices = fc.option(fc.array(fraction, { minLength: 12, maxLength: 12 }), { nil: [0], freq: 100 })
+const choices = fc.option(fc.array(fraction, { minLength: 14, maxLength: 14 }), { nil: [0], freq: 100 })
 
 /**
  * Whole scenarios, for `play`. They stay within what the protocol promises to survive, and at least one seed runs at the end.

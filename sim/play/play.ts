@@ -64,8 +64,11 @@ export async function retryWithLongCalm<S, M>({ scenario, options, report: { out
   return runScenario({ ...scenario, calmMs: LONG_CALM_MS }, retryOptions)
 }
 
-/** One run, with exactly the fault-free phase that the scenario asks for. */
-export async function runScenario<S, M>(written: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
+/** Chooses how long a run without programs goes on once its members agree. It is called at that time, with the full length. */
+export type CalmLength<S, M> = (fullMs: number, conditions: Conditions<S, M>) => number
+
+/** One run. Without `calmLength`, it has exactly the fault-free phase that the scenario asks for. */
+export async function runScenario<S, M>(written: Scenario, options: RunOptions<S, M>, calmLength: CalmLength<S, M> = (fullMs) => fullMs): Promise<Run<S, M>> {
   refuseIf(problemsOf(options, objectOf(PLAY_FIELDS)), 'the options of play have')
   const { program, backends = {} } = options
   const parsed = withBackends(written, Object.keys(backends))
@@ -100,7 +103,7 @@ export async function runScenario<S, M>(written: Scenario, options: RunOptions<S
   const calls = new Calls(sim, options.call)
   const ended = (outcome: Outcome): Run<S, M> => ({ scenario, options, report: measured.report(outcome), sim, conditions, calls })
   try {
-    await sim.batch(() => playThrough(sim, scenario, options, measured, calls))
+    await sim.batch(() => playThrough(sim, scenario, options, measured, calls, () => calmLength(measured.calmMs, conditions)))
     await calls.check(conditions.finals())
   } catch (error) {
     const failure = failureOf(error, sim.now)
@@ -128,6 +131,7 @@ const LAYOUT: ReadonlySet<Step['do']> = new Set(['addresses', 'disconnect', 'tra
 /** Rejects with what ended it. */
 async function playThrough<S, M>(
   sim: Simulation<S, M>, scenario: Scenario, { service, program, call }: RunOptions<S, M>, measured: Measurement<S, M>, calls: Calls<S, M>,
+  chosenCalmMs: () => number,
 ): Promise<void> {
   const { backends = [], clients, calmMs = 0 } = scenario
   const traffic = new Traffic(sim, service === undefined ? scenario.steps : [], backends)
@@ -161,21 +165,21 @@ async function playThrough<S, M>(
   sim.history.quietMs = sim.now
   sim.summarize(() => endFaults(sim, scenario), 'all faults end')
   if (sim.awaitsStart) await sim.runUntil(() => !sim.awaitsStart, { withinMs: LONGEST_MS })
-  await (supervisor?.finish(calmMs) ?? finish(sim, measured, calmMs, checkEndings))
+  await (supervisor?.finish(calmMs) ?? finish(sim, measured, () => Math.max(calmMs, chosenCalmMs()), checkEndings))
   replays.check()
   sim.checks?.end(measured.quietFromMs)
   await sim.run(0)
 }
 
 /** The fault-free phase of a run without programs. */
-async function finish<S, M>(sim: Simulation<S, M>, measured: Measurement<S, M>, leastCalmMs: number, checkEndings: () => Promise<void>): Promise<void> {
+async function finish<S, M>(sim: Simulation<S, M>, measured: Measurement<S, M>, calmMs: () => number, checkEndings: () => Promise<void>): Promise<void> {
   // No setting promises how long services take before their members start.
   await sim.runUntil(() => sim.running.every((host) => sim.memberOf(host)?.cluster.state !== 'idle'), { withinMs: PATIENCE_MS })
   const { tookMs } = await converge(sim, measured.boundMs)
   await checkEndings()
   measured.convergedAfterMs = tookMs
   sim.history.agreedMs = sim.now
-  await stayConverged(sim, Math.max(leastCalmMs, measured.calmMs))
+  await stayConverged(sim, calmMs())
   await checkEndings()
 }
 

@@ -27,7 +27,7 @@ export function drawBrokenLinks(dice: Dice, limits: Limits): Omit<Scenario, 'see
   const members = Math.min(membersAtMost, Math.max(membersAtLeast, 2, dice.whole(2, 8)))
   const hosts = firstHosts({ members })
   const atMs = Math.min(lengthAtMostMs, 4 * profileSettings(profile).probeIntervalMs)
-  const soon = (): number => Math.min(lengthAtMostMs, atMs + dice.round(0, 4000, 100))
+  const soon = (): number => Math.min(lengthAtMostMs, atMs + dice.time(0, 4000))
   const host = dice.one(hosts)
   const others = hosts.filter((other) => other !== host)
   // The host loses one peer, all but one, or all.
@@ -76,7 +76,7 @@ function breaks(dice: Dice, kind: 'cut' | 'mtu', atMs: number, host: string, pee
 /** Now and then an end, a relay or a voter is suspended or restarts. */
 function mishap(dice: Dice, faults: readonly FaultKind[], atMs: number, host: string): Step[] {
   const kind = dice.one([undefined, undefined, 'pause', 'restart'] as const)
-  const forMs = dice.round(500, 8000, 500)
+  const forMs = dice.time(500, 8000)
   if (kind === undefined || !faults.includes(kind)) return []
   return [kind === 'pause' ? { atMs, do: 'pause', host, forMs, suspend: true } : { atMs, do: 'restart', host }]
 }

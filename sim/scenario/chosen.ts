@@ -4,13 +4,16 @@ import { type Constraints, faultKinds } from './constraints.ts'
 import { Dice } from './dice.ts'
 import { type Draw, isLateNetwork } from './incidents.ts'
 import { drawLayout } from './layout.ts'
-import type { Plan } from './plan.ts'
+import { NEAR_MS, type Plan } from './plan.ts'
 import { endMs, firstHosts, isLeaseStep, type Scenario, seedRunsInTheEnd, type Step } from './scenario.ts'
 
 /** How long a fault may go on after the latest time at which a step begins. */
 const OVERRUN_MS = 20_000
 
 const MAX_STEPS_PER_INCIDENT = 10
+
+/** The share of incidents that follow the previous step by a log-uniform delay. Shrinking gives them a time of their own. */
+const FOLLOWS = 0.4
 
 interface Draft extends Omit<Scenario, 'steps'> {
   readonly layout: readonly (readonly [kind: FaultKind, host: number])[]
@@ -34,13 +37,15 @@ export function planFor(members: number, constraints: Constraints): Plan {
 }
 
 /** The first steps of an incident, usually all: a partition can shrink to one without its heal. */
-export function chosenIncident(draw: Draw, choices: readonly number[], plan: Plan): readonly Step[] {
+export function chosenIncident(draw: Draw, choices: readonly number[], plan: Plan, previousMs = 0): readonly Step[] {
   const dice = new Dice(choices)
   const latestMs = Math.floor(plan.lengthMs - OVERRUN_MS)
   const count = dice.whole(1, MAX_STEPS_PER_INCIDENT)
   // The reuse of an address is only drawn with crashes, but also works without them.
   const withCrashes = { ...plan, kinds: new Set<FaultKind>([...plan.kinds, 'crash']) }
-  return draw(dice, dice.one(firstHosts(plan)), dice.round(0, latestMs, 100), withCrashes)
+  const host = dice.one(firstHosts(plan))
+  const atMs = dice.chance(FOLLOWS) ? Math.min(latestMs, previousMs + dice.delay(1, NEAR_MS)) : dice.time(0, latestMs)
+  return draw(dice, host, atMs, withCrashes)
     .filter((step) => (step.do === 'crash' ? plan.kinds.has('crash') : suitsAnyService(step)))
     .slice(0, count)
     .map((step) => ({ ...step, atMs: Math.min(step.atMs, latestMs) }))
@@ -58,7 +63,10 @@ export function chosenScenario({ layout, incidents, ...cluster }: Draft, widest:
   const plan = { ...widest, members, layout: connected.filter(({ kind }) => widest.kinds.has(kind)) }
   let added = members
   const drawn = incidents
-    .flatMap(([draw, choices]) => chosenIncident(draw, choices, plan))
+    .reduce<readonly Step[]>(
+      (steps, [draw, choices]) => [...steps, ...chosenIncident(draw, choices, plan, steps.at(-1)?.atMs)],
+      [],
+    )
     .slice(0, stepsAtMost - drawLayout(plan, []).steps.length)
     .sort((one, other) => one.atMs - other.atMs)
     .map((step) => (step.do === 'add' ? { ...step, host: `m${added++}` } : step))

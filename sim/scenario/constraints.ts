@@ -26,6 +26,9 @@ export const THOROUGH_FAULTS: readonly PropertyFault[] = [
   'clock-jump',
 ]
 
+/** Faults that need two members. */
+export const BETWEEN_MEMBERS: readonly PropertyFault[] = ['partition', 'cut', 'held']
+
 /** The `faults` of a property: kinds, `'thorough'`, or a list with both. */
 export type FaultChoice = 'thorough' | readonly (PropertyFault | 'thorough')[]
 

@@ -76,14 +76,38 @@ export class Dice {
     return this.round(atLeast, atMost, step)
   }
 
+  /** Any whole millisecond between two times; the first one after `fromMs` if there is none. */
+  time(fromMs: number, untilMs: number): number {
+    return this.round(fromMs, untilMs, 1)
+  }
+
+  /** Whole milliseconds, uniform in the logarithm. */
+  delay(atLeastMs: number, atMostMs: number): number {
+    return Math.round(this.#logUniform(atLeastMs, atMostMs, this.#source.fraction()))
+  }
+
+  /** Such delays in ascending order, one from each equal part of the range, so that they leave no wide gap. */
+  delays(count: number, atLeastMs: number, atMostMs: number): readonly number[] {
+    return Array.from({ length: count }, (_, part) =>
+      Math.round(this.#logUniform(atLeastMs, atMostMs, (part + this.#source.fraction()) / count)),
+    )
+  }
+
   /** Uniform in the logarithm, rounded to two digits: each order of magnitude is equally likely. */
   scaled(atLeast: number, atMost: number): number {
-    const drawn = atLeast * exponential(this.#source.fraction() * naturalLogarithm(atMost / atLeast))
-    return Number(drawn.toPrecision(2))
+    return Number(this.#logUniform(atLeast, atMost, this.#source.fraction()).toPrecision(2))
+  }
+
+  #logUniform(atLeast: number, atMost: number, position: number): number {
+    return atLeast * exponential(position * naturalLogarithm(atMost / atLeast))
   }
 
   one<Item>(items: readonly Item[]): Item {
     return items[this.whole(0, items.length - 1)] as Item
+  }
+
+  shuffled<Item>(items: readonly Item[]): readonly Item[] {
+    return items.reduce<readonly Item[]>((before, item) => before.toSpliced(this.whole(0, before.length), 0, item), [])
   }
 
   /** This many different items, in their original order. */

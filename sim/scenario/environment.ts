@@ -54,11 +54,11 @@ interface DrawnNetwork {
 
 /** How the links behave at the start, and how that changes. */
 export function drawNetwork(plan: Plan, { profile = 'lan' }: ProtocolOptions): DrawnNetwork {
-  const { seed, lengthMs, scale } = plan
+  const { seed, lengthMs } = plan
   const latencyMs = drawLatency(new Dice(seed, 'latency'), profileSettings(profile).gossipSpacingMs)
   const dice = new Dice(seed, 'network')
   const changes = Array.from({ length: dice.whole(0, 2) }, (_, index): Step => {
-    const atMs = dice.round(0, lengthMs, 100 * scale)
+    const atMs = dice.time(0, lengthMs)
     return { atMs, do: 'network', options: { latencyMs, ...linkFaults(plan, `network ${index}`, ON_ALL) } }
   })
   const network = { latencyMs, ...linkFaults(plan, 'network', ON_ALL) }
@@ -78,11 +78,11 @@ function drawLatency(dice: Dice, spacingMs: number): LatencyOptions {
 
 /** Single directed links that are worse than the others. */
 function drawLinks(plan: Plan): readonly Step[] {
-  const { seed, members, lengthMs, scale } = plan
+  const { seed, members, lengthMs } = plan
   const dice = new Dice(seed, 'links')
   return Array.from({ length: dice.whole(0, 4) }, (_, index): readonly Step[] => {
     const [from = 'm0', to = 'm1'] = dice.some(firstHosts({ members }), 2)
-    const atMs = dice.round(0, lengthMs, 100 * scale)
+    const atMs = dice.time(0, lengthMs)
     const options = linkFaults(plan, `link ${index}`, ON_ONE)
     return Object.keys(options).length === 0 ? [] : [{ atMs, do: 'link', from, to, options }]
   }).flat()

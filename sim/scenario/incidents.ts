@@ -211,7 +211,7 @@ function blockService(dice: Dice, host: string, atMs: number, plan: Plan): reado
 
 function sustained(dice: Dice, host: string, atMs: number): readonly Step[] {
   const via = dice.one(['publish', 'send', 'ask', 'presence'] as const)
-  const fanOut = { via, forMs: dice.round(100, 3000, 100), everyMs: dice.round(100, 1000, 100) }
+  const fanOut = { via, forMs: dice.time(100, 3000), everyMs: dice.time(100, 1000) }
   return [{ atMs, do: 'publish', host, count: dice.whole(1, 20), bytes: dice.whole(0, 500), fanOut }]
 }
 
@@ -247,7 +247,7 @@ export function drawAimed(plan: Plan): readonly Step[] {
   return aimedKinds(plan).flatMap((what) => {
     const dice = new Dice(plan.seed, 'aimed', what)
     return Array.from({ length: dice.whole(0, MOST_AIMED) }, () =>
-      aimed(what)(dice, dice.one(firstHosts(plan)), dice.round(0, plan.lengthMs, 100 * plan.scale), plan),
+      aimed(what)(dice, dice.one(firstHosts(plan)), dice.time(0, plan.lengthMs), plan),
     ).flat()
   })
 }

@@ -1,5 +1,6 @@
 /** The long faults of a targeted scenario, which get a member removed or a lease moved. */
 import type { FaultKind } from '../kernel/faults.ts'
+import type { Moment } from '../kernel/moments.ts'
 import { faultKinds, type PropertyFault } from './constraints.ts'
 import { Dice } from './dice.ts'
 import { drawGroups } from './incidents.ts'
@@ -12,12 +13,16 @@ export interface TargetedPlan extends Plan {
   readonly removalMs: number
   /** Whether outages may begin after `lengthMs`, since nobody has asked for that length. */
   readonly mayRunLong: boolean
+  /** The length that was asked for, or Infinity. */
+  readonly latestStartMs: number
   readonly hasBackends: boolean
+  /** The moments at which a process may end in a short scenario. */
+  readonly aims: readonly Moment[]
 }
 
 /** The chance of a further incident of the same kind, of any length. */
 export const REPEATED = 0.5
-/** The chance that a stopped host is restarted. */
+/** The chance that a stopped host is restarted after a long outage. */
 const RESTARTED = 0.8
 /** The share of scenarios whose outages do not overlap, and the most outages for which that does not take too long. */
 const IN_TURN = 0.75
@@ -31,22 +36,24 @@ const ROLLING = 0.6
 /** Long enough for a default lease to move, with the `lan` settings. */
 const ROLLING_MS = 7000
 const MAX_ROLLING_HOSTS = 5
+/** Repeated by weight. A cut has two directions, and is only in a plan together with a partition. */
+const ROLLING_FAULTS: readonly PropertyFault[] = ['pause', 'partition', 'partition', 'cut', 'cut', 'cut', 'cut']
 /** The time for a cluster to form and elect a holder, or to recover. */
 const SETTLE_MS = 4000
 
 /** Leaves the cluster time to form, since only a member that has joined can be removed. */
 export function startTime(dice: Dice, { lengthMs, scale }: Plan): number {
   const earliestMs = Math.min(3000 * scale, lengthMs / 2)
-  return Math.min(lengthMs, dice.round(earliestMs, lengthMs, 100 * scale))
+  return Math.min(lengthMs, dice.time(earliestMs, lengthMs))
 }
 
-interface Period {
+export interface Period {
   readonly host: string
   readonly atMs: number
   readonly forMs: number
 }
 
-type Outage = (period: Period, dice: Dice, plan: Plan) => readonly Step[]
+type Outage = (period: Period, dice: Dice, plan: TargetedPlan) => readonly Step[]
 
 export const OUTAGES: Readonly<Partial<Record<PropertyFault, Outage>>> = {
   partition: (period, dice, plan) => (plan.members === 1 ? [] : partition(drawGroups(dice, period.host, plan), period)),
@@ -88,7 +95,7 @@ export function outages(
   const periods = faults.map((_, index) => ({
     host: `m${(first + index) % plan.members}`,
     atMs: startTime(dice, plan),
-    forMs: dice.round(plan.removalMs, 1.5 * plan.removalMs, 100 * plan.scale),
+    forMs: dice.time(plan.removalMs, 1.5 * plan.removalMs),
   }))
   const isInTurn = plan.mayRunLong && dice.chance(IN_TURN)
   const formedMs = SETTLE_MS * plan.scale
@@ -119,7 +126,7 @@ function inTurn(dice: Dice, plan: Plan, periods: readonly Period[], fromMs: numb
   const timed = [...periods]
   let endedMs = fromMs
   for (const [index, period] of [...periods.entries()].sort(([, one], [, other]) => one.atMs - other.atMs)) {
-    const atMs = dice.round(endedMs + 1000 * plan.scale, endedMs + SETTLE_MS * plan.scale, 100 * plan.scale)
+    const atMs = dice.time(endedMs + 1000 * plan.scale, endedMs + SETTLE_MS * plan.scale)
     timed[index] = { ...period, atMs }
     endedMs = atMs + period.forMs
   }
@@ -145,20 +152,39 @@ function pausesAfterSend(dice: Dice, plan: TargetedPlan, fromMs: number): readon
 
 /** Isolates or pauses one host after the other, and so whichever has a role, such as holding a lease. */
 function rollingOutage(dice: Dice, plan: TargetedPlan, fromMs: number): readonly Phase[] {
-  const faults = plan.faults.filter((fault) => fault === 'pause' || (fault === 'partition' && plan.members > 1))
+  const faults = ROLLING_FAULTS.filter(
+    (fault) => plan.faults.includes(fault) && (plan.members > 1 || fault === 'pause'),
+  )
   if (faults.length === 0) return []
-  const fault = faults.includes('partition') && dice.chance(0.7) ? 'partition' : dice.one(faults)
-  const forMs = ROLLING_MS * plan.scale
-  return dice.some(firstHosts(plan), MAX_ROLLING_HOSTS).map((host, index) => {
-    const period = { host, atMs: fromMs + 2000 * plan.scale + index * (forMs + 1000 * plan.scale), forMs }
-    return { fault, steps: fault === 'pause' ? [{ ...period, do: 'pause' }] : partition([[host]], period) }
+  const fault = dice.one(faults)
+  const isOutwards = dice.chance(0.5)
+  const hosts = firstHosts(plan)
+  let endedMs = fromMs + 1000 * plan.scale
+  return dice.shuffled(dice.some(hosts, MAX_ROLLING_HOSTS)).map((host) => {
+    const atMs = endedMs + dice.time(1000 * plan.scale, 2000 * plan.scale)
+    const period = { host, atMs, forMs: dice.time(ROLLING_MS * plan.scale, 1.2 * ROLLING_MS * plan.scale) }
+    endedMs = atMs + period.forMs
+    if (fault === 'pause') return { fault, steps: [{ ...period, do: 'pause' }] }
+    const others = hosts.filter((other) => other !== host)
+    return { fault, steps: fault === 'cut' ? cutOff(period, others, isOutwards) : partition([[host]], period) }
   })
 }
 
+/** Cuts the links between a host and these peers in one direction. */
+export function cutOff({ host, atMs, forMs }: Period, peers: readonly string[], isOutwards: boolean): readonly Step[] {
+  const [from, to] = isOutwards ? [[host], peers] : [peers, [host]]
+  return [
+    { atMs, do: 'cut', from, to },
+    { atMs: atMs + forMs, do: 'heal' },
+  ]
+}
+
 function stop(how: 'crash' | 'exit' | 'vanish' | 'leave'): Outage {
-  return ({ host, atMs, forMs }, dice) => {
+  return ({ host, atMs, forMs }, dice, { removalMs }) => {
     const stopped: Step = { atMs, do: how, host }
-    return dice.chance(RESTARTED) ? [stopped, { atMs: atMs + forMs, do: 'restart', host }] : [stopped]
+    return dice.chance(RESTARTED) || forMs < removalMs
+      ? [stopped, { atMs: atMs + forMs, do: 'restart', host }]
+      : [stopped]
   }
 }
 
@@ -171,8 +197,8 @@ function partition(groups: readonly (readonly string[])[], { atMs, forMs }: Omit
 
 /** Sometimes one that ends before the long one, which would replace it. */
 function earlierPartition({ host, atMs }: Period, dice: Dice, plan: Plan): readonly Step[] {
-  const healedMs = dice.round(0, atMs - 2000 * plan.scale, 100 * plan.scale)
+  const healedMs = dice.time(0, atMs - 2000 * plan.scale)
   if (plan.members === 1 || healedMs === 0 || !dice.chance(REPEATED)) return []
-  const fromMs = dice.round(0, healedMs - 1, 100 * plan.scale)
+  const fromMs = dice.time(0, healedMs - 1)
   return partition(drawGroups(dice, host, plan), { atMs: fromMs, forMs: healedMs - fromMs })
 }

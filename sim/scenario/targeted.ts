@@ -1,6 +1,7 @@
 /**
  * Generates the scenarios of property tests. A swarm has thousands of runs, so `drawScenario` can leave each fault to chance. A test has
- * a few dozen, so here most scenarios contain every requested fault, and outages last until the failure detector reacts.
+ * a few dozen, so here most scenarios contain every requested fault, and an outage that lasts until the failure detector reacts. Long
+ * scenarios have one such outage of each kind (`outages.ts`); short ones have faults at any distance from each other (`chain.ts`).
  */
 import { suspicionSpan } from '../../src/protocol/settings/formulas.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
@@ -8,7 +9,8 @@ import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import { type Application, assemble } from './assemble.ts'
-import { PROPERTY_FAULTS, type PropertyFault } from './constraints.ts'
+import { chainable, drawChain } from './chain.ts'
+import { BETWEEN_MEMBERS, PROPERTY_FAULTS, type PropertyFault, THOROUGH_FAULTS } from './constraints.ts'
 import { Dice } from './dice.ts'
 import { drawClock, linkFaults } from './environment.ts'
 import { drawAimed, INCIDENTS, namesake, seedThatRuns } from './incidents.ts'
@@ -31,6 +33,16 @@ export interface Target extends Application, Workload {
 
 /** The share of scenarios with a given fault. The rest show bugs that this fault would hide. */
 const INCLUDED = 0.9
+/** A scenario has only a few of the thorough faults, since all at once would leave the service no time to work. */
+const MIN_THOROUGH = 2
+const MAX_THOROUGH = 4
+/** Wrong clocks cost no time and come on top, each in this share of scenarios. */
+const CLOCK_FAULTS: readonly PropertyFault[] = ['clock-offset', 'clock-jump']
+const WRONG_CLOCKS = 0.3
+/** One seed in this many has a long scenario. */
+const LONG_EVERY = 4
+/** The moments for a test that names none. */
+const DEFAULT_AIMS: readonly Moment[] = ['send', 'answer', 'write']
 /** Probe intervals to allow for an unreachable member to become suspected. */
 const PROBES_TO_SUSPECT = 5
 /** Some incidents do not apply to every host or time, and are generated again up to this often. */
@@ -44,19 +56,41 @@ const PREREQUISITES: Readonly<Partial<Record<PropertyFault, PropertyFault>>> = {
 }
 
 export function targetedScenario(seed: number, target: Target): Scenario {
-  const plan = planFor(seed, target)
-  const { steps: long, callsFromMs } = outages(plan, target.without)
-  const incidents = [...long, ...randomIncidents(plan), ...addedHosts(plan), ...drawAimed(plan)]
+  const full = planFor(seed, target)
+  const isShort = isShortSeed(seed) && chainable(full).length > 0
+  const { plan, steps: main } = (isShort ? shortFaults : longFaults)(full, target.without)
+  const incidents = [...main, ...addedHosts(plan), ...drawAimed(plan)]
   const network = faultyLinks(plan)
   // Calls and link faults go on through the recovery from the last outage.
   const whole = {
     ...plan,
-    callsFromMs,
     lengthMs: Math.max(plan.lengthMs, endMs({ steps: incidents })) + 2000 * plan.scale,
   }
   const steps = [...incidents, ...seedThatRuns(whole, incidents)]
   if (network !== undefined) steps.push({ atMs: whole.lengthMs, do: 'heal' })
   return assemble(whole, { network, ...faultyMachines(plan), steps }, target)
+}
+
+/** The first seed of a default search is a long one. */
+export function isShortSeed(seed: number): boolean {
+  return (seed - 1) % LONG_EVERY !== 0
+}
+
+/** Faults, and the plan for what is added to them. */
+interface Draft {
+  readonly plan: TargetedPlan
+  readonly steps: readonly Step[]
+}
+
+function longFaults(plan: TargetedPlan, without: FaultKind | undefined): Draft {
+  const { steps, callsFromMs } = outages(plan, without)
+  return { plan: { ...plan, callsFromMs }, steps: [...steps, ...randomIncidents(plan, [])] }
+}
+
+function shortFaults(full: TargetedPlan, without: FaultKind | undefined): Draft {
+  const lengthMs = Math.min(full.latestStartMs, endMs({ steps: drawChain(full, undefined) }))
+  const plan = { ...full, lengthMs }
+  return { plan, steps: [...drawChain(full, without), ...randomIncidents(plan, chainable(plan))] }
 }
 
 function planFor(seed: number, target: Target): TargetedPlan {
@@ -73,6 +107,8 @@ function planFor(seed: number, target: Target): TargetedPlan {
     namesakes,
     faults,
     removalMs,
+    aims: target.moments ?? DEFAULT_AIMS,
+    latestStartMs: target.lengthAtMostMs ?? Infinity,
     hasBackends: (target.backends ?? []).length > 0,
     mayRunLong: target.lengthAtMostMs === undefined && outageCount <= MAX_IN_TURN,
     lengthMs: target.lengthAtMostMs ?? removalMs * Math.max(1, outageCount),
@@ -84,17 +120,32 @@ function planFor(seed: number, target: Target): TargetedPlan {
 }
 
 function chosenFaults(seed: number, requested: readonly PropertyFault[]): readonly PropertyFault[] {
-  const included = requested.filter((fault) => new Dice(seed, 'include', fault).chance(INCLUDED))
+  const isThorough = THOROUGH_FAULTS.every((fault) => requested.includes(fault) || BETWEEN_MEMBERS.includes(fault))
+  const thorough = isThorough ? THOROUGH_FAULTS.filter((fault) => requested.includes(fault)) : []
+  const named = requested.filter((fault) => !thorough.includes(fault))
+  const included = [
+    ...fewOf(seed, thorough),
+    ...named.filter((fault) => new Dice(seed, 'include', fault).chance(INCLUDED)),
+  ]
   const chosen = (included.length === 0 ? requested : included).flatMap((fault) => [fault, PREREQUISITES[fault]])
   return PROPERTY_FAULTS.filter((fault) => chosen.includes(fault))
 }
 
-/** The incidents of `drawScenario`, which are often brief: at least one of each kind that has no outage. */
-function randomIncidents(plan: TargetedPlan): readonly Step[] {
+function fewOf(seed: number, thorough: readonly PropertyFault[]): readonly PropertyFault[] {
+  const dice = new Dice(seed, 'thorough')
+  const others = thorough.filter((fault) => !CLOCK_FAULTS.includes(fault))
+  return [
+    ...dice.some(others, dice.whole(MIN_THOROUGH, MAX_THOROUGH)),
+    ...thorough.filter((fault) => CLOCK_FAULTS.includes(fault) && dice.chance(WRONG_CLOCKS)),
+  ]
+}
+
+/** The incidents of `drawScenario`, which are often brief: at least one of each kind that has no outage, but none that is `done`. */
+function randomIncidents(plan: TargetedPlan, done: readonly PropertyFault[]): readonly Step[] {
   // An address is only reused after a crash.
   const withCrashes = { ...plan, kinds: new Set<FaultKind>([...plan.kinds, 'crash']) }
   return Object.entries(INCIDENTS).flatMap(([name, { kind, draw }]) => {
-    if (kind === undefined || name === 'partition' || !plan.kinds.has(kind)) return []
+    if (kind === undefined || name === 'partition' || !plan.kinds.has(kind) || done.includes(kind)) return []
     const dice = new Dice(plan.seed, name)
     const count = (kind in OUTAGES ? 0 : 1) + (dice.chance(REPEATED) ? 1 : 0)
     const attempts = Array.from({ length: ATTEMPTS }, () =>

@@ -1,11 +1,32 @@
 /** How `checkProperty` and swarms judge a generated scenario. */
 import type { Scenario } from '../scenario/scenario.ts'
+import { isShortSeed } from '../scenario/targeted.ts'
 import type { RunOptions } from '../play/options.ts'
 import { retryWithLongCalm, runScenario } from '../play/play.ts'
 import type { Run } from '../play/run.ts'
 
-/** If a final condition needed a long fault-free phase to be judged, the result's scenario has that phase. */
+/** The part of the usual fault-free phase that a short run keeps: about 5 s with the `lan` settings. */
+const SHORT_CALM = 1 / 6
+
+/**
+ * A failure is always that of a run which `play` repeats exactly. If a final condition needed a long fault-free phase
+ * to be judged, the result's scenario has that phase.
+ */
 export async function examine<S, M>(scenario: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
-  const run = await runScenario(scenario, options)
+  const testsUserCode = (options.service ?? options.invariants ?? options.finally) !== undefined
+  const run = await (testsUserCode && isShortSeed(scenario.seed) ? runBriefly : runScenario)(scenario, options)
   return (await retryWithLongCalm(run)) ?? run
+}
+
+/**
+ * Ends soon after the members agree, unless a `sometimes` condition has yet to hold. A slow service may still be
+ * recovering then, so a run that was cut short and failed is repeated in full.
+ */
+async function runBriefly<S, M>(scenario: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
+  let wasCutShort = false
+  const run = await runScenario(scenario, options, (fullMs, { occurred }) => {
+    wasCutShort = Object.keys(options.sometimes ?? {}).every((name) => occurred.has(name))
+    return wasCutShort ? Math.ceil(fullMs * SHORT_CALM) : fullMs
+  })
+  return wasCutShort && !run.report.outcome.ok ? runScenario(scenario, options) : run
 }

@@ -14,6 +14,7 @@ import { fixedWord } from '../../src/input/text.ts'
 import type { Profile } from '../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import {
+  BETWEEN_MEMBERS,
   CONSTRAINT_FIELDS,
   type DrawConstraints,
   type FaultChoice,
@@ -102,7 +103,7 @@ export function isPath(value: unknown): value is string | URL {
 export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   ...PLAY_FIELDS,
   ...CONSTRAINT_FIELDS,
-  faults: optional(arrayOf(oneOf([...PROPERTY_FAULTS, 'thorough']), 'kinds of faults')),
+  faults: optional(arrayOf(oneOf([...PROPERTY_FAULTS, 'thorough']), 'kinds of faults, or "thorough"')),
   members: CONSTRAINT_FIELDS.membersAtMost,
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
@@ -148,13 +149,10 @@ export function resolveProperty<S, M>(
 /** Accepts durations and any letter case, as `drawScenario` does. */
 function normalized<S, M>(options: PropertyOptions<S, M, FaultChoice>): PropertyOptions<S, M, FaultChoice> {
   const { lengthAtMostMs, moments, profiles } = options
-  const listed = typeof options.faults === 'string' ? [options.faults] : options.faults
+  const listed = fixedWord(options.faults, ['thorough']) === 'thorough' ? (['thorough'] as const) : options.faults
   const faults = Array.isArray(listed) ? listed.map((fault) => fixedWord(fault, ['thorough'])) : listed
   return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles }) }
 }
-
-/** Faults that need two members. */
-const BETWEEN_MEMBERS: readonly PropertyFault[] = ['partition', 'cut', 'held']
 
 function kindsOf(choice: FaultChoice, membersAtMost: number): readonly PropertyFault[] {
   const thorough = THOROUGH_FAULTS.filter((fault) => membersAtMost > 1 || !BETWEEN_MEMBERS.includes(fault))
