@@ -182,9 +182,9 @@ export function cutOff({ host, atMs, forMs }: Period, peers: readonly string[], 
 function stop(how: 'crash' | 'exit' | 'vanish' | 'leave'): Outage {
   return ({ host, atMs, forMs }, dice, { removalMs }) => {
     const stopped: Step = { atMs, do: how, host }
-    return dice.chance(RESTARTED) || forMs < removalMs
-      ? [stopped, { atMs: atMs + forMs, do: 'restart', host }]
-      : [stopped]
+    // The first host is the seed that must run in the end.
+    const restarts = dice.chance(RESTARTED) || forMs < removalMs || host === 'm0'
+    return restarts ? [stopped, { atMs: atMs + forMs, do: 'restart', host }] : [stopped]
   }
 }
 

@@ -78,9 +78,15 @@ describe('A drawn scenario', () => {
     }
   })
 
+  it('has steps at any distance from each other', () => {
+    const gaps = DRAWN.flatMap(({ steps }) => steps.slice(1).map(({ atMs }, index) => atMs - steps[index].atMs))
+    for (const least of [1, 10, 100, 1000]) {
+      expect(gaps.filter((ms) => ms >= least && ms < 10 * least).length).toBeGreaterThan(DRAWN.length / 2)
+    }
+  })
+
   it('has times and numbers that read well', () => {
-    const long = DRAWN.filter((one) => !hasLateReplies(one)).flatMap(({ steps }) => steps).filter(({ atMs }) => atMs % 50 !== 0)
-    expect(long).toEqual([])
+    expect(DRAWN.flatMap(({ steps }) => steps).filter(({ atMs }) => !Number.isInteger(atMs))).toEqual([])
     expect(JSON.stringify(DRAWN).match(/[\d.]+\.\d{5}\d*/g) ?? []).toEqual([])
   })
 
