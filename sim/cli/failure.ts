@@ -1,19 +1,22 @@
 /** A failure as people need it: what failed, the smallest scenario that still fails, and the command that plays it again. */
-import { mkdtempSync, writeFileSync } from 'node:fs'
+import { mkdtemp, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { causeText } from '../../src/errors.ts'
 import { replayCommand, scenarioFile, scenarioText } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { NOTHING_EXERCISED, refusalLines } from '../play/exercised.ts'
 import type { RunOptions } from '../play/options.ts'
-import { isLike, shrink } from '../play/shrink.ts'
+import { PLAYS_AT_MOST } from '../play/shrink.ts'
+import { type FailureFiles, saveFailure } from '../search/files.ts'
+import { type Failed, investigate, type Investigation, type ShrinkLimits, unshrunk } from '../search/investigate.ts'
+import { ORIGINAL_HEADING, shrinkSummary } from '../search/messages.ts'
+import type { Replayer } from '../search/replayer.ts'
 import { DETERMINISM } from './campaign.ts'
-import { localReplayer, type Replayer } from './replayer.ts'
+import { inlineReplayer, type SwarmReplayer } from './replayer.ts'
 import { failureLines, hintLines, sentencesOf } from './report.ts'
-import { counted, wrapped } from '../../src/cli/text.ts'
+import { wrapped } from '../../src/cli/text.ts'
 import { replayArguments } from './user-code.ts'
-import { type Examined, worldOf, type Worlds } from './worlds.ts'
+import { type Examined, rangeOf, worldOf, type Worlds } from './worlds.ts'
 
 /** A failure that was investigated. */
 export interface Finding {
@@ -35,44 +38,36 @@ export interface Finding {
  * new one. An interruption ends the search, with what it has found by then.
  */
 export async function investigated(
-  examined: Examined, worlds: Worlds, folder?: string, signal?: AbortSignal, replayer: Replayer = localReplayer(), code?: RunOptions<unknown>,
+  examined: Examined, worlds: Worlds, folder?: string, signal?: AbortSignal, replayer: SwarmReplayer = inlineReplayer(), code?: RunOptions<unknown>,
 ): Promise<Finding> {
-  const { calmMs } = examined
+  const { outcome, traceHash, calmMs } = examined
   const whole = { ...worldOf(worlds, examined, code), ...(calmMs === undefined ? {} : { calmMs }) }
-  const { scenario, note } = await smaller(examined, whole, signal, replayer, fewestMembers(worlds))
-  try {
-    const file = join(folder ?? mkdtempSync(join(tmpdir(), 'rollcall-')), scenarioFile(scenario))
-    writeFileSync(file, scenarioText(scenario))
-    const drawn = scenario === whole ? null : file.replace(/\.json$/, '-drawn.json')
-    if (drawn !== null) writeFileSync(drawn, scenarioText(whole))
-    const html = examined.traceHash === '' ? null : file.replace(/\.json$/, '.html')
-    if (html !== null) writeFileSync(html, await replayer.report(scenario))
-    return { examined, scenario, note, file, drawn, html }
-  } catch (error) {
-    // The finding of a night must not be lost because a disk is full.
-    return { examined, scenario, note: `${note}\nIt could not be written to a file: ${causeText(error)}`, file: null, drawn: null, html: null }
-  }
+  if (outcome.ok) throw new TypeError(`seed ${examined.seed} has not failed`)
+  const limits = { shrinkRuns: PLAYS_AT_MOST, isAllowed: rangeOf(worlds, code), signal }
+  const investigation = await examineAgain({ scenario: whole, outcome, traceHash }, replayer, limits)
+  const { scenario } = investigation.smallest
+  const saved = await saveFailure(investigation, () => filesOf(investigation.smallest, folder), async (file) => writeFile(file, await replayer.report(scenario)))
+  const note = noteOf(investigation, signal) + (saved.problem === undefined ? '' : `\nIt could not be written to a file: ${saved.problem}`)
+  return { examined, scenario, note, file: saved.scenarioFile ?? null, drawn: saved.originalFile ?? null, html: saved.reportFile ?? null }
 }
 
-/** The conditions of a property may rely on the size that it asks for. */
-function fewestMembers({ isProperty, members, constraints }: Worlds): number {
-  return isProperty === true ? members?.[0] ?? constraints?.membersAtLeast ?? 1 : 1
-}
-
-async function smaller(
-  { outcome, traceHash }: Examined, scenario: Scenario, signal: AbortSignal | undefined, replayer: Replayer, fewest: number,
-): Promise<Pick<Finding, 'scenario' | 'note'>> {
+async function examineAgain(found: Failed, replayer: Replayer, limits: ShrinkLimits): Promise<Investigation> {
   // What ended its worker would end this thread too.
-  if (outcome.ok || traceHash === '') return { scenario, note: 'Not replayed, as it killed its worker.' }
-  const report = outcome.checker === DETERMINISM ? undefined : await replayer.play(scenario)
-  if (report?.traceHash !== traceHash || !isLike(report.outcome, outcome)) {
-    return { scenario, note: `NOT DETERMINISTIC: the same seed gives different runs. ${await replayer.compare(scenario)}` }
-  }
-  if (signal?.aborted === true) return { scenario, note: 'Not shrunk, as the swarm was interrupted.' }
-  const fails = async (candidate: Scenario): Promise<boolean> => isLike((await replayer.play(candidate)).outcome, outcome)
-  const shrunk = await shrink(scenario, (one) => one === scenario || (signal?.aborted !== true && one.members >= fewest && fails(one)))
-  const [before, after] = [scenario, shrunk.scenario].map(({ members, steps }) => `${counted(members, 'member')} and ${counted(steps.length, 'step')}`)
-  return { scenario: shrunk.scenario, note: `Shrunk from ${before} to ${after}; it still fails.` }
+  if (found.traceHash === '') return unshrunk(found)
+  if (found.outcome.checker !== DETERMINISM) return investigate(found, replayer, limits)
+  return { ...unshrunk(found), difference: `the same seed gives different runs. ${await replayer.compare(found.scenario)}` }
+}
+
+async function filesOf({ scenario, traceHash }: Failed, folder: string | undefined): Promise<FailureFiles> {
+  const file = join(folder ?? (await mkdtemp(join(tmpdir(), 'rollcall-'))), scenarioFile(scenario))
+  return { scenarioFile: file, originalFile: file.replace(/\.json$/, '-drawn.json'), reportFile: traceHash === '' ? undefined : file.replace(/\.json$/, '.html') }
+}
+
+function noteOf(investigation: Investigation, signal: AbortSignal | undefined): string {
+  const { smallest, original, difference } = investigation
+  if (smallest.traceHash === '') return 'Not replayed, as it killed its worker.'
+  if (difference !== undefined) return `NOT DETERMINISTIC: ${difference}`
+  return original === undefined && signal?.aborted === true ? 'Not shrunk, as the swarm was interrupted.' : shrinkSummary(investigation)
 }
 
 /** `program`: how the program is called. */
@@ -92,7 +87,7 @@ export function findingLines(
     // Not wrapped, as both are meant to be copied.
     ...(file === null ? [`Write this to ${scenarioFile(scenario)}, and replay it with the command below:`, '', scenarioText(scenario)] : ['To replay it:']),
     command(file),
-    ...(drawn === null ? [] : ['', 'The original scenario, in case the shrunk one shows a different bug:', command(drawn)]),
+    ...(drawn === null ? [] : ['', ORIGINAL_HEADING, command(drawn)]),
     ...(html === null ? [] : ['', 'To see it, open this in a browser:', html]),
   ]
 }

@@ -5,7 +5,15 @@ import { print, widthOf } from '../../src/cli/text.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import { Tally } from './campaign.ts'
 import { type Finding, findingLines } from './failure.ts'
-import { claimSeeds, rangesOf, readFindings, readResult, type SavedResult, type SeedRange } from './saved-results.ts'
+import {
+  claimSeeds,
+  generatorOf,
+  rangesOf,
+  readFindings,
+  readResult,
+  type SavedResult,
+  type SeedRange,
+} from './saved-results.ts'
 import { resultJson, swarmLines } from './swarm-output.ts'
 
 interface Result extends SavedResult {
@@ -35,6 +43,10 @@ export const merge: Command = command(
       print(console.errors, [
         `the results are from rollcall ${enumerated([...new Set(results.map(({ version }) => version))])}, so no version ran all seeds`,
       ])
+    }
+    const generators = [...new Set(results.map(generatorOf))]
+    if (generators.length > 1) {
+      print(console.errors, [`the results are from the ${enumerated(generators)} generators, so none tried all seeds`])
     }
     const flags = results.find((result) => result.flags !== undefined)?.flags
     const tally = tallyOf(results, first.subject, flags)
@@ -84,12 +96,13 @@ function readAll(files: readonly string[]): readonly Result[] {
   return results
 }
 
-/** Results of 0.1 and 0.2 do not record their flags. */
-function isAlike(one: SavedResult, other: SavedResult): boolean {
-  return (
-    one.subject === other.subject &&
-    (one.flags === undefined || other.flags === undefined || isDeepStrictEqual(one.flags, other.flags))
-  )
+/** Results of 0.1 and 0.2 do not record their flags, nor those before 0.5 their generator. */
+function isAlike({ subject, flags: one }: SavedResult, { subject: otherSubject, flags: other }: SavedResult): boolean {
+  if (subject !== otherSubject) return false
+  if (one === undefined || other === undefined) return true
+  const generator = one.worlds.generator ?? other.worlds.generator
+  const [first, second] = [one, other].map((flags) => ({ ...flags, worlds: { generator, ...flags.worlds } }))
+  return isDeepStrictEqual(first, second)
 }
 
 /** A lost shard must not turn into a pass. */

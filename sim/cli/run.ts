@@ -15,7 +15,7 @@ import { blaming, type Command, command, data, time, UsageError, type Values } f
 import { FAULTS, placed } from './faults.ts'
 import { runLines, Timeline } from './report.ts'
 import { readScenarioFile } from './scenario-file.ts'
-import { shownTo } from './service.ts'
+import { shownTo } from '../play/options.ts'
 import { loadUserCode, replayArguments, USER_CODE, userCodeOf } from './user-code.ts'
 import { counted, duration, print, shownWhile, widthOf } from '../../src/cli/text.ts'
 

@@ -60,6 +60,10 @@ function isRange(ends: unknown): boolean {
   return Array.isArray(ends) && ends.length === 2 && ends.every(Number.isSafeInteger) && ends[0] <= ends[1]
 }
 
+function isWord(value: unknown): boolean {
+  return typeof value === 'string' && /^[\w.+-]{1,64}$/.test(value)
+}
+
 function isBucket([bucket, scenarios]: readonly [string, unknown]): boolean {
   return /^\d{1,9}$/.test(bucket) && Number.isSafeInteger(scenarios) && Number(scenarios) >= 0
 }
@@ -86,6 +90,8 @@ const EXERCISED = including({
   sometimes: valuesOfType('number'),
   hints: valuesOfType('string'),
   addresses: valuesOfType('boolean'),
+  faults: ifPresent(arrayOf(text, 'faults')),
+  wroteToDisk: ifPresent(flag),
 })
 
 const RESULT = including({
@@ -94,7 +100,7 @@ const RESULT = including({
     expecting('a range of seeds', (one) => isObject(one) && isRange([one['first'], one['last']])),
     'ranges',
   ),
-  version: expecting('a version', (value) => typeof value === 'string' && /^[\w.+-]{1,64}$/.test(value)),
+  version: expecting('a version', isWord),
   subject: oneOf(['protocol', 'service']),
   interrupted: flag,
   failures: expecting('an array', Array.isArray),
@@ -113,7 +119,9 @@ const RESULT = including({
   workers: ifPresent(count),
   twice: ifPresent(count),
   shard: ifPresent(including({ index: shardNumber, count: shardNumber, of: expecting('a range of seeds', isRange) })),
-  flags: ifPresent(including({ worlds: including({}), isShort: flag })),
+  flags: ifPresent(
+    including({ worlds: including({ generator: ifPresent(expecting('a name', isWord)) }), isShort: flag }),
+  ),
 })
 
 const FINDING = including({
@@ -132,6 +140,11 @@ const FINDING = including({
 /** All seeds that a result covers, including those of results that were added to it. */
 export function rangesOf({ seeds: [first, last], added }: Pick<SavedResult, 'seeds' | 'added'>): SeedRange[] {
   return [{ first, last }, ...added]
+}
+
+/** Results before 0.5 do not name their generator. There, only the options of `checkProperty` led to the targeted one. */
+export function generatorOf({ flags }: SavedResult): string {
+  return flags?.worlds.generator ?? (flags?.worlds.isProperty === true ? 'targeted' : 'random')
 }
 
 /** Throws a {@link UsageError} for the first file that cannot be added to a swarm with these seeds and this subject. */

@@ -6,14 +6,14 @@ import { inspect } from 'node:util'
 import { type Argument, blaming, UsageError } from '../../src/cli/command.ts'
 import { isObject, problemList, problemsOf } from '../../src/checks.ts'
 import { causeText, thrownText } from '../../src/errors.ts'
+import { fixedWord } from '../../src/input/text.ts'
 import { Trace } from '../kernel/trace.ts'
 import type { History } from '../report/history.ts'
 import type { Called } from '../play/calls.ts'
-import type { Constraints } from '../scenario/constraints.ts'
+import { type Constraints, THOROUGH_FAULTS } from '../scenario/constraints.ts'
 import { type RunOptions, runOptionsOf } from '../play/options.ts'
 import { type PropertyOptions, resolveProperty } from '../search/options.ts'
 import { isProperty, type ServiceModule, serviceModuleCheck } from '../search/service-module.ts'
-import type { Simulation } from '../simulation/simulation.ts'
 
 export const SERVICE: Argument & { readonly form: string } = {
   form: '<file>', what: 'a module whose default export is your service and its invariants', example: './shop.sim.js',
@@ -23,7 +23,7 @@ export const SERVICE: Argument & { readonly form: string } = {
 export interface Loaded {
   readonly options: RunOptions<unknown>
   readonly constraints: Constraints
-  /** Whether it has the options of `checkProperty`. */
+  /** Whether it has the options of `checkProperty`, and so their defaults. */
   readonly isProperty?: boolean
 }
 
@@ -47,10 +47,22 @@ export async function loaded(file: string, program?: RunOptions['program']): Pro
   }
   const service = program !== undefined && isObject(own) ? { ...own, program } : own
   if (isProperty(service)) return blaming(`--service ${file}`, () => loadedProperty(service as PropertyOptions<unknown>))
-  const problems = problemsOf(service, serviceModuleCheck)
+  const expanded = withThoroughKinds(service)
+  const problems = problemsOf(expanded, serviceModuleCheck)
   if (problems.length > 0) throw refused(problemList('its default export has', problems))
-  const { worlds: constraints = {}, ...options } = service as ServiceModule
+  const { worlds: constraints = {}, ...options } = expanded as ServiceModule
   return { options, constraints }
+}
+
+/** The list, with the kinds that the word `thorough` stands for. */
+export function expandThorough(kinds: readonly unknown[]): readonly unknown[] {
+  return [...new Set(kinds.flatMap((kind) => (fixedWord(kind, ['thorough']) === 'thorough' ? THOROUGH_FAULTS : kind)))]
+}
+
+function withThoroughKinds(module: unknown): unknown {
+  if (!isObject(module) || !isObject(module['worlds'])) return module
+  const kinds = [module['worlds']['faults']].flat()
+  return kinds.includes('thorough') ? { ...module, worlds: { ...module['worlds'], faults: expandThorough(kinds) } } : module
 }
 
 /** A swarm has its own flags for the number of runs, the seeds and the folder. */
@@ -74,17 +86,6 @@ export async function silence(): Promise<void> {
       if (typeof done === 'function') node.soon(() => void done())
       return true
     })
-  }
-}
-
-/** The same options, with somebody who is shown the simulation first. */
-export function shownTo<S, M>(show: (sim: Simulation<S, M>) => void, options: RunOptions<S, M> = {}): RunOptions<S, M> {
-  return {
-    ...options,
-    onSimulation: (sim) => {
-      show(sim)
-      options.onSimulation?.(sim)
-    },
   }
 }
 

@@ -1,6 +1,6 @@
 /** The result of a swarm, as text and as JSON. */
 import { columns, counted, duration, grouped, wrapped } from '../../src/cli/text.ts'
-import { NOTHING_EXERCISED, refusalLines } from '../play/exercised.ts'
+import { untriedLines, warningLines } from '../play/exercised.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import { type KindTally, LEAST_WORLDS, type Tally } from './campaign.ts'
 import { againOf } from './deprecated/json-output.ts'
@@ -88,7 +88,7 @@ function waiverLines({ waivers, subject }: Tally, width: number): readonly strin
   ]
 }
 
-function serviceVerdict({ kinds, unproven, exercised = NOTHING_EXERCISED }: Tally): readonly string[] {
+function serviceVerdict({ kinds, unproven, exercised }: Tally): readonly string[] {
   const told = (what: string, which: (kind: KindTally) => boolean): readonly string[] => {
     const names = kinds.filter(which).map(({ kind }) => kind)
     return names.length === 0 ? [] : [`${what}: ${enumerated(names)}.`]
@@ -97,7 +97,7 @@ function serviceVerdict({ kinds, unproven, exercised = NOTHING_EXERCISED }: Tall
     ...told('Made a difference', ({ changed }) => changed > 0),
     ...told('Made no difference', ({ worlds, changed }) => worlds > 0 && changed === 0),
     ...told('Never happened', ({ worlds }) => worlds === 0),
-    ...refusalLines(exercised),
+    ...(exercised === undefined ? [] : [...untriedLines(exercised), ...warningLines(exercised)]),
     ...(unproven.length > 0 ? unproven.map((text) => `NOT PROVEN: ${text}.`) : ['Passed.']),
   ]
 }

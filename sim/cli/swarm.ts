@@ -3,13 +3,15 @@ import { mkdirSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { faultKinds, type PropertyFault } from '../scenario/constraints.ts'
+import { defaultGenerator, type GeneratorName, GENERATORS } from '../search/generator.ts'
+import { fixedWord } from '../../src/input/text.ts'
 import { runCampaign, Tally } from './campaign.ts'
 import { programConstraints } from '../play/programs.ts'
 import { blaming, type Command, command, range, time, UsageError, whole } from '../../src/cli/command.ts'
 import { type Finding, findingLines, investigated } from './failure.ts'
-import { localReplayer, workerReplayer } from './replayer.ts'
-import { rangesOf, readResults } from './saved-results.ts'
-import { type Loaded, silence } from './service.ts'
+import { inlineReplayer, workerReplayer } from './replayer.ts'
+import { generatorOf, rangesOf, readResults } from './saved-results.ts'
+import { expandThorough, type Loaded, silence } from './service.ts'
 import { readShard, seedsOfShard } from './shard.ts'
 import { resultJson, swarmLines } from './swarm-output.ts'
 import { counted, duration, grouped, print, shownWhile, widthOf } from '../../src/cli/text.ts'
@@ -21,6 +23,12 @@ import { hasFault, worldOf, type Worlds } from './worlds.ts'
 function drawable<Part extends Worlds>(worlds: Part): Part {
   worldOf(worlds, { seed: 1 })
   return worlds
+}
+
+function readGenerator(text: string): GeneratorName {
+  const generator = GENERATORS.find((name) => name === fixedWord(text, GENERATORS))
+  if (generator === undefined) throw new UsageError(`must be ${GENERATORS.join(' or ')}`)
+  return generator
 }
 
 /** A program's modules can outlive its run, so a worker that runs programs is replaced when its heap reaches this size. */
@@ -40,14 +48,18 @@ const ARGUMENTS = {
     read: (text: string) => drawable({ constraints: { lengthAtMostMs: time(text) } }).constraints.lengthAtMostMs,
   },
   kinds: {
-    form: '<kind>,<kind>...', what: 'the kinds of faults that scenarios may have; all by default', example: 'loss,crash',
-    read: (text: string) => drawable({ kinds: text.split(',') as PropertyFault[] }).kinds,
+    form: '<kind>,<kind>...', what: 'the kinds of faults that scenarios may have, or thorough; all by default', example: 'loss,crash',
+    read: (text: string) => drawable({ kinds: expandThorough(text.split(',')) as PropertyFault[] }).kinds,
   },
   with: {
     form: '<kind>,<kind>...', what: 'runs only the scenarios that have all of these kinds of faults', example: 'stranger',
     read: (text: string) => drawable({ kinds: text.split(',') as PropertyFault[] }).kinds,
   },
   ...USER_CODE,
+  generator: {
+    form: '<name>', example: 'random', read: readGenerator,
+    what: 'random, as drawScenario, or targeted, as checkProperty; targeted by default with your code',
+  },
   workers: { form: '<number>', what: 'how many scenarios run in parallel; one per core by default, at most 4 with a program', example: '4', read: whole(1, 1024) },
   'stop-after': { form: '<number>', what: 'stops after this many failures; 1 by default', example: '5', read: whole(1, 1_000_000) },
   replays: {
@@ -76,14 +88,18 @@ export function swarmOver(script: URL): Command {
     const runsPrograms = options?.program !== undefined
     const constraints = values.length === undefined ? own : { ...own, lengthAtMostMs: values.length }
     const { replays = options === undefined ? 40 : 10, patience = options === undefined ? 600_000 : 120_000 } = values
-    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, ...code, runsPrograms, constraints, isProperty }
-    if (isProperty === true) blaming(`--service ${code.service}`, () => worldOf(worlds, { seed: 1 }, options))
+    const { generator = defaultGenerator(options) } = values
+    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, ...code, runsPrograms, constraints, isProperty, generator }
+    if (code.service !== undefined) blaming(`--service ${code.service}`, () => worldOf(worlds, { seed: 1 }, options))
     const total = seeds[1] - seeds[0] + 1
     const subject = options === undefined ? 'protocol' : 'service'
     const { version } = createRequire(import.meta.url)('rollcall/package.json') as { readonly version: string }
     const saved = readResults(values.add, seeds, subject)
     for (const other of saved.filter((result) => result.version !== version)) {
       print(console.errors, [`--add: seeds ${other.seeds.join('..')} were run by rollcall ${other.version}, so they did not test ${version}`])
+    }
+    for (const other of saved.filter((result) => generatorOf(result) !== generator)) {
+      print(console.errors, [`--add: seeds ${other.seeds.join('..')} came from the ${generatorOf(other)} generator, so the ${generator} one has not tried them`])
     }
     if (out !== undefined) blaming(`--out ${out}`, () => mkdirSync(out, { recursive: true }))
     const workers = Math.min(values.workers ?? Math.min(availableParallelism(), runsPrograms ? PROGRAM_WORKERS : Infinity), total)
@@ -116,7 +132,7 @@ export function swarmOver(script: URL): Command {
       const searchedAt = console.now()
       const search = (): string => `seed ${examined.seed} failed; looking for a smaller scenario that fails too, for ${duration(console.now() - searchedAt)} so far`
       const thread = runsPrograms ? newThread() : undefined
-      const replayer = thread === undefined ? localReplayer(options, replayArguments(code)) : workerReplayer(thread)
+      const replayer = thread === undefined ? inlineReplayer(options, replayArguments(code)) : workerReplayer(thread)
       const finding = await shownWhile(console.errors, search, investigated(examined, worlds, out, signal, replayer, options)).finally(() => thread?.end())
       findings.push(finding)
       if (!json) print(console.output, ['', ...findingLines(finding, console.program, width, worlds)])

@@ -2,7 +2,7 @@
 import { parentPort, workerData } from 'node:worker_threads'
 import type { RunOptions } from '../play/options.ts'
 import { tellCalls } from '../service/outside.ts'
-import { localReplayer, type ReplayRequest } from './replayer.ts'
+import { inlineReplayer, type ReplayRequest } from './replayer.ts'
 import { silence } from './service.ts'
 import { loadUserCode, replayArguments } from './user-code.ts'
 import { type Job, playerOf, type Worlds } from './worlds.ts'
@@ -19,7 +19,7 @@ async function optionsOf(code: Worlds): Promise<RunOptions<unknown> | undefined>
 const worlds = workerData as Worlds
 const options = await optionsOf(worlds)
 const play = playerOf(worlds, options)
-const replayer = localReplayer(options, replayArguments(worlds))
+const replayer = inlineReplayer(options, replayArguments(worlds))
 
 parentPort?.on('message', async (request: Job | ReplayRequest) => {
   const reply = 'method' in request ? { value: await replayer[request.method](request.scenario) } : await play(request)

@@ -1,13 +1,15 @@
 /** The world that a swarm draws for a seed, and what it keeps of playing it. */
 import { isDeepStrictEqual } from 'node:util'
+import { PROFILES } from '../../src/protocol/settings/settings.ts'
 import type { ChanceTally } from '../checks/chance.ts'
 import type { WaiverCounts } from '../checks/waivers.ts'
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
 import { type Exercised, exercisedBy } from '../play/exercised.ts'
 import { applicationOf, type RunOptions } from '../play/options.ts'
 import { programScenario } from '../play/programs.ts'
-import { resolveProperty } from '../search/options.ts'
-import { generateScenario } from '../search/scenarios.ts'
+import { type GeneratorName, targetedWithin } from '../search/generator.ts'
+import { type Property, resolveProperty } from '../search/options.ts'
+import { generateScenario, isInRange } from '../search/scenarios.ts'
 import type { PlayReport } from '../play/report.ts'
 import { examine } from '../search/examine.ts'
 import { type Constraints, faultKinds, type PropertyFault } from '../scenario/constraints.ts'
@@ -26,8 +28,10 @@ export interface Worlds extends UserCode {
   readonly runsPrograms?: boolean | undefined
   /** What the service module says about its worlds. */
   readonly constraints?: Constraints | undefined
-  /** Whether they are the scenarios of `checkProperty`. */
+  /** Whether the constraints are the options of `checkProperty`, with their defaults filled in. */
   readonly isProperty?: boolean | undefined
+  /** Default: `random`. */
+  readonly generator?: GeneratorName | undefined
 }
 
 export interface Job {
@@ -65,17 +69,34 @@ export function worldOf(worlds: Worlds, { seed, without }: Job, code: RunOptions
 }
 
 function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unknown>): Scenario {
-  const { members, kinds = COMMON_FAULTS, service, runsPrograms, constraints = {} } = worlds
-  const [membersAtLeast, membersAtMost] = members ?? [constraints.membersAtLeast, constraints.membersAtMost]
-  const asked = { ...constraints, faults: kinds, membersAtLeast, membersAtMost }
-  if (worlds.isProperty === true) {
-    const sealed = runsPrograms === true ? undefined : constraints.sealed
-    return generateScenario(resolveProperty({ ...code, ...asked, sealed }), seed, { without })
+  const { generator, kinds = COMMON_FAULTS, service, runsPrograms, constraints = {} } = worlds
+  const asked = constraintsOf(worlds)
+  if (generator === 'targeted') {
+    return worlds.isProperty === true ? generateScenario(propertyOf(worlds, code), seed, { without }) : targetedWithin(asked, code, seed, without)
   }
   const faults = without === undefined ? kinds : kinds.filter((kind) => !faultKinds([kind]).includes(without))
   const calls = service === undefined ? constraints.calls : constraints.calls ?? []
   const scenario = randomScenario(seed, { ...asked, faults, calls }, applicationOf(code))
   return runsPrograms === true ? programScenario(scenario) : scenario
+}
+
+/** Flags override the module. */
+function constraintsOf({ members, kinds, constraints = {} }: Worlds): Constraints {
+  const [membersAtLeast, membersAtMost] = members ?? [constraints.membersAtLeast, constraints.membersAtMost]
+  return { ...constraints, faults: kinds, membersAtLeast, membersAtMost }
+}
+
+function propertyOf(worlds: Worlds, code: RunOptions<unknown>): Property<unknown, unknown> {
+  const asked = constraintsOf(worlds)
+  return resolveProperty({ ...code, ...asked, sealed: worlds.runsPrograms === true ? undefined : asked.sealed })
+}
+
+/** Which scenarios shrinking may try. The user's conditions may rely on every limit that was stated; the protocol's checkers on none. */
+export function rangeOf(worlds: Worlds, code?: RunOptions<unknown>): (scenario: Scenario) => boolean {
+  if (code === undefined) return () => true
+  const { membersAtLeast = 1, profiles = PROFILES, sealed } = constraintsOf(worlds)
+  const property = worlds.isProperty === true ? propertyOf(worlds, code) : { ...resolveProperty<unknown, unknown>({ membersAtLeast, profiles, sealed }), ...code }
+  return (scenario) => isInRange(property, scenario)
 }
 
 /** Whether the world of this seed would be another one without that kind of fault. */

@@ -1,4 +1,6 @@
 /** What runs have exercised of the user's code, and whether that is enough for a pass to mean something. */
+import { PROPERTY_FAULTS, type PropertyFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
+import type { Step } from '../scenario/scenario.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'
 import type { Run } from './run.ts'
 
@@ -19,11 +21,16 @@ export interface Exercised {
   readonly hints: Readonly<Record<string, string>>
   /** By TCP address: whether it accepted any connection. */
   readonly addresses: Readonly<Record<string, boolean>>
+  /** The kinds of faults that occurred. Undefined if that is not known for all runs, as in results before 0.5. */
+  readonly faults?: readonly PropertyFault[] | undefined
+  /** Whether a host other than a backend wrote to its disk. */
+  readonly wroteToDisk?: boolean | undefined
 }
 
-export const NOTHING_EXERCISED: Exercised = { sometimes: {}, hints: {}, addresses: {} }
+export const NOTHING_EXERCISED: Exercised = { sometimes: {}, hints: {}, addresses: {}, faults: [] }
 
-export function exercisedBy<S, M>({ options, calls, conditions, sim }: Run<S, M>): Exercised {
+export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
+  const { scenario, options, calls, conditions, sim } = run
   const names = Object.keys(options.sometimes ?? {})
   return {
     calls: options.call && calls.counts,
@@ -32,7 +39,19 @@ export function exercisedBy<S, M>({ options, calls, conditions, sim }: Run<S, M>
     addresses: Object.fromEntries(
       [...sim.history.connections].map(([address, { accepted }]) => [address, accepted > 0]),
     ),
+    // A partition is counted as a cut too, but says nothing about one-way cuts.
+    faults: PROPERTY_FAULTS.filter((fault) => (fault === 'cut' ? reachedStep(fault, run) : occurred(fault, run))),
+    wroteToDisk: [...sim.history.diskWriters].some((host) => scenario.backends?.includes(host) !== true),
   }
+}
+
+export function occurred<S, M>(fault: PropertyFault, run: Run<S, M>): boolean {
+  if (fault === 'partition' || fault === 'leave' || fault === 'add') return reachedStep(fault, run)
+  return run.report.stats.faults[fault] > 0
+}
+
+function reachedStep<S, M>(kind: Step['do'], { scenario, report }: Run<S, M>): boolean {
+  return scenario.steps.some((step) => step.do === kind && step.atMs <= report.endedAtMs)
 }
 
 /** The values do not depend on the order of the two, so neither does a swarm's verdict on which worker was faster. */
@@ -43,11 +62,14 @@ export function combined(one: Exercised, other: Exercised): Exercised {
     succeeded: both.reduce((sum, { succeeded }) => sum + succeeded, 0),
     error: both.flatMap(({ error }) => error ?? []).sort()[0],
   }
+  const faults = one.faults && other.faults && new Set([...one.faults, ...other.faults])
   return {
     calls: both.length === 0 ? undefined : calls,
     sometimes: merged(one.sometimes, other.sometimes, (runs, more) => runs + more),
     hints: merged(one.hints, other.hints, (hint, another) => (hint < another ? hint : another)),
     addresses: merged(one.addresses, other.addresses, (before, now) => before || now, MAX_ADDRESSES),
+    faults: faults && PROPERTY_FAULTS.filter((fault) => faults.has(fault)),
+    wroteToDisk: one.wroteToDisk === true || other.wroteToDisk === true,
   }
 }
 
@@ -92,4 +114,30 @@ export function refusalLines(exercised: Exercised): readonly string[] {
   const more = refused.length > MAX_NAMED ? [`${refused.length - MAX_NAMED} more`] : []
   const named = enumerated([...refused.slice(0, MAX_NAMED), ...more])
   return [`Every connection to ${named} was refused. If the service needs a server there, add it to backends.`]
+}
+
+export function untriedFaults({ faults = PROPERTY_FAULTS }: Exercised): readonly PropertyFault[] {
+  return PROPERTY_FAULTS.filter((fault) => !faults.includes(fault))
+}
+
+/** One line or none. It names the kinds that any service meets, and counts the others. */
+export function untriedLines(exercised: Exercised): readonly string[] {
+  const untried = untriedFaults(exercised)
+  if (untried.length === 0) return []
+  const common = THOROUGH_FAULTS.filter((fault) => untried.includes(fault))
+  const rarer = untried.length - common.length
+  const groups = [
+    ...(common.length === 0 ? [] : [`${common.join(', ')} (all in faults: 'thorough')`]),
+    ...(rarer === 0 ? [] : [`${counted(rarer, 'rarer kind')} of fault`]),
+  ]
+  return [`Not tried: ${groups.join(' and ')}.`]
+}
+
+/** What makes a pass misleading: one sentence with a remedy for each cause. */
+export function warningLines(exercised: Exercised): readonly string[] {
+  if (exercised.wroteToDisk !== true || !untriedFaults(exercised).includes('vanish')) return refusalLines(exercised)
+  return [
+    ...refusalLines(exercised),
+    "The service wrote to its disk but never lost power, so a missing fsync would pass. Add 'vanish' to faults, or use faults: 'thorough'.",
+  ]
 }

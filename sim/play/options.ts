@@ -66,6 +66,17 @@ export function runOptionsOf<S, M>(options: RunOptions<S, M>): RunOptions<S, M> 
   return Object.fromEntries(Object.entries(options).filter(([name]) => Object.hasOwn(PLAY_FIELDS, name)))
 }
 
+/** The same options, with a function that is given the simulation first. */
+export function shownTo<S, M>(show: (sim: Simulation<S, M>) => void, options: RunOptions<S, M> = {}): RunOptions<S, M> {
+  return {
+    ...options,
+    onSimulation: (sim) => {
+      show(sim)
+      options.onSimulation?.(sim)
+    },
+  }
+}
+
 /** What the generator must know about the user's code. */
 export function applicationOf({
   program,

@@ -9,7 +9,7 @@ import { scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import type { RunOptions } from './options.ts'
 import { play } from './play.ts'
 import type { Outcome, PlayFailure } from './report.ts'
-import { aimOf, firstHosts, isLeaseStep, namedIn, type Scenario, seedRunsInTheEnd, type Step, withOtherHosts } from '../scenario/scenario.ts'
+import { aimOf, endMs, firstHosts, isLeaseStep, namedIn, type Scenario, seedRunsInTheEnd, type Step, withOtherHosts } from '../scenario/scenario.ts'
 
 export interface ShrinkOptions {
   /** Stops after this many plays, with the smallest scenario found by then. Default: 1000. */
@@ -27,7 +27,21 @@ export interface Shrunk {
   readonly isSmallest: boolean
 }
 
-const PLAYS_AT_MOST = 1000
+/** What a search knows about the failed run, beside its scenario. */
+export interface ShrinkContext {
+  /** Candidates that are not allowed cost no play. */
+  readonly isAllowed?: (candidate: Scenario) => boolean
+  /** When the cluster had formed. Later steps are not moved into its start, where they would read as a race. */
+  readonly formedAtMs?: number | undefined
+  readonly failedAtMs?: number | undefined
+}
+
+export const PLAYS_AT_MOST = 1000
+
+/** Services need a few seconds more than their members to start, for example to elect a leader. */
+const START_UP_MS = 4000
+/** With fewer steps, a failure may come somewhat later. */
+const FAILURE_SLACK_MS = 5000
 
 const OPTIONS: Readonly<Record<keyof ShrinkOptions, Field>> = {
   playsAtMost: optional(number({ whole: true, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })),
@@ -37,7 +51,7 @@ const OPTIONS: Readonly<Record<keyof ShrinkOptions, Field>> = {
 const DOES_NOT_FAIL = 'the scenario cannot be shrunk, as it does not fail: give the test the same service, options and invariants as the play that failed'
 
 /** The pass that removes most comes first. */
-const PASSES: readonly Pass[] = [noCalls, fewerFaults, fewerPayloads, fewerCalls, fewerHosts, fewerOptions, smallerGroups, shorterTimes]
+const PASSES: readonly Pass[] = [nothingAfterFailure, noCalls, fewerFaults, fewerPayloads, fewerCalls, plainEnd, fewerHosts, fewerOptions, smallerGroups, shorterTimes]
 
 /**
  * The smallest scenario found for which `fails` is still true. It must be true for the given one, or this rejects with
@@ -55,14 +69,15 @@ export async function shrink(
 ): Promise<Shrunk> {
   refuseIf(problemsOf(options, objectOf(OPTIONS)), 'the options of shrink have')
   if (!(await fails(scenario))) throw new SimulationError('SIMULATION_OPTIONS', DOES_NOT_FAIL)
-  return shrinkWithin(scenario, fails, options, () => true)
+  return shrinkWithin(scenario, fails, options, {})
 }
 
-/** {@link shrink} for a scenario that is known to fail. Candidates that are not allowed cost no play. */
+/** {@link shrink} for a scenario that is known to fail. */
 export async function shrinkWithin(
-  scenario: Scenario, fails: (candidate: Scenario) => boolean | Promise<boolean>, options: ShrinkOptions, isAllowed: (candidate: Scenario) => boolean,
+  scenario: Scenario, fails: (candidate: Scenario) => boolean | Promise<boolean>, options: ShrinkOptions, context: ShrinkContext,
 ): Promise<Shrunk> {
   const { playsAtMost = PLAYS_AT_MOST, onProgress } = options
+  const { isAllowed = () => true } = context
   const needsSeed = seedRunsInTheEnd(scenario)
   // Options may depend on each other; and without a running seed no member is promised to find the others.
   const isFair = (candidate: Scenario): boolean => isAllowed(candidate) && (!needsSeed || seedRunsInTheEnd(candidate)) && scenarioProblems(candidate).length === 0
@@ -72,7 +87,7 @@ export async function shrinkWithin(
   for (;;) {
     const before = smallest
     for (const pass of PASSES) {
-      const walk = pass(smallest)
+      const walk = pass(smallest, context)
       let next = walk.next()
       while (next.done !== true) {
         const candidate = next.value
@@ -125,11 +140,41 @@ function signature({ kind, checker = '', message }: PlayFailure): string {
  * candidates are made from it. Each candidate is smaller in some respect than what it was made from, so every pass ends. Returns the
  * last one taken.
  */
-type Pass = (start: Scenario) => Walk
+type Pass = (start: Scenario, context: ShrinkContext) => Walk
 type Walk = Generator<Scenario, Scenario, boolean>
 
 function isCall(step: Step): step is Extract<Step, { readonly do: 'call' }> {
   return step.do === 'call' && !isLeaseStep(step)
+}
+
+/** Removes the steps that the run never reached, which would take many plays in halves. A restart may be that of the last seed. */
+function* nothingAfterFailure(start: Scenario, { failedAtMs = Infinity }: ShrinkContext): Walk {
+  const untilMs = Math.min(endMs(start), nextSecond(failedAtMs + FAILURE_SLACK_MS))
+  const reached = start.steps.filter((step) => step.atMs <= failedAtMs)
+  if (start.steps.length - reached.length < 2) return start
+  const withoutCalls = start.steps.filter((step) => step.atMs <= failedAtMs || !isCall(step))
+  for (const steps of [reached, withoutCalls]) {
+    const candidate = lastingUntil(withHostsThere({ ...start, steps }), untilMs)
+    if (candidate.steps.length < start.steps.length && (yield candidate)) return candidate
+  }
+  return start
+}
+
+/** Faults end with the last step, so that one may be needed only for its time. A `heal` says so, where a call or a pause would mislead. */
+function* plainEnd(start: Scenario): Walk {
+  const untilMs = endMs(start)
+  const last = start.steps.findLast((step) => endMs({ steps: [step] }) === untilMs)
+  if (last === undefined || last.do === 'heal') return start
+  const candidate = lastingUntil(withoutSteps(start, (step) => step === last, 0, 1), untilMs)
+  return (yield candidate) ? candidate : start
+}
+
+function lastingUntil(scenario: Scenario, atMs: number): Scenario {
+  return endMs(scenario) < atMs ? { ...scenario, steps: [...scenario.steps, { atMs, do: 'heal' }] } : scenario
+}
+
+function nextSecond(ms: number): number {
+  return 1000 * Math.ceil(ms / 1000)
 }
 
 /** Calls far outnumber faults, and many bugs need none. */
@@ -275,11 +320,12 @@ function* smallerGroups(start: Scenario): Walk {
 }
 
 /** Shortens the times between steps and the faults, and makes leaps, drifts and counts smaller; prefers round numbers. */
-function* shorterTimes(start: Scenario): Walk {
+function* shorterTimes(start: Scenario, { formedAtMs = Infinity }: ShrinkContext): Walk {
+  const earliestMs = ({ atMs }: Step): number => (atMs < formedAtMs ? 0 : Math.min(atMs, nextSecond(formedAtMs + START_UP_MS)))
   let current = start
   for (let index = 0; index < current.steps.length; index++) {
-    const gapMs = ({ steps }: Scenario): number => (steps[index] as Step).atMs - (steps[index - 1]?.atMs ?? 0)
-    current = yield* eachSmaller(current, gapMs, (scenario, smallerMs, fromMs) => withoutTime(scenario, index, fromMs - smallerMs))
+    const gapMs = ({ steps }: Scenario): number => (steps[index] as Step).atMs - Math.max(steps[index - 1]?.atMs ?? 0, earliestMs(steps[index] as Step))
+    current = yield* eachSmaller(current, gapMs, (scenario, smallerMs, fromMs) => withoutTime(scenario, index, fromMs - smallerMs, earliestMs))
     for (const name of ['forMs', 'byMs', 'perMillion', 'count', 'bytes'] as const) {
       const value = (scenario: Scenario): number => (scenario.steps[index] as Step & { readonly [key in typeof name]?: number })[name] ?? 0
       current = yield* eachSmaller(current, value, (scenario, smaller) => {
@@ -382,7 +428,7 @@ function withHostsThere(scenario: Scenario): Scenario {
   return { ...withHostKeys(scenario, there), steps }
 }
 
-/** With the step at an index and all later ones this much earlier. */
-function withoutTime(scenario: Scenario, index: number, ms: number): Scenario {
-  return { ...scenario, steps: scenario.steps.map((step, at) => (at < index ? step : { ...step, atMs: step.atMs - ms })) }
+/** With the step at an index and all later ones this much earlier, as far as each may go. */
+function withoutTime(scenario: Scenario, index: number, ms: number, earliestMs: (step: Step) => number): Scenario {
+  return { ...scenario, steps: scenario.steps.map((step, at) => (at < index ? step : { ...step, atMs: Math.max(step.atMs - ms, earliestMs(step)) })) }
 }

@@ -85,6 +85,8 @@ export class History {
   readonly requests: Said[] = []
   /** What their disks have lost when their power was cut: at most `MOST_SAID`. */
   readonly losses: Said[] = []
+  /** The names of the hosts that wrote to their disks. */
+  readonly diskWriters: Set<string> = new Set()
   /** The signals that programs were sent: at most `MOST_STEPS`. */
   readonly signals: Said[] = []
   readonly busy: BusyPeriods = new BusyPeriods()

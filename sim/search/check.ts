@@ -4,18 +4,19 @@ import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import type { FaultChoice, PropertyFault } from '../scenario/constraints.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
-import { notCovered, refusalLines } from '../play/exercised.ts'
+import { notCovered, warningLines } from '../play/exercised.ts'
 import { runOptionsOf } from '../play/options.ts'
 import { replayScenario } from '../play/play.ts'
-import { causeOf, hasFailed, type Run } from '../play/run.ts'
+import { causeOf, type FailedRun, hasFailed, type Run } from '../play/run.ts'
 import { examine } from './examine.ts'
 import { Coverage, type PropertyCoverage } from './coverage.ts'
 import { PropertyError } from './error.ts'
-import { loadScenario, saveRun } from './files.ts'
+import { loadScenario, propertyFiles, saveFailure } from './files.ts'
+import { type Failed, investigate, type Investigation, unshrunk } from './investigate.ts'
 import { failureMessage, notCoveredMessage } from './messages.ts'
-import { minimize, type Minimized } from './minimize.ts'
 import { type Property, type PropertyOptions, resolveProperty } from './options.ts'
-import { generateScenario, memberSettings } from './scenarios.ts'
+import { type LocalReplay, localReplayer, replayOf } from './replayer.ts'
+import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
 
 /**
  * Runs generated scenarios and resolves with what they exercised. In each, your conditions and the protocol's checkers must hold, and
@@ -51,14 +52,14 @@ async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage>
     const scenario = generateScenario(property, property.seed + index, { programSettings })
     const run = wellFormed(await examine(scenario, runOptionsOf(property)))
     coverage.add(run)
-    if (hasFailed(run)) throw await reportFailure(property, await minimize(property, run), coverage)
+    if (hasFailed(run)) throw await reportFailure(property, await investigateRun(property, run), coverage)
     if (property.program !== undefined) programSettings = memberSettings(run.sim)
   }
   const reasons = notCovered(coverage.exercised, coverage.runs)
   if (reasons.length > 0)
     throw new PropertyError('PROPERTY_NOT_COVERED', notCoveredMessage(reasons, coverage), coverage)
   // Most tests never look at the result.
-  for (const line of refusalLines(coverage.exercised)) process.emitWarning(line, { code: 'PROPERTY_NOT_COVERED' })
+  for (const line of warningLines(coverage.exercised)) process.emitWarning(line, { code: 'PROPERTY_NOT_COVERED' })
   return coverage
 }
 
@@ -66,7 +67,7 @@ async function replay<S, M>(property: Property<S, M>, scenario: Scenario): Promi
   const coverage = new Coverage(property)
   const run = wellFormed(await replayScenario(scenario, runOptionsOf(property)))
   coverage.add(run)
-  if (hasFailed(run)) throw await reportFailure(property, { run, shrinkRuns: 0, hitLimit: false }, coverage)
+  if (hasFailed(run)) throw await reportFailure(property, unshrunk(failureOf(run)), coverage)
   return coverage
 }
 
@@ -76,27 +77,35 @@ function wellFormed<S, M>(run: Run<S, M>): Run<S, M> {
   return run
 }
 
+function failureOf<S, M>(run: FailedRun<S, M>): Failed<LocalReplay<S, M>> {
+  return { ...replayOf(run), outcome: run.report.outcome }
+}
+
+function investigateRun<S, M>(
+  property: Property<S, M>,
+  run: FailedRun<S, M>,
+): Promise<Investigation<LocalReplay<S, M>>> {
+  return investigate(failureOf(run), localReplayer(runOptionsOf(property)), {
+    shrinkRuns: property.shrinkRuns,
+    isAllowed: (scenario) => isInRange(property, scenario),
+  })
+}
+
 async function reportFailure<S, M>(
   property: Property<S, M>,
-  minimized: Minimized<S, M>,
+  investigation: Investigation<LocalReplay<S, M>>,
   coverage: PropertyCoverage,
 ): Promise<PropertyError> {
-  const { run, difference } = minimized
-  const files = await saveRun(run, property.reportDirectory)
-  const { reportFile, scenarioFile } = files
-  const counterexample = {
-    scenario: run.scenario,
-    failure: run.report.outcome,
-    traceHash: run.report.traceHash,
-    reportFile,
-    scenarioFile,
-  }
-  const code = difference === undefined ? 'PROPERTY_FAILED' : 'PROPERTY_FLAKY'
-  return new PropertyError(
-    code,
-    failureMessage(minimized, files, coverage.runs),
-    coverage,
-    counterexample,
-    causeOf(run),
+  const { run, scenario, outcome: failure, traceHash } = investigation.smallest
+  const files = await saveFailure(
+    investigation,
+    () => propertyFiles(scenario.seed, property.reportDirectory),
+    (file) => run.sim.report(file),
   )
+  const { reportFile, scenarioFile, originalFile: originalScenarioFile } = files
+  const counterexample = { scenario, failure, traceHash, reportFile, scenarioFile, originalScenarioFile }
+  const code = investigation.difference === undefined ? 'PROPERTY_FAILED' : 'PROPERTY_FLAKY'
+  const cause = hasFailed(run) ? causeOf(run) : undefined
+  const message = failureMessage(investigation, cause, files, coverage.runs)
+  return new PropertyError(code, message, coverage, counterexample, cause)
 }

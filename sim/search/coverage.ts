@@ -6,8 +6,11 @@ import {
   type Exercised,
   exercisedBy,
   NOTHING_EXERCISED,
-  refusalLines,
+  occurred,
   refusedAddresses,
+  untriedFaults,
+  untriedLines,
+  warningLines,
 } from '../play/exercised.ts'
 import type { Run } from '../play/run.ts'
 import type { Property } from './options.ts'
@@ -30,6 +33,8 @@ export interface PropertyCoverage {
   readonly sometimes: Readonly<Record<string, number>>
   /** The TCP addresses that refused every connection, such as `127.0.0.1:6379`, and host names that never resolved. Absent if there are none. */
   readonly refused?: readonly string[]
+  /** The kinds of faults that occurred in no run, requested or not. `cut` stands for one-way cuts. Absent for a replay. */
+  readonly untried?: readonly PropertyFault[]
   /** The same as a few lines of text. */
   toString(): string
 }
@@ -43,11 +48,14 @@ export class Coverage<S, M> implements PropertyCoverage {
   readonly finally: Record<string, number>
   sometimes: Readonly<Record<string, number>>
   declare refused?: readonly string[]
+  declare untried?: readonly PropertyFault[]
+  readonly #isReplay: boolean
   readonly #countedFaults: ReadonlySet<PropertyFault>
   #exercised: Exercised = NOTHING_EXERCISED
 
   constructor(property: Property<S, M>) {
     const isReplay = property.replay !== undefined
+    this.#isReplay = isReplay
     this.#countedFaults = new Set(isReplay ? PROPERTY_FAULTS : property.faults)
     this.faults = zeros(isReplay ? [] : property.faults)
     this.invariants = zeros(Object.keys(property.invariants ?? {}))
@@ -80,11 +88,13 @@ export class Coverage<S, M> implements PropertyCoverage {
         lines.push(`  ${label} ${JSON.stringify(name)}: ${counted(runs, 'run')}`)
     }
     if (this.calls.made > 0) lines.push(`  ${counted(this.calls.made, 'call')}, ${this.calls.succeeded} succeeded`)
-    return [...lines, ...refusalLines(this.#exercised)].join('\n')
+    return [...lines, ...untriedLines(this.#exercised), ...warningLines(this.#exercised)].join('\n')
   }
 
   #exercise(more: Exercised): void {
-    this.#exercised = combined(this.#exercised, more)
+    // A replay is no search, so what it leaves out is no gap.
+    this.#exercised = combined(this.#exercised, this.#isReplay ? { ...more, faults: undefined } : more)
+    if (!this.#isReplay) this.untried = untriedFaults(this.#exercised)
     const { calls: { made, succeeded } = this.calls, sometimes } = this.#exercised
     this.calls = { made, succeeded }
     this.sometimes = { ...this.sometimes, ...sometimes }
@@ -92,13 +102,6 @@ export class Coverage<S, M> implements PropertyCoverage {
     if (refused.length > 0) this.refused = refused
     else delete this.refused
   }
-}
-
-function occurred<S, M>(fault: PropertyFault, { scenario, report: { endedAtMs, stats } }: Run<S, M>): boolean {
-  if (fault === 'partition' || fault === 'leave' || fault === 'add') {
-    return scenario.steps.some((step) => step.do === fault && step.atMs <= endedAtMs)
-  }
-  return stats.faults[fault] > 0
 }
 
 function zeros(names: readonly string[]): Record<string, number> {

@@ -20,6 +20,8 @@ export interface Counterexample {
   readonly reportFile: string | undefined
   /** The same for the scenario. */
   readonly scenarioFile: string | undefined
+  /** The same for the scenario as it was generated. Undefined also if that was not shrunk. */
+  readonly originalScenarioFile?: string | undefined
 }
 
 /** What `checkProperty` rejects with. Its `cause` is what the failed condition threw, if anything. */

@@ -7,35 +7,61 @@ import { causeText } from '../../src/errors.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import { parseScenario, scenarioText } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
-import type { Run } from '../play/run.ts'
+import type { Investigation } from './investigate.ts'
 import { isPath } from './options.ts'
 
+/** Where the files of a failure go. */
+export interface FailureFiles {
+  readonly scenarioFile: string
+  readonly originalFile: string
+  /** Undefined if there can be no report. */
+  readonly reportFile: string | undefined
+}
+
+/** Those that were written. */
 export interface SavedFiles {
   scenarioFile?: string
+  originalFile?: string
   reportFile?: string
   /** Why a file is missing. */
   problem?: string
 }
 
-/** Never rejects, since that would hide the failure. Each call makes a new folder, so parallel tests cannot collide. */
-export async function saveRun<S, M>(
-  { scenario, sim }: Run<S, M>,
-  directory: string | URL = tmpdir(),
+/** Never rejects, since that would hide the failure. */
+export async function saveFailure(
+  { smallest: { scenario }, original }: Investigation,
+  locate: () => Promise<FailureFiles>,
+  writeReport: (file: string) => Promise<void>,
 ): Promise<SavedFiles> {
   const saved: SavedFiles = {}
   try {
-    const parent = typeof directory === 'string' ? resolve(directory) : fileURLToPath(directory)
-    await mkdir(parent, { recursive: true })
-    const folder = await mkdtemp(join(parent, `rollcall-seed-${scenario.seed}-`))
-    const [scenarioFile, reportFile] = [join(folder, 'scenario.json'), join(folder, 'report.html')]
+    const { scenarioFile, originalFile, reportFile } = await locate()
     await writeFile(scenarioFile, scenarioText(scenario))
     saved.scenarioFile = scenarioFile
-    await sim.report(reportFile)
-    saved.reportFile = reportFile
+    if (original !== undefined) {
+      await writeFile(originalFile, scenarioText(original))
+      saved.originalFile = originalFile
+    }
+    if (reportFile !== undefined) {
+      await writeReport(reportFile)
+      saved.reportFile = reportFile
+    }
   } catch (error) {
     saved.problem = causeText(error)
   }
   return saved
+}
+
+/** Each call makes a new folder, so parallel tests cannot collide. */
+export async function propertyFiles(seed: number, directory: string | URL = tmpdir()): Promise<FailureFiles> {
+  const parent = typeof directory === 'string' ? resolve(directory) : fileURLToPath(directory)
+  await mkdir(parent, { recursive: true })
+  const folder = await mkdtemp(join(parent, `rollcall-seed-${seed}-`))
+  return {
+    scenarioFile: join(folder, 'scenario.json'),
+    originalFile: join(folder, 'original.json'),
+    reportFile: join(folder, 'report.html'),
+  }
 }
 
 export async function loadScenario(replay: Scenario | string | URL): Promise<Scenario> {

@@ -1,32 +1,37 @@
-/** The text of a failed property test. */
+/** The text of a failed property test, and the sentences that a swarm shares with it. */
 import { SimulationError } from '../kernel/errors.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { counted, scenarioLines } from '../scenario/sentences.ts'
 import { exercisedBy, refusalLines } from '../play/exercised.ts'
-import { causeOf } from '../play/run.ts'
 import type { PropertyCoverage } from './coverage.ts'
 import type { SavedFiles } from './files.ts'
-import type { Minimized } from './minimize.ts'
+import type { Investigation } from './investigate.ts'
+import type { LocalReplay } from './replayer.ts'
 
 /** A scenario of up to this many characters is printed in full, so that the log of a CI job is enough to replay it. */
 const MAX_INLINE_LENGTH = 2000
 
-export function failureMessage<S, M>(minimized: Minimized<S, M>, files: SavedFiles, runs: number): string {
-  const {
-    scenario,
-    report: { outcome },
-    sim,
-  } = minimized.run
+export const ORIGINAL_HEADING = 'The original scenario, in case the shrunk one shows a different bug:'
+
+export function failureMessage<S, M>(
+  investigation: Investigation<LocalReplay<S, M>>,
+  cause: unknown,
+  files: SavedFiles,
+  runs: number,
+): string {
+  const { scenario, outcome, run } = investigation.smallest
   // The failure itself may take several lines; the long log after it goes last.
   const [headline = '', ...details] = outcome.message.split(/\n(?=Seed -?\d+, at )/)
+  const steps = scenarioLines(scenario, run.sim.history.runsPrograms).map((line) => `  ${line}`)
   const paragraphs = [
-    [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(causeOf(minimized.run))],
-    refusalLines(exercisedBy(minimized.run)),
-    flakyLines(minimized.difference),
-    [scenarioHeading(minimized), ...scenarioLines(scenario, sim.history.runsPrograms).map((line) => `  ${line}`)],
+    [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(cause)],
+    refusalLines(exercisedBy(run)),
+    flakyLines(investigation.difference),
+    [scenarioHeading(investigation), ...steps],
     fileLines(files),
     ['To replay it, add this option to the same checkProperty call:', `  replay: ${replayValue(scenario, files)},`],
+    files.originalFile === undefined ? [] : [ORIGINAL_HEADING, `  ${files.originalFile}`],
     details,
     outcome.stack === undefined ? [] : [outcome.stack],
   ]
@@ -51,9 +56,17 @@ function flakyLines(difference: string | undefined): readonly string[] {
   ]
 }
 
-function scenarioHeading<S, M>({ shrinkRuns, hitLimit }: Minimized<S, M>): string {
+function scenarioHeading({ shrinkRuns, hitLimit }: Investigation): string {
   if (shrinkRuns === 0) return 'The scenario:'
   return `The scenario, shrunk in ${counted(shrinkRuns, 'run')}${hitLimit ? ' (raise shrinkRuns to go further)' : ''}:`
+}
+
+/** By how much the scenario was shrunk. */
+export function shrinkSummary({ smallest: { scenario }, original = scenario }: Investigation): string {
+  const [before, after] = [original, scenario].map(
+    ({ members, steps }) => `${counted(members, 'member')} and ${counted(steps.length, 'step')}`,
+  )
+  return `Shrunk from ${before} to ${after}; it still fails.`
 }
 
 function fileLines({ reportFile, scenarioFile, problem }: SavedFiles): readonly string[] {

@@ -13,11 +13,11 @@ import { PROPERTY_FIELDS } from './options.ts'
  * ```
  */
 export interface ServiceModule<S = unknown, M = unknown> extends PlayOptions<S, M> {
-  /** What a swarm draws from. With `call` it needs `calls`. Default: what {@link drawScenario} does. */
+  /** What a swarm draws from. With `call` it needs `calls`. Default: the limits of {@link drawScenario}. */
   readonly worlds?: DrawConstraints | undefined
 }
 
-/** Whether a module says which scenarios it wants in the way of `checkProperty`, and so gets the same ones. */
+/** Whether a module states its limits as options of `checkProperty`, and so has their defaults and not those of `worlds`. */
 export function isProperty(module: unknown): boolean {
   return isObject(module) && module['worlds'] === undefined && searchOptionsIn(module).length > 0
 }

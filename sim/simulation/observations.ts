@@ -105,6 +105,7 @@ export class Observations<M> {
   /** A host has just done something. What it goes on to do then has the same cause as before, whatever the handlers have commanded. */
   reached(host: string, moment: Moment, file: string | undefined): void {
     const { doing } = this.#scheduler
+    if (moment === 'write') this.#history.diskWriters.add(host)
     for (const handler of this.#ofMoments) this.guard(() => handler(host, moment, file))
     this.#scheduler.doing = doing
   }

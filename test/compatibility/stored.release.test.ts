@@ -1,11 +1,14 @@
+import { execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { Fleet } from './fleet.ts'
 import { cli, LIMIT, load, RELEASES, rootOf, since, temporaryFolder, type Version } from './releases.ts'
 
 const SWARM = 'swarm --members 3..3 --workers 1 --kinds crash --replays 0 --seeds'
+const SIMULATOR = join(rootOf('current'), 'dist/sim/cli/main.js')
 const folder = temporaryFolder()
 const { parseScenario, scenarioText } = load('current', 'rollcall/sim')
 
@@ -82,6 +85,23 @@ describe.each(since('0.3'))('What %s stored in newer forms opens in this build:'
     expect(await simulate('current', 'merge', first, second)).toMatchObject(totals)
     const mixed = await simulate('current', 'merge', first, own)
     expect(mixed).toMatchObject({ worlds: 2, flags: before.flags })
+  })
+
+  it('the swarm of a service, which merges and extends with a notice of the other generator', async () => {
+    const module = join(folder, 'service.mjs')
+    writeFileSync(module, 'export default { service() {} }')
+    const save = async (version: Version, seeds: string) => {
+      const file = join(folder, `service-${version}.json`)
+      writeFileSync(file, JSON.stringify(await simulate(version, SWARM, seeds, '--service', module)))
+      return file
+    }
+    const [old, own] = await Promise.all([save(release, '1..1'), save('current', '2..2')])
+    const extend = [...SWARM.split(' '), '2..2', '--service', module, '--add', old]
+    for (const words of [['merge', old, own], extend]) {
+      const { stdout, stderr } = await promisify(execFile)(process.execPath, [SIMULATOR, ...words, '--json'])
+      expect(JSON.parse(stdout)).toMatchObject({ worlds: 2 })
+      expect(stderr).toMatch(/the random.* generator/)
+    }
   })
 
   it('a scenario with comments and durations, in UTF-16', async () => {

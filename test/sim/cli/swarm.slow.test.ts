@@ -3,13 +3,13 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { type Campaign, runCampaign, Tally } from '../../../sim/cli/campaign.ts'
-import { comparedTwice } from '../../../sim/cli/replayer.ts'
 import { findingLines, investigated } from '../../../sim/cli/failure.ts'
 import { swarmLines } from '../../../sim/cli/swarm-output.ts'
 import { type Examined, type Player, worldOf } from '../../../sim/cli/worlds.ts'
 import { FAULT_KINDS, type FaultKind } from '../../../sim/kernel/faults.ts'
 import { parseScenario } from '../../../sim/scenario/parse.ts'
 import type { Scenario } from '../../../sim/scenario/scenario.ts'
+import { localReplayer } from '../../../sim/search/replayer.ts'
 import { failed, world } from './support.ts'
 
 const KINDS = ['loss', 'cut', 'refused'] as const
@@ -176,7 +176,7 @@ describe('A failure', () => {
 
   it('that is not deterministic is told with the first line in which two plays differ', async () => {
     let plays = 0
-    const where = await comparedTwice(scenario, { onSimulation: (sim) => sim.at(1000 + plays++, () => sim.crash('m2')) })
+    const where = await localReplayer({ onSimulation: (sim) => sim.at(1000 + plays++, () => sim.crash('m2')) }).compare(scenario)
     expect(where).toMatch(/^Two more runs \([0-9a-f]{16}, then [0-9a-f]{16}\) differ first in line \d+:\n {2}first: {2}1000 ms: crash m2\n {2}second: 100\d/)
   })
 

@@ -2,8 +2,8 @@ import { describe, expect, it, vi } from 'vitest'
 import { drawScenario } from '../../../sim/scenario/draw.ts'
 import { parseScenario } from '../../../sim/scenario/parse.ts'
 import { play } from '../../../sim/play/play.ts'
-import type { Scenario, Step } from '../../../sim/scenario/scenario.ts'
-import { failsLike, shrink } from '../../../sim/play/shrink.ts'
+import { endMs, type Scenario, type Step } from '../../../sim/scenario/scenario.ts'
+import { failsLike, shrink, shrinkWithin } from '../../../sim/play/shrink.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
@@ -102,6 +102,28 @@ describe('A scenario that fails', () => {
     expect(some).toMatchObject({ plays: 5, isSmallest: false })
     expect(told.length).toBeGreaterThan(0)
     expect(await shrink(start, fails, { playsAtMost: 5 })).toEqual(some)
+  })
+
+  it.each<Step>([
+    { atMs: 20_000, do: 'call', host: 'm0', with: 1 },
+    { atMs: 20_000, do: 'cut', from: ['m1'], to: ['m0'] },
+    { atMs: 4000, do: 'pause', host: 'm0', forMs: 16_000 },
+  ])('has a heal in place of a $do that only kept it going', async (last) => {
+    const start: Scenario = { seed: 1, members: 2, steps: [{ atMs: 0, do: 'partition', groups: [['m0'], ['m1']] }, last] }
+    const { scenario } = await shrink(start, (candidate) => does(candidate, 'partition') && endMs(candidate) >= 9000)
+    expect(scenario.steps).toMatchObject([{ do: 'partition' }, { atMs: 9000, do: 'heal' }])
+  })
+
+  it('keeps out of the start of the cluster the steps that came after it', async () => {
+    const steps = [17, 1234, 31_234, 47_111].map((atMs): Step => ({ atMs, do: 'crash', host: 'm1' }))
+    const { scenario } = await shrinkWithin({ seed: 1, members: 2, steps }, (one) => does(one, 'crash', 'crash', 'crash', 'crash'), {}, { formedAtMs: 42.5 })
+    expect(scenario.steps.map(({ atMs }) => atMs)).toEqual([0, 1234, 5000, 5000])
+  })
+
+  it('loses in one play all steps that the failed run never reached', async () => {
+    const steps = Array.from({ length: 40 }, (_, index): Step => ({ atMs: 1000 * index, do: 'leap', host: 'm1', byMs: 5 }))
+    const { scenario } = await shrinkWithin({ seed: 1, members: 2, steps }, () => true, { playsAtMost: 1 }, { failedAtMs: 1500 })
+    expect(scenario.steps).toEqual([...steps.slice(0, 2), { atMs: 7000, do: 'heal' }])
   })
 
   it('must fail in the first place, or every smaller one would seem to be as good', async () => {

@@ -44,6 +44,7 @@ describe('A passing property', () => {
       invariants: { up: 2 },
       sometimes: { removal: 2 },
       finally: { healed: 2 },
+      untried: expect.arrayContaining(['cut', 'crash', 'vanish']),
     })
     expect(String(coverage)).toContain(
       `sometimes "removal": 2 runs\n  ${calls.made} calls, ${calls.succeeded} succeeded`,
@@ -99,6 +100,18 @@ describe('A failing property', () => {
   it('keeps the size and profile that were asked for', async () => {
     const error = await failure({ members: 4, profiles: ['local'], shrinkRuns: 20, invariants: { never: () => false } })
     expect(error.counterexample.scenario).toMatchObject({ members: 4, settings: { profile: 'local' }, steps: [] })
+  })
+
+  it('leaves a fault after the start of the cluster, and saves the original scenario', async () => {
+    const options = { ...broken, members: 3, faults: ['crash'], shrinkRuns: 60 }
+    const { counterexample, message } = await failure(options)
+    const original = parseScenario(readFileSync(counterexample.originalScenarioFile))
+    const firstMs = original.steps.find((step) => step.do === 'crash').atMs
+    expect(firstMs).toBeGreaterThan(100)
+    expect(counterexample.scenario.steps[0].atMs).toBeGreaterThanOrEqual(Math.min(firstMs, 5000))
+    expect(message).toContain(counterexample.originalScenarioFile)
+    const replayed = await failure({ ...options, replay: original })
+    expect(replayed.counterexample).toMatchObject({ scenario: original, originalScenarioFile: undefined })
   })
 
   it('does not shrink an async assertion into another error, and has it as the cause', async () => {

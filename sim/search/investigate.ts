@@ -1,0 +1,122 @@
+/** What property tests and swarms do with a failed run: check that it repeats, and shrink it without changing what it shows. */
+import type { PlayFailure } from '../play/report.ts'
+import { isLike, shrinkWithin } from '../play/shrink.ts'
+import type { Scenario } from '../scenario/scenario.ts'
+import type { Replayed, Replayer } from './replayer.ts'
+
+export type Failed<Result extends Replayed = Replayed> = Result & { readonly outcome: PlayFailure }
+
+export interface ShrinkLimits {
+  readonly shrinkRuns: number
+  /** Conditions may rely on the size and settings that were asked for, so a failure outside them is no counterexample. */
+  readonly isAllowed: (scenario: Scenario) => boolean
+  /** Ends the shrinking, with what it has found by then. */
+  readonly signal?: AbortSignal | undefined
+}
+
+export interface Investigation<Result extends Replayed = Replayed> {
+  /** The smallest run that fails in the same way. */
+  readonly smallest: Failed<Result>
+  /** The scenario that was found. Undefined if it is the smallest. */
+  readonly original?: Scenario | undefined
+  readonly shrinkRuns: number
+  /** Whether `shrinkRuns` ran out with candidates left to try. */
+  readonly hitLimit: boolean
+  /** How a second run of the smallest scenario differed, if it did. */
+  readonly difference?: string | undefined
+}
+
+/** The investigation of a failure that is left as it is. */
+export function unshrunk<Result extends Replayed>(smallest: Failed<Result>): Investigation<Result> {
+  return { smallest, shrinkRuns: 0, hitLimit: false }
+}
+
+export async function investigate<Result extends Replayed>(
+  found: Failed<Result>,
+  replayer: Replayer<Result>,
+  limits: ShrinkLimits,
+): Promise<Investigation<Result>> {
+  const repeated = await repeat(found, replayer)
+  if (typeof repeated === 'string') return { ...unshrunk(found), difference: repeated }
+  if (limits.signal?.aborted === true) return unshrunk(found)
+  const shrunk = (await shrinkQuickly(repeated, replayer, limits)) ?? (await shrinkRun(repeated, replayer, limits))
+  if (shrunk.smallest === repeated) return shrunk
+  const again = await repeat(shrunk.smallest, replayer)
+  return { ...shrunk, original: found.scenario, difference: typeof again === 'string' ? again : undefined }
+}
+
+/** The second run if it is the same as the first, or else how they differ. */
+async function repeat<Result extends Replayed>(
+  first: Failed<Result>,
+  replayer: Replayer<Result>,
+): Promise<Failed<Result> | string> {
+  const second = await replayer.play(first.scenario)
+  if (second !== undefined && isSameFailure(second, first) && second.traceHash === first.traceHash) return second
+  return `${secondRun(second, first)} ${await replayer.compare(first.scenario)}`
+}
+
+function secondRun(second: Replayed | undefined, first: Failed): string {
+  if (second === undefined) return 'a second run could not be completed.'
+  const { outcome } = second
+  if (outcome.ok) return 'a second run passed.'
+  return isSameFailure(second, first)
+    ? 'a second run failed too, but with another trace.'
+    : `a second run failed with "${outcome.message.split('\n', 1)[0]}".`
+}
+
+/**
+ * Shrinks without the long fault-free phase that has confirmed the failure, since that takes most of a run's time.
+ * Undefined if there is none, or if the result only fails for lack of it.
+ */
+async function shrinkQuickly<Result extends Replayed>(
+  original: Failed<Result>,
+  replayer: Replayer<Result>,
+  limits: ShrinkLimits,
+): Promise<Investigation<Result> | undefined> {
+  const { calmMs, ...scenario } = original.scenario
+  const quick = calmMs === undefined ? undefined : await failureLike(scenario, original, replayer)
+  if (quick === undefined) return undefined
+  const shrunk = await shrinkRun(quick, replayer, limits)
+  return (await failureLike({ ...shrunk.smallest.scenario, calmMs }, original, replayer)) && shrunk
+}
+
+async function shrinkRun<Result extends Replayed>(
+  original: Failed<Result>,
+  replayer: Replayer<Result>,
+  { shrinkRuns, isAllowed, signal }: ShrinkLimits,
+): Promise<Investigation<Result>> {
+  let smallest = original
+  const fails = async (candidate: Scenario): Promise<boolean> => {
+    const smaller = await failureLike(candidate, original, replayer)
+    smallest = smaller ?? smallest
+    return smaller !== undefined
+  }
+  const { plays, isSmallest } = await shrinkWithin(
+    original.scenario,
+    fails,
+    { playsAtMost: shrinkRuns },
+    {
+      isAllowed: (candidate) => signal?.aborted !== true && isAllowed(candidate),
+      formedAtMs: original.formedAtMs,
+      failedAtMs: original.outcome.atMs,
+    },
+  )
+  return { smallest, shrinkRuns: plays, hitLimit: !isSmallest }
+}
+
+/** The run of the scenario, if it fails as the original does. A failure of a formed cluster must not become a race at its start. */
+async function failureLike<Result extends Replayed>(
+  scenario: Scenario,
+  original: Failed<Result>,
+  replayer: Replayer<Result>,
+): Promise<Failed<Result> | undefined> {
+  const result = await replayer.play(scenario)
+  if (result === undefined || !isSameFailure(result, original)) return undefined
+  return original.formedAtMs === undefined || result.formedAtMs !== undefined ? result : undefined
+}
+
+/** A condition that trips over a host or call that shrinking removed throws another type of error than its assertion does. */
+function isSameFailure<Result extends Replayed>(result: Result, original: Failed): result is Failed<Result> {
+  const { outcome, causeType = result.causeType } = original
+  return isLike(result.outcome, outcome) && result.causeType === causeType
+}
