@@ -7,7 +7,7 @@ import { ownershipByLease } from './service.ts'
 
 const everOwned = new Set<string>()
 const coverage = await checkProperty({
-  faults: ['partition', 'crash', 'pause'],
+  faults: 'thorough',
   service: ({ cluster }) => ownershipByLease(cluster, ['m0', 'm1', 'm2']),
   onSimulation: () => everOwned.clear(), // before each run
   invariants: {
