@@ -1,4 +1,7 @@
-/** What must hold for the store. The same object serves `checkProperty` and `rollcall-sim swarm --service`. */
+/**
+ * What must hold for the store. The same object serves `checkProperty` and `rollcall-sim swarm --service`.
+ * The default faults show its three bugs. For a service of your own, add `faults: 'thorough'`.
+ */
 import 'rollcall/sim/node'
 import assert from 'node:assert/strict'
 import type { PropertyOptions } from 'rollcall/sim'

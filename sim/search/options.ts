@@ -13,6 +13,7 @@ import {
 import { fixedWord } from '../../src/input/text.ts'
 import type { Profile } from '../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../kernel/errors.ts'
+import type { Moment } from '../kernel/moments.ts'
 import {
   BETWEEN_MEMBERS,
   CONSTRAINT_FIELDS,
@@ -38,7 +39,9 @@ export interface PropertyOptions<
   Faults extends FaultChoice = readonly PropertyFault[],
   C = JsonData,
 >
-  extends Omit<RunOptions<S, M>, 'call'>, Pick<DrawConstraints, 'clients' | 'moments'> {
+  extends Omit<RunOptions<S, M>, 'call'>, Pick<DrawConstraints, 'clients'> {
+  /** Moments of a host right after which its process may also end or stall. Default: `send`, `answer` and `write`, for some crashes. */
+  readonly moments?: readonly Moment[] | undefined
   /** The payloads that clients may send, as JSON data. Default: none. */
   readonly calls?: readonly (C & JsonData)[] | undefined
   /** Performs one of `calls` on a host, as its service's own code. What it returns is for `finally`. */
