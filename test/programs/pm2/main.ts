@@ -54,10 +54,17 @@ function logged(pattern: RegExp): Line[] {
     .toSorted((a, b) => a.at - b.at)
 }
 
+/**
+ * A term ends with its job, or else with its worker. A leave does not wait for the job of a term that has already expired,
+ * so that job may never log its end.
+ */
 function terms(): Term[] {
   return logged(/begins term/).map(({ at, text }) => {
-    const token = Number(text.split(' ').at(-1))
-    return { token, from: at, to: logged(new RegExp(`ends term ${token}$`))[0]?.at ?? Infinity }
+    const [holder, , , token] = text.split(' ')
+    const end =
+      logged(new RegExp(`ends term ${token}$`))[0] ??
+      logged(new RegExp(`sees ${holder} leave`)).find((leave) => leave.at >= at)
+    return { token: Number(token), from: at, to: end?.at ?? Infinity }
   })
 }
 
