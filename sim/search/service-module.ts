@@ -32,6 +32,8 @@ export const serviceModuleCheck: Check = (value, path, problems) => {
   const service = isObject(value) && value['program'] !== undefined ? optional(callable) : required(callable)
   const misplaced = isObject(value) ? searchOptionsIn(value) : []
   if (misplaced.length > 0)
-    problems.push(`worlds cannot be combined with ${misplaced.join(', ')}; move what it has up beside them`)
+    problems.push(
+      `worlds cannot be combined with ${misplaced.join(', ')}; move its fields to the top level of the default export, and remove worlds`,
+    )
   else objectOf({ ...PROPERTY_FIELDS, service, worlds: optional(constraintsCheck) })(value, path, problems)
 }
