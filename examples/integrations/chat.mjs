@@ -1,4 +1,5 @@
 /** A Socket.IO chat server: `node chat.mjs HTTP_PORT PORT [SEED...]`. It needs socket.io and socket.io-adapter. */
+// #region chat
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 import { createAdapter } from 'rollcall/socket.io'
@@ -23,3 +24,4 @@ process.once('SIGTERM', async () => {
   await io.close() // first, so that events from `disconnect` handlers still go out
   await cluster.leave()
 })
+// #endregion

@@ -1,4 +1,5 @@
 /** A Fastify server with a member. routes.mjs is the plugin with your routes, which use `app.cluster`. */
+// #region fastify
 import Fastify from 'fastify'
 import { Cluster } from 'rollcall'
 import routes from './routes.mjs'
@@ -19,3 +20,4 @@ process.once('SIGTERM', async () => {
 await cluster.start().catch((error) => {
   if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
 })
+// #endregion

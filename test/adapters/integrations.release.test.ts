@@ -25,7 +25,7 @@ const PACKAGES = [
   'reflect-metadata@0.2.2',
   'rxjs@7.8.2',
 ]
-/** The page's code blocks, in order. The last, for gateways, is tested in nest-gateways.release.test.ts. */
+/** The page's NestJS blocks, in order. The last, for gateways, is tested in nest-gateways.release.test.ts. */
 const RECIPES = ['cluster.service.ts', 'main.ts']
 const EXAMPLES = ['prom-client.mjs', 'opentelemetry.mjs', 'fastify.mjs']
 const HOST = '127.0.0.1'
@@ -46,7 +46,7 @@ beforeAll(async () => {
     ...PACKAGES,
   )
   project.link('@types/node')
-  const blocks = blocksIn(read('src/docs/integrations.md'))
+  const blocks = blocksIn(read('src/docs/integrations.md')).filter(({ language }) => language === 'typescript')
   expect(blocks).toHaveLength(RECIPES.length + 1)
   RECIPES.forEach((name, index) => project.write(name, blocks[index].text))
   for (const name of EXAMPLES) project.write(name, read(`examples/integrations/${name}`))

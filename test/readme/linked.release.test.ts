@@ -53,9 +53,6 @@ cache-1 has { entries: 3 }
 job sent { flush: 'prices' }`,
   cron: `
 the job has moved, and a late write is rejected`,
-  online: `
-[ 'online/ada', 'online/bob' ]
-[ 'online/ada' ]`,
   pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
   flush: `
 api-2 got the flush from api-1, and keeps 0 entries`,

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { read, ROOT } from '../repository.ts'
 import { PAGES } from './pages.ts'
-import { expectTwoTerminals, Terminal, withOutputs } from './programs.ts'
+import { expectTwoTerminals, freePort, Terminal, withOutputs } from './programs.ts'
 
 /** Programs run in real time here: one that an overloaded machine has stopped for seconds gets a second chance. */
 const LIMIT = { timeout: 240_000, retry: 1 }
@@ -19,11 +19,35 @@ it.each(PAGES)('%s shows what its programs print', LIMIT, async (path) => {
   expect(read(path), HOW).toBe(current)
 })
 
-it('the orders example finds the double purchase, as the page on services says', LIMIT, async () => {
+it.concurrent('the orders example finds the double purchase, as the page on services says', LIMIT, async () => {
   await using search = new Terminal(join(ROOT, 'dist/examples/orders/simulate.js'), [])
   expect(await search.ended).toBe(0)
   expect(search.output).toMatch(/^keepEach fails:\n[^]*\nkeepOnce passes 50 runs\n$/)
 })
+
+// This mostly waits, so it runs beside the search above.
+it.skipIf(process.platform === 'win32').concurrent(
+  'a job moves to another terminal, as the page on leases says',
+  LIMIT,
+  async () => {
+    const commands = [...read('src/docs/lease.md').matchAll(/^node job\.mjs (.*)/gm)].map(([, words]) => words)
+    const ports = { 7001: await freePort(), 7002: await freePort(), 7003: await freePort() }
+    const [a, b, c] = commands.map((words) => words.replaceAll(/700\d/g, (port) => ports[port]).split(' '))
+    const program = join(ROOT, 'dist/examples/guide/singleton.js')
+    await using first = new Terminal(program, a)
+    await using second = new Terminal(program, b)
+    await using third = new Terminal(program, c)
+    const terminals = [first, second, third]
+    const printed = /token (\d+)\n/
+    const holderOf = (some) => Promise.any(some.map((one) => one.hasPrinted(printed).then(() => one)))
+    const tokenOf = ({ output }) => Number(printed.exec(output)[1])
+
+    const holder = await holderOf(terminals)
+    await holder.end('SIGINT')
+    const successor = await holderOf(terminals.filter((one) => one !== holder))
+    expect(tokenOf(successor)).toBeGreaterThan(tokenOf(holder))
+  },
+)
 
 describe.skipIf(process.platform === 'win32')('The services in the READMEs', () => {
   it('see each other from two terminals, as the front page shows', LIMIT, async () => {

@@ -1,0 +1,16 @@
+/** A job that runs on one of three processes: `node dist/examples/guide/singleton.js NAME PORT [SEED...]`. */
+// #region singleton
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Cluster } from 'rollcall'
+
+const [name, port, ...seeds] = process.argv.slice(2)
+const cluster = new Cluster({ name, host: '127.0.0.1', port: Number(port), seeds, leaveOn: ['SIGINT'] })
+const lease = cluster.lease('billing', { voters: ['a', 'b', 'c'], leaseMs: 2000 })
+lease.on('gain', async ({ token, signal }) => {
+  while (!signal.aborted) {
+    console.log(name, 'runs a batch with token', token)
+    await sleep(200)
+  }
+})
+await cluster.start()
+// #endregion
