@@ -52,7 +52,8 @@ groups:
         expr: increase(rollcall_loop_late_total[10m]) > 20
         annotations:
           summary: The event loop of {{ $labels.instance }} stalls repeatedly. Peers may declare it failed after a stall of 3 s. Split up the blocking work, or use the option thread.
+      # The reason stray is left out: another cluster probes a member that had this address before, which is harmless.
       - alert: ForeignPacketsOrWrongKeys
         expr: sum by (job, cluster, instance, reason) (increase(rollcall_dropped_packets_total{reason=~"address|cluster|sealed|unsealed|seal"}[10m])) > 10
         annotations:
-          summary: "{{ $labels.instance }} drops datagrams ({{ $labels.reason }}): they come from another cluster, a sender with other keys or none, or an address that allow excludes. Check the sender's cluster and keys."
+          summary: "{{ $labels.instance }} drops datagrams ({{ $labels.reason }}): they come from another cluster, a sender with other keys or none, or an address that allow excludes. Check the sender's cluster, seeds and keys."

@@ -181,7 +181,7 @@ const CORE_RULES: readonly StatRule[] = [
   sum('received.accepted', 'datagrams that were decoded'),
   counter('received.byKind.*.packets', 'accepted_packets', 'datagrams accepted, by kind of message', 'kind'),
   counter('received.byKind.*.bytes', 'accepted_bytes', 'bytes of datagrams accepted, by kind of message', 'kind'),
-  counter('received.dropped.*', 'dropped_packets', 'datagrams dropped: `address` (not allowed by `allow`), or the reason why decrypting or decoding failed', 'reason'),
+  counter('received.dropped.*', 'dropped_packets', 'datagrams dropped: `address` (not allowed by `allow`), `stray` (meant for a member of another cluster that had this address), or the reason why decrypting or decoding failed', 'reason'),
   counter('received.failed', 'receive_failures', 'errors that the socket reported'),
   counter('joins', 'joins', 'times a member joined the list here, restarts and returns included'),
   counter('leaves.*', 'leaves', 'times a member left the list here: by a graceful leave (`left`), declared `failed`, or `replaced` by a new instance with its name', 'reason'),

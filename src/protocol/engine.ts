@@ -209,6 +209,11 @@ export class Engine {
     return this.#parts.members.peers.map(({ shown }) => (shown as Claim).address)
   }
 
+  /** The instances of all peers, listed or departed. */
+  get knownInstances(): readonly Instance[] {
+    return [...this.#parts.members.peers, ...this.gone].map(({ shown, claim }) => (shown ?? claim).instance)
+  }
+
   get counters(): Counters {
     return this.#parts.counters
   }

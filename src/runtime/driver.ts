@@ -19,7 +19,9 @@ import type { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
 import { DATAGRAM_LIMIT } from '../wire/limits.ts'
 import type { AllowList } from './allow-list.ts'
+import { Strays } from './strays.ts'
 import type { Dropped, TrafficCounters } from './traffic.ts'
+import { isForeign } from './warnings.ts'
 
 type Input = (engine: Engine, now: Instant) => void
 
@@ -41,8 +43,8 @@ export interface DriverParts {
   /** Undefined if all addresses are allowed. */
   readonly allow?: AllowList | undefined
   readonly unref: boolean
-  /** Called when a datagram was dropped and counted. */
-  readonly dropped: (reason: DropReason, from: Address) => void
+  /** Called when a datagram was dropped and counted. A stray one is no sign of wrong options (strays.ts). */
+  readonly dropped: (reason: DropReason, from: Address, isStray: boolean) => void
   readonly tell: (event: EngineEvent) => void
 }
 
@@ -54,6 +56,7 @@ export class Driver {
   readonly #surroundings: Surroundings
   readonly #counters: TrafficCounters
   readonly #allow: AllowList | undefined
+  readonly #strays: Strays
   /** Inputs that wait for a handler to return. Bound: what handlers call within one event. */
   readonly #inputs: Input[] = []
   /** Events in order; those before `#told` are told already. Bound: what one input causes, and what handlers add meanwhile. */
@@ -76,6 +79,7 @@ export class Driver {
     this.#surroundings = parts.surroundings
     this.#counters = parts.counters
     this.#allow = parts.allow
+    this.#strays = new Strays(parts.engine)
     this.#timerOptions = { unref: parts.unref }
   }
 
@@ -106,11 +110,15 @@ export class Driver {
 
   datagram(from: Address, bytes: Uint8Array): void {
     if (this.#stopped) return
-    if (this.#allow?.holds(from.host) === false) return this.#drop('address', bytes.length)
+    if (this.#allow?.holds(from.host) === false) {
+      const isStray = this.#codec.isOfAnotherCluster(bytes) && this.#strays.isStray(bytes, this.#now())
+      return this.#drop('address', bytes.length, isStray)
+    }
     const decoded = this.#codec.decode(bytes)
     if (!decoded.ok) {
-      this.#drop(decoded.reason, bytes.length)
-      return this.#parts.dropped(decoded.reason, from)
+      const isStray = isForeign(decoded.reason) && this.#strays.isStray(bytes, this.#now())
+      this.#drop(decoded.reason, bytes.length, isStray)
+      return this.#parts.dropped(decoded.reason, from, isStray)
     }
     this.#counters.countAccepted(decoded.packet.message.kind, bytes.length)
     const size = this.#codec.creditedBytes(bytes)
@@ -139,8 +147,8 @@ export class Driver {
     this.#transport.sendConnected(to, bytes, () => this.input(refused))
   }
 
-  #drop(reason: Dropped, bytes: number): void {
-    this.#counters.countDropped(reason, bytes)
+  #drop(reason: Dropped, bytes: number, isStray: boolean): void {
+    this.#counters.countDropped(isStray ? 'stray' : reason, bytes)
     this.#surroundings.watch?.dropped(reason)
   }
 

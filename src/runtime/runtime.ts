@@ -196,7 +196,7 @@ export class Runtime implements Port {
       layers: this.#layers,
       waitsForNameUntil: this.#predecessorDeadline,
       tell: (event) => this.#onEngineEvent(event, endpoint),
-      dropped: (reason, from) => this.#onDropped(reason, from),
+      dropped: (reason, from, isStray) => this.#onDropped(reason, from, isStray),
     })
     this.#endpoint = endpoint
     this.#emit({ type: 'bound', claim: endpoint.engine.self })
@@ -258,9 +258,10 @@ export class Runtime implements Port {
     }
   }
 
-  #onDropped(reason: DropReason, from: Address): void {
+  #onDropped(reason: DropReason, from: Address, isStray: boolean): void {
     if (!isForeign(reason)) return
     this.#joining.note(from, FOREIGN[reason])
+    if (isStray) return
     this.#inTurn(() =>
       this.#warnings.warn({ kind: reason }, () => foreignWarning(reason, from, this.#ring.fingerprints)),
     )

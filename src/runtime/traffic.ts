@@ -6,8 +6,11 @@ import { DROP_REASONS, type DropReason } from '../wire/header.ts'
 /** Why a datagram was dropped: `address` if `allow` does not cover where it came from; otherwise why it could not be read. */
 export type Dropped = 'address' | DropReason
 
+/** Users may switch over {@link Dropped}, so later reasons are counted without being added to it. For `stray`, see strays.ts. */
+type CountedDrop = Dropped | 'stray'
+
 /** In the order in which a datagram is checked. */
-export const DROPPED: readonly Dropped[] = ['address', ...DROP_REASONS]
+export const DROPPED: readonly CountedDrop[] = ['address', ...DROP_REASONS, 'stray']
 
 /** Datagrams and their bytes, without the headers of IP and UDP. */
 export interface Traffic {
@@ -22,6 +25,7 @@ export interface TrafficStats {
     readonly accepted: number
     /** Only the accepted ones. */
     readonly byKind: Readonly<Record<MessageKind, Traffic>>
+    /** By reason. There is also `stray`: another cluster's probes of a member that had this address before. */
     readonly dropped: Readonly<Record<Dropped, number>>
     /** Errors that the socket reported, other than failed sends. */
     readonly failed: number
@@ -80,10 +84,7 @@ export class TrafficCounters {
   refusedUpdates = 0
   readonly #sent: KindCounters
   readonly #accepted: KindCounters
-  readonly #dropped: Record<Dropped, number> = Object.fromEntries(DROPPED.map((reason) => [reason, 0])) as Record<
-    Dropped,
-    number
-  >
+  readonly #dropped = Object.fromEntries(DROPPED.map((reason) => [reason, 0])) as Record<CountedDrop, number>
   #droppedBytes = 0
 
   constructor(kinds: readonly MessageKind[]) {
@@ -99,7 +100,7 @@ export class TrafficCounters {
     this.#accepted.count(kind, bytes)
   }
 
-  countDropped(reason: Dropped, bytes: number): void {
+  countDropped(reason: CountedDrop, bytes: number): void {
     this.#dropped[reason]++
     this.#droppedBytes += bytes
   }

@@ -28,8 +28,8 @@ describe('The statistics', () => {
   })
 
   it('have a counter for every reason to drop a datagram', () => {
-    expect(Object.keys(new ViewCounters().snapshot(new TrafficCounters(KINDS.names).stats(undefined), NO_KEYS).received.dropped)).toEqual(['address', ...DROP_REASONS])
-    expect(DROPPED).toHaveLength(DROP_REASONS.length + 1)
+    expect(Object.keys(new ViewCounters().snapshot(new TrafficCounters(KINDS.names).stats(undefined), NO_KEYS).received.dropped)).toEqual(['address', ...DROP_REASONS, 'stray'])
+    expect(DROPPED).toHaveLength(DROP_REASONS.length + 2)
   })
 
   it('count each datagram under its kind as well', () => {

@@ -28,6 +28,6 @@ describe('Alerts', () => {
 
   it('cover each reason for which a member drops what others of its service send', () => {
     const reasons = /dropped_packets_total\{reason=~"([^"]+)"/.exec(alerts)?.[1]?.split('|')
-    expect(reasons?.sort()).toEqual(DROPPED.filter((reason) => reason === 'address' || isForeign(reason)).sort())
+    expect(reasons?.sort()).toEqual(DROPPED.filter((reason) => reason === 'address' || (reason !== 'stray' && isForeign(reason))).sort())
   })
 })
