@@ -3,6 +3,7 @@ export const GUARANTEE_TESTS = {
   'Lists are eventually consistent': [
     ['properties/bounds.slow.test.ts', 'see the same within the bound'],
     ['scenarios/partitions.slow.test.ts', 'find one another although the seed of all is in one half'],
+    ['scenarios/healing-after-churn.slow.test.ts', 'heals within convergenceMs'],
   ],
   'Failures are detected': [
     ['properties/bounds.slow.test.ts', 'in the mean time and within the usual'],

@@ -2,7 +2,7 @@
  * Failure detection: whom this member asks, when, and what a failed probe leads to. Answering pings and probing for others are
  * in incoming.ts and relays.ts; the life of one probe is in probe.ts.
  *
- * Each probe interval one member is asked in turn and, by chance, one that failed earlier (targets.ts). Asked out of
+ * Each probe interval one member is asked in turn and, by chance, one that failed earlier (targets.ts, sweep.ts). Asked out of
  * turn are: the neighbour in the ring whose ping is late (ring.ts); a suspect, by the member whose probe of it has just failed, by
  * the witnesses of its suspicion, and a last time before it is declared failed; a member that others declare failed, at most two a
  * second; and the process that claims this member's own name. A failed probe makes a suspect, never more.
@@ -30,6 +30,7 @@ import { PredecessorWait } from './predecessor.ts'
 import { Ring } from './ring.ts'
 import { type RoundTrip, withSample } from './round-trip.ts'
 import { SlowPaths } from './slow-paths.ts'
+import { Sweep } from './sweep.ts'
 import { goneToAsk, leftToTell, type Rotation, witnessesOf } from './targets.ts'
 
 /** Questions a second about members that others declare failed: a false rumour about many must not become a flood. */
@@ -74,7 +75,7 @@ export interface DetectorParts {
 export class Detector {
   readonly #parts: DetectorParts
   /**
-   * In the order in which they began; usually one, so not a map. Bound: what begins within one interval: one round,
+   * In the order in which they began; usually one, so not a map. Bound: what begins within one interval: one round and its sweep,
    * {@link DOUBTS_PER_SECOND}, {@link WITNESSED_PER_SECOND} and {@link REQUESTED_PER_SECOND} each second, one for each suspect that
    * did not answer, one namesake.
    */
@@ -86,6 +87,7 @@ export class Detector {
   readonly #requests: TokenBucket
   readonly #ring: Ring
   readonly #slowPaths: SlowPaths
+  readonly #sweep: Sweep
   /** When anybody last answered a question of this member, be it with a nack or a refusal. */
   #answeredAt: Instant
   /** When the first question was put that nobody has answered since, of those that failed. */
@@ -119,6 +121,7 @@ export class Detector {
     this.#parts = parts
     this.#ring = new Ring(parts, now)
     this.#slowPaths = new SlowPaths(parts.settings)
+    this.#sweep = new Sweep(parts)
     this.#answeredAt = now
     this.#namesakeRestUntil = now
     this.#sameNamesakeRestUntil = now
@@ -273,6 +276,7 @@ export class Detector {
     const { members, helperRandom, settings, gossip } = this.#parts
     const gone = goneToAsk(members, helperRandom, now)
     if (gone !== undefined) this.#askGone(gone, now)
+    for (const entry of this.#sweep.nextTargets(now)) this.#askGone(entry, now)
     const left = leftToTell(members, helperRandom, settings.rules.witnesses, now)
     if (left?.shown !== undefined) gossip.tellItself(left.name, left.shown.address, now)
   }

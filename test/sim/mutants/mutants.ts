@@ -4,6 +4,7 @@
  */
 import { vi } from 'vitest'
 import type { FaultKind } from '../../../sim/kernel/faults.ts'
+import type * as Detection from '../../../src/protocol/detection/detector.ts'
 import type * as Proof from '../../../src/protocol/detection/proof-of-life.ts'
 import type * as Targets from '../../../src/protocol/detection/targets.ts'
 import type * as Gossips from '../../../src/protocol/gossip/gossip.ts'
@@ -88,7 +89,14 @@ export const MUTANTS: readonly Mutant[] = [
       }
     },
   })),
-  mutant<typeof Targets>('a heal that never tries the gone', '../../../src/protocol/detection/targets.ts', () => ({ goneToAsk: () => undefined })),
+  mutant<typeof Detection>('a heal that never tries the gone', '../../../src/protocol/detection/detector.ts', ({ Detector }) => ({
+    Detector: class extends Detector {
+      constructor(...[parts, timing, now]: ConstructorParameters<typeof Detector>) {
+        const { settings } = parts
+        super({ ...parts, settings: { ...settings, rules: { ...settings.rules, asksTheGone: false } } }, timing, now)
+      }
+    },
+  })),
   mutant<typeof Table>('a digest over suspicions', '../../../src/protocol/members/table.ts', ({ MemberTable }) => ({
     MemberTable: class extends MemberTable {
       override digest(now: Instant): Digest {

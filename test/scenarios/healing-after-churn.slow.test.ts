@@ -1,0 +1,124 @@
+import { describe, expect, it } from 'vitest'
+import { Simulation, type SimulationOptions } from '../../sim/index.ts'
+import { bounds } from '../../src/index.ts'
+import { IS_FULL } from '../full.ts'
+import { names } from './diary.ts'
+
+const KEY = Buffer.alloc(32, 7)
+const BATCH = 10
+
+/** A cluster whose only seed is gone for good. A newcomer joins through the member that it is given. */
+class Fleet {
+  readonly sim: Simulation
+  readonly #seeds = new Map<string, string>()
+
+  constructor(members: number, { keys, clocks }: { keys?: Buffer[]; clocks?: SimulationOptions['clocks'] } = {}) {
+    const options = (name: string) => ({ seeds: [this.#seeds.get(name) ?? 'm0'], keys })
+    this.sim = new Simulation({ seed: 1, members: members + 1, checks: false, options, clocks })
+  }
+
+  async loseSeed(): Promise<void> {
+    await this.sim.run(4321)
+    this.sim.vanish('m0')
+  }
+
+  /** `apartFrom` are the members behind the partition. */
+  add(count: number, via: string, apartFrom: readonly string[] = []): string[] {
+    const added = Array.from({ length: count }, (_, index) => `spot-${this.#seeds.size + index}`)
+    for (const name of added) {
+      this.#seeds.set(name, via)
+      this.sim.add(name)
+    }
+    this.sim.heal()
+    if (apartFrom.length > 0) this.sim.partition(apartFrom)
+    return added
+  }
+
+  async churn(count: number, via: string, apartFrom: readonly string[] = []): Promise<void> {
+    for (let done = 0; done < count; done += BATCH) {
+      const added = this.add(BATCH, via, apartFrom)
+      await this.sim.run(6100)
+      for (const name of added) this.sim.vanish(name)
+      await this.sim.run(17_300)
+    }
+  }
+
+  async expectHeal(): Promise<void> {
+    const { sim } = this
+    expect(sim.converged()).toBe(false)
+    sim.heal()
+    const { convergenceMs } = bounds({ members: sim.running.length })
+    await sim.runUntil(() => sim.converged(), { withinMs: convergenceMs })
+  }
+}
+
+const CHURN = IS_FULL ? 200 : 60
+
+describe('A partition without a running seed heals within convergenceMs', () => {
+  it.each([
+    ['without keys', undefined],
+    ['with keys', [KEY]],
+  ])('between two members, after churn before it and on both sides of it, %s', async (_, keys) => {
+    const fleet = new Fleet(2, { keys })
+    await using sim = fleet.sim
+    await fleet.loseSeed()
+    await fleet.churn(CHURN, 'm1')
+    sim.partition(['m1'])
+    await sim.run(20_000)
+    await fleet.churn(CHURN, 'm2', ['m1'])
+    await fleet.churn(CHURN, 'm1', ['m2'])
+    await fleet.expectHeal()
+  })
+
+  it('when a newcomer with a lagging clock is cut off amid churn', async () => {
+    const lagging = `spot-${CHURN + 1}`
+    const fleet = new Fleet(2, { clocks: (name) => ({ aheadMs: name === lagging ? -3_600_000 : 0 }) })
+    await using sim = fleet.sim
+    await fleet.loseSeed()
+    await fleet.churn(CHURN, 'm1')
+    const [seed] = fleet.add(1, 'm1')
+    await sim.run(900)
+    expect(fleet.add(1, seed)).toEqual([lagging])
+    await sim.run(1700)
+    sim.vanish(seed)
+    await fleet.churn(CHURN, 'm1', [lagging])
+    await fleet.expectHeal()
+  })
+
+  it('when most members of each side have never met the other', async () => {
+    const fleet = new Fleet(2)
+    await using sim = fleet.sim
+    await fleet.loseSeed()
+    sim.partition(['m1'])
+    await sim.run(20_000)
+    await fleet.churn(BATCH, 'm2', ['m1'])
+    const side = ['m2', ...fleet.add(24, 'm2', ['m1'])]
+    fleet.add(24, 'm1', side)
+    await sim.run(30_000)
+    await fleet.expectHeal()
+  })
+
+  it('when two of 50 members survive', async () => {
+    const fleet = new Fleet(50)
+    await using sim = fleet.sim
+    await fleet.loseSeed()
+    sim.partition(['m17'])
+    await sim.run(60_000)
+    for (const name of names(1, 51)) if (name !== 'm17' && name !== 'm33') sim.vanish(name)
+    await sim.run(77_700)
+    await fleet.expectHeal()
+  })
+
+  it.runIf(IS_FULL)('after two days, with churn before and after it began', async () => {
+    const fleet = new Fleet(2)
+    await using sim = fleet.sim
+    await fleet.loseSeed()
+    await fleet.churn(100, 'm1')
+    sim.partition(['m1'])
+    await sim.run(20_000)
+    await fleet.churn(100, 'm2', ['m1'])
+    await fleet.churn(100, 'm1', ['m2'])
+    await sim.run(48 * 3_600_000)
+    await fleet.expectHeal()
+  })
+})
