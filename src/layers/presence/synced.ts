@@ -92,7 +92,7 @@ export class SyncWaits<M> {
     const names = missing.slice(0, NAMED_LIMIT).map(printed).join(', ')
     const more = missing.length > NAMED_LIMIT ? ` and ${missing.length - NAMED_LIMIT} more` : ''
     const reason = this.#hasStarted
-      ? `the entries of ${names}${more} are missing; see the warnings here and there, or raise timeoutMs`
+      ? `the entries of ${names}${more} are missing; check the warnings of this member and of those peers, or raise timeoutMs`
       : 'start() has not resolved'
     return new RollcallError('ROLLCALL_TIMEOUT', `presence was not synced within ${timeoutMs} ms: ${reason}`)
   }
