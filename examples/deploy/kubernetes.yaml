@@ -55,6 +55,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            # Keeps this service apart from its pods in other namespaces, which may get an address that it had.
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: CLUSTER
+              value: hello.$(NAMESPACE)
             - name: SEEDS
               value: hello-members
             - name: ROLLCALL_KEY

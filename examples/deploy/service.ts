@@ -5,8 +5,9 @@
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, PORT, ADVERTISE, SEEDS, VOTERS, ROLLCALL_KEY = '', HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
+const { CLUSTER = 'hello', NAME, HOST, PORT, ADVERTISE, SEEDS, VOTERS, ROLLCALL_KEY = '', HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
 const cluster = new Cluster({
+  cluster: CLUSTER, // one per service and environment, since a stale DNS answer may lead to another
   name: NAME, // undefined: the host name and a random suffix
   host: HOST, // undefined: 0.0.0.0
   port: PORT, // undefined: 7390

@@ -23,6 +23,13 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.name
+            # Keeps this service apart from its pods in other namespaces, which may get an address that it had.
+            - name: NAMESPACE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.namespace
+            - name: CLUSTER
+              value: hello.$(NAMESPACE)
             - name: SEEDS
               value: hello-members
             # Further replicas compete for the lease without voting, so scaling above three needs no change here.
