@@ -11,6 +11,7 @@
  * A new life counts once it has answered (proof-of-life.ts), unless it is on a list that this member has asked for, or is back
  * from a partition on a member's word: members/admission.ts decides.
  */
+import { areCopies, claimOfCopy } from './copies.ts'
 import type { Counters } from './counters.ts'
 import type { Detector } from './detection/detector.ts'
 import type { Sequences } from './detection/probe.ts'
@@ -92,13 +93,9 @@ export class Incoming {
 
   /** Takes a packet of `size` bytes that came from an address, which its sender may have made up. */
   packet(packet: Packet, from: Address, size: number, now: Instant): void {
-    const { members, memberRules, counters, greetings, proofs } = this.#parts
+    const { members, memberRules, proofs } = this.#parts
     const { sender, message } = packet
-    if (sender.instance === this.#self.instance) {
-      counters.ignored.self++
-      if (message.kind === 'hello') greetings.metSelf(message.nonce)
-      return
-    }
+    if (sender.instance === this.#self.instance) return this.#withOwnInstance(packet, from, now)
     const entry = members.get(sender.name)
     const member = members.member(sender)
     const isProven = member !== undefined && packet.isLate !== true && sameAddress((member.shown as Claim).address, from)
@@ -113,6 +110,8 @@ export class Incoming {
     const heard = message.kind === 'page' || message.kind === 'compared' || this.#isMeantForAnother(message, isProven) ? [] : packet.updates
     const unproven: Update[] = []
     for (const update of heard) {
+      // A copy of a listed member renews its instance ID once it sees the listed claim (N6).
+      if (!isProven && member !== undefined && areCopies(update.claim, member.claim)) this.#answer(member, from, allowance, now)
       if (memberRules.isRepeated(update)) continue
       const { name } = update.claim
       if (gone !== undefined && name !== sender.name && name !== this.#self.name) continue
@@ -133,6 +132,15 @@ export class Incoming {
     if (member === undefined || packet.isLate === true) return
     this.#parts.layers.onPacket(sender.name, now, packet.message)
     if (packet.message.kind === 'stream') this.#parts.detector.onData(sender, now)
+  }
+
+  /** A copy makes this member renew its instance ID, after which the two meet as in any other name conflict. */
+  #withOwnInstance(packet: Packet, from: Address, now: Instant): void {
+    const { memberRules, counters, greetings } = this.#parts
+    counters.ignored.self++
+    const claim = memberRules.observes ? undefined : claimOfCopy(packet, from, this.#self)
+    if (claim !== undefined) this.#hear({ claim, accuser: undefined, refused: false }, from, { bytes: 0, questions: 0 }, now)
+    else if (packet.message.kind === 'hello') greetings.metSelf(packet.message.nonce)
   }
 
   /**

@@ -86,7 +86,7 @@ export class BeaconCodec {
   }
 }
 
-/** Whether the header names that sender. It proves nothing, but saves decrypting one's own datagrams. */
+/** Whether the header names that sender. It proves nothing. */
 export function isFrom(bytes: Uint8Array, { instance }: Life): boolean {
   return bytes.length >= HEADER_BYTES && readId(bytes, INSTANCE_AT) === instance
 }
