@@ -114,6 +114,8 @@ export class Engine {
   #longStallEndedAt = -Infinity
   #allSeedsKnown = false
   #toldJoined = false
+  /** Who sent the first list, and until when `joined` waits for it to be listed. Undefined once that is told. */
+  #firstSource: { readonly claim: Claim; readonly awaitedUntil: Instant } | undefined
 
   constructor(options: EngineOptions) {
     const { settings, codec, cookies, randomness, observes, accepts, watch, waitsForNameUntil, now, wallClock = () => 0 } = options
@@ -188,10 +190,22 @@ export class Engine {
     return this.#parts.greetings.joined
   }
 
-  /** Whether others have reached this member at its address, or need not: it observes, or knows of nobody. */
+  /** Whether peers have reached this member at its address, or need not: it observes them, or has heard of nobody. */
   get isReached(): boolean {
     const { reach, memberRules, members, proofs } = this.#parts
-    return reach.isProven || memberRules.observes || (members.peers.length === 0 && proofs.size === 0)
+    return members.peers.length > 0 ? reach.isProven || memberRules.observes : proofs.size === 0
+  }
+
+  /** The seed whose advertised address is all that keeps this member from joining. */
+  get unreachableSeed(): Claim | undefined {
+    const { reach, memberRules } = this.#parts
+    return !this.hasPeers && (reach.isProven || memberRules.observes) ? this.#unvalidatedSeed : undefined
+  }
+
+  /** The seed that sent the first list, while it has not replied at the address that it advertises. */
+  get #unvalidatedSeed(): Claim | undefined {
+    const claim = this.#firstSource?.claim
+    return claim !== undefined && this.#parts.members.get(claim.name) === undefined ? claim : undefined
   }
 
   /** True while there is nobody whom this member could join: it has seeds, and they all are itself. */
@@ -504,7 +518,7 @@ export class Engine {
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)
     this.#settleAlone(now)
-    this.#tellJoined()
+    this.#tellJoined(now)
   }
 
   /** Where to pass on a datagram that is meant for another member. Undefined for one that {@link Engine.receive} must get. */
@@ -529,6 +543,7 @@ export class Engine {
     if (this.#clocks.leapt(now, wallClockMs)) this.#joinAnew(now)
     this.#schedule.run(now)
     this.#parts.layers.reportChanges(now)
+    if (this.hasPeers) this.#tellJoined(now)
   }
 
   #sendNacks(now: Instant): void {
@@ -553,7 +568,7 @@ export class Engine {
     this.#detecting.worked(before)
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)
-    this.#tellJoined()
+    this.#tellJoined(now)
   }
 
   /** Whether {@link Engine.judge} would have anything to judge: only then must the driver read its socket empty. */
@@ -588,7 +603,10 @@ export class Engine {
     this.#incoming.list(findings, source, { passOn: mends, teaches: mends && !this.#parts.greetings.isBack(now) }, now)
     const living = findings.updates.filter(({ claim }) => saysLiving(claim))
     if (occasion === 'return') this.#parts.memberRules.suspectAllBut(new Set(living.map(({ claim }) => claim.name)), now)
-    if (occasion === 'join') this.#settleName(now)
+    if (occasion !== 'join') return
+    const claim = living.find((update) => update.claim.name === source.name)?.claim
+    if (claim !== undefined && !this.#toldJoined) this.#firstSource = { claim, awaitedUntil: later(now, this.#parts.settings.requestTimeoutMs) }
+    this.#settleName(now)
   }
 
   /** What finds no token is left to the next round of greetings. */
@@ -616,7 +634,7 @@ export class Engine {
     if (this.#settlesName || this.joined) return
     this.#announceSelf(now)
     this.#parts.greetings.markJoined(now)
-    this.#tellJoined()
+    this.#tellJoined(now)
   }
 
   #announceSelf(now: Instant): void {
@@ -630,9 +648,14 @@ export class Engine {
     if (this.#parts.waitsForNameUntil !== undefined) this.#parts.outbox.tell({ type: 'announced' })
   }
 
-  /** Others must have asked this member at its address: otherwise it has their list, but is not on it. */
-  #tellJoined(): void {
+  /**
+   * Others must have asked this member at its address: otherwise it has their list, but is not on it. And a seed that was
+   * contacted at another address than it advertises is missing from the list until it is validated.
+   */
+  #tellJoined(now: Instant): void {
     if (this.#toldJoined || !this.joined || !this.isReached) return
+    if (this.#unvalidatedSeed !== undefined && now < (this.#firstSource?.awaitedUntil ?? now)) return
+    this.#firstSource = undefined
     this.#toldJoined = true
     this.#parts.outbox.tell({ type: 'joined' })
   }
