@@ -7,7 +7,7 @@ import type { Member } from '../client/member.ts'
 import { newRing } from '../cluster/keys.ts'
 import { resolveOptions } from '../cluster/options.ts'
 import { familyOf } from '../runtime/own-address.ts'
-import { sharedText } from '../runtime/seeds.ts'
+import { sharedText } from '../runtime/seed-report.ts'
 import { sendAdvice } from '../runtime/send-warnings.ts'
 import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
@@ -225,7 +225,7 @@ export const check: Command = command({
   for (const seed of targets) {
     const { text } = seed
     const addresses = await addressesOf(seed)
-    if (typeof addresses === 'string') tell(text, [{ about: 'port', state: 'wrong', says: addresses, todo: 'correct the name, or use an IP address' }])
+    if (typeof addresses === 'string') tell(text, [{ about: 'port', state: 'wrong', says: addresses, todo: seed.mistake?.remedy ?? 'correct the name, or use an IP address' }])
     else for (const [address, findings] of await findingsOfName(addresses, shared, patienceMs)) tell(addressText(address) === text ? text : `${text}, ${addressText(address)}`, findings)
   }
   const isReached = all.some(({ findings }) => findings[0]?.state === 'good' && findings.every(({ state }) => state !== 'wrong'))

@@ -16,6 +16,7 @@ export function seedOf(text: string): Seed {
 }
 
 export async function addressesOf(seed: Seed): Promise<readonly Address[] | string> {
+  if (seed.mistake !== undefined) return seed.mistake.cause
   try {
     const addresses = await resolveSeed(realSurroundings(), seed)
     return addresses.length === 0 ? 'has no address' : addresses.slice(0, MOST_ADDRESSES)

@@ -29,7 +29,8 @@ import type { Claim, Incarnation } from '../protocol/types.ts'
 import { fromPlain, startFailure, toPlain } from '../runtime/plain-error.ts'
 import type { OpenPort, Port, RuntimeOptions, SeedsReply } from '../runtime/port.ts'
 import { Runtime } from '../runtime/runtime.ts'
-import { seedsOf, type SeedSource } from '../runtime/seeds.ts'
+import { sampleSeeds } from '../runtime/seed-sample.ts'
+import type { SeedSource } from '../runtime/seeds.ts'
 import { Warnings } from '../runtime/warnings.ts'
 import type { Surroundings } from '../surroundings.ts'
 import { type ThreadEvent, ThreadPort } from '../thread/port.ts'
@@ -124,6 +125,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   #endReason: RollcallError | undefined
   #leaving: Promise<{ readonly spread: boolean }> | undefined
   #spread = false
+  #seedRound = 0
   #resolveClosed!: (reason: RollcallError | undefined) => void
 
   /** Checks the options: throws `ROLLCALL_OPTIONS` with all problems, `ROLLCALL_KEY`, `ROLLCALL_METADATA_SIZE` or `..._TYPE`. */
@@ -550,7 +552,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       case 'forgotten':
         return this.#forgetCalls.shift()?.(event.existed)
       case 'seeds-wanted':
-        return void callSeedSource(this.#options.seeds as SeedSource).then((reply) => this.#port.post({ type: 'seeds', reply }))
+        this.#surroundings.handedOver()
+        return void callSeedSource(this.#options.seeds as SeedSource, this.#seedRound++).then((reply) => this.#port.post({ type: 'seeds', reply }))
       case 'turn':
         // One early message a turn, so that what its handler calls takes effect before the next.
         if (this.#listeners.tellUnheard()) this.#port.post({ type: 'turn' })
@@ -675,9 +678,9 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 }
 
 /** Never rejects. */
-async function callSeedSource(source: SeedSource): Promise<SeedsReply> {
+async function callSeedSource(source: SeedSource, round: number): Promise<SeedsReply> {
   try {
-    return { seeds: seedsOf(await source()).map(({ text }) => text) }
+    return sampleSeeds(await source(), round)
   } catch (cause) {
     return { failure: reasonOf(cause) }
   }

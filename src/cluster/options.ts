@@ -53,8 +53,9 @@ export interface BaseOptions extends ProtocolOptions, KeyOptions, DiscoveryOptio
   /** The cluster's name, 1 to 256 characters: clusters of different names never mix. Default: `'default'`. */
   readonly cluster?: string | undefined
   /**
-   * `host[:port]`; a name stands for all its A and AAAA records, and `srv:name` for its SRV records, looked up anew each time. Or a
-   * function that gives them in each round, for example from a cloud's API. Default: none, others must find it.
+   * `host[:port]`; a name stands for all its A and AAAA records, and `srv:name` for its SRV records, looked up anew each time. The
+   * prefixes `dns+` and `dnssrv+` mean the same. Or a function that gives them in each round, for example from a cloud's API; a long
+   * list is sampled. Default: none, others must find it.
    */
   readonly seeds?: readonly string[] | SeedSource | undefined
   /**

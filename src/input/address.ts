@@ -1,8 +1,11 @@
 /** Hosts and seeds: harmless decoration is removed, and what the resolver would misread is explained. */
+import { redactCloudQueries } from './cloud-query.ts'
 import { listOf, type Normalizer } from './normalize.ts'
 import { unquote } from './text.ts'
 
-export const seedList: Normalizer = listOf((seed) => seed.replace(/^udp:\/\/([^/]+)\/?$/i, '$1'))
+const seedEntries = listOf((seed) => seed.replace(/^udp:\/\/([^/]+)\/?$/i, '$1'))
+
+export const seedList: Normalizer = (value) => seedEntries(redactCloudQueries(value))
 
 /** A host without padding, and an IPv6 address without brackets. */
 export function bareHost(value: unknown): unknown {

@@ -5,13 +5,17 @@ import { unquote } from './text.ts'
 const COMMENT = /(?<=^|[\s,;])(?:#|\/\/(?=\s|$)).*/g
 /** The quote tells it from an IPv6 address in brackets. */
 const JSON_ARRAY = /^\[\s*(["'][^]*)?\]$/
-const SEPARATORS = /[\s,;|]+/
+/** A variable of a shell, Kubernetes or a template, which may contain separators: `${X}`, `$(X)`, `{{ x }}`. */
+export const VARIABLE: RegExp = /\{\{.{0,200}?\}\}|\$\{[^{}\n]{0,200}\}|\$\([^()\n]{0,200}\)/
+const ENTRY = new RegExp(String.raw`(?:${VARIABLE.source}|[^\s,;|])+`, 'g')
+
+/** Whether an entry contains a variable in one of those forms, as `$X`, or as cmd.exe's `%X%`. */
+export function hasVariable(entry: string): boolean {
+  return /\$[\w({]|\{\{|%\w+%/.test(entry)
+}
 
 /** The entries of a list, without padding, quotes, comments and empty entries. */
 export function splitList(text: string): string[] {
   const list = unquote(text.replace(COMMENT, '')).replace(JSON_ARRAY, '$1')
-  return list
-    .split(SEPARATORS)
-    .map(unquote)
-    .filter((entry) => entry !== '')
+  return (list.match(ENTRY) ?? []).map(unquote).filter((entry) => entry !== '')
 }

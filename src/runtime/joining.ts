@@ -9,8 +9,10 @@ import type { Endpoint } from './endpoint.ts'
 import { withoutIpv6Twins } from './families.ts'
 import type { RuntimeEvent, RuntimeOptions, SeedsReply } from './port.ts'
 import { SavedPeers } from './saved-peers/saved-peers.ts'
+import { SeedLookUps } from './seed-lookups.ts'
+import { aloneWarning, sharedText, SilentSeeds, unreachableSeedError } from './seed-report.ts'
+import type { SeedSample } from './seed-sample.ts'
 import type { SeedSource } from './seed-source.ts'
-import { aloneWarning, SeedLookUps, sharedText, SilentSeeds } from './seeds.ts'
 import type { Warnings } from './warnings.ts'
 
 /** The interval at which silent seeds are checked for a closed port while `start()` waits. */
@@ -132,10 +134,11 @@ export class Joining {
   onAlone(): void {
     if (this.#discovery !== undefined) this.#discovery.onAlone()
     else if (this.#hasConfiguredSeeds)
-      this.#parts.warnings.warn({ kind: 'seeds' }, () => aloneWarning(this.#seeds.texts))
+      this.#parts.warnings.warn({ kind: 'seeds' }, () => aloneWarning(this.#seeds.results))
   }
 
   onSeeds(reply: SeedsReply): void {
+    this.#parts.surroundings.handedOver()
     this.#onSeeds?.(reply)
   }
 
@@ -218,9 +221,9 @@ export class Joining {
     return this.#seeds.complete(bound) && this.#sources.every((source) => source.isComplete)
   }
 
-  #requestSeeds(): Promise<readonly string[]> {
+  #requestSeeds(): Promise<SeedSample> {
     return new Promise((resolve, reject) => {
-      this.#onSeeds = (reply) => ('seeds' in reply ? resolve(reply.seeds) : reject(new Error(reply.failure)))
+      this.#onSeeds = (reply) => ('seeds' in reply ? resolve(reply) : reject(new Error(reply.failure)))
       this.#parts.emit({ type: 'seeds-wanted' })
     })
   }
@@ -231,8 +234,8 @@ export class Joining {
       const { bound } = endpoint.transport
       const replacement = endpoint.addressChoice.replacement(engine.self.address)
       if (replacement !== undefined) engine.move(replacement, now)
-      for (const { kind, warning } of this.#seeds.troubles(engine.self.address, bound)) {
-        this.#parts.warnings.warn({ kind }, () => warning)
+      for (const { warning, ...cause } of this.#seeds.troubles(engine.self.address, bound)) {
+        this.#parts.warnings.warn(cause, () => warning)
       }
       // An address from the last round may belong to another service by now. A member with peers can wait for fresh ones.
       const freshOnly = engine.joined && engine.hasPeers
@@ -310,6 +313,8 @@ export class Joining {
 
   #notJoined(problem: string): RollcallError {
     const endpoint = this.#endpoint
+    const seed = endpoint?.engine.unreachableSeed
+    if (seed !== undefined) return unreachableSeedError(seed)
     if (endpoint !== undefined && this.#isUnreached)
       return endpoint.addressChoice.unreachedError(endpoint.engine.self.address)
     const outcome = (address: Address): string => {

@@ -11,6 +11,7 @@ import type { Claim, Incarnation, Instant } from '../protocol/types.ts'
 import type { RingState } from '../wire/key-ring.ts'
 import type { AddressBlock } from './allow-list.ts'
 import type { PlainError } from './plain-error.ts'
+import type { SeedSample } from './seed-sample.ts'
 import type { Seed } from './seeds.ts'
 import type { RuntimeStats } from './traffic.ts'
 
@@ -43,7 +44,7 @@ export interface RuntimeOptions {
   readonly thread?: boolean
 }
 
-export type SeedsReply = { readonly seeds: readonly string[] } | { readonly failure: string }
+export type SeedsReply = SeedSample | { readonly failure: string }
 
 export type Command =
   | {

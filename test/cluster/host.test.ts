@@ -1,6 +1,7 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Cluster } from '../../src/cluster/cluster.ts'
-import { parseSeed, type Seed, SeedLookUps } from '../../src/runtime/seeds.ts'
+import { SeedLookUps } from '../../src/runtime/seed-lookups.ts'
+import { parseSeed, type Seed } from '../../src/runtime/seeds.ts'
 import { FakeSurroundings, FakeTransport, settle, systemError } from './fakes.ts'
 import { Town } from './virtual-clusters.ts'
 

@@ -1,5 +1,8 @@
 import { describe, expect, it } from 'vitest'
-import { DEFAULT_PORT, parseSeed, type Seed, SeedLookUps, tellsLoopbackAbroad } from '../../src/runtime/seeds.ts'
+import { SeedLookUps } from '../../src/runtime/seed-lookups.ts'
+import { tellsLoopbackAbroad } from '../../src/runtime/seed-report.ts'
+import type { SeedSample } from '../../src/runtime/seed-sample.ts'
+import { DEFAULT_PORT, parseSeed, type Seed } from '../../src/runtime/seeds.ts'
 import { type Address, addressText } from '../../src/protocol/types.ts'
 import { type Deferred, deferred, FakeSurroundings, settle, systemError } from '../cluster/fakes.ts'
 
@@ -25,6 +28,9 @@ describe('A seed', () => {
     ['an IPv6 address that ends in an IPv4 one', '::ffff:10.0.3.5', '::ffff:10.0.3.5', DEFAULT_PORT],
     ['an IPv6 address in brackets', '[2001:db8::1]', '2001:db8::1', DEFAULT_PORT],
     ['an IPv6 address in brackets and a port', '[::1]:7391', '::1', 7391],
+    ['an IPv4 address in brackets', '[10.0.3.5]:1', '10.0.3.5', 1],
+    ['a name after dns+', 'dns+peers.internal:80', 'peers.internal', 80],
+    ['an address after dns+', 'DNS+[::1]', '::1', DEFAULT_PORT],
     ['an IPv6 address with a zone', '[fe80::1%eth0]:9', 'fe80::1%eth0', 9],
   ])('may be %s', (_what, text, host, port) => {
     expect(parseSeed(text)).toEqual({ text, host, port })
@@ -39,7 +45,7 @@ describe('A seed', () => {
     ['a blank', ' '], ['a blank in front', ' a'], ['a blank behind', 'a:1 '], ['a line feed', 'a\n'],
     ['a name that is too long', `${LONGEST}h`],
     ['brackets around nothing', '[]:1'], ['brackets around a name', '[peers]:1'],
-    ['brackets around an IPv4 address', '[10.0.3.5]:1'], ['a bracket left open', '[::1'],
+    ['brackets around an octal IPv4 address', '[010.0.3.5]:1'], ['a bracket left open', '[::1'],
     ['a bracket too many', '::1]'], ['nothing behind the colon after brackets', '[::1]:'], ['port 0 after brackets', '[::1]:0'],
     ['something else behind brackets', '[::1]7390'],
     ['an IPv6 address with a group of five digits', '2001:db8::12345'], ['an IPv6 address of nine groups', '1:2:3:4:5:6:7:8:9'],
@@ -182,11 +188,11 @@ describe('The look-up of seeds', () => {
     expect(lookUps.addresses(six).map(addressText)).toEqual(['[fd00::1]:7390', '[fd00::2]:7390'])
     expect(lookUps.addresses(DUAL).map(addressText)).toEqual(['10.0.0.1:7390', '[fd00::1]:7390', '[fd00::2]:7390'])
     expect([...lookUps.troubles({ host: '10.0.0.9', port: 1 }, four)].map(({ warning: { message } }) => message)).toEqual([
-      'the seed six has IPv6 addresses only, and this member is bound to an IPv4 address, 0.0.0.0:7390; set host to "::" for both'])
+      'the seed six at [fd00::2]:7390 has IPv6 addresses only, and this member is bound to an IPv4 address, 0.0.0.0:7390; set host to "::" for both'])
     expect([...lookUps.troubles({ host: '10.0.0.9', port: 1 }, six)]).toEqual([])
     expect([lookUps.complete(four), lookUps.complete(six)]).toEqual([false, true])
     expect(lookUps.report(() => 'answered', four, SHARED)).toEqual([
-      'both: 10.0.0.1:7390 answered, [fd00::1]:7390 not tried (IPv6)', 'six: has IPv6 addresses only, and this member is bound to an IPv4 address',
+      'both: 10.0.0.1:7390 answered, [fd00::1]:7390 not tried (IPv6)', 'six at [fd00::2]:7390: has IPv6 addresses only, and this member is bound to an IPv4 address',
       'this member is bound to an IPv4 address, so it cannot reach a seed that listens on IPv6 only: set host to "::" for both'])
   })
 
@@ -210,10 +216,10 @@ describe('The look-up of seeds', () => {
   })
 
   it('asks a function anew that does not answer for four rounds, and takes its answer whenever it comes', async () => {
-    const asked: Deferred<readonly string[]>[] = []
-    const source = (): Promise<readonly string[]> => {
+    const asked: Deferred<SeedSample>[] = []
+    const source = (): Promise<SeedSample> => {
       asked.push(deferred())
-      return (asked.at(-1) as Deferred<readonly string[]>).promise
+      return (asked.at(-1) as Deferred<SeedSample>).promise
     }
     const lookUps = new SeedLookUps(new FakeSurroundings(), source, () => {})
     for (let round = 0; round < 4; round++) lookUps.lookUpAll()
@@ -221,9 +227,9 @@ describe('The look-up of seeds', () => {
     lookUps.lookUpAll()
     expect(asked).toHaveLength(2)
     for (const [index, host] of ['10.0.0.2', '10.0.0.1'].entries()) {
-      asked[1 - index]?.resolve([host])
+      asked[1 - index]?.resolve({ seeds: [host], omitted: 0 })
       await settle()
-      expect(lookUps.texts).toBe(host)
+      expect(lookUps.results).toMatchObject([{ seed: { host } }])
     }
   })
 

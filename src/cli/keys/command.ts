@@ -1,7 +1,7 @@
 /** The command `keys`. */
 import { resolveOptions } from '../../cluster/options.ts'
 import { MOST_MEMBERS } from '../../protocol/members/rules.ts'
-import { sharedText } from '../../runtime/seeds.ts'
+import { mistakeWarnings, sharedText } from '../../runtime/seed-report.ts'
 import { blaming, type Command, command, time, whole } from '../command.ts'
 import { ARGUMENTS, PATIENCE_MS, SEEDS, seedsOf, sharedOf } from '../observer.ts'
 import { seedOf } from '../targets.ts'
@@ -42,6 +42,7 @@ export const keys: Command = command(
   },
   async (values, { output, errors, now }, operands) => {
     const seeds = seedsOf(operands, values.discover).map(seedOf)
+    for (const { message } of mistakeWarnings(seeds)) print(errors, wrapped(message, widthOf(errors), 2))
     const shared = sharedOf(values)
     const {
       cluster,

@@ -1,13 +1,14 @@
 /** The option `discover`: runs an {@link Exchange} on a multicast group, as a source of seeds. */
 import { reasonOf, RollcallError } from '../../errors.ts'
+import { hasForeignIncarnation } from '../../protocol/copies.ts'
 import { type Address, addressText, type Instant } from '../../protocol/types.ts'
 import type { Multicast, Surroundings, Timer } from '../../surroundings.ts'
 import { BeaconCodec, DISCOVERY_GROUPS, isFrom } from '../../wire/discovery.ts'
 import type { KeyRing } from '../../wire/key-ring.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { DiscoverScope, RuntimeOptions } from '../port.ts'
+import { outcomesText, sharedText } from '../seed-report.ts'
 import type { SeedSource } from '../seed-source.ts'
-import { sharedText } from '../seeds.ts'
 import { foreignWarning, isForeign, type Warnings } from '../warnings.ts'
 import { Exchange } from './exchange.ts'
 
@@ -85,11 +86,9 @@ export class Discovery implements SeedSource {
   }
 
   report(outcome: (address: Address) => string): readonly string[] {
-    const found = this.addresses().map((address) => `${addressText(address)} ${outcome(address)}`)
-    if (found.length === 0) return [this.#nobodyFound().message]
-    return [
-      `discovered ${found.join(', ')}; a firewall must also admit each member's own UDP port, which the option port sets`,
-    ]
+    const found = outcomesText(this.addresses(), outcome)
+    if (found === '') return [this.#nobodyFound().message]
+    return [`discovered ${found}; a firewall must also admit each member's own UDP port, which the option port sets`]
   }
 
   /** Many rounds have found nobody. On one machine that is normal, but a network may be dropping multicast silently. */
@@ -115,12 +114,12 @@ export class Discovery implements SeedSource {
     } = this.#parts
     // A socket that joined on loopback also receives from the LAN once any other process has joined there.
     if (transport.bound.host.startsWith('127.') && !from.host.startsWith('127.')) return
-    if (isFrom(bytes, engine.self)) {
-      this.#isAvailable = true
-      return
-    }
+    const hasOwnId = isFrom(bytes, engine.self)
+    this.#isAvailable ||= hasOwnId
     if (allow?.holds(from.host) === false) return
     const beacon = this.#codec.decode(bytes)
+    // A process restored from the same checkpoint must be contacted, so that the name conflict shows.
+    if (hasOwnId && (typeof beacon === 'string' || !hasForeignIncarnation(beacon.sender, engine.self))) return
     if (typeof beacon === 'string') {
       // All clusters share the group, so only a key mismatch within this one is worth a warning.
       if (isForeign(beacon) && beacon !== 'cluster')

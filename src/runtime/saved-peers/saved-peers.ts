@@ -4,6 +4,7 @@ import { type Address, addressText } from '../../protocol/types.ts'
 import type { StoredFile, Surroundings, Timer } from '../../surroundings.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { RuntimeOptions } from '../port.ts'
+import { outcomesText } from '../seed-report.ts'
 import type { SeedSource } from '../seed-source.ts'
 import { canSend } from '../families.ts'
 import type { Warnings } from '../warnings.ts'
@@ -91,8 +92,7 @@ export class SavedPeers implements SeedSource {
 
   report(outcome: (address: Address) => string): readonly string[] {
     if (!this.#isComplete) return ['seedsFile: has not been read yet']
-    const outcomes = this.addresses().map((address) => `${addressText(address)} ${outcome(address)}`)
-    return [`seedsFile: ${outcomes.join(', ') || 'has no recent peer'}`]
+    return [`seedsFile: ${outcomesText(this.addresses(), outcome) || 'has no recent peer'}`]
   }
 
   /** Saves what is still unsaved. Undefined if there is nothing to wait for; never rejects. */

@@ -1,0 +1,94 @@
+import { describe, expect, it } from 'vitest'
+import { seedsOf } from '../../src/cli/observer.ts'
+import { addressesOf, seedOf } from '../../src/cli/targets.ts'
+import { resolveOptions } from '../../src/cluster/options.ts'
+import { seedList } from '../../src/input/address.ts'
+import { sampleSeeds } from '../../src/runtime/seed-sample.ts'
+import { resolveSeed } from '../../src/runtime/seeds.ts'
+
+const SECRET = 'wJalrXUtnFEMI/K7MDENG/bPxRfiCYEXAMPLEKEY'
+
+describe('A cloud query', () => {
+  it.each([
+    `provider=aws secret_access_key=${SECRET} region=eu-west-1`,
+    `secret_access_key=${SECRET} provider=aws`,
+    'provider=aws password="two words, a \\" and more"',
+    "provider=aws password='two words'",
+    'provider=aws password=a,b;c|d#e user=me',
+    'provider=aws password = hunter2',
+    'provider="aws" label_selector=app=shop,tier=web',
+    'provider=aws token={{ vault.token }}',
+    'provider=aws tag_key=',
+  ])('is reduced to its provider, and the seed beside it stays: %s', (query) => {
+    const forms = [
+      [query, 'm0'],
+      `${query},m0`,
+      `${query}; m0`,
+      `${query} m0`,
+      `${query}\nm0`,
+      JSON.stringify([query, 'm0']),
+    ]
+    for (const seeds of forms) expect(seedList(seeds), String(seeds)).toEqual(['provider=aws', 'm0'])
+  })
+
+  it('may have been split by a shell or over lines', () => {
+    const words = ['m0', 'provider=aws', 'tag_key=role', `secret_access_key=${SECRET}`]
+    expect(seedsOf(words)).toEqual(['m0', 'provider=aws'])
+    expect(seedsOf([words.join('\n')])).toEqual(['m0', 'provider=aws'])
+  })
+
+  it('is not looked up by the commands', async () => {
+    expect(await addressesOf(seedOf('provider=aws'))).toContain('cloud auto-join query')
+  })
+})
+
+it.each([
+  'shop.$(NAMESPACE).svc',
+  '${SEEDS}',
+  '${SEEDS:-a,b}',
+  '$SEED:7390',
+  'shop:$PORT',
+  '[${POD_IP}]:7390',
+  'srv:$(NAME)',
+  'dns+{{ include "shop.name" . | lower }}:7946',
+  '%SEEDS%',
+])('The variable in %s stays one seed', (text) => {
+  for (const seeds of [[text, 'm0'], `${text} m0`]) {
+    expect(resolveOptions({ seeds }).seeds).toMatchObject([
+      { text, mistake: { cause: expect.stringContaining('variable') } },
+      { host: 'm0' },
+    ])
+  }
+})
+
+describe('A discovery prefix', () => {
+  it.each([
+    ['dnssrv+_shop._udp.example.com', 9],
+    ['dnssrvnoa+_shop._udp.example.com', 9],
+    ['dnssrv+_shop._udp.example.com:7390', 7390],
+  ])('leads from %s to the port %d', async (text, port) => {
+    const resolveSrv = async (name) => (name === '_shop._udp.example.com' ? [{ host: '10.0.0.1', port: 9 }] : [])
+    expect(await resolveSeed({ resolveSrv }, seedOf(text))).toEqual([{ host: '10.0.0.1', port }])
+  })
+
+  it.each(['dns+', 'dns+10.0.1', 'dnssrv+a..b'])('without a valid name is part of the name: %s', (text) => {
+    expect(seedOf(text)).toMatchObject({ host: text })
+  })
+})
+
+describe('A long list from a function', () => {
+  const listOf = (length) => Array.from({ length }, (_, index) => `pod-${index}`)
+
+  it.each([257, 480, 481, 1000])('of %d seeds is covered in samples of 256, with the last in the second', (length) => {
+    const list = listOf(length)
+    const samples = Array.from({ length: Math.ceil((length - 32) / 224) }, (_, round) => sampleSeeds(list, round).seeds)
+    expect(samples[0]).toEqual(list.slice(0, 256))
+    expect(samples[1]).toContain(list.at(-1))
+    for (const sample of samples) expect([new Set(sample).size, sample[31]]).toEqual([256, list[31]])
+    expect(new Set(samples.flat()).size).toBe(length)
+  })
+
+  it('is not spoilt by a bad entry after the first 256', () => {
+    expect(sampleSeeds([...listOf(300), null, 'a:0'], 1).seeds).toHaveLength(254)
+  })
+})
