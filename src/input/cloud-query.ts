@@ -3,7 +3,7 @@ import { VARIABLE } from './list.ts'
 
 const ENTRY_START = String.raw`(?<=^|[\s,;|"'[])`
 const EQUALS = String.raw`(?:=|[ \t]+=[ \t]*)`
-const KEY = String.raw`[a-z][\w.-]{0,31}${EQUALS}`
+const KEY = String.raw`[a-z-][\w.-]{0,31}${EQUALS}`
 /** Leaves the quote and bracket that may close the list. */
 const ENTRY_END = String.raw`(?=(?:["']\]?["']?)?(?:[\s,;|]|$))`
 const QUOTED = String.raw`(?:"(?:\\.|[^"\\])*"|'[^']*')${ENTRY_END}`
@@ -13,7 +13,7 @@ const LAST = String.raw`(?:${VARIABLE.source}|[^\s,;|])*?${ENTRY_END}`
 const PAIR = `${KEY}(?:${QUOTED}|${INNER}|${LAST})`
 
 const PAIRS = new RegExp(String.raw`${ENTRY_START}${PAIR}(?:[ \t]+${PAIR})*`, 'gi')
-const PROVIDER = new RegExp(String.raw`${ENTRY_START}provider${EQUALS}\\?["']?([\w-]{0,20})`, 'i')
+const PROVIDER = new RegExp(String.raw`(?:${ENTRY_START}|=)provider${EQUALS}\\?["']?([\w-]{0,20})`, 'i')
 
 /** Whether a normalised seed is a query. */
 export function isCloudQuery(seed: string): boolean {

@@ -19,6 +19,7 @@ describe('A cloud query', () => {
     'provider="aws" label_selector=app=shop,tier=web',
     'provider=aws token={{ vault.token }}',
     'provider=aws tag_key=',
+    '--retry-join=provider=aws token=hunter2',
   ])('is reduced to its provider, and the seed beside it stays: %s', (query) => {
     const forms = [
       [query, 'm0'],
