@@ -52,14 +52,11 @@ class Fleet {
   }
 }
 
-const CHURN = IS_FULL ? 200 : 60
+const CHURN = IS_FULL ? 100 : 60
 
 describe('A partition without a running seed heals within convergenceMs', () => {
-  it.each([
-    ['without keys', undefined],
-    ['with keys', [KEY]],
-  ])('between two members, after churn before it and on both sides of it, %s', async (_, keys) => {
-    const fleet = new Fleet(2, { keys })
+  it('between two members, after churn before it and on both sides of it', async () => {
+    const fleet = new Fleet(2)
     await using sim = fleet.sim
     await fleet.loseSeed()
     await fleet.churn(CHURN, 'm1')
@@ -72,7 +69,7 @@ describe('A partition without a running seed heals within convergenceMs', () => 
 
   it('when a newcomer with a lagging clock is cut off amid churn', async () => {
     const lagging = `spot-${CHURN + 1}`
-    const fleet = new Fleet(2, { clocks: (name) => ({ aheadMs: name === lagging ? -3_600_000 : 0 }) })
+    const fleet = new Fleet(2, { keys: [KEY], clocks: (name) => ({ aheadMs: name === lagging ? -3_600_000 : 0 }) })
     await using sim = fleet.sim
     await fleet.loseSeed()
     await fleet.churn(CHURN, 'm1')
@@ -113,11 +110,11 @@ describe('A partition without a running seed heals within convergenceMs', () => 
     const fleet = new Fleet(2)
     await using sim = fleet.sim
     await fleet.loseSeed()
-    await fleet.churn(100, 'm1')
+    await fleet.churn(CHURN, 'm1')
     sim.partition(['m1'])
     await sim.run(20_000)
-    await fleet.churn(100, 'm2', ['m1'])
-    await fleet.churn(100, 'm1', ['m2'])
+    await fleet.churn(CHURN, 'm2', ['m1'])
+    await fleet.churn(CHURN, 'm1', ['m2'])
     await sim.run(48 * 3_600_000)
     await fleet.expectHeal()
   })

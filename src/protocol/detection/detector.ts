@@ -20,6 +20,7 @@ import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { fraction, type Random, sample } from '../tools/random.ts'
 import { type Address, type Claim, type Instance, type Instant, later, type Life, type Message, sameAddress, type Sequence } from '../types.ts'
+import { AckDelays } from './ack-delays.ts'
 import type { LocalHealth } from './local-health.ts'
 import {
   answers, beginProbe, isRefused, noteOther, noteRefusal, type Probe, type ProbeCause, probeWakesAt, putOff, repeatsConnectedPing,
@@ -75,7 +76,7 @@ export interface DetectorParts {
 export class Detector {
   readonly #parts: DetectorParts
   /**
-   * In the order in which they began; usually one, so not a map. Bound: what begins within one interval: one round and its sweep,
+   * In the order in which they began; usually one, so not a map. Bound: what begins while a probe lasts: each interval one round and its sweep,
    * {@link DOUBTS_PER_SECOND}, {@link WITNESSED_PER_SECOND} and {@link REQUESTED_PER_SECOND} each second, one for each suspect that
    * did not answer, one namesake.
    */
@@ -88,6 +89,7 @@ export class Detector {
   readonly #ring: Ring
   readonly #slowPaths: SlowPaths
   readonly #sweep: Sweep
+  readonly #ackDelays: AckDelays
   /** When anybody last answered a question of this member, be it with a nack or a refusal. */
   #answeredAt: Instant
   /** When the first question was put that nobody has answered since, of those that failed. */
@@ -122,6 +124,7 @@ export class Detector {
     this.#ring = new Ring(parts, now)
     this.#slowPaths = new SlowPaths(parts.settings)
     this.#sweep = new Sweep(parts)
+    this.#ackDelays = new AckDelays(parts.settings, parts.members)
     this.#answeredAt = now
     this.#namesakeRestUntil = now
     this.#sameNamesakeRestUntil = now
@@ -222,6 +225,7 @@ export class Detector {
    * that its deadline is put off instead, as a member that stands still every other second would otherwise never judge anybody.
    */
   stalled(lateMs: number, now: Instant): void {
+    this.#ackDelays.onStall()
     const open = this.#open
     // A last question is asked anew by the suspicion that it ends.
     const goesOn = ({ isRepeat, cause }: Probe): boolean => isRepeat || cause === 'last'
@@ -325,7 +329,9 @@ export class Detector {
   /** An ack from `answerer`, direct or passed on by a helper. False if no probe waits for it. */
   answered(sequence: Sequence, answerer: Life, helper: string | undefined, now: Instant): boolean {
     const probe = this.#find(sequence)
+    if (probe === undefined && helper === undefined) this.#ackDelays.onLateAck(sequence, answerer, now)
     if (probe === undefined || !answers(probe, answerer)) return false
+    if (helper === undefined) this.#ackDelays.onAck(probe, now)
     this.#close(probe)
     this.#answeredAt = now
     if (helper === undefined) this.#reachedVia.delete(probe.target)
@@ -487,6 +493,7 @@ export class Detector {
 
   #close(probe: Probe): void {
     this.#open.splice(this.#open.indexOf(probe), 1)
+    this.#ackDelays.onEnded(probe)
   }
 
   #askDoubted(now: Instant): void {
@@ -557,7 +564,8 @@ export class Detector {
   #begin(life: Life, address: Address, cause: ProbeCause, roundTrip: RoundTrip | undefined, now: Instant, isRepeat = false): Probe {
     const { sequences, settings, health } = this.#parts
     const { name: target, instance: targetInstance } = life
-    const probe = beginProbe({ cause, isRepeat, sequence: sequences.next(), target, targetInstance, address, roundTrip }, settings, health, now)
+    const neededMs = this.#ackDelays.neededMs(now)
+    const probe = beginProbe({ cause, isRepeat, sequence: sequences.next(), target, targetInstance, address, roundTrip, neededMs }, settings, health, now)
     this.#open.push(probe)
     return probe
   }
@@ -577,6 +585,7 @@ export class Detector {
   }
 
   #ping(probe: Probe, entry: Entry | undefined, now: Instant): void {
+    probe.pingedAt = now
     this.#parts.writer.withGossip(probe.address, this.#pingFor(probe, now), now, this.#accuses(probe) ? entry : undefined)
   }
 
@@ -601,6 +610,7 @@ export class Detector {
     probe.connectedPingSent = true
     const { settings, members, writer } = this.#parts
     if (!settings.rules.refusals) return
+    probe.pingedAt = now
     const about = this.#accuses(probe) ? members.get(probe.target) : undefined
     writer.sendConnected(probe.address, this.#pingFor(probe, now), probe.sequence, accusedOf(about))
   }

@@ -53,6 +53,8 @@ export interface Probe {
   requested: boolean
   phase: 'direct' | 'indirect'
   readonly askedAt: Instant
+  /** When its ping was last sent, from any socket. */
+  pingedAt: Instant
   indirectAt: Instant
   deadline: Instant
   /** Whether its connected ping was sent already: at once, or when it was overdue. */
@@ -79,6 +81,8 @@ export type ProbeTarget = Pick<Probe, 'cause' | 'sequence' | 'target' | 'targetI
   readonly isRepeat?: boolean
   /** How long the target takes to answer, if that is known. */
   readonly roundTrip: RoundTrip | undefined
+  /** How long acks currently need, if this member's own packets are delayed (ack-delays.ts). Default: 0. */
+  readonly neededMs?: number
 }
 
 /**
@@ -86,11 +90,11 @@ export type ProbeTarget = Pick<Probe, 'cause' | 'sequence' | 'target' | 'targetI
  * asks helpers.
  */
 export function beginProbe(target: ProbeTarget, settings: Settings, health: LocalHealth, now: Instant): Probe {
-  const { cause, isRepeat = false, sequence, target: name, targetInstance, address, roundTrip } = target
+  const { cause, isRepeat = false, sequence, target: name, targetInstance, address, roundTrip, neededMs = 0 } = target
   const timeoutMs = overdueAfterMs(roundTrip, settings) * health.factor
   // It starts in the indirect phase: it asks no helpers, sends no connected ping when overdue, and its answer is not timed.
   const isAlone = cause === 'last' || cause === 'gone'
-  const lengthMs = cause === 'last' ? settings.probeTimeoutMs : settings.probeIntervalMs * health.factor
+  const lengthMs = cause === 'last' ? settings.probeTimeoutMs : Math.max(settings.probeIntervalMs * health.factor, neededMs)
   const [indirectAt, deadline] = [later(now, Math.min(timeoutMs, lengthMs)), later(now, lengthMs)]
   return {
     cause,
@@ -102,6 +106,7 @@ export function beginProbe(target: ProbeTarget, settings: Settings, health: Loca
     address,
     phase: isAlone ? 'indirect' : 'direct',
     askedAt: now,
+    pingedAt: now,
     indirectAt,
     deadline,
     connectedPingSent: false,

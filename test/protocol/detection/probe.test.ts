@@ -14,7 +14,7 @@ describe('A probe', () => {
   it('P4 begins directly, and has the timeout until helpers are asked and the interval until it has failed', () => {
     expect(probe()).toEqual({
       cause: 'round', isRepeat: false, requested: false, sequence: 7, target: 'b', targetInstance: instance(1), address: addressOf('b'),
-      phase: 'direct', askedAt: 100, indirectAt: 600, deadline: 1100, connectedPingSent: false, refusals: 0, connectedPingAt: undefined, helpers: 0, nacks: 0, retries: 0,
+      phase: 'direct', askedAt: 100, pingedAt: 100, indirectAt: 600, deadline: 1100, connectedPingSent: false, refusals: 0, connectedPingAt: undefined, helpers: 0, nacks: 0, retries: 0,
     })
   })
 
