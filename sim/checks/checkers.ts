@@ -55,7 +55,7 @@ export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
   return: { make: returnChecker, demands: 'no removed member returns without a higher claim' },
   'self-belief': { make: selfBeliefChecker, demands: 'no running member considers itself removed' },
   'suspicion-least': {
-    make: suspicionLeastChecker, demands: 'a member that removes another has suspected that instance for the minimum time, by its own clock',
+    make: suspicionLeastChecker, demands: 'a member that removes another has suspected that instance for the minimum time, by its own clock, unless another process has acked at its address',
   },
   blameless: {
     make: blamelessChecker,

@@ -1,7 +1,7 @@
 /**
  * Events and `members()` agree at every event: `members()` is self plus the replay of the events so far. And the events about a
  * name come in order: join, (update | suspect | recover)*, leave, join ...; another life of a name is `leave` (`replaced`), then
- * `join` in the same tick, unless that life has ended already. No event is about self.
+ * `join` in the same tick, unless that life has ended already, has not acked yet, or waits for its address. No event is about self.
  */
 import type { Member } from '../../src/client/member.ts'
 import type { CheckedWorld, Checker, Transition, WatchedLife } from './checker.ts'
@@ -14,6 +14,8 @@ interface Story {
   readonly members: Map<string, Member>
   /** The member that has just been replaced by a life that, as far as this observer has heard, has not ended. */
   replaced: { readonly name: string; readonly atMs: number } | undefined
+  /** The instances whose successors this observer has learned of without their ack. Bound: the instances of the run. */
+  readonly unacked: Set<string>
   events: number
 }
 
@@ -23,10 +25,12 @@ export function storyChecker(): Checker {
   const stories = new WeakMap<WatchedLife, Story>()
   /** With the thread, the verdict may have changed again by the time of the event. Bound: the instances of the run. */
   const removed = new WeakMap<WatchedLife, Set<string | undefined>>()
+  /** To whom each life has sent an ack. Bound: the pairs of lives. */
+  const acked = new WeakMap<WatchedLife, WeakSet<WatchedLife>>()
   const storyOf = (life: WatchedLife): Story => {
     const known = stories.get(life)
     if (known !== undefined) return known
-    const made = { members: new Map(life.firstMembers.map((member) => [member.name, member])), replaced: undefined, events: 0 }
+    const made = { members: new Map(life.firstMembers.map((member) => [member.name, member])), replaced: undefined, unacked: new Set<string>(), events: 0 }
     stories.set(life, made)
     return made
   }
@@ -35,9 +39,18 @@ export function storyChecker(): Checker {
     take(transition, world) {
       const { life } = transition
       if (transition.kind === 'verdict' && transition.after === 'gone' && life.hasThread) removed.set(life, (removed.get(life) ?? new Set()).add(transition.about))
+      if (transition.kind === 'verdict' && transition.about !== undefined && transition.about !== transition.entry.shown && transition.cause.by === 'packet') {
+        const successor = world.lifeOf(transition.claim.instance)
+        const isByAck = successor?.host === transition.cause.from && acked.get(successor)?.has(life) === true
+        if (!isByAck) storyOf(life).unacked.add(transition.about)
+      }
       if (transition.kind !== 'event') return undefined
       const story = storyOf(life)
       return missingJoin(story, life, transition) ?? wrongEvent(story, transition, world, removed.get(life)) ?? disagreement(story, life, transition.member.name)
+    },
+    sent(life, { kind, to }) {
+      if (kind === 'ack' && to !== undefined) acked.set(life, (acked.get(life) ?? new WeakSet()).add(to))
+      return undefined
     },
     quiet({ lives, nowMs }: CheckedWorld) {
       for (const life of lives) {
@@ -66,8 +79,15 @@ function wrongEvent(story: Story, { life, event, member, reason, atMs }: MemberE
   }
   if (event === 'leave') members.delete(name)
   else members.set(name, member)
-  story.replaced = reason === 'replaced' && life.entries.get(name)?.verdict !== 'gone' && removed?.has(member.instance) !== true ? { name, atMs } : undefined
+  const isSucceeded = reason === 'replaced' && life.entries.get(name)?.verdict !== 'gone' && removed?.has(member.instance) !== true
+  story.replaced = isSucceeded && !story.unacked.has(member.instance) && !isAddressTaken(story, life, name) ? { name, atMs } : undefined
   return undefined
+}
+
+/** Whether another member is listed at the address of the instance that is held under this name. */
+function isAddressTaken({ members }: Story, { entries }: WatchedLife, name: string): boolean {
+  const address = entries.get(name)?.claim.address
+  return [...members.values()].some(({ host, port }) => host === address?.host && port === address.port)
 }
 
 /** Whether one process has had both instances. */

@@ -6,11 +6,14 @@
  * at the first missed wake-up, and wake-ups are at most a second apart. One of hardly more than that is none (stall.ts). The
  * minimum is that of the smallest size the cluster has had since, or the shorter time of S9 where two members testified to a
  * refusal. Settings that take others' word at once, or suspect nobody, demand no minimum.
+ *
+ * The only `leave` that needs no suspicion is that of a member at whose address another process has acked.
  */
+import { addressText } from '../../src/protocol/types.ts'
 import { isStall } from '../../src/protocol/detection/stall.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import type { Faults } from '../kernel/faults.ts'
-import type { Checker, WatchedLife, WatchedSuspicion } from './checker.ts'
+import type { CheckedWorld, Checker, Transition, WatchedLife, WatchedSuspicion } from './checker.ts'
 import { leastRefusedMs, leastSuspicionMs } from './promised.ts'
 
 /** The engine asks to be woken at least this often. */
@@ -22,9 +25,25 @@ const REFUSALS_WANTED = 2
 const ROUNDING_MS = 0.001
 
 export function suspicionLeastChecker(): Checker {
+  /** With the thread, the verdict may have changed again by the time of the event. Bound: the instances of the run. */
+  const removed = new WeakMap<WatchedLife, Set<string | undefined>>()
+  /** By address: the lives that have sent an ack while they advertised it. Bound: the lives of the run and their moves. */
+  const ackers = new Map<string | undefined, Set<WatchedLife>>()
   return {
     name: 'suspicion-least',
-    take(transition, { faults }) {
+    sent(life, { kind }) {
+      if (kind !== 'ack') return undefined
+      const own = life.entries.get(life.name)?.claim.address
+      const address = own && addressText(own)
+      ackers.set(address, (ackers.get(address) ?? new Set()).add(life))
+      return undefined
+    },
+    take(transition, world) {
+      const { faults } = world
+      if (transition.kind === 'event' && transition.reason === 'failed' && removed.get(transition.life)?.has(transition.member.instance) !== true) {
+        return isDisplaced(transition, ackers, world) ? undefined : 'it leaves without a verdict, and no other process has acked at its address'
+      }
+      if (transition.kind === 'verdict' && transition.after === 'gone') removed.set(transition.life, (removed.get(transition.life) ?? new Set()).add(transition.about))
       if (transition.kind !== 'verdict' || transition.after !== 'gone' || transition.claim.state === 'left') return undefined
       const { before, life, suspicion, ownMs, atMs } = transition
       const { settings } = life
@@ -40,6 +59,15 @@ export function suspicionLeastChecker(): Checker {
       return `it is removed after ${lastedMs.toFixed(3)} ms of suspicion, and the minimum is ${wantedMs.toFixed(3)} ms`
     },
   }
+}
+
+/** Whether another process has acked where the member was listed, or where it has moved to. Attackers' members are not tracked. */
+function isDisplaced({ life, member }: Extract<Transition, { kind: 'event' }>, ackers: ReadonlyMap<string | undefined, ReadonlySet<WatchedLife>>, world: CheckedWorld): boolean {
+  const own = world.lifeOf(member.instance)
+  if (own === undefined) return true
+  const movedTo = life.entries.get(member.name)?.claim.address
+  const others = [member.address, movedTo && addressText(movedTo)].flatMap((address) => [...ackers.get(address) ?? []])
+  return others.some((other) => other !== own && (other.host !== own.host || other.bornMs >= own.bornMs))
 }
 
 function leastMs(settings: Settings, { own, leastSize }: WatchedSuspicion): number {

@@ -458,6 +458,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /**
    * Leaves gracefully: delivers queued messages, tells the peers and closes. It ends when that is done, and within `timeoutMs`.
+   * Peers emit `leave` with the reason `left`, before the `join` of any process that takes over this name or address. A peer that
+   * misses the announcement reports `failed` or `replaced` instead.
    *
    * `spread` is true if enough peers have acknowledged the leave: min(3, peers), or one after two probe intervals. A second call
    * returns the same promise. Rejects only for wrong arguments.

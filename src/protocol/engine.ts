@@ -36,6 +36,7 @@ import { ListServer, type ListServerParts } from './lists/list-server.ts'
 import type { Findings, Occasion, Source } from './lists/session.ts'
 import { Healing } from './members/healing.ts'
 import { saysLiving } from './members/precedence.ts'
+import { ListedMembers, returnsOf, Roster } from './members/roster.ts'
 import { MemberRules, type MemberRulesParts } from './members/rules.ts'
 import { Suspicions } from './members/suspicion.ts'
 import { type Entry, MemberTable, type StateWatch } from './members/table.ts'
@@ -89,6 +90,7 @@ const NOBODY = ''
 /** What the rules share. Each names the parts that it uses, and is given all. */
 interface Parts extends MemberRulesParts, PacketWriterParts, GossipParts, DetectorParts, ListServerParts, GreetingParts, IncomingParts {
   readonly memberRules: MemberRules
+  readonly roster: Roster
   readonly gossip: Gossip
   readonly service: ServiceStatus
 }
@@ -144,6 +146,7 @@ export class Engine {
       listed: this.#listed.bind(this),
       announce: this.#announceTo.bind(this),
     } as { -readonly [Name in keyof Parts]: Parts[Name] }
+    parts.roster = new Roster(parts, now)
     parts.memberRules = new MemberRules(parts, options.self, now)
     parts.service = new ServiceStatus(parts, now)
     parts.writer = new PacketWriter(parts)
@@ -153,7 +156,8 @@ export class Engine {
     parts.listServer = new ListServer(parts, now)
     parts.greetings = new Greetings(parts, now)
     const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.ping(peer, at) : undefined)
-    parts.layers = new Layers(options.layers ?? [], { ...parts, randomness, wallClock, ping, onActivity: options.onActivity, paths: options.paths }, now)
+    const listed = new ListedMembers(members, parts.roster)
+    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, randomness, wallClock, ping, onActivity: options.onActivity, paths: options.paths }, now)
     watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)
@@ -166,11 +170,14 @@ export class Engine {
 
   /** Registers everything that has deadlines. Returns the tasks that stop when this member leaves. */
   #scheduleTasks(): readonly Task[] {
-    const { relays, gossip, layers, proofs, greetings, detector, suspicions, service } = this.#parts
+    const { relays, gossip, layers, proofs, roster, greetings, detector, suspicions, service } = this.#parts
     const blockage: Task = { duties: (now) => this.#noticeBlockage(now), earliest: () => undefined }
     const detection: Task = {
-      duties: (now) => detector.duties(now),
-      earliest: (now) => Math.min(detector.earliest(now), suspicions.earliest() ?? NEVER) as Instant,
+      duties: (now) => {
+        detector.duties(now)
+        roster.duties(now)
+      },
+      earliest: (now) => Math.min(detector.earliest(now), suspicions.earliest() ?? NEVER, roster.earliest(now) ?? NEVER) as Instant,
     }
     this.#schedule.add({ duties: (now) => this.#sendNacks(now), earliest: () => relays.earliest() })
     this.#schedule.add(service)
@@ -225,7 +232,8 @@ export class Engine {
 
   /** The instances of all peers, listed or departed. */
   get knownInstances(): readonly Instance[] {
-    return [...this.#parts.members.peers, ...this.gone].map(({ shown, claim }) => (shown ?? claim).instance)
+    const { peers, failed, left } = this.#parts.members
+    return [...peers, ...failed.values(), ...left.values()].map(({ shown, claim }) => (shown ?? claim).instance)
   }
 
   get counters(): Counters {
@@ -249,7 +257,8 @@ export class Engine {
   /** The present state, for `stats()`. */
   get condition(): Condition {
     const { lastMs, worstMs, times } = this.#lateness
-    const { peers, failed, left } = this.#parts.members
+    const { failed, left } = this.#parts.members
+    const { peers, departed } = this.#parts.roster
     const suspect = peers.filter(({ verdict }) => verdict === 'suspect').length
     let ended = 0
     for (const { claim } of left.values()) if (claim.state === 'failed' || saysEnded(claim)) ended++
@@ -260,7 +269,7 @@ export class Engine {
       localHealth: this.localHealth,
       loop: { lastLateMs: lastMs, worstLateMs: worstMs, timesLate: times },
       queues: { updates: this.queueDepth, probes: this.#parts.detector.openProbes, relays: this.#parts.relays.size, greetings: this.#parts.greetings.open },
-      members: { alive: peers.length + (this.#parts.memberRules.observes ? 0 : 1) - suspect, suspect, failed: failed.size + ended, left: left.size - ended },
+      members: { alive: peers.length + (this.#parts.memberRules.observes ? 0 : 1) - suspect, suspect, failed: failed.size + departed.length + ended, left: left.size - ended },
       failedLately: failedLately.length,
       blocked: {
         busy: peers.filter(({ shown }) => saysBusy(shown as Claim)).length,
@@ -288,17 +297,21 @@ export class Engine {
   /** How long a member takes to answer; undefined if it is no member or has not answered yet. */
   roundTrip(name: string): RoundTrip | undefined {
     const entry = this.#parts.members.get(name)
-    return entry?.verdict === 'gone' ? undefined : entry?.roundTrip
+    return entry?.isListed ? entry.roundTrip : undefined
   }
 
   /** Members that are gone and still remembered, in no particular order. */
-  get gone(): readonly Readonly<Entry>[] {
-    return [...this.#parts.members.failed.values(), ...this.#parts.members.left.values()]
+  get gone(): readonly Readonly<Pick<Entry, 'name' | 'claim' | 'heldSince' | 'returns'>>[] {
+    const { members, roster } = this.#parts
+    return [...members.failed.values(), ...members.left.values(), ...roster.departed].map((entry) => {
+      const { name, claim, heldSince, isWithheld, listingChangedAt } = entry
+      return { name, claim, heldSince: isWithheld ? listingChangedAt : heldSince, returns: returnsOf(entry) }
+    })
   }
 
   /** Forgets a member that was found failed, so that it is no longer asked. False if there is none of that name. */
   forget(name: string): boolean {
-    return this.#parts.members.forgetFailed(name)
+    return this.#parts.members.forgetFailed(name) || this.#parts.roster.forget(name)
   }
 
   /** Begins to look for others; without seeds, begins alone. */
@@ -399,7 +412,7 @@ export class Engine {
    */
   probe(name: string, now: Instant): boolean {
     const entry = this.#parts.members.get(name)
-    if (this.#departure !== undefined || entry?.shown === undefined || entry.verdict === 'gone') return false
+    if (this.#departure !== undefined || entry?.shown === undefined || !entry.isListed) return false
     return this.#parts.detector.request(entry, now)
   }
 
@@ -606,6 +619,7 @@ export class Engine {
     if (occasion !== 'join') return
     const claim = living.find((update) => update.claim.name === source.name)?.claim
     if (claim !== undefined && !this.#toldJoined) this.#firstSource = { claim, awaitedUntil: later(now, this.#parts.settings.requestTimeoutMs) }
+    if (!this.joined) this.#parts.roster.trust(living.map(({ claim }) => claim), now)
     this.#settleName(now)
   }
 
@@ -650,11 +664,13 @@ export class Engine {
 
   /**
    * Others must have asked this member at its address: otherwise it has their list, but is not on it. And a seed that was
-   * contacted at another address than it advertises is missing from the list until it is validated.
+   * contacted at another address than it advertises is missing from the list until it is validated. So is a
+   * peer that has just restarted, until it has shown that the address is no longer its predecessor's.
    */
   #tellJoined(now: Instant): void {
     if (this.#toldJoined || !this.joined || !this.isReached) return
-    if (this.#unvalidatedSeed !== undefined && now < (this.#firstSource?.awaitedUntil ?? now)) return
+    const isIncomplete = this.#unvalidatedSeed !== undefined || this.#parts.roster.awaitsAck
+    if (isIncomplete && now < (this.#firstSource?.awaitedUntil ?? now)) return
     this.#firstSource = undefined
     this.#toldJoined = true
     this.#parts.outbox.tell({ type: 'joined' })

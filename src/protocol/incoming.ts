@@ -28,7 +28,8 @@ import type { ListServer, Service } from './lists/list-server.ts'
 import type { Findings, Source } from './lists/session.ts'
 import { Admission, type ListOrigin } from './members/admission.ts'
 import { saysLiving } from './members/precedence.ts'
-import { onDirectAck } from './members/reachability.ts'
+import { type Ack, onDirectAck } from './members/reachability.ts'
+import { asksForPlainAck, type Roster } from './members/roster.ts'
 import { lacksOnlyAnswer, type MemberRules, type Reception } from './members/rules.ts'
 import type { Entry, MemberTable, StateWatch } from './members/table.ts'
 import type { Outbox } from './outbox.ts'
@@ -54,6 +55,7 @@ export interface IncomingParts {
   readonly codec: Codec
   readonly members: MemberTable
   readonly memberRules: MemberRules
+  readonly roster: Roster
   readonly detector: Detector
   readonly proofs: ProofOfLife
   readonly reach: Reach
@@ -130,7 +132,7 @@ export class Incoming {
     if (!isProven && !proofs.heardFrom(sender, unproven, allowance, now)) for (const update of unproven) proofs.ask(update, allowance, now)
     this.#act(packet, from, { isProven, allowance, size }, now)
     if (member === undefined || packet.isLate === true) return
-    this.#parts.layers.onPacket(sender.name, now, packet.message)
+    if (!member.isWithheld) this.#parts.layers.onPacket(sender.name, now, packet.message)
     if (packet.message.kind === 'stream') this.#parts.detector.onData(sender, now)
   }
 
@@ -220,7 +222,7 @@ export class Incoming {
    */
   #homeOf({ sender, isLate }: Packet, now: Instant): Address | undefined {
     const entry = this.#parts.members.get(sender.name)
-    if (isLate === true || entry?.shown?.instance !== sender.instance) return undefined
+    if (isLate === true || entry?.shown?.instance !== sender.instance || entry.isWithheld) return undefined
     if (entry.verdict !== 'gone') return entry.shown.address
     const { claim, heldSince } = entry
     const heardForMs = saysEnded(claim) ? LAST_WORDS_MS : Math.max(LAST_WORDS_MS, lingerMs(this.#parts.settings))
@@ -288,6 +290,7 @@ export class Incoming {
     // A suspect that asks is told so: where its port refuses, the answer may be all that reaches it.
     const accused = held?.verdict === 'suspect' && held.claim.state === 'suspect' ? held : undefined
     const isSilent = this.#parts.proofs.isSilent(sender, now)
+    if (standing.isProven && asksForPlainAck(message.digest)) return this.#parts.writer.bare(from, ack)
     if (standing.isProven && !isSilent) return this.#parts.writer.withGossip(from, ack, now, accused)
     // Its address has changed, or was never right: this is how it learns where others see it.
     const unreached = isSilent || this.#parts.detector.isSilentNamesake(sender) || hasNeverAnswered(this.#parts.members.get(sender.name), sender)
@@ -313,7 +316,8 @@ export class Incoming {
     }
     const { departure } = this
     if (departure?.answered(message.sequence, answerer)) return departure.duties(now)
-    const { members, memberRules, detector, greetings, proofs } = this.#parts
+    const { members, memberRules, detector, greetings, proofs, roster } = this.#parts
+    if (message.relayed === undefined && roster.answered(message.sequence, answerer, now)) return
     const proof = message.relayed === undefined ? proofs.answered(message.sequence, answerer, now) : undefined
     if (proof !== undefined) this.#proven(answerer, proof, from, standing.allowance, now)
     const isAnswer = proof !== undefined || detector.answered(message.sequence, answerer, message.relayed === undefined ? undefined : packet.sender.name, now)
@@ -330,16 +334,21 @@ export class Incoming {
     if (isAnswer && (standing.isProven || member !== undefined)) greetings.compare(message.digest, member?.shown?.address ?? from, now)
   }
 
-  #proven(life: Life, { updates, isKnownToOthers, tookMs }: Proof, from: Address, allowance: Allowance, now: Instant): void {
-    const { members, memberRules } = this.#parts
+  #proven(life: Life, { updates: [own, ...others], askedAt, isKnownToOthers, tookMs }: Proof, from: Address, allowance: Allowance, now: Instant): void {
+    const { members, memberRules, roster } = this.#parts
     const known = members.get(life.name)
     if (known !== undefined) onDirectAck(known)
-    for (const update of updates) this.#hear(update, from, allowance, now, !isKnownToOthers)
+    const ack: Ack = { address: own.claim.address, askedAt }
+    roster.makeRoom(life, ack, now)
+    this.#hear(own, from, allowance, now, !isKnownToOthers)
     const entry = members.get(life.name)
-    if (entry?.shown?.instance !== life.instance) return
-    // Others may have said as much meanwhile, and then only its answer was missing.
-    memberRules.answered(entry)
-    if (tookMs !== undefined) entry.roundTrip ??= withSample(undefined, tookMs)
+    if (entry?.shown?.instance === life.instance) {
+      // Others may have said as much meanwhile, and then only its answer was missing.
+      memberRules.answered(entry, now)
+      roster.onAck(entry, ack, now)
+      if (tookMs !== undefined) entry.roundTrip ??= withSample(undefined, tookMs)
+    }
+    for (const update of others) this.#hear(update, from, allowance, now, !isKnownToOthers)
   }
 
   /**
@@ -392,8 +401,8 @@ export class Incoming {
       const { members, memberRules, detector, settings } = this.#parts
       const entry = members.get(claim.name)
       if (entry === undefined) return
-      // After a partition there may be too many to ask them all at once. Then the others are believed.
-      if (reception === 'unanswered') return detector.question(entry, 'witness', now) ? undefined : memberRules.answered(entry)
+      // After a partition there may be too many to ask them all at once. Then the others are believed, and the roster paces the probes.
+      if (reception === 'unanswered') return detector.question(entry, 'witness', now) ? undefined : memberRules.answered(entry, now)
       if (memberRules.observes || !isWitness(members, claim, settings.rules.witnesses)) return
       detector.question(entry, 'witness', now)
     }

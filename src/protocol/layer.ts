@@ -7,8 +7,9 @@
 import type { ActivityListener } from './activity.ts'
 import type { Counters } from './counters.ts'
 import type { Sequences } from './detection/probe.ts'
+import type { ListedMembers } from './members/roster.ts'
 import type { MemberRules } from './members/rules.ts'
-import type { Entry, MemberTable, StateWatch } from './members/table.ts'
+import type { Entry, StateWatch } from './members/table.ts'
 import type { PeerEvent } from './outbox.ts'
 import type { PacketWriter } from './packet-writer.ts'
 import type { Task } from './schedule.ts'
@@ -39,7 +40,7 @@ export interface PathLimits {
 
 /** What the core offers a layer. */
 export interface LayerContext<Event = unknown> {
-  readonly members: Pick<MemberTable, 'get' | 'member' | 'peers' | 'left' | 'size' | 'agrees'>
+  readonly members: Pick<ListedMembers, keyof ListedMembers>
   readonly memberRules: Pick<MemberRules, 'self' | 'isOwn' | 'renew' | 'removedAs'>
   readonly writer: Pick<PacketWriter, 'fits' | 'bare' | 'sendConnected'>
   readonly settings: Settings

@@ -62,6 +62,8 @@ export type EngineEvent =
   | { readonly type: 'namesake'; readonly claim: Claim }
   /** A process at that address started under this member's name, and has given up. */
   | { readonly type: 'duplicate'; readonly address: Address }
+  /** Two running members advertise one address. The first is this member, or the one that it lists there. */
+  | { readonly type: 'shared-address'; readonly address: Address; readonly names: readonly [string, string] }
   /** Only with `waitsForNameUntil`: this newcomer has begun or ceased to probe another process of its name. */
   | { readonly type: 'predecessor'; readonly isAwaited: boolean }
   /** Only with `waitsForNameUntil`: this member now has its name. */

@@ -234,6 +234,7 @@ export class Runtime implements Port {
       case 'limit':
       case 'namesake':
       case 'duplicate':
+      case 'shared-address':
       case 'cut-off':
       case 'resumed':
         return this.#warnings.warn({ kind: event.type }, () => engineWarning(event, engine.self))

@@ -98,7 +98,7 @@ export function removedWarning(silentMs: number, suggestsThread: boolean): Rollc
 }
 
 /** The warning about an event of the engine that an operator should know of. `self` is this member. */
-export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limit' | 'namesake' | 'duplicate' | 'cut-off' | 'resumed' }>, self: Claim): RollcallError {
+export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'resumed' }>, self: Claim): RollcallError {
   switch (event.type) {
     case 'limit':
       return new RollcallError('ROLLCALL_LIMIT', `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`)
@@ -108,6 +108,10 @@ export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limi
       return new RollcallError('ROLLCALL_REMOVED', `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`)
     case 'duplicate':
       return new RollcallError('ROLLCALL_NAME_TAKEN', `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name to resolve the name conflict`)
+    case 'shared-address': {
+      const names = event.names.map((name) => JSON.stringify(name)).join(' and ')
+      return new RollcallError('ROLLCALL_ADDRESS', `the running members ${names} both advertise the same address, ${addressText(event.address)}, so each peer lists only one of them: give each its own address with the option "advertise"`)
+    }
     case 'namesake': {
       const { name, address } = event.claim
       const aheadMs = startOf(event.claim) - startOf(self)

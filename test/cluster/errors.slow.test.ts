@@ -221,7 +221,9 @@ const CODES: Readonly<Record<ErrorCode, () => Promise<unknown>>> = {
     await town.settled(cluster.start())
     const [stranger, events, perPacket] = [await town.insider(cluster), cluster.events(), 16]
     for (let first = 0; first <= UNREAD_LIMIT; first += perPacket) {
-      stranger.gossip(addressOf(cluster), ...Array.from({ length: perPacket }, (_, index) => update(`n${first + index}`, { address: stranger.address })))
+      const { name, instance } = stranger.life
+      const changed = (incarnation: number) => update(name, { life: Number.parseInt(instance, 16), address: stranger.address, incarnation, metadata: Uint8Array.of(incarnation % 2) })
+      stranger.gossip(addressOf(cluster), ...Array.from({ length: perPacket }, (_, index) => changed(100 + first + index)))
       await town.run(2)
     }
     await town.run(5)

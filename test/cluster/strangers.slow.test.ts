@@ -67,8 +67,10 @@ describe('Metadata that nobody can read', () => {
     const stranger = await town.insider(cluster)
     const broken = Uint8Array.of(0xc1)
     const made = 10 * WARNINGS_PER_KIND
-    for (const some of packets(named(made))) stranger.gossip(addressOf(cluster), ...some.map((name) => update(name, { metadata: broken, address: stranger.address })))
-    await town.run(5)
+    for (const name of named(made)) {
+      stranger.gossip(addressOf(cluster), update(name, { metadata: broken, address: stranger.address }))
+      await town.run(5)
+    }
     expect(warned).toEqual(Array.from({ length: WARNINGS_PER_KIND }, () => 'ROLLCALL_METADATA_TYPE'))
     expect(cluster.stats().refused.metadata).toBe(made)
     await town.settled(cluster.close())

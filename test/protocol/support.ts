@@ -235,7 +235,9 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   const queue = new GossipQueue({ codec: CODEC, lifetimeMs: settings.updateLifetimeMs, toldEnough })
   const outbox = new Outbox()
   const counters = newCounters()
-  const memberRules = new MemberRules({ settings, health, members, rotation, suspicions, healing, queue, outbox, counters, observes, reach: new Reach(settings), newInstance: () => instance(0xfeed) }, self, now)
+  /** Lists every peer at once, so that the other rules can be seen alone. */
+  const roster = { tell: (event) => outbox.tell(event), fill() {}, onAck() {} }
+  const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, healing, queue, outbox, counters, observes, reach: new Reach(settings), newInstance: () => instance(0xfeed) }, self, now)
   const writer = new PacketWriter({ settings, codec: CODEC, members, queue, outbox, memberRules })
   const gossip = new Gossip({ settings, members, queue, writer, random: seeded(3) }, now)
   const sequences = new Sequences(seeded(2))
@@ -243,7 +245,7 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   queue.remove(self.name)
   outbox.takeEvents()
   return {
-    settings, health, relays: new Relays(settings), members, rotation, suspicions, healing, queue, outbox, counters, memberRules, writer, gossip, sequences, enough,
+    settings, health, relays: new Relays(settings), members, rotation, suspicions, healing, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
     told: () => outbox.takeEvents().map(eventWords),
     sent: () => outbox.takeTransmits(),
     queued: () => readUpdates(queue.take(1200, Infinity, now)),

@@ -30,6 +30,14 @@ export const GUARANTEE_TESTS = {
     ['contract/contract.ts', 'refuses the name of a living member elsewhere'],
     ['scenarios/frozen.slow.test.ts', 'both run on, and are warned'],
   ],
+  'An address has one listed peer': [
+    ['scenarios/joins.slow.test.ts', 'joins after its predecessor has left, among'],
+    ['scenarios/joins.slow.test.ts', 'do not flap, and cause a warning'],
+  ],
+  'A peer joins only after it has answered': [
+    ['scenarios/joins.slow.test.ts', 'if it died while it joined'],
+    ['scenarios/joins.slow.test.ts', 'if it died behind a partition'],
+  ],
   'Equal lists give equal choices': [
     ['cluster/choices.test.ts', 'do not change when another member leaves'],
     ['properties/oldest.release.test.ts', 'there may be two, but not for longer'],

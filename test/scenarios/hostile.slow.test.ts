@@ -259,8 +259,8 @@ describe('R2 A list of the largest records', () => {
     const names = Array.from({ length: 40 }, (_, index) => longest(`r${index}`))
     // Every fourth is as large as can be, the others leave all kinds of room on a page.
     const records = names.map((name, index): Update => {
-      const known = claim(name, { state: 'suspect', metadata: textOf(index % 4 === 0 ? 509 : 12 * index), address })
-      return { claim: { ...known, tail: new Uint8Array(TAIL_LIMIT).fill(1) }, accuser: longest('accuser'), refused: false }
+      const known = claim(name, { state: index % 4 === 0 ? 'suspect' : 'alive', metadata: textOf(index % 4 === 0 ? 509 : 12 * index), address: { ...address, port: address.port - index } })
+      return { claim: { ...known, tail: new Uint8Array(TAIL_LIMIT).fill(1) }, accuser: index % 4 === 0 ? longest('accuser') : undefined, refused: false }
     })
     expect(Math.max(...records.map((each) => CODEC.encodeUpdate(each).length))).toBeGreaterThan(UPDATE_LIMIT - 12)
     // Nobody is there to answer for them, so the first member gets them as the list of its seed.
@@ -278,10 +278,11 @@ describe('R2 A list of the largest records', () => {
     }
     const first = town.make(longest('m0'), { seeds: [`${stranger.address.host}:${stranger.address.port}`] }, 'm0')
     void first.start()
-    await town.settled(first.waitFor((members) => members.length === 41), 1000)
+    await town.settled(first.waitFor((members) => members.length === 31), 1000)
     const newcomer = town.make(longest('x'), { seeds: [first.self.address] }, 'x')
-    expect(await town.settled(newcomer.start(), 1000)).toEqual({ joined: true, size: 42 })
-    expect(newcomer.peers().map(({ name }) => name)).toEqual([longest('m0'), ...names].sort())
+    expect(await town.settled(newcomer.start(), 1000)).toEqual({ joined: true, size: 32 })
+    // Suspects are not listed before they answer.
+    expect(newcomer.peers().map(({ name }) => name)).toEqual([longest('m0'), ...names.filter((_, index) => index % 4 !== 0)].sort())
   })
 })
 

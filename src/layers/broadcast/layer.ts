@@ -88,6 +88,6 @@ export class BroadcastLayer {
 
   #peer(name: string): Entry | undefined {
     const entry = this.#parts.members.get(name)
-    return entry?.shown !== undefined && entry.verdict !== 'gone' ? entry : undefined
+    return entry?.shown !== undefined && entry.isListed ? entry : undefined
   }
 }

@@ -93,7 +93,7 @@ export class Overload implements Task {
   #notify(peer: Entry, now: Instant): void {
     const claim = peer.shown as Claim
     // Pauses came with the same release as streams.
-    if (peer.verdict === 'gone' || !hasFeature(claim, FEATURES.streams) || !this.#tokens.take(now)) return
+    if (!peer.isListed || !hasFeature(claim, FEATURES.streams) || !this.#tokens.take(now)) return
     const pull = { credit: 0, pauseMs: this.#pauseMs, wanted: [] }
     const { address, instance } = claim
     this.#notified.delete(peer)

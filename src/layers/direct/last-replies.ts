@@ -97,7 +97,7 @@ export class AwaitedReplies implements Task {
 
   onEndFrame(name: string): void {
     if (this.#leavers.has(name)) this.#report(name)
-    else if (this.#context.members.get(name)?.verdict !== 'gone') this.#ended.add(name)
+    else if (this.#context.members.get(name)?.isListed !== false) this.#ended.add(name)
   }
 
   earliest(): Instant | undefined {

@@ -29,7 +29,7 @@ export class Router implements Task {
 
   route(message: Outbound, now: Instant): void {
     const peer = this.#context.members.get(message.name)
-    if (peer?.shown === undefined || peer.verdict === 'gone') {
+    if (peer?.shown === undefined || !peer.isListed) {
       return message.type === 'reply' ? this.#hold(message, now) : this.#drop(message)
     }
     if (message.notPlain !== undefined && readsOnlyPlainData(peer.shown))

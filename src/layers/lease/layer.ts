@@ -252,7 +252,7 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     const { members, memberRules } = this.#context
     if (name === memberRules.self.name) return memberRules.self
     const entry = members.get(name)
-    return entry?.verdict === 'gone' ? undefined : entry?.shown
+    return entry?.isListed ? entry.shown : undefined
   }
 
   /** Ends each input. */

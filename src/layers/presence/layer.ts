@@ -158,7 +158,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
   /** Schedules and returns the peer's feed; undefined if nothing may be sent to it. */
   #wake(name: string): Feed | undefined {
     const entry = this.#context.members.get(name)
-    const peer = entry?.verdict === 'gone' ? undefined : entry?.shown
+    const peer = entry?.isListed ? entry.shown : undefined
     if (this.#isLeaving || peer === undefined || !hasFeature(peer, FEATURES.presence)) return undefined
     const feed = this.#feeds.get(name) ?? new Feed(name, this.#channel, this.#records)
     this.#feeds.set(name, feed)

@@ -232,8 +232,7 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
   enqueue(name: string, message: Outgoing, now: Instant): boolean {
     const { members, memberRules } = this.#context
     const entry = members.get(name)
-    if (entry?.shown === undefined || entry.verdict === 'gone' || !hasFeature(entry.shown, FEATURES.streams))
-      return false
+    if (entry?.shown === undefined || !entry.isListed || !hasFeature(entry.shown, FEATURES.streams)) return false
     const connection = this.#connectionTo(entry.shown)
     // The table already shows a successor whose join the layers have yet to see.
     if (this.#departed.get(connection.peer.instance) === connection) return false

@@ -226,6 +226,6 @@ export class Routes implements Task {
   /** Undefined unless a listed peer has that name. */
   #addressOf(name: string | undefined): Address | undefined {
     const entry = name === undefined ? undefined : this.#context.members.get(name)
-    return entry?.verdict === 'gone' ? undefined : entry?.shown?.address
+    return entry?.isListed ? entry.shown?.address : undefined
   }
 }

@@ -201,6 +201,6 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
 
   /** Frames can arrive just after their sender's removal. */
   #isGone(name: string): boolean {
-    return this.#context.members.get(name)?.verdict === 'gone'
+    return this.#context.members.get(name)?.isListed === false
   }
 }

@@ -23,7 +23,8 @@ export class UnlistedPublishers {
 
   add(origin: Origin, now: Instant): void {
     const { name, instance } = origin.sender
-    const shown = this.#context.members.get(name)?.shown
+    const entry = this.#context.members.get(name)
+    const shown = entry?.listings === 0 ? undefined : entry?.shown
     const wasListed = shown !== undefined && (shown.instance === instance || isFormerInstance(origin.sender, shown))
     if (wasListed || this.#pending.has(instance) || this.#pending.size >= UNLISTED_LIMIT) return
     this.#pending.set(instance, { ...origin, since: now })

@@ -10,7 +10,7 @@
 import type { Counters } from '../counters.ts'
 import type { Gossip } from '../gossip/gossip.ts'
 import { compareClaims, isOlder } from '../members/precedence.ts'
-import { onDirectAck, onNoDirectAck, onRetried } from '../members/reachability.ts'
+import { type Ack, onDirectAck, onNoDirectAck, onRetried } from '../members/reachability.ts'
 import type { MemberRules } from '../members/rules.ts'
 import type { Suspicions } from '../members/suspicion.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
@@ -61,6 +61,7 @@ export interface DetectorParts {
   readonly settings: Settings
   readonly members: MemberTable
   readonly memberRules: MemberRules
+  readonly roster: { onAck(entry: Entry, ack: Ack, now: Instant): void }
   readonly suspicions: Suspicions
   readonly rotation: Rotation<Entry>
   readonly sequences: Sequences
@@ -342,7 +343,8 @@ export class Detector {
       if (helper === undefined) onDirectAck(entry)
       else onNoDirectAck(entry, probe.address)
       if (helper === undefined && !probe.isRepeat) this.#timeAck(entry, probe, now - probe.askedAt)
-      this.#parts.memberRules.answered(entry)
+      this.#parts.memberRules.answered(entry, now)
+      this.#parts.roster.onAck(entry, { address: helper === undefined ? probe.address : undefined, askedAt: probe.askedAt }, now)
       if (entry.verdict === 'suspect') this.#unrefuted.add(entry.name)
     }
     if (probe.requested) this.#parts.outbox.tell({ type: 'answered', name: probe.target })

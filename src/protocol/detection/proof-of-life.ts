@@ -1,7 +1,7 @@
 /**
  * Proof of life: a life of which this member hears is believed once it has answered at its address, whoever speaks of it. Until then
  * it is neither shown nor passed on. So news of a made-up life goes no further than to whom it was told. Only lists count without a
- * question, and what a member that is back from a partition says of the others behind it.
+ * question, and what a member that is back from a partition says of the others behind it. The roster withholds those from the user.
  *
  * ```
  *   claim ──► asked ─── ack ───► taken in, and passed on
@@ -90,7 +90,9 @@ interface Unproven {
 /** A life has answered. */
 export interface Proof {
   /** What counts from now on: the claim about it, and what it said of others. */
-  readonly updates: readonly Update[]
+  readonly updates: readonly [Update, ...Update[]]
+  /** When it was first asked. */
+  readonly askedAt: Instant
   /** See {@link Terms}. */
   readonly isKnownToOthers: boolean
   /** How long it took to answer; undefined if it was asked more than once, as either question may be the one answered. */
@@ -184,7 +186,7 @@ export class ProofOfLife {
     this.#forget(unproven.key)
     const { update, terms: { isAhead, isKnownToOthers = false }, others, asked, askedAt } = unproven
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
-    return { updates: [update, ...others], isKnownToOthers, tookMs: asked === 1 ? now - askedAt : undefined }
+    return { updates: [update, ...others], askedAt, isKnownToOthers, tookMs: asked === 1 ? now - askedAt : undefined }
   }
 
   /** Whether this life was asked where it says it is, and has not answered in time. */

@@ -27,6 +27,14 @@ export interface Reachability {
 
 export const REACHABLE: Reachability = { silentAt: undefined, missedProbes: 0, lostAt: undefined, retriedAt: undefined }
 
+/** What an ack shows. */
+export interface Ack {
+  /** Where the ping went. Undefined if a helper relayed the ack. */
+  readonly address: Address | undefined
+  /** When the first ping was sent that it may answer. */
+  readonly askedAt: Instant
+}
+
 /** The part of a table entry that transitions use. */
 interface Peer {
   reachability: Reachability

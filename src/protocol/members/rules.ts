@@ -1,5 +1,5 @@
 /**
- * Decides who is a member: every claim comes in here, and every event about others goes out from here.
+ * Decides who is a member: every claim comes in here, and every event about others goes from here to the roster (roster.ts).
  *
  * What a claim does if it overrules the one held (precedence.ts):
  *
@@ -24,7 +24,7 @@ import type { LocalHealth } from '../detection/local-health.ts'
 import type { Reach } from '../detection/reach.ts'
 import type { Rotation } from '../detection/targets.ts'
 import type { GossipQueue } from '../gossip/queue.ts'
-import type { LeaveReason, Outbox } from '../outbox.ts'
+import type { LeaveReason, Outbox, PeerEvent } from '../outbox.ts'
 import { updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
@@ -108,6 +108,7 @@ export interface MemberRulesParts {
   readonly healing: Healing
   readonly queue: GossipQueue
   readonly outbox: Outbox
+  readonly roster: { tell(event: PeerEvent, now: Instant): void; fill(now: Instant): void }
   readonly counters: Counters
   readonly settings: Settings
   readonly health: LocalHealth
@@ -211,11 +212,11 @@ export class MemberRules {
 
   /** Takes in the claims of all members before any other. They have this one's, so nobody is left to tell. */
   takeAll(claims: readonly Claim[], now: Instant): void {
-    const { members, rotation, outbox } = this.#parts
+    const { members, rotation, roster } = this.#parts
     this.#announcedAt = now
     members.fill(claims, now)
     rotation.addAll(members.peers)
-    for (const { claim } of members.peers) outbox.tell({ type: 'join', claim, returns: 0 })
+    roster.fill(now)
   }
 
   /**
@@ -263,29 +264,29 @@ export class MemberRules {
    * That very life has answered. If nobody has been told of the suspicion, the answer ends it; otherwise only a refutation does,
    * but this member no longer declares it failed.
    */
-  answered(entry: Entry): void {
+  answered(entry: Entry, now: Instant): void {
     onAck(entry)
     const isUnsaid = entry.claim.state === 'alive'
     if (lacksOnlyAnswer(entry) && !this.#isFull) {
-      this.#showAgain(entry, 'join')
+      this.#showAgain(entry, 'join', now)
       // The way to others whose answer alone is missing may be open too.
       for (const other of this.#parts.members.failed.values()) if (lacksOnlyAnswer(other)) resetBackoff(other)
     }
     if (entry.suspicion === undefined) return
-    if (isUnsaid) return this.#showAgain(entry, 'recover')
+    if (isUnsaid) return this.#showAgain(entry, 'recover', now)
     entry.suspicion.ownProbeFailed = false
     entry.suspicion.asked = false
     entry.suspicion.askedAnew = false
   }
 
   /** Nobody was told of the suspicion, so nobody will refute it: here an answer is enough. */
-  #showAgain(entry: Entry, type: 'join' | 'recover'): void {
-    const { suspicions, members, rotation, outbox } = this.#parts
+  #showAgain(entry: Entry, type: 'join' | 'recover', now: Instant): void {
+    const { suspicions, members, rotation, roster } = this.#parts
     suspicions.end(entry)
     members.setVerdict(entry, 'alive')
     rotation.add(entry)
-    if (type === 'join') outbox.tell({ type, claim: entry.shown as Claim, returns: ++entry.returns })
-    else outbox.tell({ type, claim: entry.shown as Claim })
+    if (type === 'join') roster.tell({ type, claim: entry.shown as Claim, returns: ++entry.returns }, now)
+    else roster.tell({ type, claim: entry.shown as Claim }, now)
   }
 
   /** Declares failed the suspects whose deadline had passed at `due`. Returns those to ask instead. */
@@ -429,7 +430,7 @@ export class MemberRules {
   }
 
   #takeLiving(entry: Entry, update: Update, now: Instant): Reception {
-    const { outbox, suspicions, members, rotation } = this.#parts
+    const { roster, suspicions, members, rotation } = this.#parts
     const { claim } = update
     if (entry.verdict === 'gone' && entry.shown?.instance === claim.instance && isSilentAt(entry, claim.address)) {
       entry.shown = claim
@@ -446,16 +447,16 @@ export class MemberRules {
     onLivingClaim(entry, claim, isElsewhere || replaces)
     if (isElsewhere && previous !== undefined) entry.wasAt = previous.address
     entry.shown = claim
-    if (wasSuspect && entry.reachability.missedProbes >= BELIEVED_UNHEARD) return this.#goOnSuspecting(entry, update, previous as Claim)
+    if (wasSuspect && entry.reachability.missedProbes >= BELIEVED_UNHEARD) return this.#goOnSuspecting(entry, update, previous as Claim, now)
     if (returns) entry.returns++
     suspicions.end(entry)
     members.setVerdict(entry, 'alive')
-    if (replaces) outbox.tell({ type: 'leave', claim: previous, reason: 'replaced' })
+    if (replaces) roster.tell({ type: 'leave', claim: previous, reason: 'replaced' }, now)
     if (previous === undefined || replaces) {
       rotation.add(entry)
-      outbox.tell({ type: 'join', claim, returns: entry.returns })
+      roster.tell({ type: 'join', claim, returns: entry.returns }, now)
     } else if (isRenewed || showsChange(previous, claim)) {
-      outbox.tell({ type: 'update', claim, returns: entry.returns })
+      roster.tell({ type: 'update', claim, returns: entry.returns }, now)
     }
     const { lostAt } = entry.reachability
     if (previous === undefined && lostAt !== undefined) this.#onReturn(lostAt, now)
@@ -464,15 +465,15 @@ export class MemberRules {
       this.#beginSuspicion(entry, update, now, sameLifeSuspect)
       return 'suspicion'
     }
-    if (sameLifeSuspect) outbox.tell({ type: 'recover', claim })
+    if (sameLifeSuspect) roster.tell({ type: 'recover', claim }, now)
     return isElsewhere && previous !== undefined ? 'moved' : 'news'
   }
 
   /** Only an answer ends this suspicion: see {@link BELIEVED_UNHEARD}. */
-  #goOnSuspecting(entry: Entry, update: Update, previous: Claim): Reception {
+  #goOnSuspecting(entry: Entry, update: Update, previous: Claim, now: Instant): Reception {
     const { claim } = update
     if (claim.state === 'suspect') this.#parts.suspicions.confirm(entry, update)
-    if (showsChange(previous, claim)) this.#parts.outbox.tell({ type: 'update', claim, returns: entry.returns })
+    if (showsChange(previous, claim)) this.#parts.roster.tell({ type: 'update', claim, returns: entry.returns }, now)
     return 'news'
   }
 
@@ -487,7 +488,7 @@ export class MemberRules {
   #beginSuspicion(entry: Entry, accusation: Accusation, now: Instant, toldAlready = false): void {
     this.#parts.counters.suspicions++
     this.#parts.suspicions.begin(entry, accusation, now)
-    if (!toldAlready) this.#parts.outbox.tell({ type: 'suspect', claim: entry.shown as Claim, accuser: accusation.accuser ?? this.#self.name })
+    if (!toldAlready) this.#parts.roster.tell({ type: 'suspect', claim: entry.shown as Claim, accuser: accusation.accuser ?? this.#self.name }, now)
   }
 
   /** Tells others what this member found out. An observer keeps it to itself: the claims it holds are only what members say. */
@@ -514,7 +515,7 @@ export class MemberRules {
   }
 
   #remove(entry: Entry, reason: LeaveReason, now: Instant): void {
-    const { suspicions, members, rotation, outbox } = this.#parts
+    const { suspicions, members, rotation, roster } = this.#parts
     const wasMember = entry.verdict !== 'gone'
     // An observer that finds out by itself holds no claim about it.
     entry.heldSince = now
@@ -522,7 +523,7 @@ export class MemberRules {
     suspicions.end(entry)
     members.setVerdict(entry, 'gone')
     rotation.remove(entry)
-    if (wasMember) outbox.tell({ type: 'leave', claim: entry.shown as Claim, reason })
+    if (wasMember) roster.tell({ type: 'leave', claim: entry.shown as Claim, reason }, now)
   }
 }
 

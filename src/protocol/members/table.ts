@@ -303,8 +303,16 @@ export class Entry {
   verdict: Verdict = 'gone'
   /** Defined while the verdict is `suspect`. */
   suspicion: Suspicion | undefined
-  /** How often it has come back onto the list. */
+  /** How often it has come back from the verdict `gone`, or was replaced. */
   returns = 0
+  /** It is not gone, but the user does not see it. This and the next three belong to the roster (roster.ts). */
+  isWithheld = false
+  /** How often the user has seen it join. */
+  listings = 0
+  /** When the user last saw it join, move or leave. */
+  listingChangedAt: Instant
+  /** Its claim when another process last displaced it from its address. */
+  displacedAs: Claim | undefined
   /** Changed only by the transitions in reachability.ts. */
   reachability: Reachability = REACHABLE
   /** How long it takes to answer; undefined until it has. */
@@ -326,6 +334,13 @@ export class Entry {
     this.suspicion = undefined
     this.roundTrip = undefined
     this.wasAt = undefined
+    this.listingChangedAt = now
+    this.displacedAs = undefined
+  }
+
+  /** Whether it is a member for the user and the layers. */
+  get isListed(): boolean {
+    return this.verdict !== 'gone' && !this.isWithheld
   }
 
   get silentAt(): Address | undefined {

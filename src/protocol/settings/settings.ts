@@ -69,6 +69,10 @@ export interface Rules {
   readonly asksTheGone: boolean
   /** Another member's `failed` removes nobody who has not been suspected here. */
   readonly ownSuspicion: boolean
+  /** A peer is not listed while another is listed at its address. */
+  readonly onePerAddress: boolean
+  /** A peer is not listed before it has acked, unless it is on a joining member's first list. */
+  readonly joinNeedsAck: boolean
 }
 
 export const ALL_RULES: Rules = Object.freeze({
@@ -84,6 +88,8 @@ export const ALL_RULES: Rules = Object.freeze({
   stallGuard: true,
   asksTheGone: true,
   ownSuspicion: true,
+  onePerAddress: true,
+  joinNeedsAck: true,
 })
 
 /** All settings of the protocol. Nothing is optional here. */

@@ -90,7 +90,10 @@ describe('V2 What is said of others', () => {
     a.gossip('n', update('m'), update('n'))
     expect([a.pingsTo('n').length, a.pingsTo('m').length]).toEqual([1, 0])
     a.ack('n', a.pingsTo('n')[0]!.sequence)
-    expect(a.log.map(({ words }) => words)).toEqual(['join n', 'join m'])
+    expect(a.log.map(({ words }) => words)).toEqual(['join n'])
+    a.answering.add('m')
+    a.run(10)
+    expect(a.storyOf('m')).toEqual(['join m'])
   })
 
   it('by any other stranger is a reason to ask them', () => {
@@ -117,15 +120,16 @@ describe('V6 One that is gone, and does not answer,', () => {
 
   const BACK = update('d', { incarnation: 9 })
 
-  it('is back on the word of a member that was found failed with it, but only once', () => {
+  it('is a peer again on the word of a member that was found failed with it, but only once, and without an event', () => {
     const a = healing()
     a.gossip('c', BACK)
+    expect(a.engine.lists(BACK.claim)).toBe(true)
     a.answering.delete('c')
     a.run(40_000)
     a.answering.add('c')
     a.gossip('c', update('c', { incarnation: 10 }))
     a.gossip('c', update('d', { incarnation: 10 }))
-    expect([a.storyOf('c').at(-1), a.storyOf('d')]).toEqual(['join c', ['join d', 'suspect d', 'leave d (failed)']])
+    expect([a.storyOf('c').at(-1), a.storyOf('d'), a.engine.lists(BACK.claim)]).toEqual(['join c', [], false])
   })
 
   it.each<[string, (a: Member) => void]>([
@@ -138,7 +142,7 @@ describe('V6 One that is gone, and does not answer,', () => {
   ])('is not back %s', (_, tell) => {
     const a = healing()
     tell(a)
-    expect(a.storyOf('d')).toEqual([])
+    expect(a.engine.peerAddresses).toHaveLength(2)
   })
 
   it.each<[string, (a: Member) => void]>([
@@ -147,13 +151,13 @@ describe('V6 One that is gone, and does not answer,', () => {
   ])('is not back if %s', (_, between) => {
     const a = healing(between)
     a.gossip('c', BACK)
-    expect(a.storyOf('d')).toEqual([])
+    expect(a.engine.peerAddresses).toHaveLength(2)
   })
 
   it('is not back on the word of somebody who answers for that member elsewhere', () => {
     const a = healing(undefined, { address: STRANGE })
     a.hear(packet(claim('c'), GOSSIP, BACK), STRANGE)
-    expect(a.storyOf('d')).toEqual([])
+    expect(a.engine.peerAddresses).toHaveLength(2)
   })
 })
 

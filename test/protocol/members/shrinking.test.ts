@@ -184,7 +184,7 @@ describe('The last question', () => {
     const rig = five()
     rig.memberRules.suspect(rig.b, false, at(0))
     expect(asked(rig, 11_500)).toEqual(['b last'])
-    rig.memberRules.answered(rig.b)
+    rig.memberRules.answered(rig.b, at(0))
     expect([asked(rig, 12_000), asked(rig, 23_999), rig.b.verdict]).toEqual([[], [], 'suspect'])
     expect([asked(rig, 24_000), rig.b.verdict]).toEqual([['b witness'], 'suspect'])
   })

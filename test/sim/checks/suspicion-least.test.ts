@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { suspicionLeastChecker } from '../../../sim/checks/suspicion-least.ts'
-import { claimOf, History, type Writer } from './history.ts'
+import { claimOf, History, memberOf, type Writer } from './history.ts'
 
 /** By the profile `lan`, up to ten members: 2 x max(1, log10 n) intervals. */
 const LEAST_MS = 2000
@@ -37,6 +37,18 @@ describe('the checker of suspicions', () => {
     const history = new History(suspicionLeastChecker())
     history.member('a').joins('b', 5).holds(claimOf('b', 'failed', 5)).judges('b', 'gone')
     expect(history.found).toEqual(['it is removed without having been suspected'])
+  })
+
+  it.each([
+    [false, ['it leaves without a verdict, and no other process has acked at its address']],
+    [true, []],
+  ])('lets one leave at once only if another process has acked at its address (%s)', (hasAcked, found) => {
+    const history = new History(suspicionLeastChecker())
+    const writer = history.member('a').joins('b', 5, 'b-1')
+    history.member('b').holds(claimOf('b', 'alive', 5)).sends('ack')
+    history.member('c').holds({ ...claimOf('b', 'alive', 5), name: 'c' }).sends(hasAcked ? 'ack' : 'ping')
+    writer.tells('leave', memberOf('b', 'failed'), 'failed')
+    expect(history.found).toEqual(found)
   })
 
   it('counts from the last time that it was taken for alive', () => {

@@ -162,10 +162,10 @@ export const OWN_MUTANTS: readonly Mutant[] = [
         return reception
       }
 
-      override answered(entry: Table.Entry): void {
+      override answered(entry: Table.Entry, now: Instant): void {
         const answers = (this.#answers.get(entry.name) ?? -Infinity) + 1
         this.#answers.set(entry.name, answers)
-        if (answers <= 8) super.answered(entry)
+        if (answers <= 8) super.answered(entry, now)
       }
 
       override judgeSuspects(due: Instant, now: Instant): ReturnType<Rules.MemberRules['judgeSuspects']> {

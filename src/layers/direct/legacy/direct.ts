@@ -120,7 +120,7 @@ export class Direct {
   #sendAnswer({ number, toAll, asker }: Question, data: Uint8Array): void {
     // It may have drawn a new instance since, and still waits. Another life of its name does not take the answer.
     const entry = this.#parts.members.get(asker.name)
-    if (entry?.shown !== undefined && entry.verdict !== 'gone')
+    if (entry?.shown !== undefined && entry.isListed)
       this.#send(entry, { kind: 'answer', number, targetInstance: asker.instance, toAll, data })
   }
 
