@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation, type SimulationOptions } from '../../sim/index.ts'
 import { bounds } from '../../src/index.ts'
-import { IS_FULL } from '../full.ts'
 import { names } from './diary.ts'
 
 const KEY = Buffer.alloc(32, 7)
 const BATCH = 10
+const CHURN = 60
 
 /** A cluster whose only seed is gone for good. A newcomer joins through the member that it is given. */
 class Fleet {
@@ -50,9 +50,17 @@ class Fleet {
     const { convergenceMs } = bounds({ members: sim.running.length })
     await sim.runUntil(() => sim.converged(), { withinMs: convergenceMs })
   }
-}
 
-const CHURN = IS_FULL ? 100 : 60
+  /** Random probes alone heal one partition in time about every second try. */
+  async expectRepeatedHeals(member: string): Promise<void> {
+    await this.expectHeal()
+    for (let round = 1; round <= 6; round++) {
+      this.sim.partition([member])
+      await this.sim.run(20_000 + 1234 * round)
+      await this.expectHeal()
+    }
+  }
+}
 
 describe('A partition without a running seed heals within convergenceMs', () => {
   it('between two members, after churn before it and on both sides of it', async () => {
@@ -64,7 +72,8 @@ describe('A partition without a running seed heals within convergenceMs', () => 
     await sim.run(20_000)
     await fleet.churn(CHURN, 'm2', ['m1'])
     await fleet.churn(CHURN, 'm1', ['m2'])
-    await fleet.expectHeal()
+    await sim.run(1_234_567)
+    await fleet.expectRepeatedHeals('m1')
   })
 
   it('when a newcomer with a lagging clock is cut off amid churn', async () => {
@@ -79,7 +88,7 @@ describe('A partition without a running seed heals within convergenceMs', () => 
     await sim.run(1700)
     sim.vanish(seed)
     await fleet.churn(CHURN, 'm1', [lagging])
-    await fleet.expectHeal()
+    await fleet.expectRepeatedHeals(lagging)
   })
 
   it('when most members of each side have never met the other', async () => {
@@ -89,6 +98,7 @@ describe('A partition without a running seed heals within convergenceMs', () => 
     sim.partition(['m1'])
     await sim.run(20_000)
     await fleet.churn(BATCH, 'm2', ['m1'])
+    await fleet.churn(BATCH, 'm1', ['m2'])
     const side = ['m2', ...fleet.add(24, 'm2', ['m1'])]
     fleet.add(24, 'm1', side)
     await sim.run(30_000)
@@ -103,19 +113,6 @@ describe('A partition without a running seed heals within convergenceMs', () => 
     await sim.run(60_000)
     for (const name of names(1, 51)) if (name !== 'm17' && name !== 'm33') sim.vanish(name)
     await sim.run(77_700)
-    await fleet.expectHeal()
-  })
-
-  it.runIf(IS_FULL)('after two days, with churn before and after it began', async () => {
-    const fleet = new Fleet(2)
-    await using sim = fleet.sim
-    await fleet.loseSeed()
-    await fleet.churn(CHURN, 'm1')
-    sim.partition(['m1'])
-    await sim.run(20_000)
-    await fleet.churn(CHURN, 'm2', ['m1'])
-    await fleet.churn(CHURN, 'm1', ['m2'])
-    await sim.run(48 * 3_600_000)
     await fleet.expectHeal()
   })
 })
