@@ -676,7 +676,7 @@ export class Detector {
       for (const name of concerned) {
         const peer = members.get(name)
         // In a partition half of them are on the other side, and each packet takes a token from gossip.
-        if (peer?.shown !== undefined && (peer.verdict === 'alive' || !suspicions.areMany)) gossip.answer(peer.shown.address, entry.name)
+        if (peer?.shown !== undefined && (peer.verdict === 'alive' || !suspicions.areMany)) gossip.answer(peer.shown.address, entry.name, name)
       }
     }
     return outcome === 'began'

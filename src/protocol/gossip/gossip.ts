@@ -82,9 +82,9 @@ export class Gossip {
     this.#unfilled = new TokenBucket(UNFILLED_SHARE * settings.gossipPerSecond, settings.gossipBurst, now)
   }
 
-  /** Soon tells one address the claim that is held about a name. */
-  answer(to: Address, name: string): void {
-    tell(this.#answers, to, name, undefined)
+  /** Soon tells one address the claim that is held about a name. `target` is the recipient, unless it has just sent from there. */
+  answer(to: Address, name: string, target?: string): void {
+    tell(this.#answers, to, name, target)
   }
 
   /**
