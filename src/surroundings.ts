@@ -3,6 +3,7 @@
  * simulator virtual ones. The same cluster code runs on both, and it cannot touch anything that is not in this file.
  */
 import type { ActivityListener } from './protocol/activity.ts'
+import type { FormerMember } from './protocol/members/former.ts'
 import type { StateWatch } from './protocol/members/table.ts'
 import type { Randomness } from './protocol/tools/random.ts'
 import type { Address, Claim, Message } from './protocol/types.ts'
@@ -112,6 +113,12 @@ export const LEAVE_SIGNALS = ['SIGTERM', 'SIGINT', 'SIGHUP', 'SIGQUIT', 'SIGBREA
 /** A signal that the option `leaveOn` accepts. */
 export type LeaveSignal = (typeof LEAVE_SIGNALS)[number]
 
+/** Whom a simulated member knows from the beginning. */
+export interface Acquaintances {
+  readonly claims: readonly Claim[]
+  readonly former: readonly FormerMember[]
+}
+
 export interface Surroundings {
   /** Monotonic time in milliseconds, with fractions. */
   now(): number
@@ -169,7 +176,7 @@ export interface Surroundings {
    * list of all, which is whole by the time of the next timer; undefined for one that comes later. Absent in production, where a member
    * has to find the others.
    */
-  readonly acquaint?: ((self: Claim) => readonly Claim[] | undefined) | undefined
+  readonly acquaint?: ((self: Claim) => Acquaintances | undefined) | undefined
   /** Sees what the cluster holds, as it changes: the simulator's checkers use it. Absent in production. */
   readonly watch?: ClusterWatch | undefined
   /** Is told of leases, topic gaps, presence changes and relays, for the simulator's reports. Absent in production. */

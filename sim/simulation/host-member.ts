@@ -2,6 +2,7 @@
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { Member } from '../../src/client/member.ts'
 import { type ClusterOptions, resolveOptions } from '../../src/cluster/options.ts'
+import type { FormerMember } from '../../src/protocol/members/former.ts'
 import type { LeaveReason } from '../../src/protocol/outbox.ts'
 import type { Claim } from '../../src/protocol/types.ts'
 import { Hangs } from '../checks/hangs.ts'
@@ -101,7 +102,7 @@ export class HostMember<M> implements HostView {
    * This member, not started yet, will know those of its circle and they it. A second one of a name is left out: it has to find out by
    * itself that it is one too many.
    */
-  enter(circles: Map<string, Circle>): void {
+  enter(circles: Map<string, Circle>, former: readonly FormerMember[]): void {
     if (this.options.discover === 'machine') return
     const { cluster, tag, observes } = this
     const { process } = this.#owner
@@ -115,7 +116,7 @@ export class HostMember<M> implements HostView {
       // Its service took its time, and the others have looked who is there.
       if (scheduler.doing !== doing) return undefined
       if (!observes) claims.push(self)
-      return claims
+      return { claims, former }
     }
   }
 

@@ -1,6 +1,7 @@
 /** The hosts of a simulation. Each is a machine on which one process after the other runs (host-process.ts). */
 import { printed } from '../../src/checks.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { FormerMember } from '../../src/protocol/members/former.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import type { FaultKind } from '../kernel/faults.ts'
 import { Appointment } from '../kernel/loop.ts'
@@ -33,8 +34,12 @@ export function hasPrograms({ program, backends = {} }: Pick<SimulationOptions, 
 export class SimulatedHosts<M> {
   /** In the order in which they were added. Hosts are never removed. */
   readonly all: SimulatedHost<M>[] = []
-  /** The members of their current or last processes. Updated in place. */
+  /** The members of their current or last processes, except those of {@link SimulatedHosts.foreign} hosts. Updated in place. */
   readonly members: HostMember<M>[] = []
+  /** The names of hosts, yet to be added, that run a member of another cluster. */
+  readonly foreign: Set<string> = new Set()
+  /** The failed members that a warm start remembers. */
+  former: readonly FormerMember[] = []
   /** Entry files that have started a member. Bound: the programs of the run. */
   readonly #memberEntries = new Set<string>()
   /** The same hosts by name. */
@@ -121,7 +126,7 @@ export class SimulatedHosts<M> {
     /** Key: cluster. */
     const circles = new Map<string, Circle>()
     for (const { name, current } of this.all.filter((host) => !host.current.started)) {
-      if (this.#options.warm === true) current.member?.enter(circles)
+      if (this.#options.warm === true) current.member?.enter(circles, this.former)
       const delayMs = this.#delaysMs.get(name) ?? 0
       if (delayMs === 0) current.start()
       else this.#after(delayMs, () => current.start())
@@ -144,7 +149,7 @@ export class SimulatedHosts<M> {
       if (program !== undefined) return new ProgramProcess(this.#context, machine, count, program)
       return new MemberProcess(this.#context, machine, count, memberOptions(machine.name, names, this.#options))
     })
-    this.members.push(...host.current.members)
+    if (!this.foreign.has(machine.name)) this.members.push(...host.current.members)
     this.all.push(host)
     this.#byName.set(machine.name, host)
     return host
@@ -153,9 +158,10 @@ export class SimulatedHosts<M> {
   #listMembers(): void {
     this.members.length = 0
     for (const {
+      name,
       current: { members, program },
     } of this.all) {
-      this.members.push(...members)
+      if (!this.foreign.has(name)) this.members.push(...members)
       if (program !== undefined && members.length > 0) this.#memberEntries.add(program.entry.href)
     }
   }

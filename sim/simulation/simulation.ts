@@ -12,6 +12,7 @@
  */
 import { isIPv6 } from 'node:net'
 import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { FormerMember } from '../../src/protocol/members/former.ts'
 import { Agreement } from './agreement.ts'
 import { checkArguments, refuseLoop } from './arguments.ts'
 import { Checkers } from '../checks/checkers.ts'
@@ -257,6 +258,16 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   /** @internal The first process of this host starts this much later than the others. Must be called before the first run. */
   delayStart(name: string, ms: number): void {
     this.#hosts.delayStart(name, ms)
+  }
+
+  /** @internal The members of a warm start remember these as failed. Must be called before the first run. */
+  rememberFormer(former: readonly FormerMember[]): void {
+    this.#hosts.former = former
+  }
+
+  /** @internal This host will run a member of another cluster, which {@link Simulation.converged} ignores. Must be called before it is added. */
+  markForeign(name: string): void {
+    this.#hosts.foreign.add(name)
   }
 
   /** @internal Has code run in the process of a host, if one runs: once it goes on, if it stands still. */

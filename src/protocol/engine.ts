@@ -34,6 +34,7 @@ import { Layers } from './layers.ts'
 import { Greetings, type GreetingParts } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
 import type { Findings, Occasion, Source } from './lists/session.ts'
+import { type FormerMember, rememberFormer } from './members/former.ts'
 import { Healing } from './members/healing.ts'
 import { saysLiving } from './members/precedence.ts'
 import { ListedMembers, returnsOf, Roster } from './members/roster.ts'
@@ -324,13 +325,14 @@ export class Engine {
    * Begins among members that know one another already, `claims` being those of all: it has joined at once, and tells nobody.
    * The claims are believed as they are, so only whoever runs all these members can make them.
    */
-  startAmong(claims: readonly Claim[], now: Instant, { hasSeeds }: { readonly hasSeeds: boolean }): void {
-    const { memberRules, greetings, reach, outbox, accepts } = this.#parts
+  startAmong(claims: readonly Claim[], now: Instant, { hasSeeds, former = [] }: { readonly hasSeeds: boolean; readonly former?: readonly FormerMember[] }): void {
+    const { members, memberRules, greetings, reach, outbox, accepts } = this.#parts
     if (hasSeeds) greetings.seekSeeds(now)
     // They know its address from the beginning, and so that it works.
     reach.told(now)
     reach.asked(now)
     memberRules.takeAll(accepts === undefined ? claims : claims.filter(accepts), now)
+    rememberFormer(members, former, now)
     this.#tellAnnounced()
     greetings.markJoined(now)
     this.#parts.layers.reportChanges(now)

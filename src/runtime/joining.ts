@@ -119,9 +119,13 @@ export class Joining {
     const known = surroundings.acquaint?.(engine.self)
     if (known === undefined) driver.input((_, now) => engine.start(now, { hasSeeds }))
     else
-      surroundings.timer(0, () => driver.input((_, now) => engine.startAmong(known, now, { hasSeeds })), {
-        unref: options.unref,
-      })
+      surroundings.timer(
+        0,
+        () => driver.input((_, now) => engine.startAmong(known.claims, now, { hasSeeds, former: known.former })),
+        {
+          unref: options.unref,
+        },
+      )
     if (this.#wait?.isOverdue === true) driver.input(() => this.#continueWithoutSeed())
     this.#checkPortsLater(endpoint)
   }
