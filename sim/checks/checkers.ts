@@ -9,6 +9,7 @@ import { causeWords, type Scheduler } from '../kernel/scheduler.ts'
 import type { Network } from '../network/network.ts'
 import { packetKind } from '../network/packets.ts'
 import { answerChecker } from './answer.ts'
+import { answeredChecker } from './answered.ts'
 import { blamelessChecker } from './blameless.ts'
 import { broadcastsChecker } from './broadcasts.ts'
 import { budgetChecker } from './budget.ts'
@@ -28,6 +29,7 @@ import { lastRepliesChecker } from './messages/last-replies.ts'
 import { orderChecker } from './messages/order.ts'
 import { topicsChecker } from './messages/topics.ts'
 import { namesakeChecker } from './namesake.ts'
+import { onePerAddressChecker } from './one-per-address.ts'
 import type { StateEvent } from './progress/events.ts'
 import { leaseProgressChecker } from './progress/lease.ts'
 import { messageProgressChecker } from './progress/messages.ts'
@@ -61,7 +63,10 @@ export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
     make: blamelessChecker,
     demands: 'a running member is removed only with a cause: since the suspicion can have arisen, datagrams between it and other members failed, or it or the observer stalled',
   },
-  story: { make: storyChecker, demands: 'events and `members()` agree at every event, and the events about a name come in their order' },
+  story: {
+    make: () => [storyChecker(), onePerAddressChecker(), answeredChecker()],
+    demands: 'events and `members()` agree at every event, the events about a name or an address come in their order, and only a process that has answered joins',
+  },
   budget: { make: budgetChecker, demands: 'datagrams, gossip, pages and remembered names stay within their limits' },
   repair: { make: repairChecker, demands: 'anti-entropy does not run between identical lists' },
   answer: { make: answerChecker, demands: 'a stale claim is answered with the newer one' },

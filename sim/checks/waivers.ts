@@ -16,7 +16,7 @@ const WAIVING = [
 ] as const
 
 /** These are listed only once they have waived, so that results of releases without them do not seem to have run them. */
-const NEWER = ['message-progress', 'presence-progress'] as const
+const NEWER = ['message-progress', 'presence-progress', 'story'] as const
 
 export type WaivingChecker = (typeof WAIVING | typeof NEWER)[number]
 

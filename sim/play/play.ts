@@ -11,6 +11,7 @@ import { changesPaths } from '../checks/progress/paths.ts'
 import { converge, stayConverged } from './checks/convergence.ts'
 import { Endings } from './checks/endings.ts'
 import { Exits } from './checks/exits.ts'
+import { ForeignWarnings } from './checks/foreign.ts'
 import { refuseIf, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { causeText } from '../../src/errors.ts'
 import type { Moment } from '../kernel/moments.ts'
@@ -20,6 +21,8 @@ import { Simulation } from '../simulation/simulation.ts'
 import { Calls, PATIENCE_MS } from './calls.ts'
 import { Clients } from './clients.ts'
 import { Conditions } from './conditions.ts'
+import { applyInternal, internalOptions } from './internal.ts'
+import type { InternalScenario } from '../scenario/internal.ts'
 import { PLAY_FIELDS, type RunOptions } from './options.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import { programScenario } from './programs.ts'
@@ -72,15 +75,16 @@ export async function runScenario<S, M>(written: Scenario, options: RunOptions<S
   refuseIf(problemsOf(options, objectOf(PLAY_FIELDS)), 'the options of play have')
   const { program, backends = {} } = options
   const parsed = withBackends(written, Object.keys(backends))
-  const scenario = program === undefined ? parsed : programScenario(parsed)
-  const { seed, members, warm, settings, thread, hungAfterMs, mtu, network, clocks, receiveBufferBytes, silentPorts } = scenario
+  const scenario: InternalScenario = program === undefined ? parsed : programScenario(parsed)
+  const { seed, members, warm, settings, thread, hungAfterMs, mtu, network, clocks, receiveBufferBytes, silentPorts, internal = {} } = scenario
   const namesakes = namesakesIn(scenario)
   /** Those of each life of a member. */
   const given: Partial<ClusterOptions<M>>[] = []
   const own = (host: string): Partial<ClusterOptions<M>> => {
     const name = namesakes.get(host)
     const made = {
-      ...settings, thread, hungAfterMs, mtu, ...(scenario.sealed === true ? { keys: [KEY] } : {}), ...scenario.options?.[host], ...options.options?.(host),
+      ...settings, thread, hungAfterMs, mtu, ...(scenario.sealed === true ? { keys: [KEY] } : {}), ...internalOptions(internal, host),
+      ...scenario.options?.[host], ...options.options?.(host),
       ...(name === undefined ? {} : { name }),
     } as Partial<ClusterOptions<M>>
     given.push(made)
@@ -96,6 +100,7 @@ export async function runScenario<S, M>(written: Scenario, options: RunOptions<S
   sim.history.runsPrograms = program !== undefined
   if ((options.service ?? program ?? options.backends) !== undefined) sim.history.replayArguments = undefined
   for (const [host, ms] of Object.entries(scenario.startMs ?? {})) sim.delayStart(host, ms)
+  applyInternal(sim, internal)
   const measured = new Measurement(sim, scenario, given)
   const conditions = new Conditions(options)
   conditions.watch(sim)
@@ -138,8 +143,10 @@ async function playThrough<S, M>(
   const exits = new Exits(sim, (host) => backends.includes(host) || program?.(host) !== undefined)
   const supervisor = program && new Supervisor(sim, (host) => (backends.includes(host) ? undefined : program(host)), measured, exits)
   const endings = program === undefined ? new Endings(sim, scenario) : undefined
+  const foreign = new ForeignWarnings(sim, scenario)
   const checkEndings = async (): Promise<void> => {
     exits.check()
+    foreign.check()
     await endings?.check()
   }
   const [holds, replays] = [new Holds(sim, scenario), new Replays(sim, scenario)]
@@ -149,6 +156,7 @@ async function playThrough<S, M>(
     else sim.withoutWarnings(() => perform(sim, { calls, holds, replays, traffic }, step))
     if (step.do === 'add' || step.do === 'restart') traffic.listen(step.host)
     exits.after(step)
+    foreign.after(step)
     if (!('host' in step && backends.includes(step.host))) endings?.after(step)
     measured.detections.after()
   }

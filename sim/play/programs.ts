@@ -1,6 +1,7 @@
 /** Scenarios for programs, which choose their own name, settings, keys, addresses, metadata and messages. */
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
 import type { Constraints } from '../scenario/constraints.ts'
+import type { InternalScenario } from '../scenario/internal.ts'
 import { isLeaseStep, type Scenario, type Step } from '../scenario/scenario.ts'
 
 /** A correct program survives these only if it was configured for such a network, or names no host by its address. */
@@ -41,7 +42,7 @@ export function programConstraints(given: Constraints = {}): Constraints {
 }
 
 /** The scenario without what a program decides itself. */
-export function programScenario(scenario: Scenario): Scenario {
+export function programScenario(scenario: InternalScenario): Scenario {
   const {
     settings: _settings,
     thread: _thread,
@@ -49,6 +50,7 @@ export function programScenario(scenario: Scenario): Scenario {
     mtu: _mtu,
     sealed: _sealed,
     warm: _warm,
+    internal: _internal,
     options,
     ...rest
   } = scenario

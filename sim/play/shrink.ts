@@ -5,6 +5,7 @@
  */
 import { callable, type Field, number, objectOf, optional, problemsOf } from '../../src/checks.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
+import type { InternalScenario } from '../scenario/internal.ts'
 import { scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import type { RunOptions } from './options.ts'
 import { play } from './play.ts'
@@ -51,7 +52,7 @@ const OPTIONS: Readonly<Record<keyof ShrinkOptions, Field>> = {
 const DOES_NOT_FAIL = 'the scenario cannot be shrunk, as it does not fail: give the test the same service, options and invariants as the play that failed'
 
 /** The pass that removes most comes first. */
-const PASSES: readonly Pass[] = [nothingAfterFailure, noCalls, fewerFaults, fewerPayloads, fewerCalls, plainEnd, fewerHosts, fewerOptions, smallerGroups, shorterTimes]
+const PASSES: readonly Pass[] = [nothingAfterFailure, noCalls, fewerFaults, fewerPayloads, fewerCalls, plainEnd, fewerHosts, lessInternal, fewerOptions, smallerGroups, shorterTimes]
 
 /**
  * The smallest scenario found for which `fails` is still true. It must be true for the given one, or this rejects with
@@ -79,8 +80,10 @@ export async function shrinkWithin(
   const { playsAtMost = PLAYS_AT_MOST, onProgress } = options
   const { isAllowed = () => true } = context
   const needsSeed = seedRunsInTheEnd(scenario)
-  // Options may depend on each other; and without a running seed no member is promised to find the others.
-  const isFair = (candidate: Scenario): boolean => isAllowed(candidate) && (!needsSeed || seedRunsInTheEnd(candidate)) && scenarioProblems(candidate).length === 0
+  // Without a running seed, members are promised to find only those that they have met.
+  const canMeet = (candidate: Scenario): boolean => seedRunsInTheEnd(candidate) || (!needsSeed && candidate.warm === scenario.warm)
+  // Options may depend on each other.
+  const isFair = (candidate: Scenario): boolean => isAllowed(candidate) && canMeet(candidate) && scenarioProblems(candidate).length === 0
   /** The texts of all scenarios that were tried. Bound: the plays. */
   const tried = new Set<string>([scenarioText(scenario)])
   let smallest = scenario
@@ -242,6 +245,19 @@ function* fewerHosts(start: Scenario): Walk {
   return current
 }
 
+/** Removes each part of the internal setup, and shortens its history. */
+function* lessInternal(start: InternalScenario): Walk {
+  const current: InternalScenario = yield* eachWithout(start, ({ internal }: InternalScenario) => internal ?? {}, (scenario, internal) => {
+    return { ...scenario, internal: Object.values(internal).some((part) => part !== undefined) ? internal : undefined }
+  })
+  const { internal } = current
+  const history = internal?.history
+  if (history === undefined) return current
+  return yield* eachSmaller(current, (scenario: InternalScenario) => scenario.internal?.history?.count ?? 0, (scenario, count) => {
+    return { ...scenario, internal: { ...internal, history: { ...history, count } } }
+  })
+}
+
 /** Resets each setting and each link option to its default, gives each added host a name of its own, and each fault a plain time. */
 function* fewerOptions(start: Scenario): Walk {
   let current = start
@@ -398,9 +414,13 @@ function withoutMember(scenario: Scenario, member: number): Scenario {
 }
 
 /** With the hosts renamed or removed in the fields that have an entry by host. */
-function withHostKeys(scenario: Scenario, renamed: (host: string) => string | undefined): Scenario {
-  const { options, clocks, startMs } = scenario
-  return { ...scenario, options: withKeys(options, renamed), clocks: withKeys(clocks, renamed), ...(startMs && { startMs: withKeys(startMs, renamed) }) }
+function withHostKeys(scenario: InternalScenario, renamed: (host: string) => string | undefined): InternalScenario {
+  const { options, clocks, startMs, internal } = scenario
+  const foreign = internal?.foreign?.flatMap((host) => renamed(host) ?? [])
+  return {
+    ...scenario, options: withKeys(options, renamed), clocks: withKeys(clocks, renamed), ...(startMs && { startMs: withKeys(startMs, renamed) }),
+    ...(foreign && { internal: { ...internal, foreign: foreign.length === 0 ? undefined : foreign } }),
+  }
 }
 
 /** With the keys renamed or removed; undefined if none is left. */

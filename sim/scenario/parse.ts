@@ -4,6 +4,7 @@ import { settingProblems } from '../../src/cluster/options.ts'
 import { withoutExpert } from '../../src/deprecated.ts'
 import { isLoop } from '../network/links.ts'
 import { UPLINK_FIELDS } from '../network/uplink.ts'
+import { type InternalScenario, needsFixedNames } from './internal.ts'
 import { readScenarioData } from './json.ts'
 import { normalizeScenario } from './normalize.ts'
 import { firstProblems, invalidScenario } from './problems.ts'
@@ -47,13 +48,13 @@ export function scenarioText(scenario: Scenario): string {
 }
 
 /** All fields that are given, in the order of the table, and all options in the order of their names. */
-function ordered(scenario: Scenario): Scenario {
-  const { settings, options, network, clocks, startMs, clients } = scenario
+function ordered(scenario: InternalScenario): Scenario {
+  const { settings, options, network, clocks, startMs, clients, internal } = scenario
   const steps = scenario.steps.map((step) => {
     const sorted = { ...step, ...('options' in step ? { options: byName(step.options) } : {}), ...('after' in step ? { after: byName(step.after) } : {}) }
     return inOrder(sorted, stepFields(step.do)) as unknown as Step
   })
-  const sorted = { ...scenario, settings: byName(settings), options: byName(options), network: byName(network), clocks: byName(clocks), startMs: byName(startMs), clients: byName(clients), steps }
+  const sorted = { ...scenario, settings: byName(settings), options: byName(options), network: byName(network), clocks: byName(clocks), startMs: byName(startMs), clients: byName(clients), internal: byName(internal), steps }
   return inOrder(sorted, SCENARIO_FIELDS) as unknown as Scenario
 }
 
@@ -71,7 +72,17 @@ function byName(value: unknown): unknown {
 
 function conflicts(scenario: Scenario): readonly string[] {
   const problems = settingProblems(withoutExpert(scenario.settings ?? {}))
-  return [...problems.map((text) => `settings: ${text}`), ...strangerProblems(scenario), ...backendProblems(scenario), ...orderProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps)]
+  return [...problems.map((text) => `settings: ${text}`), ...strangerProblems(scenario), ...backendProblems(scenario), ...orderProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps), ...internalProblems(scenario)]
+}
+
+function internalProblems({ internal = {}, warm, steps }: InternalScenario): readonly string[] {
+  const { defaultNames, history, foreign = [] } = internal
+  const isAdded = (host: string): boolean => steps.some((step) => step.do === 'add' && step.host === host)
+  return [
+    ...(defaultNames === true && needsFixedNames({ steps }) ? [problem('internal.defaultNames', 'must not be set with a lease or a shared name', defaultNames)] : []),
+    ...(history !== undefined && warm !== true ? [problem('warm', 'must be true for internal.history', warm)] : []),
+    ...foreign.flatMap((host, index) => (isAdded(host) ? [] : [problem(`internal.foreign[${index}]`, 'must be a host that a step adds', host)])),
+  ]
 }
 
 function strangerProblems(scenario: Scenario): readonly string[] {

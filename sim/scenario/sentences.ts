@@ -6,6 +6,7 @@ import type { LatencyOptions } from '../kernel/latency.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
 import { needsFinalHeal } from './final-heal.ts'
+import type { InternalScenario, InternalSetup } from './internal.ts'
 import { aimOf, endMs, type Scenario, type ScenarioClients, type Step, type TrafficStep } from './scenario.ts'
 
 /** The whole of a scenario: a sentence about the world, one for each step, and one for the final heal if it ends a partition. */
@@ -52,7 +53,7 @@ function ordinal(count: number): string {
   return `${count}${['th', 'st', 'nd', 'rd'][last] ?? 'th'}`
 }
 
-function opening({ seed, members, warm, settings, thread, hungAfterMs, mtu, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts, backends = [], startMs = {}, clients }: Scenario, runsPrograms: boolean): string {
+function opening({ seed, members, warm, settings, thread, hungAfterMs, mtu, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts, backends = [], startMs = {}, clients, internal = {} }: InternalScenario, runsPrograms: boolean): string {
   const { profile = 'lan', expert: _, ...single } = settings ?? {}
   const changes = Object.entries(single).filter(([, value]) => value !== undefined)
   const but = changes.length === 0 ? '' : `, but ${changes.map(([name, value]) => `${name} ${value}`).join(', ')}`
@@ -65,6 +66,7 @@ function opening({ seed, members, warm, settings, thread, hungAfterMs, mtu, opti
     ...(hungAfterMs === undefined ? [] : [`a service counts as hung after ${lengthText(hungAfterMs)}`]),
     ...(mtu === undefined ? [] : [`members assume an MTU of ${mtu}`]),
     ...(warm === true ? ['all know one another from the beginning'] : []),
+    ...internalClauses(internal),
     ...(sealed === true ? ['traffic is encrypted'] : []),
     everyLink(network ?? {}),
     ...Object.entries(options).map(([host, given]) => optionsText(host, given)),
@@ -73,6 +75,14 @@ function opening({ seed, members, warm, settings, thread, hungAfterMs, mtu, opti
     ...(silentPorts === true ? ['ports where nothing listens are silent'] : []),
   ]
   return `Seed ${seed}: ${parts.join('; ')}.`
+}
+
+function internalClauses({ defaultNames, history, foreign = [] }: InternalSetup): readonly string[] {
+  return [
+    ...(defaultNames === true ? ['each process has a new default name'] : []),
+    ...(history === undefined ? [] : [`${counted(history.count, 'member')} failed earlier, one every ${lengthText(history.everyMs)}`]),
+    ...foreign.map((host) => `${host} belongs to another cluster`),
+  ]
 }
 
 function clientsText({ count, calls }: ScenarioClients): string {

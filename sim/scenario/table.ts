@@ -4,6 +4,7 @@ import {
 } from '../../src/checks.ts'
 import { ADDRESS_FIELDS, PROTOCOL_FIELDS } from '../../src/cluster/options.ts'
 import { encodeMessage } from '../../src/layers/direct/payload.ts'
+import { GONE_ROOM } from '../../src/protocol/members/table.ts'
 import { BUSY_AFTER_MS } from '../../src/protocol/service-state.ts'
 import { encodeMetadata } from '../../src/wire/metadata.ts'
 import { nameFault } from '../../src/wire/text.ts'
@@ -12,7 +13,8 @@ import { MOST_HOSTS } from '../machine/machine.ts'
 import { MOMENTS } from '../kernel/moments.ts'
 import { linkCheck } from '../network/link-options.ts'
 import { addressCheck, addressesCheck, portsCheck } from '../network/routes.ts'
-import type { Scenario, Step } from './scenario.ts'
+import type { InternalScenario } from './internal.ts'
+import type { Step } from './scenario.ts'
 
 /** A year: no run and no fault lasts longer. */
 export const LONGEST_MS = 31_536_000_000
@@ -143,6 +145,10 @@ const step: Check = (value, path, problems) => {
 
 const settings: Check = objectOf(PROTOCOL_FIELDS)
 
+const history = objectOf({ count: required(number({ whole: true, atLeast: 1, atMost: GONE_ROOM })), everyMs: required(period) })
+
+const internal: Check = objectOf({ defaultNames: optional(flag), history: optional(history), foreign: optional(hosts) })
+
 /** An object whose keys are hosts. */
 function byHost(check: Check, what: string): Check {
   return (value, path, problems) => {
@@ -152,7 +158,7 @@ function byHost(check: Check, what: string): Check {
 }
 
 /** Key: field of a scenario. */
-export const SCENARIO_FIELDS: Readonly<Record<keyof Scenario, Field>> = {
+export const SCENARIO_FIELDS: Readonly<Record<keyof InternalScenario, Field>> = {
   seed: required(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER })),
   members: required(number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })),
   warm: optional(flag),
@@ -170,6 +176,7 @@ export const SCENARIO_FIELDS: Readonly<Record<keyof Scenario, Field>> = {
   startMs: optional(byHost(delay, 'delays')),
   clients: optional(objectOf({ count: required(clientCount), calls: required(arrayOf(json, 'JSON data', 1)) })),
   calmMs: optional(delay),
+  internal: optional(internal),
   steps: required(arrayOf(step, 'steps')),
 }
 

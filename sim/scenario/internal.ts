@@ -1,0 +1,29 @@
+/**
+ * The part of a scenario that only tests rollcall itself. It is no public API: only the swarm generates it. It has one
+ * field of its own in the file, so such a scenario is still a valid {@link Scenario} to parse, play and shrink.
+ */
+import { isLeaseStep, namesakesIn, type Scenario } from './scenario.ts'
+
+export interface InternalScenario extends Scenario {
+  readonly internal?: InternalSetup | undefined
+}
+
+export interface InternalSetup {
+  /** Members get no `name` option, so each process has a new name. */
+  readonly defaultNames?: boolean | undefined
+  /** The failed members that all remember at the start. It needs `warm`. */
+  readonly history?: FailureHistory | undefined
+  /** Added hosts that run a member of another cluster, without seeds. */
+  readonly foreign?: readonly string[] | undefined
+}
+
+/** Voters and name conflicts need names that are known in advance. */
+export function needsFixedNames({ steps }: Pick<Scenario, 'steps'>): boolean {
+  return namesakesIn({ steps }).size > 0 || steps.some(isLeaseStep)
+}
+
+/** `count` members failed, one every `everyMs` until the start. Nobody has their addresses. */
+export interface FailureHistory {
+  readonly count: number
+  readonly everyMs: number
+}
