@@ -295,7 +295,7 @@ class SimulatedHost<M> {
   /** The clocks of the machine run this many millionths faster than virtual time from now on. */
   drift(perMillion: number): void {
     this.#life.process.drift(perMillion)
-    this.#noteFault('clock-drift')
+    if (perMillion !== 0) this.#noteFault('clock-drift')
   }
 
   #noteFault(fault: FaultKind, forMs = 0): void {
