@@ -25,8 +25,8 @@ export function storyChecker(): Checker {
   const stories = new WeakMap<WatchedLife, Story>()
   /** With the thread, the verdict may have changed again by the time of the event. Bound: the instances of the run. */
   const removed = new WeakMap<WatchedLife, Set<string | undefined>>()
-  /** To whom each life has sent an ack. Bound: the pairs of lives. */
-  const acked = new WeakMap<WatchedLife, WeakSet<WatchedLife>>()
+  /** When each life first sent each other an ack. Bound: the pairs of lives. */
+  const acked = new WeakMap<WatchedLife, WeakMap<WatchedLife, number>>()
   const storyOf = (life: WatchedLife): Story => {
     const known = stories.get(life)
     if (known !== undefined) return known
@@ -41,15 +41,15 @@ export function storyChecker(): Checker {
       if (transition.kind === 'verdict' && transition.after === 'gone' && life.hasThread) removed.set(life, (removed.get(life) ?? new Set()).add(transition.about))
       if (transition.kind === 'verdict' && transition.about !== undefined && transition.about !== transition.entry.shown && transition.cause.by === 'packet') {
         const successor = world.lifeOf(transition.claim.instance)
-        const isByAck = successor?.host === transition.cause.from && acked.get(successor)?.has(life) === true
+        const isByAck = successor?.host === transition.cause.from && acked.get(successor)?.get(life) === transition.cause.sentMs
         if (!isByAck) storyOf(life).unacked.add(transition.about)
       }
       if (transition.kind !== 'event') return undefined
       const story = storyOf(life)
       return missingJoin(story, life, transition) ?? wrongEvent(story, transition, world, removed.get(life)) ?? disagreement(story, life, transition.member.name)
     },
-    sent(life, { kind, to }) {
-      if (kind === 'ack' && to !== undefined) acked.set(life, (acked.get(life) ?? new WeakSet()).add(to))
+    sent(life, { kind, to }, { nowMs }) {
+      if (kind === 'ack' && to !== undefined && acked.get(life)?.has(to) !== true) acked.set(life, (acked.get(life) ?? new WeakMap()).set(to, nowMs))
       return undefined
     },
     quiet({ lives, nowMs }: CheckedWorld) {

@@ -89,3 +89,19 @@ describe('the checker of stories', () => {
     expect(history.found).toEqual([])
   })
 })
+
+it.each([
+  ['its ack', 9, 1],
+  ['a list that it sent before its ack', 5, 0],
+])('judges a late join after a replacement by %s', (_title, sentMs, failures) => {
+  const history = new History(storyChecker())
+  const [a, b] = [history.member('a'), history.member('b')]
+  a.joins('b', 1, 'b-0').tells('join', memberOf('b', 'alive', 'b-0'))
+  history.wait(9)
+  b.sends('ack', 100, a)
+  history.doing = { cause: () => ({ by: 'packet', number: 1, from: 'b', sentMs }) }
+  a.joins('b', 2).tells('leave', memberOf('b', 'replaced', 'b-0'), 'replaced')
+  history.wait(4)
+  a.tells('join', memberOf('b'))
+  expect(history.found).toHaveLength(failures)
+})
