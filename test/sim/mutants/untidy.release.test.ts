@@ -63,7 +63,7 @@ async function firstFailure(faults) {
   const { drawUntidy } = await import('../../../sim/scenario/untidy.ts')
   const { play } = await import('../../../sim/play/play.ts')
   for (let seed = 1, played = 0; played < SCENARIOS; seed++) {
-    const scenario = drawUntidy(seed, { faults })
+    const scenario = drawUntidy(seed, { faults, membersAtMost: 6 })
     if (scenario === undefined || scenario.steps.length === 0) continue
     played++
     const { outcome } = await play(scenario)
