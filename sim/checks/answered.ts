@@ -3,6 +3,7 @@
  * just after its last datagram, unless that answer or the event was held up on the way. A joining member takes its
  * first list on the word of its seed, so that is not judged.
  */
+import { KNOWN_AFTER } from '../../src/protocol/members/rules.ts'
 import type { CheckedWorld, Checker, WatchedLife } from './checker.ts'
 import { isStallFree } from './excuses.ts'
 
@@ -18,8 +19,9 @@ export function answeredChecker(): Checker {
     take(transition, world) {
       if (transition.kind !== 'event' || transition.event !== 'join') return undefined
       const { life, member, atMs } = transition
-      if (!firstJoinMs.has(life)) firstJoinMs.set(life, life.firstMembers.length > 0 ? life.bornMs : atMs)
-      if (life.cluster.state === 'starting' || atMs === firstJoinMs.get(life)) return undefined
+      if (!firstJoinMs.has(life)) firstJoinMs.set(life, life.firstMembers.length > 0 ? -Infinity : atMs)
+      const isNew = atMs - (firstJoinMs.get(life) as number) <= KNOWN_AFTER * life.settings.probeIntervalMs
+      if (life.cluster.state === 'starting' || isNew) return undefined
       const joined = world.lifeOf(member.instance)
       if (joined === undefined || joined.running || life.hides) return undefined
       const silentFromMs = lastSentMs.get(joined) ?? joined.bornMs

@@ -31,7 +31,7 @@ import {
   type Sequence,
 } from '../types.ts'
 import type { Ack } from './reachability.ts'
-import type { MemberRules } from './rules.ts'
+import { KNOWN_AFTER, type MemberRules } from './rules.ts'
 import type { Entry, MemberTable } from './table.ts'
 
 /** When a partition heals, half of the cluster is withheld at once. Their acks must fit the socket's buffer. */
@@ -148,6 +148,9 @@ export class Roster {
    */
   trust(claims: readonly Claim[], now: Instant): void {
     const { members, memberRules, settings } = this.#parts
+    // Peers found this member long before a seed answered, so it is no longer starting.
+    const knownBefore = now - KNOWN_AFTER * settings.probeIntervalMs
+    if (this.peers.some(({ listingChangedAt }) => listingChangedAt < knownBefore)) return
     const entries = claims.flatMap((claim) => members.member(claim) ?? [])
     const claimants = new Map<string, number>()
     for (const address of [memberRules.self.address, ...members.peers.map(addressOf)]) {

@@ -27,3 +27,15 @@ it('converges beside another cluster, and fails if that one warns', async () => 
   const options = (host) => (host === 'x' ? { seeds: ['nowhere'] } : {})
   expect((await play(scenario, { options })).outcome).toMatchObject({ checker: 'separation' })
 })
+
+it('finds no join of a dead process on a seed list that arrives long after other peers', async () => {
+  const steps = [
+    { atMs: 1248, do: 'partition', groups: [['m0', 'm2', 'm4']] },
+    { atMs: 2944, do: 'restart', host: 'm1' },
+    { atMs: 10_386, do: 'metadata', host: 'm4', metadata: 'changed' },
+    { atMs: 12_113, do: 'vanish', host: 'm4' },
+    { atMs: 12_386, do: 'heal' },
+  ]
+  const { outcome } = await play({ ...BASE, seed: 1, members: 5, internal: { defaultNames: true }, steps })
+  expect(outcome).toEqual({ ok: true })
+})
