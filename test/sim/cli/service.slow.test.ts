@@ -29,7 +29,7 @@ describe('A swarm of a service', () => {
   })
 
   it('tells it nothing that nobody has said, and leaves its metadata alone', () => {
-    const done = (service?: string): ReadonlySet<string> => new Set([1, 2, 3, 4, 5].flatMap((seed) => worldOf({ service }, { seed }).steps.map((step) => step.do)))
+    const done = (service?: string): ReadonlySet<string> => new Set([1, 2, 3, 4, 5, 6, 7, 8, 9, 10].flatMap((seed) => worldOf({ service }, { seed }).steps.map((step) => step.do)))
     const [protocol, own] = [done(), done('shop.js')]
     expect([...protocol].filter((what) => !own.has(what)).toSorted()).toEqual(['ask', 'broadcast', 'broadcasts', 'call', 'metadata', 'publish', 'send'])
   })

@@ -97,6 +97,8 @@ describe("A program's cluster is the host's member", () => {
   )('%s', async (_, source) => {
     await using sim = running(source)
     await partitionAndRestart(sim)
+    // The checkers also count the displaced predecessor, until it is declared failed.
+    await sim.run(10_000)
     expect(sim.checks?.lives.map(({ size }) => size)).toEqual(sim.hosts.map((host) => sim.cluster(host).size))
     sim.leave('m1')
     await sim.run(2000)
