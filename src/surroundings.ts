@@ -124,6 +124,8 @@ export interface Surroundings {
   now(): number
   /** Milliseconds since 1970 by this machine's clock, which may be wrong. */
   wallClock(): number
+  /** The milliseconds of CPU time that the whole process has used. It takes a system call. */
+  cpuTime(): number
   /** May fire up to a millisecond early, or any amount late: the callback must look at the clock. */
   timer(afterMs: number, then: () => void, options: { readonly unref: boolean }): Timer
   readonly randomness: Randomness

@@ -28,6 +28,7 @@ import { srvTarget } from '../network/host-names.ts'
 import type { Network } from '../network/network.ts'
 import { Disk } from '../machine/disk.ts'
 import { type Machine, type PortListener } from '../machine/machine.ts'
+import { CpuMeter } from './cpu-meter.ts'
 import { MessageMoments } from './message-moments.ts'
 import { VirtualMulticast } from './multicast.ts'
 import { type SocketQueue, Standstill } from './standstill.ts'
@@ -68,6 +69,8 @@ export class VirtualProcess implements Surroundings, TcpUser {
   readonly randomness: Randomness
   /** Timers and datagrams that wait while the process stands still. */
   readonly standstill: Standstill
+  /** Shared with its protocol thread. */
+  readonly cpu: CpuMeter
   /** Present if its member is to know the others as soon as it starts. */
   acquaint: Surroundings['acquaint']
   /** Told of every change in what its cluster holds. */
@@ -99,7 +102,8 @@ export class VirtualProcess implements Surroundings, TcpUser {
   #holds = 0
 
   /** `life` counts the processes of this machine: each draws from random streams of its own. */
-  constructor(world: World, machine: Machine, life: number, randomness: Randomness = streamsOf(world.streams, machine.name, life)) {
+  constructor(world: World, machine: Machine, life: number, randomness: Randomness = streamsOf(world.streams, machine.name, life), cpu: CpuMeter = new CpuMeter(world.scheduler)) {
+    this.cpu = cpu
     this.#life = life
     this.#world = world
     this.machine = machine
@@ -118,7 +122,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
   /** Called ahead of `startThread`, so that a fault that comes first affects the thread too. */
   reserveThread(): VirtualProcess {
     if (this.#thread?.ended === true && !this.#ended) this.#thread = undefined
-    return (this.#thread ??= new VirtualProcess(this.#world, this.machine, this.#life, this.randomness))
+    return (this.#thread ??= new VirtualProcess(this.#world, this.machine, this.#life, this.randomness, this.cpu))
   }
 
   startThread(setup: ThreadSetup, handlers: ServiceHandlers): ThreadLink {
@@ -217,6 +221,10 @@ export class VirtualProcess implements Surroundings, TcpUser {
 
   wallClock(): number {
     return this.machine.clock.wall()
+  }
+
+  cpuTime(): number {
+    return this.cpu.usedMs
   }
 
   /** Both clocks of the machine run at another speed from now on, and the waiting timers are moved accordingly. */

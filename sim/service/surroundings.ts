@@ -27,6 +27,7 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     },
     now: () => process.now(),
     wallClock: () => process.wallClock(),
+    cpuTime: () => process.cpuTime(),
     timer: (afterMs, then) => process.timer(afterMs, () => call(then)),
     randomness: process.randomness,
     boundAddresses: process.boundAddresses,

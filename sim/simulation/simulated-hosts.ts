@@ -263,6 +263,7 @@ class SimulatedHost<M> {
     const { process, member } = this.#life
     if (process.ended) return
     process.standstill.begin(this.#world.scheduler.nowMs + forMs)
+    process.cpu.use(forMs)
     this.#noteFault('blocked-service', forMs)
     if (member?.hasThread !== true) this.#noteFault('pause', forMs)
   }
@@ -272,6 +273,7 @@ class SimulatedHost<M> {
     if (process.ended) return
     const { scheduler, faults } = this.#world
     process.standstill.work(scheduler.nowMs + forMs, sliceMs)
+    process.cpu.use(forMs)
     faults.noteWork(scheduler.nowMs, this.name, scheduler.nowMs + forMs, sliceMs)
   }
 

@@ -12,6 +12,8 @@ import type { MethodOptions, WithText } from '../input/normalize.ts'
 // Keeps the layers' message kinds in the emitted declarations, which drop imports that only the implementation uses.
 import '../layers/index.ts'
 import { LAYERS } from '../layers/index.ts'
+import { HISTORY_CLIENT } from '../layers/history/client.ts'
+import type { Incident } from '../layers/history/incident.ts'
 import { LEASE_CLIENT } from '../layers/lease/client.ts'
 import type { Lease, LeaseOptions } from '../layers/lease/lease.ts'
 import type { Answer } from '../layers/broadcast/client.ts'
@@ -233,6 +235,18 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   /** Members that are gone but still remembered, sorted by name. Frozen. */
   departed(): readonly DepartedMember[] {
     return departedMembers(this.#port.gone(), this.#surroundings.now())
+  }
+
+  /**
+   * The latest incidents that this member saw, oldest first: why peers were removed, its own stalls and isolation, and
+   * addresses that could not join. Frozen. Inside a `leave` handler it already has that removal.
+   *
+   * ```ts
+   * cluster.on('leave', ({ name }) => console.log(cluster.history().findLast((incident) => incident.name === name)))
+   * ```
+   */
+  history(): readonly Incident[] {
+    return this.#clients.get(HISTORY_CLIENT).entries()
   }
 
   /**

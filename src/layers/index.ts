@@ -6,6 +6,9 @@ import type { BroadcastMessage } from './broadcast/codec.ts'
 import type { BroadcastStats } from './broadcast/stats.ts'
 import type { DirectMessage } from './direct/legacy/codec.ts'
 import type { MessagingStats } from './direct/stats.ts'
+import { HISTORY_CLIENT } from './history/client.ts'
+import { HISTORY } from './history/layer.ts'
+import type { HistoryStats } from './history/stats.ts'
 import { LEASE_CLIENT } from './lease/client.ts'
 import type { LeaseMessage } from './lease/codec.ts'
 import { LEASE } from './lease/layer.ts'
@@ -31,7 +34,7 @@ declare module '../protocol/types.ts' {
   }
 }
 
-export const LAYERS: readonly LayerDefinition[] = [STREAMS, MESSAGING, TOPICS, LEASE, PRESENCE]
+export const LAYERS: readonly LayerDefinition[] = [STREAMS, MESSAGING, TOPICS, LEASE, PRESENCE, HISTORY]
 
 export const CLIENTS: readonly ClientDefinition[] = [
   MESSAGING_CLIENT,
@@ -39,6 +42,7 @@ export const CLIENTS: readonly ClientDefinition[] = [
   LEASE_CLIENT,
   PRESENCE_CLIENT,
   STREAMS_CLIENT,
+  HISTORY_CLIENT,
 ]
 
 /** The features' share of `stats()`, by the name of the layer. */
@@ -49,6 +53,8 @@ export interface FeatureStats {
   readonly presence: PresenceStats
   /** By the name of the lease. It always exists. */
   readonly leases?: Readonly<Record<string, LeaseStats>>
+  /** It always exists. */
+  readonly history?: HistoryStats
 }
 
 /** The message kinds of the core and of these layers. */

@@ -25,6 +25,10 @@ export function realSurroundings(): Surroundings & Threads {
   return {
     now: () => performance.now(),
     wallClock: () => Date.now(),
+    cpuTime() {
+      const { user, system } = process.cpuUsage()
+      return (user + system) / 1000
+    },
     timer: startTimer,
     randomness: () => random,
     bind: bindSocket,

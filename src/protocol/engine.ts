@@ -29,7 +29,7 @@ import { Departure, tellEnd } from './gossip/departure.ts'
 import { Gossip, type GossipParts } from './gossip/gossip.ts'
 import { GossipQueue } from './gossip/queue.ts'
 import { Incoming, type IncomingParts } from './incoming.ts'
-import type { Backpressure, LayerDefinition, PathLimits } from './layer.ts'
+import type { Backpressure, JoinRefusal, LayerDefinition, PathLimits } from './layer.ts'
 import { Layers } from './layers.ts'
 import { Greetings, type GreetingParts } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
@@ -74,6 +74,8 @@ export interface EngineOptions {
   readonly paths?: PathLimits | undefined
   /** For the layers. Default: a clock that stays at 0. */
   readonly wallClock?: (() => number) | undefined
+  /** For the layers. Default: none is used. */
+  readonly cpuTime?: (() => number) | undefined
 }
 
 /** Later than any instant. */
@@ -121,7 +123,7 @@ export class Engine {
   #firstSource: { readonly claim: Claim; readonly awaitedUntil: Instant } | undefined
 
   constructor(options: EngineOptions) {
-    const { settings, codec, cookies, randomness, observes, accepts, watch, waitsForNameUntil, now, wallClock = () => 0 } = options
+    const { settings, codec, cookies, randomness, observes, accepts, watch, waitsForNameUntil, now, wallClock = () => 0, cpuTime = () => 0 } = options
     const outbox = new Outbox()
     const toldEnough = ({ claim }: Update): void => {
       if (claim.name === members.self) outbox.tell({ type: 'told', incarnation: claim.incarnation })
@@ -158,7 +160,7 @@ export class Engine {
     parts.greetings = new Greetings(parts, now)
     const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.ping(peer, at) : undefined)
     const listed = new ListedMembers(members, parts.roster)
-    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, randomness, wallClock, ping, onActivity: options.onActivity, paths: options.paths }, now)
+    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, randomness, wallClock, cpuTime, ping, onActivity: options.onActivity, paths: options.paths }, now)
     watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)
@@ -387,6 +389,7 @@ export class Engine {
    * catches up as it does after a stall.
    */
   setServiceState(state: ServiceState, now: Instant): void {
+    this.#parts.layers.onServiceState(state, now)
     if (this.#departure !== undefined) return
     const { service, counters, greetings } = this.#parts
     if (state === 'hung' && !service.isHung) counters.hangs++
@@ -539,6 +542,11 @@ export class Engine {
   /** Where to pass on a datagram that is meant for another member. Undefined for one that {@link Engine.receive} must get. */
   forwardTo(packet: Packet, from: Address, now: Instant): Address | undefined {
     return this.#parts.service.isHung ? undefined : this.#parts.layers.forwardTo(packet, from, now)
+  }
+
+  /** The driver has dropped a handshake. */
+  joinRefused(refusal: JoinRefusal, now: Instant): void {
+    this.#parts.layers.onJoinRefused(refusal, now)
   }
 
   /** The address has refused the connected ping of this probe. */

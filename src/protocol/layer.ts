@@ -7,12 +7,13 @@
 import type { ActivityListener } from './activity.ts'
 import type { Counters } from './counters.ts'
 import type { Sequences } from './detection/probe.ts'
-import type { ListedMembers } from './members/roster.ts'
+import type { ListedMembers, Removal } from './members/roster.ts'
 import type { MemberRules } from './members/rules.ts'
 import type { Entry, StateWatch } from './members/table.ts'
 import type { PeerEvent } from './outbox.ts'
 import type { PacketWriter } from './packet-writer.ts'
 import type { Task } from './schedule.ts'
+import type { ServiceState } from './service-state.ts'
 import type { Settings } from './settings/settings.ts'
 import type { Randomness } from './tools/random.ts'
 import type { Address, Claim, Instant, LayerMessage, Life, Message, Packet, Sequence } from './types.ts'
@@ -38,6 +39,13 @@ export interface PathLimits {
   datagramBytes(own: string, peer: string): number
 }
 
+/** A handshake that was dropped before it reached the engine. Nothing in it is authenticated. */
+export interface JoinRefusal {
+  readonly from: Address
+  readonly instance: string
+  readonly cause: 'wrong-key' | 'wrong-cluster' | 'not-allowed'
+}
+
 /** What the core offers a layer. */
 export interface LayerContext<Event = unknown> {
   readonly members: Pick<ListedMembers, keyof ListedMembers>
@@ -49,6 +57,10 @@ export interface LayerContext<Event = unknown> {
   readonly randomness: Randomness
   /** Milliseconds since 1970. It may be wrong, and may jump. */
   readonly wallClock: () => number
+  /** As in `Surroundings`. */
+  readonly cpuTime: () => number
+  /** When a probe last got any reply, and whether so many have failed since that this member seems to be cut off. */
+  readonly detector: { readonly answeredAt: Instant; readonly isCutOff: boolean }
   /** Probes a peer at once, and returns the sequence number of its ack. Undefined while this member is leaving or hung. */
   readonly ping: (peer: Entry, now: Instant) => Sequence | undefined
   readonly observes: boolean
@@ -92,6 +104,11 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   /** After the announcement the member stays open, within the same timeout, until this is false for every layer. */
   readonly lingers?: boolean
   onBackpressure?(backpressure: Backpressure, now: Instant): void
+  /** Only with a protocol thread. */
+  onServiceState?(state: ServiceState, now: Instant): void
+  onJoinRefused?(refusal: JoinRefusal, now: Instant): void
+  /** What the layer emits now precedes the peer's `leave`. The member table is in mid-change, so it must do nothing else. */
+  beforeRemoval?(removal: Removal, now: Instant): void
   /** A change of membership. `members` already shows it, and may show later changes from the same input. */
   onPeer?(event: PeerEvent, now: Instant): void
   /** Some peer had removed this member, which is now returning. */

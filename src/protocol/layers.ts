@@ -1,6 +1,8 @@
-import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
+import type { Backpressure, JoinRefusal, Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
+import type { Removal } from './members/roster.ts'
 import type { Outbox } from './outbox.ts'
 import type { Task } from './schedule.ts'
+import type { ServiceState } from './service-state.ts'
 import type { Address, Instant, LayerMessage, Message, Packet, Sequence } from './types.ts'
 
 export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer'> {
@@ -91,6 +93,18 @@ export class Layers {
 
   onBackpressure(backpressure: Backpressure, now: Instant): void {
     for (const layer of this.#all) layer.onBackpressure?.(backpressure, now)
+  }
+
+  onServiceState(state: ServiceState, now: Instant): void {
+    for (const layer of this.#all) layer.onServiceState?.(state, now)
+  }
+
+  onJoinRefused(refusal: JoinRefusal, now: Instant): void {
+    for (const layer of this.#all) layer.onJoinRefused?.(refusal, now)
+  }
+
+  beforeRemoval(removal: Removal, now: Instant): void {
+    for (const layer of this.#all) layer.beforeRemoval?.(removal, now)
   }
 
   onRefused(sequence: Sequence): void {

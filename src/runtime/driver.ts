@@ -11,6 +11,7 @@
  * Inputs never nest: what a handler calls takes effect when that handler has returned, before the next event is told.
  */
 import type { Engine } from '../protocol/engine.ts'
+import type { JoinRefusal } from '../protocol/layer.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import { mayCopy } from '../protocol/packet-writer.ts'
 import type { Address, Instant, Packet, Sequence } from '../protocol/types.ts'
@@ -19,7 +20,7 @@ import type { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
 import { DATAGRAM_LIMIT } from '../wire/limits.ts'
 import type { AllowList } from './allow-list.ts'
-import { Strays } from './strays.ts'
+import { joinerOf, Strays } from './strays.ts'
 import type { Dropped, TrafficCounters } from './traffic.ts'
 import { isForeign } from './warnings.ts'
 
@@ -112,12 +113,14 @@ export class Driver {
     if (this.#stopped) return
     if (this.#allow?.holds(from.host) === false) {
       const isStray = this.#codec.isOfAnotherCluster(bytes) && this.#strays.isStray(bytes, this.#now())
-      return this.#drop('address', bytes.length, isStray)
+      this.#drop('address', bytes.length, isStray)
+      return this.#noteRefusal(from, bytes, 'not-allowed')
     }
     const decoded = this.#codec.decode(bytes)
     if (!decoded.ok) {
       const isStray = isForeign(decoded.reason) && this.#strays.isStray(bytes, this.#now())
       this.#drop(decoded.reason, bytes.length, isStray)
+      if (isForeign(decoded.reason)) this.#noteRefusal(from, bytes, decoded.reason === 'cluster' ? 'wrong-cluster' : 'wrong-key')
       return this.#parts.dropped(decoded.reason, from, isStray)
     }
     this.#counters.countAccepted(decoded.packet.message.kind, bytes.length)
@@ -145,6 +148,11 @@ export class Driver {
     const bytes = this.#codec.encode({ sender: this.#engine.self, message: { kind: 'nack', sequence: 0 as Sequence }, updates: [] })
     this.#counters.countSent('nack', bytes.length)
     this.#transport.sendConnected(to, bytes, () => this.input(refused))
+  }
+
+  #noteRefusal(from: Address, bytes: Uint8Array, cause: JoinRefusal['cause']): void {
+    const instance = joinerOf(bytes)
+    if (instance !== undefined) this.input((engine, now) => engine.joinRefused({ from, instance, cause }, now))
   }
 
   #drop(reason: Dropped, bytes: number, isStray: boolean): void {

@@ -61,6 +61,7 @@ export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): E
     self: firstClaim(options, parts, surroundings.wallClock()),
     randomness: surroundings.randomness,
     wallClock: () => surroundings.wallClock(),
+    cpuTime: () => surroundings.cpuTime(),
     watch: surroundings.watch,
     onActivity: surroundings.onActivity,
     paths: pathLimits(options.mtu, transport, surroundings),

@@ -7,7 +7,7 @@
  */
 import type { Instance } from '../protocol/types.ts'
 import { readId } from '../wire/bytes.ts'
-import { INSTANCE_AT, isSealed, kindAt } from '../wire/header.ts'
+import { formatFault, INSTANCE_AT, isSealed, kindAt } from '../wire/header.ts'
 import { CORE_KINDS } from '../wire/kinds.ts'
 import { HEADER_BYTES } from '../wire/limits.ts'
 
@@ -17,6 +17,7 @@ const REFRESH_MS = 1000
 /** In MessagePack. The body of gossip that names no recipient has only its sender. */
 const ARRAY_OF_ONE = 0x91
 
+const HELLO = CORE_KINDS.numberOf('hello')
 const PING = CORE_KINDS.numberOf('ping')
 const PING_REQ = CORE_KINDS.numberOf('ping-req')
 const GOSSIP = CORE_KINDS.numberOf('gossip')
@@ -40,6 +41,12 @@ export class Strays {
     }
     return !this.#known.has(readId(bytes, INSTANCE_AT))
   }
+}
+
+/** The sender's instance, if the datagram begins a handshake with any cluster. */
+export function joinerOf(bytes: Uint8Array): string | undefined {
+  const isHello = formatFault(bytes, bytes.length) === undefined && kindAt(bytes) === HELLO
+  return isHello ? readId(bytes, INSTANCE_AT) : undefined
 }
 
 /** Whether the sender believes that it knows who is at this address. Gossip tells departed members of their tombstones (D5, H2). */

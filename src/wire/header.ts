@@ -62,10 +62,14 @@ export function writeChecksum(datagram: Uint8Array): void {
 
 /** Why the first `length` bytes are no datagram for this cluster, if that shows before its seal or checksum is checked. */
 export function headerFault(bytes: Uint8Array, length: number, tag: number): DropReason | undefined {
+  return formatFault(bytes, length) ?? (uint32At(bytes, CLUSTER_AT) === tag ? undefined : 'cluster')
+}
+
+/** Why they are no datagram for any cluster. */
+export function formatFault(bytes: Uint8Array, length: number): DropReason | undefined {
   if (length < HEADER_BYTES) return 'short'
   if (uint16At(bytes, 0) !== MAGIC) return 'magic'
   if (bytes[MAJOR_AT] !== VERSION_MAJOR) return 'version'
-  if (uint32At(bytes, CLUSTER_AT) !== tag) return 'cluster'
   return undefined
 }
 

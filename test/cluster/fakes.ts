@@ -100,6 +100,10 @@ export class FakeSurroundings implements Surroundings {
     return this.nowMs
   }
 
+  cpuTime(): number {
+    return 0
+  }
+
   wallClock(): number {
     return this.wallClockMs
   }

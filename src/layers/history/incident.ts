@@ -10,7 +10,19 @@ export type OwnCause = (typeof OWN_CAUSES)[number]
 export type RefusalCause = (typeof REFUSAL_CAUSES)[number]
 
 /** The cause of an {@link Incident}. The set is open: a later release may add causes. */
-export type IncidentCause = RemovalCause | OwnCause | RefusalCause | (string & {})
+export type IncidentCause =
+  | 'left'
+  | 'exited'
+  | 'port-closed'
+  | 'no-reply'
+  | 'hung'
+  | 'replaced'
+  | 'stalled'
+  | 'cut-off'
+  | 'wrong-key'
+  | 'wrong-cluster'
+  | 'not-allowed'
+  | (string & {})
 
 /** An entry of `cluster.history()`. Frozen. */
 export interface Incident {
@@ -22,7 +34,7 @@ export interface Incident {
   readonly cause: IncidentCause
   /** The members known to have suspected the peer, the first accuser first. */
   readonly accusers?: readonly string[]
-  /** How long the peer was silent, or how long the stall or the isolation lasted. */
+  /** How long the peer had been suspected without a reply, or how long the stall or the isolation lasted. */
   readonly forMs?: number
   /** The CPU time that the process used during a stall: about `forMs` if it was busy, and about 0 if it was frozen. */
   readonly cpuMs?: number

@@ -1,33 +1,45 @@
-import { type Incident, type IncidentCause, OWN_CAUSES, REFUSAL_CAUSES } from './incident.ts'
+import { type Incident, type IncidentCause, REFUSAL_CAUSES } from './incident.ts'
 
 /** Each kind has a bound of its own, so that a flood of one kind never pushes out another. */
-export const HISTORY_LIMITS = { removals: 512, own: 64, refusals: 64 } as const
+export const HISTORY_LIMITS = { removals: 400, stalls: 40, cutOffs: 20, refusals: 40 } as const
+
+type Kind = keyof typeof HISTORY_LIMITS
 
 /** An incident as the log holds it. Plain data. */
 export interface LogEntry {
-  /** Rises with each incident. An entry with the same ID replaces the earlier one. */
+  /** Gives the order. An incident that is still going on is written again under the same ID. */
   readonly id: number
   readonly incident: Incident
 }
 
 /** The latest incidents. The engine's side writes one log, and the service's side keeps a copy. */
 export class IncidentLog<Entry extends LogEntry = LogEntry> {
-  /** Key: the ID, in rising order. Bound: {@link HISTORY_LIMITS}. */
-  readonly #byKind = {
-    removals: new Map<number, Entry>(),
-    own: new Map<number, Entry>(),
-    refusals: new Map<number, Entry>(),
+  /** Key: the ID, or {@link refusalKey}. The entry written last comes last. Bound: {@link HISTORY_LIMITS}. */
+  readonly #byKind: Readonly<Record<Kind, Map<number | string, Entry>>> = {
+    removals: new Map(),
+    stalls: new Map(),
+    cutOffs: new Map(),
+    refusals: new Map(),
   }
   /** {@link IncidentLog.entries}, until the log changes. */
   #incidents: readonly Incident[] | undefined
 
-  /** Freezes the incident. */
+  /** Freezes the incident. It replaces the entry with the same ID, or the same refusal of the same address. */
   put(entry: Entry): void {
-    Object.freeze(entry.incident.accusers)
-    const kind = kindOf(Object.freeze(entry.incident).cause)
-    const entries = this.#byKind[kind].set(entry.id, entry)
-    if (entries.size > HISTORY_LIMITS[kind]) entries.delete(entries.keys().next().value as number)
+    const { cause, name, accusers } = Object.freeze(entry.incident)
+    Object.freeze(accusers)
+    const kind = kindOf(cause)
+    const key = kind === 'refusals' ? refusalKey(name, cause) : entry.id
+    const entries = this.#byKind[kind]
+    entries.delete(key)
+    entries.set(key, entry)
+    if (entries.size > HISTORY_LIMITS[kind]) entries.delete(entries.keys().next().value as number | string)
     this.#incidents = undefined
+  }
+
+  /** How many attempts of that address are on record with that cause. */
+  attempts(address: string, cause: IncidentCause): number {
+    return this.#byKind.refusals.get(refusalKey(address, cause))?.incident.count ?? 0
   }
 
   /** Oldest first, with the evidence that is not public. */
@@ -43,7 +55,12 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
   }
 }
 
-function kindOf(cause: IncidentCause): keyof typeof HISTORY_LIMITS {
-  if (OWN_CAUSES.some((own) => own === cause)) return 'own'
+export function kindOf(cause: IncidentCause): Kind {
+  if (cause === 'stalled') return 'stalls'
+  if (cause === 'cut-off') return 'cutOffs'
   return REFUSAL_CAUSES.some((refusal) => refusal === cause) ? 'refusals' : 'removals'
+}
+
+function refusalKey(address: string, cause: IncidentCause): string {
+  return `${cause} ${address}`
 }

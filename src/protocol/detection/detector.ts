@@ -93,6 +93,8 @@ export class Detector {
   readonly #ackDelays: AckDelays
   /** When anybody last answered a question of this member, be it with a nack or a refusal. */
   #answeredAt: Instant
+  /** `#answeredAt` as it was when this member last said that it may be cut off. */
+  #cutOffSince: Instant | undefined
   /** When the first question was put that nobody has answered since, of those that failed. */
   #silentSince: Instant | undefined
   /** Suspects that have answered since, but not refuted: they may not know what they are accused of. Bound: the members. */
@@ -200,6 +202,15 @@ export class Detector {
       outbox.tell({ type: 'predecessor', isAwaited: true })
     }
     this.#ask(claim, claim.address, 'namesake', undefined, now)
+  }
+
+  get answeredAt(): Instant {
+    return this.#answeredAt
+  }
+
+  /** From the event `cut-off` until the next reply. */
+  get isCutOff(): boolean {
+    return this.#cutOffSince === this.#answeredAt
   }
 
   /** How many probes have no verdict yet. */
@@ -317,7 +328,10 @@ export class Detector {
     if (this.#answeredAt <= since) {
       if (this.#silentSince === undefined) health.probeFailed()
       this.#silentSince ??= since
-      if (members.size > 2 && now - this.#silentSince >= CUT_OFF_AFTER * settings.probeIntervalMs) outbox.tell({ type: 'cut-off', silentMs: now - this.#answeredAt })
+      if (members.size > 2 && now - this.#silentSince >= CUT_OFF_AFTER * settings.probeIntervalMs) {
+        this.#cutOffSince = this.#answeredAt
+        outbox.tell({ type: 'cut-off', silentMs: now - this.#answeredAt })
+      }
     }
     if (settings.rules.asksMore) this.askSome(Math.min(MOST_ASKED_AT_ONCE, 2 * silent.length), now)
   }

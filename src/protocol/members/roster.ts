@@ -14,7 +14,7 @@
  */
 import type { Detector } from '../detection/detector.ts'
 import type { Sequences } from '../detection/probe.ts'
-import type { Outbox, PeerEvent } from '../outbox.ts'
+import type { LeaveReason, Outbox, PeerEvent } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
@@ -32,7 +32,7 @@ import {
 } from '../types.ts'
 import type { Ack } from './reachability.ts'
 import { KNOWN_AFTER, type MemberRules } from './rules.ts'
-import type { Entry, MemberTable } from './table.ts'
+import type { Entry, MemberTable, Suspicion } from './table.ts'
 
 /** When a partition heals, half of the cluster is withheld at once. Their acks must fit the socket's buffer. */
 export const WITHHELD_PROBES_AT_ONCE = 64
@@ -69,7 +69,19 @@ interface Withheld {
   isForgotten: boolean
 }
 
+/** The evidence behind a `leave`. */
+export interface Removal {
+  /** As the user knew the peer. */
+  readonly claim: Claim
+  /** The highest claim about its name. */
+  readonly latest: Claim
+  readonly reason: LeaveReason | 'displaced'
+  /** The suspicion that it was under. */
+  readonly suspicion: Readonly<Suspicion> | undefined
+}
+
 export interface RosterParts {
+  readonly layers: { beforeRemoval(removal: Removal, now: Instant): void }
   readonly settings: Settings
   readonly members: MemberTable
   readonly memberRules: Pick<MemberRules, 'self' | 'observes'>
@@ -123,12 +135,12 @@ export class Roster {
     return withheld !== undefined
   }
 
-  /** Takes a change of the member table. */
-  tell(event: PeerEvent, now: Instant): void {
+  /** Takes a change of the member table. A `leave` comes with the suspicion that it has ended. */
+  tell(event: PeerEvent, now: Instant, suspicion?: Suspicion): void {
     const entry = this.#parts.members.get(event.claim.name) as Entry
     this.#listed = undefined
     if (event.type === 'join') this.#onAdded(entry, now)
-    else if (event.type === 'leave') this.#onRemoved(entry, event, now)
+    else if (event.type === 'leave') this.#onRemoved(entry, event, suspicion, now)
     else if (entry.isWithheld) this.#onWithheldChanged(entry, event, now)
     else if (event.type === 'update') this.#onUpdate(entry, event, now)
     else this.#parts.outbox.tell(event)
@@ -250,7 +262,12 @@ export class Roster {
     this.#probes.set(entry.name, now)
   }
 
-  #onRemoved(entry: Entry, event: Extract<PeerEvent, { type: 'leave' }>, now: Instant): void {
+  #onRemoved(
+    entry: Entry,
+    event: Extract<PeerEvent, { type: 'leave' }>,
+    suspicion: Suspicion | undefined,
+    now: Instant,
+  ): void {
     const withheld = this.#withheld.get(entry)
     if (withheld !== undefined) {
       this.#release(entry)
@@ -259,6 +276,7 @@ export class Roster {
     }
     entry.listingChangedAt = now
     this.#vacate(event.claim.address, now)
+    this.#parts.layers.beforeRemoval({ claim: event.claim, latest: entry.claim, reason: event.reason, suspicion }, now)
     this.#parts.outbox.tell(event)
   }
 
@@ -312,6 +330,10 @@ export class Roster {
   #unlist(entry: Entry, claim: Claim, now: Instant): void {
     this.#withhold(entry)
     entry.listingChangedAt = now
+    this.#parts.layers.beforeRemoval(
+      { claim, latest: entry.claim, reason: 'displaced', suspicion: entry.suspicion },
+      now,
+    )
     this.#parts.outbox.tell({ type: 'leave', claim, reason: 'failed' })
   }
 

@@ -35,7 +35,7 @@ import type { Healing } from './healing.ts'
 import { compareClaims, namesakeRule, sameContents, saysLiving } from './precedence.ts'
 import { onAck, onLivingClaim, onProbeFailed, onRemoved, resetBackoff } from './reachability.ts'
 import type { Accusation, Suspicions } from './suspicion.ts'
-import type { Entry, MemberTable } from './table.ts'
+import type { Entry, MemberTable, Suspicion } from './table.ts'
 
 /** What became of a claim that was heard, and what the caller should do about it. */
 export type Reception =
@@ -108,7 +108,7 @@ export interface MemberRulesParts {
   readonly healing: Healing
   readonly queue: GossipQueue
   readonly outbox: Outbox
-  readonly roster: { tell(event: PeerEvent, now: Instant): void; fill(now: Instant): void }
+  readonly roster: { tell(event: PeerEvent, now: Instant, suspicion?: Suspicion): void; fill(now: Instant): void }
   readonly counters: Counters
   readonly settings: Settings
   readonly health: LocalHealth
@@ -181,6 +181,7 @@ export class MemberRules {
     const { claim } = update
     if (claim.name === this.#parts.members.self) return this.#takeAboutSelf(claim, now)
     const held = this.#parts.members.get(claim.name)
+    if (update.refused && held?.suspicion !== undefined && isSameIncarnation(claim, held.claim)) held.suspicion.wasRefused = true
     const order = held === undefined ? 1 : compareClaims(claim, held.claim)
     if (held !== undefined && order === 0) return this.#confirm(held, update, now)
     if (order < 0) return 'stale'
@@ -239,7 +240,10 @@ export class MemberRules {
       if (confirms) this.#parts.members.accuse(entry, own)
       if (confirmed === 'to all') this.#passConfirmation({ claim: entry.claim, accuser: own.accuser, refused }, now)
     }
-    if (entry.suspicion !== undefined) entry.suspicion.ownProbeFailed = true
+    if (entry.suspicion !== undefined) {
+      entry.suspicion.ownProbeFailed = true
+      entry.suspicion.wasRefused ||= refused
+    }
     // Refusals can be forged, and a port may refuse for just a moment.
     if (!refused) onProbeFailed(entry)
     this.#parts.suspicions.settle(entry, now)
@@ -275,6 +279,7 @@ export class MemberRules {
     if (entry.suspicion === undefined) return
     if (isUnsaid) return this.#showAgain(entry, 'recover', now)
     entry.suspicion.ownProbeFailed = false
+    entry.suspicion.wasRefused = false
     entry.suspicion.asked = false
     entry.suspicion.askedAnew = false
   }
@@ -449,9 +454,10 @@ export class MemberRules {
     entry.shown = claim
     if (wasSuspect && entry.reachability.missedProbes >= BELIEVED_UNHEARD) return this.#goOnSuspecting(entry, update, previous as Claim, now)
     if (returns) entry.returns++
+    const { suspicion } = entry
     suspicions.end(entry)
     members.setVerdict(entry, 'alive')
-    if (replaces) roster.tell({ type: 'leave', claim: previous, reason: 'replaced' }, now)
+    if (replaces) roster.tell({ type: 'leave', claim: previous, reason: 'replaced' }, now, suspicion)
     if (previous === undefined || replaces) {
       rotation.add(entry)
       roster.tell({ type: 'join', claim, returns: entry.returns }, now)
@@ -520,10 +526,11 @@ export class MemberRules {
     // An observer that finds out by itself holds no claim about it.
     entry.heldSince = now
     if (wasMember) onRemoved(entry, now)
+    const { suspicion } = entry
     suspicions.end(entry)
     members.setVerdict(entry, 'gone')
     rotation.remove(entry)
-    if (wasMember) roster.tell({ type: 'leave', claim: entry.shown as Claim, reason }, now)
+    if (wasMember) roster.tell({ type: 'leave', claim: entry.shown as Claim, reason }, now, suspicion)
   }
 }
 
@@ -551,6 +558,10 @@ export function isSameProcess(previous: Claim, claim: Claim): boolean {
 export function isFormerInstance(sender: Life, claim: Claim): boolean {
   const isEarlier = sender.incarnation >= startOf(claim) && sender.incarnation < claim.incarnation
   return isEarlier && sender.instance !== claim.instance && processOf(sender.instance) === processOf(claim.instance)
+}
+
+function isSameIncarnation(one: Life, other: Life): boolean {
+  return one.instance === other.instance && one.incarnation === other.incarnation
 }
 
 /** Whether the user gets an `update`. `busy` stays out of `sameContents`, which also detects clones. */

@@ -62,7 +62,7 @@ export class Suspicions {
     const span = this.#span()
     const accusers = accuser === undefined ? [] : [accuser]
     const refusedBy = refused ? new Set(accusers) : NOBODY
-    entry.suspicion = { since: now, span, accusers, refusedBy, ownProbeFailed: false, asked: false, askedAnew: false, deadline: now, overdue: false }
+    entry.suspicion = { since: now, span, accusers, refusedBy, wasRefused: refused, ownProbeFailed: false, asked: false, askedAnew: false, deadline: now, overdue: false }
     this.#members.setVerdict(entry, 'suspect')
     this.#setDeadline(entry, entry.suspicion, later(now, span.mostMs))
     // One more suspect may be one fewer who can confirm a suspicion, this one included.

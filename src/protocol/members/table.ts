@@ -265,6 +265,8 @@ export interface Suspicion {
   readonly accusers: string[]
   /** The accusers that the address refused, or where another life answered. Bound: two, as no more count. */
   refusedBy: ReadonlySet<string>
+  /** Any member was refused, even one whose testimony came too late to count. It only explains the verdict. */
+  wasRefused: boolean
   /** This member's own probe has failed. */
   ownProbeFailed: boolean
   /** The last question has been asked, and not answered yet. */

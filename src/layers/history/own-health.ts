@@ -1,0 +1,128 @@
+/** Notices this member's own stalls and isolation. It sets no timer: it looks whenever the engine wakes anyway. */
+import { ClockWatch } from '../../protocol/detection/stall.ts'
+import type { LayerContext } from '../../protocol/layer.ts'
+import { BUSY_AFTER_MS, type ServiceState } from '../../protocol/service-state.ts'
+import { type Instant, later } from '../../protocol/types.ts'
+import type { OwnCause } from './incident.ts'
+
+/** Reading the CPU time takes a system call, and a loaded member wakes very often. */
+const SAMPLE_EVERY_MS = 100
+
+/** Enough to reach back to the start of a block when the watchdog reports it. */
+const SAMPLES = 16
+
+/** Probe intervals within which a member that was suspended hears that peers have missed it. */
+const MISSED_WITHIN = 3
+
+/** A stall or an isolation. The same object is reported again while it lasts. */
+export interface Episode {
+  readonly cause: OwnCause
+  /** Only the service's event loop was blocked, beside a protocol thread. */
+  readonly isService?: true
+  forMs: number
+  cpuMs?: number
+}
+
+type Context = Pick<LayerContext, 'settings' | 'counters' | 'detector' | 'wallClock' | 'cpuTime'>
+
+export class OwnHealth {
+  readonly #context: Context
+  readonly #report: (episode: Episode, now: Instant) => void
+  readonly #clocks: ClockWatch
+  /** Oldest first. Bound: {@link SAMPLES}. */
+  readonly #samples: { readonly at: Instant; readonly cpuMs: number }[] = []
+  #wokenAt: Instant
+  /** The count at the previous wake-up. */
+  #refutations = 0
+  /** A jump of the wall clock that may yet turn out to be a suspend. */
+  #jump: { readonly episode: Episode; readonly until: Instant } | undefined
+  #isolation: { readonly episode: Episode; readonly since: Instant } | undefined
+  #block: { readonly episode: Episode; readonly since: Instant; readonly cpuMs: number; isHung: boolean } | undefined
+
+  constructor(context: Context, report: (episode: Episode, now: Instant) => void, now: Instant) {
+    this.#context = context
+    this.#report = report
+    this.#clocks = new ClockWatch(context.settings.probeTimeoutMs)
+    this.#clocks.leapt(now, context.wallClock())
+    this.#wokenAt = now
+    this.#sample(now)
+  }
+
+  get isServiceBlocked(): boolean {
+    return this.#block !== undefined
+  }
+
+  onWakeUp(lateMs: number, now: Instant): void {
+    if (lateMs >= this.#context.settings.probeTimeoutMs) this.#report(this.#stall(lateMs), now)
+    this.#noticeSuspend(now)
+    this.#noticeIsolation(now)
+    this.#reportHang(now)
+    this.#sample(now)
+    this.#wokenAt = now
+  }
+
+  /** A blocked service misses no probe, so it counts only once the member withdraws as hung. */
+  onServiceState(state: ServiceState, now: Instant): void {
+    if (state !== 'responsive') {
+      const since = later(now, -BUSY_AFTER_MS)
+      const episode: Episode = { cause: 'stalled', isService: true, forMs: 0 }
+      this.#block ??= { episode, since, cpuMs: this.#cpuMsAt(since), isHung: false }
+      this.#block.isHung ||= state === 'hung'
+    }
+    this.#reportHang(now)
+    if (state === 'responsive') this.#block = undefined
+  }
+
+  #reportHang(now: Instant): void {
+    if (this.#block?.isHung !== true) return
+    const { episode, since, cpuMs } = this.#block
+    episode.forMs = now - since
+    episode.cpuMs = this.#cpuMsSince(cpuMs, episode.forMs)
+    this.#report(episode, now)
+  }
+
+  /** The clocks cannot tell a suspend from a clock step. Peers can: they accuse only a member that was away. */
+  #noticeSuspend(now: Instant): void {
+    const { settings, counters, wallClock } = this.#context
+    const jumpMs = this.#clocks.jumpMs(now, wallClock())
+    if (jumpMs > 0) {
+      this.#jump = { episode: this.#stall(jumpMs), until: later(now, MISSED_WITHIN * settings.probeIntervalMs) }
+    }
+    const wasAccused = counters.refutations > this.#refutations
+    this.#refutations = counters.refutations
+    if (this.#jump === undefined) return
+    if (wasAccused) this.#report(this.#jump.episode, now)
+    if (wasAccused || now >= this.#jump.until) this.#jump = undefined
+  }
+
+  /** It lasts from one reply to the next, even if no peer is left to probe in between. */
+  #noticeIsolation(now: Instant): void {
+    const { isCutOff, answeredAt } = this.#context.detector
+    if (isCutOff) this.#isolation ??= { episode: { cause: 'cut-off', forMs: 0 }, since: answeredAt }
+    if (this.#isolation === undefined) return
+    const { episode, since } = this.#isolation
+    const isOver = answeredAt > since
+    episode.forMs = (isOver ? answeredAt : now) - since
+    this.#report(episode, now)
+    if (isOver) this.#isolation = undefined
+  }
+
+  /** A stall that has ended since the previous wake-up. */
+  #stall(forMs: number): Episode {
+    return { cause: 'stalled', forMs, cpuMs: this.#cpuMsSince(this.#cpuMsAt(this.#wokenAt), forMs) }
+  }
+
+  /** At most `forMs`: the baseline is a little older than the stall, and other threads count too. */
+  #cpuMsSince(baselineMs: number, forMs: number): number {
+    return Math.min(forMs, this.#context.cpuTime() - baselineMs)
+  }
+
+  #cpuMsAt(instant: Instant): number {
+    return (this.#samples.findLast(({ at }) => at <= instant) ?? this.#samples[0])?.cpuMs ?? 0
+  }
+
+  #sample(now: Instant): void {
+    if (now - (this.#samples.at(-1)?.at ?? -Infinity) < SAMPLE_EVERY_MS) return
+    if (this.#samples.push({ at: now, cpuMs: this.#context.cpuTime() }) > SAMPLES) this.#samples.shift()
+  }
+}
