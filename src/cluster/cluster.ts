@@ -390,8 +390,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /**
    * Sends one peer a message, which is retransmitted until the peer acknowledges it or is removed. Messages arrive in
-   * order. `data` is what a topic takes, of up to 1 MiB. Returns true if it is queued, and false if the peer is not
-   * listed, its queue is full, or this member is not running.
+   * order. `data` is what a topic takes, of up to 1 MiB. Returns true if it is queued, and false if the name is this
+   * member's own, the peer is not listed, its queue is full, or this member is not running.
    *
    * A 0.2 peer gets one unacknowledged datagram of up to 900 bytes, 500 a second. Throws `ROLLCALL_MESSAGE` for data
    * that cannot be sent, and `ROLLCALL_STATE` for an observer.

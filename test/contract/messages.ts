@@ -117,7 +117,7 @@ export function messagesContract(driver: ContractDriver): void {
       const [a, b] = await trio()
       expect(a.send('nobody', 1)).toBe(false)
       await expect(world.settle(a.ask('nobody', 1))).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
-      await expect(world.settle(a.ask('a', 1))).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
+      await expect(world.settle(a.ask('a', 1))).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER', message: expect.stringMatching(/own name.*cluster\.self\.name/) })
       const arrives = nextAt(b)
       const refused = expect(a.ask('b', 1, { timeoutMs: 60_000 })).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
       await world.settle(arrives)

@@ -40,6 +40,9 @@ const DATAGRAM_BACKLOG_LIMIT = 4096
 /** Members that are gone and whose last words may still come. */
 const DEPARTED_LIMIT = 256
 
+/** `members()` and `ownersOf` include this member, so this is an easy mistake. */
+const OWN_NAME = "that is this member's own name; compare the name with cluster.self.name, and handle that case locally"
+
 type MessageEvent = Extract<DirectEvent, { type: 'message' }>
 type AnswerEvent = Extract<DirectEvent, { type: 'reply' }>
 
@@ -121,7 +124,9 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     this.#checkSize(name, payload.data)
     const answer = new Pending<D>(surroundings, { signal, unref, onRejected })
     if (view.peer(name) === undefined)
-      answer.reject(noMember(name, 'there is no other member of that name on the list'))
+      answer.reject(
+        noMember(name, name === view.self.name ? OWN_NAME : 'there is no other member of that name on the list'),
+      )
     if (answer.isSettled) return answer.promise
     const id = this.#nextId++
     const asked: Asked<D> = { name, answer, hasLeft: false }
