@@ -10,7 +10,7 @@ import { withoutIpv6Twins } from './families.ts'
 import type { RuntimeEvent, RuntimeOptions, SeedsReply } from './port.ts'
 import { SavedPeers } from './saved-peers/saved-peers.ts'
 import { SeedLookUps } from './seed-lookups.ts'
-import { aloneWarning, sharedText, SilentSeeds, unreachableSeedError } from './seed-report.ts'
+import { aloneWarning, sharedText, SilentSeeds, unreachableSeedError, whyHint } from './seed-report.ts'
 import type { SeedSample } from './seed-sample.ts'
 import type { SeedSource } from './seed-source.ts'
 import type { Warnings } from './warnings.ts'
@@ -329,6 +329,10 @@ export class Joining {
     const shared = sharedText(options.cluster, ring.fingerprints)
     const configured = this.#hasConfiguredSeeds ? this.#seeds.report(outcome, endpoint?.transport.bound, shared) : []
     const report = [...configured, ...this.#sources.flatMap((source) => source.report(outcome))]
+    if (endpoint !== undefined && !options.observe)
+      report.push(
+        ...whyHint(endpoint.engine.self.address, endpoint.transport.bound, this.#addresses(endpoint), outcome),
+      )
     return new RollcallError('ROLLCALL_NO_SEED', `${problem}:\n  ${report.join('\n  ')}`)
   }
 

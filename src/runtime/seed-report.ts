@@ -174,6 +174,39 @@ function silenceHint(shared: string): string {
   return `where there is no answer, no member runs there yet (Windows does not report a closed port), the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): check the seed's own warnings`
 }
 
+/** The command that asks silent seeds what has arrived from this member, which advertises `own`. */
+export function whyHint(
+  own: Address,
+  bound: Bound,
+  addresses: readonly Address[],
+  outcome: Outcome,
+): readonly string[] {
+  const seeds = addresses.filter((address) => outcome(address) === SILENT).slice(0, ITEMS_LIMIT)
+  const [first] = seeds
+  if (first === undefined) return []
+  const operands = [sourceAddress(own, bound, first), ...seeds].map(shellWord).join(' ')
+  // This member's own cluster name and key may be the fault, so they are not filled in.
+  return [
+    `to find out which, run this with the seed's cluster name and key, if any, in ROLLCALL_CLUSTER and ROLLCALL_KEY: npx rollcall why ${operands}`,
+  ]
+}
+
+/** Where a seed sees this member's datagrams come from. Over loopback, that is not the advertised address. */
+function sourceAddress(own: Address, bound: Bound, seed: Address): Address {
+  if (!isLoopback(seed.host)) return own
+  const loopback = familyOf(seed.host) === 'IPv4' ? '127.0.0.1' : '::1'
+  return { host: isWildcard(bound) ? loopback : bound.host, port: bound.port }
+}
+
+/** Shells take the brackets of an IPv6 address for a pattern. */
+function shellWord(address: Address): string {
+  return familyOf(address.host) === 'IPv4' ? addressText(address) : `"${addressText(address)}"`
+}
+
+function isWildcard({ host }: Bound): boolean {
+  return host === '0.0.0.0' || host === '::'
+}
+
 /** For seeds with both families, of which this member has tried one. */
 function familyHint(bound: Bound, results: readonly SeedResult[]): readonly string[] {
   const isPartlyTried = results.some(
@@ -187,7 +220,7 @@ function familyHint(bound: Bound, results: readonly SeedResult[]): readonly stri
 
 /** Not where all is on one machine. */
 function boundHint(bound: Bound | undefined, results: readonly SeedResult[]): readonly string[] {
-  if (bound === undefined || bound.host === '0.0.0.0' || bound.host === '::') return []
+  if (bound === undefined || isWildcard(bound)) return []
   const isAbroad = results.some(({ addresses }) =>
     addresses?.some(({ host }) => host !== bound.host && !isLoopback(host)),
   )
