@@ -3,6 +3,7 @@
  * less than people do: who answers at which address, how long a datagram may be, and which of the shared options differs.
  */
 import { randomBytes } from 'node:crypto'
+import { escaped } from '../characters.ts'
 import type { Member } from '../client/member.ts'
 import { newRing } from '../cluster/keys.ts'
 import { resolveOptions } from '../cluster/options.ts'
@@ -11,7 +12,7 @@ import { sharedText } from '../runtime/seed-report.ts'
 import { sendAdvice } from '../runtime/send-warnings.ts'
 import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
-import { type Address, addressText, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
+import { type Address, addressText, type Life, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
 import type { Transport } from '../surroundings.ts'
 import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
@@ -19,6 +20,7 @@ import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
 import { addressesOf, newSender, seedOf } from './targets.ts'
 import { counted, duration, grouped, print, widthOf, wrapped } from './text.ts'
+import { type Responder, type Unlisted, unlistedAmong } from './unlisted.ts'
 
 interface Finding {
   readonly about: 'port' | 'cluster and keys' | 'own address' | 'long datagrams' | 'list' | 'clocks'
@@ -42,7 +44,7 @@ function guesses({ cluster, keys }: Shared): readonly (Shared & { readonly wrong
   return [
     { ...named, ...sealed },
     ...(keys === undefined ? [] : [{ ...named, wrong: 'its members have no keys, but a key was given', todo: 'omit the key, or configure it on every member' }]),
-    ...(cluster === undefined ? [] : [{ ...sealed, wrong: `its members are not in the cluster ${JSON.stringify(cluster)}; they use the default cluster name`, todo: 'omit --cluster, or correct the address' }]),
+    ...(cluster === undefined ? [] : [{ ...sealed, wrong: `its members are not in the cluster ${JSON.stringify(cluster)}; they use the default cluster name`, todo: 'omit --cluster and unset ROLLCALL_CLUSTER, or correct the address' }]),
   ]
 }
 
@@ -50,6 +52,14 @@ interface Answer {
   /** Which of the guesses it understood. */
   readonly guess: number
   readonly seen: Address | undefined
+  readonly sender: Life
+}
+
+/** What was found at one address. */
+interface Examined {
+  readonly findings: readonly Finding[]
+  /** Present if a member of this cluster has replied. */
+  readonly responder?: Responder
 }
 
 const CLOSED_PORT: Finding = { about: 'port', state: 'wrong', says: 'unreachable: nothing is listening on this port', todo: 'start a member there, or correct the address' }
@@ -127,12 +137,12 @@ class Greeter implements AsyncDisposable {
       if (!decoded.ok || decoded.packet.message.kind !== 'challenge') continue
       const { nonce, seen } = decoded.packet.message
       const asked = this.#asked.get(nonce)
-      if (asked !== undefined && asked.padded === this.#wantsPadded) return this.#settle({ guess: asked.guess, seen })
+      if (asked !== undefined && asked.padded === this.#wantsPadded) return this.#settle({ guess: asked.guess, seen, sender: decoded.packet.sender })
     }
   }
 }
 
-async function findingsAt(address: Address, shared: Shared, patienceMs: number): Promise<readonly Finding[]> {
+async function examine(address: Address, shared: Shared, patienceMs: number): Promise<Examined> {
   const surroundings = realSurroundings()
   const tried = guesses(shared)
   const rings = tried.map((guess) => newRing(resolveOptions({ ...(guess.cluster !== undefined && { cluster: guess.cluster }), ...(guess.keys !== undefined && { keys: guess.keys }) }), surroundings))
@@ -140,15 +150,15 @@ async function findingsAt(address: Address, shared: Shared, patienceMs: number):
   const answer = await greeter.greet(patienceMs)
   if (answer === undefined) {
     const own = sharedText(shared.cluster ?? 'default', rings[0]?.fingerprints ?? [])
-    return [{
+    return { findings: [{
       about: 'port', state: 'wrong', says: `no reply within ${duration(patienceMs)}`,
       todo: `check that a member runs there, since Windows and some firewalls do not report a closed port. Then check that member's log for a warning about a refused datagram. If there is one, the cluster name or keys differ (here: ${own}), or its allow option excludes this machine. If there is none, UDP is blocked, the address is wrong, or the member is stalled. The warning appears at most once a minute, so it may name another sender`,
-    }]
+    }] }
   }
-  if (!('guess' in answer)) return [answer]
+  if (!('guess' in answer)) return { findings: [answer] }
   const findings: Finding[] = [{ about: 'port', state: 'good', says: 'a member replied' }]
   const { wrong, todo } = tried[answer.guess] ?? {}
-  if (wrong !== undefined) return [...findings, { about: 'cluster and keys', state: 'wrong', says: wrong, ...(todo !== undefined && { todo }) }]
+  if (wrong !== undefined) return { findings: [...findings, { about: 'cluster and keys', state: 'wrong', says: wrong, ...(todo !== undefined && { todo }) }] }
   findings.push({ about: 'cluster and keys', state: 'good', says: `the cluster name matches${shared.keys === undefined ? ', and no key is needed' : ', and so does the key'}` })
   if (answer.seen !== undefined) findings.push(ownAddress(answer.seen, (host) => surroundings.owns(host)))
   const longest = shared.keys === undefined ? PLAIN_LIMIT : DATAGRAM_LIMIT
@@ -158,17 +168,17 @@ async function findingsAt(address: Address, shared: Shared, patienceMs: number):
     about: 'long datagrams', state: 'wrong', says: `small datagrams arrive, but full-size ones (${grouped(longest)} bytes) are dropped`,
     todo: 'raise the path MTU to at least 1,280 bytes (check tunnels and overlay networks), and allow IP fragments through the firewall',
   })
-  return findings
+  return { findings, responder: { address, sender: answer.sender } }
 }
 
 /** A name may also have addresses of a family that the cluster does not use. That is no fault if the other family replies. */
-async function findingsOfName(addresses: readonly Address[], shared: Shared, patienceMs: number): Promise<ReadonlyMap<Address, readonly Finding[]>> {
-  const found = new Map(await Promise.all(addresses.map(async (address) => [address, await findingsAt(address, shared, patienceMs)] as const)))
-  const replying = addresses.filter((address) => found.get(address)?.[0]?.state === 'good')
+async function examineName(addresses: readonly Address[], shared: Shared, patienceMs: number): Promise<ReadonlyMap<Address, Examined>> {
+  const found = new Map(await Promise.all(addresses.map(async (address) => [address, await examine(address, shared, patienceMs)] as const)))
+  const replying = addresses.filter((address) => found.get(address)?.findings[0]?.state === 'good')
   const [family, another] = new Set(replying.map(({ host }) => familyOf(host)))
   if (family === undefined || another !== undefined) return found
   for (const address of addresses.filter(({ host }) => familyOf(host) !== family)) {
-    found.set(address, [{ about: 'port', state: 'note', says: `no member replies over ${familyOf(address.host)}, so members here need ${family}` }])
+    found.set(address, { findings: [{ about: 'port', state: 'note', says: `no member replies over ${familyOf(address.host)}, so members here need ${family}` }] })
   }
   return found
 }
@@ -184,12 +194,25 @@ function ownAddress(seen: Address, owns: (host: string) => boolean): Finding {
 
 function aboutMembers(members: readonly Member[]): readonly Finding[] {
   const ahead = members.filter(({ startedAtMs }) => startedAtMs - Date.now() > CLOCKS_AGREE_MS)
+  const [first] = members
+  // From outside, the first member of a cluster and one whose seeds are down look the same.
+  const alone = first === undefined || members.length > 1 ? '' : `: ${escaped(first.name)} at ${first.address}, which lists no other`
   return [
-    { about: 'list', state: 'good', says: `received the full list of ${counted(members.length, 'member')}` },
+    { about: 'list', state: 'good', says: `received the full list of ${counted(members.length, 'member')}${alone}` },
     ahead.length === 0 ? { about: 'clocks', state: 'good', says: 'by this machine’s clock, all members started in the past' } : {
       about: 'clocks', state: 'wrong', says: `by this machine’s clock, ${ahead.map(({ name }) => name).join(', ')} started in the future`, todo: 'synchronise the clocks, for example with NTP',
     },
   ]
+}
+
+function aboutUnlisted({ claim, witnesses, isAlone }: Unlisted): Finding {
+  const [name, address] = [escaped(claim.name), addressText(claim.address)]
+  return {
+    about: 'list', state: 'wrong', says: `${name} advertises ${address}, and no other member lists it (asked: ${witnesses.map(escaped).join(', ')})`,
+    todo: isAlone
+      ? 'it lists no other member either, so check its seeds and its warnings, and that UDP passes between it and the others'
+      : `set advertise.host and advertise.port of ${name} to an address that the others can reach, and allow inbound UDP there`,
+  }
 }
 
 /** How many of the members that discovery has led to are checked as seeds are. */
@@ -201,6 +224,8 @@ const NOT_DISCOVERED: Finding = {
   says: 'discovery found no member',
   todo: 'use the same --discover, --cluster and key as the members; where the network has no multicast, use seeds',
 }
+
+const NO_LIST: Finding = { about: 'list', state: 'wrong', says: 'members reply, but none has sent its full member list', todo: 'see the warnings above, and those of the members' }
 
 export const check: Command = command({
   what: 'Diagnoses connectivity from this machine to a cluster. Suggests a fix for each problem.',
@@ -222,17 +247,27 @@ export const check: Command = command({
     else targets.push(...observer.members().slice(0, DISCOVERED_CHECKS).map(({ address }) => seedOf(address)))
     await observer?.close()
   }
+  const responders: Responder[] = []
   for (const seed of targets) {
     const { text } = seed
     const addresses = await addressesOf(seed)
     if (typeof addresses === 'string') tell(text, [{ about: 'port', state: 'wrong', says: addresses, todo: seed.mistake?.remedy ?? 'correct the name, or use an IP address' }])
-    else for (const [address, findings] of await findingsOfName(addresses, shared, patienceMs)) tell(addressText(address) === text ? text : `${text}, ${addressText(address)}`, findings)
+    else {
+      for (const [address, { findings, responder }] of await examineName(addresses, shared, patienceMs)) {
+        tell(addressText(address) === text ? text : `${text}, ${addressText(address)}`, findings)
+        if (responder !== undefined) responders.push(responder)
+      }
+    }
   }
   const isReached = all.some(({ findings }) => findings[0]?.state === 'good' && findings.every(({ state }) => state !== 'wrong'))
-  const cluster = isReached ? await observing(values, seeds, console) : undefined
-  if (cluster !== undefined) tell('The cluster', aboutMembers(cluster.members()))
-  else if (isReached) tell('The cluster', [{ about: 'list', state: 'wrong', says: 'members reply, but none has sent its full member list', todo: 'see the warnings above, and those of the members' }])
-  await cluster?.close()
+  if (isReached) {
+    const { cluster, keys } = resolveOptions(shared)
+    // This comes first, because an observer can lead separate groups to each other.
+    const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs })
+    const observer = await observing(values, seeds, console)
+    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members())), ...unlisted.map(aboutUnlisted)])
+    await observer?.close()
+  }
   if (values.json) print(output, [JSON.stringify(all)])
   return all.some(({ findings }) => findings.some(({ state }) => state === 'wrong')) ? 'unreached' : 'passed'
 })

@@ -20,7 +20,7 @@ export const SEEDS = {
 export const ARGUMENTS: {
   readonly [Name in 'cluster' | 'discover' | 'key-file']: Argument & { readonly form: string }
 } & { readonly patience: Argument & { readonly form: string; readonly read: (text: string) => number }; readonly json: { readonly what: string } } = {
-  cluster: { form: '<text>', what: 'the cluster name, if the members set the `cluster` option', example: 'prod' },
+  cluster: { form: '<text>', what: 'the members’ `cluster` option; default: ROLLCALL_CLUSTER', example: 'prod' },
   discover: { form: 'machine|lan', what: 'finds members by multicast instead of seeds', example: 'machine' },
   'key-file': { form: '<file>', what: 'keys in base64 or hex, one per line, the active one first; default: the environment variable ROLLCALL_KEY', example: 'rollcall.key' },
   patience: { form: '<time>', what: 'how long to wait for a reply; default: 5s', example: '10s', read: time },
@@ -45,9 +45,11 @@ export interface Shared {
 }
 
 /** Throws a {@link UsageError} that says which of the two is wrong, and never holds a key. */
-export function sharedOf({ cluster, 'key-file': file }: ObserverValues): Shared {
+export function sharedOf({ cluster: flag, 'key-file': file }: ObserverValues): Shared {
+  const variable = process.env['ROLLCALL_CLUSTER']
+  const cluster = flag ?? (variable?.trim() ? variable : undefined)
   const named = cluster === undefined ? {} : { cluster }
-  blaming(`--cluster ${cluster}`, () => resolveOptions(named))
+  blaming(flag === undefined ? 'ROLLCALL_CLUSTER' : `--cluster ${flag}`, () => resolveOptions(named))
   const source = file === undefined ? 'ROLLCALL_KEY' : `--key-file ${file}`
   return blaming(source, () => {
     const keys = file === undefined ? (process.env['ROLLCALL_KEY'] ?? '') : readFileSync(file)

@@ -26,7 +26,7 @@ function rollcall(words: readonly string[], env: Readonly<Record<string, string>
   })
 }
 
-async function pair(options: { readonly keys?: readonly string[] } = {}): Promise<AsyncDisposable & { readonly all: readonly Cluster<unknown>[]; readonly seed: string }> {
+async function pair(options: { readonly keys?: readonly string[]; readonly cluster?: string } = {}): Promise<AsyncDisposable & { readonly all: readonly Cluster<unknown>[]; readonly seed: string }> {
   const first = new Cluster<unknown>({ name: 'api-1', host: '127.0.0.1', port: 0, metadata: { role: 'api' }, ...options })
   await first.start()
   const second = new Cluster<unknown>({ name: 'api-2', host: '127.0.0.1', port: 0, seeds: [first.self.address], metadata: 'says \u001b[2J', ...options })
@@ -92,6 +92,44 @@ describe('The command rollcall', () => {
     expect(await found([open.seed, '--cluster', 'prod'])).toMatch(/wrong cluster and keys: its members are not in the cluster "prod"/)
     await open[Symbol.asyncDispose]()
     expect(await found([open.seed])).toContain(`wrong port: ${REPORTS_CLOSED_PORTS ? 'unreachable: nothing is listening on this port' : 'no reply'}`)
+  })
+
+  it('takes the cluster name from the flag, or else from ROLLCALL_CLUSTER', async () => {
+    await using named = await pair({ cluster: 'prod' })
+    await using unnamed = await pair()
+    for (const command of ['members', 'check', 'keys'])
+      expect((await rollcall([command, named.seed], { ROLLCALL_CLUSTER: 'prod' })).errors).toBe('')
+    expect((await rollcall(['members', named.seed, '--cluster', 'prod'], { ROLLCALL_CLUSTER: 'bad\n' })).status).toBe(0)
+    expect((await rollcall(['members', unnamed.seed], { ROLLCALL_CLUSTER: '' })).status).toBe(0)
+    expect(await rollcall(['watch', named.seed], { ROLLCALL_CLUSTER: 'bad\n' })).toMatchObject({ status: 2, errors: expect.stringMatching(/^ROLLCALL_CLUSTER: /) })
+  })
+
+  it.concurrent.each([['port', {}], ['host', { keys: [KEY] }]])('fails a member that advertises a wrong %s, and prints that address', async (wrong, options) => {
+    await using cluster = await pair(options)
+    await using silent = createSocket('udp4')
+    await once(silent.bind(0, '127.0.0.1'), 'listening')
+    const free = createSocket('udp4')
+    await once(free.bind(0, '127.0.0.1'), 'listening')
+    const { port } = free.address()
+    await once(free.close(), 'close')
+    const advertise = wrong === 'port' ? { port: silent.address().port } : { host: '127.0.0.9' }
+    await using lost = new Cluster({ name: 'lost', host: '127.0.0.1', port, advertise, seeds: [cluster.seed], ...options })
+    lost.on('warning', () => {})
+    await lost.start({ joinTimeoutMs: 100 })
+    await lost.waitFor('api-1')
+    const { status, output } = await rollcall(['check', `127.0.0.1:${port}`, '--json'], { ROLLCALL_KEY: 'keys' in options ? KEY : '' })
+    expect([status, JSON.parse(output).at(-1).findings.at(-1)]).toEqual([1, {
+      about: 'list', state: 'wrong', says: expect.stringContaining(`lost advertises ${lost.self.address}, and no other member lists it`), todo: expect.stringContaining('set advertise.host'),
+    }])
+  })
+
+  it('passes a member that is alone, unless it is checked with a cluster that lacks it', async () => {
+    await using cluster = await pair()
+    await using alone = new Cluster({ name: 'alone', host: '127.0.0.1', port: 0 })
+    await alone.start()
+    expect(await rollcall(['check', alone.self.address])).toMatchObject({ status: 0, output: expect.stringContaining('1 member: alone at') })
+    const { status, output } = await rollcall(['check', alone.self.address, cluster.seed])
+    expect([status, output.match(/wrong +list: \S+/g)]).toEqual([1, ['wrong  list: alone']])
   })
 
   it('finds out that long datagrams do not get there, although short ones do', async () => {

@@ -1,0 +1,78 @@
+/** Finds members that reply, but that no other member lists. Only their peers can tell: every member lists itself. */
+import { setTimeout as sleep } from 'node:timers/promises'
+import { saysLiving } from '../protocol/members/precedence.ts'
+import type { Address, Claim, Life } from '../protocol/types.ts'
+import { type ListOptions, ListRequest } from './keys/list-request.ts'
+
+/** A member, and the address at which it has replied. */
+export interface Responder {
+  readonly address: Address
+  readonly sender: Life
+}
+
+export interface Unlisted {
+  /** Its own claim, with the address that it advertises. */
+  readonly claim: Claim
+  /** The members whose lists lack it. */
+  readonly witnesses: readonly string[]
+  /** It lists no other member either. */
+  readonly isAlone: boolean
+}
+
+interface MemberList {
+  readonly owner: string
+  readonly claims: readonly Claim[]
+}
+
+/** How many of a member's peers are asked. */
+const PEERS_ASKED = 3
+/** A silent peer proves nothing, so it is not worth a long wait. */
+const PEER_PATIENCE_MS = 1500
+/** A member that has just joined is listed within this time. */
+const RECHECK_MS = 1000
+
+/** A member is not reported if there is nobody to ask about it, as with the first of a cluster. */
+export async function unlistedAmong(responders: readonly Responder[], options: ListOptions): Promise<Unlisted[]> {
+  const distinct = [...new Map(responders.map((responder) => [responder.sender.instance, responder])).values()]
+  if ((await findUnlisted(distinct, options)).length === 0) return []
+  await sleep(RECHECK_MS)
+  return findUnlisted(distinct, options)
+}
+
+async function findUnlisted(responders: readonly Responder[], options: ListOptions): Promise<Unlisted[]> {
+  const lists = await download(
+    responders.map(({ address, sender }) => ({ address, name: sender.name })),
+    options,
+  )
+  const found = await Promise.all(lists.map((list) => judge(list, lists, options)))
+  return found.filter((unlisted) => unlisted !== undefined)
+}
+
+async function judge(own: MemberList, all: readonly MemberList[], options: ListOptions): Promise<Unlisted | undefined> {
+  const claim = own.claims.find(({ name }) => name === own.owner)
+  if (claim === undefined) return undefined
+  const listsIt = ({ claims }: MemberList): boolean =>
+    claims.some((other) => other.instance === claim.instance && saysLiving(other))
+  const lists = all.filter((list) => list !== own)
+  if (lists.some(listsIt)) return undefined
+
+  // Failed peers come last in a list. They are asked too, since a member that is cut off has removed everybody.
+  const peers = own.claims.filter((peer) => peer !== claim)
+  const unasked = peers.filter(({ name }) => !lists.some(({ owner }) => owner === name)).slice(0, PEERS_ASKED)
+  lists.push(...(await download(unasked, { ...options, patienceMs: Math.min(options.patienceMs, PEER_PATIENCE_MS) })))
+  if (lists.length === 0 || lists.some(listsIt)) return undefined
+  return { claim, witnesses: lists.map(({ owner }) => owner), isAlone: !peers.some(saysLiving) }
+}
+
+async function download(
+  members: readonly Pick<Claim, 'name' | 'address'>[],
+  options: ListOptions,
+): Promise<MemberList[]> {
+  const lists = await Promise.all(
+    members.map(async ({ name, address }) => {
+      const claims = await new ListRequest(address, options).run()
+      return typeof claims === 'string' ? [] : [{ owner: name, claims }]
+    }),
+  )
+  return lists.flat()
+}
