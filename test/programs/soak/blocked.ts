@@ -60,9 +60,7 @@ async function checkBursts(): Promise<void> {
   await until('the bursts to end', () => fleet.finishedBursts === fleet.names.length)
   const removals = removalsSince(fromMs)
   check(removals.length === 0, `${removals.length} false removals in ${totalMs / 1000} s`)
-  for (const { observer, about, atMs } of removals.slice(0, 20)) {
-    console.log(`  ${observer} removed ${about} at ${Math.round(atMs - fromMs)} ms`)
-  }
+  for (const line of await fleet.explainRemovals(fromMs)) console.log(`  ${line}`)
 }
 
 async function checkHang(): Promise<void> {
@@ -80,6 +78,7 @@ async function checkHang(): Promise<void> {
     `${peers} peers removed the hung member, after ${times.join(', ')} ms (hungAfterMs: ${hungAfterMs})`,
   )
   check(removals.length === hung.length, `it is listed again, with ${removals.length - hung.length} other removals`)
+  for (const line of await fleet.explainRemovals(fromMs, HUNG)) console.log(`  ${line}`)
 }
 
 await checkBursts()

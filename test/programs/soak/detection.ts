@@ -5,6 +5,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { machineMs } from '../../processes/clock.ts'
 import { median } from '../bench/figures.ts'
 import { printHeader, printRow } from '../bench/topics/table.ts'
 import { startFastFleet, until } from './fast-fleet.ts'
@@ -25,6 +26,7 @@ async function residentMib(members: Fleet): Promise<number> {
 const inline = await startFastFleet({ thread: false })
 const inlineMib = await residentMib(inline)
 inline.endAll()
+const startedAtMs = machineMs()
 const fleet = await startFastFleet({})
 const threadMib = await residentMib(fleet)
 printHeader('Resident memory', 'Inline', 'Thread', 'Difference')
@@ -50,4 +52,5 @@ for (const [offset, kind] of KINDS.entries()) {
   printRow(kind, times.length, median(times), Math.max(...times))
 }
 console.log(`\nHealthy members removed: ${removedAlive.length}`)
+for (const line of await fleet.explainRemovals(startedAtMs)) console.log(`  ${line}`)
 process.exit()

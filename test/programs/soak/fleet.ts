@@ -1,19 +1,22 @@
 /** Members of one build, each in a process of its own. */
-import type { ClusterOptions } from '../../../src/index.ts'
+import type { ClusterOptions, Incident } from '../../../src/index.ts'
 import type { Bursts } from '../../processes/blocking.ts'
 import { machineMs } from '../../processes/clock.ts'
 import { MemberProcess } from '../../processes/member-process.ts'
 import type { Context } from '../../processes/member.ts'
+import { evidenceText, type Removal } from './evidence.ts'
 import { type Findings, findingsOf, type Told } from './findings.ts'
 
 /** What a member tells; `atMs` is by the clock that all processes of a machine share. */
 type Report =
-  | { readonly type: 'join' | 'leave'; readonly about: string; readonly atMs: number }
+  | { readonly type: 'join'; readonly about: string; readonly atMs: number }
+  | { readonly type: 'leave'; readonly about: string; readonly atMs: number; readonly removal: Removal }
   | {
       readonly type: 'condition'
       readonly localHealth: number
       readonly timesLate: number
       readonly residentBytes: number
+      readonly incidents: readonly Incident[] | undefined
     }
 
 const CONDITION_EVERY_MS = 5000
@@ -30,12 +33,24 @@ const SEEDS = 3
 
 /** Runs in each member. */
 function reportAll({ cluster, report, machineMs }: Context, conditionEveryMs: number): void {
-  for (const type of ['join', 'leave'] as const)
-    cluster.on(type, ({ name }) => report({ type, about: name, atMs: machineMs() }))
+  const observer = cluster.self.name
+  cluster.on('join', ({ name }) => report({ type: 'join', about: name, atMs: machineMs() }))
+  cluster.on('leave', ({ name, instance }) => {
+    const incident = cluster.history?.().findLast((entry) => entry.name === name)
+    const removal = { observer, name, instance, atMs: Date.now(), incident }
+    report({ type: 'leave', about: name, atMs: machineMs(), removal })
+  })
   setInterval(() => {
     if (cluster.state !== 'running') return
     const { localHealth, loop } = cluster.stats()
-    report({ type: 'condition', localHealth, timesLate: loop.timesLate, residentBytes: process.memoryUsage.rss() })
+    const incidents = cluster.history?.().filter(({ name }) => name === observer)
+    report({
+      type: 'condition',
+      localHealth,
+      timesLate: loop.timesLate,
+      residentBytes: process.memoryUsage.rss(),
+      incidents,
+    })
   }, conditionEveryMs)
 }
 
@@ -56,6 +71,10 @@ export class Fleet {
   readonly #healths: number[] = []
   /** Key: name. */
   readonly #timesLate = new Map<string, number>()
+  /** Of members that were still running. `atMs` is by the machine's clock. */
+  readonly #removedAlive: { readonly atMs: number; readonly removal: Removal }[] = []
+  /** Each member's own stalls as last reported, since it may be killed later. Key: name. */
+  readonly #incidents = new Map<string, readonly Incident[] | undefined>()
   #started = 0
 
   constructor(build: string, options: ClusterOptions = {}) {
@@ -131,6 +150,19 @@ export class Fleet {
     return findingsOf(this.#told, this.#killed, machineMs())
   }
 
+  /** A line of evidence for each removal of a running member since `fromMs`, unless that was `expected` to go. */
+  async explainRemovals(fromMs: number, expected?: string): Promise<string[]> {
+    const removals = this.#removedAlive.filter(({ atMs, removal }) => atMs >= fromMs && removal.name !== expected)
+    for (const name of new Set(removals.map(({ removal }) => removal.name))) {
+      const victim = this.#running.get(name)
+      if (victim !== undefined) this.#incidents.set(name, await victim.run(({ cluster }) => cluster.history?.()))
+    }
+    return removals.map(({ atMs, removal }) => {
+      const evidence = evidenceText(removal, this.#incidents.get(removal.name))
+      return `${removal.observer} removed ${removal.name} at ${Math.round(atMs - fromMs)} ms: ${evidence}`
+    })
+  }
+
   /** Local health on the average, and how many wake-ups were late in all. */
   get condition(): { readonly localHealth: number; readonly timesLate: number } {
     const sum = (values: Iterable<number>): number => [...values].reduce((before, value) => before + value, 0)
@@ -161,6 +193,12 @@ export class Fleet {
       this.#healths.push(report.localHealth)
       this.#timesLate.set(name, report.timesLate)
       this.residentBytes.set(name, report.residentBytes)
-    } else this.#told.push({ observer: name, about: report.about, what: report.type, atMs: report.atMs })
+      this.#incidents.set(name, report.incidents)
+      return
+    }
+    const { type, about, atMs } = report
+    this.#told.push({ observer: name, about, what: type, atMs })
+    if (type === 'leave' && atMs < (this.#killed.get(about) ?? Infinity))
+      this.#removedAlive.push({ atMs, removal: report.removal })
   }
 }

@@ -9,6 +9,7 @@ import { resolve } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
+import { machineMs } from '../../processes/clock.ts'
 import { launch } from '../../processes/launch.ts'
 import { type Death, DEATHS, Fleet } from './fleet.ts'
 
@@ -42,6 +43,7 @@ const [members, kills, loops] = [values.members, values.kills, values.busy].map(
 
 const say = (text: string): void => void process.stdout.write(`${text}\n`)
 
+const startedAtMs = machineMs()
 const fleets = [HERE, ...values.compare.map((folder) => resolve(folder))].map((build) => new Fleet(build))
 for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => process.exit(1))
 
@@ -81,4 +83,5 @@ for (const fleet of fleets) {
   const [median, worst] = [sorted[Math.floor(sorted.length / 2)], sorted.at(-1)].map((ms = NaN) => Math.round(ms).toLocaleString('en'))
   say(`| ${fleet.build} | ${median} | ${worst} | ${removedAlive.length} | ${localHealth.toFixed(1)} | ${timesLate} |`)
 }
+for (const fleet of fleets) for (const line of await fleet.explainRemovals(startedAtMs)) say(`${fleet.build}: ${line}`)
 process.exit()

@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util'
 import { Dice } from '../../../../sim/scenario/dice.ts'
 import { rootOf } from '../../../compatibility/builds.ts'
 import { Namespaces, obstacle, removeOnSignal } from '../../hosts/namespaces.ts'
+import { evidenceText, type Removal } from '../evidence.ts'
 import { endProblems, leaseProblems, memoryTrend, type Report, type Snapshot, type Term } from './reports.ts'
 
 /** The first three vote for the lease. */
@@ -61,6 +62,8 @@ class Soak {
 
   /** The only fault in effect, if that must get nobody removed. */
   #harmless: string | undefined
+  /** Removals during that fault, with their places in {@link problems}. */
+  readonly #unexplained = new Map<number, Removal>()
 
   constructor(spaces: Namespaces) {
     this.#spaces = spaces
@@ -78,6 +81,7 @@ class Soak {
         overlaps && sleep(dice.whole(0, 2000)).then(() => this.#hostFault(other)),
       ])
       await sleep(dice.whole(500, 4000))
+      await this.#explainRemovals()
       for (const [name, samples] of this.#samples) samples.push(await this.#snapshot(name))
     }
     for (const child of this.#processes.values()) child.send({ type: 'rest' })
@@ -103,7 +107,7 @@ class Soak {
     child.on('message', (report: Report) => {
       if (report.type === 'term') this.#terms.set(`${child.pid} ${report.term.token}`, report.term)
       else if (report.type === 'violation') this.problems.push(`${name} ${report.text}`)
-      else if (report.type === 'removed') this.#onRemoved(name, report.name)
+      else if (report.type === 'removed') this.#onRemoved(report.removal)
       else if (report.type === 'warning') this.#count(report.code)
       else child.emit(report.type, report)
     })
@@ -121,12 +125,23 @@ class Soak {
     this.#tally[what] = (this.#tally[what] ?? 0) + 1
   }
 
-  #onRemoved(observer: string, name: string) {
+  #onRemoved(removal: Removal) {
     if (this.#harmless === undefined) return
+    const { observer, name } = removal
+    this.#unexplained.set(this.problems.length, removal)
     const atSeconds = Math.round(performance.now() / 1000)
     this.problems.push(
       `${observer} removed ${name} during ${this.#harmless}, at ${atSeconds} s and a load of ${loadavg()[0]}`,
     )
+  }
+
+  /** A victim records a stall only when it is over, so it is asked after the fault. */
+  async #explainRemovals() {
+    for (const [index, removal] of this.#unexplained) {
+      const { incidents } = await this.#snapshot(removal.name)
+      this.problems[index] += `: ${evidenceText(removal, incidents)}`
+    }
+    this.#unexplained.clear()
   }
 
   #fault(name: string, isAlone: boolean) {

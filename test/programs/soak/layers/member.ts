@@ -88,6 +88,7 @@ function snapshot(): Snapshot {
       .map(({ name }) => name)
       .join(),
     presence: entries.map(({ member, key, value }) => JSON.stringify([member.name, key, value])).sort(),
+    incidents: cluster.history?.().filter(({ name }) => name === cluster.self.name),
     liveBytes: meter.heldBytes(),
     residentBytes: meter.residentBytes(),
   }
@@ -100,7 +101,11 @@ process.on('message', (command: Command) => {
   else Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, command.forMs)
 })
 cluster.on('warning', ({ code }) => report({ type: 'warning', code }))
-cluster.on('leave', ({ name }, reason) => reason === 'failed' && report({ type: 'removed', name }))
+cluster.on('leave', ({ name, instance }, reason) => {
+  if (reason !== 'failed') return
+  const incident = cluster.history?.().findLast((entry) => entry.name === name)
+  report({ type: 'removed', removal: { observer: cluster.self.name, name, instance, atMs: Date.now(), incident } })
+})
 cluster.on('message', ({ how, data, reply }) => how === 'ask' && reply(data))
 const topic = cluster.topic?.<Published>('soak')
 if (topic !== undefined) {

@@ -1,5 +1,7 @@
 /** What the soak's processes exchange with their parent, and how it is judged. */
+import type { Incident } from '../../../../src/index.ts'
 import { median } from '../../bench/figures.ts'
+import type { Removal } from '../evidence.ts'
 
 /** A time on the machine's clock during which a process certainly held the lease. */
 export interface Term {
@@ -25,6 +27,8 @@ export interface Snapshot {
   /** By the publisher's instance. */
   readonly subscriptions: Readonly<Record<string, Subscription>>
   readonly presence: readonly string[]
+  /** Its own stalls and isolations. Undefined before 0.5. */
+  readonly incidents: readonly Incident[] | undefined
   readonly liveBytes: number
   readonly residentBytes: number
 }
@@ -38,7 +42,7 @@ export type Report =
   | { readonly type: 'started' }
   | { readonly type: 'term'; readonly term: Term }
   | { readonly type: 'violation'; readonly text: string }
-  | { readonly type: 'removed'; readonly name: string }
+  | { readonly type: 'removed'; readonly removal: Removal }
   | { readonly type: 'warning'; readonly code: string }
   | { readonly type: 'snapshot'; readonly snapshot: Snapshot }
 
