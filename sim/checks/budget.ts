@@ -3,7 +3,7 @@
  * the member's own clock, gossip and the pages of lists keep to their buckets. A member remembers no more names than it has room
  * for.
  */
-import { type MessageKind, saysHung } from '../../src/protocol/types.ts'
+import { type PacketKind, saysHung } from '../../src/protocol/types.ts'
 import type { FaultKind } from '../kernel/faults.ts'
 import type { CheckedWorld, Checker, WatchedLife } from './checker.ts'
 import { gossipWorstSecond, LONGEST_DATAGRAM_BYTES, MESSAGES_WORST_SECOND, MOST_ON_A_LIST, PAGES_WORST_SECOND } from './promised.ts'
@@ -25,7 +25,7 @@ type Budget =
   | 'credit'
 
 /** Key: every kind of message, so that a new one cannot flood unseen. `timers`, `answers` and `credit` are not measured here. */
-export const BUDGETS: Readonly<Record<MessageKind, Budget>> = {
+export const BUDGETS: Readonly<Record<PacketKind, Budget>> = {
   ping: 'timers',
   ack: 'answers',
   nack: 'answers',
@@ -46,6 +46,8 @@ export const BUDGETS: Readonly<Record<MessageKind, Budget>> = {
   'lease-request': 'timers',
   'lease-reply': 'answers',
   'lease-vacancy': 'answers',
+  'evidence-request': 'timers',
+  'evidence-reply': 'answers',
 }
 
 /** Names of gone members that even the members of a small cluster remember. */

@@ -72,7 +72,7 @@ export class HeldPackets {
 
 /** Index: the kind's number in the header. */
 const KIND_BY_NUMBER: (MessageKind | undefined)[] = []
-for (const kind of KINDS.names) KIND_BY_NUMBER[KINDS.numberOf(kind)] = kind
+for (const kind of KINDS.names) KIND_BY_NUMBER[KINDS.numberOf(kind)] = kind as MessageKind
 
 /**
  * The kind of message that a datagram's header states; the header is never sealed. Undefined for a datagram that does not begin with

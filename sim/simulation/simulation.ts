@@ -13,6 +13,7 @@
 import { isIPv6 } from 'node:net'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { FormerMember } from '../../src/protocol/members/former.ts'
+import type { Surroundings } from '../../src/surroundings.ts'
 import { Agreement } from './agreement.ts'
 import { checkArguments, refuseLoop } from './arguments.ts'
 import { Checkers } from '../checks/checkers.ts'
@@ -175,6 +176,11 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   /** @internal The member of a host's current or last process. Undefined if its program has started none. */
   memberOf(name: string): HostMember<M> | undefined {
     return this.#hosts.named(name).current.member
+  }
+
+  /** @internal The sockets and clocks of a host's current process, for running a command there. */
+  surroundingsOf(name: string): Surroundings {
+    return this.#hosts.named(name).current.process
   }
 
   /** The output of a host's current or last process, and how it ended. */

@@ -4,12 +4,14 @@ import { keys } from './keys/command.ts'
 import { key, members } from './live.ts'
 import { type Program, runProgram } from './program.ts'
 import { watch } from './watch.ts'
+import { why } from './why/command.ts'
 
 export const ROLLCALL: Program = {
   what: 'Inspects running rollcall clusters and runs simulations.',
   commands: {
     members,
     watch,
+    why,
     check,
     key,
     keys,

@@ -6,4 +6,5 @@ export const FEATURES = {
   presence: 0x8,
   relay: 0x10,
   runs: 0x20,
+  evidence: 0x100,
 } as const

@@ -6,6 +6,8 @@ import type { BroadcastMessage } from './broadcast/codec.ts'
 import type { BroadcastStats } from './broadcast/stats.ts'
 import type { DirectMessage } from './direct/legacy/codec.ts'
 import type { MessagingStats } from './direct/stats.ts'
+import type { EvidenceMessage } from './evidence/codec.ts'
+import { EVIDENCE } from './evidence/layer.ts'
 import { HISTORY_CLIENT } from './history/client.ts'
 import { HISTORY } from './history/layer.ts'
 import type { HistoryStats } from './history/stats.ts'
@@ -28,13 +30,14 @@ import type { TopicStats } from './topics/stats.ts'
 
 declare module '../protocol/types.ts' {
   interface LayerMessages {
+    readonly evidence: EvidenceMessage
     readonly leases: LeaseMessage
     readonly messaging: DirectMessage | BroadcastMessage
     readonly streams: StreamMessage
   }
 }
 
-export const LAYERS: readonly LayerDefinition[] = [STREAMS, MESSAGING, TOPICS, LEASE, PRESENCE, HISTORY]
+export const LAYERS: readonly LayerDefinition[] = [STREAMS, MESSAGING, TOPICS, LEASE, PRESENCE, HISTORY, EVIDENCE]
 
 export const CLIENTS: readonly ClientDefinition[] = [
   MESSAGING_CLIENT,

@@ -198,7 +198,10 @@ export class Incoming {
       case 'hello':
         if (this.#parts.greetings.isBack(now)) return void this.#parts.counters.ignored.absent++
         this.#helloAt(message, now)
-        if (message.purpose === 'join') this.#parts.greetings.greeted(now)
+        if (message.purpose === 'join') {
+          this.#parts.greetings.greeted(now)
+          this.#parts.layers.onHandshake(sender, from, now)
+        }
         return this.#parts.listServer.hello(message, from, now)
       case 'challenge':
         return this.#challenged(message, sender.name, now)

@@ -111,6 +111,8 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   beforeRemoval?(removal: Removal, now: Instant): void
   /** A change of membership. `members` already shows it, and may show later changes from the same input. */
   onPeer?(event: PeerEvent, now: Instant): void
+  /** Somebody asks to join. Its address is not validated. */
+  onHandshake?(sender: Life, from: Address, now: Instant): void
   /** Some peer had removed this member, which is now returning. */
   onSelfRemoved?(now: Instant): void
   /** Every layer has seen that peer's `join`. */

@@ -3,7 +3,7 @@ import type { Removal } from './members/roster.ts'
 import type { Outbox } from './outbox.ts'
 import type { Task } from './schedule.ts'
 import type { ServiceState } from './service-state.ts'
-import type { Address, Instant, LayerMessage, Message, Packet, Sequence } from './types.ts'
+import type { Address, Instant, LayerMessage, Life, Message, Packet, Sequence } from './types.ts'
 
 export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer'> {
   readonly outbox: Outbox
@@ -109,6 +109,10 @@ export class Layers {
 
   onRefused(sequence: Sequence): void {
     for (const layer of this.#all) layer.onRefused?.(sequence)
+  }
+
+  onHandshake(sender: Life, from: Address, now: Instant): void {
+    for (const layer of this.#all) layer.onHandshake?.(sender, from, now)
   }
 
   onLeave(now: Instant): void {

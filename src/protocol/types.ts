@@ -217,8 +217,10 @@ export interface LayerMessages {}
 
 export type LayerMessage = LayerMessages[keyof LayerMessages]
 
-/** The kinds of packet, by which `stats()` counts traffic. */
-export type MessageKind = Message['kind']
+export type PacketKind = Message['kind']
+
+/** The kinds of packet, by which `stats()` counts traffic. It also counts the requests of `rollcall why`, and their replies. */
+export type MessageKind = Exclude<PacketKind, `evidence-${string}`>
 
 /** What came in, decoded and checked. */
 export interface Packet {

@@ -1,6 +1,6 @@
 /** Counts the datagrams that pass through the socket. */
 import { type Condition, type Counters, newCounters, NO_CONDITION } from '../protocol/counters.ts'
-import type { MessageKind } from '../protocol/types.ts'
+import type { MessageKind, PacketKind } from '../protocol/types.ts'
 import { DROP_REASONS, type DropReason } from '../wire/header.ts'
 
 /** Why a datagram was dropped: `address` if `allow` does not cover where it came from; otherwise why it could not be read. */
@@ -43,18 +43,18 @@ export interface RuntimeStats extends TrafficStats {
 
 /** Packets and bytes of each kind. Sums are made only when somebody asks. */
 class KindCounters {
-  readonly #kinds: readonly MessageKind[]
+  readonly #kinds: readonly PacketKind[]
   /** By index of the kind. Bound: the kinds. */
   readonly #packets: number[]
   readonly #bytes: number[]
 
-  constructor(kinds: readonly MessageKind[]) {
+  constructor(kinds: readonly PacketKind[]) {
     this.#kinds = kinds
     this.#packets = kinds.map(() => 0)
     this.#bytes = kinds.map(() => 0)
   }
 
-  count(kind: MessageKind, bytes: number): void {
+  count(kind: PacketKind, bytes: number): void {
     const place = this.#kinds.indexOf(kind)
     this.#packets[place] = (this.#packets[place] ?? 0) + 1
     this.#bytes[place] = (this.#bytes[place] ?? 0) + bytes
@@ -68,12 +68,12 @@ class KindCounters {
     return sum(this.#bytes)
   }
 
-  get byKind(): Readonly<Record<MessageKind, Traffic>> {
+  get byKind(): Readonly<Record<PacketKind, Traffic>> {
     const each = this.#kinds.map((kind, place) => [
       kind,
       { packets: this.#packets[place] ?? 0, bytes: this.#bytes[place] ?? 0 },
     ])
-    return Object.fromEntries(each) as Record<MessageKind, Traffic>
+    return Object.fromEntries(each) as Record<PacketKind, Traffic>
   }
 }
 
@@ -87,16 +87,16 @@ export class TrafficCounters {
   readonly #dropped = Object.fromEntries(DROPPED.map((reason) => [reason, 0])) as Record<CountedDrop, number>
   #droppedBytes = 0
 
-  constructor(kinds: readonly MessageKind[]) {
+  constructor(kinds: readonly PacketKind[]) {
     this.#sent = new KindCounters(kinds)
     this.#accepted = new KindCounters(kinds)
   }
 
-  countSent(kind: MessageKind, bytes: number): void {
+  countSent(kind: PacketKind, bytes: number): void {
     this.#sent.count(kind, bytes)
   }
 
-  countAccepted(kind: MessageKind, bytes: number): void {
+  countAccepted(kind: PacketKind, bytes: number): void {
     this.#accepted.count(kind, bytes)
   }
 

@@ -1,17 +1,17 @@
-import type { Message, MessageKind } from '../protocol/types.ts'
+import type { Message, PacketKind } from '../protocol/types.ts'
 import { BODIES, type Bodies, type Body } from './body.ts'
 import type { Fields } from './fields.ts'
 
 /** The message kinds that a member understands: those of the core, and those of its layers. */
 export class KindTable {
-  readonly names: readonly MessageKind[]
-  readonly #bodies: Readonly<Record<MessageKind, Body<MessageKind>>>
+  readonly names: readonly PacketKind[]
+  readonly #bodies: Readonly<Record<PacketKind, Body<PacketKind>>>
   /** Bound: the kinds. */
-  readonly #byNumber = new Map<number, Body<MessageKind>>()
+  readonly #byNumber = new Map<number, Body<PacketKind>>()
 
-  constructor(layers: readonly { readonly bodies: Partial<Bodies<MessageKind>> }[]) {
+  constructor(layers: readonly { readonly bodies: Partial<Bodies<PacketKind>> }[]) {
     this.#bodies = Object.assign({}, BODIES, ...layers.map(({ bodies }) => bodies))
-    this.names = Object.keys(this.#bodies) as MessageKind[]
+    this.names = Object.keys(this.#bodies) as PacketKind[]
     for (const body of Object.values(this.#bodies)) {
       if (this.#byNumber.has(body.number)) throw new RangeError(`Two message kinds have the number ${body.number}`)
       this.#byNumber.set(body.number, body)
@@ -19,7 +19,7 @@ export class KindTable {
   }
 
   /** The kind's number in the header. */
-  numberOf(kind: MessageKind): number {
+  numberOf(kind: PacketKind): number {
     return this.#bodies[kind].number
   }
 

@@ -7,7 +7,7 @@
  */
 import { KINDS } from '../../src/layers/index.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
-import type { Address, Life, MessageKind, Packet } from '../../src/protocol/types.ts'
+import type { Address, Life, PacketKind, Packet } from '../../src/protocol/types.ts'
 import { putUint16, writeId } from '../../src/wire/bytes.ts'
 import { writeChecksum, writeHeader } from '../../src/wire/header.ts'
 import { DATAGRAM_LIMIT, HEADER_BYTES } from '../../src/wire/limits.ts'
@@ -86,7 +86,7 @@ type Part =
   | 'life' | 'wanted' | 'given' | 'said' | 'broadcasts' | 'ranges' | 'segment' | 'stream-ack' | 'chunk' | 'bitmap' | 'pull' | 'instances' | 'repair' | 'author'
 
 /** Behind the sender's name. The last two of each are left out now and then: many kinds end with an address that may be missing. */
-const BODIES: Readonly<Record<MessageKind, readonly Part[]>> = {
+const BODIES: Readonly<Record<PacketKind, readonly Part[]>> = {
   ping: ['sequence', 'name', 'instance', 'sum', 'count', 'quiet'],
   ack: ['sequence', 'life', 'sum', 'count', 'quiet', 'host', 'port'],
   'ping-req': ['sequence', 'name', 'instance', 'host', 'port'],
@@ -107,6 +107,8 @@ const BODIES: Readonly<Record<MessageKind, readonly Part[]>> = {
   'lease-request': ['instance', 'name', 'sequence', 'small', 'incarnation', 'nonce'],
   'lease-reply': ['instance', 'name', 'sequence', 'small', 'incarnation', 'quiet'],
   'lease-vacancy': ['instance', 'name'],
+  'evidence-request': ['sequence', 'instance', 'cursor', 'host', 'small', 'padding'],
+  'evidence-reply': ['sequence', 'incarnation', 'flag', 'instances'],
 }
 
 const EDGES = [
@@ -172,7 +174,7 @@ export class Datagrams {
     return bytes
   }
 
-  #body(kind: MessageKind, sender: string): void {
+  #body(kind: PacketKind, sender: string): void {
     const dice = this.#dice
     const parts = BODIES[kind]
     const left = dice.once(3) && parts.length > 2 ? 2 : 0

@@ -4,7 +4,7 @@ import { crc32 } from 'node:zlib'
 import fc from 'fast-check'
 import { ACTIONS, VERDICTS } from '../../src/layers/lease/codec.ts'
 import {
-  type Address, type Claim, type Digest, type Given, type Incarnation, type Instance, type Life, type Message, type MessageKind,
+  type Address, type Claim, type Digest, type Given, type Incarnation, type Instance, type Life, type Message, type PacketKind,
   MOST_BUCKET_BITS, type Nonce, QUIET_LIMIT_MS, type Sequence, type Update, type Wanted,
 } from '../../src/protocol/types.ts'
 import { COOKIE_BYTES, CREDIT_LIMIT, INCARNATION_END, METADATA_LIMIT, NAME_LIMIT, TAIL_LIMIT } from '../../src/wire/limits.ts'
@@ -85,8 +85,13 @@ const streamAcks = fc.record({
   stream: uint32s, next: counters, received: fc.uint8Array({ maxLength: 32, size: 'max' }), packet: counters, delayMs: uint32s, credit: uint32s,
 })
 
+const evidence = fc.record({
+  atMs: counters, name: names, cause: fc.constantFrom('no-reply', 'refuted'), accusers: fc.array(names, { maxLength: 2 }), address: names, instance: instances,
+  forMs: counters, cpuMs: counters, count: counters, returned: fc.record({ afterMs: counters, isSameProcess: fc.boolean() }),
+}, { requiredKeys: ['atMs', 'name', 'cause', 'accusers'] })
+
 /** One arbitrary for each kind: a kind that is added and has none does not compile. */
-export const messagesByKind: { readonly [Kind in MessageKind]: fc.Arbitrary<Message> } = {
+export const messagesByKind: { readonly [Kind in PacketKind]: fc.Arbitrary<Message> } = {
   ping: fc.record({ kind: fc.constant('ping'), sequence: sequences, target: names, targetInstance: instances, digest: digests }),
   ack: fc.record({ kind: fc.constant('ack'), sequence: sequences, relayed: fc.option(lives, { nil: undefined }), digest: digests, seen: addresses }, { requiredKeys: ['kind', 'sequence', 'relayed', 'digest'] })
     .chain((ack) => (ack.seen === undefined ? fc.constant(ack) : fc.constantFrom(ack, { ...ack, unreached: true }))),
@@ -130,6 +135,12 @@ export const messagesByKind: { readonly [Kind in MessageKind]: fc.Arbitrary<Mess
     round: counters, verdict: fc.constantFrom(...VERDICTS), token: counters, waitMs: uint32s,
   }),
   'lease-vacancy': fc.record({ kind: fc.constant('lease-vacancy'), targetInstance: instances, lease: names }),
+  'evidence-request': fc.record({
+    kind: fc.constant('evidence-request'), sequence: sequences, targetInstance: instances, name: cursors, host: cursors, offset: uint32s, paddingBytes: fc.nat(300),
+  }),
+  'evidence-reply': fc.record({
+    kind: fc.constant('evidence-reply'), sequence: sequences, nowMs: counters, hasMore: fc.boolean(), items: fc.array(evidence, { maxLength: 1 }),
+  }),
 }
 
 export const messages: fc.Arbitrary<Message> = fc.oneof(...Object.values(messagesByKind))

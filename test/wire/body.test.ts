@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { KINDS } from '../../src/layers/index.ts'
-import type { Incarnation, Instance, MessageKind } from '../../src/protocol/types.ts'
+import type { Incarnation, Instance, PacketKind } from '../../src/protocol/types.ts'
 import { WireCodec } from '../../src/wire/codec.ts'
 import type { DropReason } from '../../src/wire/header.ts'
 import { HEADER_BYTES, HELLO_MIN_BYTES, NAME_LIMIT } from '../../src/wire/limits.ts'
@@ -64,7 +64,7 @@ function optionalTuple(...rules: readonly Omit<FieldRule, 'field'>[]): Omit<Fiel
 }
 
 /** Every kind with every field of its body, in order. */
-const BODIES: Readonly<Record<MessageKind, { readonly number: number; readonly rules: readonly FieldRule[] }>> = {
+const BODIES: Readonly<Record<PacketKind, { readonly number: number; readonly rules: readonly FieldRule[] }>> = {
   ping: {
     number: 1,
     rules: [
@@ -213,6 +213,27 @@ const BODIES: Readonly<Record<MessageKind, { readonly number: number; readonly r
   'lease-vacancy': {
     number: 21,
     rules: [{ field: 'sender', ...name }, { field: 'target instance', ...instance }, { field: 'lease', ...name }],
+  },
+  'evidence-request': {
+    number: 24,
+    rules: [
+      { field: 'sender', ...name }, { field: 'sequence', ...uint32 }, { field: 'target instance', ...instance }, { field: 'name', ...cursor },
+      { field: 'host', ...cursor }, { field: 'offset', ...uint32 }, { field: 'padding', good: [padding, id], bad: [null, 0, ''] },
+    ],
+  },
+  'evidence-reply': {
+    number: 25,
+    rules: [
+      { field: 'sender', ...name }, { field: 'sequence', ...uint32 }, { field: 'clock', ...counter }, { field: 'more', ...flag },
+      {
+        field: 'items',
+        good: [[], [[1, 'n', 'of-a-newer-version', []]], [[1, 'n', 'left', ['a'], 'a:1', id, 1, 1, 1, 1, true, 'more']]],
+        bad: [
+          null, [null], [[]], [[-1, 'n', 'left', []]], [[1, '\u001b[2J', 'left', []]], [[1, 'n', '\u001b[2J', []]], [[1, 'n', 'left', ['a\nb']]],
+          [[1, 'n', 'left', [...'abcdef']]],
+        ],
+      },
+    ],
   },
 }
 

@@ -5,7 +5,7 @@ import { RANGES_LISTED } from '../../src/layers/broadcast/digests.ts'
 import { MESSAGE_LIMIT } from '../../src/layers/payload/datagram.ts'
 import { segmentCapacity } from '../../src/layers/streams/codec.ts'
 import type {
-  Incarnation, Instance, Life, Message, MessageKind, Nonce, OutgoingPacket, Packet, Sequence, Update,
+  Incarnation, Instance, Life, Message, PacketKind, Nonce, OutgoingPacket, Packet, Sequence, Update,
 } from '../../src/protocol/types.ts'
 import { type Decoded, WireCodec } from '../../src/wire/codec.ts'
 import type { DropReason } from '../../src/wire/header.ts'
@@ -25,7 +25,7 @@ const alive: Update = {
 }
 
 /** What services say goes without updates, so its room matters less. */
-const goesAlone = (kind: string): boolean => ['message', 'answer', 'broadcast', 'heard', 'stream'].includes(kind)
+const goesAlone = (kind: string): boolean => ['message', 'answer', 'broadcast', 'heard', 'stream', 'evidence-request', 'evidence-reply'].includes(kind)
 
 function encoded(message: Message, sender: Life = self, spliced: readonly Update[] = []): Uint8Array {
   return codec.encode({ sender, message, updates: spliced.map((update) => codec.encodeUpdate(update)) })
@@ -95,7 +95,7 @@ describe('A packet', () => {
     const sequence = 0xffff_ffff as Sequence
     const nonce = '0'.repeat(16) as Nonce
     const [cookie, data] = [new Uint8Array(16), new Uint8Array(MESSAGE_LIMIT)]
-    const longest: Readonly<Record<MessageKind, Message>> = {
+    const longest: Readonly<Record<PacketKind, Message>> = {
       ping: { kind: 'ping', sequence, target: longestName, targetInstance: self.instance, digest },
       ack: { kind: 'ack', sequence, relayed: { ...sender, incarnation }, digest },
       'ping-req': { kind: 'ping-req', sequence, target: longestName, targetInstance: self.instance, address },
@@ -119,6 +119,16 @@ describe('A packet', () => {
       'lease-request': { kind: 'lease-request', targetInstance: self.instance, lease: longestName, round: 2 ** 53 - 1, action: 'renew', token: 2 ** 53 - 1, fingerprint: self.instance },
       'lease-reply': { kind: 'lease-reply', targetInstance: self.instance, lease: longestName, round: 2 ** 53 - 1, verdict: 'taken', token: 2 ** 53 - 1, waitMs: 0xffff_ffff },
       'lease-vacancy': { kind: 'lease-vacancy', targetInstance: self.instance, lease: longestName },
+      'evidence-request': {
+        kind: 'evidence-request', sequence: 0xffff_ffff as Sequence, targetInstance: self.instance, name: longestName, host: longestName, offset: 0xffff_ffff, paddingBytes: 800,
+      },
+      'evidence-reply': {
+        kind: 'evidence-reply', sequence: 0xffff_ffff as Sequence, nowMs: 2 ** 53 - 1, hasMore: true,
+        items: [{
+          atMs: 1, name: longestName, cause: 'c'.repeat(32), accusers: Array.from({ length: 5 }, () => longestName), address: longestName,
+          instance: self.instance, forMs: 1, cpuMs: 1, count: 1, returned: { afterMs: 1, isSameProcess: true },
+        }],
+      },
       heard: {
         kind: 'heard', forMs: 120_000, behind: self.instance, through: self.instance, opens: true,
         lives: Array.from({ length: 20 }, () => ({ instance: self.instance, ranges: Array.from({ length: 2 * RANGES_LISTED }, () => 0xffff_ffff) })),

@@ -8,7 +8,7 @@ import { realSurroundings } from '../../net/surroundings.ts'
 import { ListClient } from '../../protocol/lists/list-client.ts'
 import { profileSettings } from '../../protocol/settings/settings.ts'
 import type { Address, Claim, Instant, Life, Message, Nonce } from '../../protocol/types.ts'
-import type { Surroundings, Transport } from '../../surroundings.ts'
+import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
 import { parseKeyReport } from '../../wire/key-report.ts'
 import type { RingKey } from '../../wire/key-ring.ts'
@@ -18,6 +18,10 @@ export interface ListOptions {
   readonly cluster: string
   readonly keys: readonly RingKey[]
   readonly patienceMs: number
+  /** Makes no attempt with another key or without one, which a member would record as a wrong key. */
+  readonly onlyActiveKey?: boolean
+  /** Default: the real ones. */
+  readonly surroundings?: Surroundings
 }
 
 /** `vacant`: nothing listens on that port. */
@@ -34,22 +38,27 @@ interface Attempt {
 const RETRY_MS = 500
 
 export class ListRequest {
-  readonly #surroundings: Surroundings = realSurroundings()
+  readonly to: Address
+  /** The name of the member that has replied. */
+  responder: string | undefined
+  readonly #surroundings: Surroundings
   readonly #sender: Life = newSender('keys')
-  readonly #to: Address
   readonly #patienceMs: number
   readonly #attempts: readonly Attempt[]
+  readonly #timers = new Map<'retry' | 'timeout' | 'shortened', Timer>()
+  #isOver = false
   #round = 0
   #transport: Transport | undefined
   #download: { readonly attempt: Attempt; readonly client: ListClient } | undefined
   #settle: (result: ListResult) => void = () => {}
 
-  constructor(to: Address, { cluster, keys, patienceMs }: ListOptions) {
-    this.#to = to
+  constructor(to: Address, { cluster, keys, patienceMs, onlyActiveKey, surroundings }: ListOptions) {
+    this.#surroundings = surroundings ?? realSurroundings()
+    this.to = to
     this.#patienceMs = patienceMs
     const orders = keys.map((active) => [active, ...keys.filter((key) => key !== active)])
     // Plaintext comes last, for a cluster that is still enabling encryption.
-    this.#attempts = [...orders, []].map((ordered) => {
+    this.#attempts = (onlyActiveKey ? [keys] : [...orders, []]).map((ordered) => {
       const isEncrypted = ordered.length > 0
       const ring = newRing({ cluster, keys: ordered, sealing: isEncrypted ? 'require' : 'accept' }, this.#surroundings)
       return { codec: new WireCodec({ cluster, ring }), nonce: randomBytes(8).toString('hex') as Nonce, isEncrypted }
@@ -57,10 +66,15 @@ export class ListRequest {
   }
 
   async run(): Promise<ListResult> {
-    const result = new Promise<ListResult>((resolve) => (this.#settle = resolve))
+    const result = new Promise<ListResult>((resolve) => {
+      this.#settle = (outcome) => {
+        this.#surroundings.handedOver()
+        resolve(outcome)
+      }
+    })
     try {
       this.#transport = await this.#surroundings.bind(
-        { host: this.#to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false },
+        { host: this.to.host.includes(':') ? '::' : '0.0.0.0', port: 0, unref: false },
         {
           datagram: (_, bytes) => this.#onDatagram(bytes),
           trouble: () => this.#settle('silent'),
@@ -69,14 +83,30 @@ export class ListRequest {
     } catch {
       return 'silent' // this machine lacks that address family
     }
-    const retry = setInterval(() => this.#advance(), Math.min(RETRY_MS, this.#patienceMs / (this.#attempts.length + 1)))
-    const timeout = setTimeout(() => this.#settle('silent'), this.#patienceMs)
-    this.#advance()
+    this.#after('timeout', this.#patienceMs, () => this.#settle('silent'))
+    this.#retry()
     await result
-    clearInterval(retry)
-    clearTimeout(timeout)
+    this.#isOver = true
+    for (const timer of this.#timers.values()) timer.cancel()
     await this.#transport.close()
     return result
+  }
+
+  /** Shortens the wait for a first reply. */
+  giveUpUnlessAnswered(withinMs: number): void {
+    if (this.#isOver || this.#timers.has('shortened')) return
+    this.#after('shortened', withinMs, () => {
+      if (this.#download === undefined) this.#settle('silent')
+    })
+  }
+
+  #retry(): void {
+    this.#advance()
+    this.#after('retry', Math.min(RETRY_MS, this.#patienceMs / (this.#attempts.length + 1)), () => this.#retry())
+  }
+
+  #after(name: 'retry' | 'timeout' | 'shortened', ms: number, then: () => void): void {
+    this.#timers.set(name, this.#surroundings.timer(ms, then, { unref: name === 'shortened' }))
   }
 
   #advance(): void {
@@ -88,15 +118,15 @@ export class ListRequest {
     }
     const want = client.next(this.#surroundings.now() as Instant)
     if (want === 'given-up') this.#settle('silent')
-    else if (want !== undefined) this.#transport?.send(this.#to, this.#encode(attempt, want))
+    else if (want !== undefined) this.#transport?.send(this.to, this.#encode(attempt, want))
   }
 
   #sendHellos(): void {
     for (const [index, attempt] of this.#attempts.slice(0, ++this.#round).entries()) {
       const hello = this.#encode(attempt, { kind: 'hello', nonce: attempt.nonce, purpose: 'observe' })
-      this.#transport?.send(this.#to, hello)
+      this.#transport?.send(this.to, hello)
       // Only a connected socket sees ICMP port unreachable.
-      if (index === 0 && this.#round > 1) this.#transport?.sendConnected(this.#to, hello, () => this.#settle('vacant'))
+      if (index === 0 && this.#round > 1) this.#transport?.sendConnected(this.to, hello, () => this.#settle('vacant'))
     }
   }
 
@@ -109,9 +139,10 @@ export class ListRequest {
     for (const attempt of this.#download === undefined ? this.#attempts : [this.#download.attempt]) {
       const decoded = attempt.codec.decode(bytes)
       if (!decoded.ok) continue
-      const { message, updates } = decoded.packet
+      const { sender, message, updates } = decoded.packet
       if (message.kind === 'challenge' && message.nonce === attempt.nonce) {
-        const partner = { address: this.#to, nonce: attempt.nonce, cookie: message.cookie }
+        const partner = { address: this.to, nonce: attempt.nonce, cookie: message.cookie }
+        this.responder ??= sender.name
         this.#download ??= { attempt, client: new ListClient({ partner, settings: profileSettings('lan'), now }) }
         return this.#advance()
       }

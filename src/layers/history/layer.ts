@@ -21,6 +21,8 @@ export interface IncidentRecord extends LogEntry {
   readonly at: Instant
   /** Of a removal: the instance that was removed, and where it was. */
   readonly peer?: Pick<Claim, 'instance' | 'address'>
+  /** Of a stall or an isolation: its end so far, by the monotonic clock. */
+  readonly until?: Instant
   /** Of a stall: only the service's event loop was blocked, beside a protocol thread. */
   readonly isService?: true | undefined
 }
@@ -98,7 +100,7 @@ export class HistoryLayer implements Layer<never> {
       this.#count(cause)
     }
     const times = { forMs: Math.round(forMs), ...(cpuMs !== undefined && { cpuMs: Math.round(cpuMs) }) }
-    this.#write({ ...first, isService, incident: { ...first.incident, ...times } })
+    this.#write({ ...first, until: now, isService, incident: { ...first.incident, ...times } })
   }
 
   #newRecord(incident: Omit<Incident, 'atMs'>, now: Instant): IncidentRecord {

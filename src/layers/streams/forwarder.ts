@@ -11,7 +11,7 @@ import {
   type Instance,
   type Instant,
   later,
-  type MessageKind,
+  type PacketKind,
   type Packet,
   sameAddress,
 } from '../../protocol/types.ts'
@@ -34,7 +34,7 @@ type Context = Pick<LayerContext, 'members' | 'memberRules' | 'settings'>
 export class Forwarder {
   readonly #context: Context
   /** Bound: the kinds. */
-  readonly #tokens = new Map<MessageKind, TokenBucket>()
+  readonly #tokens = new Map<PacketKind, TokenBucket>()
   /** Built on demand, since most members never need it. Bound: the members, listed or left. */
   #byInstance: Map<Instance, Address> | undefined
   #forwarded = 0
@@ -48,7 +48,7 @@ export class Forwarder {
     return this.#forwarded
   }
 
-  carry(kinds: readonly MessageKind[], now: Instant): void {
+  carry(kinds: readonly PacketKind[], now: Instant): void {
     for (const kind of kinds) this.#tokens.set(kind, new TokenBucket(DATAGRAMS_PER_SECOND, BURST, now))
   }
 

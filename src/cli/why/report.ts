@@ -1,0 +1,201 @@
+/** The verdict as text, and as JSON. */
+import { escaped } from '../../characters.ts'
+import { nearest } from '../../checks.ts'
+import { hostOf } from '../../layers/evidence/codec.ts'
+import type { Incident } from '../../layers/history/incident.ts'
+import { counted, duration } from '../text.ts'
+import type { Observation } from './account.ts'
+import { EXPLANATIONS } from './explanations.ts'
+import { isAbout, type Subject } from './subject.ts'
+import type { Survey } from './survey.ts'
+import { type Explanation, type Finding, isIncident, stallTotals, type Verdict } from './verdict.ts'
+
+/** A member that flaps has hundreds. */
+const MOST_FINDINGS = 5
+const MOST_NAMES = 5
+
+/** Below this share of a core, a busy process was also kept waiting. */
+const FULL_SHARE = 0.6
+
+/** Paragraphs, separated by empty lines. */
+export function reportLines(subject: Subject, survey: Survey, verdict: Verdict): readonly string[] {
+  const { findings } = verdict
+  const omitted = findings.length - MOST_FINDINGS
+  const paragraphs = [
+    ...findings.slice(0, MOST_FINDINGS).map((finding) => findingLines(finding, survey)),
+    omitted > 0 ? [`${counted(omitted, 'earlier incident')} not shown; --json has all.`] : [],
+    findings.length > 0 ? [] : quietLines(subject, survey, verdict),
+    accusationLines(verdict),
+    surveyLines(survey),
+  ]
+  return paragraphs
+    .filter((lines) => lines.length > 0)
+    .flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]))
+    .map(escaped)
+}
+
+/** Each member's entries, newest first. `atMs` is by the clock that `nowMs` was read from. */
+export function reportedIncidents(
+  { findings }: Verdict,
+  nowMs: number,
+): readonly (Incident & { readonly ageMs: number; readonly seenBy: string })[] {
+  const observations = findings.filter(isIncident).flatMap(({ byPeers, byItself }) => [...byPeers, ...byItself])
+  return [...new Set(observations)]
+    .sort((one, other) => one.ageMs - other.ageMs)
+    .map(({ ageMs, name, cause, accusers, forMs, cpuMs, count, seenBy }) => ({
+      atMs: nowMs - ageMs,
+      ageMs,
+      name,
+      cause,
+      seenBy,
+      ...(accusers.length > 0 && { accusers }),
+      ...(forMs !== undefined && { forMs }),
+      ...(cpuMs !== undefined && { cpuMs }),
+      ...(count !== undefined && { count }),
+    }))
+}
+
+function findingLines(finding: Finding, survey: Survey): readonly string[] {
+  const seen = peerEvidence(finding)
+  const lines = explanationLines(finding.fits, ownEvidence(finding), seen && `Seen by peers: ${seen}.`)
+  return [headline(finding, survey), ...(finding.fits.length > 0 ? lines : [`Cause: ${finding.cause}.`])]
+}
+
+function explanationLines(fits: readonly Explanation[], measured?: string, seen?: string): readonly string[] {
+  const evidence = seen === undefined ? [] : [seen]
+  const lead = (text: string): string => `Cause: ${measured === undefined ? text : `${measured}. ${capitalized(text)}`}`
+  const [only, another] = fits.map((fit) => EXPLANATIONS[fit])
+  if (only !== undefined && another === undefined)
+    return [lead(`${only.cause}.`), ...evidence, `Remedy: ${only.remedy}.`]
+  return [
+    lead('the evidence fits several causes:'),
+    ...fits.map((fit, index) => `  ${index + 1}. ${capitalized(EXPLANATIONS[fit].cause)}.`),
+    ...evidence,
+    'Remedy:',
+    ...fits.map((fit, index) => `  ${index + 1}. ${capitalized(EXPLANATIONS[fit].remedy)}.`),
+  ]
+}
+
+function headline({ kind, name, cause, ageMs, returned, byPeers }: Finding, { listed }: Survey): string {
+  const ago = `${duration(ageMs)} ago`
+  switch (kind) {
+    case 'removal': {
+      const removed = `${name} was removed ${ago}`
+      if (returned === undefined) {
+        return `${removed}, and ${listed.some((each) => each.name === name) ? 'is listed now' : 'has not returned'}.`
+      }
+      const when = returned.afterMs === 0 ? 'at once' : `${duration(returned.afterMs)} later`
+      return `${removed} and returned ${when}${returned.isSameProcess ? '' : ', as a new process'}.`
+    }
+    case 'own':
+      return `${name} ${cause === 'stalled' ? 'stalled' : 'was cut off'} ${ago}. No peer that was asked removed it.`
+    case 'refusal': {
+      const member = listed.find(({ address }) => address === name)
+      return `${name} was refused ${ago}.${member === undefined ? '' : ` ${member.name} is listed there now.`}`
+    }
+    case 'suspicions':
+      return `${name} has refuted ${counted(byPeers.length, 'suspicion')} in time, the latest ${ago}.`
+    case 'handshake':
+      return `${name} tried to join from ${byPeers[0]?.address} ${ago}, and is not listed.`
+    default:
+      return kind satisfies never
+  }
+}
+
+function ownEvidence({ byItself, fits }: Finding): string | undefined {
+  const [latest] = byItself
+  if (latest === undefined) return undefined
+  if (latest.cause !== 'stalled') return `it kept running, but no peer replied to it for ${duration(latest.forMs ?? 0)}`
+  const { forMs, cpuMs } = stallTotals(byItself)
+  const stalled = `it stalled ${byItself.length > 1 ? `${byItself.length} times ` : ''}for ${duration(forMs)}`
+  if (cpuMs === undefined) return stalled
+  const isStarved = cpuMs < FULL_SHARE * forMs && fits[0] === 'busy'
+  const share = isStarved ? ', so it also waited, for a core or for I/O' : ''
+  return `${stalled}, and used ${duration(cpuMs)} of CPU meanwhile${share}`
+}
+
+function peerEvidence({ kind, byPeers }: Finding): string | undefined {
+  if (kind === 'own') return undefined
+  if (kind === 'suspicions') return `it was accused by ${namesText(byPeers.flatMap(({ accusers }) => accusers))}`
+  const witnesses = namesText(byPeers.map(({ seenBy }) => seenBy))
+  if (kind === 'handshake') return `its handshake arrived at ${witnesses}`
+  if (kind === 'refusal') {
+    const attempts = byPeers.reduce((sum, { count = 1 }) => sum + count, 0)
+    return `${witnesses} refused ${counted(attempts, 'packet')}`
+  }
+  const causes = new Set(byPeers.map(({ cause }) => cause))
+  return [...causes].map((cause) => removalEvidence(byPeers.filter((each) => each.cause === cause))).join('; ')
+}
+
+/** The observations have one cause. */
+function removalEvidence(observations: readonly Observation[]): string {
+  const [{ cause, forMs }] = observations as [Observation]
+  const witnesses = observations.map(({ seenBy }) => seenBy)
+  const accusers = observations.flatMap((each) => each.accusers)
+  const probers = namesText(accusers.length > 0 ? accusers : witnesses)
+  switch (cause) {
+    case 'no-reply':
+      return `no reply to ${probers}${forMs === undefined ? '' : ` for ${duration(forMs)}`}`
+    case 'port-closed':
+      return `its port was closed to ${probers}`
+    case 'replaced':
+      return `${namesText(witnesses)} saw a new instance`
+    default:
+      return `its notice reached ${namesText(witnesses)}`
+  }
+}
+
+function quietLines(subject: Subject, survey: Survey, { isUnknown, fits }: Verdict): readonly string[] {
+  const asked = namesText(survey.accounts.map(({ name }) => name))
+  const listed = survey.listed.filter((member) => isAbout(subject, member)).map(({ name }) => name)
+  const state = listed.length > 0 ? `${namesText(listed)} ${listed.length > 1 ? 'are' : 'is'} listed` : undefined
+  const standing = state ?? `${subject.name} ${isUnknown ? 'is not listed' : 'has failed'}`
+  if (survey.accounts.length === 0) return [`${standing}. No member could be asked for its history.`]
+  if (!isUnknown) return [`${standing}. No incident of it is known to ${asked}.`]
+  if (subject.host === undefined) return unknownNameLines(subject, survey, asked)
+  const senders = [...survey.listed, ...survey.accounts.flatMap(({ observations }) => observations)]
+  const hasOtherPorts = senders.some(({ address }) => address !== undefined && hostOf(address) === subject.host)
+  return [
+    `Nothing from ${subject.name} has arrived at ${asked}.`,
+    ...(hasOtherPorts ? [`Other ports of that host have been seen. Ask about ${subject.host} to see them.`] : []),
+    ...explanationLines(fits),
+  ]
+}
+
+function unknownNameLines({ name }: Subject, { listed, failed }: Survey, asked: string): readonly string[] {
+  const names = [...listed, ...failed].map((member) => member.name).sort()
+  const near = names.find((each) => each.startsWith(name)) ?? nearest(name, names)
+  return [
+    `No member named ${name} is listed, or remembered by ${asked}.`,
+    near === undefined ? `The members are ${namesText(names)}.` : `Did you mean ${near}?`,
+    'If it has never joined, give its IP address instead: the name in a refused packet cannot be read.',
+  ]
+}
+
+function accusationLines({ sickAccuser }: Verdict): readonly string[] {
+  if (sickAccuser === undefined) return []
+  const { name: accuser, raised, total } = sickAccuser
+  return [
+    `${accuser} raised ${raised} of the last ${total} false accusations, so it is probably the sick one.`,
+    `Remedy: check the load and the network of ${accuser}.`,
+  ]
+}
+
+export function surveyLines({ older, silent }: Survey): readonly string[] {
+  return [
+    ...(older.length > 0 ? [`Skipped ${namesText(older)}: releases before 0.5 keep no history.`] : []),
+    ...(silent.length > 0 ? [`No reply to this command from ${namesText(silent)}.`] : []),
+  ]
+}
+
+/** `a`, `a and b`, `a, b and 7 more`. */
+function namesText(names: readonly string[]): string {
+  const distinct = [...new Set(names)]
+  const omitted = distinct.length - MOST_NAMES
+  const shown = omitted > 1 ? [...distinct.slice(0, MOST_NAMES), `${omitted} more`] : distinct
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
+}
+
+function capitalized(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1)
+}

@@ -1,0 +1,34 @@
+/** What `why` is asked about: a member's name, or an address with or without a port. */
+import { isIP, SocketAddress } from 'node:net'
+import { hostOf } from '../../layers/evidence/codec.ts'
+import { addressText } from '../../protocol/types.ts'
+import { isName } from '../../wire/text.ts'
+
+export interface Subject {
+  /** As it was typed. A member's name may look like an address, so this is always tried. */
+  readonly name: string
+  readonly host?: string
+  /** As `host:port`, if a port was given. */
+  readonly address?: string
+}
+
+/** Undefined if the text can be neither. */
+export function parseSubject(text: string): Subject | undefined {
+  const name = text.trim().normalize()
+  if (!isName(name)) return undefined
+  const [, written = name, port] = /^\[(.+)\](?::(\d+))?$/.exec(name) ?? /^([^:]+):(\d+)$/.exec(name) ?? []
+  const version = isIP(written)
+  if (version === 0) return { name }
+  const isCanonical = version === 4 || written.includes('%')
+  const host = isCanonical ? written : new SocketAddress({ address: written, family: 'ipv6' }).address
+  return port === undefined ? { name, host } : { name, host, address: addressText({ host, port: Number(port) }) }
+}
+
+export function isAbout(
+  subject: Subject,
+  { name, address }: { readonly name: string; readonly address?: string | undefined },
+): boolean {
+  if (name === subject.name) return true
+  if (address === undefined) return false
+  return subject.address === undefined ? hostOf(address) === subject.host : address === subject.address
+}
