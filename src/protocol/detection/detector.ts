@@ -435,6 +435,7 @@ export class Detector {
     if (probe === undefined || isRefused(probe)) return
     this.#answeredAt = now
     noteRefusal(probe, now)
+    this.#keepRefusal(probe)
     if (!isRefused(probe) && this.#isRefusedElsewhere(probe)) noteOther(probe)
     if (isRefused(probe)) this.#testify(probe, now)
     else if (probe.phase === 'direct' && probe.cause !== 'namesake') {
@@ -442,6 +443,12 @@ export class Detector {
       probe.phase = 'indirect'
       this.#askHelpers(probe, now)
     }
+  }
+
+  /** A single refusal is no testimony, but it explains a removal. Hosts limit their ICMP errors, so there may be no second. */
+  #keepRefusal({ target, targetInstance, refusals }: Probe): void {
+    const suspicion = this.#parts.members.member({ name: target, instance: targetInstance })?.suspicion
+    if (refusals > 0 && suspicion !== undefined) suspicion.wasRefused = true
   }
 
   /** The asker has had no answer either, or was refused itself: so a single refusal here is a testimony. */
@@ -704,7 +711,9 @@ export class Detector {
     if (entry?.claim.state === 'alive' && entry.heldSince > probe.askedAt) return
     if (entry?.shown?.instance !== probe.targetInstance) return
     onNoDirectAck(entry, probe.address)
-    if (!this.#accuse(entry, isRefused(probe), now, { isTold: !this.#isCutOff(probe) })) return
+    const begins = this.#accuse(entry, isRefused(probe), now, { isTold: !this.#isCutOff(probe) })
+    this.#keepRefusal(probe)
+    if (!begins) return
     // The suspect is told at once and directly, so that a living one refutes before many have heard.
     this.#askMember(entry, 'suspicion', now).requested = probe.requested
   }
