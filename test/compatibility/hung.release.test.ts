@@ -42,6 +42,9 @@ it.each(KEYS)(
     }
     await resume()
     await fleet.converged()
+    expect(await peers[1].run(({ cluster }) => cluster.history())).toContainEqual(
+      expect.objectContaining({ name: 'worker', cause: 'hung' }),
+    )
     expect(await peers[0].run(({ cluster }) => cluster.ask('worker', 1))).toEqual({ echo: 1 })
     expect(await fleet.runAll(({ state }) => state.log)).toEqual([
       ['leave failed', 'join alive'],

@@ -20,6 +20,23 @@ export function furtherContract(driver: ContractDriver): void {
 
     const { first, joined, trio } = stage(() => world)
 
+    describe('history()', () => {
+      it('has a removal inside its leave handler, has a refused address, and can be read after close()', async () => {
+        const a = await first()
+        const b = await joined(a, { name: 'b' })
+        await world.settle(a.waitFor('b'))
+        const inHandler = new Promise((resolve) => a.on('leave', () => resolve(a.history().at(-1))))
+        await world.settle(b.leave())
+        expect(await world.settle(inHandler)).toEqual({ atMs: expect.any(Number), name: 'b', cause: 'left' })
+        const warned = new Promise((resolve) => a.on('warning', ({ code }) => code === 'ROLLCALL_CLUSTER' && resolve(code)))
+        const misled = world.make({ name: 'c', cluster: 'another', seeds: [a.self.address] })
+        await world.settle(Promise.all([misled.start({ joinTimeoutMs: 0 }), warned]))
+        await world.settle(a.close())
+        // On a loaded machine it may have stalled too.
+        expect(a.history().filter(({ name }) => name !== 'a')).toMatchObject([{ name: 'b' }, { name: misled.self.address, cause: 'wrong-cluster' }])
+      })
+    })
+
     describe('what others say', () => {
       it('what readMetadata refuses is hidden, counted and warned about; what it makes of the rest is what users see', async () => {
         const read = (raw: unknown): { role: string } => {

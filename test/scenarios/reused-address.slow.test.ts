@@ -41,6 +41,7 @@ async function reuseAddress(sim: Simulation, end: 'vanish' | 'leave') {
   const seen = watch(sim, 'bank-1')
   await sim.run(200_000)
   expect(sim.cluster('bank-1').size).toBe(2)
+  expect(sim.cluster('bank-1').history()).toEqual([])
   return seen()
 }
 

@@ -122,6 +122,14 @@ describe('history()', () => {
     }
   })
 
+  it('tells a closed port when the host rate-limits its ICMP errors, so that only one probe is refused', async () => {
+    const sim = new Simulation({ seed: 3, members: 2, warm: true, checks: false })
+    await sim.run(2411)
+    sim.crash('m0')
+    await sim.run(8000)
+    expect(summary(sim.cluster('m1'))).toEqual(['m0 port-closed'])
+  })
+
   it('tells blocking code by its CPU time', async () => {
     const sim = await started(3)
     sim.blockService('m1', 18_500)
@@ -141,6 +149,18 @@ describe('history()', () => {
       { name: 'm1', cause: 'stalled', forMs: near(18_500, 300), cpuMs: near(18_500, 300) },
     ])
     expect(summary(sim.cluster('m0'))).toEqual(['m1 hung'])
+  })
+
+  it('has `replaced` for a peer whose address a process of another name has taken', async () => {
+    const sim = await started(3, undefined, { checks: false })
+    const { host } = sim.cluster('m2').self
+    const reasons: string[] = []
+    sim.cluster('m0').on('leave', (_, reason) => reasons.push(reason))
+    sim.vanish('m2')
+    sim.add('next')
+    sim.addresses('next', [host])
+    await sim.run(30_000)
+    expect([summary(sim.cluster('m0')), reasons]).toEqual([['m2 replaced'], ['failed']])
   })
 
   it('keeps a removal through a flood of stalls', async () => {

@@ -32,6 +32,16 @@ async function partitionAndRestart(sim: Simulation<unknown>) {
   expect(sim.cluster('m2').size).toBe(size)
 }
 
+it('A program has a history, with the CPU time of a block', async () => {
+  await using sim = running(`await new Cluster({ name: process.env.NAME, seeds }).start()`)
+  await converge(sim)
+  sim.blockService('m1', 9100)
+  await sim.run(15_000)
+  const [stall] = sim.cluster('m1').history()
+  expect(stall).toMatchObject({ name: 'm1', cause: 'stalled', cpuMs: stall?.forMs })
+  expect(sim.cluster('m0').history()).toMatchObject([{ name: 'm1', cause: 'no-reply' }])
+})
+
 describe('The examples run unchanged', () => {
   it('deploy/service drains at SIGTERM, and repeats', async () => {
     const env = { SEEDS: 'm0,m1', ROLLCALL_KEY: Buffer.alloc(32, 7).toString('base64') }
