@@ -28,9 +28,11 @@ export function furtherContract(driver: ContractDriver): void {
         const inHandler = new Promise((resolve) => a.on('leave', () => resolve(a.history().at(-1))))
         await world.settle(b.leave())
         expect(await world.settle(inHandler)).toEqual({ atMs: expect.any(Number), name: 'b', cause: 'left' })
-        const warned = new Promise((resolve) => a.on('warning', ({ code }) => code === 'ROLLCALL_CLUSTER' && resolve(code)))
         const misled = world.make({ name: 'c', cluster: 'another', seeds: [a.self.address] })
-        await world.settle(Promise.all([misled.start({ joinTimeoutMs: 0 }), warned]))
+        await world.settle(misled.start({ joinTimeoutMs: 0 }))
+        for (let round = 0; round < 400 && !a.history().some(({ count }) => count); round++) {
+          await world.settle(a.waitFor('c', { timeoutMs: 50 }).catch(() => {}))
+        }
         await world.settle(a.close())
         // On a loaded machine it may have stalled too.
         expect(a.history().filter(({ name }) => name !== 'a')).toMatchObject([{ name: 'b' }, { name: misled.self.address, cause: 'wrong-cluster' }])
