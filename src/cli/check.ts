@@ -196,7 +196,7 @@ function aboutMembers(members: readonly Member[]): readonly Finding[] {
   const ahead = members.filter(({ startedAtMs }) => startedAtMs - Date.now() > CLOCKS_AGREE_MS)
   const [first] = members
   // From outside, the first member of a cluster and one whose seeds are down look the same.
-  const alone = first === undefined || members.length > 1 ? '' : `: ${escaped(first.name)} at ${first.address}, which lists no other`
+  const alone = first === undefined || members.length > 1 ? '' : `: ${escaped(first.name)} at ${first.address}`
   return [
     { about: 'list', state: 'good', says: `received the full list of ${counted(members.length, 'member')}${alone}` },
     ahead.length === 0 ? { about: 'clocks', state: 'good', says: 'by this machine’s clock, all members started in the past' } : {

@@ -4,7 +4,8 @@ import { escaped } from '../characters.ts'
 import type { DepartedMember, Member } from '../client/member.ts'
 import { cut } from './cells.ts'
 import { type Command, command } from './command.ts'
-import { ARGUMENTS, observing, SEEDS } from './observer.ts'
+import { ARGUMENTS, observing, SEEDS, sharedOf } from './observer.ts'
+import { fetchRemovals, removalLines } from './removals.ts'
 import { columns, duration, print, widthOf } from './text.ts'
 
 /** In one line, and whatever a member may say harmless for a terminal. */
@@ -22,25 +23,27 @@ function failureText({ hung, saidSo }: DepartedMember): string {
 }
 
 export const members: Command = command({
-  what: 'Lists a cluster’s members and the failures of the last hour.',
+  what: 'Lists a cluster’s members and the removals of the last hour.',
   example: '10.0.0.1 10.0.0.2:7390',
   operands: SEEDS,
   table: ARGUMENTS,
 }, async (values, console, operands) => {
   const cluster = await observing(values, operands, console)
   if (cluster === undefined) return 'unreached'
+  const removals = await fetchRemovals(cluster, sharedOf(values))
   const all = cluster.members()
   // It has just come, so these are the ones that members told it of.
   const failed = cluster.departed().filter(({ reason }) => reason === 'failed')
   // Nor can it know who has returned how often.
   const listed = all.map(({ returns: _, ...member }) => member)
-  if (values.json) print(console.output, [JSON.stringify({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })) })])
+  if (values.json) print(console.output, [JSON.stringify({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })), removals })])
   else {
     const up = ({ startedAtMs }: Member): string => duration(Math.max(0, Date.now() - startedAtMs))
     const rows = columns([['name', 'address', 'state', 'up'], ...all.map((member) => [member.name, member.address, stateText(member), up(member)])])
     const width = widthOf(console.output)
     const full = rows.map((row, index) => `${row}  ${index === 0 ? 'metadata' : metadataText(all[index - 1] as Member)}`.trimEnd())
     print(console.output, console.output.isTTY === true ? full.map((row) => cut(row, width)) : full)
+    if (removals?.length) print(console.output, removalLines(removals))
     if (failed.length > 0) {
       const ends = failed.map((member) => [member.name, member.address, failureText(member)])
       print(console.output, ['', 'failed in the last hour and not rejoined:', ...columns(ends, 3).map((row) => row.trimEnd())])

@@ -13,6 +13,8 @@ export interface Watched {
   readonly returns: number
   /** Who suspects it, or how it went. */
   readonly trouble?: { readonly what: string; readonly atMs: number } | undefined
+  /** Its latest removal, from which it has returned. */
+  readonly removal?: { readonly what: string; readonly atMs: number } | undefined
   readonly busy?: boolean | undefined
   readonly isGone: boolean
 }
@@ -21,6 +23,7 @@ export interface Watched {
 export interface Happened {
   readonly atMs: number
   readonly text: string
+  readonly showsAge?: boolean
 }
 
 export interface Screen {
@@ -44,7 +47,7 @@ function fitting(rows: readonly (readonly string[])[], width: number): readonly 
 
 /** Members with trouble come first, then those that return most often. */
 function byTrouble(one: Watched, other: Watched): number {
-  return (other.trouble?.atMs ?? 0) - (one.trouble?.atMs ?? 0) || other.returns - one.returns || (one.name < other.name ? -1 : 1)
+  return (other.trouble?.atMs ?? 0) - (one.trouble?.atMs ?? 0) || other.returns - one.returns || (other.removal?.atMs ?? 0) - (one.removal?.atMs ?? 0) || (one.name < other.name ? -1 : 1)
 }
 
 /** At most `height` lines of at most `width` cells. */
@@ -55,14 +58,16 @@ export function screenLines({ members, happened, sinceMs, nowMs }: Screen, width
   const room = Math.max(1, height - 5 - latest.length)
   const sorted = members.toSorted(byTrouble)
   const shown = sorted.slice(0, sorted.length > room ? room - 1 : room)
-  const rows = fitting([HEAD, ...shown.map(({ name, address, startedAtMs, roundTripMs, returns, trouble, busy, isGone }) => [
-    cut(escaped(name), 24), trouble === undefined ? (busy ? 'busy' : 'alive') : `${trouble.what}, ${duration(1000 * Math.round((nowMs - trouble.atMs) / 1000))} ago`,
+  const ago = (atMs: number): string => `${duration(1000 * Math.round((nowMs - atMs) / 1000))} ago`
+  const calm = (busy: Watched['busy'], removal: Watched['removal']): string => `${busy ? 'busy' : 'alive'}${removal === undefined ? '' : ` (${removal.what}, ${ago(removal.atMs)})`}`
+  const rows = fitting([HEAD, ...shown.map(({ name, address, startedAtMs, roundTripMs, returns, trouble, removal, busy, isGone }) => [
+    cut(escaped(name), 24), trouble === undefined ? calm(busy, removal) : `${trouble.what}, ${ago(trouble.atMs)}`,
     returns === 0 ? '' : `${returns}×`, roundTripMs === undefined ? '' : duration(roundTripMs), isGone ? '' : duration(Math.max(0, nowMs - startedAtMs)), address,
   ])], width)
   const lines = [
     `${counted(living.length, 'member')}${suspects === 0 ? '' : `, ${suspects} suspected`}; watched for ${duration(nowMs - sinceMs)}. Ctrl-C ends.`,
     '', ...rows, ...(sorted.length > shown.length ? [`and ${counted(sorted.length - shown.length, 'other')}`] : []),
-    '', ...latest.map(({ atMs, text }) => `${clock(atMs)}  ${text}`),
+    '', ...latest.map(({ atMs, text, showsAge }) => `${clock(atMs)}  ${text}${showsAge ? `  ${ago(atMs)}` : ''}`),
   ]
   return lines.map((line) => cut(line.trimEnd(), width)).slice(0, height)
 }

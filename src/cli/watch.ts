@@ -3,9 +3,12 @@ import { escaped } from '../characters.ts'
 import type { Cluster } from '../cluster/cluster.ts'
 import type { Member } from '../client/member.ts'
 import type { MemberEvent } from '../client/view.ts'
+import type { IncidentCause } from '../layers/history/incident.ts'
+import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import { type Command, command } from './command.ts'
 import { metadataText } from './live.ts'
-import { ARGUMENTS, observing, SEEDS } from './observer.ts'
+import { ARGUMENTS, observing, SEEDS, sharedOf } from './observer.ts'
+import { fetchRemovals, type Removal, removalLines } from './removals.ts'
 import { clock, type Happened, type Screen, screenLines, type Watched } from './screen.ts'
 import { counted, type Output, print } from './text.ts'
 
@@ -26,20 +29,23 @@ export const watch: Command = command({
   const interrupted = console.interruption()
   const cluster = await observing(values, operands, console)
   if (cluster === undefined) return 'unreached'
+  const removals = await fetchRemovals(cluster, sharedOf(values))
   const ended = new AbortController()
   interrupted.addEventListener('abort', () => ended.abort())
   if (interrupted.aborted) ended.abort()
   void cluster.closed.then(() => ended.abort())
-  using table = output.isTTY === true && !values.json ? new LiveTable(cluster, output) : undefined
-  if (table === undefined && !values.json) print(output, [`${counted(cluster.size, 'member')}: ${cluster.members().map(({ name }) => name).join(', ')}`])
+  using table = output.isTTY === true && !values.json ? new LiveTable(cluster, output, removals ?? []) : undefined
+  if (table === undefined && !values.json) print(output, [`${counted(cluster.size, 'member')}: ${cluster.members().map(({ name }) => name).join(', ')}`, ...removalLines(removals ?? [])])
   const known = new Set(cluster.members().map(({ instance }) => instance))
   try {
     for await (const event of cluster.events({ signal: ended.signal })) {
       if (event.type === 'message') continue
       // The stream begins with a join for each member that is there.
       if (event.type === 'join' && known.delete(event.member.instance)) continue
-      if (table !== undefined) table.add(event)
-      else print(output, [values.json ? JSON.stringify({ at: new Date().toISOString(), ...event, hung: hungOf(event, cluster) }) : `${clock(Date.now())}  ${eventText(event, cluster)}`])
+      // `why` could not follow up on a cause where no member keeps a history.
+      const cause = removals === undefined ? undefined : causeOf(event, cluster)
+      if (table !== undefined) table.add(event, cause)
+      else print(output, [values.json ? JSON.stringify({ at: new Date().toISOString(), ...event, hung: hungOf(event, cluster), cause }) : `${clock(Date.now())}  ${eventText(event, cluster, cause)}`])
     }
   } catch (error) {
     if (!ended.signal.aborted) throw error
@@ -49,12 +55,18 @@ export const watch: Command = command({
 })
 
 /** Such as `suspect  api-2  10.0.0.2:7390  by api-1`. */
-function eventText(event: MemberEvent, observer: Cluster): string {
+function eventText(event: MemberEvent, observer: Cluster, cause: IncidentCause | undefined): string {
   const { type, member } = event
   const what = type === 'leave' ? `${type} (${event.reason})` : type
   const more = type === 'suspect' ? `by ${accuserText(event.accuser, observer)}` : type === 'join' && member.returns > 0 ? `returned ${member.returns === 1 ? 'once' : counted(member.returns, 'time')}` : ''
   const said = type === 'join' || type === 'update' ? metadataText(member) : ''
-  return [what.padEnd(16), escaped(member.name), member.address, blockedText(event, observer), more, said].filter((part) => part !== '').join('  ')
+  return [what.padEnd(16), escaped(member.name), member.address, cause ?? blockedText(event, observer), more, said].filter((part) => part !== '').join('  ')
+}
+
+/** Of a leave, unless its reason already says it. */
+function causeOf(event: MemberEvent, observer: Cluster): IncidentCause | undefined {
+  if (event.type !== 'leave' || event.reason !== 'failed') return undefined
+  return observer.history().findLast(({ name }) => name === event.member.name)?.cause
 }
 
 /** True for the leave of a hung member, and otherwise undefined, which JSON omits. */
@@ -84,21 +96,29 @@ class LiveTable implements Disposable {
   readonly #happened: Happened[] = []
   /** Key: name. Who suspects a member, or how it went. Bound: the members, and those gone for less than {@link GONE_SHOWN_MS}. */
   readonly #troubles = new Map<string, { readonly what: string; readonly atMs: number; readonly gone?: Member }>()
+  /** Each member's latest removal. Key: name. */
+  readonly #removals = new BoundedMap<string, NonNullable<Watched['removal']>>(MOST_KEPT)
   readonly #timer = setInterval(() => this.#draw(), DRAWN_EVERY_MS)
 
-  constructor(cluster: Cluster, output: Output) {
+  constructor(cluster: Cluster, output: Output, removals: readonly Removal[]) {
     this.#cluster = cluster
     this.#output = output
+    for (const { name, address = '', cause, ageMs } of removals.slice(0, MOST_KEPT).reverse()) {
+      const atMs = this.#sinceMs - ageMs
+      this.#removals.set(name, { what: cause, atMs })
+      this.#happened.push({ atMs, text: ['removed'.padEnd(16), escaped(name), escaped(address), cause].join('  '), showsAge: true })
+    }
     output.write(ENTER)
     this.#draw()
   }
 
-  add(event: MemberEvent): void {
+  add(event: MemberEvent, cause: IncidentCause | undefined): void {
     const [atMs, { name }] = [Date.now(), event.member]
     if (event.type === 'suspect') this.#troubles.set(name, { what: `suspected by ${accuserText(event.accuser, this.#cluster)}`, atMs })
-    else if (event.type === 'leave') this.#troubles.set(name, { what: hungOf(event, this.#cluster) ? 'hung' : event.reason, atMs, gone: event.member })
+    else if (event.type === 'leave') this.#troubles.set(name, { what: cause ?? (hungOf(event, this.#cluster) ? 'hung' : event.reason), atMs, gone: event.member })
     else if (event.type !== 'update') this.#troubles.delete(name)
-    this.#happened.push({ atMs, text: eventText(event, this.#cluster) })
+    if (cause !== undefined) this.#removals.set(name, { what: cause, atMs })
+    this.#happened.push({ atMs, text: eventText(event, this.#cluster, cause), showsAge: cause !== undefined })
     if (this.#happened.length > MOST_KEPT) this.#happened.shift()
     this.#draw()
   }
@@ -112,7 +132,7 @@ class LiveTable implements Disposable {
     const nowMs = Date.now()
     for (const [name, { atMs, gone }] of this.#troubles) if (gone !== undefined && nowMs - atMs > GONE_SHOWN_MS) this.#troubles.delete(name)
     const watched = ({ name, address, startedAtMs, returns, busy }: Member, isGone: boolean): Watched =>
-      ({ name, address, startedAtMs, returns, busy, roundTripMs: isGone ? undefined : this.#cluster.rtt(name)?.smoothedMs, trouble: this.#troubles.get(name), isGone })
+      ({ name, address, startedAtMs, returns, busy, roundTripMs: isGone ? undefined : this.#cluster.rtt(name)?.smoothedMs, trouble: this.#troubles.get(name), removal: this.#removals.get(name), isGone })
     const gone = [...this.#troubles.values()].flatMap((trouble) => trouble.gone ?? [])
     const members = [...this.#cluster.members().map((member) => watched(member, false)), ...gone.map((member) => watched(member, true))]
     const screen: Screen = { members, happened: this.#happened, sinceMs: this.#sinceMs, nowMs }

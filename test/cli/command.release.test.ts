@@ -60,6 +60,19 @@ describe('The command rollcall', () => {
     expect([members?.map(({ name }) => name), failed]).toEqual([['api-1'], [{ name: 'api-2', address: cluster.all[1]?.self.address, saidSo: false }]])
   })
 
+  it('shows a removal with its age and cause after the member has returned', async () => {
+    await using cluster = await pair()
+    await cluster.all[1]?.leave()
+    await cluster.all[0]?.waitFor(({ length }) => length === 1)
+    await using successor = new Cluster({ name: 'api-2', host: '127.0.0.1', port: 0, seeds: [cluster.seed] })
+    await successor.start()
+    await cluster.all[0]?.waitFor('api-2')
+    expect((await rollcall(['members', cluster.seed])).output).toMatch(/\napi-2 .* ago +left +returned after /)
+    expect(JSON.parse((await rollcall(['members', cluster.seed, '--json'])).output).removals).toEqual([
+      { name: 'api-2', address: cluster.all[1]?.self.address, cause: 'left', ageMs: expect.any(Number), returnedAfterMs: expect.any(Number) },
+    ])
+  })
+
   it('says so, and why, where nobody answers', async () => {
     const cluster = await pair()
     await cluster[Symbol.asyncDispose]()

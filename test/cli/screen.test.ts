@@ -25,6 +25,12 @@ describe('The live table', () => {
     ])
   })
 
+  it('shows the age and cause of a removal, also once the member has returned', () => {
+    const happened = [{ atMs: NOW - 62_000, text: 'removed  gone  port-closed', showsAge: true }]
+    const lines = screenLines({ ...screen([member('calm'), member('returned', { removal: { what: 'stalled', atMs: NOW - 41_000 } })]), happened }, 100, 24)
+    expect([lines[3], lines.at(-1)]).toEqual([expect.stringMatching(/^returned +alive \(stalled, 41 s ago\)/), expect.stringMatching(/port-closed {2}62 s ago$/)])
+  })
+
   it.each([[80, 24], [40, 10], [200, 60]])('fits a terminal of %i columns and %i lines, whatever happens, and says how many it leaves out', (width, height) => {
     const long = { what: `suspected by ${'x'.repeat(90)}`, atMs: NOW }
     for (const members of [[], [member('a', { trouble: long })], Array.from({ length: 300 }, (_, index) => member(`m${index}`))]) {

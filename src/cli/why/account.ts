@@ -24,6 +24,8 @@ export interface Account {
 
 export interface AccountOptions extends ListOptions {
   readonly surroundings: Surroundings
+  /** How long a survey waits for the other members once one has replied. */
+  readonly graceMs?: number
 }
 
 export type Selection = Pick<EvidenceRequest, 'name' | 'host'>
@@ -50,6 +52,7 @@ export class AccountRequest {
   #sequence = 0
   #transport: Transport | undefined
   #retry: Timer | undefined
+  #grace: Timer | undefined
   #settle: () => void = () => {}
 
   constructor(member: Claim, to: Address, selection: Selection, options: AccountOptions) {
@@ -83,9 +86,19 @@ export class AccountRequest {
     this.#requestPage()
     await done
     timeout.cancel()
+    this.#grace?.cancel()
     this.#retry?.cancel()
     await this.#transport.close()
     return this.#pages > 0
+  }
+
+  /** Shortens the wait for a first reply. */
+  giveUpUnlessAnswered(withinMs: number): void {
+    if (this.#pages > 0) return
+    const giveUp = (): void => {
+      if (this.#pages === 0) this.#settle()
+    }
+    this.#grace ??= this.#options.surroundings.timer(withinMs, giveUp, { unref: true })
   }
 
   /** With ages as of `now`, by this machine's monotonic clock. */

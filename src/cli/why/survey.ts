@@ -54,6 +54,7 @@ class Surveyor {
   readonly #claims = new Map<string, Claim>()
   /** Key: name. */
   readonly #answered = new Map<string, AccountRequest>()
+  readonly #pending = new Set<AccountRequest>()
   /** Addresses. */
   readonly #contacted = new Set<string>()
   readonly #older = new Set<string>()
@@ -93,7 +94,8 @@ class Surveyor {
     const results = await Promise.all(
       requests.map(async (request) => {
         const { contact, claims } = await this.#contact(request)
-        if (contact !== undefined) for (const other of requests) other.giveUpUnlessAnswered(STRAGGLER_MS)
+        if (contact !== undefined)
+          for (const other of requests) other.giveUpUnlessAnswered(this.#options.graceMs ?? STRAGGLER_MS)
         for (const claim of claims) {
           const held = this.#claims.get(claim.name)
           if (held === undefined || compareClaims(claim, held) > 0) this.#claims.set(claim.name, claim)
@@ -154,8 +156,13 @@ class Surveyor {
   async #ask({ claim, address }: Contact): Promise<void> {
     if (!keepsHistory(claim)) return void this.#older.add(claim.name)
     const request = new AccountRequest(claim, address, this.#selection, this.#briefly)
-    if (await request.run()) this.#answered.set(claim.name, request)
-    else this.#silent.add(claim.name)
+    this.#pending.add(request)
+    const hasReplied = await request.run()
+    this.#pending.delete(request)
+    if (!hasReplied) return void this.#silent.add(claim.name)
+    this.#answered.set(claim.name, request)
+    const { graceMs } = this.#options
+    if (graceMs !== undefined) for (const other of this.#pending) other.giveUpUnlessAnswered(graceMs)
   }
 
   #isSubject(place: { readonly name: string; readonly address: string }): boolean {
