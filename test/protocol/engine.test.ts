@@ -9,7 +9,7 @@ import type { Address, Claim, Digest, Given, Life, Message, Packet, Update } fro
 import { HmacCookies } from '../../src/wire/cookies.ts'
 import {
   addressOf, at, claim, CODEC, eventWords, instance, LAN, NO_DIGEST, nonce, ofKind, packet, randomnessFrom, readUpdates, sequence,
-  sizeOf, STRANGE, update, words,
+  sizeOf, STRANGE, update, words, withoutHistory
 } from './support.ts'
 
 const SELF = claim('a', { life: 0xa, incarnation: 5 })
@@ -60,7 +60,7 @@ function rig(...peers: readonly Update[]): Rig {
     hear(heard, { from = addressOf(heard.sender.name), nowMs = 500 } = {}) {
       engine.receive(heard, from, sizeOf(heard), at(nowMs))
     },
-    told: () => engine.takeEvents().map(eventWords),
+    told: () => withoutHistory(engine.takeEvents()).map(eventWords),
     sent: () => engine.takeTransmits(),
   }
 }

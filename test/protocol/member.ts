@@ -5,7 +5,7 @@ import type { Transmit } from '../../src/protocol/outbox.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import type { Address, Instant, Message, Packet, Sequence, Update } from '../../src/protocol/types.ts'
 import { HmacCookies } from '../../src/wire/cookies.ts'
-import { addressOf, at, claim, CODEC, eventWords, NO_DIGEST, ofKind, packet, randomnessFrom, readUpdates, sizeOf, update } from './support.ts'
+import { addressOf, at, claim, CODEC, eventWords, NO_DIGEST, ofKind, packet, randomnessFrom, readUpdates, sizeOf, update, withoutHistory } from './support.ts'
 
 export const GOSSIP: Message = { kind: 'gossip' }
 
@@ -104,7 +104,7 @@ export class Member {
     const sent = this.engine.takeTransmits()
     for (const transmit of sent) this.sent.push({ ...transmit, atMs: now })
     // Its peers answer, but never ask.
-    for (const event of this.engine.takeEvents()) if (event.type !== 'unreached') this.log.push({ atMs: now, words: eventWords(event) })
+    for (const event of withoutHistory(this.engine.takeEvents())) if (event.type !== 'unreached') this.log.push({ atMs: now, words: eventWords(event) })
     this.#wakesAt = this.engine.wakesAt(now)
     for (const { message } of ofKind(sent, 'ping')) if (this.answering.has(message.target)) this.ack(message.target, message.sequence)
   }

@@ -152,6 +152,11 @@ export function words({ name, state, incarnation }: Claim): string {
   return `${name} ${state} ${incarnation}`
 }
 
+/** The history repeats what other events say, and has tests of its own. */
+export function withoutHistory(events: readonly EngineEvent[]): readonly EngineEvent[] {
+  return events.filter((event) => event.type !== 'layer' || event.layer !== 'history')
+}
+
 /** In few words: `join b`, `leave b (failed)`, `told 3`. */
 export function eventWords(event: EngineEvent): string {
   switch (event.type) {

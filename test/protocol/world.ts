@@ -5,7 +5,7 @@ import type { EngineEvent } from '../../src/protocol/outbox.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { type Address, addressText, type Packet } from '../../src/protocol/types.ts'
 import { HmacCookies } from '../../src/wire/cookies.ts'
-import { addressOf, at, claim, type ClaimParts, CODEC, eventWords, LAN, randomnessFrom } from './support.ts'
+import { addressOf, at, claim, type ClaimParts, CODEC, eventWords, LAN, randomnessFrom, withoutHistory } from './support.ts'
 
 const LATENCY_MS = 1
 
@@ -67,7 +67,7 @@ export class Process {
     change(this.engine)
     const now = at(this.#world.nowMs)
     for (const { to, packet } of this.engine.takeTransmits()) this.#world.carry(this.#from, to, this.#rewrites(CODEC.encode(packet)))
-    for (const event of this.engine.takeEvents()) {
+    for (const event of withoutHistory(this.engine.takeEvents())) {
       this.log.push({ atMs: now, event })
       if (event.type === 'seek-seeds') this.input((engine) => engine.greet(this.#seeds, true, now))
     }
