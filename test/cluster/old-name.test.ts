@@ -37,6 +37,6 @@ describe('A process that is started again at once under its old name, at another
     const again = town.make('m2', { seeds: [first.self.address], port: 7391 })
     expect(await town.settled(again.start(), 500)).toEqual({ joined: true, size: 5 })
     await town.run(200)
-    expect(told).toEqual(['join other', 'leave m2 replaced', 'join m2'])
+    expect(told).toEqual(['leave m2 failed', 'join other', 'join m2'])
   })
 })
