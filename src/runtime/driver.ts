@@ -35,6 +35,9 @@ const VAIN_WAKE_MS = 100
 /** Verdicts stay due while the socket drains, which can take seconds. Duties go on meanwhile, at Node's shortest delay. */
 const DRAINING_TICK_MS = 1
 
+/** A turn that has taken this long was interrupted, as by SIGSTOP or garbage collection. */
+const INTERRUPTED_MS = 100
+
 export interface DriverParts {
   readonly engine: Engine
   readonly codec: WireCodec
@@ -68,6 +71,8 @@ export class Driver {
   #draining = false
   #timer: Timer | undefined
   #timerAt = Infinity
+  /** The time that the engine was last given. */
+  #engineAt = Infinity as Instant
   readonly #timerOptions: { readonly unref: boolean }
   readonly #woken = (): void => this.#wake()
   readonly #passable = (): void => this.input(() => {})
@@ -190,11 +195,12 @@ export class Driver {
   }
 
   #apply(input: Input): void {
-    input(this.#engine, this.#now())
+    this.#engineAt = this.#now()
+    input(this.#engine, this.#engineAt)
     this.#send()
     const events = this.#engine.takeEvents()
     // A handler may block. Its stall is measured from the deadline that is fixed here.
-    if (events.length > 0) this.#engine.wakesAt(this.#now())
+    if (events.length > 0) this.#wakesAt(this.#now())
     for (const event of events) this.#events.push(event)
   }
 
@@ -226,11 +232,18 @@ export class Driver {
   #arm(): void {
     if (this.#stopped) return
     const now = this.#now()
-    const wakesAt = Math.max(this.#engine.wakesAt(now), this.#draining ? now + DRAINING_TICK_MS : -Infinity)
+    const wakesAt = Math.max(this.#wakesAt(now), this.#draining ? now + DRAINING_TICK_MS : -Infinity)
     if (this.#timer !== undefined && this.#timerAt <= wakesAt && wakesAt - this.#timerAt < VAIN_WAKE_MS) return
     this.#timer?.cancel()
     this.#timerAt = wakesAt
     this.#timer = this.#surroundings.timer(Math.max(0, wakesAt - now), this.#woken, this.#timerOptions)
+  }
+
+  /** A stall in the middle of a turn must count too, so the engine first sets the deadline that it would have set in time. */
+  #wakesAt(now: Instant): Instant {
+    if (now - this.#engineAt >= INTERRUPTED_MS) this.#engine.wakesAt(this.#engineAt)
+    this.#engineAt = now
+    return this.#engine.wakesAt(now)
   }
 
   #wake(): void {
