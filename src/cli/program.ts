@@ -53,14 +53,12 @@ function generalHelp({ what, commands, statuses }: Program, program: string, wid
   const label = Math.max(...Object.keys(commands).map((name) => name.length)) + 4
   return [
     what,
+    ...wrapped(`${program} <command> --help lists the arguments of a command.`, width),
     '',
     ...Object.entries(commands).flatMap(([name, { what, example }]) => [
       ...wrapped(`  ${name}`.padEnd(label) + what.replace(/(?<=\.) [^]*/, ''), width, label - 2),
       ...wrapped(`${' '.repeat(label)}${name} ${example}`, width, 2),
     ]),
-    '',
-    ...wrapped(`${program} <command> --help lists the arguments of a command.`, width),
-    '',
     'Exit status:',
     ...statuses.flatMap((status) => {
       const { code, when } = STATUSES[status]
