@@ -185,6 +185,16 @@ describe('The command rollcall', () => {
     expect([lines.length <= 23, Math.max(...lines.map((line) => line.length)) <= 80]).toEqual([true, true])
   })
 
+  it('explains a removal, and helps with a name that it does not know', async () => {
+    await using cluster = await pair({ keys: [KEY] })
+    await cluster.all[1]?.leave()
+    await cluster.all[0]?.waitFor(({ length }) => length === 1)
+    const why = (...words: readonly string[]): Promise<Said> => rollcall(['why', ...words], { ROLLCALL_KEY: KEY })
+    const [json, unknown, bare] = await Promise.all([why('api-2', cluster.seed, '--json'), why('apj-1', cluster.seed), why()])
+    expect(JSON.parse(json.output)).toMatchObject({ cause: 'left', incidents: [{ name: 'api-2', cause: 'left', seenBy: 'api-1' }] })
+    expect([json.status, unknown.output, bare.status]).toEqual([0, expect.stringContaining('Did you mean api-1?'), 2])
+  })
+
   it('makes keys that a cluster takes', async () => {
     const { output } = await rollcall(['key'])
     expect(() => new Cluster({ keys: [output.trim()] })).not.toThrow()

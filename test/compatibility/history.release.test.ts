@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest'
 import { Cluster } from '../../src/index.ts'
+import { cli } from './builds.ts'
 import { LIMIT, load } from './releases.ts'
 
 it.concurrent.each(['0.2', '0.3', '0.4'] as const)(
@@ -22,3 +23,18 @@ it.concurrent.each(['0.2', '0.3', '0.4'] as const)(
     expect([causeOf('leaving'), causeOf('closing')]).toEqual(['left', 'port-closed'])
   },
 )
+
+it.concurrent.each(['0.2', '0.4'] as const)('why skips a seed of %s, and asks its peers', LIMIT, async (version) => {
+  const options = { host: '127.0.0.1', port: 0 }
+  await using older = new (load(version).Cluster)({ ...options, name: 'older' })
+  await older.start()
+  const seeds = [older.self.address]
+  await using witness = new Cluster({ ...options, name: 'witness', seeds })
+  await using leaving = new Cluster({ ...options, name: 'leaving', seeds })
+  await Promise.all([witness.start(), leaving.start()])
+  await Promise.all([older, witness, leaving].map((cluster) => cluster.waitFor(({ length }) => length === 3)))
+  await leaving.leave()
+  await witness.waitFor(({ length }) => length === 2)
+  expect(await cli('current', 'rollcall', 'why', 'leaving', ...seeds)).toMatch(/left gracefully[^]*Skipped older/)
+  expect(older.stats().received.dropped.kind).toBe(0)
+})

@@ -22,6 +22,7 @@ export function reportLines(subject: Subject, survey: Survey, verdict: Verdict):
   const { findings } = verdict
   const omitted = findings.length - MOST_FINDINGS
   const paragraphs = [
+    presentLines(subject, survey),
     ...findings.slice(0, MOST_FINDINGS).map((finding) => findingLines(finding, survey)),
     omitted > 0 ? [`${counted(omitted, 'earlier incident')} not shown; --json has all.`] : [],
     findings.length > 0 ? [] : quietLines(subject, survey, verdict),
@@ -53,6 +54,13 @@ export function reportedIncidents(
       ...(cpuMs !== undefined && { cpuMs }),
       ...(count !== undefined && { count }),
     }))
+}
+
+/** Trouble that is no incident yet. */
+function presentLines(subject: Subject, { listed }: Survey): readonly string[] {
+  return listed
+    .filter((member) => isAbout(subject, member) && (member.isBusy === true || member.isSuspect === true))
+    .map(({ name, isBusy }) => `${name} is listed, but ${isBusy ? 'its event loop is blocked' : 'under suspicion'}.`)
 }
 
 function findingLines(finding: Finding, survey: Survey): readonly string[] {

@@ -2,20 +2,25 @@
 import { hostOf } from '../../layers/evidence/codec.ts'
 import { FEATURES } from '../../layers/features.ts'
 import { compareClaims, saysLiving } from '../../protocol/members/precedence.ts'
-import { type Address, addressText, type Claim, hasFeature, startOf } from '../../protocol/types.ts'
+import { type Address, addressText, type Claim, hasFeature, saysBusy, startOf } from '../../protocol/types.ts'
 import { parseSeed } from '../../runtime/seeds.ts'
 import { addressOf } from '../../wire/fields.ts'
 import { ListRequest } from '../keys/list-request.ts'
 import { type Account, type AccountOptions, AccountRequest, type Selection } from './account.ts'
 import { isAbout, type Subject } from './subject.ts'
 
+interface Place {
+  readonly name: string
+  readonly address: string
+}
+
 export interface Survey {
   /** Of the members that replied. */
   readonly accounts: readonly Account[]
   /** The members that the seeds list. Empty if no seed replied. */
-  readonly listed: readonly { readonly name: string; readonly address: string }[]
+  readonly listed: readonly (Place & { readonly isBusy?: boolean; readonly isSuspect?: boolean })[]
   /** The members that the seeds remember as failed. */
-  readonly failed: readonly { readonly name: string; readonly address: string }[]
+  readonly failed: readonly Place[]
   /** Members whose release keeps no history. */
   readonly older: readonly string[]
   /** Members and seeds that did not reply. */
@@ -76,7 +81,7 @@ class Surveyor {
     await Promise.all(this.#formerAddresses(listed).map((address) => this.#askFormer(address)))
     return {
       accounts: this.#accounts(),
-      listed: listed.map(placeOf),
+      listed: listed.map(standingOf),
       failed: claims.filter((claim) => !saysLiving(claim)).map(placeOf),
       older: [...this.#older],
       silent: [...this.#silent],
@@ -161,11 +166,13 @@ class Surveyor {
     this.#pending.delete(request)
     if (!hasReplied) return void this.#silent.add(claim.name)
     this.#answered.set(claim.name, request)
+    // As a seed, it may have lost the handshake.
+    this.#silent.delete(addressText(address))
     const { graceMs } = this.#options
     if (graceMs !== undefined) for (const other of this.#pending) other.giveUpUnlessAnswered(graceMs)
   }
 
-  #isSubject(place: { readonly name: string; readonly address: string }): boolean {
+  #isSubject(place: Place): boolean {
     return this.#subject !== undefined && isAbout(this.#subject, place)
   }
 }
@@ -174,6 +181,10 @@ function keepsHistory(claim: Claim): boolean {
   return hasFeature(claim, FEATURES.evidence)
 }
 
-function placeOf({ name, address }: Claim): { readonly name: string; readonly address: string } {
+function standingOf(claim: Claim): Survey['listed'][number] {
+  return { ...placeOf(claim), isBusy: saysBusy(claim), isSuspect: claim.state === 'suspect' }
+}
+
+function placeOf({ name, address }: Claim): Place {
   return { name, address: addressText(address) }
 }

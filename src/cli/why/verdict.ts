@@ -92,7 +92,7 @@ export function verdict(subject: Subject, survey: Survey): Verdict {
   )
   const incidents = [...removals, ...own.map(ownFinding), ...joinFindings([...refusals, ...handshakes])].sort(byAge)
   const refuted = mostSeen(survey.accounts, (each) => isRefuted(each) && isAbout(subject, each))
-  const findings = incidents.length > 0 ? incidents : suspicionFindings(refuted)
+  const findings = incidents.length > 0 ? incidents : suspicionFindings(refuted, about)
   const main = findings.find(({ kind }) => kind === 'removal' || kind === 'refusal') ?? findings[0]
   const isKnown = [...survey.listed, ...survey.failed].some((member) => isAbout(subject, member))
   const isUnknown = main === undefined && !isKnown
@@ -194,6 +194,8 @@ function isolationsAround({ observations }: Account, removal: Observation): read
 /** What is known of the removed process since. */
 interface Aftermath {
   readonly process: 'survived' | 'ended' | 'unknown'
+  /** Its port is closed now. */
+  readonly isVacant: boolean
   /** It has given its own account, which has no stall for that time. */
   readonly deniesStall: boolean
   /** Every member that removed it was cut off at the time. */
@@ -205,9 +207,9 @@ function aftermath(group: Removal, account: Account | undefined, { accounts, vac
   const isSameProcess = account?.instance === instance
   const survived = isSameProcess || group.some(({ returned }) => returned?.isSameProcess)
   const hasSuccessor = account !== undefined || group.some(({ returned }) => returned !== undefined)
-  const isSilentAndVacant = group.every(({ cause }) => cause === 'no-reply') && vacant.includes(address)
   return {
-    process: survived ? 'survived' : hasSuccessor || isSilentAndVacant ? 'ended' : 'unknown',
+    process: survived ? 'survived' : hasSuccessor ? 'ended' : 'unknown',
+    isVacant: vacant.includes(address),
     deniesStall: isSameProcess,
     hasCutOffWitnesses: group.every((removal) =>
       accounts.some((witness) => witness.name === removal.seenBy && isolationsAround(witness, removal).length > 0),
@@ -217,7 +219,7 @@ function aftermath(group: Removal, account: Account | undefined, { accounts, vac
 
 function peerFits(
   seen: IncidentCause,
-  { process, deniesStall, hasCutOffWitnesses }: Aftermath,
+  { process, isVacant, deniesStall, hasCutOffWitnesses }: Aftermath,
 ): readonly Explanation[] {
   switch (seen) {
     case 'left':
@@ -233,7 +235,8 @@ function peerFits(
     case 'no-reply':
       if (deniesStall) return hasCutOffWitnesses ? ['witness', 'dropped'] : ['dropped']
       if (process === 'survived') return ['frozen', 'busy', 'dropped']
-      return ['machine-lost', ...(process === 'ended' ? (['killed'] as const) : []), 'frozen', 'busy', 'dropped']
+      if (process === 'ended') return ['machine-lost', 'killed', 'frozen', 'busy', 'dropped']
+      return isVacant ? ['killed', 'rejected', 'frozen', 'busy'] : ['machine-lost', 'frozen', 'busy', 'dropped']
     default:
       return []
   }
@@ -263,10 +266,10 @@ function ownFinding(observation: Observation): Finding {
 }
 
 /** A process that refutes a report of its closed port is behind a firewall that rejects. */
-function suspicionFindings(refuted: readonly Observation[]): readonly Finding[] {
+function suspicionFindings(refuted: readonly Observation[], all: readonly Observation[]): readonly Finding[] {
   const byPeers = refuted.toSorted(byAge)
   const [latest] = byPeers
-  const wasRejected = byPeers.some(({ cause }) => cause === REFUTED.closed)
+  const wasRejected = all.some(({ cause }) => cause === REFUTED.closed)
   if (latest === undefined || (!wasRejected && byPeers.length < LEAST_ACCUSATIONS)) return []
   const { name, ageMs, cause } = latest
   const fits: readonly Explanation[] = wasRejected ? ['rejected'] : ['dropped', 'slow']

@@ -1,0 +1,140 @@
+import { describe, expect, it } from 'vitest'
+import { reportedIncidents, reportLines } from '../../../src/cli/why/report.ts'
+import { parseSubject } from '../../../src/cli/why/subject.ts'
+import { verdict } from '../../../src/cli/why/verdict.ts'
+
+const ADDRESS = '10.0.0.3:7390'
+const BACK = { afterMs: 15_000, isSameProcess: true }
+
+function account(name, ...observations) {
+  const address = `10.0.0.${name.at(-1)}:7390`
+  const filled = observations.map((each) => ({ name, accusers: [], seenBy: name, ...each }))
+  return { name, address, instance: `instance of ${name}`, observations: filled }
+}
+
+function removal(ageMs, more = {}) {
+  const peer = { name: 'api-3', instance: 'instance of api-3', address: ADDRESS }
+  return { ...peer, ageMs, cause: 'no-reply', forMs: 3100, accusers: ['api-1', 'api-2', 'api-4'], ...more }
+}
+
+const stall = (ageMs, forMs, cpuMs) => ({ cause: 'stalled', ageMs, forMs, cpuMs })
+const refusal = (name, cause = 'wrong-key') => ({ name, address: name, cause, ageMs: 900, count: 4 })
+const refuted = (name, accuser) => ({ name, cause: 'refuted', ageMs: 5000, accusers: [accuser] })
+
+function why(about, accounts, more = {}) {
+  const survey = { accounts, listed: accounts, failed: [], older: [], silent: [], vacant: [], ...more }
+  const subject = parseSubject(about)
+  const found = verdict(subject, survey)
+  return { ...found, text: reportLines(subject, survey, found).join('\n'), incidents: reportedIncidents(found, 1e6) }
+}
+
+describe('A removal', () => {
+  it('is explained by the member’s own stall', () => {
+    const { text, cause, incidents } = why('api-3', [
+      account('api-1', removal(62_000, { returned: BACK })),
+      account('api-2', removal(61_900, { returned: BACK })),
+      account('api-3', stall(47_100, 18_500, 18_300)),
+    ])
+    expect(text.split('\n')).toEqual([
+      'api-3 was removed 62 s ago and returned 15 s later.',
+      'Cause: it stalled for 18.5 s, and used 18.3 s of CPU meanwhile. Its own code or garbage collection blocked the event loop.',
+      'Seen by peers: no reply to api-1, api-2 and api-4 for 3.1 s.',
+      'Remedy: set `thread: true`, or move that work off the event loop.',
+    ])
+    expect(cause).toBe('stalled')
+    expect(incidents.map(({ atMs, seenBy }) => [atMs, seenBy])).toEqual([
+      [952_900, 'api-3'],
+      [938_100, 'api-2'],
+      [938_000, 'api-1'],
+    ])
+  })
+
+  it.each([
+    [8900, ['busy']],
+    [600, ['busy']],
+    [12, ['frozen', 'waiting']],
+  ])('after a stall of 9 s with %i ms of CPU fits %j', (cpuMs, fits) => {
+    const accounts = [account('api-1', removal(20_000)), account('api-3', stall(15_000, 9000, cpuMs))]
+    expect(why('api-3', accounts).fits).toEqual(fits)
+  })
+
+  it.each([
+    ['older', stall(300_000, 18_500, 18_300)],
+    ['newer', stall(2000, 900, 900)],
+    ['much shorter', stall(63_000, 600, 600)],
+  ])('is not explained by a stall that is %s', (_, unrelated) => {
+    const accounts = [account('api-1', removal(62_000, { returned: BACK })), account('api-3', unrelated)]
+    expect(why('api-3', accounts)).toMatchObject({ cause: 'no-reply', fits: ['dropped'] })
+  })
+
+  it('says when several causes fit', () => {
+    expect(why('api-3', [account('api-1', removal(9000))]).text).toMatch(/has not returned\.\n.*fits several causes/)
+  })
+
+  it('takes the most specific testimony', () => {
+    const accounts = [account('api-1', removal(9000)), account('api-2', removal(8000, { cause: 'port-closed' }))]
+    expect(why('api-3', accounts)).toMatchObject({ cause: 'port-closed', findings: [{ kind: 'removal' }] })
+  })
+
+  it('is blamed on a witness that was cut off', () => {
+    const isolation = { cause: 'cut-off', ageMs: 47_000, forMs: 20_000 }
+    const accounts = [account('api-1', removal(62_000, { returned: BACK }), isolation), account('api-3')]
+    expect(why('api-3', accounts).fits[0]).toBe('witness')
+  })
+
+  it('comes before older ones, of which only a few are printed', () => {
+    const flaps = Array.from({ length: 8 }, (_, index) => removal(60_000 * (8 - index), { returned: BACK }))
+    const { text, findings } = why('api-3', [account('api-1', ...flaps), account('api-2', ...flaps)])
+    expect(findings.map(({ ageMs }) => ageMs / 60_000)).toEqual([1, 2, 3, 4, 5, 6, 7, 8])
+    expect(text).toContain('3 earlier incidents not shown')
+  })
+
+  it('keeps a cause of a later release', () => {
+    expect(why('api-3', [account('api-1', removal(9000, { cause: 'evicted' }))]).text).toContain('Cause: evicted.')
+  })
+})
+
+describe('An address', () => {
+  const accounts = [account('api-1', refusal('10.0.0.9:7001'), refusal('[fd00::9]:7390', 'wrong-cluster'))]
+
+  it.each([
+    ['10.0.0.9', 'wrong-key'],
+    ['10.0.0.9:7001', 'wrong-key'],
+    ['10.0.0.9:7002', null],
+    ['10.0.0.90', null],
+    ['FD00:0::9', 'wrong-cluster'],
+    ['[fd00::9]:7390', 'wrong-cluster'],
+  ])('%s has the cause %s', (address, cause) => {
+    expect(why(address, accounts).cause).toBe(cause)
+  })
+
+  it('is reported if nothing has arrived from it', () => {
+    expect(why('10.0.0.8', accounts).text).toContain('Nothing from 10.0.0.8 has arrived at api-1.')
+    expect(why('10.0.0.9:7002', accounts).text).toContain('Other ports of that host')
+  })
+})
+
+describe('The report', () => {
+  it('has no cause for a healthy member', () => {
+    const { cause, text } = why('api-3', [account('api-1'), account('api-3')])
+    expect([cause, text]).toEqual([null, 'api-3 is listed. No incident of it is known to api-1 and api-3.'])
+  })
+
+  it('suggests a name', () => {
+    expect(why('apj-1', [account('api-1')]).text).toContain('Did you mean api-1?')
+    expect(why('database', [account('api-1')]).text).toContain('The members are api-1.')
+  })
+
+  it('names the member that raises most false accusations, unless they all concern one peer', () => {
+    const others = ['api-3', 'api-4', 'api-5'].map((name) => refuted(name, 'api-2'))
+    expect(why('api-3', [account('api-1', ...others, refuted('api-4', 'api-1'))]).text).toContain('api-2 raised 3 of')
+    const same = others.map(() => refuted('api-3', 'api-2'))
+    expect(why('api-3', [account('api-1', ...same)]).sickAccuser).toBeUndefined()
+  })
+
+  it('names older peers, and claims nothing if there are no others', () => {
+    const { text } = why('10.0.0.9', [], { older: ['api-1'] })
+    expect(text).toContain('Skipped api-1')
+    expect(text).not.toContain('Nothing from')
+  })
+})
