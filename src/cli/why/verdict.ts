@@ -233,7 +233,8 @@ function peerFits(
     case 'port-closed':
       return process === 'unknown' ? ['killed', 'rejected'] : [process === 'ended' ? 'killed' : 'rejected']
     case 'no-reply':
-      if (deniesStall) return hasCutOffWitnesses ? ['witness', 'dropped'] : ['dropped']
+      // A firewall's ICMP errors may be lost or rate-limited.
+      if (deniesStall) return hasCutOffWitnesses ? ['witness', 'dropped', 'rejected'] : ['dropped', 'rejected']
       if (process === 'survived') return ['frozen', 'busy', 'dropped']
       if (process === 'ended') return ['machine-lost', 'killed', 'frozen', 'busy', 'dropped']
       return isVacant ? ['killed', 'rejected', 'frozen', 'busy'] : ['machine-lost', 'frozen', 'busy', 'dropped']

@@ -64,7 +64,7 @@ describe('A removal', () => {
     ['much shorter', stall(63_000, 600, 600)],
   ])('is not explained by a stall that is %s', (_, unrelated) => {
     const accounts = [account('api-1', removal(62_000, { returned: BACK })), account('api-3', unrelated)]
-    expect(why('api-3', accounts)).toMatchObject({ cause: 'no-reply', fits: ['dropped'] })
+    expect(why('api-3', accounts)).toMatchObject({ cause: 'no-reply', fits: ['dropped', 'rejected'] })
   })
 
   it('says when several causes fit', () => {
