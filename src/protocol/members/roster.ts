@@ -35,15 +35,17 @@ import { KNOWN_AFTER, type MemberRules } from './rules.ts'
 import type { Entry, MemberTable, Suspicion } from './table.ts'
 
 /** When a partition heals, half of the cluster is withheld at once. Their acks must fit the socket's buffer. */
-export const WITHHELD_PROBES_AT_ONCE = 64
-export const WITHHELD_PROBES_PER_SECOND = 500
+export const WITHHELD_PROBES_AT_ONCE = 128
+export const WITHHELD_PROBES_PER_SECOND = 4000
 
 /**
- * The first attempts are plain pings, this share of `requestTimeoutMs` apart. Nearly all peers answer those. A probe costs more: it
- * uses up transmissions of gossip, and its ack can start anti-entropy.
+ * The first attempts are plain pings. Nearly all peers answer those. A probe costs more: it uses up transmissions of gossip, and its
+ * ack can start anti-entropy.
  */
-const PLAIN_PINGS = 4
-const PLAIN_PING_WAIT = 0.2
+const PLAIN_PINGS = 6
+
+/** The waits between plain pings double, and add up to `requestTimeoutMs`. The first is short, since a cold start waits for every lost ping. */
+const FIRST_WAIT_SHARE = 1 / (1 << PLAIN_PINGS)
 
 /** The wait between probes starts at one interval, and doubles so often. */
 const MOST_DOUBLINGS = 8
@@ -228,12 +230,9 @@ export class Roster {
       const withheld = this.#withheld.get(entry) as Withheld
       this.#pace.take(now)
       const { detector, settings } = this.#parts
-      const probes = withheld.attempts++ - PLAIN_PINGS
-      if (probes < 0) this.#ping(entry, withheld, now)
+      if (withheld.attempts < PLAIN_PINGS) this.#ping(entry, withheld, now)
       else detector.ping(entry, now)
-      const backoffMs = settings.probeIntervalMs * (1 << Math.min(probes, MOST_DOUBLINGS))
-      const waitMs = probes < 0 ? PLAIN_PING_WAIT * settings.requestTimeoutMs : backoffMs
-      this.#probes.set(name, later(now, waitMs))
+      this.#probes.set(name, later(now, backoffMs(withheld.attempts++, settings)))
     }
   }
 
@@ -411,6 +410,12 @@ export class ListedMembers {
 /** How often the user has seen a peer of that name come back. */
 export function returnsOf({ listings }: Entry): number {
   return Math.max(0, listings - 1)
+}
+
+/** The wait after an attempt, counted from 0. */
+function backoffMs(attempt: number, { requestTimeoutMs, probeIntervalMs }: Settings): number {
+  if (attempt < PLAIN_PINGS) return FIRST_WAIT_SHARE * requestTimeoutMs * (1 << attempt)
+  return probeIntervalMs * (1 << Math.min(attempt - PLAIN_PINGS, MOST_DOUBLINGS))
 }
 
 function addressOf({ shown }: Entry): Address {
