@@ -8,10 +8,11 @@ import { keyList } from '../../src/input/keys.ts'
 import { fieldsOf } from '../../src/input/normalize.ts'
 import { KINDS } from '../../src/layers/index.ts'
 import {
-  type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Life, type Message, type Nonce,
-  type Sequence, type Update,
+  type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Life, type Message, type MessageKind, type Nonce,
+  type Packet, type Sequence, type Update,
 } from '../../src/protocol/types.ts'
-import { type Decoded, WireCodec } from '../../src/wire/codec.ts'
+import { WireCodec } from '../../src/wire/codec.ts'
+import type { DropReason } from '../../src/wire/header.ts'
 import { type KeyInput, KeyRing, readKey, type RingKey } from '../../src/wire/key-ring.ts'
 import { KEY_LIMIT } from '../../src/wire/limits.ts'
 import { newName } from './arguments.ts'
@@ -23,6 +24,13 @@ export type Plain<Value> = Value extends Instance | Nonce ? string
   : Value extends Incarnation | Sequence ? number
   : Value extends string | number | boolean | undefined | Uint8Array ? Value
   : { readonly [Key in keyof Value]: Plain<Value[Key]> }
+
+/** What members send each other. Users may switch over it, so the messages of `rollcall why` are left out. */
+type MemberMessage = Extract<Message, { readonly kind: MessageKind }>
+
+type Decoded =
+  | { readonly ok: true; readonly packet: Omit<Packet, 'message'> & { readonly message: MemberMessage } }
+  | { readonly ok: false; readonly reason: DropReason }
 
 /** What is said of one life of a member. */
 export interface ForgedClaim extends Plain<Life> {
@@ -43,7 +51,7 @@ export interface ForgedDatagram {
   /** The instance that the datagram claims to come from. */
   readonly sender: Plain<Life>
   /** The protocol message, such as a ping. */
-  readonly message: Plain<Message>
+  readonly message: Plain<MemberMessage>
   /** The updates that are piggybacked on the message. Default: none. */
   readonly updates?: readonly ForgedUpdate[] | undefined
 }
@@ -143,7 +151,7 @@ export class DatagramCodec {
   /** What a datagram says, or the reason for which members would drop it. */
   decode(bytes: Uint8Array): Decoded {
     // One that remembers nothing: the same datagram can be read as often as one likes.
-    return this.#codec().decode(bytes)
+    return this.#codec().decode(bytes) as Decoded
   }
 
   #codec(): WireCodec {

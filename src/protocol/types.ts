@@ -220,7 +220,7 @@ export type LayerMessage = LayerMessages[keyof LayerMessages]
 export type PacketKind = Message['kind']
 
 /** The kinds of packet, by which `stats()` counts traffic. It also counts the requests of `rollcall why`, and their replies. */
-export type MessageKind = Exclude<PacketKind, `evidence-${string}`>
+export type MessageKind = Exclude<Message['kind'], `evidence-${string}`>
 
 /** What came in, decoded and checked. */
 export interface Packet {
