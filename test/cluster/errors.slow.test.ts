@@ -270,12 +270,12 @@ describe('A warning', () => {
       if (first % 256 === 2) await town.run(5)
     }
     await town.run(5)
-    expect(cluster.size).toBe(MOST_MEMBERS)
-    expect(warnings).toEqual([`ROLLCALL_LIMIT: this member holds ${MOST_MEMBERS} members, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`])
+    // They share an address, so the table holds them all, but only one is listed.
+    expect(warnings.filter((warning) => !warning.startsWith('ROLLCALL_ADDRESS'))).toEqual([`ROLLCALL_LIMIT: this member holds ${MOST_MEMBERS} members, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`])
     expect(cluster.stats().protocol.surplusNames).toBe(surplus)
     stranger.gossip(addressOf(cluster), update('n2', { state: 'left' }))
     await town.run(5)
-    expect(cluster.size).toBe(MOST_MEMBERS - 1)
+    expect(cluster.stats().members.left).toBe(1)
     await town.settled(cluster.close())
   })
 })

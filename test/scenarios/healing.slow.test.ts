@@ -68,7 +68,7 @@ describe.each(sample([{}, { keys: KEYS }]))('When many members return (%#)', (op
   })
 })
 
-it.runIf(IS_FULL)('A heal validates few of the returning addresses, and gossip stops once lists agree', async () => {
+it.runIf(IS_FULL)('A heal takes about one ping for each returning peer, and gossip stops once lists agree', async () => {
   const sim = new Simulation({ seed: 1, members: 100, warm: true, checks: false })
   sim.partition(sim.hosts.slice(0, 50))
   await sim.run(20_000)
@@ -76,8 +76,8 @@ it.runIf(IS_FULL)('A heal validates few of the returning addresses, and gossip s
   const before = pings()
   sim.heal()
   await sim.runUntil(() => sim.hosts.every((host) => sim.cluster(host).size === 100), { withinMs: 5000 })
-  // There are 5,000 pairs across the partition.
-  expect(pings() - before).toBeLessThan(1500)
+  // Each of the 5,000 pairs across the partition needs an ack before its `join`.
+  expect(pings() - before).toBeLessThan(5000 + 1500)
   await sim.run(1000)
   expect(sum(sim, ({ queues }) => queues.updates)).toBeLessThan(200)
 })

@@ -154,7 +154,8 @@ describe.runIf(IS_FULL)('Two clusters that list each other as seeds', () => {
     for (const name of sim.running) expect(sim.cluster(name).size).toBe(HALF)
     for (const name of both) {
       const { received } = sim.cluster(name).stats()
-      expect(Object.entries(received.dropped).filter(([, count]) => count > 0).map(([why]) => why)).toEqual([reason])
+      // An encrypted announcement cannot be told from gossip to a previous occupant of the address.
+      expect(Object.entries(received.dropped).filter(([why, count]) => count > 0 && why !== 'stray').map(([why]) => why)).toEqual([reason])
       expect([...(warned.get(name) ?? [])]).toEqual(codes)
     }
   })

@@ -98,18 +98,20 @@ describe('D5 One who says to each half that the other has left, by numbers for w
 
 describe('D5 One who joins under many names, says that all others have left, and goes', () => {
   it('keeps them apart for a minute at most: those that should have told them were made up', async () => {
-    const { town, members, stranger } = await seedless(8)
-    stranger.answers = true
-    for (let number = 0; number < 100; number++) {
+    const { town, members } = await seedless(8)
+    // Only one peer is listed at each address.
+    const aliases = await Promise.all(Array.from({ length: 100 }, (_, number) => town.stranger(`made-up-${number}`)))
+    for (const [number, alias] of aliases.entries()) {
       const life = claim(`made-up-${number}`, { life: 1000 + number })
-      stranger.life = life
-      for (const to of members) stranger.gossip(addressOf(to), plain({ ...life, address: stranger.address }))
+      alias.life = life
+      alias.answers = true
+      for (const to of members) alias.gossip(addressOf(to), plain({ ...life, address: alias.address }))
       if (number % 10 === 9) await town.run(100)
     }
     await town.run(3000)
     for (const { size } of members) expect(size).toBeGreaterThan(100)
-    for (const to of members) stranger.gossip(addressOf(to), ...ofOthers(members, to, { state: 'left' }))
-    stranger.answers = false
+    for (const to of members) aliases[99].gossip(addressOf(to), ...ofOthers(members, to, { state: 'left' }))
+    for (const alias of aliases) alias.answers = false
     await town.run(90_000)
     expectWhole(members)
   })
