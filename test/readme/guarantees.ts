@@ -46,8 +46,8 @@ export const GUARANTEE_TESTS = {
     ['cluster/settled/bursts.release.test.ts', 'survivors see one settled view'],
   ],
   'A listed member is reached, or you are told': [
-    ['layers/streams/relays.slow.test.ts', 'messages arrive, the first within a second'],
-    ['layers/streams/relays.slow.test.ts', 'the sender and ask() name the peer and the MTU'],
+    ['layers/routes/relays.slow.test.ts', 'messages arrive, the first within a second'],
+    ['layers/routes/relays.slow.test.ts', 'the sender and ask() name the peer and the MTU'],
   ],
   'Direct messages arrive once and in order': [
     ['layers/direct/direct.slow.test.ts', 'arrive once and in order under loss'],

@@ -21,7 +21,7 @@ import { encodedDirect, NO_REPLY, notPlainError, oversizeError, readsOnlyPlainDa
 import { ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
-import { STALL_ADVICE, type StallCause } from '../streams/stall.ts'
+import { STALL_ADVICE, type StallCause } from '../streams/stall-cause.ts'
 
 /** Options of `Cluster.ask`. */
 export interface AskOptions {

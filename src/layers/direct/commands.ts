@@ -1,7 +1,7 @@
 /** What the two halves of direct messages exchange. The client chooses the `id` that ties events to a call. */
 import type { Life } from '../../protocol/types.ts'
 import type { Flood } from '../broadcast/speakers.ts'
-import type { StallCause } from '../streams/stall.ts'
+import type { StallCause } from '../streams/stall-cause.ts'
 import type { Question } from './legacy/remembered.ts'
 
 export type Sender = Pick<Life, 'name' | 'instance'>

@@ -1,7 +1,7 @@
 import { RollcallError } from '../../errors.ts'
 import { type EncodedMetadata, encodePlain } from '../../wire/metadata.ts'
 import { type Claim, hasFeature } from '../../protocol/types.ts'
-import { FEATURES } from '../features.ts'
+import { SINCE_0_4 } from '../features.ts'
 import { encodeDirectPayload } from '../payload/message.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
 import type { Payload } from './commands.ts'
@@ -31,9 +31,8 @@ export function encodedDirect(value: unknown): Payload {
   return notPlain === undefined ? { data } : { data, notPlain }
 }
 
-/** Relays came with the same release as messages that hold more than plain data. */
 export function readsOnlyPlainData(peer: Claim): boolean {
-  return !hasFeature(peer, FEATURES.relay)
+  return !hasFeature(peer, SINCE_0_4)
 }
 
 export function notPlainError(name: string, notPlain: string): RollcallError {

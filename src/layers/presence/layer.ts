@@ -6,7 +6,7 @@ import type { Layer, LayerContext, LayerDefinition } from '../../protocol/layer.
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import { type Claim, hasFeature, type Instant, later, startOf } from '../../protocol/types.ts'
-import { FEATURES } from '../features.ts'
+import { FEATURES, SINCE_0_4 } from '../features.ts'
 import { type Channel, type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
 import { STREAMS } from '../streams/layer.ts'
 import { ChangedKeys } from './changed-keys.ts'
@@ -14,9 +14,6 @@ import type { PresenceCommand, PresenceEvent } from './commands.ts'
 import { Feed } from './feed.ts'
 import { FRAME, type WireRecord } from './frames.ts'
 import { CHECK_INTERVAL_MS, PAUSE_LIMIT_MS, PAUSE_MS_PER_PEER } from './limits.ts'
-
-/** Replies to sync requests came in the same release as relays. */
-const REPLIES_TO_SYNC = FEATURES.relay
 
 export const PRESENCE: LayerDefinition = {
   name: 'presence',
@@ -79,7 +76,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
     if (feed === undefined) return
     if (includes(frames, 'sync')) {
       feed.sync = 'none'
-      if (!hasFeature(peer, REPLIES_TO_SYNC)) this.#context.emit({ name, payload: undefined })
+      if (!hasFeature(peer, SINCE_0_4)) this.#context.emit({ name, payload: undefined })
     }
     if (feed.hasUnsent) this.#due.add(feed)
     else if (this.#channel.queuedBytes(name) === 0) this.#unacknowledged.delete(feed)

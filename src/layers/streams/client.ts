@@ -3,7 +3,7 @@ import type { Client, ClientContext, ClientDefinition } from '../../client/clien
 import type { StreamsEvent } from './events.ts'
 import { STREAMS } from './layer.ts'
 import { NO_PATH_MS } from './limits.ts'
-import { STALL_ADVICE } from './stall.ts'
+import { STALL_ADVICE } from './stall-cause.ts'
 import { STREAM_METRICS } from './stats.ts'
 
 export const STREAMS_CLIENT: ClientDefinition<Client<unknown, StreamsEvent>> = {

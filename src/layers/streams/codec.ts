@@ -13,6 +13,7 @@ import {
 } from '../../wire/body.ts'
 import { type Fields, idBytes, idOf, isSafeUint, isUint32 } from '../../wire/fields.ts'
 import { DATAGRAM_LIMIT, HEADER_BYTES, PLAIN_LIMIT } from '../../wire/limits.ts'
+import type { PathProbe } from '../routes/routes.ts'
 import { isChunked } from './chunks.ts'
 import { WINDOW_SEGMENTS } from './limits.ts'
 
@@ -44,14 +45,6 @@ export interface Ack {
   readonly credit: number
   /** How many bytes, if that is more than as many small datagrams hold. */
   readonly creditBytes?: number | undefined
-}
-
-/** Tests a path (routes.ts). The answer repeats the nonce. */
-export interface PathProbe {
-  readonly type: 'probe' | 'answer'
-  readonly nonce: Sequence
-  /** Makes the datagram at least as large as a segment with so many bytes of payload. */
-  readonly padding: number
 }
 
 /** Tells a peer that messages for it do not get through. */

@@ -2,6 +2,7 @@
 import type { RoundTrip } from '../../protocol/detection/round-trip.ts'
 import { type Instant, later } from '../../protocol/types.ts'
 import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
+import { Stall } from '../routes/stall.ts'
 import { Backoff } from './backoff.ts'
 import { type ChannelMessage, Segmenter } from './chunks.ts'
 import { type Ack, isNewer, type Segment } from './codec.ts'
@@ -10,7 +11,6 @@ import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS }
 import { LossDetection } from './loss-detection.ts'
 import { RunLength } from './run-length.ts'
 import type { DelaySample } from './shared-window.ts'
-import { Stall } from './stall.ts'
 
 /** With this many datagrams in flight, one that is not full waits up to {@link BATCH_MS} for more messages. */
 const BATCH_FROM = INITIAL_CREDIT

@@ -2,13 +2,14 @@
 import type { LayerContext } from '../../protocol/layer.ts'
 import { type Claim, hasFeature, type Instant, saysBusy } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
+import type { Routes } from '../routes/routes.ts'
+import type { Stall } from '../routes/stall.ts'
 import type { Channel, Outgoing } from './channel.ts'
-import type { StuckNotice } from './codec.ts'
+import type { StreamMessage, StuckNotice } from './codec.ts'
 import type { StreamsEvent } from './events.ts'
 import { NO_PATH_MS } from './limits.ts'
-import type { Routes } from './routes.ts'
 import type { Sender } from './sender.ts'
-import type { Stall, StallCause } from './stall.ts'
+import type { StallCause } from './stall-cause.ts'
 
 /** A closed port is nearly always a crash, and relayed probes would use up the relays' share of its ICMP errors. */
 const REFUSED_SEARCH_MS = 2000
@@ -46,7 +47,14 @@ export class StallWatch {
     for (const [, { handlers }] of waiting) handlers.onNoPath?.(peer)
     if (!hasFeature(peer, FEATURES.relay)) return
     const channels = waiting.reduce((bits, [number]) => bits | (1 << number), 0)
-    this.#routes.signal(this.#routes.nextHop(peer), peer, { type: 'stuck', channels })
+    const notice: StreamMessage = {
+      kind: 'stream',
+      targetInstance: peer.instance,
+      segment: undefined,
+      ack: undefined,
+      signal: { type: 'stuck', channels },
+    }
+    this.#context.writer.bare(this.#routes.nextHop(peer), notice)
   }
 
   onNotice(peer: Claim, { channels }: StuckNotice, now: Instant): void {

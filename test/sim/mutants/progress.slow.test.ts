@@ -3,7 +3,7 @@ import { afterEach, expect, it, vi } from 'vitest'
 import { play, type Scenario, type Step } from '../../../sim/index.ts'
 import { Voter } from '../../../src/layers/lease/voter.ts'
 import { Feed } from '../../../src/layers/presence/feed.ts'
-import { Routes } from '../../../src/layers/streams/routes.ts'
+import { Routes } from '../../../src/layers/routes/routes.ts'
 import { Warnings } from '../../../src/runtime/warnings.ts'
 
 const burst = { atMs: 1000, host: 'm0', count: 1, bytes: 2000 }

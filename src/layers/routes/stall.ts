@@ -1,12 +1,3 @@
-/** Why a peer that is listed does not get its messages. */
-export type StallCause =
-  /** Nothing comes back, on any path. */
-  | 'silent'
-  /** Small datagrams are answered, but a large one is lost every time. */
-  | 'large-datagrams'
-  /** The peer has announced that its service is blocked. */
-  | 'blocked'
-
 /** Retries come at least this often. A longer pause is this member's own stall, which says nothing about the path. */
 const LONGEST_PAUSE_MS = 2000
 
@@ -63,13 +54,4 @@ export class Stall {
     const doublings = Math.min(this.#searches++, 3)
     this.#searchAtMs = this.#elapsedMs + Math.min(LONGEST_PAUSE_MS, FIRST_SEARCH_PAUSE_MS << doublings)
   }
-}
-
-/** The likely cause and its remedy, to follow a sentence that names the peer. */
-export const STALL_ADVICE: Readonly<Record<StallCause, string>> = {
-  silent:
-    'nothing is received from it, directly or through a relay; check its event loop, and that firewalls let UDP pass both ways',
-  'large-datagrams':
-    'small datagrams reach it but large ones are lost; check the MTU of the path, which must carry packets of 1,280 bytes',
-  blocked: 'its event loop is blocked; split up the blocking work there',
 }

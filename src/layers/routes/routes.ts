@@ -21,8 +21,6 @@ import {
   type Sequence,
 } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
-import type { PathProbe, PathSignal } from './codec.ts'
-import type { StreamsEvent } from './events.ts'
 import type { Stall } from './stall.ts'
 
 /** The first searches try one relay each. A peer that is still not suspected after those is reachable for others. */
@@ -38,6 +36,21 @@ const OPEN_PROBES_LIMIT = 256
 const QUICK_CHECKS = 10
 const QUICK_CHECK_MS = 500
 const CHECK_MS = 5000
+
+/** Tests a path, in a `stream` datagram. The answer repeats the nonce. */
+export interface PathProbe {
+  readonly type: 'probe' | 'answer'
+  readonly nonce: Sequence
+  /** Makes the datagram at least as large as a segment with so many bytes of payload. */
+  readonly padding: number
+}
+
+/** The direct path to that peer has stayed broken. */
+export interface RouteEvent {
+  readonly type: 'relayed'
+  readonly name: string
+  readonly relay: string
+}
 
 /** Exists while the direct path to a peer counts as broken. */
 interface Detour {
@@ -56,7 +69,7 @@ interface OpenProbe {
 }
 
 export class Routes implements Task {
-  readonly #context: LayerContext<StreamsEvent>
+  readonly #context: LayerContext<RouteEvent>
   readonly #onChange: (name: string, now: Instant) => void
   readonly #tokens: TokenBucket
   /** Key: name. Bound: the members, as below. */
@@ -70,7 +83,7 @@ export class Routes implements Task {
   #latestRelay: string | undefined
   #rotation: number | undefined
 
-  constructor(context: LayerContext<StreamsEvent>, onChange: (name: string, now: Instant) => void, now: Instant) {
+  constructor(context: LayerContext<RouteEvent>, onChange: (name: string, now: Instant) => void, now: Instant) {
     this.#context = context
     this.#onChange = onChange
     this.#tokens = new TokenBucket(PROBES_PER_SECOND, PROBE_BURST, now)
@@ -124,10 +137,6 @@ export class Routes implements Task {
     else if (!probe.search.stall.isOver) this.#adopt(peer.name, probe.search, now)
   }
 
-  signal(to: Address, { instance: targetInstance }: Claim, signal: PathSignal): void {
-    this.#context.writer.bare(to, { kind: 'stream', targetInstance, segment: undefined, ack: undefined, signal })
-  }
-
   onPeer({ type, claim: { name } }: PeerEvent, now: Instant): void {
     this.#byAddress = undefined
     if (type === 'join') this.#returnRelays.delete(name)
@@ -175,7 +184,7 @@ export class Routes implements Task {
   #probe(peer: Claim, padding: number, search: OpenProbe['search']): void {
     const nonce = this.#context.sequences.next()
     this.#open.set(nonce, { name: peer.name, search })
-    this.signal(this.#addressOf(search?.relay) ?? peer.address, peer, { type: 'probe', nonce, padding })
+    this.#send(this.#addressOf(search?.relay) ?? peer.address, peer, { type: 'probe', nonce, padding })
   }
 
   /** Either path back may be the broken one, so the answer to a direct probe takes both. */
@@ -183,8 +192,12 @@ export class Routes implements Task {
     const answer: PathProbe = { type: 'answer', nonce, padding: 0 }
     const behind = this.#addressOf(this.#relayBehind(origin))
     const relay = behind ?? this.#addressOf(this.relayOf(peer.name))
-    if (behind === undefined) this.signal(peer.address, peer, answer)
-    if (relay !== undefined) this.signal(relay, peer, answer)
+    if (behind === undefined) this.#send(peer.address, peer, answer)
+    if (relay !== undefined) this.#send(relay, peer, answer)
+  }
+
+  #send(to: Address, { instance: targetInstance }: Claim, signal: PathProbe): void {
+    this.#context.writer.bare(to, { kind: 'stream', targetInstance, segment: undefined, ack: undefined, signal })
   }
 
   #adopt(name: string, { relay, bytes }: NonNullable<OpenProbe['search']>, now: Instant): void {

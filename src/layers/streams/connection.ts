@@ -1,0 +1,343 @@
+import type { RoundTrip } from '../../protocol/detection/round-trip.ts'
+import { lingerMs } from '../../protocol/settings/formulas.ts'
+import {
+  type Claim,
+  hasFeature,
+  type Instant,
+  later,
+  sameAddress,
+  saysBusy,
+  type Sequence,
+} from '../../protocol/types.ts'
+import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
+import { FEATURES } from '../features.ts'
+import type { Outgoing } from './channel.ts'
+import { isFull } from './chunks.ts'
+import { type Ack, type Segment, segmentCapacity, segmentsPerDatagram, type StreamMessage, successor } from './codec.ts'
+import type { Endpoint } from './endpoint.ts'
+import { DEPARTED_REASSEMBLY_MS, MAX_CREDIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
+import { Receiver } from './receiver.ts'
+import { Sender } from './sender.ts'
+import type { SharedWindow } from './shared-window.ts'
+import type { StallCause } from './stall-cause.ts'
+import { causeOf } from './stall-watch.ts'
+
+const NEVER = Infinity as Instant
+
+/** Whether the service takes a peer's messages. While it is `blocked`, nobody knows when it will again. */
+export type Intake = 'open' | 'paused' | 'blocked'
+
+/**
+ * The two streams between this member and one instance of a peer.
+ *
+ * Inputs change only its state. The caller then calls {@link Connection.flush}, so that several share one datagram.
+ */
+export class Connection {
+  readonly #endpoint: Endpoint<Connection>
+  #peer: Claim
+  #sender: Sender<Outgoing> | undefined
+  #receiver: Receiver | undefined
+  /** That of its path. */
+  #window: SharedWindow<Connection>
+  /** The id of the latest outgoing stream. */
+  #stream: number
+  /** Its entry in the deadlines, which may be early. */
+  #wakeAt = NEVER
+  /** For a departed peer: when its incomplete messages are dropped. */
+  #releaseAt = NEVER
+  #heardAt: Instant | undefined
+  /** Identifies the refusal of an early probe. */
+  #portCheck: Sequence | undefined
+
+  constructor(endpoint: Endpoint<Connection>, peer: Claim) {
+    this.#endpoint = endpoint
+    this.#peer = peer
+    this.#window = endpoint.windowFor(peer.name)
+    // Above the ids of any connection that has been forgotten.
+    this.#stream = endpoint.counts.streamsOpened
+  }
+
+  get peer(): Claim {
+    return this.#peer
+  }
+
+  /** When the peer's latest datagram arrived. */
+  get heardAt(): Instant | undefined {
+    return this.#heardAt
+  }
+
+  /** Since when the peer has owed an acknowledgement without giving any; undefined if it owes none. */
+  get progressAt(): Instant | undefined {
+    if (this.#sender?.isIdle !== false) return undefined
+    // Waiting for its turn is not the peer's fault.
+    return this.#window.isWaiting(this) ? this.#window.progressAt : this.#sender.progressAt
+  }
+
+  /** An upper bound. */
+  get inFlightBytes(): number {
+    return (this.#sender?.inFlight ?? 0) * DATAGRAM_LIMIT
+  }
+
+  /** Whether a probe has gone unanswered. */
+  get isProbing(): boolean {
+    return this.#sender !== undefined && this.#sender.backoff.unanswered > 0
+  }
+
+  /** Whether the peer ignores its stream, and has not announced that its service is blocked. */
+  get isSilent(): boolean {
+    return this.#sender?.backoff.isSilent === true && !saysBusy(this.#peer)
+  }
+
+  /** Whether a member that leaves should still wait for the peer. */
+  get mayStillAnswer(): boolean {
+    const backoff = this.#sender?.backoff
+    return backoff?.isRefused === false && backoff.silentMs < lingerMs(this.#endpoint.context.settings)
+  }
+
+  get isUnreachable(): boolean {
+    return (this.#sender?.stall?.elapsedMs ?? 0) >= NO_PATH_MS
+  }
+
+  /** Defined once the peer has ignored several retries. */
+  get stallCause(): StallCause | undefined {
+    return this.#sender?.stall?.isSuspicious === true ? causeOf(this.#peer, this.#sender) : undefined
+  }
+
+  /** `roundTrip` is the failure detector's estimate, from which a new stream starts. */
+  write(message: Outgoing, roundTrip: RoundTrip | undefined, now: Instant): void {
+    const sender = this.#sender ?? this.#openStream(roundTrip, now)
+    sender.write(message, now)
+  }
+
+  /** Undefined if no stream is open. */
+  discard(matches: (message: Outgoing) => boolean): readonly Outgoing[] | undefined {
+    return this.#sender?.discard(matches)
+  }
+
+  /** Ends the outgoing stream, and reports its messages as lost. The next message opens a new one. */
+  abort(now: Instant): void {
+    const lost = this.#sender?.abort() ?? []
+    this.#sender = undefined
+    this.#settle(lost, 'onLost', now)
+  }
+
+  /** Probes no longer back off. */
+  hurry(): void {
+    this.#sender?.backoff.hint(NEVER)
+  }
+
+  /** Grants no credit until {@link Connection.resume}. */
+  pause(): void {
+    this.#receiver?.pause()
+  }
+
+  resume(now: Instant): void {
+    this.#receiver?.resume(now)
+  }
+
+  onDatagram(ack: Ack | undefined, now: Instant): void {
+    this.#heardAt = now
+    if (ack !== undefined) this.#onAck(ack, now)
+  }
+
+  /** Hands the messages that it completes to their channels. */
+  onSegment(segment: Segment, intake: Intake, now: Instant): void {
+    const { channels, counts, credit } = this.#endpoint
+    const peer = this.#peer
+    const receiver = (this.#receiver ??= new Receiver(segment.stream))
+    if (intake !== 'open') receiver.pause()
+    const heldBefore = receiver.heldBytes
+    const messages = receiver.onSegment(segment, now)
+    // A sender takes an answered probe for progress, and a publisher would wait for as long as the block lasts.
+    if (intake === 'blocked' && segment.payload.length === 0) receiver.withholdAck()
+    counts.reassemblyBytes += receiver.heldBytes - heldBefore
+    if (counts.reassemblyBytes > REASSEMBLY_LIMIT) this.#releaseIncomplete()
+    const fullSegments = segment.more?.length ?? Number(isFull(segment.payload, segmentCapacity(peer.name)))
+    credit.onSegment(peer.name, segment.urgent, fullSegments, now)
+    for (const { channel, data } of messages) channels.get(channel)?.handlers.onMessage(peer, data, now)
+  }
+
+  onPeerAlive(now: Instant): void {
+    this.#sender?.backoff.onPeerAlive(now)
+  }
+
+  onRefused(sequence: Sequence): void {
+    if (sequence === this.#portCheck) this.#sender?.backoff.onRefused()
+  }
+
+  /** The claim may bring a new address, or a new instance of the same process. The streams continue. */
+  onListed(peer: Claim): void {
+    const hasMoved = !sameAddress(this.#peer.address, peer.address)
+    this.#peer = peer
+    if (hasMoved) this.#limitRuns()
+    this.#releaseAt = NEVER
+  }
+
+  onDeparted(now: Instant): void {
+    this.#releaseAt = later(now, Math.max(DEPARTED_REASSEMBLY_MS, lingerMs(this.#endpoint.context.settings)))
+  }
+
+  /** Its entry in the deadlines has been taken. */
+  onTimeout(now: Instant): void {
+    this.#wakeAt = NEVER
+    if (now >= this.#releaseAt) this.#releaseIncomplete()
+  }
+
+  /** Moves to the window of the peer's new path, and flushes both windows. */
+  migrate(now: Instant): void {
+    const former = this.#window
+    former.update(this, 0, false, false)
+    this.#window = this.#endpoint.windowFor(this.#peer.name)
+    this.#sender?.onNewPath()
+    this.#limitRuns()
+    this.flush(now)
+    former.next?.flush(now)
+  }
+
+  /** Sends what may leave now, and then serves the connections that wait for the room that this one may have freed. */
+  flush(now: Instant): void {
+    this.#serve(now)
+    for (let next = this.#window.next; next !== undefined; next = this.#window.next) next.#serve(now)
+  }
+
+  /** Sends the acknowledgement that is owed, if any, without its delay. */
+  acknowledge(now: Instant): void {
+    this.#transmit(undefined, now)
+  }
+
+  /** For a member that is ending and cannot wait for credit. */
+  sendLastBurst(now: Instant): void {
+    const inUse = [...this.#endpoint.channels.values()].filter((channel) => channel.queuedBytes(this.#peer.name) > 0)
+    const limit = Math.max(MAX_CREDIT, ...inUse.map(({ handlers }) => handlers.lastBurst ?? 0))
+    for (const segment of this.#sender?.lastBurst(limit, now) ?? []) this.#transmit(segment, now)
+  }
+
+  /** Gives back all that it holds of the endpoint. */
+  close(): void {
+    this.#releaseIncomplete()
+    this.#endpoint.sending.delete(this)
+    this.#window.update(this, 0, false, false)
+    this.#endpoint.deadlines.delete(this)
+  }
+
+  #openStream(roundTrip: RoundTrip | undefined, now: Instant): Sender<Outgoing> {
+    const { context, counts, baseCredit } = this.#endpoint
+    counts.streamsOpened++
+    this.#stream = successor(this.#stream)
+    this.#sender = new Sender(this.#stream, segmentCapacity(context.memberRules.self.name), roundTrip, now, baseCredit)
+    this.#limitRuns()
+    return this.#sender
+  }
+
+  /** Nothing is known about the path through a relay. */
+  #limitRuns(): void {
+    const { context, routes } = this.#endpoint
+    if (this.#sender === undefined || context.paths === undefined || !hasFeature(this.#peer, FEATURES.runs)) return
+    const { self } = context.memberRules
+    const { name, address } = this.#peer
+    const bytes = routes.isBroken(name) ? 0 : context.paths.datagramBytes(self.address.host, address.host)
+    this.#sender.runLength.limit = segmentsPerDatagram(bytes, segmentCapacity(self.name))
+  }
+
+  #onAck(ack: Ack, now: Instant): void {
+    const sender = this.#sender
+    if (sender === undefined) return
+    const { context, counts } = this.#endpoint
+    const outcome = sender.onAck(ack, now)
+    const mtu = context.paths?.mtu
+    if (mtu !== undefined && sender.runLength.takeAlarm()) context.emit({ type: 'narrow', name: this.#peer.name, mtu })
+    this.#window.onAcknowledged(this, sender.inFlight, sender.takeSample(), now)
+    if (outcome !== 'reset') return this.#settle(outcome, 'onDelivered', now)
+    counts.resets++
+    this.#stream = ack.stream
+    this.abort(now)
+  }
+
+  #settle(messages: readonly Outgoing[], outcome: 'onDelivered' | 'onLost', now: Instant): void {
+    if (messages.length === 0) return
+    const peer = this.#peer
+    for (const channel of this.#endpoint.channels.values()) {
+      const released = channel.release(peer.name, messages)
+      if (released.length > 0) channel.handlers[outcome](peer, released, now)
+    }
+  }
+
+  #serve(now: Instant): void {
+    const { counts, sending, stalls } = this.#endpoint
+    const sender = this.#sender
+    const window = this.#window
+    const firstNew = sender?.nextSequence ?? 0
+    const stalledMs = sender?.stall?.elapsedMs ?? 0
+    const allowance = window.allowance(this, now)
+    for (let left = allowance; ;) {
+      const segment = sender?.poll(now, left)
+      if (segment === undefined) break
+      left -= 1 + (segment.more?.length ?? 0)
+      if (segment.sequence < firstNew) counts.retransmissions++
+      this.#transmit(segment, now)
+    }
+    window.update(this, sender?.inFlight ?? 0, sender?.isReady ?? false, allowance > 0)
+    const earlyProbe = sender?.pollEarlyProbe(now)
+    if (earlyProbe !== undefined) this.#probeEarly(earlyProbe, now)
+    if (sender?.stall !== undefined && sender.stall.elapsedMs > stalledMs)
+      stalls.onRetry(this.#peer, sender, sender.stall, now)
+    if (this.#ackAt <= now) this.acknowledge(now)
+    if (sender?.isIdle === false) sending.add(this)
+    else sending.delete(this)
+    this.#wakeBy(Math.min(sender?.deadline ?? NEVER, this.#ackAt, this.#releaseAt) as Instant)
+  }
+
+  get #ackAt(): Instant {
+    return this.#receiver?.ackAt ?? NEVER
+  }
+
+  /** Deadlines move back with each datagram, and waking early is cheaper than updating the heap each time. */
+  #wakeBy(deadline: Instant): void {
+    if (deadline !== NEVER && deadline >= this.#wakeAt) return
+    this.#wakeAt = deadline
+    if (deadline === NEVER) this.#endpoint.deadlines.delete(this)
+    else this.#endpoint.deadlines.set(this, deadline)
+  }
+
+  /** Sends the segment and any acknowledgement that is owed, in one datagram if they fit and take the same path. */
+  #transmit(segment: Segment | undefined, now: Instant): void {
+    const { routes } = this.#endpoint
+    const { writer } = this.#endpoint.context
+    const peer = this.#peer
+    const ack = this.#takeAck(now)
+    if (segment === undefined && ack === undefined) return
+    const message: StreamMessage = { kind: 'stream', targetInstance: peer.instance, segment, ack }
+    if (ack === undefined) return writer.bare(routes.nextHop(peer), message)
+    const back = routes.returnHop(peer)
+    if (segment === undefined) return writer.bare(back, message)
+    const to = routes.nextHop(peer)
+    if (sameAddress(to, back) && (segment.more !== undefined || writer.fits(message))) return writer.bare(to, message)
+    writer.bare(back, { ...message, segment: undefined })
+    writer.bare(to, { ...message, ack: undefined })
+  }
+
+  #takeAck(now: Instant): Ack | undefined {
+    if (this.#ackAt === NEVER) return undefined
+    const { credit, baseCredit } = this.#endpoint
+    const { name } = this.#peer
+    return this.#receiver?.takeAck(credit.creditFor(name, baseCredit()), now, credit.bytesFor(name))
+  }
+
+  /** Only a connected socket learns that the peer's port is closed. On a broken link, a firewall may say the same. */
+  #probeEarly(segment: Segment, now: Instant): void {
+    const { context, routes, portChecks } = this.#endpoint
+    const { name, address, instance: targetInstance } = this.#peer
+    const checksPort = context.settings.rules.refusals && !routes.isBroken(name) && portChecks.take(now)
+    if (!checksPort) return this.#transmit(segment, now)
+    const message: StreamMessage = { kind: 'stream', targetInstance, segment, ack: undefined }
+    this.#portCheck ??= context.sequences.next()
+    context.writer.sendConnected(address, message, this.#portCheck, [])
+  }
+
+  #releaseIncomplete(): void {
+    this.#releaseAt = NEVER
+    if (this.#receiver === undefined || this.#receiver.heldBytes === 0) return
+    this.#endpoint.counts.reassemblyBytes -= this.#receiver.heldBytes
+    this.#receiver.reset()
+  }
+}
