@@ -7,14 +7,16 @@ const FIRST_SEARCH_PAUSE_MS = 250
 
 /** A run of retries without progress. It paces the search for another path, and ends with the first progress. */
 export class Stall {
+  readonly #waitedMs: number
   #isOver = false
   #elapsedMs = 0
   #lastRetryAt: number
   #searchAtMs: number
   #searches = 0
 
-  /** `timeoutMs` is how long an answer normally takes at most. */
-  constructor(timeoutMs: number, now: number) {
+  /** `timeoutMs` is how long an answer normally takes at most. `sentAt` is when the unanswered data first left. */
+  constructor(timeoutMs: number, now: number, sentAt: number = now) {
+    this.#waitedMs = Math.min(now - sentAt, LONGEST_PAUSE_MS)
     this.#lastRetryAt = now
     this.#searchAtMs = Math.max(FIRST_SEARCH_MS, 2 * timeoutMs)
   }
@@ -26,6 +28,11 @@ export class Stall {
   /** From the first retry to the latest. */
   get elapsedMs(): number {
     return this.#elapsedMs
+  }
+
+  /** With the wait for the first retry, which takes seconds on a slow path. */
+  get stuckMs(): number {
+    return this.#waitedMs + this.#elapsedMs
   }
 
   /** Whether it has lasted longer than the repair of an ordinary loss. */

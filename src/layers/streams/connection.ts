@@ -95,7 +95,7 @@ export class Connection {
   }
 
   get isUnreachable(): boolean {
-    return (this.#sender?.stall?.elapsedMs ?? 0) >= NO_PATH_MS
+    return (this.#sender?.stall?.stuckMs ?? 0) >= NO_PATH_MS
   }
 
   /** Defined once the peer has ignored several retries. */

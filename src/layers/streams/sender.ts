@@ -325,7 +325,7 @@ export class Sender<Message extends ChannelMessage> {
 
   #probe(kind: 'regular' | 'early', now: Instant): Segment {
     this.backoff.onProbe(kind, now)
-    this.#stall ??= new Stall(this.#lossDetection.probeTimeoutMs, now)
+    this.#stall ??= new Stall(this.#lossDetection.probeTimeoutMs, now, this.#outstanding[0]?.firstSentAt)
     this.#stall.onRetry(now)
     const oldest = kind === 'regular' ? this.#outstanding[0] : undefined
     if (oldest === undefined) return this.#packet(this.#nextSequence, NO_PAYLOAD, true)

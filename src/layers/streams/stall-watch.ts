@@ -37,7 +37,7 @@ export class StallWatch {
   onRetry(peer: Claim, sender: Sender<Outgoing>, stall: Stall, now: Instant): void {
     const mayBeBrokenLink = !saysBusy(peer) && (!sender.backoff.isRefused || stall.elapsedMs >= REFUSED_SEARCH_MS)
     if (mayBeBrokenLink) this.#routes.search(peer, stall, sender.oldestBytes, now)
-    if (stall.elapsedMs < NO_PATH_MS) return
+    if (stall.stuckMs < NO_PATH_MS) return
     const toldAt = this.#reported.get(stall)
     if (toldAt !== undefined && now - toldAt < 2 * NOTICE_PAUSE_MS) return
     this.#reported.set(stall, now)
