@@ -68,16 +68,19 @@ describe.each(sample([{}, { keys: KEYS }]))('When many members return (%#)', (op
   })
 })
 
-it.runIf(IS_FULL)('A heal takes about one ping for each returning peer, and gossip stops once lists agree', async () => {
-  const sim = new Simulation({ seed: 1, members: 100, warm: true, checks: false })
-  sim.partition(sim.hosts.slice(0, 50))
-  await sim.run(20_000)
-  const pings = () => sum(sim, ({ sent }) => sent.byKind.ping.packets)
-  const before = pings()
-  sim.heal()
-  await sim.runUntil(() => sim.hosts.every((host) => sim.cluster(host).size === 100), { withinMs: 5000 })
-  // Each of the 5,000 pairs across the partition needs an ack before its `join`.
-  expect(pings() - before).toBeLessThan(5000 + 1500)
-  await sim.run(1000)
-  expect(sum(sim, ({ queues }) => queues.updates)).toBeLessThan(200)
-})
+it.runIf(IS_FULL)(
+  'A heal takes about one ping for each returning peer, and gossip stops once lists agree',
+  async () => {
+    const sim = new Simulation({ seed: 1, members: 100, warm: true, checks: false })
+    sim.partition(sim.hosts.slice(0, 50))
+    await sim.run(20_000)
+    const pings = () => sum(sim, ({ sent }) => sent.byKind.ping.packets)
+    const before = pings()
+    sim.heal()
+    await sim.runUntil(() => sim.hosts.every((host) => sim.cluster(host).size === 100), { withinMs: 5000 })
+    // Each of the 5,000 pairs across the partition needs an ack before its `join`.
+    expect(pings() - before).toBeLessThan(5000 + 1500)
+    await sim.run(1000)
+    expect(sum(sim, ({ queues }) => queues.updates)).toBeLessThan(200)
+  },
+)
