@@ -32,7 +32,7 @@ export function blocksIn(markdown: string): readonly Block[] {
 const examples = repositoryFiles().filter((path) => /^examples\/.*\.(?:ts|mjs)$/.test(path)).map((path) => {
   const text = read(path)
   const regions = [...text.matchAll(/^\/\/ #region .*\n([^]*?)\n\/\/ #endregion$/gm)].map((match) => match[1] as string)
-  // The recipes in JavaScript are not built. They need other packages, with which test/adapters runs them.
+  // Examples in JavaScript are not built. Those that need other packages are run by test/adapters.
   return { built: path.endsWith('.mjs') ? path : `dist/${path.replace(/ts$/, 'js')}`, quotable: [text.trimEnd(), ...regions] }
 })
 

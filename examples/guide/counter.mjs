@@ -1,0 +1,39 @@
+/** The service of the tutorial. It counts requests per path on the owner of that path, and runs one job. */
+// #region counter
+import { createServer } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Cluster, ownersOf } from 'rollcall'
+
+const { NAME, HOST, PORT, SEEDS, HTTP_PORT = 8080 } = process.env
+const cluster = new Cluster({ name: NAME, host: HOST, port: PORT, seeds: SEEDS, leaveOn: ['SIGINT', 'SIGTERM'] })
+cluster.on('warning', (warning) => console.warn(warning.message))
+
+// Sharding: each key is counted by its owner.
+const counts = new Map()
+function countHere(key) {
+  counts.set(key, (counts.get(key) ?? 0) + 1)
+  return `${NAME} counted ${counts.get(key)}`
+}
+export async function count(key) {
+  const [owner] = ownersOf(cluster.members(), key)
+  return owner.name === NAME ? countHere(key) : cluster.ask(owner.name, key)
+}
+cluster.on('message', ({ data, reply }) => reply(countHere(data)))
+
+// The singleton job: only the holder of the lease runs it.
+export const lease = cluster.lease('report', { voters: ['m0', 'm1', 'm2'] })
+lease.on('gain', async ({ token, signal }) => {
+  while (!signal.aborted) {
+    console.log(NAME, 'writes the report with token', token)
+    await sleep(5000, undefined, { signal }).catch(() => {}) // ends early when the term does
+  }
+})
+
+await cluster.start()
+createServer((request, response) => {
+  count(request.url).then(
+    (answer) => response.end(`${String(answer)}\n`),
+    (error) => response.writeHead(503).end(`${error.code}\n`),
+  )
+}).listen(Number(HTTP_PORT), HOST)
+// #endregion
