@@ -2,6 +2,7 @@
  * The manual's programs run and print what the pages show.
  * `npm run record` rewrites the outputs.
  */
+import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -63,5 +64,17 @@ describe.skipIf(process.platform === 'win32')('The services in the READMEs', () 
     })
     await service.hasPrinted(/^joined one 127\.0\.0\.1:\d+$/m)
     expect(await service.end('SIGTERM')).toBe(0)
+  })
+
+  it('start with a key, as the page on deployment shows', LIMIT, async () => {
+    await using service = new Terminal(join(ROOT, 'dist/examples/guide/production.js'), [], {
+      NAME: 'one',
+      HOST: '127.0.0.1',
+      PORT: '0',
+      SEEDS: '',
+      ROLLCALL_KEY: randomBytes(32).toString('base64'),
+    })
+    await service.hasPrinted(/\n/)
+    expect(service.output).toBe('started, and the cluster has size 1\n')
   })
 })

@@ -1,0 +1,21 @@
+/** A member that is configured by its environment. It runs until SIGTERM or Ctrl-C. */
+// #region production
+import { Cluster } from 'rollcall'
+
+const { NAME, HOST, PORT, SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
+const cluster = new Cluster({
+  cluster: 'shop-production',
+  name: NAME,
+  host: HOST,
+  port: PORT,
+  seeds: SEEDS,
+  keys: ROLLCALL_KEY,
+  leaveOn: ['SIGTERM', 'SIGINT'],
+})
+cluster.on('warning', (warning) => console.warn(warning.code, warning.message))
+const { size } = await cluster.start()
+console.log('started, and the cluster has size', size)
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+// #endregion
