@@ -4,9 +4,11 @@
  */
 import type { LayerContext } from '../../protocol/layer.ts'
 import type { Entry } from '../../protocol/members/table.ts'
+import { lingerMs } from '../../protocol/settings/formulas.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import {
   type Address,
+  type Claim,
   hasFeature,
   type Instance,
   type Instant,
@@ -36,7 +38,9 @@ export class Forwarder {
   /** Bound: the kinds. */
   readonly #tokens = new Map<PacketKind, TokenBucket>()
   /** Built on demand, since most members never need it. Bound: the members, listed or left. */
-  #byInstance: Map<Instance, Address> | undefined
+  #byInstance: Map<Instance, Entry> | undefined
+  /** When a member that has left last used this relay. Key: its `left` claim. */
+  readonly #leaverHeardAt = new WeakMap<Claim, Instant>()
   #forwarded = 0
   #shedding = { until: -Infinity, allowance: 0 }
 
@@ -72,7 +76,8 @@ export class Forwarder {
     const source = members.get(sender.name)
     if (source?.shown?.instance !== sender.instance || !sameAddress(source.shown.address, from)) return undefined
     if (!isEndpoint(source) || target === sender.instance) return undefined
-    const to = this.#addressOf(target)
+    if (source.claim.state === 'left') this.#leaverHeardAt.set(source.claim, now)
+    const to = this.#addressOf(target, now)
     if (to === undefined || sameAddress(to, memberRules.self.address)) return undefined
     if (message.kind === 'stream' && now < this.#shedding.until && this.#shedding.allowance-- <= 0) return undefined
     if (this.#tokens.get(message.kind)?.take(now) !== true) return undefined
@@ -80,16 +85,22 @@ export class Forwarder {
     return to
   }
 
-  #addressOf(instance: Instance): Address | undefined {
+  #addressOf(instance: Instance, now: Instant): Address | undefined {
     const { members } = this.#context
-    if (this.#byInstance === undefined) {
-      this.#byInstance = new Map()
-      for (const entry of [...members.left.values(), ...members.peers]) {
-        if (entry.shown !== undefined && isEndpoint(entry))
-          this.#byInstance.set(entry.shown.instance, entry.shown.address)
-      }
-    }
-    return this.#byInstance.get(instance)
+    this.#byInstance ??= new Map(
+      [...members.left.values(), ...members.peers].flatMap((entry) =>
+        entry.shown !== undefined && isEndpoint(entry) ? [[entry.shown.instance, entry]] : [],
+      ),
+    )
+    const entry = this.#byInstance.get(instance)
+    if (entry?.shown?.instance !== instance) return undefined
+    return entry.isListed || this.#isLingering(entry, now) ? entry.shown.address : undefined
+  }
+
+  /** A member that has announced its leave needs the acknowledgements of its last messages, until it falls silent. */
+  #isLingering({ claim, heldSince }: Entry, now: Instant): boolean {
+    const heardAt = this.#leaverHeardAt.get(claim) ?? heldSince
+    return claim.state === 'left' && now - heardAt < lingerMs(this.#context.settings)
   }
 }
 

@@ -205,6 +205,44 @@ it('What a member sends just before it leaves crosses a broken link', async () =
   expect(received).toEqual(['last'])
 })
 
+it('A reply crosses a slow relay for long after its sender has left', async () => {
+  await using sim = await started(3, WITH_KEYS)
+  inboxOf(sim.cluster('m1'))
+  const replies = []
+  sim.cluster('m0').on('message', ({ reply }) => replies.push(reply))
+  const reply = sim.cluster('m1').ask('m0', 'question', { timeoutMs: 60_000 })
+  await sim.run(50)
+  breakLink(sim)
+  await sim.settle(sim.cluster('m0').ask('m1', 'finds the relay'))
+  sim.link('m2', 'm1', { latencyMs: 150 })
+  // The leave is announced once a peer has been silent for a moment.
+  sim.pause('m1', 1300)
+  replies[0](new Uint8Array(900_000))
+  void sim.cluster('m0').leave({ timeoutMs: 60_000 })
+  await sim.runUntil(() => sim.cluster('m2').member('m0') === undefined, { withinMs: 1000 })
+  const leftAt = sim.now
+  expect(await sim.settle(reply)).toHaveLength(900_000)
+  expect(sim.now - leftAt).toBeGreaterThan(6000)
+})
+
+it('A relay forwards nothing to a member that has left and fallen silent', async () => {
+  await using sim = await started(3, {}, { checks: false })
+  inboxOf(sim.cluster('m1'))
+  breakLink(sim)
+  await sim.settle(sim.cluster('m0').ask('m1', 1))
+  await sim.run(100)
+  sim.on('packet', ({ kind, from, to }) => (kind === 'stream' && from === 'm0' && to === 'm2' ? 'hold' : 'pass'))
+  sim.cluster('m0').send('m1', 'delayed')
+  await sim.run(10)
+  await sim.settle(sim.cluster('m1').leave())
+  await sim.run(5100)
+
+  const { forwarded } = streamsOf(sim, 'm2')
+  sim.release()
+  await sim.run(100)
+  expect(streamsOf(sim, 'm2').forwarded).toBe(forwarded)
+})
+
 it.each(['crash', 'vanish', 'pause'])(
   'A %s of a peer that 49 others send to causes few relayed probes',
   async (fault) => {
