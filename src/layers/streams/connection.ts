@@ -268,7 +268,7 @@ export class Connection {
     const window = this.#window
     const firstNew = sender?.nextSequence ?? 0
     const stalledMs = sender?.stall?.elapsedMs ?? 0
-    const allowance = window.allowance(this, now)
+    const allowance = window.allowance(this, sender?.runLength.segments ?? 1, now)
     for (let left = allowance; ;) {
       const segment = sender?.poll(now, left)
       if (segment === undefined) break

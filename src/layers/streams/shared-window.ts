@@ -13,7 +13,7 @@ const DIRECT_SIZES: WindowSizes = { initial: 64, minimum: 16 }
 /** Many members may share one relay, and none of them knows how many. */
 export const RELAYED_SIZES: WindowSizes = { initial: 4, minimum: 2 }
 
-/** The most segments that one stream sends while others wait. */
+/** The most segments that one stream sends while others wait, unless one of its datagrams holds more. */
 const TURN = 8
 
 /** One acknowledged datagram's round trip. */
@@ -70,14 +70,14 @@ export class SharedWindow<Stream> {
     return this.#waiting.has(stream)
   }
 
-  /** How many segments the stream may send now. */
-  allowance(stream: Stream, now: Instant): number {
+  /** How many segments the stream may send now, if `runLength` of them fit one datagram. */
+  allowance(stream: Stream, runLength: number, now: Instant): number {
     // The event loop may have turned slow, or the uplink busy, while nothing measured them.
     if (this.#inFlight === 0 && now - this.#progressAt > CREDIT_LIFETIME_MS)
       this.#size = Math.min(this.#size, this.#sizes.initial)
     const room = Math.max(0, this.size - this.#inFlight)
     if (this.#waiting.size === 0) return room
-    return this.next === stream ? Math.min(room, TURN) : 0
+    return this.next === stream ? Math.min(room, Math.max(TURN, runLength)) : 0
   }
 
   /** A stream that still has data after its turn goes to the end of the line. */

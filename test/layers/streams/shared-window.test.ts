@@ -22,13 +22,14 @@ it('does not shrink for one slow peer', () => {
   expect(sizes).toEqual([64, 64, 64])
 })
 
-it('gives waiting streams turns of eight datagrams, in order', () => {
+it('gives waiting streams turns of eight segments or one full datagram, in order', () => {
   const window = new SharedWindow(100)
   window.update('a', 64, true, true)
   window.update('b', 0, true, false)
   expect(window.next).toBeUndefined()
   window.onAcknowledged('a', 0, undefined, 0)
-  expect([window.allowance('b', 0), window.allowance('a', 0)]).toEqual([0, 8])
+  expect([window.allowance('b', 1, 0), window.allowance('a', 1, 0)]).toEqual([0, 8])
+  expect(window.allowance('a', 56, 0)).toBe(56)
   window.update('a', 8, true, true)
   expect(window.next).toBe('b')
 })
