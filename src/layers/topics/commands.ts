@@ -25,6 +25,8 @@ export type TopicsEvent =
   | { readonly type: 'unlisted'; readonly from: Life & Pick<Claim, 'address'>; readonly state: 'left' | 'failed' }
   /** `all`: no subscriber of any other topic is congested either. `window`: the bytes to publish before asking again. */
   | { readonly type: 'drained'; readonly topic: string; readonly all: boolean; readonly window: number }
+  /** That subscriber's handler has made no progress, so `publish()` is about to stop waiting for it. */
+  | { readonly type: 'hold-expired'; readonly name: string; readonly topic: string }
   | { readonly type: 'dropped'; readonly name: string; readonly reason: DropReason }
 
 export type DropReason = 'overflow' | 'stall'

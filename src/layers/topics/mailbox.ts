@@ -16,6 +16,8 @@ export interface MailboxContext {
   readonly unref: boolean
   /** Asks those publishers to wait, or tells them that they need not any longer. */
   readonly signal: (type: 'hold' | 'release', names: readonly string[]) => void
+  /** This member's own `publish()` is about to stop waiting, because the handler makes no progress. */
+  readonly onHoldExpired: () => void
 }
 
 interface Entry {
@@ -53,6 +55,11 @@ export class Mailbox {
 
   holds(name: string): boolean {
     return [...this.#held.values()].includes(name)
+  }
+
+  /** Whether it holds publishers back without progress, and so many waiting calls could account for all its handlers. */
+  mayBeBlockedBy(calls: number): boolean {
+    return this.#held.size > 0 && this.#idleMs > HOLD_REFRESH_MS && calls >= this.#concurrency
   }
 
   /** `overflow` is the first of a run of dropped messages, which the caller must follow with {@link Mailbox.addGap}. */
@@ -153,7 +160,10 @@ export class Mailbox {
       const hasProgressed = this.#idleMs === 0
       this.#idleMs += HOLD_REFRESH_MS
       this.#refresh = this.#scheduleRefresh()
-      if (this.#idleMs >= STALL_TIMEOUT_MS) this.#makeRoom()
+      if (this.#idleMs >= STALL_TIMEOUT_MS) {
+        if (this.#room !== undefined) this.#context.onHoldExpired()
+        this.#makeRoom()
+      }
       if (hasProgressed) this.#context.signal('hold', [...this.#held.values()])
     }
     return this.#context.surroundings.timer(HOLD_REFRESH_MS, refresh, { unref: true })

@@ -192,7 +192,7 @@ export class Publisher {
     for (const [{ name }, holds] of this.#holds) {
       for (const [topic, leftMs] of holds) {
         if (leftMs > elapsedMs) holds.set(topic, leftMs - elapsedMs)
-        else this.onHold(name, { type: 'release', topics: [topic] }, now)
+        else this.#expireHold(name, topic, now)
       }
     }
     for (const [recipient, congestion] of this.#congested) {
@@ -204,6 +204,11 @@ export class Publisher {
       this.#channel.discard(recipient.name, isDataOrEnd, now)
       this.#drop(recipient, 'stall', now)
     }
+  }
+
+  #expireHold(name: string, topic: string, now: Instant): void {
+    if (this.#draining.has(topic)) this.#emit({ type: 'hold-expired', name, topic })
+    this.onHold(name, { type: 'release', topics: [topic] }, now)
   }
 
   /** Reports what the peer has missed on the `added` topics, and then sends what was held for it. */

@@ -99,6 +99,40 @@ it('A handler that hangs delays its publisher for seconds only, and then gets a 
   expect(log).toEqual(['gap', ...range(log.length - 3), 'gap', 'next'])
 })
 
+describe('Handlers that await the publish of a follow-up', () => {
+  async function warningsOf({ members = 2, options = {}, local = false, followUps = 't', handlerMs = 2, total = 400 }) {
+    await using world = await started(members, options)
+    for (const name of world.sim.hosts) {
+      const next = world.sim.cluster(name).topic(followUps)
+      const handler = async ([number]) => {
+        await world.sleep(handlerMs)
+        if (number >= 0 && followUps !== 'none') await next.publish([-1, PADDING]).catch(() => {})
+      }
+      world.topicOf(name).subscribe(handler, { concurrency: 4, local })
+      if (followUps !== 't') next.subscribe(() => world.sleep(900), { concurrency: 1 })
+    }
+    for (const name of world.sim.hosts) publishing(world.topicOf(name), total)
+    await world.sim.run(13_000)
+    return [...world.warnings]
+  }
+
+  it.each([
+    ['two members', {}],
+    ['three members with the thread and keys', { members: 3, options: { thread: true, ...WITH_KEYS } }],
+    ['one member with local', { members: 1, local: true }],
+  ])('get a warning if they deadlock: %s', async (_title, setup) => {
+    const [warning] = await warningsOf(setup)
+    expect(warning).toMatch(/topic "t" has stalled while publish\(\) on "t" waited .* "m\d".* do not await them$/)
+  })
+
+  it.each([
+    ['only wait for a slow handler on another topic', { followUps: 'u' }],
+    ['are slow, and others publish', { followUps: 'none', handlerMs: 7300 }],
+  ])('get no warning if they %s', async (_title, setup) => {
+    expect(await warningsOf(setup)).toEqual([])
+  })
+})
+
 it('A signal ends the subscription, its waiting messages and its hold on the publisher', async () => {
   await using world = await started()
   const controller = new AbortController()
