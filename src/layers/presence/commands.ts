@@ -9,8 +9,8 @@ export type PresenceCommand =
   /** Asks that peer for an empty snapshot if it has never written. */
   | { readonly type: 'sync'; readonly name: string }
 
-export interface PresenceEvent {
-  readonly name: string
-  /** A frame from that peer. Undefined: it has acknowledged a sync request, but is too old to reply. */
-  readonly payload: Uint8Array | undefined
-}
+export type PresenceEvent =
+  /** A frame from that peer. */
+  | { readonly name: string; readonly payload: Uint8Array }
+  /** That peer has acknowledged a sync request. A 0.3 peer cannot reply to it. */
+  | { readonly name: string; readonly payload: undefined; readonly canReply: boolean }

@@ -76,7 +76,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
     if (feed === undefined) return
     if (includes(frames, 'sync')) {
       feed.sync = 'none'
-      if (!hasFeature(peer, SINCE_0_4)) this.#context.emit({ name, payload: undefined })
+      this.#context.emit({ name, payload: undefined, canReply: hasFeature(peer, SINCE_0_4) })
     }
     if (feed.hasUnsent) this.#due.add(feed)
     else if (this.#channel.queuedBytes(name) === 0) this.#unacknowledged.delete(feed)

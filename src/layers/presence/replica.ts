@@ -1,6 +1,6 @@
 import { Entries, type Entry } from './entries.ts'
 import { type DecodedRecord, decodeRecords, FRAME, sizeOf } from './frames.ts'
-import { MEMBER_LIMIT, SILENCE_MS, TOTAL_LIMIT } from './limits.ts'
+import { MEMBER_LIMIT, SILENCE_MS, STUCK_MS, SYNC_INTERVAL_MS, TOTAL_LIMIT } from './limits.ts'
 
 /** Sums over all replicas. */
 export interface Usage {
@@ -26,6 +26,9 @@ export class Replica {
   #isSynced = false
   #hasReceived = false
   #silentSince: number | undefined
+  /** For how long the owner has acknowledged sync requests since its latest frame. */
+  #waitedMs = 0
+  #acknowledgedAt = -Infinity
 
   constructor(usage: Usage, read: ReadEntry) {
     this.#usage = usage
@@ -41,6 +44,17 @@ export class Replica {
     return this.#isSynced
   }
 
+  /** Whether the owner responds, but its entries do not arrive. Entries that were dropped here are not expected. */
+  get isStuck(): boolean {
+    return !this.#isSynced && (this.#isFollowing || !this.#hasReceived) && this.#waitedMs >= STUCK_MS
+  }
+
+  /** The owner has acknowledged a sync request. A longer pause than usual is a stall or an outage, and adds little. */
+  onAcknowledged(now: number): void {
+    this.#waitedMs += Math.min(now - this.#acknowledgedAt, 2 * SYNC_INTERVAL_MS)
+    this.#acknowledgedAt = now
+  }
+
   /** A 0.3 owner has acknowledged a sync request. So it lists this member, and is sending any entries that it has. */
   onUnanswered(now: number): void {
     this.#silentSince ??= now
@@ -50,6 +64,7 @@ export class Replica {
   /** Returns the keys that have changed. After a failure, the caller must clear the replica. */
   receive(frame: Uint8Array): readonly string[] | Failure {
     this.#hasReceived = true
+    this.#waitedMs = 0
     if (frame[0] === FRAME.snapshot) {
       this.#isFollowing = true
       this.#stageEmpty()

@@ -79,6 +79,23 @@ describe('presence.synced()', () => {
     expect(await sim.settle(patient)).toBe('synced')
   })
 
+  it.each([
+    ['warns if large datagrams are lost', { mtu: 900 }, [/waited 10 s for the entries of "b".* check the MTU/]],
+    ['does not warn of entries that arrive slowly', { latencyMs: 330 }, []],
+    ['leaves a silent peer to the warning about its stream', { loss: 1 }, [/"b" have been stuck/]],
+  ])('%s', async (_title, link, expected) => {
+    const { sim, a, b } = await started(() => PATIENT)
+    const warnings = []
+    a.on('warning', ({ code, message }) => code === 'ROLLCALL_TIMEOUT' && warnings.push(message))
+    sim.link('b', 'a', link)
+    for (const key of range(60)) b.presence.set(`${key}`, 'x'.repeat(60_000))
+    const synced = outcome(a)
+    await sim.run(12_300)
+    expect([a.presence.of('b').size, warnings]).toEqual([0, expected.map((text) => expect.stringMatching(text))])
+    sim.link('b', 'a', {})
+    expect(await sim.settle(synced)).toBe('synced')
+  })
+
   it('waits for start(), and rejects at an abort, at close() and for wrong calls', async () => {
     const cluster = new Cluster({ host: '127.0.0.1', port: 0 })
     const controller = new AbortController()
