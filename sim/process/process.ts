@@ -100,6 +100,8 @@ export class VirtualProcess implements Surroundings, TcpUser {
   readonly #endHandlers: (() => void)[] = []
   #ended = false
   #holds = 0
+  /** The virtual time that the running callback has reached by {@link VirtualProcess.compute}. */
+  #computesUntilMs = 0
 
   /** `life` counts the processes of this machine: each draws from random streams of its own. */
   constructor(world: World, machine: Machine, life: number, randomness: Randomness = streamsOf(world.streams, machine.name, life), cpu: CpuMeter = new CpuMeter(world.scheduler)) {
@@ -216,7 +218,22 @@ export class VirtualProcess implements Surroundings, TcpUser {
   }
 
   now(): number {
-    return this.machine.clock.now()
+    return this.machine.clock.now() + this.#aheadMs
+  }
+
+  /**
+   * The running callback takes that long, as a slow handler does: this event loop's monotonic clock advances at once, and
+   * the loop stalls until virtual time has caught up. What the callback sends still leaves at its start.
+   */
+  compute(forMs: number): void {
+    const { nowMs } = this.scheduler
+    this.#computesUntilMs = Math.max(nowMs, this.#computesUntilMs) + forMs
+    this.standstill.begin(this.#computesUntilMs)
+    this.cpu.use(this.#computesUntilMs - nowMs)
+  }
+
+  get #aheadMs(): number {
+    return Math.max(0, this.#computesUntilMs - this.scheduler.nowMs) * this.machine.clock.rate
   }
 
   wallClock(): number {
@@ -253,7 +270,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
 
   timer(afterMs: number, then: () => void): Timer {
     const timer = new ProcessTimer(this, this.#timers, then)
-    if (!this.#ended) timer.start(afterMs)
+    if (!this.#ended) timer.start(afterMs + this.#aheadMs)
     return timer
   }
 
