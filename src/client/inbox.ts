@@ -33,6 +33,8 @@ export class Inbox {
   /** Key: name, in the order of their turns. Bound: what each peer had in flight when it was paused. */
   readonly #backlogs = new Map<string, Queue<() => void>>()
   #leftMs = SLICE_MS
+  /** The time that all deliveries have taken. */
+  #spentMs = 0
   /** The deliveries whose microtasks have yet to run, and the estimate for each. */
   #unsettled = 0
   #microtaskMs = 0
@@ -53,6 +55,12 @@ export class Inbox {
     if (known !== undefined) return
     this.#backlogs.set(name, backlog)
     this.#context.post({ type: 'pause', name })
+  }
+
+  /** Reports, after that peer's earlier deliveries, the handlers' time since the current slice began. Other work does not count. */
+  measure(name: string, report: (spentMs: number) => void): void {
+    const before = this.#spentMs - Math.max(0, SLICE_MS - this.#leftMs)
+    this.push(name, () => report(Math.max(0, this.#spentMs - before)))
   }
 
   end(): void {
@@ -82,6 +90,7 @@ export class Inbox {
   #charge(ms: number): void {
     const { surroundings, unref } = this.#context
     this.#leftMs -= ms
+    this.#spentMs += ms
     // Armed at half time: under a light load it fires before anything has to wait, and most messages need no timer.
     if (this.#leftMs > SLICE_MS / 2 || this.#hasEnded) return
     this.#nextSlice ??= surroundings.timer(0, () => this.#runSlice(), { unref })

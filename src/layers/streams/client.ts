@@ -1,6 +1,6 @@
-/** Streams have no API of their own. Their client warns about broken paths. */
+/** Streams have no API of their own. Their client returns checkpoints, and warns about broken paths. */
 import type { Client, ClientContext, ClientDefinition } from '../../client/client.ts'
-import type { StreamsEvent } from './events.ts'
+import type { StreamsCommand, StreamsEvent } from './events.ts'
 import { STREAMS } from './layer.ts'
 import { NO_PATH_MS } from './limits.ts'
 import { STALL_ADVICE } from './stall-cause.ts'
@@ -9,10 +9,19 @@ import { STREAM_METRICS } from './stats.ts'
 export const STREAMS_CLIENT: ClientDefinition<Client<unknown, StreamsEvent>> = {
   layer: STREAMS,
   metrics: STREAM_METRICS,
-  create: (context) => ({ onEvent: (event) => warnAbout(event, context) }),
+  create: (context) => ({ onEvent: (event) => onEvent(event, context) }),
 }
 
-function warnAbout(event: StreamsEvent, { view, warn }: ClientContext<unknown, unknown>): void {
+function onEvent(event: StreamsEvent, context: ClientContext<unknown, StreamsCommand>): void {
+  if (event.type !== 'checkpoint') return warnAbout(event, context)
+  const { name, checkpoint } = event
+  context.inbox.measure(name, (waitedMs) => context.post({ type: 'handled', name, checkpoint, waitedMs }))
+}
+
+function warnAbout(
+  event: Exclude<StreamsEvent, { type: 'checkpoint' }>,
+  { view, warn }: ClientContext<unknown, StreamsCommand>,
+): void {
   const key = { kind: event.type, about: event.name }
   const peer = JSON.stringify(event.name)
   if (event.type === 'no-path') {

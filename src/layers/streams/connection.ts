@@ -15,12 +15,13 @@ import type { Outgoing } from './channel.ts'
 import { isFull } from './chunks.ts'
 import { type Ack, type Segment, segmentCapacity, segmentsPerDatagram, type StreamMessage, successor } from './codec.ts'
 import type { Endpoint } from './endpoint.ts'
-import { DEPARTED_REASSEMBLY_MS, MAX_CREDIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
+import { CREDIT_LIFETIME_MS, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
 import type { SharedWindow } from './shared-window.ts'
 import type { StallCause } from './stall-cause.ts'
 import { causeOf } from './stall-watch.ts'
+import { type Checkpoint, Unhandled } from './unhandled.ts'
 
 const NEVER = Infinity as Instant
 
@@ -37,6 +38,9 @@ export class Connection {
   #peer: Claim
   #sender: Sender<Outgoing> | undefined
   #receiver: Receiver | undefined
+  #unhandled = new Unhandled()
+  /** When the peer last granted no credit. */
+  #deniedAt = -Infinity
   /** That of its path. */
   #window: SharedWindow<Connection>
   /** The id of the latest outgoing stream. */
@@ -103,6 +107,11 @@ export class Connection {
     return this.#sender?.stall?.isSuspicious === true ? causeOf(this.#peer, this.#sender) : undefined
   }
 
+  /** Whether the peer's handlers set the pace of the stream, rather than the path or a blocked service. */
+  isBehind(now: Instant): boolean {
+    return now - this.#deniedAt < CREDIT_LIFETIME_MS && !saysBusy(this.#peer)
+  }
+
   /** `roundTrip` is the failure detector's estimate, from which a new stream starts. */
   write(message: Outgoing, roundTrip: RoundTrip | undefined, now: Instant): void {
     const sender = this.#sender ?? this.#openStream(roundTrip, now)
@@ -155,6 +164,19 @@ export class Connection {
     const fullSegments = segment.more?.length ?? Number(isFull(segment.payload, segmentCapacity(peer.name)))
     credit.onSegment(peer.name, segment.urgent, fullSegments, now)
     for (const { channel, data } of messages) channels.get(channel)?.handlers.onMessage(peer, data, now)
+    this.#unhandled.add(messages, fullSegments, now)
+    this.#emitCheckpoint()
+  }
+
+  onHandled(checkpoint: Checkpoint, waitedMs: number, now: Instant): void {
+    this.#unhandled.onHandled(checkpoint, waitedMs, now)
+    this.#emitCheckpoint()
+    if (this.#unhandled.credit > 0) this.#receiver?.onCredit(now)
+  }
+
+  /** Its checkpoints went to the instance that had the name in the meantime. */
+  onReturned(): void {
+    this.#unhandled = new Unhandled()
   }
 
   onPeerAlive(now: Instant): void {
@@ -244,6 +266,7 @@ export class Connection {
     if (sender === undefined) return
     const { context, counts } = this.#endpoint
     const outcome = sender.onAck(ack, now)
+    if (ack.credit === 0) this.#deniedAt = now
     const mtu = context.paths?.mtu
     if (mtu !== undefined && sender.runLength.takeAlarm()) context.emit({ type: 'narrow', name: this.#peer.name, mtu })
     this.#window.onAcknowledged(this, sender.inFlight, sender.takeSample(), now)
@@ -287,8 +310,14 @@ export class Connection {
     this.#wakeBy(Math.min(sender?.deadline ?? NEVER, this.#ackAt, this.#releaseAt) as Instant)
   }
 
+  /** In segments. A blocked service has no speed to follow, and the thread bounds its backlog in bytes. */
+  get #handlerCredit(): number {
+    return saysBusy(this.#endpoint.context.memberRules.self) ? Infinity : this.#unhandled.credit
+  }
+
+  /** A denial waits for fast handlers to make it needless. If their grant overtook it, the sender would stall until its next probe. */
   get #ackAt(): Instant {
-    return this.#receiver?.ackAt ?? NEVER
+    return (this.#handlerCredit === 0 ? this.#receiver?.delayedAckAt : this.#receiver?.ackAt) ?? NEVER
   }
 
   /** Deadlines move back with each datagram, and waking early is cheaper than updating the heap each time. */
@@ -304,7 +333,7 @@ export class Connection {
     const { routes } = this.#endpoint
     const { writer } = this.#endpoint.context
     const peer = this.#peer
-    const ack = this.#takeAck(now)
+    const ack = segment !== undefined && this.#handlerCredit === 0 ? undefined : this.#takeAck(now)
     if (segment === undefined && ack === undefined) return
     const message: StreamMessage = { kind: 'stream', targetInstance: peer.instance, segment, ack }
     if (ack === undefined) return writer.bare(routes.nextHop(peer), message)
@@ -320,7 +349,15 @@ export class Connection {
     if (this.#ackAt === NEVER) return undefined
     const { credit, baseCredit } = this.#endpoint
     const { name } = this.#peer
-    return this.#receiver?.takeAck(credit.creditFor(name, baseCredit()), now, credit.bytesFor(name))
+    const segments = this.#handlerCredit
+    const bytes = credit.bytesFor(name)
+    const datagrams = Math.min(credit.creditFor(name, baseCredit()), segments)
+    return this.#receiver?.takeAck(datagrams, now, bytes && Math.min(bytes, segments * DATAGRAM_LIMIT))
+  }
+
+  #emitCheckpoint(): void {
+    const checkpoint = this.#unhandled.takeCheckpoint()
+    if (checkpoint !== undefined) this.#endpoint.context.emit({ type: 'checkpoint', name: this.#peer.name, checkpoint })
   }
 
   /** Only a connected socket learns that the peer's port is closed. On a broken link, a firewall may say the same. */

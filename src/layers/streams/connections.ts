@@ -119,8 +119,10 @@ export class Connections {
     else this.#current.delete(name)
     current?.abort(now)
     current?.flush(now)
+    if (!isReturning) return
+    former.onReturned()
     // Its pause may have ended in the meantime.
-    if (isReturning) this.#resume(former, now)
+    this.#resume(former, now)
   }
 
   #forget(connection: Connection): void {

@@ -1,5 +1,7 @@
+import type { InboxCommand } from '../../client/inbox.ts'
 import type { RouteEvent } from '../routes/routes.ts'
 import type { StallCause } from './stall-cause.ts'
+import type { Checkpoint } from './unhandled.ts'
 
 /** What the layer tells its client. */
 export type StreamsEvent =
@@ -8,3 +10,9 @@ export type StreamsEvent =
   | { readonly type: 'no-path'; readonly name: string; readonly cause: StallCause }
   /** Datagrams as large as the option `mtu` allows do not reach that peer, but small ones do. */
   | { readonly type: 'narrow'; readonly name: string; readonly mtu: number }
+  /** To be returned once that peer's earlier messages have been handled. */
+  | { readonly type: 'checkpoint'; readonly name: string; readonly checkpoint: Checkpoint }
+
+export type StreamsCommand =
+  | InboxCommand
+  | { readonly type: 'handled'; readonly name: string; readonly checkpoint: Checkpoint; readonly waitedMs: number }

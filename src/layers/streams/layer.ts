@@ -4,7 +4,6 @@
  * Each direction is a stream of its own. It opens with its first segment, without a handshake, is silent while idle,
  * and ends when the peer is removed. This layer passes each input to its connection (connection.ts).
  */
-import type { InboxCommand } from '../../client/inbox.ts'
 import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
@@ -26,7 +25,7 @@ import { type Segment, STREAM_BODIES, type StreamMessage } from './codec.ts'
 import type { Connection } from './connection.ts'
 import { Connections } from './connections.ts'
 import { Endpoint } from './endpoint.ts'
-import type { StreamsEvent } from './events.ts'
+import type { StreamsCommand, StreamsEvent } from './events.ts'
 import type { StallCause } from './stall-cause.ts'
 import type { StreamStats } from './stats.ts'
 import { UnlistedDatagrams } from './unlisted.ts'
@@ -51,7 +50,7 @@ export const STREAMS: LayerDefinition<Streams> = {
 
 type UnlistedWatcher = (origin: Origin, now: Instant) => void
 
-export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrier {
+export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carrier {
   readonly tasks: readonly Task[]
   /** Leases use them too. */
   readonly routes: Routes
@@ -142,6 +141,10 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     return this.#connections.get(name)?.isSilent === true
   }
 
+  isBehind(name: string, now: Instant): boolean {
+    return this.#connections.get(name)?.isBehind(now) === true
+  }
+
   enqueue(name: string, message: Outgoing, now: Instant): boolean {
     const entry = this.#context.members.get(name)
     if (entry?.shown === undefined || !entry.isListed || !hasFeature(entry.shown, FEATURES.streams)) return false
@@ -161,9 +164,13 @@ export class Streams implements Layer<InboxCommand, StreamMessage>, Task, Carrie
     return discarded ?? []
   }
 
-  command({ type, name }: InboxCommand, now: Instant): void {
-    if (type === 'pause') this.#connections.pause(name)
-    else this.#connections.resume(name, now)
+  command(command: StreamsCommand, now: Instant): void {
+    if (command.type === 'handled') {
+      const connection = this.#connections.get(command.name)
+      connection?.onHandled(command.checkpoint, command.waitedMs, now)
+      connection?.flush(now)
+    } else if (command.type === 'pause') this.#connections.pause(command.name)
+    else this.#connections.resume(command.name, now)
   }
 
   onBackpressure(backpressure: Backpressure, now: Instant): void {

@@ -44,6 +44,12 @@ export const LAST_BURST_LIMIT = 512
 /** Credit that goes unused for this long falls back to {@link baseCredit}. */
 export const CREDIT_LIFETIME_MS = 1000
 
+/**
+ * How long the messages that wait at either end of a stream may take to drain. Requests queue behind both, so it is a
+ * fraction of their timeout.
+ */
+export const BACKLOG_MS = 200
+
 /** How long an acknowledgement waits for a reply to piggyback on, unless the sender wants it at once. */
 export const MAX_ACK_DELAY_MS = 5
 

@@ -19,6 +19,8 @@ export class Receiver {
   #ackAt = NEVER
   /** While paused: how many more segments are accepted, for those in flight and for a last burst. */
   #allowance = Infinity
+  /** Whether the latest acknowledgement granted no credit. */
+  #hasDenied = false
 
   constructor(stream: number) {
     this.#stream = stream
@@ -27,6 +29,11 @@ export class Receiver {
   /** When an acknowledgement is due; infinite if none is owed. */
   get ackAt(): Instant {
     return this.#ackAt
+  }
+
+  /** The same, with all the delay that the sender allows for. */
+  get delayedAckAt(): Instant {
+    return Math.max(this.#ackAt, this.#largestPacketAt + MAX_ACK_DELAY_MS) as Instant
   }
 
   get heldBytes(): number {
@@ -57,6 +64,7 @@ export class Receiver {
   takeAck(credit: number, now: Instant, creditBytes?: number): Ack {
     this.#ackAt = NEVER
     const isPaused = this.#allowance !== Infinity
+    this.#hasDenied = isPaused || credit === 0
     return {
       stream: this.#stream,
       next: this.#next,
@@ -81,6 +89,11 @@ export class Receiver {
   resume(now: Instant): void {
     this.#allowance = Infinity
     this.#ackAt = now
+  }
+
+  /** There is credit to grant. A sender that has none would otherwise learn of it only by a probe. */
+  onCredit(now: Instant): void {
+    if (this.#hasDenied && this.#allowance === Infinity) this.#ackAt = now
   }
 
   /** Frees what is held. The next acknowledgement names a newer stream, which makes the sender reset. */

@@ -1,5 +1,5 @@
 import type { Instant } from '../../protocol/types.ts'
-import { BACKLOG_MS } from './limits.ts'
+import { BACKLOG_MS, CREDIT_LIFETIME_MS } from '../streams/limits.ts'
 
 /** A moving estimate of the bytes that one subscriber acknowledges in {@link BACKLOG_MS}. */
 export class DrainRate {
@@ -7,7 +7,9 @@ export class DrainRate {
   #updatedAt = 0
 
   bytes(now: Instant): number {
-    return (this.#bytes * BACKLOG_MS) / (BACKLOG_MS + now - this.#updatedAt)
+    const ageMs = now - this.#updatedAt
+    // The next burst may be for another handler.
+    return ageMs > CREDIT_LIFETIME_MS ? 0 : (this.#bytes * BACKLOG_MS) / (BACKLOG_MS + ageMs)
   }
 
   add(bytes: number, now: Instant): void {

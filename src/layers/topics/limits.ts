@@ -9,13 +9,7 @@ export const SUBSCRIPTIONS_LIMIT = 4096
 /** Topics whose latest publish is remembered individually. */
 export const HISTORY_LIMIT = 4096
 
-/**
- * `publish()` waits while a subscriber's queue takes longer than this to drain. Requests share that stream, so it is
- * a fraction of their timeout.
- */
-export const BACKLOG_MS = 200
-
-/** The bounds of that queue in bytes. */
+/** The bounds in bytes of a subscriber's queue above which `publish()` waits. Between them, `BACKLOG_MS` decides. */
 export const LOW_WATER_MARK: number = 16 * 1024
 export const HIGH_WATER_MARK: number = 1024 * 1024
 

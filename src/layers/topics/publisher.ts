@@ -15,6 +15,11 @@ import { encodeControl, isDataOrEnd, type ListFrame } from './frames.ts'
 import { PublishHistory } from './history.ts'
 import { HIGH_WATER_MARK, LOW_WATER_MARK, PUBLISH_WINDOW, STALL_TIMEOUT_MS, SUBSCRIPTIONS_LIMIT } from './limits.ts'
 
+/** A subscriber that is behind has a backlog of its own, so its queue here is shorter, and has no lower bound. */
+const BEHIND_SHARE = 1 / 4
+
+type StreamStates = Pick<Streams, 'progressAt' | 'isSilent' | 'isBehind' | 'inFlightBytes'>
+
 interface Publication {
   readonly topic: string
   readonly frame: Uint8Array
@@ -38,7 +43,7 @@ interface Congestion {
 
 export class Publisher {
   readonly #channel: Channel
-  readonly #streams: Pick<Streams, 'progressAt' | 'isSilent' | 'inFlightBytes'>
+  readonly #streams: StreamStates
   readonly #emit: (event: TopicsEvent) => void
   readonly #history = new PublishHistory()
   /** Key: name. Bound: the members, as for the two below. */
@@ -52,11 +57,7 @@ export class Publisher {
   readonly #draining = new Set<string>()
   #isLeaving = false
 
-  constructor(
-    channel: Channel,
-    streams: Pick<Streams, 'progressAt' | 'isSilent' | 'inFlightBytes'>,
-    emit: (event: TopicsEvent) => void,
-  ) {
+  constructor(channel: Channel, streams: StreamStates, emit: (event: TopicsEvent) => void) {
     this.#channel = channel
     this.#streams = streams
     this.#emit = emit
@@ -255,8 +256,11 @@ export class Publisher {
   #markOf({ name, drainRate }: Recipient, now: Instant): number {
     // No request to a silent peer can be answered, and a short backlog for it would only hold back the others.
     if (this.#streams.isSilent(name)) return HIGH_WATER_MARK
-    const mark = drainRate.bytes(now) + this.#streams.inFlightBytes(name)
-    return Math.min(HIGH_WATER_MARK, Math.max(LOW_WATER_MARK, mark))
+    const [drained, inFlight] = [drainRate.bytes(now), this.#streams.inFlightBytes(name)]
+    const mark = this.#streams.isBehind(name, now)
+      ? BEHIND_SHARE * drained + inFlight
+      : Math.max(LOW_WATER_MARK, drained + inFlight)
+    return Math.min(HIGH_WATER_MARK, mark)
   }
 
   #updateCongestion(recipient: Recipient, now: Instant): void {

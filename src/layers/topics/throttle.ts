@@ -1,5 +1,6 @@
 import type { ClientContext } from '../../client/client.ts'
 import type { Timer } from '../../surroundings.ts'
+import { CREDIT_LIFETIME_MS } from '../streams/limits.ts'
 import type { TopicsCommand, TopicsEvent } from './commands.ts'
 import { LOW_WATER_MARK, PUBLISH_WINDOW } from './limits.ts'
 
@@ -29,6 +30,7 @@ export class Throttle {
   /** Published since the layer last reported that no subscriber is congested. */
   #uncheckedBytes = 0
   #window = LOW_WATER_MARK
+  #windowAt = 0
   #burst: Burst | undefined
   #hasEnded = false
 
@@ -39,7 +41,9 @@ export class Throttle {
   /** Accounts for a message that has been posted. Returns what its publisher must wait for, if anything. */
   after(topic: string, bytes: number): Promise<void> | undefined {
     if (this.#hasEnded) return undefined
-    const turn = this.#extendBurst(bytes)
+    const now = this.#context.surroundings.now()
+    const turn = this.#extendBurst(bytes, now)
+    if (now - this.#windowAt > CREDIT_LIFETIME_MS) this.#window = Math.min(this.#window, LOW_WATER_MARK)
     this.#uncheckedBytes += bytes
     if (this.#uncheckedBytes <= this.#window) return turn
     return this.#drain(topic).then(() => turn)
@@ -47,6 +51,7 @@ export class Throttle {
 
   onDrained({ topic, all, window }: Extract<TopicsEvent, { type: 'drained' }>): void {
     this.#window = window
+    this.#windowAt = this.#context.surroundings.now()
     if (all) this.#uncheckedBytes = 0
     this.#draining.get(topic)?.open()
     this.#draining.delete(topic)
@@ -69,9 +74,8 @@ export class Throttle {
     return gate.promise
   }
 
-  #extendBurst(bytes: number): Promise<void> | undefined {
+  #extendBurst(bytes: number, now: number): Promise<void> | undefined {
     const { surroundings } = this.#context
-    const now = surroundings.now()
     const burst = (this.#burst ??= {
       startedAt: now,
       bytes: 0,
