@@ -16,6 +16,7 @@ export const GUARANTEE_TESTS = {
   ],
   "A member's own traffic gets nobody removed": [
     ['layers/streams/slow-uplink.slow.test.ts', 'A publisher fills an uplink of'],
+    ['layers/streams/mixed-paths.slow.test.ts', 'far subscribers fill'],
     ['sim/mutants/own-traffic.slow.test.ts', 'catches an unbounded window'],
     ['layers/streams/fairness.slow.test.ts', 'Subscribers that have vanished delay a burst to the others'],
   ],

@@ -18,7 +18,7 @@ import type { Endpoint } from './endpoint.ts'
 import { CREDIT_LIFETIME_MS, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
-import type { SharedWindow } from './shared-window.ts'
+import { NO_FLIGHT, type SharedWindow } from './shared-window.ts'
 import type { StallCause } from './stall-cause.ts'
 import { causeOf } from './stall-watch.ts'
 import { type Checkpoint, Unhandled } from './unhandled.ts'
@@ -79,7 +79,7 @@ export class Connection {
 
   /** An upper bound. */
   get inFlightBytes(): number {
-    return (this.#sender?.inFlight ?? 0) * DATAGRAM_LIMIT
+    return (this.#sender?.flight.segments ?? 0) * DATAGRAM_LIMIT
   }
 
   /** Whether a probe has gone unanswered. */
@@ -127,6 +127,7 @@ export class Connection {
   abort(now: Instant): void {
     const lost = this.#sender?.abort() ?? []
     this.#sender = undefined
+    this.#window.remove(this)
     this.#settle(lost, 'onLost', now)
   }
 
@@ -208,7 +209,7 @@ export class Connection {
   /** Moves to the window of the peer's new path, and flushes both windows. */
   migrate(now: Instant): void {
     const former = this.#window
-    former.update(this, 0, false, false)
+    former.remove(this)
     this.#window = this.#endpoint.windowFor(this.#peer.name)
     this.#sender?.onNewPath()
     this.#limitRuns()
@@ -238,7 +239,7 @@ export class Connection {
   close(): void {
     this.#releaseIncomplete()
     this.#endpoint.sending.delete(this)
-    this.#window.update(this, 0, false, false)
+    this.#window.remove(this)
     this.#endpoint.deadlines.delete(this)
   }
 
@@ -269,7 +270,7 @@ export class Connection {
     if (ack.credit === 0) this.#deniedAt = now
     const mtu = context.paths?.mtu
     if (mtu !== undefined && sender.runLength.takeAlarm()) context.emit({ type: 'narrow', name: this.#peer.name, mtu })
-    this.#window.onAcknowledged(this, sender.inFlight, sender.takeSample(), now)
+    this.#window.onAcknowledged(this, sender.flight, sender.takeSample(), now)
     if (outcome !== 'reset') return this.#settle(outcome, 'onDelivered', now)
     counts.resets++
     this.#stream = ack.stream
@@ -286,28 +287,38 @@ export class Connection {
   }
 
   #serve(now: Instant): void {
-    const { counts, sending, stalls } = this.#endpoint
+    const { sending } = this.#endpoint
     const sender = this.#sender
+    const sendAt = sender === undefined ? NEVER : this.#send(sender, now)
+    if (this.#ackAt <= now) this.acknowledge(now)
+    if (sender?.isIdle === false) sending.add(this)
+    else sending.delete(this)
+    this.#wakeBy(Math.min(sendAt, this.#ackAt, this.#releaseAt) as Instant)
+  }
+
+  /** Sends the segments and probes that may leave now. Returns when it must be called again. */
+  #send(sender: Sender<Outgoing>, now: Instant): Instant {
+    const { counts, stalls } = this.#endpoint
     const window = this.#window
-    const firstNew = sender?.nextSequence ?? 0
-    const stalledMs = sender?.stall?.elapsedMs ?? 0
-    const allowance = window.allowance(this, sender?.runLength.segments ?? 1, now)
+    const firstNew = sender.nextSequence
+    const stalledMs = sender.stall?.elapsedMs ?? 0
+    sender.queuedUntil = window.queuedUntil(this, sender.oldestSentAt)
+    const allowance = window.allowance(this, sender.runLength.segments, now)
     for (let left = allowance; ;) {
-      const segment = sender?.poll(now, left)
+      const segment = sender.poll(now, left)
       if (segment === undefined) break
       left -= 1 + (segment.more?.length ?? 0)
       if (segment.sequence < firstNew) counts.retransmissions++
       this.#transmit(segment, now)
     }
-    window.update(this, sender?.inFlight ?? 0, sender?.isReady ?? false, allowance > 0)
-    const earlyProbe = sender?.pollEarlyProbe(now)
+    // The segments of a peer that has missed two probes give up their room, once they can be in no queue any more.
+    const freesRoomAt = sender.backoff.unanswered >= 2 ? sender.queuedUntil : NEVER
+    window.update(this, now >= freesRoomAt ? NO_FLIGHT : sender.flight, sender.isReady, allowance > 0, now)
+    const earlyProbe = sender.pollEarlyProbe(now)
     if (earlyProbe !== undefined) this.#probeEarly(earlyProbe, now)
-    if (sender?.stall !== undefined && sender.stall.elapsedMs > stalledMs)
+    if (sender.stall !== undefined && sender.stall.elapsedMs > stalledMs && now >= sender.queuedUntil)
       stalls.onRetry(this.#peer, sender, sender.stall, now)
-    if (this.#ackAt <= now) this.acknowledge(now)
-    if (sender?.isIdle === false) sending.add(this)
-    else sending.delete(this)
-    this.#wakeBy(Math.min(sender?.deadline ?? NEVER, this.#ackAt, this.#releaseAt) as Instant)
+    return Math.min(sender.deadline, now < freesRoomAt ? freesRoomAt : NEVER) as Instant
   }
 
   /** In segments. A blocked service has no speed to follow, and the thread bounds its backlog in bytes. */

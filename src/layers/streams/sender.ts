@@ -10,7 +10,7 @@ import { NewReno } from './congestion.ts'
 import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
 import { LossDetection } from './loss-detection.ts'
 import { RunLength } from './run-length.ts'
-import type { DelaySample } from './shared-window.ts'
+import type { DelaySample, Flight } from './shared-window.ts'
 
 /** With this many datagrams in flight, one that is not full waits up to {@link BATCH_MS} for more messages. */
 const BATCH_FROM = INITIAL_CREDIT
@@ -22,6 +22,9 @@ const CREDIT_PROBE_MS = 250
 
 /** Every IPv4 path carries a datagram with this payload. */
 const SMALL_PAYLOAD = 400
+
+/** What a segment takes on the wire beyond its payload, roughly. */
+const SEGMENT_OVERHEAD = 80
 
 const NO_PAYLOAD = new Uint8Array(0)
 const NEVER = Infinity as Instant
@@ -45,6 +48,8 @@ interface Outstanding<Message> {
 export class Sender<Message extends ChannelMessage> {
   readonly backoff: Backoff
   readonly runLength: RunLength = new RunLength()
+  /** Until then the oldest segment may be waiting in this member's own uplink, so silence says nothing about the peer. */
+  queuedUntil: Instant = -Infinity as Instant
   readonly #baseCredit: () => number
   readonly #stream: number
   readonly #segmenter: Segmenter<Message>
@@ -55,6 +60,7 @@ export class Sender<Message extends ChannelMessage> {
   /** How many of those are in each state. */
   readonly #count = { unsent: 0, 'in-flight': 0, acknowledged: 0 }
   #datagramsInFlight = 0
+  #bytesInFlight = 0
   #nextSequence = 0
   #lastPacket = 0
   #lastUrgentPacket = 0
@@ -67,7 +73,6 @@ export class Sender<Message extends ChannelMessage> {
   #progressAt: Instant
   #nextLossAt = NEVER
   #batchUntil = NEVER
-  #fastestMs: number
   #sample: DelaySample | undefined
   #stall: Stall | undefined
   #acksDuringStall = 0
@@ -84,7 +89,6 @@ export class Sender<Message extends ChannelMessage> {
     this.#stream = stream
     this.#segmenter = new Segmenter(capacity)
     this.#lossDetection = new LossDetection(roundTrip)
-    this.#fastestMs = roundTrip?.smoothedMs ?? Infinity
     this.backoff = new Backoff(this.#lossDetection)
     this.#lastSentAt = this.#progressAt = now
   }
@@ -93,9 +97,14 @@ export class Sender<Message extends ChannelMessage> {
     return this.#outstanding.length === 0 && this.#segmenter.isEmpty
   }
 
-  /** In segments. Those of a peer that has missed two probes are in no queue any more, and do not count. */
-  get inFlight(): number {
-    return this.backoff.unanswered >= 2 ? 0 : this.#count['in-flight']
+  /** All that is neither acknowledged nor declared lost. */
+  get flight(): Flight {
+    return { segments: this.#count['in-flight'], bytes: this.#bytesInFlight }
+  }
+
+  /** When the segment that all others wait behind first left; infinitely long ago if there is none. */
+  get oldestSentAt(): Instant {
+    return this.#outstanding[0]?.firstSentAt ?? (-Infinity as Instant)
   }
 
   /** Whether a segment could leave, given room in the shared window. */
@@ -152,7 +161,6 @@ export class Sender<Message extends ChannelMessage> {
   /** What the old path has shown no longer holds, and what is stuck on it is sent again at once. */
   onNewPath(): void {
     this.backoff.reset()
-    this.#fastestMs = Infinity
     if (this.#stall === undefined) return
     for (const segment of this.#outstanding) if (segment.state === 'in-flight') this.#setState(segment, 'unsent')
   }
@@ -179,7 +187,7 @@ export class Sender<Message extends ChannelMessage> {
       yield this.#transmit(this.#cut(now), false, now)
   }
 
-  /** The delay that the latest acknowledgement has shown, if any. */
+  /** The round trip that the latest acknowledgement has shown, if any. */
   takeSample(): DelaySample | undefined {
     const sample = this.#sample
     this.#sample = undefined
@@ -327,7 +335,9 @@ export class Sender<Message extends ChannelMessage> {
     this.backoff.onProbe(kind, now)
     this.#stall ??= new Stall(this.#lossDetection.probeTimeoutMs, now, this.#outstanding[0]?.firstSentAt)
     this.#stall.onRetry(now)
-    const oldest = kind === 'regular' ? this.#outstanding[0] : undefined
+    // A copy of a segment that is still queued would only lengthen the queue.
+    const carriesCopy = kind === 'regular' && (now >= this.queuedUntil || this.oldestBytes <= SMALL_PAYLOAD)
+    const oldest = carriesCopy ? this.#outstanding[0] : undefined
     if (oldest === undefined) return this.#packet(this.#nextSequence, NO_PAYLOAD, true)
     if (oldest.state === 'in-flight' && oldest.run > 0) this.runLength.onLost(oldest.run, now)
     return this.#transmit(oldest, true, now)
@@ -379,8 +389,7 @@ export class Sender<Message extends ChannelMessage> {
   ): void {
     if (firstPacket !== ack.packet && (wasDeclaredLost || packet !== firstPacket)) return
     const tookMs = now - firstSentAt - Math.min(ack.delayMs, MAX_ACK_DELAY_MS)
-    this.#fastestMs = Math.max(0, Math.min(this.#fastestMs, tookMs))
-    this.#sample = { sentAt: firstSentAt, queuedMs: tookMs - this.#fastestMs }
+    this.#sample = { sentAt: firstSentAt, tookMs: Math.max(0, tookMs) }
   }
 
   #detectLosses(now: Instant): void {
@@ -401,8 +410,9 @@ export class Sender<Message extends ChannelMessage> {
   }
 
   #setState(segment: Outstanding<Message>, state: Outstanding<Message>['state']): void {
-    if (segment.run > 0)
-      this.#datagramsInFlight += Number(state === 'in-flight') - Number(segment.state === 'in-flight')
+    const change = Number(state === 'in-flight') - Number(segment.state === 'in-flight')
+    if (segment.run > 0) this.#datagramsInFlight += change
+    this.#bytesInFlight += change * (segment.payload.length + SEGMENT_OVERHEAD)
     this.#count[segment.state]--
     this.#count[state]++
     segment.state = state

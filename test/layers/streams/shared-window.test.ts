@@ -1,35 +1,57 @@
 import { expect, it } from 'vitest'
-import { SharedWindow } from '../../../src/layers/streams/shared-window.ts'
+import { NO_FLIGHT, SharedWindow } from '../../../src/layers/streams/shared-window.ts'
+import { DATAGRAM_LIMIT } from '../../../src/wire/limits.ts'
 
-/** Fills the window with the streams in equal parts, and acknowledges each with its queueing delay. */
-function roundTrip(window, sentAt, delays) {
-  const streams = Object.keys(delays)
-  const share = Math.floor(window.size / streams.length)
-  for (const stream of streams) window.update(stream, share, true, true)
-  for (const stream of streams) window.onAcknowledged(stream, 0, { sentAt, queuedMs: delays[stream] }, sentAt + 1)
-  return window.size
+const full = (segments) => ({ segments, bytes: segments * DATAGRAM_LIMIT })
+
+function roundTrip(window, stream, flight, sentAt, tookMs) {
+  window.update(stream, flight, false, true, sentAt)
+  window.onAcknowledged(stream, NO_FLIGHT, { sentAt, tookMs }, sentAt + tookMs)
 }
 
-it('shrinks to its minimum while every peer is delayed, and doubles again afterwards', () => {
+it('is reduced by one delayed stream, until a second after the delay has ended', () => {
   const window = new SharedWindow(100)
-  const sizes = [200, 200, 200, 70, 0, 0, 0].map((queuedMs, round) => roundTrip(window, 2 * round, { a: queuedMs }))
-  expect(sizes).toEqual([32, 16, 16, 16, 32, 64, 128])
+  roundTrip(window, 'far', full(1), 0, 1)
+  roundTrip(window, 'far', full(64), 1, 200)
+  roundTrip(window, 'near', full(64), 201, 1)
+  roundTrip(window, 'far', full(16), 900, 70)
+  expect([1900, 2000].map((now) => window.allowance('far', 1, now))).toEqual([16, 64])
 })
 
-it('does not shrink for one slow peer', () => {
+it('lets a fast stream grow while a slow one fills the window', () => {
   const window = new SharedWindow(100)
-  const sizes = [0, 2, 4].map((sentAt) => roundTrip(window, sentAt, { fast: 70, slow: 900 }))
-  expect(sizes).toEqual([64, 64, 64])
+  window.update('slow', full(64), true, true, 0)
+  const flights = [0, 1, 2, 3].map((now) => {
+    const segments = window.allowance('fast', 1, now)
+    roundTrip(window, 'fast', full(segments), now, 1)
+    return segments
+  })
+  expect(flights).toEqual([1, 2, 5, 15])
+  expect(window.allowance('slow', 1, 4)).toBe(0)
+})
+
+it('makes no room for full segments when small ones are acknowledged', () => {
+  const window = new SharedWindow(100)
+  roundTrip(window, 'a', { segments: 4, bytes: 400 }, 0, 1)
+  expect(window.allowance('a', 1, 1)).toBe(64)
+})
+
+it("does not take a standing queue for a new stream's path", () => {
+  const window = new SharedWindow(100)
+  roundTrip(window, 'old', full(1), 0, 1)
+  window.update('old', full(40), false, true, 1)
+  roundTrip(window, 'new', full(4), 1, 300)
+  expect(window.size).toBe(16)
 })
 
 it('gives waiting streams turns of eight segments or one full datagram, in order', () => {
   const window = new SharedWindow(100)
-  window.update('a', 64, true, true)
-  window.update('b', 0, true, false)
+  window.update('a', full(64), true, true, 0)
+  window.update('b', NO_FLIGHT, true, false, 0)
   expect(window.next).toBeUndefined()
-  window.onAcknowledged('a', 0, undefined, 0)
+  window.onAcknowledged('a', NO_FLIGHT, undefined, 0)
   expect([window.allowance('b', 1, 0), window.allowance('a', 1, 0)]).toEqual([0, 8])
   expect(window.allowance('a', 56, 0)).toBe(56)
-  window.update('a', 8, true, true)
+  window.update('a', full(8), true, true, 0)
   expect(window.next).toBe('b')
 })
