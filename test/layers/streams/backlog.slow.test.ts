@@ -29,7 +29,7 @@ async function askBehindBurst(sim, data?) {
   const startedAt = sim.now
   for (const name of sim.hosts.slice(1))
     publish(sim.cluster(name).topic('slow'), Infinity, data).catch(({ code }) => expect(code).toBe('ROLLCALL_STATE'))
-  const replies = []
+  const replies: Promise<unknown>[] = []
   for (const _ of range(20)) {
     replies.push(
       sim
