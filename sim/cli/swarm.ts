@@ -40,7 +40,7 @@ const ARGUMENTS = {
   seeds: { form: '<first>..<last>', what: 'the seeds; each generates one scenario; 1..1000 by default', example: '1..10000', read: range },
   shard: { form: '<i>/<n>', what: 'runs only part i of n of the seeds; merge judges the --json output of all parts', example: '1/4', read: readShard },
   members: {
-    form: '<least>..<most>', what: 'the initial number of members; 3..64 by default, 3..5 with a program', example: '3..16',
+    form: '<least>..<most>', what: 'the initial number of members; mostly 3..64 by default, 3..5 with a program', example: '3..16',
     read: (text: string) => drawable({ members: range(text) }).members,
   },
   length: {

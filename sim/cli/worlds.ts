@@ -15,6 +15,7 @@ import { examine } from '../search/examine.ts'
 import { type Constraints, faultKinds, type PropertyFault } from '../scenario/constraints.ts'
 import { randomScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
+import { drawSaturated } from '../scenario/saturated.ts'
 import { drawUntidy, sometimesWithDefaultNames } from '../scenario/untidy.ts'
 import { serviceHash } from './service.ts'
 import type { UserCode } from './user-code.ts'
@@ -79,9 +80,10 @@ function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unkn
   const calls = service === undefined ? constraints.calls : constraints.calls ?? []
   const scenario = randomScenario(seed, { ...asked, faults, calls }, applicationOf(code))
   if (runsPrograms === true) return programScenario(scenario)
-  // Untidy scenarios test rollcall itself, and the user's code may rely on fixed names.
+  // Untidy and saturated scenarios test rollcall itself, and the user's code may rely on fixed names.
   if (service !== undefined) return scenario
-  return drawUntidy(seed, { ...asked, faults: faultKinds(faults) }) ?? sometimesWithDefaultNames(scenario)
+  const limits = { ...asked, faults: faultKinds(faults) }
+  return drawUntidy(seed, limits) ?? drawSaturated(seed, limits) ?? sometimesWithDefaultNames(scenario)
 }
 
 /** Flags override the module. */

@@ -70,6 +70,8 @@ export class Network {
   readonly #held = new HeldPackets()
   /** Bound: one per host. */
   readonly #uplinks = new Map<Machine, Uplink>()
+  /** The names of hosts that reach each other without passing their uplinks. */
+  site: ReadonlySet<string> | undefined
   readonly #icmpLimit = new IcmpLimit()
   readonly #faults: Faults
   /** A datagram that takes longer than this is noted as late. */
@@ -266,7 +268,8 @@ export class Network {
 
   #enterUplink(from: Machine, to: Machine, length: number, isStream: boolean): UplinkDelay {
     const { nowMs } = this.#scheduler
-    const queued = (from === to ? undefined : this.#uplinks.get(from)?.enter(length, isStream, nowMs)) ?? NO_DELAY
+    const isLocal = from === to || (this.site?.has(from.name) === true && this.site.has(to.name))
+    const queued = (isLocal ? undefined : this.#uplinks.get(from)?.enter(length, isStream, nowMs)) ?? NO_DELAY
     if (queued.ms === Infinity && queued.withoutStreamsMs === Infinity) this.#faults.noteDatagram('bandwidth', nowMs, from.name, to.name)
     return queued
   }

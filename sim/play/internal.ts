@@ -19,9 +19,10 @@ export function internalOptions(
 }
 
 /** Must be called before the first run. */
-export function applyInternal<S, M>(sim: Simulation<S, M>, { history, foreign = [] }: InternalSetup): void {
+export function applyInternal<S, M>(sim: Simulation<S, M>, { history, foreign = [], site }: InternalSetup): void {
   if (history !== undefined) sim.rememberFormer(formerMembers(history))
   for (const host of foreign) sim.markForeign(host)
+  if (site !== undefined) sim.markSite(site)
 }
 
 /** They count as younger than the members that saw them come and go. No host is given an address in 100.64.0.0/16. */

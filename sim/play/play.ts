@@ -12,6 +12,7 @@ import { converge, stayConverged } from './checks/convergence.ts'
 import { Endings } from './checks/endings.ts'
 import { Exits } from './checks/exits.ts'
 import { ForeignWarnings } from './checks/foreign.ts'
+import { FalseSuspicions } from './checks/suspicions.ts'
 import { refuseIf, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { causeText } from '../../src/errors.ts'
 import type { Moment } from '../kernel/moments.ts'
@@ -144,9 +145,11 @@ async function playThrough<S, M>(
   const supervisor = program && new Supervisor(sim, (host) => (backends.includes(host) ? undefined : program(host)), measured, exits)
   const endings = program === undefined ? new Endings(sim, scenario) : undefined
   const foreign = new ForeignWarnings(sim, scenario)
+  const suspicions = new FalseSuspicions(sim, scenario)
   const checkEndings = async (): Promise<void> => {
     exits.check()
     foreign.check()
+    suspicions.check()
     await endings?.check()
   }
   const [holds, replays] = [new Holds(sim, scenario), new Replays(sim, scenario)]

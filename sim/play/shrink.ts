@@ -416,10 +416,13 @@ function withoutMember(scenario: Scenario, member: number): Scenario {
 /** With the hosts renamed or removed in the fields that have an entry by host. */
 function withHostKeys(scenario: InternalScenario, renamed: (host: string) => string | undefined): InternalScenario {
   const { options, clocks, startMs, internal } = scenario
-  const foreign = internal?.foreign?.flatMap((host) => renamed(host) ?? [])
+  const renamedAll = (hosts: readonly string[] = []): readonly string[] | undefined => {
+    const left = hosts.flatMap((host) => renamed(host) ?? [])
+    return left.length === 0 ? undefined : left
+  }
   return {
     ...scenario, options: withKeys(options, renamed), clocks: withKeys(clocks, renamed), ...(startMs && { startMs: withKeys(startMs, renamed) }),
-    ...(foreign && { internal: { ...internal, foreign: foreign.length === 0 ? undefined : foreign } }),
+    ...(internal && { internal: { ...internal, foreign: renamedAll(internal.foreign), site: renamedAll(internal.site) } }),
   }
 }
 

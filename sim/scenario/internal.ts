@@ -15,6 +15,10 @@ export interface InternalSetup {
   readonly history?: FailureHistory | undefined
   /** Added hosts that run a member of another cluster, without seeds. */
   readonly foreign?: readonly string[] | undefined
+  /** Hosts that reach each other without passing their uplinks. */
+  readonly site?: readonly string[] | undefined
+  /** The run fails if running members are suspected more often than this. Only for scenarios whose faults explain none. */
+  readonly falseSuspicionsAtMost?: number | undefined
 }
 
 /** Voters and name conflicts need names that are known in advance. */

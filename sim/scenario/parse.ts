@@ -75,13 +75,14 @@ function conflicts(scenario: Scenario): readonly string[] {
   return [...problems.map((text) => `settings: ${text}`), ...strangerProblems(scenario), ...backendProblems(scenario), ...orderProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps), ...internalProblems(scenario)]
 }
 
-function internalProblems({ internal = {}, warm, steps }: InternalScenario): readonly string[] {
-  const { defaultNames, history, foreign = [] } = internal
+function internalProblems({ internal = {}, members, warm, steps }: InternalScenario): readonly string[] {
+  const { defaultNames, history, foreign = [], site = [] } = internal
   const isAdded = (host: string): boolean => steps.some((step) => step.do === 'add' && step.host === host)
   return [
     ...(defaultNames === true && needsFixedNames({ steps }) ? [problem('internal.defaultNames', 'must not be set with a lease or a shared name', defaultNames)] : []),
     ...(history !== undefined && warm !== true ? [problem('warm', 'must be true for internal.history', warm)] : []),
     ...foreign.flatMap((host, index) => (isAdded(host) ? [] : [problem(`internal.foreign[${index}]`, 'must be a host that a step adds', host)])),
+    ...site.flatMap((host, index) => (firstHosts({ members }).includes(host) ? [] : [problem(`internal.site[${index}]`, 'must be one of the first members', host)])),
   ]
 }
 

@@ -147,7 +147,10 @@ const settings: Check = objectOf(PROTOCOL_FIELDS)
 
 const history = objectOf({ count: required(number({ whole: true, atLeast: 1, atMost: GONE_ROOM })), everyMs: required(period) })
 
-const internal: Check = objectOf({ defaultNames: optional(flag), history: optional(history), foreign: optional(hosts) })
+const internal: Check = objectOf({
+  defaultNames: optional(flag), history: optional(history), foreign: optional(hosts), site: optional(hosts),
+  falseSuspicionsAtMost: optional(number({ whole: true, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })),
+})
 
 /** An object whose keys are hosts. */
 function byHost(check: Check, what: string): Check {

@@ -276,6 +276,11 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     this.#hosts.foreign.add(name)
   }
 
+  /** @internal These hosts reach each other without passing their uplinks. */
+  markSite(names: readonly string[]): void {
+    this.#network.site = new Set(names)
+  }
+
   /** @internal Has code run in the process of a host, if one runs: once it goes on, if it stands still. */
   tell(name: string, then: (cluster: Cluster<M>) => void): void {
     this.#hosts.named(name).tell(then)
