@@ -1,4 +1,4 @@
-/** A process of `uplink.ts`: `node uplink-host.js publisher|subscribers SETTINGS`. It answers each command with its counts. */
+/** A process of `uplink.ts`: `node uplink-host.js publisher|near|subscribers SETTINGS`. It answers each command with its counts. */
 import { Cluster, type ClusterOptionsInput } from '../../../src/index.ts'
 
 export interface Settings {
@@ -7,6 +7,11 @@ export interface Settings {
   /** The host of the subscribers, whose first is the seed. */
   readonly seedHost: string
   readonly subscribers: number
+  /** All members, the publisher included. */
+  readonly members: number
+  readonly messageBytes: number
+  /** How many messages the publisher sends. Without it, it never stops. */
+  readonly messages?: number | undefined
 }
 
 export type Command = 'start' | 'publish' | 'count'
@@ -18,18 +23,19 @@ export interface Counts {
   lostTerms: number
   gaps: number
   deliveredBytes: number
+  /** From the command `publish` to the latest delivery. */
+  deliveryMs: number
   retransmissions: number
 }
 
 const FIRST_PORT = 7400
 const VOTERS = ['s0', 's1', 's2']
-/** Small, because a message that has arrived in part does not count as delivered. */
-const MESSAGE_BYTES = 4000
 
-const [role, json = ''] = process.argv.slice(2)
-const { profile, host, seedHost, subscribers }: Settings = JSON.parse(json)
-const counts = { suspicions: 0, removals: 0, lostTerms: 0, gaps: 0, deliveredBytes: 0 }
-const names = role === 'publisher' ? [role] : Array.from({ length: subscribers }, (_, index) => `s${index}`)
+const [role = '', json = ''] = process.argv.slice(2)
+const { profile, host, seedHost, subscribers, members, messageBytes, messages = Infinity }: Settings = JSON.parse(json)
+const counts = { suspicions: 0, removals: 0, lostTerms: 0, gaps: 0, deliveredBytes: 0, deliveryMs: 0 }
+let publishedAt = 0
+const names = role === 'subscribers' ? Array.from({ length: subscribers }, (_, index) => `s${index}`) : [role]
 // A protocol thread for each subscriber would overload a small machine, and the test would measure that, not the uplink.
 const thread = role === 'publisher' && profile === 'fast'
 const clusters = names.map((name, index) =>
@@ -41,7 +47,7 @@ const clusters = names.map((name, index) =>
 /** Resolves when the publisher holds the lease. */
 async function startPublisher(cluster: Cluster): Promise<void> {
   await cluster.start()
-  await cluster.waitFor(subscribers + 1)
+  await cluster.waitFor(members)
   await new Promise<void>((resolve) => {
     cluster.lease('job', { voters: VOTERS }).on('gain', ({ signal }) => {
       signal.addEventListener('abort', () => counts.lostTerms++)
@@ -54,23 +60,27 @@ async function startPublisher(cluster: Cluster): Promise<void> {
 async function startSubscriber(cluster: Cluster): Promise<void> {
   const topic = cluster.topic<Buffer>('load')
   topic.on('gap', () => counts.gaps++)
-  topic.subscribe((data) => (counts.deliveredBytes += data.length))
+  topic.subscribe((data) => {
+    counts.deliveredBytes += data.length
+    counts.deliveryMs = performance.now() - publishedAt
+  })
   await cluster.start()
   // A voter that has released the lease keeps voting, so the publisher is the only candidate.
   if (VOTERS.includes(cluster.self.name)) await cluster.lease('job', { voters: VOTERS }).release()
-  await cluster.waitFor(subscribers + 1)
+  await cluster.waitFor(members)
 }
 
-async function saturate(cluster: Cluster): Promise<never> {
+async function saturate(cluster: Cluster): Promise<void> {
   const topic = cluster.topic<Buffer>('load')
-  const message = Buffer.alloc(MESSAGE_BYTES)
-  for (;;) await topic.publish(message)
+  const message = Buffer.alloc(messageBytes)
+  for (let left = messages; left > 0; left--) await topic.publish(message)
 }
 
 process.on('disconnect', () => process.exit())
 process.on('message', async (command: Command) => {
   if (command === 'start') await Promise.all(clusters.map(role === 'publisher' ? startPublisher : startSubscriber))
-  if (command === 'publish') for (const cluster of clusters) void saturate(cluster)
+  if (command === 'publish') publishedAt = performance.now()
+  if (command === 'publish' && role === 'publisher') for (const cluster of clusters) void saturate(cluster)
   const retransmissions = clusters.reduce((sum, cluster) => sum + (cluster.stats().streams?.retransmissions ?? 0), 0)
   process.send?.({ ...counts, retransmissions } satisfies Counts)
 })
