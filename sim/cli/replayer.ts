@@ -16,14 +16,15 @@ export interface SwarmReplayer extends Replayer {
 export interface ReplayRequest {
   readonly method: keyof SwarmReplayer
   readonly scenario: Scenario
+  readonly patienceMs?: number | undefined
 }
 
 export function inlineReplayer(options: RunOptions<unknown> = {}, replayArguments = ''): SwarmReplayer {
   const replayer = localReplayer(options)
   return {
     ...replayer,
-    async play(scenario) {
-      const result = await replayer.play(scenario)
+    async play(scenario, patienceMs) {
+      const result = await replayer.play(scenario, patienceMs)
       if (result === undefined) return undefined
       const { run: _run, ...data } = result
       return data
@@ -41,7 +42,8 @@ export function workerReplayer(thread: WorkerThread): SwarmReplayer {
     return typeof reply === 'string' ? onDeath(reply) : reply.value
   }
   return {
-    play: (scenario) => call<Replayed | undefined>({ method: 'play', scenario }, () => undefined),
+    play: (scenario, patienceMs) =>
+      call<Replayed | undefined>({ method: 'play', scenario, patienceMs }, () => undefined),
     compare: (scenario) => call({ method: 'compare', scenario }, (reason) => `In two more runs, ${reason}.`),
     report: (scenario) =>
       call({ method: 'report', scenario }, (reason) => {

@@ -22,7 +22,7 @@ const play = playerOf(worlds, options)
 const replayer = inlineReplayer(options, replayArguments(worlds))
 
 parentPort?.on('message', async (request: Job | ReplayRequest) => {
-  const reply = 'method' in request ? { value: await replayer[request.method](request.scenario) } : await play(request)
+  const reply = 'method' in request ? { value: await replayer[request.method](request.scenario, request.patienceMs) } : await play(request)
   const { heapTotal, external } = process.memoryUsage()
   parentPort?.postMessage({ ...reply, heapBytes: heapTotal + external })
 })

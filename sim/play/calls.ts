@@ -83,24 +83,24 @@ export class Calls<S, M> {
   }
 
   /** Rejects if a condition does not hold, or a call gets no answer although nothing is in its way any more. */
-  async check(finals: Readonly<Record<string, Final<S, M>>>): Promise<void> {
+  async check(finals: Readonly<Record<string, Final<S, M>>>, patienceMs: number): Promise<void> {
     const all = Object.entries(finals)
     if (all.length === 0) return
-    await this.#settled()
+    await this.#settled(patienceMs)
     for (const [name, test] of all) {
       const holds: unknown = await this.#tested(name, test)
       if (holds !== true) throw this.#sim.failure('SIMULATION_FINALLY', `final check failed: ${name}`, { checker: name })
     }
   }
 
-  async #settled(): Promise<void> {
+  async #settled(patienceMs: number): Promise<void> {
     try {
-      await this.#sim.runUntil(() => this.#open === 0, { withinMs: PATIENCE_MS })
+      await this.#sim.runUntil(() => this.#open === 0, { withinMs: patienceMs })
     } catch (error) {
       const open = this.#calls.find((call) => !('answer' in call || 'error' in call))
       if (open === undefined || !(error instanceof SimulationError) || (error.code !== 'SIMULATION_NOT_REACHED' && error.code !== 'SIMULATION_IDLE')) throw error
       const what = `the call of ${open.host} with ${JSON.stringify(open.with)}, made at ${open.atMs} ms`
-      throw this.#sim.failure('SIMULATION_NOT_REACHED', `${what}, has not settled ${PATIENCE_MS} ms after all faults were over`)
+      throw this.#sim.failure('SIMULATION_NOT_REACHED', `${what}, has not settled ${patienceMs} ms after all faults were over`)
     }
   }
 

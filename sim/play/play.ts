@@ -71,8 +71,18 @@ export async function retryWithLongCalm<S, M>({ scenario, options, report: { out
 /** Chooses how long a run without programs goes on once its members agree. It is called at that time, with the full length. */
 export type CalmLength<S, M> = (fullMs: number, conditions: Conditions<S, M>) => number
 
-/** One run. Without `calmLength`, it has exactly the fault-free phase that the scenario asks for. */
-export async function runScenario<S, M>(written: Scenario, options: RunOptions<S, M>, calmLength: CalmLength<S, M> = (fullMs) => fullMs): Promise<Run<S, M>> {
+/** Ways to end a run early. */
+export interface Shortcuts<S, M> {
+  /** Without it, the run has exactly the fault-free phase that the scenario asks for. */
+  readonly calmLength?: CalmLength<S, M>
+  /** How long it then waits for open calls. */
+  readonly patienceMs?: number | undefined
+}
+
+/** One run. */
+export async function runScenario<S, M>(
+  written: Scenario, options: RunOptions<S, M>, { calmLength = (fullMs) => fullMs, patienceMs = PATIENCE_MS }: Shortcuts<S, M> = {},
+): Promise<Run<S, M>> {
   refuseIf(problemsOf(options, objectOf(PLAY_FIELDS)), 'the options of play have')
   const { program, backends = {} } = options
   const parsed = withBackends(written, Object.keys(backends))
@@ -110,7 +120,7 @@ export async function runScenario<S, M>(written: Scenario, options: RunOptions<S
   const ended = (outcome: Outcome): Run<S, M> => ({ scenario, options, report: measured.report(outcome), sim, conditions, calls })
   try {
     await sim.batch(() => playThrough(sim, scenario, options, measured, calls, () => calmLength(measured.calmMs, conditions)))
-    await calls.check(conditions.finals())
+    await calls.check(conditions.finals(), patienceMs)
   } catch (error) {
     const failure = failureOf(error, sim.now)
     sim.history.failure = failure

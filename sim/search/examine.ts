@@ -2,7 +2,7 @@
 import type { Scenario } from '../scenario/scenario.ts'
 import { isShortSeed } from '../scenario/targeted.ts'
 import type { RunOptions } from '../play/options.ts'
-import { retryWithLongCalm, runScenario } from '../play/play.ts'
+import { type CalmLength, retryWithLongCalm, runScenario } from '../play/play.ts'
 import type { Run } from '../play/run.ts'
 
 /** The part of the usual fault-free phase that a short run keeps: about 5 s with the `lan` settings. */
@@ -24,9 +24,10 @@ export async function examine<S, M>(scenario: Scenario, options: RunOptions<S, M
  */
 async function runBriefly<S, M>(scenario: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
   let wasCutShort = false
-  const run = await runScenario(scenario, options, (fullMs, { occurred }) => {
+  const calmLength: CalmLength<S, M> = (fullMs, { occurred }) => {
     wasCutShort = Object.keys(options.sometimes ?? {}).every((name) => occurred.has(name))
     return wasCutShort ? Math.ceil(fullMs * SHORT_CALM) : fullMs
-  })
+  }
+  const run = await runScenario(scenario, options, { calmLength })
   return wasCutShort && !run.report.outcome.ok ? runScenario(scenario, options) : run
 }

@@ -1,4 +1,5 @@
 /** What property tests and swarms do with a failed run: check that it repeats, and shrink it without changing what it shows. */
+import { PATIENCE_MS } from '../play/calls.ts'
 import type { PlayFailure } from '../play/report.ts'
 import { isLike, shrinkWithin } from '../play/shrink.ts'
 import type { Scenario } from '../scenario/scenario.ts'
@@ -110,9 +111,17 @@ async function failureLike<Result extends Replayed>(
   original: Failed<Result>,
   replayer: Replayer<Result>,
 ): Promise<Failed<Result> | undefined> {
-  const result = await replayer.play(scenario)
+  const result = await replayer.play(scenario, patienceFor(original.outcome))
   if (result === undefined || !isSameFailure(result, original)) return undefined
   return original.formedAtMs === undefined || result.formedAtMs !== undefined ? result : undefined
+}
+
+/**
+ * A candidate that has lost a server's restart leaves its clients retrying, which costs more than all other candidates
+ * together. So calls get only as long as the whole failed run took, unless that failure was itself a wait in vain.
+ */
+function patienceFor({ kind, atMs }: PlayFailure): number | undefined {
+  return kind === 'liveness' ? undefined : Math.min(atMs, PATIENCE_MS)
 }
 
 /** A condition that trips over a host or call that shrinking removed throws another type of error than its assertion does. */

@@ -21,8 +21,11 @@ export interface Replayed {
 }
 
 export interface Replayer<Result extends Replayed = Replayed> {
-  /** Undefined if the run could not be set up or did not return, which must not hide the failure that was already found. */
-  play(scenario: Scenario): Promise<Result | undefined>
+  /**
+   * Undefined if the run could not be set up or did not return, which must not hide the failure that was already found.
+   * `patienceMs` shortens the wait for open calls at the end.
+   */
+  play(scenario: Scenario, patienceMs?: number): Promise<Result | undefined>
   /** Runs the scenario twice with its trace, and says where the two differ. */
   compare(scenario: Scenario): Promise<string>
 }
@@ -34,7 +37,7 @@ export interface LocalReplay<S, M> extends Replayed {
 
 export function localReplayer<S, M>(options: RunOptions<S, M> = {}): Replayer<LocalReplay<S, M>> {
   return {
-    play: (scenario) => replayOnce(scenario, options).catch(() => undefined),
+    play: (scenario, patienceMs) => replayOnce(scenario, options, patienceMs).catch(() => undefined),
     compare: (scenario) => compareRuns(scenario, options).catch(() => 'Two more runs could not be set up.'),
   }
 }
@@ -45,7 +48,11 @@ export function replayOf<S, M>(run: Run<S, M>): LocalReplay<S, M> {
   return { run, scenario: run.scenario, outcome, traceHash, causeType: isError(cause) ? cause.name : typeof cause }
 }
 
-async function replayOnce<S, M>(scenario: Scenario, options: RunOptions<S, M>): Promise<LocalReplay<S, M>> {
+async function replayOnce<S, M>(
+  scenario: Scenario,
+  options: RunOptions<S, M>,
+  patienceMs?: number,
+): Promise<LocalReplay<S, M>> {
   let formedAtMs = scenario.members === 1 || scenario.warm === true ? 0 : undefined
   const watch = (sim: Simulation<S, M>): void => {
     const look = (): void => {
@@ -53,7 +60,7 @@ async function replayOnce<S, M>(scenario: Scenario, options: RunOptions<S, M>): 
     }
     sim.on('join', look).on('update', look).on('recover', look).on('leave', look)
   }
-  const run = await runScenario(scenario, shownTo(watch, options))
+  const run = await runScenario(scenario, shownTo(watch, options), { patienceMs })
   return { ...replayOf(run), formedAtMs }
 }
 
