@@ -18,6 +18,7 @@ export type Command = 'start' | 'publish' | 'count'
 
 /** Sums over the members of one process. */
 export interface Counts {
+  /** Since the command `publish`. Dozens of members that start in one process delay each other. */
   suspicions: number
   removals: number
   lostTerms: number
@@ -79,7 +80,7 @@ async function saturate(cluster: Cluster): Promise<void> {
 process.on('disconnect', () => process.exit())
 process.on('message', async (command: Command) => {
   if (command === 'start') await Promise.all(clusters.map(role === 'publisher' ? startPublisher : startSubscriber))
-  if (command === 'publish') publishedAt = performance.now()
+  if (command === 'publish') [publishedAt, counts.suspicions] = [performance.now(), 0]
   if (command === 'publish' && role === 'publisher') for (const cluster of clusters) void saturate(cluster)
   const retransmissions = clusters.reduce((sum, cluster) => sum + (cluster.stats().streams?.retransmissions ?? 0), 0)
   process.send?.({ ...counts, retransmissions } satisfies Counts)
