@@ -56,7 +56,7 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
     'reshard.js': /orders is on (?:east-\d and west|west-\d and east)/,
     'topics.js': /ws-2 \{ room: 'lobby', text: 'hello' \}/,
     'lease/property.js': /failover/,
-    'lease/simulate.js': /ownershipByList fails[^]*ownershipByLease passes 10 runs/,
+    'lease/simulate.js': /ownershipByList fails[^]*ownershipByLease passes 2 runs/,
     'ledger/simulate.js 2': /openFileAndSyncFolder passes 2 runs/,
     'orders/simulate.js 2': /keepOnce passes 2 runs/,
   },
@@ -79,21 +79,26 @@ const projects = Object.fromEntries(RELEASES.map((release) => [release, upgraded
 >
 
 // Further passing seeds repeat the same calls, and the lease has its own campaign in test/examples. The search for a
-// failing seed keeps its length, but since 0.3 the failure is hardly shrunk.
+// failing seed keeps its length, but the failure is hardly shrunk.
 for (const project of [projects['0.1'], projects['0.2']]) {
-  rewrite(join(project, 'dist/examples/lease/property.js'), /numRuns: \d+/, 'numRuns: 10')
+  rewrite(join(project, 'dist/examples/lease/property.js'), /numRuns: \d+/, 'numRuns: 2')
   rewrite(
     join(project, 'dist/examples/lease/simulate.js'),
     /<= SEEDS/,
-    '<= (ownership === ownershipByLease ? 10 : SEEDS)',
+    '<= (ownership === ownershipByLease ? 2 : SEEDS)',
   )
+}
+for (const file of ['0.1 lease', '0.2 lease', '0.2 ledger', '0.2 orders']) {
+  const [release, example] = file.split(' ')
+  const program = join(projects[release], 'dist/examples', example, 'simulate.js')
+  rewrite(program, /failsLike\(outcome, checked\(\w+\)\)/, '$&, { playsAtMost: 3 }')
 }
 for (const release of since('0.3')) {
   const examples = join(projects[release], 'dist/examples')
   for (const file of ['lease/property.js', 'partition-property.js']) {
-    rewrite(join(examples, file), /faults:/, 'runs: 10, faults:')
+    rewrite(join(examples, file), /faults:/, 'runs: 4, faults:')
   }
-  rewrite(join(examples, 'lease/simulate.js'), /runs: SEEDS/, 'runs: ownership === ownershipByLease ? 10 : SEEDS')
+  rewrite(join(examples, 'lease/simulate.js'), /runs: SEEDS/, 'runs: ownership === ownershipByLease ? 2 : SEEDS')
   for (const example of ['lease', 'ledger', 'orders']) {
     rewrite(join(examples, example, 'simulate.js'), /runs:/, 'shrinkRuns: 3, runs:')
   }

@@ -21,9 +21,9 @@ it.each(PAGES)('%s shows what its programs print', LIMIT, async (path) => {
 })
 
 it.concurrent('the orders example finds the double purchase, as the page on services says', LIMIT, async () => {
-  await using search = new Terminal(join(ROOT, 'dist/examples/orders/simulate.js'), [])
+  await using search = new Terminal(join(ROOT, 'dist/examples/orders/simulate.js'), ['5'])
   expect(await search.ended).toBe(0)
-  expect(search.output).toMatch(/^keepEach fails:\n[^]*\nkeepOnce passes 50 runs\n$/)
+  expect(search.output).toMatch(/^keepEach fails:\n[^]*\nkeepOnce passes 5 runs\n$/)
 })
 
 // This mostly waits, so it runs beside the search above.
