@@ -4,7 +4,7 @@
  *     node dist/test/programs/bench/topics/main.js [--quick] [--vs FOLDER | --previous | --thread]
  *       [--path 1500|machine] [--warm-up SECONDS] [--rounds 5]
  *
- * `--vs` compares with the build in another checkout instead, `--previous` with release 0.3, and `--thread` the protocol thread
+ * `--vs` compares with the build in another checkout instead, `--previous` with release 0.4, and `--thread` the protocol thread
  * with inline. `--quick` is for tuning: only rollcall's throughput, in short rounds.
  */
 import { cpus } from 'node:os'
@@ -45,7 +45,7 @@ async function chooseSystems(): Promise<readonly System[]> {
   if (values.vs !== undefined) return builds(paths, current, { title: values.vs, root: resolve(values.vs) })
   if (values.previous) {
     const { rootOf } = await import('../../../compatibility/builds.ts') // builds the releases
-    return builds(paths, current, { title: '0.3', root: rootOf('0.3') })
+    return builds(paths, current, { title: '0.4', root: rootOf('0.4') })
   }
   return values.quick ? builds(paths, current) : besideBrokers(paths)
 }
