@@ -112,10 +112,10 @@ export class Connection {
     return now - this.#deniedAt < CREDIT_LIFETIME_MS && !saysBusy(this.#peer)
   }
 
-  /** `roundTrip` is the failure detector's estimate, from which a new stream starts. */
-  write(message: Outgoing, roundTrip: RoundTrip | undefined, now: Instant): void {
+  /** Returns whether a flush is due. `roundTrip` is the failure detector's estimate, from which a new stream starts. */
+  write(message: Outgoing, roundTrip: RoundTrip | undefined, now: Instant): boolean {
     const sender = this.#sender ?? this.#openStream(roundTrip, now)
-    sender.write(message, now)
+    return sender.write(message, now)
   }
 
   /** Undefined if no stream is open. */

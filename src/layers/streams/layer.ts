@@ -151,9 +151,9 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     const connection = this.#connections.to(entry.shown)
     // The member table already shows a successor whose join the layers have yet to see.
     if (this.#connections.hasDeparted(connection)) return false
-    connection.write(message, entry.roundTrip, now)
+    const needsFlush = connection.write(message, entry.roundTrip, now)
     if (this.#isLeaving) connection.hurry()
-    connection.flush(now)
+    if (needsFlush) connection.flush(now)
     return true
   }
 

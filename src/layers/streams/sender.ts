@@ -142,10 +142,14 @@ export class Sender<Message extends ChannelMessage> {
     return Math.min(this.#probeAt, this.#earlyProbeAt, this.#nextLossAt, this.#batchUntil) as Instant
   }
 
-  write(message: Message, now: Instant): void {
+  /** Returns whether to poll. That is needless if the message only lengthens a queue or a batch that has to wait. */
+  write(message: Message, now: Instant): boolean {
+    const isFirst = this.#segmenter.isEmpty
     if (this.isIdle) this.#resume(now)
     this.#segmenter.push(message)
     this.backoff.hint(now)
+    if (isFirst || this.backoff.unanswered > 0) return true
+    return this.#batchUntil !== NEVER && !this.#mayHold(this.#batchUntil, now)
   }
 
   discard(matches: (message: Message) => boolean): readonly Message[] {
@@ -265,12 +269,16 @@ export class Sender<Message extends ChannelMessage> {
     const lost = this.#count.unsent > 0 ? this.#outstanding.find(({ state }) => state === 'unsent') : undefined
     if (lost !== undefined) return this.#transmit(lost, true, now)
     if (!this.#canCut) return undefined
-    const { segments } = this.runLength
-    if (this.#datagramsInFlight >= BATCH_FROM && now < batchUntil && this.#segmenter.isWorthHolding(segments)) {
+    if (this.#mayHold(batchUntil, now)) {
       this.#batchUntil = Math.min(batchUntil, now + BATCH_MS) as Instant
       return undefined
     }
     return this.#cutDatagram(allowance, now)
+  }
+
+  #mayHold(batchUntil: Instant, now: Instant): boolean {
+    const { segments } = this.runLength
+    return this.#datagramsInFlight >= BATCH_FROM && now < batchUntil && this.#segmenter.isWorthHolding(segments)
   }
 
   /** Cuts as many segments as one datagram and the windows allow. */
