@@ -8,7 +8,7 @@ const entry = new URL('./counter.mjs', import.meta.url)
 const program = (name) => ({ entry, env: { NAME: name, SEEDS: 'm0,m1' } })
 const sim = new Simulation({ seed: 1, members: 3, program })
 const holders = () => [...sim.services].filter(([, { lease }]) => lease.token !== undefined).map(([name]) => name)
-sim.always('at most one runs the job', () => holders().length <= 1)
+sim.always('at most one holds the lease', () => holders().length <= 1)
 
 async function report(when) {
   const answers = []

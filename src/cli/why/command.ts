@@ -31,7 +31,9 @@ export const why: Command = command(
         cluster,
         keys.map(({ fingerprint }) => fingerprint),
       )
-      report(`No seed has replied. Give a healthy member as a seed, with its cluster name and key (here: ${here}).`)
+      report(
+        `No seed has replied (tried: ${here}). Give a healthy member as a seed, with its --cluster, and its key in ROLLCALL_KEY or --key-file.`,
+      )
       return 'unreached'
     }
     const found = verdict(subject, survey)
