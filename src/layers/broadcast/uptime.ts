@@ -3,7 +3,7 @@ import type { Instant } from '../../protocol/types.ts'
 
 /**
  * How long this instance has existed, which decides the broadcasts that are for it. A suspend may stop the monotonic
- * clock, and the wall clock may be set back, so the longer of the two counts.
+ * clock, so the longer of the two clocks counts. A wall clock that was set back may hide a suspend of any length.
  */
 export class Uptime {
   readonly #wallClock: () => number
@@ -20,6 +20,7 @@ export class Uptime {
     const monotonicMs = now - this.#startedAt
     const wallClockMs = this.#wallClock() - this.#startedAtWallClock
     // The wall clock counts whole milliseconds, and drifts.
-    return wallClockMs - monotonicMs >= SUSPEND_MS ? wallClockMs : monotonicMs
+    if (Math.abs(wallClockMs - monotonicMs) < SUSPEND_MS) return monotonicMs
+    return wallClockMs > monotonicMs ? wallClockMs : Infinity
   }
 }

@@ -7,16 +7,20 @@ function heardBy(cluster) {
   return heard
 }
 
-it('A member gets a broadcast that was sent while its machine was suspended', async () => {
-  await using sim = new Simulation({ seed: 1, members: 3, warm: true })
-  await sim.run(1000)
-  const heard = heardBy(sim.cluster('m0'))
-  sim.suspend('m0', 20_000)
-  await sim.run(8000)
-  void sim.cluster('m2').broadcast('during')
-  await sim.run(30_000)
-  expect(heard).toEqual(['during'])
-})
+it.each([0, -86_400_000])(
+  'A member gets a broadcast from during its suspend, after a clock step of %i ms',
+  async (stepMs) => {
+    await using sim = new Simulation({ seed: 1, members: 3, warm: true })
+    await sim.run(1000)
+    const heard = heardBy(sim.cluster('m0'))
+    sim.suspend('m0', 20_000)
+    await sim.run(8000)
+    if (stepMs !== 0) sim.leapWallClock('m0', stepMs)
+    void sim.cluster('m2').broadcast('during')
+    await sim.run(30_000)
+    expect(heard).toEqual(['during'])
+  },
+)
 
 it('A broadcast arrives although the clock of its sender is set forward', async () => {
   await using sim = new Simulation({ seed: 1, members: 2, warm: true })
