@@ -13,8 +13,13 @@ await using sim = new Simulation({ seed: 1, members, warm: true, checks: false, 
 const unaware = new Set<string>()
 let subject = ''
 let falsePositives = 0
-sim.on('join', (observer, { name }) => void (name === subject && unaware.delete(observer)))
-sim.on('leave', (observer, { name }) => void (name === subject ? unaware.delete(observer) : falsePositives++))
+sim.on('join', (observer, { name }) => {
+  if (name === subject) unaware.delete(observer)
+})
+sim.on('leave', (observer, { name }) => {
+  if (name === subject) unaware.delete(observer)
+  else falsePositives++
+})
 
 /** Virtual milliseconds from `change` until every other member has emitted its event. */
 async function time(change: () => void): Promise<number> {
