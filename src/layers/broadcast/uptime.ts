@@ -3,7 +3,8 @@ import type { Instant } from '../../protocol/types.ts'
 
 /**
  * How long this instance has existed, which decides the broadcasts that are for it. A suspend may stop the monotonic
- * clock, so the longer of the two clocks counts. A wall clock that was set back may hide a suspend of any length.
+ * clock, so the longer of the two clocks counts. A wall clock that was set back beyond the start may hide a suspend of
+ * any length.
  */
 export class Uptime {
   readonly #wallClock: () => number
@@ -19,8 +20,8 @@ export class Uptime {
   ms(now: Instant): number {
     const monotonicMs = now - this.#startedAt
     const wallClockMs = this.#wallClock() - this.#startedAtWallClock
+    if (wallClockMs <= -SUSPEND_MS) return Infinity
     // The wall clock counts whole milliseconds, and drifts.
-    if (Math.abs(wallClockMs - monotonicMs) < SUSPEND_MS) return monotonicMs
-    return wallClockMs > monotonicMs ? wallClockMs : Infinity
+    return wallClockMs - monotonicMs >= SUSPEND_MS ? wallClockMs : monotonicMs
   }
 }
