@@ -25,6 +25,9 @@ function ci(words: string[] = [], behaviour = '') {
   return { status, lines: stdout.trimEnd().split('\n'), calls: readFileSync(join(stubs, 'calls'), 'utf8') }
 }
 
+let whole
+const wholeRun = () => (whole ??= ci())
+
 /** The files that a test script of package.json selects. */
 function filesOf(script: string): string[] {
   const [, , ...flags] = JSON.parse(read('package.json')).scripts[script].split(' ')
@@ -33,7 +36,7 @@ function filesOf(script: string): string[] {
 }
 
 it('runs every test file: release tests once by name, and the others through test:all', () => {
-  const { calls } = ci()
+  const { calls } = wholeRun()
   expect(calls).toMatch(/^npm run test:all --ignore-scripts$/m)
   const named = calls.match(/\S+\.release\.test\.ts/g) ?? []
   const tests = repositoryFiles().filter((path) => /\.test\.\w+$/.test(path))
@@ -42,7 +45,7 @@ it('runs every test file: release tests once by name, and the others through tes
 
 it("runs the README's test command, here and under the conditions of other machines", () => {
   expect(read('README.md')).toMatch(/^npm test +#/m)
-  expect(ci().calls.split('\n')).toEqual(expect.arrayContaining(['npm test', 'newcomer ', 'wine ']))
+  expect(wholeRun().calls.split('\n')).toEqual(expect.arrayContaining(['npm test', 'newcomer ', 'wine ']))
 })
 
 it('has every quick test and the convergence properties in npm test', () => {
@@ -54,7 +57,7 @@ it('has every quick test and the convergence properties in npm test', () => {
 })
 
 it('checks all that npm run record rewrites before any other test', () => {
-  const [first = ''] = ci().calls.match(/^.*\b(?:vitest|test)\b.*$/m) ?? []
+  const [first = ''] = wholeRun().calls.match(/^.*\b(?:vitest|test)\b.*$/m) ?? []
   expect(first.match(/(?<= test\/)\S+/g)?.toSorted()).toEqual(RECORDED.toSorted())
 })
 
@@ -66,7 +69,7 @@ it('checks the same files as git lists, although the tests find them without git
 
 it('ends with the time of every step and the count', () => {
   const titles = ci(['--list']).lines
-  const { status, lines } = ci()
+  const { status, lines } = wholeRun()
   expect(lines.flatMap((line) => /^ *\d+ s +passed +\w+ +(.*)/.exec(line)?.[1] ?? [])).toEqual(titles)
   expect([status, lines.at(-1)]).toEqual([0, `${titles.length} passed, 0 failed`])
 })

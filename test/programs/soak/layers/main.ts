@@ -1,5 +1,5 @@
 /**
- * Real processes use topics, presence, a lease and the thread together, beside members of 0.2 and 0.3, under kills, freezes,
+ * Real processes use topics, presence, a lease and the thread together, beside members of 0.2, 0.3 and 0.4, under kills, freezes,
  * blocked event loops, partitions, broken links and a slow uplink:
  * `node dist/test/programs/soak/layers/main.js [--seconds 1200] [--seed 1]`. It needs root, for a network namespace.
  */
@@ -22,7 +22,7 @@ const RELEASES = {
   c: '0.3',
   d: 'current',
   e: 'current',
-  f: '0.3',
+  f: '0.4',
   'old-1': '0.2',
   'old-2': '0.2',
 } as const
