@@ -25,7 +25,7 @@ function ci(words: string[] = [], behaviour = '') {
   return { status, lines: stdout.trimEnd().split('\n'), calls: readFileSync(join(stubs, 'calls'), 'utf8') }
 }
 
-let whole
+let whole: ReturnType<typeof ci> | undefined
 const wholeRun = () => (whole ??= ci())
 
 /** The files that a test script of package.json selects. */
