@@ -11,6 +11,7 @@ const COMMITS = {
   '0.2': 'c7da9aac4b135d4c77fbbec9f9c96f98d52e54a1',
   '0.3': 'd3608e23ef4cb06febbb0072a6b857d43393beae',
   '0.4': '12052acee72e7c59dbb1a4c6fcafdf52e7b1ef13',
+  '0.5': 'cc9e92b2f9af711e538361124d5eb915afb4a995',
 } as const
 
 export type Release = keyof typeof COMMITS

@@ -71,6 +71,7 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
     'stranger.js': /m3 is still gone/,
     'orders/simulate.js 2': /keepOnce passes 2 runs/,
   },
+  '0.5': { 'history.js': /leave/ },
 }
 
 const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<
