@@ -60,6 +60,30 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('Replies before a l
     expect(outcomes).toEqual([900_000, 900_000, 900_000])
   })
 
+  it('are awaited for as long as they keep arriving', async () => {
+    await start(3, options)
+    const { requests, outcomes } = await ask('m1', 3)
+    sim.uplink('m0', { bytesPerSecond: 200_000 })
+    sim.pause('m1', 1777)
+    const leaving = replyAndLeave(requests, 900_000, 60_000)
+    await sim.runUntil(() => sim.cluster('m1').member('m0') === undefined, { withinMs: 3000 })
+    const leftAt = sim.now
+    await sim.runUntil(() => outcomes.length === 3, { withinMs: 30_000 })
+    expect(outcomes).toEqual([900_000, 900_000, 900_000])
+    // A silent member would have been given up after half of this.
+    expect(sim.now - leftAt).toBeGreaterThan(10_000)
+    await sim.settle(leaving)
+  })
+
+  it('arrive in the last burst if it times out, and other requests are rejected at once', async () => {
+    await start(3, options)
+    const { requests, outcomes } = await ask('m1', 2)
+    sim.pause('m1', 1777)
+    void replyAndLeave(requests.slice(1), 50_000, 913)
+    await sim.run(1777 + 100)
+    expect(outcomes).toEqual([50_000, 'ROLLCALL_NO_MEMBER'])
+  })
+
   it('reach askAll()', async () => {
     await start(3, options)
     const worker = sim.cluster('m0').on('message', (request) => {
