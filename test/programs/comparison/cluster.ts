@@ -1,19 +1,17 @@
 /** Measures one cluster inside its own namespaces. main.ts starts it and paces it over IPC. */
 import type { ChildProcess } from 'node:child_process'
 import { once } from 'node:events'
-import { readFileSync } from 'node:fs'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { launch } from '../../processes/launch.ts'
 import { BLOCKS, type Load, toldBy } from './figures.ts'
 import { type Other, OTHERS, runsInNode } from './libraries.ts'
+import { cpuOf, receivedBy } from './linux.ts'
 
 const MEMBERS = 8
 const FIRST_START_MS = 1000
 const SETTLE_MS = 2000
-/** The unit of processor time in `/proc/PID/stat`. */
-const TICK_MS = 10
 
 const [title, idleMs, waitMs] = process.argv.slice(2)
 const library = OTHERS.find((other) => other.title === title) as Other
@@ -104,17 +102,8 @@ class Group {
 
   /** So far, of all members. */
   get load(): Load {
-    const [bytes = 0, packets = 0] = (/lo:(.*)/.exec(readFileSync('/proc/net/dev', 'utf8'))?.[1] ?? '')
-      .trim()
-      .split(/\s+/)
-      .map(Number)
-    const ticks = [...this.#running.values()].map(({ process: { pid } }) => {
-      const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
-        .replace(/^.*\) /, '')
-        .split(' ')
-      return Number(fields[11]) + Number(fields[12])
-    })
-    return { packets, bytes, cpuMs: ticks.reduce((sum, one) => sum + one, 0) * TICK_MS }
+    const cpuMs = [...this.#running.values()].reduce((sum, { process }) => sum + cpuOf(process.pid).ownMs, 0)
+    return { ...receivedBy('lo'), cpuMs }
   }
 }
 

@@ -18,22 +18,11 @@ import { median } from '../bench/figures.ts'
 import { launchNode } from '../../processes/launch.ts'
 import { HEAD, type Load, type Round, rowOf } from './figures.ts'
 import { type Other, OTHERS } from './libraries.ts'
+import { UNSHARE } from './linux.ts'
 
 const CLUSTER = fileURLToPath(new URL('cluster.js', import.meta.url))
 const NETWORK =
   'hostname localhost && ip link set lo up multicast on && ip route add 224.0.0.0/4 dev lo && exec "$0" "$@"'
-const ISOLATED = [
-  '--map-root-user',
-  '--net',
-  '--uts',
-  '--pid',
-  '--fork',
-  '--kill-child',
-  '--mount-proc',
-  'sh',
-  '-c',
-  NETWORK,
-]
 /** By then a cluster's processes have loaded, and any remaining wait is for timers. */
 const STARTUP_MS = 5000
 /** Caps `--wait` for clusters that run alone, since their waits add up. */
@@ -104,7 +93,7 @@ interface Run {
 function start(library: Other, sampleMs: number): Run {
   const child = launchNode(CLUSTER, [library.title, `${sampleMs}`, `${waitOf(library)}`], {
     cwd: folderOf(library),
-    wrapper: ['unshare', ...ISOLATED],
+    wrapper: [...UNSHARE, 'sh', '-c', NETWORK],
   })
   const exited = once(child, 'exit').then(([code]) => {
     if (code !== 0) fail(`a cluster of ${library.title} failed`)

@@ -1,0 +1,75 @@
+/** The command line of the fleet benchmark. */
+import { parseArgs } from 'node:util'
+
+const PHASES = ['idle', 'kill', 'vanish', 'restart', 'split', 'zone'] as const
+export type Phase = (typeof PHASES)[number]
+
+export const USAGE = `node dist/test/programs/comparison/fleet/main.js [OPTION...] [SYSTEM...]
+
+A system is rollcall (this build), serf, or the folder of a built or installed rollcall. Default: rollcall serf.
+
+  --members N       8 to 128 (64)
+  --phases A,B      what follows the start; split includes the heal (${PHASES.join()})
+  --runs N          clusters of each system; the systems take turns (1)
+  --wait SECONDS    give up this long after a phase began or last started a member (60)
+  --idle-rate N     the most packets per member and second that count as idle (3)
+  --options JSON    further options for rollcall's Cluster
+  --profile FOLDER  write CPU profiles of rollcall: one old member in each phase, and one restarted member
+  --progress        print the traffic every 5 s, to stderr
+  --json            print each phase as a line of JSON`
+
+export interface Settings {
+  readonly systems: readonly string[]
+  readonly members: number
+  readonly phases: readonly Phase[]
+  readonly runs: number
+  readonly waitMs: number
+  readonly idleRate: number
+  readonly options: object
+  readonly profile: string | undefined
+  readonly progress: boolean
+  readonly json: boolean
+}
+
+function phaseOf(name: string): Phase {
+  const phase = PHASES.find((known) => known === name)
+  if (phase === undefined) throw new Error(`${name} is not one of the phases: ${PHASES.join(', ')}`)
+  return phase
+}
+
+export function settingsOf(args: string[]): Settings {
+  const { values, positionals } = parseArgs({
+    args,
+    allowPositionals: true,
+    options: {
+      members: { type: 'string', default: '64' },
+      phases: { type: 'string', default: PHASES.join() },
+      runs: { type: 'string', default: '1' },
+      wait: { type: 'string', default: '60' },
+      'idle-rate': { type: 'string', default: '3' },
+      options: { type: 'string', default: '{}' },
+      profile: { type: 'string' },
+      progress: { type: 'boolean', default: false },
+      json: { type: 'boolean', default: false },
+    },
+  })
+  const integer = (flag: 'members' | 'runs' | 'wait', min: number, max: number): number => {
+    const value = Number(values[flag])
+    if (Number.isInteger(value) && value >= min && value <= max) return value
+    throw new Error(`--${flag} must be an integer from ${min} to ${max}`)
+  }
+  const idleRate = Number(values['idle-rate'])
+  if (!(idleRate > 0)) throw new Error('--idle-rate must be a positive number')
+  return {
+    systems: positionals.length > 0 ? positionals : ['rollcall', 'serf'],
+    members: integer('members', 8, 128),
+    phases: values.phases.split(',').filter(Boolean).map(phaseOf),
+    runs: integer('runs', 1, 100),
+    waitMs: integer('wait', 10, 3600) * 1000,
+    idleRate,
+    options: JSON.parse(values.options),
+    profile: values.profile,
+    progress: values.progress,
+    json: values.json,
+  }
+}
