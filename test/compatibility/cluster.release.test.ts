@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
 import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
-import { cli, LIMIT, temporaryFolder, type Version } from './releases.ts'
+import { cli, LIMIT, since, temporaryFolder, type Version } from './releases.ts'
 
 const KEY = randomBytes(32).toString('base64')
 const folder = temporaryFolder()
@@ -42,7 +42,7 @@ async function expectNoDuplicates(fleet: Fleet) {
   }
 }
 
-describe.each(['0.2', '0.4'] as const)('Processes of %s and this build', LIMIT, (release) => {
+describe.each(['0.2', ...since('0.4')] as const)('Processes of %s and this build', LIMIT, (release) => {
   it.each(KEYS)('lose no message during a rolling upgrade and a rollback, %s', async (_title, options) => {
     const fleet = new Fleet(options)
     const versions: Record<string, Version> = {}
@@ -73,7 +73,7 @@ describe.each(['0.2', '0.4'] as const)('Processes of %s and this build', LIMIT, 
   })
 })
 
-describe.each(['0.2', '0.4'] as const)('An encrypted cluster of %s and this build', LIMIT, (release) => {
+describe.each(['0.2', ...since('0.4')] as const)('An encrypted cluster of %s and this build', LIMIT, (release) => {
   it('rotates to a key made by that release, whose key file the command lines of both versions read', async () => {
     const fleet = new Fleet({ keys: [KEY] })
     const [old, current] = [await fleet.start('old-member', release), await fleet.start('new-member', 'current')]

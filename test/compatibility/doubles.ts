@@ -68,7 +68,7 @@ export const DOUBLES = {
       on: (_event: string, _handler: (value: never) => void) => fake,
     }`,
 
-  current: `${COMMON}
+  '0.5': `${COMMON}
     const asText: LeaseStore = { load: async () => text, save() {} }
     class BigStore implements LeaseStore { load() { return 1n } save() {} }
     cluster.lease('job', { voters: text, store: { load: () => text, save() {} } })

@@ -3,6 +3,7 @@
  * deploy/service.ts listen on every interface (since 0.3 the last runs simulated), and workers.ts and discover.ts need fixed
  * ports. Those in integrations/ and postgres/ need other packages, and do not run here.
  */
+import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
@@ -34,6 +35,34 @@ const UNTIL_0_2 = {
   'lease/simulate.js': /ownershipByList: seed \d+ fails[^]*ownershipByLease: \d+ seeds pass/,
 }
 
+const SINCE_0_3 = {
+  ...SINCE_0_1,
+  ...SINCE_0_2,
+  'broadcast.js': /cache-1 has \{ entries: 3 \}[^]*job sent \{ flush: 'prices' \}/,
+  'cron.js': /a late write is rejected/,
+  'deploy-test.js': /while draining: 503\nexit code: 0/,
+  'online.js': /\[ 'online\/ada', 'online\/bob' \]\n\[ 'online\/ada' \]/,
+  'partition-property.js': /m0 removes a peer/,
+  'pool.js': /(?:(?:resize|encode) done by b\n){2}/,
+  'reshard.js': /orders is on (?:east-\d and west|west-\d and east)/,
+  'topics.js': /ws-2 \{ room: 'lobby', text: 'hello' \}/,
+  'lease/property.js': /failover/,
+  'lease/simulate.js': /ownershipByList fails[^]*ownershipByLease passes 10 runs/,
+  'ledger/simulate.js 2': /openFileAndSyncFolder passes 2 runs/,
+  'orders/simulate.js 2': /keepOnce passes 2 runs/,
+}
+
+const CHANGED_IN_0_4 = {
+  'crash.js': /converged again after \d+ ms/,
+  'cron.js': /a late write is rejected/,
+  'deploy-test.js': /while draining: 503\nexit code: 0/,
+  'flush.js': /api-2 got the flush from api-1, and keeps 0 entries/,
+  'partition-property.js': /m0 removes a peer/,
+  'pool.js': /(?:(?:resize|encode|upload) done by [bc]\n){3}/,
+  'stranger.js': /m3 is still gone/,
+  'orders/simulate.js 2': /keepOnce passes 2 runs/,
+}
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -44,34 +73,32 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
     'ledger/simulate.js 2': /openFileAndSyncFolder: 2 worlds pass/,
     'orders/simulate.js 2': /keepOnce: 2 worlds pass/,
   },
-  '0.3': {
-    ...SINCE_0_1,
-    ...SINCE_0_2,
-    'broadcast.js': /cache-1 has \{ entries: 3 \}[^]*job sent \{ flush: 'prices' \}/,
-    'cron.js': /a late write is rejected/,
-    'deploy-test.js': /while draining: 503\nexit code: 0/,
-    'online.js': /\[ 'online\/ada', 'online\/bob' \]\n\[ 'online\/ada' \]/,
-    'partition-property.js': /m0 removes a peer/,
-    'pool.js': /(?:(?:resize|encode) done by b\n){2}/,
-    'reshard.js': /orders is on (?:east-\d and west|west-\d and east)/,
-    'topics.js': /ws-2 \{ room: 'lobby', text: 'hello' \}/,
-    'lease/property.js': /failover/,
-    'lease/simulate.js': /ownershipByList fails[^]*ownershipByLease passes 2 runs/,
-    'ledger/simulate.js 2': /openFileAndSyncFolder passes 2 runs/,
-    'orders/simulate.js 2': /keepOnce passes 2 runs/,
-  },
+  '0.3': SINCE_0_3,
   // The others are those of 0.3, byte for byte and with all that they import.
-  '0.4': {
-    'crash.js': /converged again after \d+ ms/,
-    'cron.js': /a late write is rejected/,
-    'deploy-test.js': /while draining: 503\nexit code: 0/,
-    'flush.js': /api-2 got the flush from api-1, and keeps 0 entries/,
-    'partition-property.js': /m0 removes a peer/,
-    'pool.js': /(?:(?:resize|encode|upload) done by [bc]\n){3}/,
-    'stranger.js': /m3 is still gone/,
-    'orders/simulate.js 2': /keepOnce passes 2 runs/,
+  '0.4': CHANGED_IN_0_4,
+  // The last release lists all of its programs, because the default tier of CI runs no other's.
+  '0.5': {
+    ...SINCE_0_3,
+    ...CHANGED_IN_0_4,
+    'history.js': /m3 port-closed/,
+    'guide/backend.js': /m1 reads the price \d/,
+    'guide/bounds.js': /(?:detects a failed host in \d[^]*){3}/,
+    'guide/counter-property.mjs': /passed 5 runs/,
+    'guide/counter-test.mjs': /before: [^]*apart: [^]*healed: .*the job is on m\d\n/,
+    'guide/errors.js': /hungAfterMs[^]*ROLLCALL_NO_MEMBER/,
+    'guide/faults.js': /^m0 removes m2 \(failed\)\nm0 removes m3 \(left\)\n$/,
+    'guide/http.js': /hello from m1\nTimeoutError/,
+    'guide/keys.js': /2 members, encryption mode: require/,
+    'guide/link.js': /m1 replies pong[^]*m0 lists 3 members/,
+    'guide/members.js': /join worker \{ http: 8080 \}\n2 members\nleave worker left/,
+    'guide/options.js': /api-1 will use port 7001\nROLLCALL_OPTIONS/,
+    'guide/play.js': /ok: true[^]*m1 was detected/,
+    'guide/prometheus.js': /alive: 1\nrollcall_members\{.*cluster="shop"/,
+    'guide/request.js': /api sent \{ drain: true \}[^]*the reply is \{ jobs: 3 \}/,
+    'guide/seeds.js': /c lists [abc], [abc], [abc]/,
+    'guide/service.js': /owners of one key: 1\nduring a partition: 2/,
+    'guide/thread.js': /threaded is busy/,
   },
-  '0.5': { 'history.js': /leave/ },
 }
 
 const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<
@@ -80,26 +107,21 @@ const projects = Object.fromEntries(RELEASES.map((release) => [release, upgraded
 >
 
 // Further passing seeds repeat the same calls, and the lease has its own campaign in test/examples. The search for a
-// failing seed keeps its length, but the failure is hardly shrunk.
+// failing seed keeps its length, but since 0.3 the failure is hardly shrunk.
 for (const project of [projects['0.1'], projects['0.2']]) {
-  rewrite(join(project, 'dist/examples/lease/property.js'), /numRuns: \d+/, 'numRuns: 2')
+  rewrite(join(project, 'dist/examples/lease/property.js'), /numRuns: \d+/, 'numRuns: 10')
   rewrite(
     join(project, 'dist/examples/lease/simulate.js'),
     /<= SEEDS/,
-    '<= (ownership === ownershipByLease ? 2 : SEEDS)',
+    '<= (ownership === ownershipByLease ? 10 : SEEDS)',
   )
-}
-for (const file of ['0.1 lease', '0.2 lease', '0.2 ledger', '0.2 orders']) {
-  const [release, example] = file.split(' ')
-  const program = join(projects[release], 'dist/examples', example, 'simulate.js')
-  rewrite(program, /failsLike\(outcome, checked\(\w+\)\)/, '$&, { playsAtMost: 3 }')
 }
 for (const release of since('0.3')) {
   const examples = join(projects[release], 'dist/examples')
   for (const file of ['lease/property.js', 'partition-property.js']) {
-    rewrite(join(examples, file), /faults:/, 'runs: 4, faults:')
+    rewrite(join(examples, file), /faults:/, 'runs: 10, faults:')
   }
-  rewrite(join(examples, 'lease/simulate.js'), /runs: SEEDS/, 'runs: ownership === ownershipByLease ? 2 : SEEDS')
+  rewrite(join(examples, 'lease/simulate.js'), /runs: SEEDS/, 'runs: ownership === ownershipByLease ? 10 : SEEDS')
   for (const example of ['lease', 'ledger', 'orders']) {
     rewrite(join(examples, example, 'simulate.js'), /runs:/, 'shrinkRuns: 3, runs:')
   }
@@ -129,7 +151,8 @@ async function seeded(fleet = new Fleet()) {
 
 describe.each(RELEASES)('The examples of %s run against this build:', LIMIT, (release) => {
   it.each(Object.entries(PROGRAMS[release]))('%s', async (line, expected) => {
-    expect(await node(release, ...`dist/examples/${line}`.split(' '))).toMatch(expected)
+    const folder = line.endsWith('.mjs') ? 'examples' : 'dist/examples'
+    expect(await node(release, ...`${folder}/${line}`.split(' '))).toMatch(expected)
   })
 
   it('service.js', async () => {
@@ -172,12 +195,12 @@ it('The production host of 0.1 runs against this build', LIMIT, async () => {
   expect(await node('0.1', '--input-type=module', '--eval', program)).toBe('a hello\n')
 })
 
-it('The store of 0.4 passes its property against this build', LIMIT, async () => {
+it.each(since('0.4'))('The store of %s passes its property against this build', LIMIT, async (release) => {
   const program = `
     import property from './dist/examples/store/property.js'
     import { checkProperty } from 'rollcall/sim'
     console.log((await checkProperty({ ...property, runs: 3, seed: 1 })).runs)`
-  expect(await node('0.4', '--input-type=module', '--eval', program)).toBe('3\n')
+  expect(await node(release, '--input-type=module', '--eval', program)).toBe('3\n')
 })
 
 it.each(since('0.3'))('The metadata example of %s runs against this build', LIMIT, async (release) => {
@@ -187,11 +210,24 @@ it.each(since('0.3'))('The metadata example of %s runs against this build', LIMI
   ).resolves.toBeUndefined()
 })
 
+it.each(since('0.5'))('The production example of %s runs against this build', LIMIT, async (release) => {
+  const key = randomBytes(32).toString('base64')
+  const env = await seeded(new Fleet({ cluster: 'shop-production', keys: [key] }))
+  const member = startExample(projects[release], 'guide/production.js', { ...env, ROLLCALL_KEY: key })
+  await expect(member.prints('the cluster has size 2')).resolves.toBeUndefined()
+})
+
+it.each(since('0.5'))('The singleton job of %s runs against this build', LIMIT, async (release) => {
+  const { SEEDS } = await seeded()
+  const voters = ['a', 'b', 'c'].map((name) => startExample(projects[release], `guide/singleton.js ${name} 0 ${SEEDS}`))
+  await expect(Promise.race(voters.map((voter) => voter.prints('runs a batch')))).resolves.toBeUndefined()
+})
+
 it.each(since('0.2'))('The examples of %s type-check against this build', LIMIT, async (release) => {
   expect(await node(release, TSC, '--noEmit')).toBe('')
 })
 
-// 0.4 changed none of these.
+// Later releases changed none of these.
 describe.each(['0.2', '0.3'] as const)('The examples of %s', LIMIT, (release) => {
   const project = projects[release]
 

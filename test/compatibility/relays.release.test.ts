@@ -1,7 +1,7 @@
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
 import { Fleet, type MemberProcess } from './fleet.ts'
-import { LIMIT, type Version } from './releases.ts'
+import { LIMIT, since, type Version } from './releases.ts'
 
 it('A sender warns of stuck streams to both versions, and tries no member of 0.3 as a relay', LIMIT, async () => {
   // This profile keeps the stopped receivers listed until the warnings are due.
@@ -66,13 +66,11 @@ async function exchange(members: readonly MemberProcess[]) {
   )
 }
 
-it.each([
-  [...KEYS[0], 'relay'],
-  [...KEYS[1], 'far'],
-])(
-  'Relays and large datagrams work through an upgrade from 0.4 and a rollback, %s',
-  LIMIT,
-  async (_title, options, threaded) => {
+describe.each(since('0.4'))('Through an upgrade from %s and a rollback,', (release) => {
+  it.each([
+    [...KEYS[0], 'relay'],
+    [...KEYS[1], 'far'],
+  ])('relays and large datagrams work %s', LIMIT, async (_title, options, threaded) => {
     const fleet = new Fleet(options)
     const start = (name: string, version: Version, port = 0) =>
       fleet.start(name, version, { port, thread: name === threaded }, async (member) => {
@@ -93,7 +91,7 @@ it.each([
     }
 
     // The relay restarts first, so that each version relays between two members of the other.
-    for (const name of names) await start(name, '0.4')
-    await fleet.upgradeAndRollBack('0.4', { start, exchange, check })
-  },
-)
+    for (const name of names) await start(name, release)
+    await fleet.upgradeAndRollBack(release, { start, exchange, check })
+  })
+})

@@ -1,12 +1,12 @@
-/** Real Socket.IO servers, some with the adapter of 0.4 and some with that of this build. Each has one client. */
+/** Real Socket.IO servers, some with the adapter of a release and some with that of this build. Each has one client. */
 import { randomUUID } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { beforeAll, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { installSocketIo } from '../adapters/install.ts'
 import { KEYS } from '../layers/topics/support.ts'
 import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
-import { LIMIT, temporaryFolder, type Version } from './releases.ts'
+import { LIMIT, since, temporaryFolder, type Version } from './releases.ts'
 
 const project = temporaryFolder()
 const manifest = join(project, 'package.json')
@@ -79,26 +79,28 @@ async function exchange(members: readonly MemberProcess[]) {
   )
 }
 
-it.each(KEYS)('Socket.IO works through an upgrade from 0.4 and a rollback, %s', LIMIT, async (_title, options) => {
-  const fleet = new Fleet(options)
-  async function start(name: string, version: Version, port = 0) {
-    const thread = hasThread('0.4', name)
-    await fleet.start(name, version, { port, thread }, (member) => member.run(serve, manifest, name))
-    await expect
-      .poll(() => fleet.runAll(({ state }) => state.io.of('/').adapter.serverCount()), LIMIT)
-      .toEqual(fleet.members.map(() => fleet.members.length))
-  }
-  async function check() {
-    // The restarted server has subscribed to a busy topic, which is a documented cause of gaps. The others may have none.
-    const gaps = await fleet.runAll(({ state }) => state.gaps.splice(0))
-    expect(gaps.slice(0, -1)).toEqual([[], []])
-    expect(await fleet.runAll(({ state }) => state.errors)).toEqual([[], [], []])
-  }
-  for (const name of ['a', 'b', 'c']) await start(name, '0.4')
-  await fleet.upgradeAndRollBack('0.4', {
-    start,
-    drain: (member) => member.run(({ state }) => state.io.close()),
-    exchange,
-    check,
+describe.each(since('0.4'))('Through an upgrade from %s and a rollback,', (release) => {
+  it.each(KEYS)('Socket.IO works %s', LIMIT, async (_title, options) => {
+    const fleet = new Fleet(options)
+    async function start(name: string, version: Version, port = 0) {
+      const thread = hasThread(release, name)
+      await fleet.start(name, version, { port, thread }, (member) => member.run(serve, manifest, name))
+      await expect
+        .poll(() => fleet.runAll(({ state }) => state.io.of('/').adapter.serverCount()), LIMIT)
+        .toEqual(fleet.members.map(() => fleet.members.length))
+    }
+    async function check() {
+      // The restarted server has subscribed to a busy topic, which is a documented cause of gaps. The others may have none.
+      const gaps = await fleet.runAll(({ state }) => state.gaps.splice(0))
+      expect(gaps.slice(0, -1)).toEqual([[], []])
+      expect(await fleet.runAll(({ state }) => state.errors)).toEqual([[], [], []])
+    }
+    for (const name of ['a', 'b', 'c']) await start(name, release)
+    await fleet.upgradeAndRollBack(release, {
+      start,
+      drain: (member) => member.run(({ state }) => state.io.close()),
+      exchange,
+      check,
+    })
   })
 })

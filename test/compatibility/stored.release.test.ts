@@ -87,7 +87,7 @@ describe.each(since('0.3'))('What %s stored in newer forms opens in this build:'
     expect(mixed).toMatchObject({ worlds: 2, flags: before.flags })
   })
 
-  it('the swarm of a service, which merges and extends with a notice of the other generator', async () => {
+  it('the swarm of a service, which merges and extends, with a notice if its generator differs', async () => {
     const module = join(folder, 'service.mjs')
     writeFileSync(module, 'export default { service() {} }')
     const save = async (version: Version, seeds: string) => {
@@ -100,7 +100,8 @@ describe.each(since('0.3'))('What %s stored in newer forms opens in this build:'
     for (const words of [['merge', old, own], extend]) {
       const { stdout, stderr } = await promisify(execFile)(process.execPath, [SIMULATOR, ...words, '--json'])
       expect(JSON.parse(stdout)).toMatchObject({ worlds: 2 })
-      expect(stderr).toMatch(/the random.* generator/)
+      if (since('0.5').includes(release)) expect(stderr).not.toContain('generator')
+      else expect(stderr).toMatch(/the random.* generator/)
     }
   })
 
@@ -150,4 +151,27 @@ describe.each(since('0.3'))('What %s stored in newer forms opens in this build:'
     expect([before.ready, now.ready]).toEqual([true, true])
     expect(missingFields(before, now)).toEqual([])
   })
+})
+
+describe.each(since('0.5'))('The scenarios of a swarm of %s', LIMIT, (release) => {
+  const old = load(release, 'rollcall/sim')
+  const { worldOf } = load(release, './dist/sim/cli/worlds.js')
+  const scenarios = Array.from({ length: 500 }, (_, index) => worldOf({}, { seed: index + 1 }))
+
+  it('open whole', () => {
+    for (const scenario of scenarios) expectOpensWhole(old.scenarioText(scenario), `seed ${scenario.seed}`)
+  })
+
+  it.each(['defaultNames', 'history', 'foreign', 'site', 'falseSuspicionsAtMost'])(
+    'replay with internal.%s',
+    async (field) => {
+      const [smallest] = scenarios
+        .filter(({ internal }) => internal?.[field] !== undefined)
+        .toSorted((one, other) => one.members - other.members)
+      const [file, text] = [join(folder, `${field}-${release}.json`), old.scenarioText(smallest)]
+      writeFileSync(file, text)
+      const now = await simulate('current', 'run --scenario', file)
+      expect(now).toMatchObject({ scenario: JSON.parse(text), report: { outcome: { ok: true } } })
+    },
+  )
 })

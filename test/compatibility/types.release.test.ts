@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { run } from '../package/packed.ts'
 import { DOUBLES } from './doubles.ts'
 import { upgradedProject } from './project.ts'
-import { LIMIT, load, rootOf, TSC } from './releases.ts'
+import { LIMIT, load, rootOf, since, TSC } from './releases.ts'
 
 const project = upgradedProject('0.3')
 
@@ -31,12 +31,30 @@ const NOMINAL = new Set([
   'Tape',
 ])
 
-it.each([
-  ['0.3', '.'],
-  ['0.3', './sim'],
-  ['0.4', '.'],
-  ['0.4', './sim'],
-] as const)('The types of %s in %s gain no required field and lose none', LIMIT, async (release, entry) => {
+/** For the generic types that have no defaults. */
+const TYPE_ARGUMENTS = {
+  Admit: '<unknown>',
+  CallOrStub: '<"call", 1, 2>',
+  ClusterEvents: '<unknown>',
+  DataOptions: '<unknown, unknown, unknown>',
+  MemberFilter: '<unknown>',
+  MembersTest: '<unknown>',
+  MethodOptions: '<{ count: number }, "call">',
+  OwnersOptions: '<unknown>',
+  Reply: '<unknown>',
+  TextFor: '<number>',
+  UncheckedOptions: '<unknown, unknown, unknown>',
+  WithText: '<{ count: number }>',
+}
+
+function typeIn(prefix: string, name: string): string {
+  const isConstant = name === name.toUpperCase()
+  return `${isConstant ? 'typeof ' : ''}${prefix}${name}${TYPE_ARGUMENTS[name] ?? ''}`
+}
+
+const ENTRIES = since('0.3').flatMap((release) => ['.', './sim'].map((entry) => [release, entry] as const))
+
+it.each(ENTRIES)('The types of %s in %s gain no required field and lose none', LIMIT, async (release, entry) => {
   const declarations = join(rootOf(release), load(release, './package.json').exports[entry].types)
   const names = [...readFileSync(declarations, 'utf8').matchAll(/export (type )?\{(.*?)\}/g)]
     .flatMap(([, onlyTypes, list = '']) => list.split(',').filter((item) => onlyTypes ?? item.includes('type ')))
@@ -44,29 +62,21 @@ it.each([
     .filter((name) => !NOMINAL.has(name))
   expect(names.length).toBeGreaterThan(30)
   const lines = names.flatMap((name) => {
-    const type = ['Admit', 'ClusterEvents', 'MembersTest', 'OwnersOptions'].includes(name) ? `${name}<unknown>` : name
-    const written = `const write${name} = (value: Before.${type}): Now.${type} => value`
-    const read = `const read${name} = (value: Now.${type}): Before.${type} => value`
+    const [before, now] = [typeIn('Before', name), typeIn('Now', name)]
+    const written = `const write${name} = (value: ${before}): ${now} => value`
+    const read = `const read${name} = (value: ${now}): ${before} => value`
     return /(?:Options|Input|Constraints)$/.test(name) ? [written] : [written, read]
   })
   const imports = `
-    import type * as Before from ${JSON.stringify(declarations.replace('.d.ts', '.js'))}
-    import type * as Now from '${join('rollcall', entry)}'`
+    import type { ${names.map((name) => `${name} as Before${name}`).join()} } from ${JSON.stringify(declarations.replace('.d.ts', '.js'))}
+    import type { ${names.map((name) => `${name} as Now${name}`).join()} } from '${join('rollcall', entry)}'`
   expect(await errorsIn([imports, ...lines].join('\n'))).toBe('')
 })
 
-it.each(['0.3', '0.4'] as const)(
-  'Test doubles for %s compile against it and against this build',
-  LIMIT,
-  async (release) => {
-    const declarations = join(rootOf(release), 'dist/src/index.js')
-    expect(await errorsIn(DOUBLES[release].replace("'rollcall'", JSON.stringify(declarations)))).toBe('')
-    expect(await errorsIn(DOUBLES[release])).toBe('')
-  },
-)
-
-it('A store may load text or a bigint, and wrong types are still errors', LIMIT, async () => {
-  expect(await errorsIn(DOUBLES.current)).toBe('')
+it.each(since('0.3'))('Test doubles for %s compile against it and against this build', LIMIT, async (release) => {
+  const declarations = join(rootOf(release), 'dist/src/index.js')
+  expect(await errorsIn(DOUBLES[release].replace("'rollcall'", JSON.stringify(declarations)))).toBe('')
+  expect(await errorsIn(DOUBLES[release])).toBe('')
 })
 
 it('Programs of 0.3 compile that rule out restoring the types of 0.2', LIMIT, async () => {
