@@ -59,17 +59,15 @@ api-2 got the flush from api-1, and keeps 0 entries`,
   'lease/property': /^60 runs, [^]*always "one owner": 60 runs\n.*failover": [1-9]/,
   'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
   stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,
-  'ledger/simulate': /^openFile fails:[^]*vanishes[^]*openFileAndSyncFolder passes 10 runs$/,
+  'ledger/simulate': /^openFile fails:[^]*vanishes[^]*openFileAndSyncFolder passes 100 runs$/,
+  'orders/simulate': /^keepEach fails:\n[^]*\nkeepOnce passes 50 runs$/,
 }
-
-/** The corrected ledger has its own campaign in test/examples. */
-const ARGUMENTS = { 'ledger/simulate': ['10'] }
 
 it.each(Object.entries(OUTPUTS))(
   'examples/%s.ts prints its result',
   { timeout: 240_000, retry: 1 },
   async (name, expected) => {
-    await using program = new Terminal(join(ROOT, `dist/examples/${name}.js`), ARGUMENTS[name] ?? [])
+    await using program = new Terminal(join(ROOT, `dist/examples/${name}.js`), [])
     expect(await program.ended).toBe(0)
     if (typeof expected === 'string') expect(steady(program.output)).toBe(steady(expected.slice(1)))
     else expect(steady(program.output)).toMatch(expected)

@@ -20,14 +20,7 @@ it.each(PAGES)('%s shows what its programs print', LIMIT, async (path) => {
   expect(read(path), HOW).toBe(current)
 })
 
-it.concurrent('the orders example finds the double purchase, as the page on services says', LIMIT, async () => {
-  await using search = new Terminal(join(ROOT, 'dist/examples/orders/simulate.js'), ['5'])
-  expect(await search.ended).toBe(0)
-  expect(search.output).toMatch(/^keepEach fails:\n[^]*\nkeepOnce passes 5 runs\n$/)
-})
-
-// This mostly waits, so it runs beside the search above.
-it.skipIf(process.platform === 'win32').concurrent(
+it.skipIf(process.platform === 'win32')(
   'a job moves to another terminal, as the page on leases says',
   LIMIT,
   async () => {

@@ -7,21 +7,12 @@ import { type Mutant, MUTANTS, OWN_MUTANTS, withMutant } from './mutants.ts'
 /** Every mutant must be caught within so many seeds. */
 const SEEDS = 200
 
-/** Some mutants flood the network, and the cost of that grows with the square of the members. */
-const MEMBERS = 8
-
-/** Where the search starts, for mutants that the first twenty seeds miss. An outdated entry only costs time. */
-const FIRST_SEEDS = {
-  'a bucket that is never empty': 31,
-  'who has come back from gone is removed again at its eighth answer': 24,
-}
-
 /** The first seed that catches it, and the checker that did. Anything that is thrown is no catch. */
-async function caught({ name, faults }: Mutant): Promise<{ readonly seed: number; readonly checker: string } | undefined> {
+async function caught({ faults }: Mutant): Promise<{ readonly seed: number; readonly checker: string } | undefined> {
   const { drawScenario } = (await import('../../../sim/scenario/draw.ts')) as typeof Draw
   const { play } = (await import('../../../sim/play/play.ts')) as typeof Play
-  for (let seed = FIRST_SEEDS[name] ?? 1; seed <= SEEDS; seed++) {
-    const { outcome } = await play(drawScenario(seed, { faults, membersAtMost: MEMBERS }))
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    const { outcome } = await play(drawScenario(seed, { faults }))
     if (outcome.ok) continue
     if (outcome.kind === 'crash') throw new Error(`seed ${seed} ended with an exception: ${outcome.message}`)
     return { seed, checker: outcome.checker ?? 'nobody' }
