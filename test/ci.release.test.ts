@@ -1,9 +1,10 @@
 /** Runs `.ci/run` with stubs in place of the programs that its steps call. */
 import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { delimiter, join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { RELEASES } from './compatibility/builds.ts'
 import { read, repositoryFiles, ROOT } from './repository.ts'
 import { RECORDED, SUITES } from './vitest.config.ts'
 
@@ -14,8 +15,8 @@ const SCRIPTS = ['.ci/newcomer', '.ci/wine']
 function ci(words: string[] = [], behaviour = '') {
   const stubs = mkdtempSync(join(tmpdir(), 'rollcall-ci-'))
   onTestFinished(() => rmSync(stubs, { recursive: true }))
-  const stub = `#!/bin/sh\ncd '${stubs}'\necho "\${0##*/} $*" >>calls\n${behaviour}\n`
-  cpSync(join(ROOT, '.ci/run'), join(stubs, '.ci/run'))
+  const stub = `#!/bin/sh\ncd '${stubs}'\nprintf '%s\\n' "\${0##*/} $*" >>calls\n${behaviour}\n`
+  for (const path of ['.ci/run', '.ci/steps']) cpSync(join(ROOT, path), join(stubs, path))
   for (const name of ['package.json', 'package-lock.json', 'dist', 'test'])
     symlinkSync(join(ROOT, name), join(stubs, name))
   for (const program of [...PROGRAMS, ...SCRIPTS]) writeFileSync(join(stubs, program), stub, { mode: 0o755 })
@@ -25,8 +26,9 @@ function ci(words: string[] = [], behaviour = '') {
   return { status, lines: stdout.trimEnd().split('\n'), calls: readFileSync(join(stubs, 'calls'), 'utf8') }
 }
 
-let whole: ReturnType<typeof ci> | undefined
-const wholeRun = () => (whole ??= ci())
+const TIERS = { default: [], release: ['release'] }
+const runs = {}
+const wholeRun = (tier = 'default') => (runs[tier] ??= ci(TIERS[tier]))
 
 /** The files that a test script of package.json selects. */
 function filesOf(script: string): string[] {
@@ -35,24 +37,34 @@ function filesOf(script: string): string[] {
   return listed.trimEnd().split('\n')
 }
 
-it('runs every test file: release tests once by name, and the others through test:all', () => {
-  const { calls } = wholeRun()
-  expect(calls).toMatch(/^npm run test:all --ignore-scripts$/m)
-  const named = calls.match(/\S+\.release\.test\.ts/g) ?? []
+it('runs every test file whole in a tier: release tests by name, and the others through test:all', () => {
+  const calls = Object.keys(TIERS).flatMap((tier) => wholeRun(tier).calls.split('\n'))
+  expect(calls).toContain('npm run test:all --ignore-scripts')
+  const unfiltered = calls.filter((call) => !call.includes('--testNamePattern'))
+  const named = new Set<string>(unfiltered.flatMap((call) => call.match(/\S+\.release\.test\.ts/g) ?? []))
   const tests = repositoryFiles().filter((path) => /\.test\.\w+$/.test(path))
   expect([...named, ...filesOf('test:all')].toSorted()).toEqual(tests)
 })
 
-it("runs the README's test command, here and under the conditions of other machines", () => {
-  expect(read('README.md')).toMatch(/^npm test +#/m)
-  expect(wholeRun().calls.split('\n')).toEqual(expect.arrayContaining(['npm test', 'newcomer ', 'wine ']))
+it('checks types, lint, format and the last release by default', () => {
+  const { calls } = wholeRun()
+  expect(calls).toContain('npm ci\nnpm run typecheck\nnpm run lint\nnpm run format -- --check\n')
+  const pattern = new RegExp(/--testNamePattern (.+?) test\//.exec(calls)[1])
+  expect(RELEASES.filter((release) => pattern.test(`The contract of ${release}:`))).toEqual(RELEASES.slice(-1))
 })
 
-it('has every quick test and the convergence properties in npm test', () => {
+it("runs the README's test command, here and under the conditions of other machines", () => {
+  expect(read('README.md')).toMatch(/^npm test +#/m)
+  expect(wholeRun().calls.split('\n')).toContain('npm test')
+  expect(wholeRun('release').calls.split('\n')).toEqual(expect.arrayContaining(['newcomer ', 'wine ']))
+})
+
+it('has every quick test in test:quick, and also the convergence properties in npm test', () => {
   const quick = repositoryFiles().filter((path) => /(?<!\.slow|\.release)\.test\.ts$/.test(path))
   const { include = [] } = SUITES['test'] ?? {}
   const chosen = include.filter((pattern) => !pattern.includes('*')).map((path) => `test/${path}`)
   expect(chosen).toContain('test/scenarios/convergence.slow.test.ts')
+  expect(filesOf('test:quick').toSorted()).toEqual(quick)
   expect(filesOf('test').toSorted()).toEqual([...quick, ...chosen].toSorted())
 })
 
@@ -67,22 +79,63 @@ it('checks the same files as git lists, although the tests find them without git
   expect(repositoryFiles()).toEqual(listed.filter((path) => path !== '' && existsSync(join(ROOT, path))).toSorted())
 })
 
-it('ends with the time of every step and the count', () => {
-  const titles = ci(['--list']).lines
-  const { status, lines } = wholeRun()
-  expect(lines.flatMap((line) => /^ *\d+ s +passed +\w+ +(.*)/.exec(line)?.[1] ?? [])).toEqual(titles)
+it.each(Object.keys(TIERS))('ends the %s tier with the time of every step and the count', (tier) => {
+  const titles = ci([...TIERS[tier], '--list']).lines
+  const { status, lines } = wholeRun(tier)
+  expect(lines.flatMap((line) => /^ *\d+ s +passed +(.*)/.exec(line)?.[1] ?? [])).toEqual(titles)
   expect([status, lines.at(-1)]).toEqual([0, `${titles.length} passed, 0 failed`])
 })
 
 it.each(['ci', 'swarm', 'demo'])('reports a failure of "%s" with its output, and runs the other steps', (word) => {
-  const { status, lines } = ci(['npm ci', 'swarm', 'demo:'], `case " $* " in *" ${word} "*) echo broken; exit 3; esac`)
+  const { status, lines } = ci(
+    ['release', 'npm ci', 'swarm', 'demo:'],
+    `case " $* " in *" ${word} "*) echo broken; exit 3; esac`,
+  )
   expect(lines.slice(-3)).toEqual([expect.stringMatching(`^FAILED .*${word}:.* 3$`), 'broken', '2 passed, 1 failed'])
   expect(status).toBe(1)
 })
 
-it('runs the background beside the foreground', () => {
-  const waitForBoth = 'until grep -q swarm calls && grep -q demo calls; do sleep 0.1; done'
-  expect(ci(['swarm', 'demo:'], waitForBoth).lines.at(-1)).toBe('2 passed, 0 failed')
+it('fails a step of several commands if the first one fails', () => {
+  expect(ci(['release', 'real hosts'], 'case $1 in */hosts/main.js) exit 1; esac').lines.at(-1)).toBe(
+    '0 passed, 1 failed',
+  )
+})
+
+it('fails for a skipped test', () => {
+  const cwd = mkdtempSync(join(tmpdir(), 'rollcall-ci-'))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  for (const name of ['.ci', 'node_modules']) symlinkSync(join(ROOT, name), join(cwd, name))
+  mkdirSync(join(cwd, 'test'))
+  writeFileSync(join(cwd, 'test/x.release.test.ts'), "import { it } from 'vitest'; it.skip('idle', () => {})")
+  const { status, stderr } = spawnSync('bash', ['-c', 'source .ci/steps; release_tests test'], {
+    cwd,
+    encoding: 'utf8',
+  })
+  expect([status, stderr]).toEqual([1, expect.stringMatching(/FAIL .*idle: skipped/)])
+})
+
+it('searches from the given seed for the given time, and otherwise from a fresh seed', () => {
+  const { calls } = ci(['search', '--minutes', '8', '--from', '77', 'swarm', 'comparison'])
+  expect(calls).toMatch(/(?:swarm --seeds 77\.\.[^]*){2}regressions\/main.js --from 77 --seconds 120\n/)
+  expect(ci(['search', 'swarm']).calls).not.toBe(ci(['search', 'swarm']).calls)
+})
+
+it.each([
+  ['usual sizes', 'exit 130', 0],
+  ['usual sizes', 'exit 3', 1],
+  ['usual sizes', 'echo Interrupted. 0 scenarios; exit 130', 1],
+  ['bug score', 'echo 17 of 18 searches found their bug', 1],
+])('ends the search "%s" after `%s` with status %i', (word, behaviour, status) => {
+  expect(ci(['search', word], behaviour).status).toBe(status)
+})
+
+it('goes on to another seed while the bug score is full', () => {
+  const { calls } = ci(['search', '--from', '1', 'bug score'], 'echo 18 of 18 searches; [ "$3" = 1 ]')
+  expect(calls.match(/\d+$/gm)).toEqual(['1', '1001'])
+})
+
+it.each(['--minutes', '--minutes 0', '--from x'])('refuses search %s', (flags) => {
+  expect(ci(['search', ...flags.split(' ')])).toMatchObject({ status: 2, calls: '' })
 })
 
 it('fails for a word that matches no step', () => {

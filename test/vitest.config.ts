@@ -1,5 +1,6 @@
 /** The test suites of package.json. `--mode NAME` selects one, and `npm test` gets the first. */
 import { defineConfig, type TestUserConfig } from 'vitest/config'
+import { IS_FULL } from './full.ts'
 
 /** The tests that compare a recorded file with what the code produces now. */
 export const RECORDED: readonly string[] = [
@@ -17,19 +18,23 @@ const PROVOKED_WARNINGS = [
   'TimeoutNaNWarning',
 ]
 
+const QUICK = '**/!(*.slow|*.release).test.ts'
+const FIXED_SEED = 'test/fixed-seed.ts'
+
 export const SUITES: Readonly<Record<string, TestUserConfig>> = {
   test: {
     include: [
-      '**/!(*.slow|*.release).test.ts',
+      QUICK,
       // The convergence properties, and one example on real sockets.
       'properties/agreement.slow.test.ts',
       'properties/bounds.slow.test.ts',
       'scenarios/convergence.slow.test.ts',
       'examples/lease-udp.slow.test.ts',
     ],
-    setupFiles: ['test/fixed-seed.ts'],
+    setupFiles: [FIXED_SEED],
   },
-  all: { include: ['**/!(*.release).test.ts'] },
+  quick: { include: [QUICK], setupFiles: [FIXED_SEED] },
+  all: { include: ['**/!(*.release).test.ts'], setupFiles: IS_FULL ? [] : [FIXED_SEED] },
   record: { include: [...RECORDED], isolate: true, update: true, env: { UPDATE_TABLES: '1' } },
   scenarios: {
     include: ['scenarios/named/*.test.ts'],

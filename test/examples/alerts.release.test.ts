@@ -1,4 +1,4 @@
-/** Needs promtool on the PATH; `.ci/run alerts` provides it. */
+/** Needs promtool on the PATH; `.ci/run release alerts` provides it. */
 import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'

@@ -145,4 +145,4 @@ if (cases.length === 0)
 
 const reason = obstacle()
 if (reason === undefined) await run(cases)
-else console.log(`skipped: ${reason}`)
+else throw new Error(`This check cannot run: ${reason}`)

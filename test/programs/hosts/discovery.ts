@@ -201,4 +201,4 @@ async function runCases(word: string) {
 
 const reason = obstacle()
 if (reason === undefined) await runCases(process.argv[2] ?? '')
-else console.log(`skipped: ${reason}`)
+else throw new Error(`This check cannot run: ${reason}`)

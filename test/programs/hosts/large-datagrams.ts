@@ -84,7 +84,7 @@ const titles = Object.keys(CASES).filter((title) => title === (values.case ?? ti
 if (titles.length === 0) throw new Error(`--case must be one of ${Object.keys(CASES).join(', ')}`)
 
 const reason = obstacle()
-if (reason !== undefined) console.log(`skipped: ${reason}`)
+if (reason !== undefined) throw new Error(`This check cannot run: ${reason}`)
 else removeOnSignal()
 for (const [index, title] of reason === undefined ? titles.entries() : []) {
   const spaces = new Namespaces(index)

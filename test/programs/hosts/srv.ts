@@ -98,4 +98,4 @@ async function run() {
 
 const reason = obstacle()
 if (reason === undefined) await run()
-else console.log(`skipped: ${reason}`)
+else throw new Error(`This check cannot run: ${reason}`)

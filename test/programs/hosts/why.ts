@@ -109,4 +109,4 @@ if (problem === undefined) {
   } finally {
     await stage.spaces.close()
   }
-} else console.log(`skipped: ${problem}`)
+} else throw new Error(`This check cannot run: ${problem}`)

@@ -1,4 +1,4 @@
-/** The report of a run as people see it: in Debian's Chromium, which `.ci/run` installs. */
+/** The report of a run as people see it: in Debian's Chromium, which `.ci/run release` installs. */
 import { mkdtempSync, rmSync, statSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'

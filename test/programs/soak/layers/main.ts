@@ -270,4 +270,4 @@ if (reason === undefined) {
   }
   if (soak.problems.length > 0) process.exitCode = 1
   else console.log('Passed.')
-} else console.log(`skipped: ${reason}`)
+} else throw new Error(`This check cannot run: ${reason}`)
