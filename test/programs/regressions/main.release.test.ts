@@ -1,66 +1,58 @@
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { temporaryFolder } from '../../compatibility/releases.ts'
 import { run } from '../../package/packed.ts'
 import { ROOT } from '../../repository.ts'
+import { CHOICES } from './conditions.ts'
+
+/** Flags that fix every condition: as given, or at its first and mildest value. */
+function only(conditions) {
+  return Object.entries(CHOICES)
+    .map(([name, [first]]) => `--set ${name}=${conditions[name] ?? first}`)
+    .join(' ')
+}
 
 describe('The comparison of two versions', { timeout: 360_000 }, () => {
-  const folder = temporaryFolder()
-  const compare = (flags: string, ...files: string[]) =>
-    run(
-      ROOT,
-      process.execPath,
-      'dist/test/programs/regressions/main.js',
-      '--out',
-      folder,
-      ...flags.split(' '),
-      ...files,
-    )
+  const cache = temporaryFolder()
+  const compare = (flags) =>
+    run(ROOT, process.execPath, 'dist/test/programs/regressions/main.js', '--cache', cache, ...flags.split(' '))
 
-  function fileWith(...steps) {
-    const file = join(folder, 'written.json')
-    writeFileSync(file, JSON.stringify({ seed: 1, members: 3, warm: true, steps }))
-    return file
-  }
-
-  it('finds the requests that 0.4 rejects when a worker leaves while its caller stalls', async () => {
-    const { code, out } = await compare('--base 0.3 --build 0.4 --family leave+stall --scenarios 20')
-    const [, file] = /^rejected requests\n {2}leave\+stall: .* see (\S+)/m.exec(out) ?? []
-    expect({ code, file }, out).toEqual({ code: 1, file: expect.stringMatching(/\.json$/) })
-    const one = await compare('--base 0.3 --build 0.4', join(folder, file))
-    const [, before, after] = /^rejected requests +(\d+) +(\d+)$/m.exec(one.out) ?? []
-    expect(Number(after)).toBeGreaterThan(Number(before))
+  it('finds that publish() waits for a slow handler in 0.5, and replays the worst seed', async () => {
+    const flags = `--base 0.4 --build 0.5 ${only({ messages: 250, awaited: true, handlerMs: 20 })}`
+    const { code, out } = await compare(`${flags} --scenarios 3`)
+    const [, seed, before, after] = /^time to publish\n.*\n +seed (\d+): (\d+) ms -> (\d+) ms/m.exec(out) ?? []
+    expect(code, out).toBe(1)
+    const one = await compare(`${flags} --replay ${seed}`)
+    expect(one.out).toContain('handlerMs=20')
+    expect(one.out).toMatch(new RegExp(`^time to publish +${before} ms +${after} ms +worse$`, 'm'))
   })
 
   it('finds nothing worse in this build than in the last release', async () => {
-    expect(await compare('--scenarios 2')).toMatchObject({ code: 0, out: expect.stringContaining('nothing got worse') })
+    expect(await compare('--scenarios 24')).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('nothing got worse'),
+    })
   })
 
-  it('counts what a long partition costs', async () => {
-    const file = fileWith(
-      { atMs: 1000, do: 'partition', groups: [['m0']] },
-      {
-        atMs: 1001,
-        do: 'call',
-        host: 'm0',
-        with: { kind: 'ask', to: 'm1', count: 3, bytes: 1, replyBytes: 1, workMs: 0 },
-      },
-      { atMs: 1002, do: 'call', host: 'm1', with: { kind: 'publish', count: 5, bytes: 1 } },
-      { atMs: 60_000, do: 'heal' },
-    )
-    const { out } = await compare('--base 0.4 --build 0.4', file)
-    expect(out).toMatch(/^rejected requests +3 +3$/m)
-    expect(out).toMatch(/^lost messages +5 +5$/m)
+  it('ends when its time is up', async () => {
+    const { out } = await compare('--base current --from 5000 --seconds 1')
+    expect(out).toMatch(/^In [1-9]\d* scenarios from seed 5000, nothing got worse/)
+  })
+
+  it('counts what a long outage costs', async () => {
+    const conditions = only({ members: 3, call: 'ask', fault: 'outage', faultMs: 75_000 })
+    const { out } = await compare(`--base 0.4 --build 0.4 --replay 1 ${conditions}`)
+    expect(out).toMatch(/^rejected requests +8 +8$/m)
+    expect(out).toMatch(/^lost messages +8 +8$/m)
     expect(out).toMatch(/^false removals +4 +4$/m)
     expect(out).toMatch(/^time to heal +[1-9]\d* ms/m)
   })
 
   it.each([
-    ['--base 0.0', [], '--base must be one of 0.1'],
-    ['--base 0.2', [], '0.2 cannot play the scenario'],
-    ['--base 0.4', [{ atMs: 1, do: 'leap', host: 'm0', byMs: 1 }], 'does not support the step leap'],
-  ])('refuses %s with the steps %j', async (flags, steps, errors) => {
-    expect(await compare(flags, fileWith(...steps))).toMatchObject({ code: 2, errors: expect.stringContaining(errors) })
+    ['--base 0.0', '--base must be a built folder'],
+    ['--base 0.2', 'The base cannot play --replay'],
+    ['--set fault=flood', '--set fault must be one of none'],
+    ['--seconds 0', '--seconds must be a whole number'],
+  ])('refuses %s', async (flags, errors) => {
+    expect(await compare(flags)).toMatchObject({ code: 2, errors: expect.stringContaining(errors) })
   })
 })

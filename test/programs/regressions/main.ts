@@ -1,129 +1,106 @@
 /**
  * Plays the same scenarios on two versions, and lists each measure that got worse:
  *
- *     node dist/test/programs/regressions/main.js [FILE] [--base 0.4] [--build current]
- *       [--scenarios 50] [--seed 1] [--family NAME]... [--reseed 0] [--out FOLDER]
+ *     node dist/test/programs/regressions/main.js [--base VERSION] [--build VERSION] [--from SEED] [--scenarios N]
+ *       [--seconds N] [--set NAME=VALUE]... [--replay SEED [--repeat N]] [--reseed N] [--workers N] [--cache FOLDER]
  *
- * `--scenarios` counts per family, from `--seed` on. With a scenario file, it prints all measures of that one instead.
+ * src/docs/internals/release-checks.md explains the flags.
  * The exit status is 1 if something got worse, and 2 if the versions could not be compared.
  */
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
-import { join, relative } from 'node:path'
+import { existsSync } from 'node:fs'
+import { availableParallelism } from 'node:os'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { parseScenario, scenarioText } from '../../../sim/scenario/parse.ts'
-import { shellPath } from '../../../sim/scenario/shell.ts'
-import { RELEASES, type Version } from '../../compatibility/builds.ts'
-import { isTime } from './observations.ts'
-import { playBoth, PlayError, Players, scenarioOf, type Sides } from './pairs.ts'
-import { FAMILIES } from './scenarios.ts'
-import { type Job, type Regression, regressions } from './statistics.ts'
+import { ROOT } from '../../repository.ts'
+import { CHOICES, CONDITIONS } from './conditions.ts'
+import { type Job, Players } from './pairs.ts'
+import { findingsText, pairText } from './report.ts'
+import { judge } from './verdict.ts'
 
-const VERSIONS: readonly Version[] = [...RELEASES, 'current']
-
-/** How many of the worst scenarios are saved for each line. */
-const SAVED = 3
+const DEFAULT_SCENARIOS = 800
+/** Each worker has to compile both versions before it is fast. */
+const MOST_WORKERS = 4
+/** The part of `--seconds` that goes to new scenarios. The rest is for replays. */
+const SCREENING_SHARE = 0.6
 
 async function main(): Promise<number> {
-  const { values, positionals: files } = parseArgs({
-    allowPositionals: true,
+  const { values } = parseArgs({
     options: {
-      base: { type: 'string', default: RELEASES.at(-1) },
+      base: { type: 'string' },
       build: { type: 'string', default: 'current' },
-      scenarios: { type: 'string', default: '50' },
-      seed: { type: 'string', default: '1' },
-      family: { type: 'string', multiple: true, default: [...FAMILIES] },
-      reseed: { type: 'string', default: '0' },
-      out: { type: 'string', default: join(tmpdir(), 'rollcall-regressions') },
+      from: { type: 'string' },
+      scenarios: { type: 'string' },
+      seconds: { type: 'string' },
+      set: { type: 'string', multiple: true, default: [] },
+      replay: { type: 'string' },
+      repeat: { type: 'string' },
+      reseed: { type: 'string' },
+      workers: { type: 'string' },
+      cache: { type: 'string', default: join(ROOT, 'node_modules/.cache/rollcall-regressions') },
     },
   })
-  const sides = {
-    base: oneOf('base', values.base, VERSIONS),
-    build: oneOf('build', values.build, VERSIONS),
-    reseed: whole('reseed', values.reseed, 0),
+  const whole = (flag: Exclude<keyof typeof values, 'set'>, atLeast: number): number | undefined => {
+    const given = values[flag]
+    if (given === undefined) return undefined
+    if (/^\d{1,12}$/.test(given) && Number(given) >= atLeast) return Number(given)
+    throw new Error(`--${flag} must be a whole number of at least ${atLeast}, with up to 12 digits; got ${given}`)
   }
-  for (const file of files) await showOne(sides, file)
-  if (files.length > 0) return 0
-  const first = whole('seed', values.seed, 0)
-  const seeds = Array.from({ length: whole('scenarios', values.scenarios, 2) }, (_, index) => first + index)
-  const families = [...new Set(values.family)].map((family) => oneOf('family', family, FAMILIES))
-  const jobs = seeds.flatMap((seed) => families.map((family) => ({ family, seed, repeat: 0 })))
-  return compare(sides, jobs, values.out)
-}
-
-async function compare(sides: Sides, jobs: readonly Job[], folder: string): Promise<number> {
-  const players = new Players(sides)
+  const [seed, seconds] = [whole('replay', 0), whole('seconds', 1)]
+  const scenarios = whole('scenarios', 1) ?? (seconds === undefined ? DEFAULT_SCENARIOS : Infinity)
+  const players = new Players({
+    base: await folderOf('base', values.base),
+    build: await folderOf('build', values.build),
+    reseed: whole('reseed', 0) ?? 0,
+    fixed: Object.fromEntries(values.set.map(parseCondition)),
+    workers: whole('workers', 1) ?? Math.min(MOST_WORKERS, availableParallelism()),
+    cache: values.cache,
+  })
   try {
-    const found = await regressions(await players.play(jobs), (replays) => players.play(replays))
-    report(sides, jobs.length, found, folder)
-    return found.length > 0 ? 1 : 0
-  } catch (error) {
-    if (error instanceof PlayError) error.message += `\n${command(sides, save(folder, error.scenario))}`
-    throw error
+    if (seed === undefined) return await compare(players, whole('from', 0) ?? 1, scenarios, seconds ?? Infinity)
+    const [pair] = await players.play([{ seed, repeat: whole('repeat', 0) ?? 0 }].values())
+    console.log(pairText(pair))
+    return 0
   } finally {
     await players.close()
   }
 }
 
-function report(sides: Sides, scenarios: number, found: readonly Regression[], folder: string): void {
-  const measures = new Set(found.map(({ measure }) => measure))
-  const verdict = measures.size === 0 ? 'nothing got worse' : `${measures.size} of the measures got worse`
-  console.log(`From ${sides.base} to ${sides.build}, in ${scenarios} scenarios, ${verdict}.`)
-  let example: string | undefined
-  for (const name of measures) {
-    console.log(`\n${name}`)
-    for (const line of found.filter((regression) => regression.measure === name)) {
-      const files = line.worse.slice(0, SAVED).map(({ pair }) => save(folder, pair))
-      example ??= files[0]
-      console.log(`  ${summary(line)}; see ${files.map((file) => relative(folder, file)).join(' ')}`)
-    }
+async function compare(players: Players, from: number, scenarios: number, seconds: number): Promise<number> {
+  const beganMs = performance.now()
+  const hasTime = (share = 1): boolean => performance.now() - beganMs < share * seconds * 1000
+  function* jobs(): Generator<Job> {
+    for (let seed = from; seed < from + scenarios && hasTime(SCREENING_SHARE); seed++) yield { seed, repeat: 0 }
   }
-  if (example === undefined) return
-  console.log(`\nMeans are of the scenarios that got worse. To play one on both versions:\n${command(sides, example)}`)
+  const pairs = await players.play(jobs())
+  const { findings, unexamined } = await judge(pairs, (replays) => players.play(replays.values()), hasTime)
+  const verdict = findings.length === 0 ? 'nothing got worse.' : 'these measures got worse:'
+  console.log(`In ${pairs.length} scenarios from seed ${from}, ${verdict}`)
+  if (findings.length > 0) console.log(`${findingsText(findings)}\n\nTo see one scenario, add --replay SEED.`)
+  if (unexamined > 0) console.log(`The time was up before ${unexamined} of the suspects were examined.`)
+  return findings.length > 0 ? 1 : 0
 }
 
-function summary({ measure, family, worse, better, scenarios }: Regression): string {
-  const mean = (side: 'base' | 'build'): string =>
-    format(measure, worse.reduce((sum, change) => sum + change[side], 0) / worse.length)
-  return `${family}: ${worse.length} worse, ${better.length} better of ${scenarios}; mean ${mean('base')} -> ${mean('build')}`
+/** Without a version, the last release. */
+async function folderOf(flag: string, version: string | undefined): Promise<string> {
+  if (version === 'current') return ROOT
+  if (version !== undefined && existsSync(join(version, 'dist/sim'))) return resolve(version)
+  // Importing it builds every release.
+  const { RELEASES, rootOf } = await import('../../compatibility/builds.ts')
+  const release = RELEASES.findLast((one) => version === undefined || one === version)
+  if (release !== undefined) return rootOf(release)
+  throw new Error(`--${flag} must be a built folder, current, or one of ${RELEASES.join(', ')}; got ${version}`)
 }
 
-async function showOne(sides: Sides, file: string): Promise<void> {
-  const { base, build } = await playBoth(sides, parseScenario(readFileSync(file)))
-  const row = (name: string, ...cells: string[]): void =>
-    console.log(name.padEnd(40) + cells.map((cell) => cell.padStart(12)).join(''))
-  row('', sides.base, sides.build)
-  for (const name of Object.keys({ ...base, ...build }).toSorted()) {
-    row(name, format(name, base[name]), format(name, build[name]))
-  }
-}
-
-function format(name: string, value: number | undefined): string {
-  if (!isTime(name)) return `${Number((value ?? 0).toFixed(1))}`
-  return value === undefined ? 'none' : `${Math.round(value)} ms`
-}
-
-function save(folder: string, job: Job): string {
-  const file = join(folder, `${job.family}-${job.seed}.json`)
-  mkdirSync(folder, { recursive: true })
-  writeFileSync(file, scenarioText(scenarioOf(job)))
-  return file
-}
-
-function command({ base, build, reseed }: Sides, file: string): string {
-  const program = shellPath(relative('.', process.argv[1]))
-  return `node ${program} --base ${base} --build ${build}${reseed === 0 ? '' : ` --reseed ${reseed}`} ${shellPath(file)}`
-}
-
-function oneOf<Value extends string>(flag: string, given: string | undefined, allowed: readonly Value[]): Value {
-  const value = allowed.find((one) => one === given)
-  if (value === undefined) throw new Error(`--${flag} must be one of ${allowed.join(', ')}; got ${given}`)
-  return value
-}
-
-function whole(flag: string, given: string, atLeast: number): number {
-  if (/^\d{1,9}$/.test(given) && Number(given) >= atLeast) return Number(given)
-  throw new Error(`--${flag} must be a whole number of at least ${atLeast}; got ${given}`)
+/** A numeric condition also takes numbers that are never drawn. */
+function parseCondition(text: string): [string, unknown] {
+  const [given, value] = text.split('=')
+  const name = CONDITIONS.find((one) => one === given)
+  if (name === undefined) throw new Error(`--set must name one of ${CONDITIONS.join(', ')}; got ${text}`)
+  const choices = [...new Set<unknown>(CHOICES[name])]
+  if (/^-?\d+(\.\d+)?$/.test(value) && choices.some((one) => typeof one === 'number')) return [name, Number(value)]
+  const choice = choices.find((one) => String(one) === value)
+  if (choice === undefined) throw new Error(`--set ${name} must be one of ${choices.join(', ')}; got ${value}`)
+  return [name, choice]
 }
 
 process.exitCode = await main().catch((error: Error) => {

@@ -1,112 +1,201 @@
-/**
- * Plays a scenario on one version. It drives that version's `Simulation` itself, because `play()` stops at the first
- * objection of its own checkers, and runs on for a time that differs between versions.
- */
-import type * as Sim from '../../../sim/index.ts'
-import { endMs } from '../../../sim/scenario/scenario.ts'
-import { load, type Version } from '../../compatibility/builds.ts'
-import { type Measures, Observations } from './observations.ts'
-import { type Call, CALL_KINDS, inProcess, Service } from './service.ts'
+/** Plays a scenario on one version. */
+import type { LinkOptions, Simulation } from '../../../sim/index.ts'
+import { Dice } from '../../../sim/scenario/dice.ts'
+import { firstHosts } from '../../../sim/scenario/scenario.ts'
+import type { Conditions } from './conditions.ts'
+import { type Measures, Observations, STORM } from './observations.ts'
+import { type Roles, Service } from './service.ts'
+import { loadSimulation, startProcess } from './simulator.ts'
 
-type Simulation = Sim.Simulation<Service>
-
-const FIELDS = ['seed', 'members', 'warm', 'settings', 'thread', 'sealed', 'network', 'steps']
-const ACTIONS = [
-  'call',
-  'leave',
-  'crash',
-  'vanish',
-  'restart',
-  'pause',
-  'block-service',
-  'cut',
-  'partition',
-  'heal',
-  'link',
-]
-const STEP_FIELDS = ['atMs', 'do', 'host', 'with', 'forMs', 'from', 'to', 'groups', 'options']
 const KEY = new Uint8Array(32).fill(1)
+const ROUTE_CHANGE_MS = 60
+const WORK_MS = 15_000
+const FOREVER_MS = 3_600_000
 
-/** After the last fault, a run goes on until it has settled, within these limits. */
-const LEAST_TAIL_MS = 5000
-const MOST_TAIL_MS = 60_000
+/** After the last incident, a run goes on until it has settled, within these limits. */
+const LEAST_TAIL_MS = 6000
+const MOST_TAIL_MS = 70_000
+const REST_MS = 3000
+const MOST_PACKETS = 20_000
 
-/** Throws if the version cannot play the scenario, or if the run ends with an exception. */
-export async function measure(version: Version, scenario: Sim.Scenario): Promise<Measures> {
-  try {
-    const { Simulation, parseScenario }: typeof Sim = load(version, 'rollcall/sim')
-    refuseUnsupported(parseScenario(scenario))
-    return await run(Simulation, scenario)
-  } catch (cause) {
-    throw new Error(`${version} cannot play the scenario: ${(cause as Error).message}`, { cause })
-  }
-}
-
-function refuseUnsupported(scenario: Sim.Scenario): void {
-  const unsupported = [
-    ...Object.keys(scenario).filter((field) => !FIELDS.includes(field)),
-    ...scenario.steps.flatMap((step) => {
-      if (!ACTIONS.includes(step.do)) return [`the step ${step.do}`]
-      if (step.do === 'call' && !CALL_KINDS.includes((step.with as Call | null)?.kind ?? '')) {
-        return [`the call ${JSON.stringify(step.with)}`]
-      }
-      return Object.keys(step).flatMap((field) => (STEP_FIELDS.includes(field) ? [] : `${step.do}.${field}`))
-    }),
-  ]
-  if (unsupported.length > 0) throw new Error(`the comparison does not support ${[...new Set(unsupported)].join(', ')}`)
-}
-
-async function run(Simulation: typeof Sim.Simulation, scenario: Sim.Scenario): Promise<Measures> {
-  const { seed, members, warm, settings, thread, sealed, network, steps } = scenario
-  const calls = steps.flatMap((step) => (step.do === 'call' ? [step.with as Call] : []))
-  const lease = calls.find((call) => call.kind === 'lease')
-  const sim: Simulation = new Simulation({
+/** `root` is the folder of a built version. Throws if the run ends with an exception. */
+export async function measure(root: string, conditions: Conditions, seed: number): Promise<Measures> {
+  const { members, keys, thread, profile, suspicionFactor } = conditions
+  const seeds = firstHosts({ members }).slice(0, { one: 1, three: 3, all: members }[conditions.seeds])
+  const sim = new (loadSimulation(root))({
     seed,
     members,
-    warm,
-    network,
+    warm: true,
     checks: false,
-    options: () => ({ ...settings, thread, ...(sealed ? { keys: [KEY] } : {}) }),
-    service: (host) => new Service(sim, host, seen, lease),
+    network: route(conditions, 'faster'),
+    options: () => ({
+      seeds,
+      thread,
+      profile,
+      ...(suspicionFactor === 'default' ? {} : { suspicionFactor }),
+      ...(keys ? { keys: [KEY] } : {}),
+    }),
   })
-  const seen = new Observations(sim)
   try {
-    for (const step of steps) sim.at(step.atMs, () => perform(sim, seen, step))
-    const quietMs = endMs(scenario)
-    await sim.run(quietMs + LEAST_TAIL_MS)
-    while (!seen.isSettled && sim.now < quietMs + MOST_TAIL_MS) await sim.run(1000)
-    return seen.measures(quietMs)
+    return await new Run(sim, conditions).play()
   } finally {
     await sim[Symbol.asyncDispose]()
   }
 }
 
-function perform(sim: Simulation, seen: Observations, step: Sim.Step): void {
-  const isEnding = step.do === 'leave' || step.do === 'crash' || step.do === 'vanish' || step.do === 'restart'
-  if (isEnding && sim.running.includes(step.host)) seen.ends(sim.cluster(step.host), step.do === 'leave')
-  switch (step.do) {
-    case 'call':
-      return inProcess(sim, step.host, (service) => service.call(step.with as Call))
-    case 'leave':
-      inProcess(sim, step.host, (service) => service.drain())
-      return sim.leave(step.host)
-    case 'crash':
-    case 'vanish':
-    case 'restart':
-      return sim[step.do](step.host)
-    case 'pause':
-      return sim.pause(step.host, step.forMs)
-    case 'block-service':
-      return sim.blockService(step.host, step.forMs)
-    case 'cut':
-      return sim.cut(step.from, step.to)
-    case 'partition':
-      return sim.partition(...step.groups)
-    case 'heal':
-      return sim.heal(...(step.groups ?? []))
-    case 'link':
-      return sim.link(step.from, step.to, step.options)
-    default:
-      throw new Error(`the comparison does not support the step ${step.do}`)
+function route(conditions: Conditions, longIf: Conditions['route']): LinkOptions {
+  const oneWayMs = (conditions.roundTripMs + (conditions.route === longIf ? ROUTE_CHANGE_MS : 0)) / 2
+  return { latencyMs: [oneWayMs, oneWayMs + 0.2] }
+}
+
+class Run {
+  readonly #sim: Simulation
+  readonly #conditions: Conditions
+  readonly #roles: Roles
+  readonly #seen: Observations
+  readonly #dice: Dice
+  /** Key: host. */
+  readonly #services = new Map<string, Service>()
+
+  constructor(sim: Simulation, conditions: Conditions) {
+    this.#sim = sim
+    this.#conditions = conditions
+    this.#seen = new Observations(sim)
+    this.#dice = new Dice(sim.seed, 'regressions')
+    const sender = conditions.sender === 'newcomer' ? 'job' : sim.hosts[conditions.members - 1]
+    const others = sim.hosts.filter((host) => host !== sender).toReversed()
+    const receivers = conditions.receivers === 'all' ? others : others.slice(0, 1)
+    this.#roles = { sender, receivers, bystander: others.at(1), voters: sim.hosts.slice(-3) }
+  }
+
+  async play(): Promise<Measures> {
+    const [sim, seen] = [this.#sim, this.#seen]
+    await sim.run(0)
+    for (const host of sim.hosts) this.#serve(host)
+    const loadMs = this.#dice.whole(5000, 6000)
+    if (this.#conditions.sender === 'newcomer') sim.at(loadMs, () => this.#start(this.#roles.sender))
+    const quietMs = this.#scheduleIncidents(loadMs)
+    this.#scheduleLoad(loadMs)
+    await this.#runWhile(() => sim.now < quietMs + LEAST_TAIL_MS)
+    seen.add('packets', sim.stats().network.sent)
+    seen.add('kilobytes', sim.stats().network.sentBytes / 1000)
+    await this.#runWhile(() => !seen.isSettled && sim.now < quietMs + MOST_TAIL_MS)
+    const { sent } = sim.stats().network
+    if (sent > MOST_PACKETS) return { [STORM]: 1 }
+    await sim.run(REST_MS)
+    seen.add('packets at rest', sim.stats().network.sent - sent)
+    return seen.measures()
+  }
+
+  async #runWhile(test: () => boolean): Promise<void> {
+    while (test() && this.#sim.stats().network.sent <= MOST_PACKETS) await this.#sim.run(1000)
+  }
+
+  #serve(host: string): Service {
+    const { datagramMs } = this.#conditions
+    if (datagramMs > 0) this.#sim.busy(host, FOREVER_MS, { lateMs: 0.001, datagramMs })
+    const service = new Service(this.#sim, host, this.#conditions, this.#roles, this.#seen)
+    this.#services.set(host, service)
+    return service
+  }
+
+  #start(host: string): void {
+    const { now } = this.#sim
+    const started = startProcess(this.#sim, host)
+    const service = this.#serve(host)
+    started.then(
+      () => {
+        this.#seen.took('time to start', now)
+        if (host === this.#roles.sender) void service.produce()
+      },
+      () => this.#seen.add('failed starts'),
+    )
+  }
+
+  #scheduleLoad(atMs: number): void {
+    const sim = this.#sim
+    const { sender, receivers } = this.#roles
+    const { senderSliceMs, receiverSliceMs, clockStepMs } = this.#conditions
+    sim.at(500, () => this.#services.get(receivers[0])?.announce())
+    sim.at(atMs - 1000, () => {
+      if (!this.#services.has(sender)) return
+      this.#services.get(sender)?.poll(receivers[0])
+      this.#services.get(receivers[0])?.poll(sender)
+    })
+    for (const host of receiverSliceMs > 0 ? receivers : []) {
+      sim.at(atMs - this.#dice.whole(1, receiverSliceMs), () => sim.work(host, WORK_MS, receiverSliceMs))
+    }
+    sim.at(atMs, () => {
+      if (this.#conditions.sender === 'member') void this.#services.get(sender)?.produce()
+      if (senderSliceMs > 0) sim.work(sender, WORK_MS, senderSliceMs)
+    })
+    sim.at(atMs + 3 * this.#conditions.roundTripMs, () => sim.network(route(this.#conditions, 'slower')))
+    if (clockStepMs !== 0) sim.at(atMs + 3000, () => sim.leapWallClock(sender, clockStepMs))
+  }
+
+  /** Returns when the last one is over. */
+  #scheduleIncidents(loadMs: number): number {
+    const { fault, faultAfterMs, faultMs, second, secondAfterMs } = this.#conditions
+    const beginMs = loadMs + faultAfterMs
+    const endMs = fault === 'none' ? beginMs + 1500 : this.#scheduleFault(beginMs, faultMs)
+    if (second === 'none') return endMs
+    if (second === 'again') return this.#scheduleFault(endMs + Math.abs(secondAfterMs), Math.min(faultMs, 7000))
+    const secondMs = Math.max(beginMs + 1, endMs + secondAfterMs)
+    const [host] = this.#roles.receivers
+    this.#sim.at(secondMs, () => {
+      if (second === 'leave') return this.#services.get(host)?.end('leave')
+      this.#seen.ends(this.#sim.cluster(host), second)
+      if (second === 'restart') this.#start(host)
+      else this.#sim[second](host)
+    })
+    return Math.max(endMs, secondMs)
+  }
+
+  #scheduleFault(atMs: number, forMs: number): number {
+    const sim = this.#sim
+    const { sender, receivers } = this.#roles
+    const choices = { sender: [sender], receiver: [receivers[0]], pair: sim.hosts.slice(0, 2), newcomer: ['late'] }
+    const victims = choices[this.#conditions.victim]
+    sim.at(atMs, () => {
+      for (const host of victims) if (!this.#services.has(host)) this.#start(host)
+      this.#disturb(victims, forMs)
+    })
+    sim.at(atMs + forMs, () => {
+      sim.heal()
+      this.#seen.repaired()
+    })
+    return atMs + forMs
+  }
+
+  #disturb(victims: readonly string[], forMs: number): void {
+    const sim = this.#sim
+    const others = sim.hosts.filter((host) => !victims.includes(host))
+    const links = (options: LinkOptions): void => {
+      for (const victim of victims) {
+        for (const other of others) {
+          sim.link(victim, other, options)
+          sim.link(other, victim, options)
+        }
+      }
+    }
+    const { fault } = this.#conditions
+    switch (fault) {
+      case 'outage':
+        return others.length > 0 ? sim.partition(victims) : undefined
+      case 'firewall':
+        if (others.length < 2) return
+        sim.cut(victims, others.slice(1))
+        return sim.cut(others.slice(1), victims)
+      case 'one-way':
+        return others.length > 0 ? sim.cut(others, victims) : undefined
+      case 'pause':
+        return victims.forEach((host) => sim.pause(host, forMs))
+      case 'block':
+        return victims.forEach((host) => sim.blockService(host, forMs))
+      case 'loss':
+      case 'slow-link':
+        links(fault === 'loss' ? { loss: 0.15 } : { bytesPerSecond: 200_000 })
+        return sim.at(sim.now + forMs, () => links({}))
+    }
   }
 }

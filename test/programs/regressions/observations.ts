@@ -1,37 +1,47 @@
-/** Turns what the services of one run see into measures. Less is better in each. */
+/** Turns what the services of one run see into measures. Less is better in each, so a rate is given as a time. */
 import type { Simulation } from '../../../sim/index.ts'
 import type { Cluster, Member } from '../../../src/index.ts'
 
 /** Key: the measure. A count that is missing is zero, and a time that is missing does not apply to the run. */
 export type Measures = Record<string, number>
 
+/** The only measure of a run that was stopped because it sent too many packets. */
+export const STORM = 'packet storms'
+
 export function isTime(measure: string): boolean {
-  return measure.startsWith('time ') || measure === 'lease vacancy'
+  return measure.startsWith('time ')
 }
 
 interface Ending {
-  readonly cluster: Cluster
-  readonly isGraceful: boolean
+  readonly self: Member
+  readonly how: string
   readonly atMs: number
   /** When the last peer removed it. */
   removedMs?: number
-  endedMs?: number
 }
 
+/** Missing messages are waited for until nothing has been sent or received for this long. */
+const SILENCE_MS = 9000
+const LEAST_MESSAGES_FOR_RATE = 100
+
 export class Observations {
-  readonly #sim: Pick<Simulation, 'now' | 'running' | 'cluster'>
+  readonly #sim: Simulation
   readonly #counts: Measures = {}
+  /** The samples of each time. Their mean is the measure. */
+  readonly #times: Record<string, number[]> = {}
   /** Key: instance. */
   readonly #endings = new Map<Member['instance'], Ending>()
-  readonly #requests = new Set<{ readonly caller: Cluster }>()
-  readonly #requestMs: number[] = []
+  /** The members that have not yet been listed by all, and when they started. */
+  readonly #newcomers = new Map<Cluster, number>()
+  readonly #requests = new Set<{ readonly caller: Cluster; readonly kind: string }>()
   readonly #candidates = new Set<Cluster>()
   readonly #holders = new Set<Cluster>()
-  #vacantMs: number | undefined
+  readonly #load = { sent: 0, received: 0, firstMs: Infinity, lastMs: 0 }
   #leaseChangedMs = 0
-  #joinedMs = 0
+  /** When the last fault ended, unless all have listed each other since. */
+  #repairedMs: number | undefined
 
-  constructor(sim: Pick<Simulation, 'now' | 'running' | 'cluster'>) {
+  constructor(sim: Simulation) {
     this.#sim = sim
   }
 
@@ -39,51 +49,74 @@ export class Observations {
     this.#counts[measure] = (this.#counts[measure] ?? 0) + count
   }
 
-  asked(caller: Cluster, reply: Promise<unknown>): void {
-    const request = { caller }
+  took(measure: string, sinceMs: number, untilMs: number = this.#sim.now): void {
+    const samples = (this.#times[measure] ??= [])
+    samples.push(untilMs - sinceMs)
+  }
+
+  /** A process has just started. */
+  watch(cluster: Cluster): void {
+    const { now } = this.#sim
+    cluster.on('warning', ({ code }) => this.add(`warning ${code}`))
+    cluster.on('join', () => this.#checkLists())
+    cluster.on('leave', (member, reason) => this.#removed(member, reason))
+    if (now > 0) this.#newcomers.set(cluster, now)
+  }
+
+  sent(count: number): void {
+    this.#load.sent += count
+    this.#load.firstMs = Math.min(this.#load.firstMs, this.#sim.now)
+    this.#load.lastMs = this.#sim.now
+  }
+
+  received(offeredMs: number): void {
+    this.#load.received++
+    this.#load.lastMs = this.#sim.now
+    this.took('time to deliver', offeredMs)
+  }
+
+  asked(caller: Cluster, to: string, reply: Promise<unknown>, kind: 'request' | 'poll'): void {
+    const request = { caller, kind }
     const askedMs = this.#sim.now
     this.#requests.add(request)
-    const settle = (isRejected: boolean): void => {
-      if (!this.#requests.delete(request)) return
-      this.#requestMs.push(this.#sim.now - askedMs)
-      if (isRejected) this.add('rejected requests')
-    }
     reply.then(
-      () => settle(false),
-      () => settle(true),
+      () => this.#requests.delete(request) && this.took(`time to answer a ${kind}`, askedMs),
+      () => {
+        if (!this.#requests.delete(request)) return
+        const ending = [...this.#endings.values()].find(({ self }) => self.name === to)
+        this.add(`rejected ${kind}s`)
+        this.took(`time to reject a ${kind}`, Math.max(askedMs, ending?.atMs ?? 0))
+      },
     )
   }
 
-  /** A step is about to end this member. */
-  ends(cluster: Cluster, isGraceful: boolean): void {
-    this.#endings.set(cluster.self.instance, { cluster, isGraceful, atMs: this.#sim.now })
+  /** This member is about to end. */
+  ends(cluster: Cluster, how: string): void {
+    const { self } = cluster
+    this.#endings.set(self.instance, { self, how, atMs: this.#sim.now })
+    this.#newcomers.delete(cluster)
   }
 
   /** Its process has ended. Its open requests count as rejected. */
   ended(cluster: Cluster): void {
     const ending = this.#endings.get(cluster.self.instance)
-    if (ending !== undefined) ending.endedMs = this.#sim.now
+    if (ending?.how === 'leave') this.took('time to leave', ending.atMs)
     for (const request of this.#requests) {
-      if (request.caller === cluster && this.#requests.delete(request)) this.add('rejected requests')
+      if (request.caller === cluster && this.#requests.delete(request)) this.add(`rejected ${request.kind}s`)
     }
     this.holds(cluster, false)
     this.#candidates.delete(cluster)
+    this.#checkLists()
   }
 
-  joined(): void {
-    this.#joinedMs = this.#sim.now
-  }
-
-  removed({ instance }: Member, reason: string): void {
-    const ending = this.#endings.get(instance)
-    if (ending === undefined) return this.add('false removals')
-    ending.removedMs = this.#sim.now
-    if (ending.isGraceful && reason === 'failed') this.add('leaves seen as failures')
+  /** A fault has ended. */
+  repaired(): void {
+    this.#repairedMs ??= this.#sim.now
+    this.#checkLists()
   }
 
   competes(cluster: Cluster): void {
     this.#accountVacancy()
-    this.#vacantMs ??= 0
     this.#candidates.add(cluster)
   }
 
@@ -93,51 +126,63 @@ export class Observations {
     else this.#holders.delete(cluster)
   }
 
-  /** Whether every running member lists exactly the running members, and no request is open. */
+  /** Whether every running member lists exactly the running members, and no request or message is under way. */
   get isSettled(): boolean {
     const running = this.#running()
-    return this.#requests.size === 0 && this.#allListed() && running.every(({ size }) => size === running.length)
+    const { sent, received, lastMs } = this.#load
+    if (this.#requests.size > 0 || (received < sent && this.#sim.now - lastMs < SILENCE_MS)) return false
+    return running.every((cluster) => cluster.size === running.length && allList(running, cluster))
   }
 
-  /** `quietMs` is when the last fault ended. What has not happened by now counts as happening now. */
-  measures(quietMs: number): Measures {
-    const { now } = this.#sim
-    this.#accountVacancy()
-    const endings = [...this.#endings.values()]
-    const leaves = endings.filter(({ isGraceful }) => isGraceful)
-    const crashes = endings.filter(({ isGraceful }) => !isGraceful)
-    const untilRemoved = ({ cluster: { self }, atMs, removedMs = atMs }: Ending): number =>
-      (this.#running().some((cluster) => lists(cluster, self)) ? now : removedMs) - atMs
-    const times = Object.entries({
-      'time to detect': crashes.map(untilRemoved),
-      'time to leave': leaves.map(({ atMs, endedMs = now }) => endedMs - atMs),
-      'time to notice a leave': leaves.map(untilRemoved),
-      'time to heal': [Math.max(0, (this.#allListed() ? this.#joinedMs : now) - quietMs)],
-      'time to settle a request': this.#requestMs,
-      'lease vacancy': this.#vacantMs === undefined ? [] : [this.#vacantMs],
-    }).filter(([, values]) => values.length > 0)
-    return {
-      ...this.#counts,
-      'unsettled requests': this.#requests.size,
-      ...Object.fromEntries(times.map(([name, values]) => [name, values.reduce((a, b) => a + b) / values.length])),
+  /** Ends the observation. What has not happened by now counts as happening now. */
+  measures(): Measures {
+    const { sent, received, firstMs, lastMs } = this.#load
+    if (this.#candidates.size > 0 && this.#holders.size === 0) this.add('leases left vacant')
+    this.add('unsettled requests', this.#requests.size)
+    this.add('lost messages', Math.max(0, sent - received))
+    if (received >= LEAST_MESSAGES_FOR_RATE) this.add('time per 1,000 messages', (1000 * (lastMs - firstMs)) / received)
+    if (this.#repairedMs !== undefined) this.took('time to heal', this.#repairedMs)
+    for (const startedMs of this.#newcomers.values()) this.took('time to join', startedMs)
+    for (const { self, how, atMs, removedMs = atMs } of this.#endings.values()) {
+      const isListed = this.#running().some((cluster) => lists(cluster, self))
+      this.took(`time to notice: ${how}`, atMs, isListed ? this.#sim.now : removedMs)
     }
+    const means = Object.entries(this.#times).map(([name, all]) => [name, all.reduce((a, b) => a + b) / all.length])
+    return { ...this.#counts, ...Object.fromEntries(means) }
+  }
+
+  #removed({ instance }: Member, reason: string): void {
+    const ending = this.#endings.get(instance)
+    if (ending === undefined) return this.add('false removals')
+    ending.removedMs = this.#sim.now
+    if (ending.how === 'leave' && reason === 'failed') this.add('leaves seen as failures')
+  }
+
+  #checkLists(): void {
+    if (this.#newcomers.size === 0 && this.#repairedMs === undefined) return
+    const running = this.#running()
+    for (const [cluster, startedMs] of this.#newcomers) {
+      if (allList(running, cluster) && this.#newcomers.delete(cluster)) this.took('time to join', startedMs)
+    }
+    if (this.#repairedMs === undefined || !running.every((cluster) => allList(running, cluster))) return
+    this.took('time to heal', this.#repairedMs)
+    this.#repairedMs = undefined
   }
 
   #running(): Cluster[] {
     return this.#sim.running.map((host) => this.#sim.cluster(host))
   }
 
-  #allListed(): boolean {
-    const running = this.#running()
-    return running.every((cluster) => running.every(({ self }) => lists(cluster, self)))
-  }
-
   #accountVacancy(): void {
     const { now } = this.#sim
     const isVacant = this.#candidates.size > 0 && this.#holders.size === 0
-    if (isVacant) this.#vacantMs = (this.#vacantMs ?? 0) + now - this.#leaseChangedMs
+    if (isVacant) this.add('time without a lease holder', now - this.#leaseChangedMs)
     this.#leaseChangedMs = now
   }
+}
+
+function allList(clusters: readonly Cluster[], { self }: Cluster): boolean {
+  return clusters.every((cluster) => lists(cluster, self))
 }
 
 function lists(cluster: Cluster, { name, instance }: Member): boolean {

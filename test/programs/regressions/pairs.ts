@@ -1,90 +1,89 @@
-/** Plays generated scenarios on both versions, in one worker thread per core. */
+/** Plays scenarios on both versions, in worker threads. */
 import { once } from 'node:events'
-import { availableParallelism } from 'node:os'
-import { isMainThread, parentPort, Worker, workerData } from 'node:worker_threads'
-import type { Scenario } from '../../../sim/index.ts'
-import type { Version } from '../../compatibility/builds.ts'
+import { isMainThread, parentPort, Worker } from 'node:worker_threads'
+import { Cache } from './cache.ts'
+import { type Conditions, draw } from './conditions.ts'
 import { measure } from './measure.ts'
-import { generate } from './scenarios.ts'
-import type { Job, Pair } from './statistics.ts'
+import type { Measures } from './observations.ts'
 
-export interface Sides {
-  readonly base: Version
-  readonly build: Version
-  /** Added to the simulation's seed on the build. The steps stay the same. */
+/** A scenario. Each `repeat` has the same conditions, and other seeds for the simulations. */
+export interface Job {
+  readonly seed: number
+  readonly repeat: number
+}
+
+export interface Pair extends Job {
+  readonly conditions: Conditions
+  readonly base: Measures
+  readonly build: Measures
+}
+
+export interface Setup {
+  /** The folders of the built versions. */
+  readonly base: string
+  readonly build: string
+  /** Added to the simulation's seed on the build. */
   readonly reseed: number
+  readonly fixed: Partial<Conditions>
+  readonly workers: number
+  readonly cache: string
 }
 
-/** Each worker has to compile both versions before it is fast. */
-const MOST_WORKERS = 4
+/** Above any seed plus any `reseed`, so that no replay shares a seed with an earlier run. */
+const SEEDS_APART = 1e13
 
-/** Above any `--seed` plus any `--reseed`, so that no replay shares a seed with an earlier run. */
-const SEEDS_APART = 1e10
-
-export class PlayError extends Error {
-  readonly scenario: Job
-
-  constructor(message: string, scenario: Job) {
-    super(message)
-    this.scenario = scenario
-  }
-}
+/** A simulation makes much short-lived garbage. */
+const resourceLimits = { maxYoungGenerationSizeMb: 192 }
 
 export class Players {
+  readonly #setup: Setup
   readonly #workers: readonly Worker[]
-  /** Bound: the jobs of one comparison. */
-  readonly #played = new Map<string, Pair>()
+  readonly #caches: Readonly<Record<'base' | 'build', Cache>>
 
-  constructor(sides: Sides) {
-    const start = (): Worker => new Worker(new URL(import.meta.url), { workerData: sides })
-    this.#workers = Array.from({ length: Math.min(MOST_WORKERS, availableParallelism()) }, start)
+  constructor(setup: Setup) {
+    this.#setup = setup
+    this.#caches = { base: new Cache(setup.cache, setup.base), build: new Cache(setup.cache, setup.build) }
+    this.#workers = Array.from(
+      { length: setup.workers },
+      () => new Worker(new URL(import.meta.url), { resourceLimits }),
+    )
   }
 
-  /** Plays the jobs that are new. Rejects with a {@link PlayError} at the first that fails. */
-  async play(jobs: readonly Job[]): Promise<Pair[]> {
-    const queue = jobs.filter((job) => !this.#played.has(keyOf(job))).values()
+  /** Takes each job when a worker is free. Rejects at the first run that ends with an exception. */
+  async play(jobs: IterableIterator<Job>): Promise<Pair[]> {
+    const pairs: Pair[] = []
     const work = async (worker: Worker): Promise<void> => {
-      for (const job of queue) {
-        worker.postMessage(job, [])
-        const [result] = await once(worker, 'message')
-        if (typeof result === 'string') throw new PlayError(result, job)
-        this.#played.set(keyOf(job), result)
-      }
+      for (const job of jobs) pairs.push(await this.#playBoth(worker, job))
     }
     await Promise.all(this.#workers.map(work))
-    return jobs.flatMap((job) => this.#played.get(keyOf(job)) ?? [])
+    return pairs.toSorted((one, other) => one.seed - other.seed || one.repeat - other.repeat)
   }
 
   async close(): Promise<void> {
     await Promise.all(this.#workers.map((worker) => worker.terminate()))
   }
-}
 
-export function scenarioOf({ family, seed, repeat }: Job): Scenario {
-  return { ...generate(family, seed), seed: seed + repeat * SEEDS_APART }
-}
-
-/** Throws if a version cannot play the scenario. */
-export async function playBoth(
-  { base, build, reseed }: Sides,
-  scenario: Scenario,
-): Promise<Pick<Pair, 'base' | 'build'>> {
-  return {
-    base: await measure(base, scenario),
-    build: await measure(build, { ...scenario, seed: scenario.seed + reseed }),
+  async #playBoth(worker: Worker, { seed, repeat }: Job): Promise<Pair> {
+    const conditions = draw(seed, this.#setup.fixed)
+    const play = (side: 'base' | 'build', offset: number): Promise<Measures> =>
+      this.#caches[side].get([conditions, seed + offset], () => {
+        worker.postMessage([this.#setup[side], conditions, seed + offset], [])
+        return once(worker, 'message').then(
+          ([measures]) => measures,
+          (cause: Error) => {
+            throw new Error(`The ${side} cannot play --replay ${seed} --repeat ${repeat}: ${cause.message}`, { cause })
+          },
+        )
+      })
+    // Equal seeds take noise out of the first run. The replays are tested as independent samples.
+    const base = await play('base', repeat * SEEDS_APART)
+    const build = await play('build', this.#setup.reseed - repeat * SEEDS_APART)
+    return { seed, repeat, conditions, base, build }
   }
 }
 
-function keyOf({ family, seed, repeat }: Job): string {
-  return `${family} ${seed} ${repeat}`
-}
-
 if (!isMainThread) {
-  parentPort?.on('message', async (job: Job) => {
-    const result = await playBoth(workerData, scenarioOf(job)).then(
-      (measures) => ({ ...job, ...measures }),
-      (error: Error) => error.message,
-    )
-    parentPort?.postMessage(result, [])
-  })
+  parentPort?.on('message', async (run: Parameters<typeof measure>) =>
+    parentPort?.postMessage(await measure(...run), []),
+  )
 }

@@ -1,130 +1,181 @@
 /** The service on every simulated host: an ordinary user of the public API, which notes what it sees. */
-import type { Host, Simulation } from '../../../sim/index.ts'
+import type { Simulation } from '../../../sim/index.ts'
+import type { VirtualProcess } from '../../../sim/process/process.ts'
+import type { Cluster } from '../../../src/index.ts'
+import type { Conditions } from './conditions.ts'
 import type { Observations } from './observations.ts'
 
-type Burst = { readonly count: number; readonly bytes: number }
-
-/** The payload of a `call` step. The responder of an `ask` works for `workMs` before it replies. */
-export type Call =
-  | (Burst & { readonly kind: 'ask'; readonly to: string; readonly replyBytes: number; readonly workMs: number })
-  | (Burst & { readonly kind: 'send'; readonly to: string })
-  | (Burst & { readonly kind: 'publish' | 'broadcast' })
-  | { readonly kind: 'lease'; readonly voters: readonly string[]; readonly leaseMs: number }
-
-export type LeaseCall = Extract<Call, { kind: 'lease' }>
-
-export const CALL_KINDS: readonly string[] = ['ask', 'send', 'publish', 'broadcast', 'lease']
-
-interface Payload {
-  readonly kind: string
-  readonly padding: string
-  readonly replyBytes?: number
-  readonly workMs?: number
+export interface Roles {
+  readonly sender: string
+  readonly receivers: readonly string[]
+  readonly bystander: string | undefined
+  readonly voters: readonly string[]
 }
 
-const NAME = 'regressions'
-const ASK_TIMEOUT_MS = 10_000
+type Payload = readonly [kind: Conditions['call'] | 'poll' | 'announcement', offeredMs: number, padding?: string]
+
+/** Over all receivers. It bounds the cost of a scenario. */
+const MOST_DELIVERIES = 1000
+const LEAST_MESSAGES = 8
+const MOST_BROADCASTS = 16
+const MOST_BROADCAST_BYTES = 800
+
+const RHYTHMS = {
+  'one-off': { rounds: 1, everyMs: 0 },
+  periodic: { rounds: 8, everyMs: 700 },
+  steady: { rounds: 60, everyMs: 50 },
+}
+
+const ASK_TIMEOUT_MS = 30_000
+const POLL_MS = 9000
+const POLL_REPLY = '.'.repeat(20_000)
 
 export class Service {
-  readonly #sim: Simulation<Service>
-  readonly #host: Host
+  readonly #sim: Simulation
+  readonly #cluster: Cluster
+  readonly #process: VirtualProcess
+  readonly #conditions: Conditions
+  readonly #roles: Roles
   readonly #seen: Observations
-  /** The replies to the requests in progress. */
-  readonly #jobs = new Set<() => void>()
-  #isDraining = false
+  readonly #startedMs: number
+  /** The replies to the polls in progress. */
+  readonly #polls = new Set<() => void>()
 
-  constructor(sim: Simulation<Service>, host: Host, seen: Observations, lease: LeaseCall | undefined) {
+  constructor(sim: Simulation, host: string, conditions: Conditions, roles: Roles, seen: Observations) {
+    const cluster = sim.cluster(host)
     this.#sim = sim
-    this.#host = host
+    this.#cluster = cluster
+    this.#process = sim.surroundingsOf(host) as VirtualProcess
+    this.#conditions = conditions
+    this.#roles = roles
     this.#seen = seen
-    const { cluster, name, signal } = host
-    for (const method of ['ask', 'topic', 'lease']) {
-      if (!(method in cluster)) throw new Error(`it has no cluster.${method}()`)
-    }
-    signal.addEventListener('abort', () => seen.ended(cluster))
-    cluster.on('warning', ({ code }) => seen.add(`warning ${code}`))
-    cluster.on('join', () => seen.joined())
-    cluster.on('leave', (member, reason) => seen.removed(member, reason))
+    this.#startedMs = sim.now
+    seen.watch(cluster)
+    this.#process.whenEnded(() => seen.ended(cluster))
     cluster.on('message', ({ data, reply }) => this.#receive(data as Payload, reply))
-    const topic = cluster.topic(NAME)
-    topic.on('gap', () => seen.add('gaps'))
-    topic.subscribe((_data, from) => seen.add('lost messages', from.name === name ? 0 : -1))
-    // A voter votes from its start, but competes only after a call.
-    if (lease?.voters.includes(name)) void this.#open(lease).release()
+    if (conditions.call === 'publish') this.#subscribe(host)
+    if (conditions.lease && roles.voters.includes(host)) this.#compete()
   }
 
-  call(call: Call): void {
-    if (this.#isDraining) return
-    if (call.kind === 'lease') return this.#compete(call)
-    for (let left = call.count; left > 0; left--) this.#send(call)
+  /** Sends a broadcast that members who start later should not get. */
+  announce(): void {
+    this.#cluster.broadcast(['announcement', this.#sim.now]).catch(ignore)
   }
 
-  /** Replies to all open requests, as a worker does before it leaves. */
-  drain(): void {
-    this.#isDraining = true
-    for (const finish of this.#jobs) finish()
+  /** Makes a long request, so that one is open during most incidents. */
+  poll(to: string): void {
+    void this.#ask(to, ['poll', this.#sim.now])
   }
 
-  /** A message counts as lost until it is received. */
-  #send(call: Exclude<Call, LeaseCall>): void {
-    const { cluster, name } = this.#host
-    const seen = this.#seen
-    const payload = { kind: call.kind, padding: '.'.repeat(call.bytes) }
-    const others = this.#sim.running.filter((host) => host !== name).length
-    switch (call.kind) {
-      case 'ask': {
-        const request = { ...payload, replyBytes: call.replyBytes, workMs: call.workMs }
-        return seen.asked(cluster, cluster.ask(call.to, request, { timeoutMs: ASK_TIMEOUT_MS }))
-      }
-      case 'send':
-        seen.add('lost messages')
-        return void cluster.send(call.to, payload)
-      case 'publish':
-        seen.add('lost messages', others)
-        return void cluster.topic(NAME).publish(payload).catch(ignore)
-      case 'broadcast':
-        seen.add('lost broadcasts', others)
-        return void cluster.broadcast(payload).catch(ignore)
+  /** Sends the scenario's load, and then ends as the scenario says. */
+  async produce(): Promise<void> {
+    const { call, load, messages, bytes, megabytes, awaited, ending } = this.#conditions
+    const padding = '.'.repeat(call === 'broadcast' ? Math.min(bytes, MOST_BROADCAST_BYTES) : bytes)
+    const share = Math.ceil(Math.min(MOST_DELIVERIES, (1e6 * megabytes) / bytes) / this.#roles.receivers.length)
+    const count = Math.min(messages, call === 'broadcast' ? MOST_BROADCASTS : Math.max(LEAST_MESSAGES, share))
+    const { rounds, everyMs } = RHYTHMS[load]
+    await new Promise<void>((resolve) => this.#process.told(resolve))
+    const beganMs = this.#sim.now
+    for (let index = 0; index < count && !this.#process.ended; index++) {
+      const dueMs = beganMs + everyMs * Math.floor((index * rounds) / count)
+      if (dueMs > this.#sim.now) await this.#sleep(dueMs - this.#sim.now)
+      const done = this.#send([call, dueMs, padding]).catch(() => this.#seen.add('rejected calls'))
+      if (awaited) await done
     }
+    if (ending !== 'stay') this.end(ending)
   }
 
-  #receive({ kind, replyBytes = 0, workMs = 0 }: Payload, reply: (data: unknown) => unknown): void {
-    if (kind !== 'ask') return this.#seen.add(kind === 'broadcast' ? 'lost broadcasts' : 'lost messages', -1)
-    const finish = (): void => {
-      if (this.#jobs.delete(finish)) reply('.'.repeat(replyBytes))
-    }
-    this.#jobs.add(finish)
-    if (workMs === 0 || this.#isDraining) return finish()
-    const { name, signal } = this.#host
-    this.#sim.at(this.#sim.now + workMs, () => {
-      if (!signal.aborted && this.#jobs.has(finish)) inProcess(this.#sim, name, finish)
+  /** Replies to the open polls first, as a worker does. */
+  end(how: 'leave' | 'close'): void {
+    const { leaveTimeoutMs: timeoutMs } = this.#conditions
+    this.#process.told(() => {
+      for (const finish of this.#polls) finish()
+      this.#seen.ends(this.#cluster, how)
+      void (how === 'close' ? this.#cluster.close() : this.#cluster.leave(timeoutMs === 'default' ? {} : { timeoutMs }))
     })
   }
 
-  #open({ voters, leaseMs }: LeaseCall) {
-    return this.#host.cluster.lease(NAME, { voters, leaseMs })
+  async #send(payload: Payload): Promise<unknown> {
+    const [kind, offeredMs] = payload
+    const { receivers } = this.#roles
+    this.#seen.sent(kind === 'broadcast' ? this.#sim.hosts.length - 1 : receivers.length)
+    switch (kind) {
+      case 'ask':
+        return Promise.all(receivers.map((to) => this.#ask(to, payload)))
+      case 'send':
+        return receivers.map((to) => this.#cluster.send(to, payload))
+      case 'broadcast':
+        return this.#cluster.broadcast(payload)
+      default:
+        await this.#cluster.topic('load').publish(payload)
+        return this.#seen.took('time to publish', offeredMs)
+    }
   }
 
-  #compete(call: LeaseCall): void {
-    const { cluster } = this.#host
+  #ask(to: string, payload: Payload): Promise<void> {
+    const reply = this.#cluster.ask(to, payload, { timeoutMs: ASK_TIMEOUT_MS })
+    this.#seen.asked(this.#cluster, to, reply, payload[0] === 'poll' ? 'poll' : 'request')
+    return reply.then(() => this.#work(), ignore)
+  }
+
+  #receive([kind, offeredMs]: Payload, reply: (data: unknown) => unknown): void {
+    if (kind === 'announcement') return this.#seen.add('stale broadcasts', offeredMs < this.#startedMs ? 1 : 0)
+    if (kind === 'poll') {
+      const finish = (): void => {
+        if (this.#polls.delete(finish)) reply(POLL_REPLY)
+      }
+      this.#polls.add(finish)
+      return void this.#process.timer(POLL_MS, finish)
+    }
+    this.#handle(offeredMs)
+    if (kind === 'ask') reply('done')
+  }
+
+  #subscribe(host: string): void {
+    const { receivers, bystander } = this.#roles
+    const isRelayed = this.#conditions.relay && bystander !== undefined
+    if (isRelayed && host === bystander) this.#consume('relayed')
+    if (isRelayed && host === receivers[0]) {
+      const forward = (data: unknown): Promise<unknown> => this.#cluster.topic('relayed').publish(data).catch(ignore)
+      this.#cluster.topic('load').subscribe(forward, { concurrency: 1 })
+    } else if (receivers.includes(host)) this.#consume('load')
+  }
+
+  #consume(name: string): void {
+    const { handlerWaitMs } = this.#conditions
+    const topic = this.#cluster.topic(name)
+    let wait: Promise<void> | undefined
+    const handler = (data: unknown): Promise<void> | undefined => {
+      this.#handle((data as Payload)[1])
+      return handlerWaitMs > 0 ? (wait ??= this.#sleep(handlerWaitMs)) : undefined
+    }
+    topic.on('gap', () => this.#seen.add('gaps'))
+    topic.subscribe(handler, handlerWaitMs > 0 ? { concurrency: 1 } : {})
+  }
+
+  #handle(offeredMs: number): void {
+    this.#seen.received(offeredMs)
+    this.#work()
+  }
+
+  #work(): void {
+    if (this.#conditions.handlerMs > 0 && !this.#process.ended) this.#process.compute(this.#conditions.handlerMs)
+  }
+
+  #compete(): void {
+    const cluster = this.#cluster
     this.#seen.competes(cluster)
-    this.#open(call).on('gain', ({ signal }) => {
+    cluster.lease('lease', { voters: this.#roles.voters, leaseMs: 3000 }).on('gain', ({ signal }) => {
       this.#seen.holds(cluster, true)
       signal.addEventListener('abort', () => this.#seen.holds(cluster, false))
     })
   }
+
+  /** Never resolves if the process ends first. */
+  #sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => void this.#process.timer(ms, resolve))
+  }
 }
 
-/** Runs code in the process of a host, after a stall if there is one. Does nothing if the process ends first. */
-export function inProcess(sim: Simulation<Service>, host: string, code: (service: Service) => void): void {
-  if (!sim.running.includes(host)) return
-  sim.call(host, code).catch((error) => {
-    if (error?.code === 'SIMULATION_STATE') return
-    sim.at(sim.now, () => {
-      throw error
-    })
-  })
-}
-
-/** A rejected message stays counted as lost. */
+/** The failure shows in a measure, such as lost messages. */
 function ignore(): void {}

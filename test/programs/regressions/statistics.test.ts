@@ -1,20 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Dice } from '../../../sim/scenario/dice.ts'
-import { regressions, signedRankTest } from './statistics.ts'
-
-const FAMILIES = ['calm', 'leave', 'crash', 'stall']
-
-/** `measures(job, side)` stands for a run. Returns the regressions as "measure in family". */
-async function compare(measures) {
-  const play = async (jobs) =>
-    jobs.map((job) => ({ ...job, base: measures(job, 'base'), build: measures(job, 'build') }))
-  const jobs = FAMILIES.flatMap((family) => Array.from({ length: 50 }, (_, seed) => ({ family, seed, repeat: 0 })))
-  return (await regressions(await play(jobs), play)).map(({ measure, family }) => `${measure} in ${family}`)
-}
-
-function noise({ family, seed, repeat }, ...labels) {
-  return new Dice(seed, family, repeat, ...labels)
-}
+import { rankSumTest, signedRankTest } from './statistics.ts'
 
 describe('The signed-rank test', () => {
   it('gives the exact chances of small samples', () => {
@@ -35,54 +20,14 @@ describe('The signed-rank test', () => {
   })
 })
 
-describe('A comparison', () => {
-  it('reports nothing for equal runs', async () => {
-    expect(await compare((job) => ({ gaps: noise(job).whole(0, 9) }))).toEqual([])
-  })
-
-  it('hardly ever reports heavy-tailed noise', { timeout: 60_000 }, async () => {
-    let alarms = 0
-    for (let trial = 0; trial < 40; trial++) {
-      const found = await compare((job, side) => {
-        const dice = noise(job, side, trial)
-        return { gaps: dice.chance(0.1) ? dice.whole(1, 100) : 0, 'time to heal': dice.scaled(1, 30_000) }
-      })
-      if (found.length > 0) alarms++
-    }
-    expect(alarms).toBeLessThanOrEqual(1)
-  })
-
-  it('finds two bad scenarios in one family, although the others improve by more', async () => {
-    const found = await compare(({ family, seed }, side) => {
-      if (family === 'leave' && seed < 2) return side === 'build' ? { gaps: 1 } : {}
-      return { gaps: side === 'base' ? 100 : 0 }
-    })
-    expect(found).toEqual(['gaps in leave'])
-  })
-
-  it('finds one bad scenario in each family', async () => {
-    expect(await compare(({ seed }, side) => (seed === 7 && side === 'build' ? { gaps: 1 } : {}))).toEqual([
-      'gaps in all',
-    ])
-  })
-
-  it('finds a slowdown under noise', async () => {
-    const found = await compare((job, side) => ({
-      'time to detect': noise(job, side).whole(1000, 2000) * (side === 'build' && job.family === 'crash' ? 1.5 : 1),
-    }))
-    expect(found).toEqual(['time to detect in crash'])
-  })
-
-  it('does not report what replays do not confirm', async () => {
-    expect(await compare(({ repeat }, side) => ({ gaps: repeat === 0 && side === 'build' ? 5 : 0 }))).toEqual([])
-  })
-
+describe('The rank-sum test', () => {
   it.each([
-    ['an improvement', 2000, 1000],
-    ['less than a tenth', 1000, 1090],
-    ['less than 20 ms', 1, 20],
-    ['a time that only the build has', undefined, 1000],
-  ])('ignores %s', async (_, base, build) => {
-    expect(await compare((_job, side) => ({ 'time to leave': side === 'base' ? base : build }))).toEqual([])
+    [0, 3, 1, 1],
+    [9, 3, 1, 1 / 20],
+    [7, 3, 1, 4 / 20],
+    [64, 8, 1, 1 / 12_870],
+    [26, 3, 3, 4 / 8000],
+  ])('gives the exact chance of %d wins with %d samples in %d strata', (wins, size, strata, chance) => {
+    expect(rankSumTest(wins, size, strata)).toBeCloseTo(chance, 12)
   })
 })

@@ -1,0 +1,39 @@
+/** Keeps the measures of a version on disk. Runs are deterministic, so they hold until the code changes. */
+import { createHash } from 'node:crypto'
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import type { Measures } from './observations.ts'
+
+const MEASURING_MODULES = ['measure.js', 'observations.js', 'service.js', 'simulator.js']
+
+export class Cache {
+  readonly #folder: string
+
+  /** `root` is the folder of the built version. */
+  constructor(folder: string, root: string) {
+    const files = [
+      ...MEASURING_MODULES.map((name) => join(import.meta.dirname, name)),
+      ...['src', 'sim'].flatMap((part) => modulesIn(join(root, 'dist', part))),
+    ]
+    this.#folder = join(folder, digest(files.map((file) => readFileSync(file, 'utf8'))))
+    mkdirSync(this.#folder, { recursive: true })
+  }
+
+  async get(key: unknown, measure: () => Promise<Measures>): Promise<Measures> {
+    const file = join(this.#folder, `${digest(key)}.json`)
+    if (existsSync(file)) return JSON.parse(readFileSync(file, 'utf8'))
+    const measures = await measure()
+    writeFileSync(`${file}.${process.pid}`, JSON.stringify(measures))
+    renameSync(`${file}.${process.pid}`, file)
+    return measures
+  }
+}
+
+function modulesIn(folder: string): string[] {
+  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => /\.[cm]?js$/.test(name))
+  return names.toSorted().map((name) => join(folder, name))
+}
+
+function digest(value: unknown): string {
+  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 24)
+}

@@ -1,0 +1,40 @@
+/** The text that the comparison prints. */
+import { isTime, type Measures } from './observations.ts'
+import type { Pair } from './pairs.ts'
+import { lossOf } from './suspects.ts'
+import type { Finding } from './verdict.ts'
+
+export function findingsText(findings: readonly Finding[]): string {
+  const measures = [...new Set(findings.map(({ measure }) => measure))].toSorted()
+  return measures
+    .flatMap((name) => ['', name, ...findings.filter(({ measure }) => measure === name).map(findingText)])
+    .join('\n')
+}
+
+function findingText({ measure, traits, changes, worst }: Finding): string {
+  const count = (sign: number): number => changes.filter(({ loss }) => Math.sign(loss) === sign).length
+  const seeds = worst.map(
+    ({ pair }) => `seed ${pair.seed}: ${cell(measure, pair.base)} -> ${cell(measure, pair.build)}`,
+  )
+  if (traits === undefined) return `  one scenario, ${seeds[0]}`
+  const shared = traits.map(({ text }) => text).join(' ') || 'any conditions'
+  return `  ${shared}: ${count(1)} worse, ${count(-1)} better of ${changes.length}\n    ${seeds.join('; ')}`
+}
+
+export function pairText({ conditions, base, build }: Pair): string {
+  const settings = Object.entries(conditions).map(([name, value]) => `${name}=${value}`)
+  const rows = Object.keys({ ...base, ...build }).map((name) => {
+    const mark = (lossOf(name, base, build) ?? 0) > 0 ? '  worse' : ''
+    return row(name, cell(name, base), cell(name, build)) + mark
+  })
+  return [settings.join(' '), '', row('', 'base', 'build'), ...rows.toSorted()].join('\n')
+}
+
+function row(name: string, ...cells: string[]): string {
+  return name.padEnd(40) + cells.map((text) => text.padStart(12)).join('')
+}
+
+function cell(name: string, measures: Measures): string {
+  if (!isTime(name)) return `${Math.round(measures[name] ?? 0)}`
+  return name in measures ? `${Math.round(measures[name])} ms` : 'none'
+}

@@ -1,0 +1,96 @@
+/** Finds the scenarios in which a measure seems to have got worse, and groups them by the conditions that they share. */
+import { type Trait, TRAITS } from './conditions.ts'
+import { isTime, type Measures, STORM } from './observations.ts'
+import type { Pair } from './pairs.ts'
+
+export interface Change {
+  readonly pair: Pair
+  /** See {@link lossOf}. */
+  readonly loss: number
+}
+
+export interface Suspect {
+  readonly measure: string
+  /** Undefined for a single scenario. */
+  readonly traits?: readonly Trait[]
+  /** The scenarios with these traits that no earlier suspect of the measure has, the worst first. */
+  readonly changes: readonly Change[]
+  readonly score: number
+}
+
+/** Smaller changes are ignored. */
+const LEAST_RATIO = 1.1
+const LEAST_MS = 20
+const LEAST_TRAFFIC = 10
+
+/** For each measure. */
+const MOST_GROUPS = 5
+const MOST_SINGLES = 3
+
+const LEAST_GROUP = 3
+const LEAST_SCORE = 0.5
+const MOST_TRAITS = 4
+const BEAM_WIDTH = 12
+/** A further trait must raise the score by this factor, or it probably describes noise. */
+const LEAST_GAIN = 1.12
+/** In a score, a loss counts up to this, so that one outlier does not make a group. */
+const MOST_LOSS = 2
+
+/** How many times a measure has doubled; negative if it fell. Undefined if it does not apply to both runs. */
+export function lossOf(measure: string, base: Measures, build: Measures): number | undefined {
+  if (measure !== STORM && (STORM in base || STORM in build)) return undefined
+  if (isTime(measure) && !(measure in base && measure in build)) return undefined
+  const least = isTime(measure) ? LEAST_MS : /^(packets|kilobytes)/.test(measure) ? LEAST_TRAFFIC : 1
+  const [before, after] = [base[measure] ?? 0, build[measure] ?? 0]
+  const matters = Math.abs(after - before) >= least && Math.max(before, after) >= LEAST_RATIO * Math.min(before, after)
+  return matters ? Math.log2((after + least) / (before + least)) : 0
+}
+
+/** Groups catch common, small losses. Single scenarios in which a measure has doubled catch rare, large ones. */
+export function suspectsOf(pairs: readonly Pair[], measure: string): Suspect[] {
+  let rest = pairs
+    .map((pair) => ({ pair, loss: lossOf(measure, pair.base, pair.build) }))
+    .filter((change): change is Change => change.loss !== undefined)
+    .toSorted((one, other) => other.loss - one.loss)
+  const groups: Suspect[] = []
+  while (groups.length < MOST_GROUPS) {
+    const group = worstGroup(rest)
+    if (group.score < LEAST_SCORE) break
+    groups.push({ measure, ...group })
+    rest = rest.filter((change) => !group.changes.includes(change))
+  }
+  const singles = rest.slice(0, MOST_SINGLES).filter(({ loss }) => loss >= 1)
+  return [...groups, ...singles.map((change) => ({ measure, changes: [change], score: scoreOf([change]) }))]
+}
+
+type Group = Required<Omit<Suspect, 'measure'>>
+
+/** Subgroup discovery by beam search. */
+function worstGroup(all: readonly Change[]): Group {
+  let worst = groupOf([], all)
+  let beam = [worst]
+  for (let depth = 0; depth < MOST_TRAITS; depth++) {
+    beam = beam
+      .flatMap((group) => TRAITS.map((trait) => narrow(group, trait)))
+      .toSorted((one, other) => other.score - one.score)
+      .filter(({ score }, index, sorted) => score !== sorted[index - 1]?.score)
+      .slice(0, BEAM_WIDTH)
+    if (beam[0].score > LEAST_GAIN * Math.max(0, worst.score)) worst = beam[0]
+  }
+  return worst
+}
+
+function narrow({ traits, changes }: Group, trait: Trait): Group {
+  const matching = changes.filter(({ pair }) => trait.holds(pair.conditions))
+  return groupOf([...traits, trait], matching)
+}
+
+function groupOf(traits: readonly Trait[], changes: readonly Change[]): Group {
+  return { traits, changes, score: changes[LEAST_GROUP - 1]?.loss > 0 ? scoreOf(changes) : -Infinity }
+}
+
+/** Grows with the mean loss, and with the root of the number of scenarios. */
+function scoreOf(changes: readonly Change[]): number {
+  const total = changes.reduce((sum, { loss }) => sum + Math.max(-MOST_LOSS, Math.min(MOST_LOSS, loss)), 0)
+  return total / Math.sqrt(changes.length + LEAST_GROUP)
+}
