@@ -1,6 +1,7 @@
 /**
  * A scenario is one value for each condition. Each is drawn from its own random stream, so all combinations occur, and
  * a new condition leaves the others of a seed as they were. A value that is listed twice is twice as likely.
+ * Shrinking takes the first value for the mildest.
  */
 import { Dice } from '../../../sim/scenario/dice.ts'
 

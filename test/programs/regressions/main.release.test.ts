@@ -13,17 +13,31 @@ function only(conditions) {
 
 describe('The comparison of two versions', { timeout: 360_000 }, () => {
   const cache = temporaryFolder()
-  const compare = (flags) =>
-    run(ROOT, process.execPath, 'dist/test/programs/regressions/main.js', '--cache', cache, ...flags.split(' '))
+  const compare = (flags, ...more) =>
+    run(
+      ROOT,
+      process.execPath,
+      'dist/test/programs/regressions/main.js',
+      '--cache',
+      cache,
+      ...flags.split(' '),
+      ...more,
+    )
 
   it('finds that publish() waits for a slow handler in 0.5, and replays the worst seed', async () => {
     const flags = `--base 0.4 --build 0.5 ${only({ messages: 250, awaited: true, handlerMs: 20 })}`
-    const { code, out } = await compare(`${flags} --scenarios 3`)
+    const { code, out } = await compare(`${flags} --scenarios 4`)
     const [, seed, before, after] = /^time to publish\n.*\n +seed (\d+): (\d+) ms -> (\d+) ms/m.exec(out) ?? []
     expect(code, out).toBe(1)
     const one = await compare(`${flags} --replay ${seed}`)
     expect(one.out).toContain('handlerMs=20')
     expect(one.out).toMatch(new RegExp(`^time to publish +${before} ms +${after} ms +worse$`, 'm'))
+  })
+
+  it('shrinks a scenario to the conditions that its loss needs', async () => {
+    const flags = only({ keys: true, sender: 'newcomer', clockStepMs: -8000, load: 'steady' })
+    const { out } = await compare(`--base 0.4 --build 0.5 --replay 1 ${flags} --shrink`, 'stale broadcasts')
+    expect(out).toMatch(/^Conditions: sender=newcomer clockStepMs=-8000$/m)
   })
 
   it('finds nothing worse in this build than in the last release', async () => {

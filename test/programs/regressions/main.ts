@@ -2,7 +2,8 @@
  * Plays the same scenarios on two versions, and lists each measure that got worse:
  *
  *     node dist/test/programs/regressions/main.js [--base VERSION] [--build VERSION] [--from SEED] [--scenarios N]
- *       [--seconds N] [--set NAME=VALUE]... [--replay SEED [--repeat N]] [--reseed N] [--workers N] [--cache FOLDER]
+ *       [--seconds N] [--set NAME=VALUE]... [--replay SEED [--repeat N] [--shrink MEASURE]] [--reseed N]
+ *       [--workers N] [--cache FOLDER]
  *
  * src/docs/internals/release-checks.md explains the flags.
  * The exit status is 1 if something got worse, and 2 if the versions could not be compared.
@@ -13,8 +14,9 @@ import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { ROOT } from '../../repository.ts'
 import { CHOICES, CONDITIONS } from './conditions.ts'
-import { type Job, Players } from './pairs.ts'
+import { type Job, type Pair, Players } from './pairs.ts'
 import { findingsText, pairText } from './report.ts'
+import { shrink } from './shrink.ts'
 import { judge } from './verdict.ts'
 
 const DEFAULT_SCENARIOS = 800
@@ -34,6 +36,7 @@ async function main(): Promise<number> {
       set: { type: 'string', multiple: true, default: [] },
       replay: { type: 'string' },
       repeat: { type: 'string' },
+      shrink: { type: 'string' },
       reseed: { type: 'string' },
       workers: { type: 'string' },
       cache: { type: 'string', default: join(ROOT, 'node_modules/.cache/rollcall-regressions') },
@@ -57,12 +60,18 @@ async function main(): Promise<number> {
   })
   try {
     if (seed === undefined) return await compare(players, whole('from', 0) ?? 1, scenarios, seconds ?? Infinity)
-    const [pair] = await players.play([{ seed, repeat: whole('repeat', 0) ?? 0 }].values())
-    console.log(pairText(pair))
+    await replay(players, { seed, repeat: whole('repeat', 0) ?? 0 }, values.shrink)
     return 0
   } finally {
     await players.close()
   }
+}
+
+async function replay(players: Players, job: Job, measure: string | undefined): Promise<void> {
+  const play = async (one: Job): Promise<Pair> => (await players.play([one].values()))[0]
+  const pair = await play(job)
+  const shown = measure === undefined ? pair : await shrink(pair, measure, (conditions) => play({ ...job, conditions }))
+  console.log(pairText(shown))
 }
 
 async function compare(players: Players, from: number, scenarios: number, seconds: number): Promise<number> {
@@ -75,7 +84,8 @@ async function compare(players: Players, from: number, scenarios: number, second
   const { findings, unexamined } = await judge(pairs, (replays) => players.play(replays.values()), hasTime)
   const verdict = findings.length === 0 ? 'nothing got worse.' : 'these measures got worse:'
   console.log(`In ${pairs.length} scenarios from seed ${from}, ${verdict}`)
-  if (findings.length > 0) console.log(`${findingsText(findings)}\n\nTo see one scenario, add --replay SEED.`)
+  if (findings.length > 0)
+    console.log(`${findingsText(findings)}\n\nTo see one scenario, add --replay SEED [--shrink MEASURE].`)
   if (unexamined > 0) console.log(`The time was up before ${unexamined} of the suspects were examined.`)
   return findings.length > 0 ? 1 : 0
 }

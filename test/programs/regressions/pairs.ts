@@ -10,6 +10,8 @@ import type { Measures } from './observations.ts'
 export interface Job {
   readonly seed: number
   readonly repeat: number
+  /** In place of those that the seed draws. */
+  readonly conditions?: Conditions
 }
 
 export interface Pair extends Job {
@@ -63,8 +65,8 @@ export class Players {
     await Promise.all(this.#workers.map((worker) => worker.terminate()))
   }
 
-  async #playBoth(worker: Worker, { seed, repeat }: Job): Promise<Pair> {
-    const conditions = draw(seed, this.#setup.fixed)
+  async #playBoth(worker: Worker, job: Job): Promise<Pair> {
+    const { seed, repeat, conditions = draw(seed, this.#setup.fixed) } = job
     const play = (side: 'base' | 'build', offset: number): Promise<Measures> =>
       this.#caches[side].get([conditions, seed + offset], () => {
         worker.postMessage([this.#setup[side], conditions, seed + offset], [])

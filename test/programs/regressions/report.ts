@@ -1,6 +1,8 @@
 /** The text that the comparison prints. */
+import { type Condition, CONDITIONS } from './conditions.ts'
 import { isTime, type Measures } from './observations.ts'
 import type { Pair } from './pairs.ts'
+import { unusual } from './shrink.ts'
 import { lossOf } from './suspects.ts'
 import type { Finding } from './verdict.ts'
 
@@ -16,18 +18,26 @@ function findingText({ measure, traits, changes, worst }: Finding): string {
   const seeds = worst.map(
     ({ pair }) => `seed ${pair.seed}: ${cell(measure, pair.base)} -> ${cell(measure, pair.build)}`,
   )
-  if (traits === undefined) return `  one scenario, ${seeds[0]}`
+  if (traits === undefined) return `  ${seeds[0]}`
   const shared = traits.map(({ text }) => text).join(' ') || 'any conditions'
   return `  ${shared}: ${count(1)} worse, ${count(-1)} better of ${changes.length}\n    ${seeds.join('; ')}`
 }
 
 export function pairText({ conditions, base, build }: Pair): string {
-  const settings = Object.entries(conditions).map(([name, value]) => `${name}=${value}`)
+  const list = (names: readonly Condition[]): string => names.map((name) => `${name}=${conditions[name]}`).join(' ')
+  const special = unusual(conditions)
+  const mild = CONDITIONS.filter((name) => !special.includes(name))
   const rows = Object.keys({ ...base, ...build }).map((name) => {
     const mark = (lossOf(name, base, build) ?? 0) > 0 ? '  worse' : ''
     return row(name, cell(name, base), cell(name, build)) + mark
   })
-  return [settings.join(' '), '', row('', 'base', 'build'), ...rows.toSorted()].join('\n')
+  return [
+    `Conditions: ${list(special)}`,
+    `At their mildest: ${list(mild)}`,
+    '',
+    row('', 'base', 'build'),
+    ...rows.toSorted(),
+  ].join('\n')
 }
 
 function row(name: string, ...cells: string[]): string {

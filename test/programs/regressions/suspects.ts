@@ -24,15 +24,18 @@ const LEAST_MS = 20
 const LEAST_TRAFFIC = 10
 
 /** For each measure. */
-const MOST_GROUPS = 5
-const MOST_SINGLES = 3
+const MOST_GROUPS = 4
+const MOST_SINGLES = 6
 
-const LEAST_GROUP = 3
+/** A group needs this many worse scenarios for each trait, since a few always have something in common. */
+const LEAST_GROUP = 4
+/** At least this share of a group is worse, so that it does not hide rare losses with other causes. */
+const LEAST_SHARE = 1 / 3
 const LEAST_SCORE = 0.5
 const MOST_TRAITS = 4
 const BEAM_WIDTH = 12
 /** A further trait must raise the score by this factor, or it probably describes noise. */
-const LEAST_GAIN = 1.12
+const LEAST_GAIN = 1.2
 /** In a score, a loss counts up to this, so that one outlier does not make a group. */
 const MOST_LOSS = 2
 
@@ -55,7 +58,7 @@ export function suspectsOf(pairs: readonly Pair[], measure: string): Suspect[] {
   const groups: Suspect[] = []
   while (groups.length < MOST_GROUPS) {
     const group = worstGroup(rest)
-    if (group.score < LEAST_SCORE) break
+    if (group === undefined) break
     groups.push({ measure, ...group })
     rest = rest.filter((change) => !group.changes.includes(change))
   }
@@ -66,18 +69,23 @@ export function suspectsOf(pairs: readonly Pair[], measure: string): Suspect[] {
 type Group = Required<Omit<Suspect, 'measure'>>
 
 /** Subgroup discovery by beam search. */
-function worstGroup(all: readonly Change[]): Group {
-  let worst = groupOf([], all)
-  let beam = [worst]
+function worstGroup(all: readonly Change[]): Group | undefined {
+  let beam = [groupOf([], all)]
+  let worst = beam.find(isSupported)
   for (let depth = 0; depth < MOST_TRAITS; depth++) {
     beam = beam
       .flatMap((group) => TRAITS.map((trait) => narrow(group, trait)))
       .toSorted((one, other) => other.score - one.score)
       .filter(({ score }, index, sorted) => score !== sorted[index - 1]?.score)
       .slice(0, BEAM_WIDTH)
-    if (beam[0].score > LEAST_GAIN * Math.max(0, worst.score)) worst = beam[0]
+    const best = beam.find(isSupported)
+    if (best !== undefined && best.score > LEAST_GAIN * (worst?.score ?? 0)) worst = best
   }
   return worst
+}
+
+function isSupported({ changes, score }: Group): boolean {
+  return score >= LEAST_SCORE && changes.filter(({ loss }) => loss > 0).length >= LEAST_SHARE * changes.length
 }
 
 function narrow({ traits, changes }: Group, trait: Trait): Group {
@@ -86,7 +94,8 @@ function narrow({ traits, changes }: Group, trait: Trait): Group {
 }
 
 function groupOf(traits: readonly Trait[], changes: readonly Change[]): Group {
-  return { traits, changes, score: changes[LEAST_GROUP - 1]?.loss > 0 ? scoreOf(changes) : -Infinity }
+  const least = LEAST_GROUP * Math.max(1, traits.length)
+  return { traits, changes, score: changes[least - 1]?.loss > 0 ? scoreOf(changes) : -Infinity }
 }
 
 /** Grows with the mean loss, and with the root of the number of scenarios. */

@@ -18,13 +18,17 @@ export interface Verdict {
   readonly unexamined: number
 }
 
-/** The p-values at which a suspect is confirmed, and dropped. */
-const CONFIRMED = 1 / 4000
+/** The p-values at which the first runs suffice, and at which replays confirm or drop a suspect. */
+const EVIDENT = 1 / 4000
+const CONFIRMED = 1 / 250
 const DROPPED = 0.2
 
 const CANDIDATES = 4
 const WITNESSES = 3
-const MOST_REPEATS = 9
+const MOST_REPEATS = 6
+
+/** A replay counts as worse only with this part of the first loss, which makes chance far rarer than the p-value says. */
+const RECURRING = 1 / 3
 
 /** Examines the strongest suspect of each measure first, then the second, and so on while there is time. */
 export async function judge(pairs: readonly Pair[], replay: Replay, hasTime: () => boolean): Promise<Verdict> {
@@ -48,7 +52,7 @@ export async function judge(pairs: readonly Pair[], replay: Replay, hasTime: () 
 /** Whether the first runs suffice, after a Bonferroni correction for all groups with that many traits. */
 function isEvident({ traits = [], changes }: Suspect): boolean {
   const groups = traits.reduce((count, _, index) => (count * (TRAITS.length - index)) / (index + 1), 1)
-  return groups * signedRankTest(changes.map(({ loss }) => loss)) <= CONFIRMED
+  return groups * signedRankTest(changes.map(({ loss }) => loss)) <= EVIDENT
 }
 
 /** The worst scenarios that keep a good part of their loss in one replay. Most of the noise ends here. */
@@ -56,7 +60,9 @@ async function witnesses({ measure, changes }: Suspect, replay: Replay): Promise
   const candidates = changes.slice(0, CANDIDATES).filter(({ loss }) => loss > 0)
   const replayed = await replay(candidates.map(({ pair }) => ({ seed: pair.seed, repeat: 1 })))
   const recurs = ({ pair, loss }: Change): boolean =>
-    replayed.some(({ seed, base, build }) => seed === pair.seed && (lossOf(measure, base, build) ?? 0) > loss / 3)
+    replayed.some(
+      ({ seed, base, build }) => seed === pair.seed && (lossOf(measure, base, build) ?? 0) > RECURRING * loss,
+    )
   return candidates.filter(recurs).slice(0, WITNESSES)
 }
 
@@ -65,9 +71,12 @@ async function isConfirmed(measure: string, worst: readonly Change[], replay: Re
   const runs: Pair[] = []
   for (let size = 1; size <= MOST_REPEATS; size++) {
     runs.push(...(await replay(worst.map(({ pair }) => ({ seed: pair.seed, repeat: 1 + size })))))
-    const worse = runs.flatMap(({ seed, base }) =>
-      runs.filter((run) => run.seed === seed && (lossOf(measure, base, run.build) ?? 0) > 0),
-    )
+    const worse = worst.flatMap(({ pair, loss }) => {
+      const own = runs.filter(({ seed }) => seed === pair.seed)
+      return own.flatMap(({ base }) =>
+        own.filter(({ build }) => (lossOf(measure, base, build) ?? 0) > RECURRING * loss),
+      )
+    })
     const chance = rankSumTest(worse.length, size, worst.length)
     if (chance <= CONFIRMED) return true
     if (worse.length === 0 || (size > 1 && chance > DROPPED)) return false

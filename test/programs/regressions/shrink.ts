@@ -1,0 +1,28 @@
+/** Finds out which conditions of a scenario a loss needs. */
+import { CHOICES, type Condition, CONDITIONS, type Conditions } from './conditions.ts'
+import type { Pair } from './pairs.ts'
+import { lossOf } from './suspects.ts'
+
+/** The conditions that differ from their mildest value. */
+export function unusual(conditions: Conditions): Condition[] {
+  return CONDITIONS.filter((name) => conditions[name] !== CHOICES[name][0])
+}
+
+/** Sets one condition after the other to its mildest value, as long as half of the loss remains. */
+export async function shrink(
+  pair: Pair,
+  measure: string,
+  play: (conditions: Conditions) => Promise<Pair>,
+): Promise<Pair> {
+  const loss = ({ base, build }: Pair): number => lossOf(measure, base, build) ?? 0
+  if (loss(pair) <= 0) throw new Error(`--shrink must name a measure that is worse in this scenario; got ${measure}`)
+  let smallest = pair
+  for (let before: Pair | undefined; before !== smallest;) {
+    before = smallest
+    for (const name of unusual(smallest.conditions)) {
+      const milder = await play({ ...smallest.conditions, [name]: CHOICES[name][0] })
+      if (loss(milder) >= loss(pair) / 2) smallest = milder
+    }
+  }
+  return smallest
+}
