@@ -460,7 +460,7 @@ export class Engine {
     if (this.#parts.memberRules.observes || asksWhoseName) return this.#parts.outbox.tell({ type: 'departed', spread: true })
     this.#parts.layers.onDepart(now)
     this.#parts.memberRules.depart(now, this.#parts.layers.leaveBits)
-    this.#departure = new Departure(this.#parts, Math.max(0, deadline - now), now, () => (this.#parts.layers.lingers ? flushUntil : undefined))
+    this.#departure = new Departure(this.#parts, Math.max(0, deadline - now), now, (patienceMs) => (this.#parts.layers.lingers(patienceMs) ? flushUntil : undefined))
     this.#incoming.departure = this.#departure
     this.#schedule.remove(this.#memberTasks)
     this.#schedule.add(this.#departure)

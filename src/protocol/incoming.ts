@@ -228,7 +228,7 @@ export class Incoming {
     if (isLate === true || entry?.shown?.instance !== sender.instance || entry.isWithheld) return undefined
     if (entry.verdict !== 'gone') return entry.shown.address
     const { claim, heldSince } = entry
-    const heardForMs = saysEnded(claim) ? LAST_WORDS_MS : Math.max(LAST_WORDS_MS, lingerMs(this.#parts.settings))
+    const heardForMs = saysEnded(claim) ? LAST_WORDS_MS : lingerMs(this.#parts)
     if (claim.state !== 'left' || now - (this.#lastWordsAt.get(claim) ?? heldSince) >= heardForMs) return undefined
     this.#lastWordsAt.set(claim, now)
     return entry.shown.address

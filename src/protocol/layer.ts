@@ -7,6 +7,7 @@
 import type { ActivityListener } from './activity.ts'
 import type { Counters } from './counters.ts'
 import type { Sequences } from './detection/probe.ts'
+import type { ProofOfLife } from './detection/proof-of-life.ts'
 import type { ListedMembers, Removal } from './members/roster.ts'
 import type { MemberRules } from './members/rules.ts'
 import type { Entry, StateWatch } from './members/table.ts'
@@ -50,6 +51,7 @@ export interface JoinRefusal {
 export interface LayerContext<Event = unknown> {
   readonly members: Pick<ListedMembers, keyof ListedMembers>
   readonly memberRules: Pick<MemberRules, 'self' | 'isOwn' | 'renew' | 'removedAs'>
+  readonly proofs: Pick<ProofOfLife, 'reported'>
   readonly writer: Pick<PacketWriter, 'fits' | 'bare' | 'sendConnected'>
   readonly settings: Settings
   readonly counters: Counters
@@ -101,8 +103,8 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   onRefused?(sequence: Sequence): void
   /** A graceful leave is announced, within its timeout, once this is false for every layer. Silent peers must not count. */
   readonly hasUnsent?: boolean
-  /** After the announcement the member stays open, within the same timeout, until this is false for every layer. */
-  readonly lingers?: boolean
+  /** After the announcement the member stays open, within the same timeout, while a layer waits for a peer that has been silent for less than that. */
+  lingers?(patienceMs: number): boolean
   onBackpressure?(backpressure: Backpressure, now: Instant): void
   /** Only with a protocol thread. */
   onServiceState?(state: ServiceState, now: Instant): void

@@ -46,8 +46,8 @@ export class Layers {
     return this.#all.some(({ hasUnsent }) => hasUnsent)
   }
 
-  get lingers(): boolean {
-    return this.#all.some(({ lingers }) => lingers)
+  lingers(patienceMs: number): boolean {
+    return this.#all.some((layer) => layer.lingers?.(patienceMs))
   }
 
   /** Undefined for none. */

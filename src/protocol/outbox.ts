@@ -74,6 +74,10 @@ export type EngineEvent =
 /** What happened to another member. */
 export type PeerEvent = Extract<EngineEvent, { type: 'join' | 'leave' | 'update' | 'suspect' | 'recover' }>
 
+export function isGracefulLeave(event: PeerEvent): boolean {
+  return event.type === 'leave' && event.reason === 'left'
+}
+
 function isPeerEvent(event: EngineEvent): event is PeerEvent {
   const { type } = event
   return type === 'join' || type === 'leave' || type === 'update' || type === 'suspect' || type === 'recover'

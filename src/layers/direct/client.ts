@@ -7,14 +7,13 @@ import type { Member } from '../../client/member.ts'
 import { Pending } from '../../client/pending.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import { messageOf, RollcallError } from '../../errors.ts'
-import type { LeaveReason, PeerEvent } from '../../protocol/outbox.ts'
+import { isGracefulLeave, type LeaveReason, type PeerEvent } from '../../protocol/outbox.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import type { Instant } from '../../protocol/types.ts'
 import type { Decoded } from '../payload/format.ts'
 import { decodeDirectPayload, decodePlainPayload } from '../payload/message.ts'
 import type { DirectCommand, DirectEvent, Outbound, Payload } from './commands.ts'
-import { isGracefulLeave } from './last-replies.ts'
 import { SENT_PER_SECOND } from './legacy/datagram-queue.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
 import { encodedDirect, NO_REPLY, notPlainError, oversizeError, readsOnlyPlainData } from './payload.ts'
@@ -71,7 +70,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   /** Of lives that are not on the list here: many are about to join, others are hidden. */
   readonly #early: Early<MessageEvent>
   /** Instances whose messages may still be in transit. */
-  readonly #departed = new BoundedMap<string, Member<M>>(DEPARTED_LIMIT)
+  readonly #departed = new BoundedMap<string, Member<M> | undefined>(DEPARTED_LIMIT)
   /** As of the latest timeout. Key: name. Bound: the members. */
   #stalls: ReadonlyMap<string, StallCause> = new Map()
 
@@ -152,6 +151,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       case 'reply':
         this.losses.stats.repliesReceived++
         return this.#onReply(event)
+      case 'sender':
+        return void this.#departed.set(event.claim.instance, this.#parts.view.admitted(event.claim, 'alive'))
       case 'replies-ended':
         return this.#onRepliesEnded(event.name)
       case 'drained':

@@ -1,5 +1,5 @@
 /** What the two halves of direct messages exchange. The client chooses the `id` that ties events to a call. */
-import type { Life } from '../../protocol/types.ts'
+import type { Claim, Life } from '../../protocol/types.ts'
 import type { Flood } from '../broadcast/speakers.ts'
 import type { StallCause } from '../streams/stall-cause.ts'
 import type { Question } from './legacy/remembered.ts'
@@ -38,6 +38,8 @@ export type DirectEvent =
       readonly data: Uint8Array
     }
   | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
+  /** Messages follow from a member that has had no `join`. */
+  | { readonly type: 'sender'; readonly claim: Claim }
   /** Follows each graceful leave of a peer, once no further reply can come from it. */
   | { readonly type: 'replies-ended'; readonly name: string }
   /** Messages of 0.2 peers were dropped on their way to a blocked service. `name` is the latest sender. */

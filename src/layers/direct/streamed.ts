@@ -1,14 +1,14 @@
 /** `send`, `ask` and replies over streams, which take care of retransmission, order and duplicates. */
 import type { LayerContext } from '../../protocol/layer.ts'
 import type { Task } from '../../protocol/schedule.ts'
-import { type Claim, type Instant, later } from '../../protocol/types.ts'
+import { drainMs } from '../../protocol/settings/formulas.ts'
+import { type Claim, hasFeature, type Instant, later } from '../../protocol/types.ts'
 import { type Channel, type ChannelHandlers, CHANNELS, costOf } from '../streams/channel.ts'
 import { STREAMS, type Streams } from '../streams/layer.ts'
-import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
-import { CallNumbers } from './call-numbers.ts'
+import { MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import type { DirectEvent, Outbound, Sender } from './commands.ts'
 import { decodeFrame, encodeFrame, frameType } from './frames.ts'
-import { AwaitedReplies, OwedReplies } from './last-replies.ts'
+import { OwedReplies, REPLIES_FOLLOW } from './owed-replies.ts'
 
 /** Withdrawing requests scans the queues, so the pause between two sweeps grows with them. */
 const SWEPT_BYTES_PER_MS = 2000 * MESSAGE_OVERHEAD
@@ -21,16 +21,14 @@ export interface StreamedParts extends LayerContext<DirectEvent> {
 }
 
 export class StreamedMessages implements ChannelHandlers, Task {
-  /** `send()` has no promise to await, so a program may end right after a burst. */
-  readonly lastBurst: number = LAST_BURST_LIMIT
   readonly owed: OwedReplies
-  readonly awaited: AwaitedReplies
   readonly #parts: StreamedParts
   readonly #streams: Streams
   readonly #channel: Channel
-  readonly #numbers = new CallNumbers()
   /** Key: the client's id. Bound: the service's own calls. */
-  readonly #requests = new Map<number, { readonly name: string; readonly frame: Uint8Array }>()
+  readonly #requests = new Map<number, Readonly<{ name: string; number: number; frame: Uint8Array }>>()
+  /** The same requests, by their number on the wire. */
+  readonly #ids = new Map<number, number>()
   /** Requests whose callers have given up since the last sweep, by peer. Bound: the same. */
   readonly #abandoned = new Map<string, Set<Uint8Array>>()
   #nextSweepAt: Instant
@@ -41,7 +39,6 @@ export class StreamedMessages implements ChannelHandlers, Task {
     this.#streams = parts.layer(STREAMS)
     this.#channel = this.#streams.open(CHANNELS.messaging, this)
     this.owed = new OwedReplies(parts.members, this.#channel)
-    this.awaited = new AwaitedReplies(parts, this.#streams)
     this.#nextSweepAt = now
   }
 
@@ -55,7 +52,8 @@ export class StreamedMessages implements ChannelHandlers, Task {
   cancel(id: number): void {
     const request = this.#requests.get(id)
     if (request === undefined) return
-    this.#forget(id)
+    this.#requests.delete(id)
+    this.#ids.delete(request.number)
     this.#abandoned.set(request.name, (this.#abandoned.get(request.name) ?? new Set<Uint8Array>()).add(request.frame))
   }
 
@@ -64,7 +62,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
     const frame = decodeFrame(bytes)
     const from = { name, instance }
     if (frame === undefined) counters.ignored.unexpected++
-    else if (frame.type === 'end') this.awaited.onEndFrame(name)
+    else if (frame.type === 'end') this.#streams.draining.onEndFrame(name, this, bytes)
     else if (frame.type === 'send' || frame.type === 'ask') {
       const number = frame.type === 'ask' ? frame.number : 0
       emit({ type: 'message', from, how: frame.type, number, toAll: false, streamed: true, data: frame.data })
@@ -83,6 +81,19 @@ export class StreamedMessages implements ChannelHandlers, Task {
   onLost({ name }: Pick<Claim, 'name'>, frames: readonly Uint8Array[], now: Instant): void {
     const count = this.#release(name, frames, now)
     if (count > 0) this.#parts.emit({ type: 'lost', name, count })
+  }
+
+  patienceMs({ name, instance }: Claim): number {
+    const last = this.#parts.members.get(name)?.claim
+    return last?.instance === instance && hasFeature(last, REPLIES_FOLLOW) ? drainMs(this.#parts.settings) : 0
+  }
+
+  onEnded({ name }: Claim): void {
+    this.#parts.emit({ type: 'replies-ended', name })
+  }
+
+  onUnlisted(claim: Claim): void {
+    this.#parts.emit({ type: 'sender', claim })
   }
 
   onEnd(now: Instant): void {
@@ -110,33 +121,26 @@ export class StreamedMessages implements ChannelHandlers, Task {
     }
     const number = (this.#parts.sequences.next() % NUMBER_HALF) * NUMBER_HALF + (message.id % NUMBER_HALF)
     const frame = encodeFrame({ type: 'ask', number, data })
-    this.#numbers.add(message.id, number)
-    this.#requests.set(message.id, { name, frame })
+    this.#ids.set(number, message.id)
+    this.#requests.set(message.id, { name, number, frame })
     return frame
   }
 
   #onReply(number: number, from: Sender, data: Uint8Array): void {
-    const id = this.#numbers.idOf(number)
+    const id = this.#ids.get(number)
     if (id === undefined || this.#requests.get(id)?.name !== from.name) {
       this.#parts.counters.ignored.unexpected++
       return
     }
-    this.#forget(id)
-    this.#parts.emit({ type: 'reply', id, from, data })
-  }
-
-  #forget(id: number): void {
-    this.#numbers.delete(id)
     this.#requests.delete(id)
+    this.#ids.delete(number)
+    this.#parts.emit({ type: 'reply', id, from, data })
   }
 
   #sweep(now: Instant): void {
     for (const [name, frames] of this.#abandoned) {
-      this.#release(
-        name,
-        this.#channel.discard(name, (frame) => frames.has(frame), now),
-        now,
-      )
+      const withdrawn = this.#channel.discard(name, (frame) => frames.has(frame), now)
+      this.#release(name, withdrawn, now)
     }
     this.#abandoned.clear()
     this.#nextSweepAt = later(now, Math.floor(this.#streams.stats.queuedBytes / SWEPT_BYTES_PER_MS))

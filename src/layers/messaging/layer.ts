@@ -58,7 +58,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
       now,
     )
     this.#router = new Router(context, this.#streamed, this.#direct)
-    this.tasks = [this.#broadcasts.protocol, this.#direct, this.#streamed, this.#streamed.awaited, this.#router]
+    this.tasks = [this.#broadcasts.protocol, this.#direct, this.#streamed, this.#router]
   }
 
   get hasUnsent(): boolean {
@@ -115,7 +115,6 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
 
   onPeer(event: PeerEvent, now: Instant): void {
     this.#broadcasts.onPeer(event, now)
-    this.#streamed.awaited.onPeer(event, now)
   }
 
   afterJoin(peer: Claim, now: Instant): void {

@@ -100,7 +100,7 @@ export class Forwarder {
   /** A member that has announced its leave needs the acknowledgements of its last messages, until it falls silent. */
   #isLingering({ claim, heldSince }: Entry, now: Instant): boolean {
     const heardAt = this.#leaverHeardAt.get(claim) ?? heldSince
-    return claim.state === 'left' && now - heardAt < lingerMs(this.#context.settings)
+    return claim.state === 'left' && now - heardAt < lingerMs(this.#context)
   }
 }
 

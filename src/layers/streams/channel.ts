@@ -1,5 +1,5 @@
 /** One feature's share of the streams. All channels to a peer share one order, and each has its own byte limits. */
-import type { Claim, Instant } from '../../protocol/types.ts'
+import type { Claim, Instant, Life } from '../../protocol/types.ts'
 import type { ChannelMessage } from './chunks.ts'
 import {
   MESSAGE_OVERHEAD,
@@ -14,11 +14,6 @@ export const CHANNELS = { messaging: 0, topics: 1, presence: 2 } as const
 
 /** Handlers may write to any channel. */
 export interface ChannelHandlers {
-  /**
-   * Datagrams that may leave for one peer when this member ends with messages queued on this channel. The default is
-   * the most credit that a receiver grants, since more can delay a slow one's probes.
-   */
-  readonly lastBurst?: number
   /** Called at most once for each message, in the order in which the peer wrote them. */
   onMessage(from: Claim, data: Uint8Array, now: Instant): void
   /** The peer's process has received these messages. */
@@ -32,6 +27,14 @@ export interface ChannelHandlers {
   onNoPath?(to: Claim): void
   /** The peer reports the same of its messages for this member. */
   onStuck?(from: Claim, now: Instant): void
+  /** For how much silence the `end` frame of this peer, which has just left, is awaited; 0 if none is due. */
+  patienceMs?(from: Claim): number
+  /** Follows each graceful leave, once nothing more is awaited. `frame` is the peer's `end`, if that has come. */
+  onEnded?(from: Claim, frame: Uint8Array | undefined): void
+  /** Messages follow from a member that has had no `join`. */
+  onUnlisted?(from: Claim): void
+  /** This sender's `join` is no longer awaited. Some or all of its messages may be missing. */
+  onNeverListed?(from: Life & Pick<Claim, 'address'>, state: 'left' | 'failed'): void
 }
 
 export interface Outgoing extends ChannelMessage {

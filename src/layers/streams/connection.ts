@@ -15,7 +15,7 @@ import type { Outgoing } from './channel.ts'
 import { isFull } from './chunks.ts'
 import { type Ack, type Segment, segmentCapacity, segmentsPerDatagram, type StreamMessage, successor } from './codec.ts'
 import type { Endpoint } from './endpoint.ts'
-import { CREDIT_LIFETIME_MS, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
+import { CREDIT_LIFETIME_MS, DEPARTED_REASSEMBLY_MS, LAST_BURST_LIMIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
 import { NO_FLIGHT, type SharedWindow } from './shared-window.ts'
@@ -49,7 +49,6 @@ export class Connection {
   #wakeAt = NEVER
   /** For a departed peer: when its incomplete messages are dropped. */
   #releaseAt = NEVER
-  #heardAt: Instant | undefined
   /** Identifies the refusal of an early probe. */
   #portCheck: Sequence | undefined
 
@@ -63,11 +62,6 @@ export class Connection {
 
   get peer(): Claim {
     return this.#peer
-  }
-
-  /** When the peer's latest datagram arrived. */
-  get heardAt(): Instant | undefined {
-    return this.#heardAt
   }
 
   /** Since when the peer has owed an acknowledgement without giving any; undefined if it owes none. */
@@ -93,9 +87,9 @@ export class Connection {
   }
 
   /** Whether a member that leaves should still wait for the peer. */
-  get mayStillAnswer(): boolean {
+  mayStillAnswer(patienceMs: number): boolean {
     const backoff = this.#sender?.backoff
-    return backoff?.isRefused === false && backoff.silentMs < lingerMs(this.#endpoint.context.settings)
+    return backoff?.isRefused === false && backoff.silentMs < patienceMs
   }
 
   get isUnreachable(): boolean {
@@ -145,11 +139,6 @@ export class Connection {
     this.#receiver?.resume(now)
   }
 
-  onDatagram(ack: Ack | undefined, now: Instant): void {
-    this.#heardAt = now
-    if (ack !== undefined) this.#onAck(ack, now)
-  }
-
   /** Hands the messages that it completes to their channels. */
   onSegment(segment: Segment, intake: Intake, now: Instant): void {
     const { channels, counts, credit } = this.#endpoint
@@ -197,7 +186,7 @@ export class Connection {
   }
 
   onDeparted(now: Instant): void {
-    this.#releaseAt = later(now, Math.max(DEPARTED_REASSEMBLY_MS, lingerMs(this.#endpoint.context.settings)))
+    this.#releaseAt = later(now, Math.max(DEPARTED_REASSEMBLY_MS, lingerMs(this.#endpoint.context)))
   }
 
   /** Its entry in the deadlines has been taken. */
@@ -230,9 +219,7 @@ export class Connection {
 
   /** For a member that is ending and cannot wait for credit. */
   sendLastBurst(now: Instant): void {
-    const inUse = [...this.#endpoint.channels.values()].filter((channel) => channel.queuedBytes(this.#peer.name) > 0)
-    const limit = Math.max(MAX_CREDIT, ...inUse.map(({ handlers }) => handlers.lastBurst ?? 0))
-    for (const segment of this.#sender?.lastBurst(limit, now) ?? []) this.#transmit(segment, now)
+    for (const segment of this.#sender?.lastBurst(LAST_BURST_LIMIT, now) ?? []) this.#transmit(segment, now)
   }
 
   /** Gives back all that it holds of the endpoint. */
@@ -262,7 +249,7 @@ export class Connection {
     this.#sender.runLength.limit = segmentsPerDatagram(bytes, segmentCapacity(self.name))
   }
 
-  #onAck(ack: Ack, now: Instant): void {
+  onAck(ack: Ack, now: Instant): void {
     const sender = this.#sender
     if (sender === undefined) return
     const { context, counts } = this.#endpoint
@@ -371,15 +358,10 @@ export class Connection {
     if (checkpoint !== undefined) this.#endpoint.context.emit({ type: 'checkpoint', name: this.#peer.name, checkpoint })
   }
 
-  /** Only a connected socket learns that the peer's port is closed. On a broken link, a firewall may say the same. */
   #probeEarly(segment: Segment, now: Instant): void {
-    const { context, routes, portChecks } = this.#endpoint
-    const { name, address, instance: targetInstance } = this.#peer
-    const checksPort = context.settings.rules.refusals && !routes.isBroken(name) && portChecks.take(now)
-    if (!checksPort) return this.#transmit(segment, now)
-    const message: StreamMessage = { kind: 'stream', targetInstance, segment, ack: undefined }
-    this.#portCheck ??= context.sequences.next()
-    context.writer.sendConnected(address, message, this.#portCheck, [])
+    const sequence = this.#endpoint.checkPort(this.#peer, segment, this.#portCheck, now)
+    if (sequence === undefined) this.#transmit(segment, now)
+    else this.#portCheck = sequence
   }
 
   #releaseIncomplete(): void {

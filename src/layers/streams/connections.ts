@@ -56,6 +56,12 @@ export class Connections {
     this.#departed.set(connection.peer.instance, connection)
   }
 
+  /** For a peer that was never listed. If it joins after all, its stream continues. */
+  openDeparted(peer: Claim, now: Instant): void {
+    this.#switchTo(peer, now)
+    this.markDeparted(this.to(peer), now)
+  }
+
   onPeer({ type, claim }: PeerEvent, now: Instant): void {
     if (type === 'join') this.#switchTo(claim, now)
     const connection = this.#current.get(claim.name)

@@ -1,9 +1,10 @@
 import type { LayerContext } from '../../protocol/layer.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import { Deadlines } from '../../protocol/tools/deadlines.ts'
-import type { Instant } from '../../protocol/types.ts'
+import type { Claim, Instant, Sequence } from '../../protocol/types.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { Channel } from './channel.ts'
+import type { Segment } from './codec.ts'
 import { CreditPool } from './credit.ts'
 import type { StreamsEvent } from './events.ts'
 import { baseCredit } from './limits.ts'
@@ -27,7 +28,7 @@ export class Endpoint<Connection> {
   readonly routes: Routes
   readonly stalls: StallWatch
   readonly credit: CreditPool
-  readonly portChecks: TokenBucket
+  readonly #portChecks: TokenBucket
   /** Key: number. Bound: `CHANNELS`. */
   readonly channels: Map<number, Channel> = new Map()
   /** Those with unacknowledged messages. Bound: the connections, as for the deadlines. */
@@ -46,7 +47,7 @@ export class Endpoint<Connection> {
     this.routes = routes
     this.stalls = new StallWatch(context, routes, this.channels)
     this.credit = new CreditPool(QUEUEING_SHARE * probeTimeoutMs, context.paths?.receiveBufferBytes)
-    this.portChecks = new TokenBucket(PORT_CHECKS_PER_SECOND, PORT_CHECK_BURST, now)
+    this.#portChecks = new TokenBucket(PORT_CHECKS_PER_SECOND, PORT_CHECK_BURST, now)
     this.#queueingTargetMs = Math.min(UPLINK_QUEUEING_LIMIT_MS, UPLINK_QUEUEING_SHARE * probeTimeoutMs)
     this.#directWindow = new SharedWindow(this.#queueingTargetMs)
   }
@@ -62,6 +63,19 @@ export class Endpoint<Connection> {
 
   onWakeUp(lateMs: number, now: Instant): void {
     this.#directWindow.onWakeUp(lateMs, now)
+  }
+
+  /**
+   * Sends from a connected socket, which learns if the port is closed. Returns what identifies that refusal, or
+   * undefined if it sent nothing, as on a broken link, where a firewall may refuse too.
+   */
+  checkPort(peer: Claim, segment: Segment | undefined, id: Sequence | undefined, now: Instant): Sequence | undefined {
+    const { settings, sequences, writer } = this.context
+    if (!settings.rules.refusals || this.routes.isBroken(peer.name) || !this.#portChecks.take(now)) return undefined
+    id ??= sequences.next()
+    const message = { kind: 'stream', targetInstance: peer.instance, segment, ack: undefined } as const
+    writer.sendConnected(peer.address, message, id, [])
+    return id
   }
 
   onPeerGone(name: string): void {

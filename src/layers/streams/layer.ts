@@ -24,11 +24,12 @@ import { hasChunkOf } from './chunks.ts'
 import { type Segment, STREAM_BODIES, type StreamMessage } from './codec.ts'
 import type { Connection } from './connection.ts'
 import { Connections } from './connections.ts'
+import { Draining } from './draining.ts'
 import { Endpoint } from './endpoint.ts'
 import type { StreamsCommand, StreamsEvent } from './events.ts'
 import type { StallCause } from './stall-cause.ts'
 import type { StreamStats } from './stats.ts'
-import { UnlistedDatagrams } from './unlisted.ts'
+import { UnlistedDatagrams, UnlistedSenders } from './unlisted.ts'
 
 const NO_STATS: Required<StreamStats> = {
   queuedBytes: 0,
@@ -48,19 +49,17 @@ export const STREAMS: LayerDefinition<Streams> = {
   create: (context, now) => new Streams(context, now),
 }
 
-type UnlistedWatcher = (origin: Origin, now: Instant) => void
-
 export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carrier {
   readonly tasks: readonly Task[]
   /** Leases use them too. */
   readonly routes: Routes
+  readonly draining: Draining
   readonly #context: LayerContext<StreamsEvent>
   readonly #forwarder: Forwarder
   readonly #endpoint: Endpoint<Connection>
   readonly #connections: Connections
   readonly #unlisted = new UnlistedDatagrams<Segment>()
-  /** Key: the channel's number. Bound: `CHANNELS`. */
-  readonly #unlistedWatchers = new Map<number, UnlistedWatcher>()
+  readonly #senders: UnlistedSenders
   #isLeaving = false
 
   constructor(context: LayerContext<StreamsEvent>, now: Instant) {
@@ -68,9 +67,14 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     this.routes = new Routes(context, (name, at) => this.#connections.get(name)?.migrate(at), now)
     this.#endpoint = new Endpoint(context, this.routes, now)
     this.#connections = new Connections(this.#endpoint)
+    this.draining = new Draining(this.#endpoint)
+    this.#senders = new UnlistedSenders(context, (peer, at) => {
+      this.#connections.openDeparted(peer, at)
+      this.afterJoin(peer, at)
+    })
     this.#forwarder = new Forwarder(context)
     this.relay(['stream'], now)
-    this.tasks = [this.#endpoint.credit, this.routes, this]
+    this.tasks = [this.#endpoint.credit, this.routes, this.draining, this.#senders, this]
   }
 
   /** Also true while the service has not seen all that was acknowledged on its behalf. */
@@ -79,8 +83,8 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     return this.#connections.isAnyPaused
   }
 
-  get lingers(): boolean {
-    for (const { mayStillAnswer } of this.#endpoint.sending) if (mayStillAnswer) return true
+  lingers(patienceMs: number): boolean {
+    for (const connection of this.#endpoint.sending) if (connection.mayStillAnswer(patienceMs)) return true
     return false
   }
 
@@ -118,19 +122,9 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     return channel
   }
 
-  /** Reports each segment on that channel whose sender is not listed, and may never be. */
-  watchUnlisted(channel: number, notify: UnlistedWatcher): void {
-    this.#unlistedWatchers.set(channel, notify)
-  }
-
   /** See {@link Connection.progressAt}, and likewise below. */
   progressAt(name: string): Instant | undefined {
     return this.#connections.get(name)?.progressAt
-  }
-
-  /** It stays known after the peer has left. */
-  heardAt(name: string): Instant | undefined {
-    return this.#connections.get(name)?.heardAt
   }
 
   inFlightBytes(name: string): number {
@@ -193,7 +187,8 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     if (signal?.type === 'stuck') return this.#endpoint.stalls.onNotice(peer, signal, now)
     if (signal !== undefined) return this.routes.onProbe(signal, origin, peer, now)
     const connection = this.#connections.to(peer)
-    connection.onDatagram(ack, now)
+    this.draining.onDatagram(peer.name, now)
+    if (ack !== undefined) connection.onAck(ack, now)
     if (segment !== undefined) {
       this.routes.onRequest(origin)
       this.#connections.deliver(connection, segment, now)
@@ -205,6 +200,8 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
 
   onPeer(event: PeerEvent, now: Instant): void {
     this.#connections.onPeer(event, now)
+    this.draining.onPeer(event, now)
+    this.#senders.onPeer(event)
     this.#forwarder.onPeer()
     this.routes.onPeer(event, now)
     if (event.type === 'leave') this.#endpoint.onPeerGone(event.claim.name)
@@ -224,6 +221,7 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
 
   onRefused(sequence: Sequence): void {
     for (const connection of this.#endpoint.sending) connection.onRefused(sequence)
+    this.draining.onRefused(sequence)
   }
 
   /** Delivers a newcomer's early segments, now that every layer knows of it. */
@@ -271,8 +269,8 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     const first =
       segment.more === undefined ? segment : { ...segment, payload: segment.payload.slice(), more: undefined }
     this.#unlisted.add(origin.sender.instance, first, now)
-    for (const [channel, notify] of this.#unlistedWatchers)
+    for (const [channel, { handlers }] of this.#endpoint.channels)
       if ([segment.payload, ...(segment.more ?? [])].some((payload) => hasChunkOf(channel, payload)))
-        notify(origin, now)
+        this.#senders.add(origin, handlers, now)
   }
 }

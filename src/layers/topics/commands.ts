@@ -21,6 +21,8 @@ export type TopicsEvent =
   | { readonly type: 'absent' }
   /** The cause of the `absent` that follows. */
   | { readonly type: 'clock-jump'; readonly byMs: number }
+  /** Messages follow from a member that has had no `join`. */
+  | { readonly type: 'sender'; readonly claim: Claim }
   /** A publisher has tried to reach this member, which never came to list it. */
   | { readonly type: 'unlisted'; readonly from: Life & Pick<Claim, 'address'>; readonly state: 'left' | 'failed' }
   /** `all`: no subscriber of any other topic is congested either. `window`: the bytes to publish before asking again. */

@@ -1,19 +1,26 @@
 /** Publish and subscribe over the streams. The layer sends nothing and has no deadline until some member publishes. */
+import { LAST_WORDS_MS } from '../../protocol/incoming.ts'
 import type { Layer, LayerContext, LayerDefinition } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
-import { type Claim, deniesLeaveBit, hasFeature, type Instant, later, type Message } from '../../protocol/types.ts'
+import {
+  type Claim,
+  deniesLeaveBit,
+  hasFeature,
+  type Instant,
+  later,
+  type Life,
+  type Message,
+} from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
 import { type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
 import { STREAMS } from '../streams/layer.ts'
 import { Absences } from './absences.ts'
 import type { Source, TopicsCommand, TopicsEvent } from './commands.ts'
-import { PublisherEnds } from './ends.ts'
 import { decodeFrame } from './frames.ts'
 import { CHECK_INTERVAL_MS } from './limits.ts'
 import { Publisher } from './publisher.ts'
 import { Subscriptions } from './subscriptions.ts'
-import { UnlistedPublishers } from './unlisted.ts'
 
 export const TOPICS: LayerDefinition = {
   name: 'topics',
@@ -35,8 +42,6 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
   readonly #context: LayerContext<TopicsEvent>
   readonly #publisher: Publisher
   readonly #subscriptions: Subscriptions
-  readonly #unlisted: UnlistedPublishers
-  readonly #ends: PublisherEnds
   readonly #absences: Absences
   #intervalStart: Instant | undefined
 
@@ -46,11 +51,8 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     this.#context = context
     this.#publisher = new Publisher(channel, streams, context.emit)
     this.#subscriptions = new Subscriptions(channel)
-    this.#unlisted = new UnlistedPublishers(context)
-    this.#ends = new PublisherEnds(context.emit)
     this.#absences = new Absences(context, this.#subscriptions, now)
     this.tasks = [this, this.#absences]
-    streams.watchUnlisted(CHANNELS.topics, (origin, at) => this.#unlisted.add(origin, at))
   }
 
   get hasUnsent(): boolean {
@@ -76,28 +78,25 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     }
   }
 
-  onMessage({ name, instance }: Claim, data: Uint8Array, now: Instant): void {
+  onMessage(peer: Claim, data: Uint8Array, now: Instant): void {
+    const { name, instance } = peer
+    const from = { name, instance }
     const frame = decodeFrame(data)
     if (frame === undefined) return
-    this.#ends.onFrame(name, now)
     switch (frame.type) {
       case 'data':
-        return this.#context.emit({
-          type: 'message',
-          from: { name, instance },
-          topic: frame.topic,
-          payload: frame.payload,
-        })
+        return this.#context.emit({ type: 'message', from, topic: frame.topic, payload: frame.payload })
       case 'skipped':
-        return this.#context.emit({ ...frame, from: { name, instance } })
+        return this.#context.emit({ ...frame, from })
       case 'watch':
         this.#subscriptions.onWatch(name, now)
-        if (this.#isGone(name)) this.#subscriptions.onLeave(name)
+        // Frames can arrive after their sender's removal, or without its join.
+        if (!this.#context.members.get(name)?.isListed) this.#subscriptions.onLeave(name)
         // It has published after all, from an exit handler that ran after its notice.
-        if (this.#neverPublished({ name, instance })) this.#onUnflushed({ name, instance })
+        if (this.#neverPublished(peer)) this.#onUnflushed(peer)
         return
       case 'end':
-        return this.#ends.onEndFrame(name, frame.topics, !this.#isGone(name))
+        return this.#context.layer(STREAMS).draining.onEndFrame(name, this, data)
       case 'hold':
       case 'release':
         return this.#publisher.onHold(name, frame, now)
@@ -120,23 +119,35 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     if (this.#subscriptions.isUnknownTo(name)) this.#onUnflushed({ name, instance })
   }
 
-  onStuck({ name, instance }: Claim): void {
-    this.#onUnflushed({ name, instance })
+  onStuck(from: Claim): void {
+    this.#onUnflushed(from)
+  }
+
+  /** Short, because an early gap loses nothing, unlike a rejected request. */
+  patienceMs(from: Claim): number {
+    return this.#subscriptions.isEmpty || this.#neverPublished(from) ? 0 : LAST_WORDS_MS
+  }
+
+  onEnded(from: Claim, data: Uint8Array | undefined): void {
+    const frame = data && decodeFrame(data)
+    if (!this.#neverPublished(from)) this.#onUnflushed(from, frame?.type === 'end' ? frame.topics : [])
+  }
+
+  onUnlisted(claim: Claim): void {
+    this.#context.emit({ type: 'sender', claim })
+  }
+
+  onNeverListed(from: Life & Pick<Claim, 'address'>, state: 'left' | 'failed'): void {
+    this.#context.emit({ type: 'unlisted', from, state })
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
-    const { name, instance } = event.claim
-    this.#unlisted.onListed(instance)
-    if (event.type === 'join') this.#ends.onJoin(name)
+    const { name } = event.claim
     if (event.type === 'join' && hasFeature(event.claim, FEATURES.topics)) {
       this.#subscriptions.onJoin(name, now)
       if (this.#publisher.hasPublished) this.#publisher.add(name, now)
     } else if (event.type === 'leave') {
-      if (hasFeature(event.claim, FEATURES.topics) && !this.#neverPublished(event.claim)) {
-        if (event.reason !== 'left') this.#onUnflushed({ name, instance })
-        else if (!this.#subscriptions.isEmpty) this.#ends.onLeft({ name, instance }, now)
-      }
-      this.#ends.onRemoved(name)
+      if (event.reason !== 'left') this.onEnded(event.claim, undefined)
       this.#publisher.remove(name, now)
       this.#subscriptions.onLeave(name)
     }
@@ -168,8 +179,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
 
   /** The engine calls this after every input, so the interval starts as soon as there is something to check. */
   earliest(now: Instant): Instant | undefined {
-    const needsCheck =
-      this.#publisher.needsCheck || this.#subscriptions.needsCheck || this.#unlisted.needsCheck || this.#ends.needsCheck
+    const needsCheck = this.#publisher.needsCheck || this.#subscriptions.needsCheck
     this.#intervalStart = needsCheck ? (this.#intervalStart ?? now) : undefined
     return this.#intervalStart === undefined ? undefined : later(this.#intervalStart, CHECK_INTERVAL_MS)
   }
@@ -178,29 +188,23 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     if (this.#intervalStart === undefined || now < later(this.#intervalStart, CHECK_INTERVAL_MS)) return
     this.#publisher.check(Math.min(now - this.#intervalStart, LONGEST_INTERVAL_MS), now)
     this.#subscriptions.check(now)
-    this.#unlisted.check(now)
-    this.#ends.check(now)
     this.#intervalStart = now
   }
 
-  #onUnflushed(from: Source): void {
-    if (!this.#subscriptions.isEmpty) this.#context.emit({ type: 'unaccounted', from, flushed: [] })
+  #onUnflushed({ name, instance }: Source, flushed: readonly string[] = []): void {
+    if (!this.#subscriptions.isEmpty) this.#context.emit({ type: 'unaccounted', from: { name, instance }, flushed })
   }
 
-  #neverPublished({ name, instance }: Source): boolean {
+  #neverPublished(peer: Claim): boolean {
     // The table may already hold a successor's claim, which proves nothing about this instance.
-    const last = this.#context.members.get(name)?.claim
-    return last?.instance === instance && deniesLeaveBit(last, FEATURES.topics)
+    const last = this.#context.members.get(peer.name)?.claim
+    if (!hasFeature(peer, FEATURES.topics)) return true
+    return last?.instance === peer.instance && deniesLeaveBit(last, FEATURES.topics)
   }
 
   #addRecipients(now: Instant): void {
     for (const { shown } of this.#context.members.peers) {
       if (shown !== undefined && hasFeature(shown, FEATURES.topics)) this.#publisher.add(shown.name, now)
     }
-  }
-
-  /** Frames can arrive just after their sender's removal. */
-  #isGone(name: string): boolean {
-    return this.#context.members.get(name)?.isListed === false
   }
 }

@@ -71,6 +71,8 @@ interface Unproven {
   /** The highest claim heard about it. */
   update: Update
   terms: Terms
+  /** The latest claim that came from a member or a list, rather than from an unverified sender. */
+  reported?: Claim
   /** What its latest packet says of others: that counts too once it has answered. Bound: what fits a packet. */
   others: readonly Update[]
   readonly sequence: Sequence
@@ -158,6 +160,7 @@ export class ProofOfLife {
     const unproven = isSame ? held : this.#begin(key, update, terms, now)
     unproven.update = update
     unproven.terms = terms
+    if (terms.isPaidAlone) unproven.reported = update.claim
     this.#unproven.set(key, unproven)
     if (terms.isItsWord) this.#rumoured.delete(key)
     else if (held === undefined) this.#rumoured.add(key)
@@ -193,6 +196,11 @@ export class ProofOfLife {
   isSilent(life: Life, now: Instant): boolean {
     const unproven = this.#find(life)
     return unproven !== undefined && unproven.asked > 0 && now - unproven.askedAt >= this.#parts.settings.requestTimeoutMs
+  }
+
+  /** What members report of an instance that has not answered here yet. */
+  reported(life: Life): Claim | undefined {
+    return this.#find(life)?.reported
   }
 
   duties(now: Instant): void {

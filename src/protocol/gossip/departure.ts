@@ -3,7 +3,8 @@
  *
  * A leave has spread once it was sent as often as gossip sends an update, and min(3, others) members have acknowledged it:
  * three that know it can spread it without this member. Members that have not answered are pinged again, but they may be down or out
- * of reach, which this member no longer detects. So after two probe intervals one ack is enough, and without any it gives up after five.
+ * of reach, which this member no longer detects. So after two probe intervals one ack is enough. Without any, it gives up
+ * once no peer would list it any more ({@link lingerMs}).
  */
 import type { Sequences } from '../detection/probe.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
@@ -62,8 +63,8 @@ export class Departure {
   #nextAt: Instant
   #over = false
 
-  constructor(parts: DepartureParts, timeoutMs: number, now: Instant, lingersUntil: () => Instant | undefined = () => undefined) {
-    this.#lingersUntil = lingersUntil
+  constructor(parts: DepartureParts, timeoutMs: number, now: Instant, lingersUntil: (patienceMs: number) => Instant | undefined = () => undefined) {
+    this.#lingersUntil = () => lingersUntil(lingerMs(parts, this.#acknowledged.size))
     this.#parts = parts
     this.#deadline = later(now, timeoutMs)
     this.#nextAt = now
@@ -82,7 +83,7 @@ export class Departure {
     // At least one group is told, however short the time.
     if (now >= this.#deadline && this.#sends > 0) return this.#end(false)
     if (now < this.#nextAt) return
-    if (this.#triedMs >= lingerMs(this.#parts.settings) && this.#lingersUntil() === undefined) return this.#end(false)
+    if (this.#triedMs >= lingerMs(this.#parts) && this.#lingersUntil() === undefined) return this.#end(false)
     this.#triedMs += SPACING_MS
     this.#nextAt = later(now, SPACING_MS)
     const { members, random } = this.#parts

@@ -40,12 +40,21 @@ export function bucketedSpreadMs(settings: Settings, members: number): number {
   return plainMs + (Math.max(0, packets - gossipBurst) * 1000) / gossipPerSecond
 }
 
+/** Milliseconds of silence after which requests no longer wait for a member that has left. */
+export function drainMs({ probeIntervalMs }: Settings): number {
+  return Math.max(1000, 5 * probeIntervalMs)
+}
+
+/** Up to two intervals pass until a silent peer is probed, and one until that probe has failed. */
+const SUSPECTED_AFTER_INTERVALS = 3
+
 /**
- * Milliseconds of silence after which a leaving member and a peer give up on each other. The failure detector no longer runs between
- * them, and would have decided by then.
+ * Milliseconds of silence after which a leaving member gives up on a peer, and the peer no longer accepts its messages. The failure
+ * detector no longer runs between them. By then it would have decided, with so many `witnesses` in reach to confirm its suspicion.
  */
-export function lingerMs({ probeIntervalMs }: Settings): number {
-  return 5 * probeIntervalMs
+export function lingerMs({ settings, members }: { readonly settings: Settings; readonly members: { readonly size: number } }, witnesses: number = 0): number {
+  const suspectedMs = SUSPECTED_AFTER_INTERVALS * settings.probeIntervalMs
+  return Math.max(drainMs(settings), suspectedMs + suspicionMs(suspicionSpan(settings, members.size), witnesses))
 }
 
 /** The minimum and the maximum of a suspicion, and how many confirmations bring it down to the minimum. */

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { DEPARTED_REASSEMBLY_MS, NO_PATH_MS } from '../../../src/layers/streams/limits.ts'
-import { seeded } from '../../protocol/support.ts'
+import { NO_PATH_MS } from '../../../src/layers/streams/limits.ts'
+import { lingerMs } from '../../../src/protocol/settings/formulas.ts'
+import { LAN, seeded } from '../../protocol/support.ts'
 import { connect, range, ROUND_TRIP_MS } from './wire.ts'
 
 describe('A connection', () => {
@@ -86,7 +87,7 @@ describe('A connection to a removed peer', () => {
     wire.run(ROUND_TRIP_MS)
     a.drops = () => true
     b.remove(a)
-    wire.run(DEPARTED_REASSEMBLY_MS - 1)
+    wire.run(lingerMs({ settings: LAN, members: { size: 2 } }) - 1)
     expect(b.streams.stats.reassemblyBytes).toBeGreaterThan(0)
     wire.run(2)
     expect(b.streams.stats.reassemblyBytes).toBe(0)

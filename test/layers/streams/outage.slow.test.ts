@@ -83,7 +83,8 @@ describe.each(KEYS)('A leave, %s', (_, options) => {
     const left = sim.cluster('m0').leave({ timeoutMs: 60_000 })
     await sim.run(350)
     expect(sim.cluster('m2').member('m0')).toBeUndefined()
-    await sim.run(6000)
+    // Three probe intervals and a confirmed suspicion.
+    await sim.run(3000 + 2000 * Math.max(1, Math.log10(members)))
     expect(sim.cluster('m0').state).toBe('closed')
     expect(await left).toEqual({ spread: true })
   })

@@ -211,7 +211,8 @@ describe.each(sample(KEYS))('Topics, %s,', (_title, keys) => {
       await sim.run(100)
       sim[how]('job')
       await sim.run(how === 'crash' ? 8000 : 2000)
-      expect([logs[0][0], logs[1]]).toEqual([1, ['gap job']])
+      // Only an exit sends the message without waiting for the subscription.
+      expect([logs[0][0], logs[1]]).toEqual([1, how === 'exit' ? [1, 'gap job'] : ['gap job']])
     },
   )
 

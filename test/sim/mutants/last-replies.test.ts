@@ -1,7 +1,8 @@
 /** Each mutant loses a reply that was sent before a graceful leave. */
 import { afterEach, expect, it, vi } from 'vitest'
 import { play, type Scenario, type Step } from '../../../sim/index.ts'
-import { AwaitedReplies, OwedReplies } from '../../../src/layers/direct/last-replies.ts'
+import { OwedReplies } from '../../../src/layers/direct/owed-replies.ts'
+import { Draining } from '../../../src/layers/streams/draining.ts'
 import { Streams } from '../../../src/layers/streams/layer.ts'
 
 /** The caller stalls while the reply is on its way. */
@@ -27,7 +28,7 @@ it.each([
   ],
   [
     'a member that closes once its leave has spread',
-    () => vi.spyOn(Streams.prototype, 'lingers', 'get').mockReturnValue(false),
+    () => vi.spyOn(Streams.prototype, 'lingers').mockReturnValue(false),
   ],
 ])('delivery catches %s', async (_title, mutate) => {
   expect((await play(scenarioOf(HEAL))).outcome).toEqual({ ok: true })
@@ -41,7 +42,7 @@ it.each([
 it('delivery catches a request that stays open after a leave that ran out of time', async () => {
   const neverHealed = scenarioOf({ atMs: 1022, do: 'network', options: { mtu: 400 } }, { atMs: 9000, do: 'heal' })
   expect((await play(neverHealed)).outcome).toEqual({ ok: true })
-  vi.spyOn(AwaitedReplies.prototype, 'earliest').mockReturnValue(undefined)
-  vi.spyOn(AwaitedReplies.prototype, 'duties').mockReturnValue()
+  vi.spyOn(Draining.prototype, 'earliest').mockReturnValue(undefined)
+  vi.spyOn(Draining.prototype, 'duties').mockReturnValue()
   expect((await play(neverHealed)).outcome).toMatchObject({ message: expect.stringContaining('is still open') })
 })

@@ -14,7 +14,6 @@ import type { LayerContext } from '../../../protocol/layer.ts'
 import type { Entry } from '../../../protocol/members/table.ts'
 import { Deadlines } from '../../../protocol/tools/deadlines.ts'
 import { type Claim, type Instance, type Instant, later, type Life, type Message } from '../../../protocol/types.ts'
-import { CallNumbers } from '../call-numbers.ts'
 import type { DirectEvent } from '../commands.ts'
 import { DatagramQueue } from './datagram-queue.ts'
 import { type Question, Remembered } from './remembered.ts'
@@ -40,9 +39,10 @@ interface Outgoing {
 export class Direct {
   readonly #parts: DirectParts
   #count = 0
-  readonly #numbers = new CallNumbers()
-  /** Key: number. Bound: the service's own calls that wait for an answer. */
+  /** Key: the client's id. Bound: the service's own calls that wait for an answer. */
   readonly #open = new Map<number, Outgoing>()
+  /** The same requests, by their number on the wire. */
+  readonly #ids = new Map<number, number>()
   readonly #retransmitAt = new Deadlines<Outgoing>()
   readonly #queues = new WeakMap<Entry, DatagramQueue<Outgoing>>()
   /** The queues in which something waits. Bound: the members. */
@@ -67,19 +67,18 @@ export class Direct {
   /** Sends a question until it is answered. */
   ask(id: number, entry: Entry, data: Uint8Array, now: Instant): void {
     const outgoing = this.#outgoing(entry, data, true, now)
-    this.#numbers.add(id, outgoing.message.number)
-    this.#open.set(outgoing.message.number, outgoing)
+    this.#ids.set(outgoing.message.number, id)
+    this.#open.set(id, outgoing)
     outgoing.queue.requests.add(outgoing)
     this.#flush(outgoing.queue, now)
   }
 
   /** Nobody waits for an answer any more. */
   giveUp(id: number): void {
-    const number = this.#numbers.numberOf(id)
-    const open = number === undefined ? undefined : this.#open.get(number)
-    this.#numbers.delete(id)
+    const open = this.#open.get(id)
     if (open === undefined) return
-    this.#open.delete(open.message.number)
+    this.#open.delete(id)
+    this.#ids.delete(open.message.number)
     this.#retransmitAt.delete(open)
     open.queue.requests.delete(open)
     open.queue.retransmissions.delete(open)
@@ -126,8 +125,8 @@ export class Direct {
 
   /** A member answers a question that was put to it alone. */
   answered({ number, data }: Extract<Message, { kind: 'answer' }>, { name, instance }: Life): void {
-    const id = this.#numbers.idOf(number)
-    if (id === undefined || this.#open.get(number)?.entry !== this.#parts.members.member({ name, instance })) {
+    const id = this.#ids.get(number)
+    if (id === undefined || this.#open.get(id)?.entry !== this.#parts.members.member({ name, instance })) {
       this.#parts.counters.ignored.unexpected++
       return
     }

@@ -1,0 +1,121 @@
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../../sim/index.ts'
+import { KEYS, range, record } from '../topics/support.ts'
+
+describe.each([...KEYS, ['with threads', { thread: true }]])('Closing, %s:', (_title, options) => {
+  async function started(members, more = {}, world = {}) {
+    const sim = new Simulation({ seed: 1, members, warm: true, options: () => ({ ...options, ...more }), ...world })
+    await sim.run(2345)
+    return sim
+  }
+
+  describe('a job that starts, sends and closes', () => {
+    async function job(cluster) {
+      await cluster.start()
+      for (const { name } of cluster.peers()) for (const number of range(3)) cluster.send(name, number)
+      await cluster.topic('t').publish('published')
+      await cluster.close()
+    }
+    const service = ({ name, cluster }) => void (name === 'job' && job(cluster))
+    const ALL = [0, 1, 2, 'published', 'gap job']
+    const recordAll = (sim) =>
+      sim.running.map((name) => {
+        const log = record(sim.cluster(name))
+        sim.cluster(name).on('message', ({ data }) => log.push(data))
+        return log
+      })
+
+    it.each([
+      [2, {}, {}],
+      [8, {}, {}],
+      [8, {}, { seed: 2, silentPorts: true }],
+      [8, { suspicionFactor: 20 }, { seed: 3, silentPorts: true }],
+      [30, {}, { seed: 4 }],
+    ])('reaches all %i peers, with %j and %j', async (members, more, world) => {
+      await using sim = await started(members, more, { service, ...world })
+      const logs = recordAll(sim)
+      sim.add('job')
+      await sim.run(15_000)
+      // The seed repeats its gap for as long as it lists the job.
+      expect(logs.map((log) => log.filter((entry, index) => entry !== 'gap job' || entry !== log[index - 1]))).toEqual(
+        range(members).map(() => ALL),
+      )
+    })
+
+    it('reaches them again in its next run', async () => {
+      await using sim = await started(5, {}, { service })
+      const logs = recordAll(sim)
+      sim.add('job')
+      await sim.run(17_777)
+      sim.restart('job')
+      await sim.run(17_777)
+      expect(logs).toEqual(range(5).map(() => [...ALL, ...ALL]))
+    })
+
+    it('reaches no handler unless it is admitted', async () => {
+      await using sim = await started(5, { admit: ({ name }) => name !== 'job' }, { service })
+      const logs = recordAll(sim)
+      sim.add('job')
+      await sim.run(15_000)
+      expect(logs.flat().filter((entry) => entry !== 'gap job')).toEqual([])
+      expect(range(5).map((index) => sim.cluster(`m${index}`).stats().messaging.unhandled)).toEqual([3, 3, 3, 3, 3])
+    })
+  })
+
+  it.each([
+    [2, ['m0'], { suspicionFactor: 20 }, 7123],
+    [3, ['m0'], { suspicionFactor: 20 }, 19_345],
+    [20, ['m1'], { suspicionFactor: 20 }, 7123],
+    [6, ['m0', 'm2'], { suspicionFactor: 20 }, 12_345],
+    [4, ['m0'], { suspicionFactor: 40, profile: 'fast' }, 3456],
+  ])('a leave among %i outlasts an outage of %j, with %j', async (members, side, more, outageMs) => {
+    await using sim = await started(members, more)
+    const [leaver, received, reasons] = [sim.cluster('m0'), [], []]
+    sim.cluster('m1').on('message', ({ data }) => received.push(data))
+    sim.cluster('m1').on('leave', (_member, reason) => reasons.push(reason))
+    const healsAt = sim.now + outageMs
+    sim.partition(side)
+    sim.at(healsAt, () => sim.heal())
+    for (const number of range(10)) leaver.send('m1', number)
+    await sim.settle(leaver.leave({ timeoutMs: 25_000 }))
+    expect(sim.now - healsAt).toBeLessThan(1000)
+    await sim.run(20_000)
+    expect([received, reasons]).toEqual([range(10), ['left']])
+  })
+
+  it.each([
+    [4, {}, false, 200],
+    [20, { suspicionFactor: 20 }, false, 200],
+    [4, { suspicionFactor: 20 }, true, 5100],
+  ])('a caller that missed a leave gives up: %i, %j, silent ports %s', async (members, more, silentPorts, withinMs) => {
+    await using sim = await started(members, more, { silentPorts })
+    const [worker, caller] = [sim.cluster('m0'), sim.cluster('m1')]
+    const log = record(caller)
+    let leftAt
+    caller.on('leave', () => (leftAt ??= sim.now))
+    worker.on('message', ({ reply }) => {
+      sim.partition(['m1'])
+      sim.at(sim.now + 1543, () => sim.heal())
+      reply('done')
+      void worker.topic('t').publish('lost')
+      void worker.leave()
+    })
+    const call = sim.settle(caller.ask('m0', 'job', { timeoutMs: 30_000 }))
+    await expect(call).rejects.toMatchObject({ code: 'ROLLCALL_NO_MEMBER' })
+    expect(sim.now - leftAt).toBeLessThan(withinMs)
+    await sim.run(10)
+    expect(log).toEqual(['gap m0'])
+  })
+
+  it("a topic's last burst is as large as that of direct messages", async () => {
+    await using sim = await started(3)
+    const [log, topic] = [record(sim.cluster('m1')), sim.cluster('m0').topic('t')]
+    const messages = range(300).map((number) => String(number).padEnd(900))
+    await sim.settle(topic.publish('first'))
+    await sim.run(123)
+    for (const message of messages) void topic.publish(message)
+    await sim.settle(sim.cluster('m0').close())
+    await sim.run(500)
+    expect(log).toEqual(['first', ...messages])
+  })
+})
