@@ -25,7 +25,7 @@ const LEAST_TRAFFIC = 10
 
 /** For each measure. */
 const MOST_GROUPS = 4
-const MOST_SINGLES = 6
+const MOST_SINGLES = 12
 
 /** A group needs this many worse scenarios for each trait, since a few always have something in common. */
 const LEAST_GROUP = 4
