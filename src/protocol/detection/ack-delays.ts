@@ -41,6 +41,8 @@ export class AckDelays {
   readonly #ended = new BoundedMap<Sequence, Probe>(TRACKED_LIMIT)
   #run: Run | undefined
   #previousRunDelayMs = 0
+  /** When the first of the current series of late acks arrived. */
+  #lateSince = Infinity
   #promptAt = -Infinity
   /** Delays that two consecutive runs have shown, oldest and longest first. Bound: {@link TRACKED_LIMIT}. */
   #ownDelays: readonly Sample[] = []
@@ -84,7 +86,11 @@ export class AckDelays {
       this.#run = { peer: target, beganAt: now, delayMs }
     }
     const ownMs = Math.min(delayMs, this.#previousRunDelayMs)
-    if (ownMs < LATE_SHARE * this.#settings.probeIntervalMs) return
+    const lateMs = LATE_SHARE * this.#settings.probeIntervalMs
+    this.#lateSince = delayMs < lateMs ? Infinity : Math.min(this.#lateSince, now)
+    // One stall of several peers, or of the network, delays only the pings that were sent before it ended.
+    const recurs = askedAt >= this.#lateSince || this.neededMs(now) > 0
+    if (ownMs < lateMs || !recurs) return
     const longer = this.#ownDelays.filter((sample) => sample.delayMs > ownMs)
     this.#ownDelays = [...longer, { at: now, delayMs: ownMs }].slice(-TRACKED_LIMIT)
   }
