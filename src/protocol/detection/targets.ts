@@ -176,9 +176,13 @@ export function goneToAsk(members: MemberTable, random: Random, now: Instant): E
   if (gone === 0) return undefined
   const entry = [...members.failed.values()][below(random, gone)] as Entry
   const { silentAt, heldSince, reachability: { retriedAt = heldSince } } = entry
-  if (silentAt !== undefined && now - heldSince < 2 * (retriedAt - heldSince)) return undefined
+  const backoffMs = Math.min(retriedAt - heldSince, saysLiving(entry.claim) ? LIVING_BACKOFF_MS : Infinity)
+  if (silentAt !== undefined && now - retriedAt < backoffMs) return undefined
   return drawn * members.size < 1 + gone / GONE_PER_EXTRA_QUESTION || saysLiving(entry.claim) ? entry : undefined
 }
+
+/** The longest backoff for a peer that others report alive. Otherwise a repair would take as long as the outage before it. */
+const LIVING_BACKOFF_MS = 10_000
 
 /** Milliseconds after which one that left may be told so again. */
 const TOLD_AGAIN_MS = 10_000

@@ -47,8 +47,8 @@ const PLAIN_PINGS = 6
 /** The waits between plain pings double, and add up to `requestTimeoutMs`. The first is short, since a cold start waits for every lost ping. */
 const FIRST_WAIT_SHARE = 1 / (1 << PLAIN_PINGS)
 
-/** The wait between probes starts at one interval, and doubles so often. */
-const MOST_DOUBLINGS = 8
+/** Then there is one attempt per interval. The share of probes among them halves until it is one in so many. */
+const MOST_ATTEMPTS_PER_PROBE = 256
 
 /**
  * No list has this digest. In a ping it asks for an ack without gossip, because in a cold start so many acks would use up the
@@ -230,8 +230,10 @@ export class Roster {
       const withheld = this.#withheld.get(entry) as Withheld
       this.#pace.take(now)
       const { detector, settings } = this.#parts
-      if (withheld.attempts < PLAIN_PINGS) this.#ping(entry, withheld, now)
-      else detector.ping(entry, now)
+      // The peer may have moved, and an ack must be recent to displace another.
+      if (withheld.attempts > PLAIN_PINGS) withheld.ping = undefined
+      if (isProbe(withheld.attempts)) detector.ping(entry, now)
+      else if (withheld.attempts < PLAIN_PINGS || withheld.ackedAt === undefined) this.#ping(entry, withheld, now)
       this.#probes.set(name, later(now, backoffMs(withheld.attempts++, settings)))
     }
   }
@@ -415,7 +417,14 @@ export function returnsOf({ listings }: Entry): number {
 /** The wait after an attempt, counted from 0. */
 function backoffMs(attempt: number, { requestTimeoutMs, probeIntervalMs }: Settings): number {
   if (attempt < PLAIN_PINGS) return FIRST_WAIT_SHARE * requestTimeoutMs * (1 << attempt)
-  return probeIntervalMs * (1 << Math.min(attempt - PLAIN_PINGS, MOST_DOUBLINGS))
+  return probeIntervalMs
+}
+
+/** Probes back off, since each that fails accuses the peer. The plain pings between them find a repaired path at once. */
+function isProbe(attempt: number): boolean {
+  const count = attempt - PLAIN_PINGS + 1
+  const isPowerOfTwo = (count & (count - 1)) === 0
+  return count > 0 && (isPowerOfTwo || count % MOST_ATTEMPTS_PER_PROBE === 0)
 }
 
 function addressOf({ shown }: Entry): Address {

@@ -1,0 +1,50 @@
+import { expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { bounds } from '../../src/index.ts'
+
+const KEYS = [Buffer.alloc(32, 7)]
+
+it.each([
+  { members: 6, stallsMs: [6000, 6000] },
+  { members: 6, stallsMs: [3123, 3123], keys: KEYS },
+  { members: 6, stallsMs: [4567, 6789] },
+  { members: 6, stallsMs: [5432, 5432], times: 3 },
+  { members: 4, stallsMs: [5432, 5432] },
+  { members: 20, stallsMs: Array(5).fill(6000) },
+])('L3 Stalls of $stallsMs ms among $members members do not slow a later detection', async (row) => {
+  const { members, stallsMs, keys, times = 1 } = row
+  for (const seed of [1, 2, 3, 4]) {
+    await using sim = new Simulation({ seed, members, warm: true, checks: false, options: () => ({ keys }) })
+    await sim.run(5000 + seed * 137)
+    for (let time = 0; time < times; time++) {
+      for (const [index, forMs] of stallsMs.entries()) sim.pause(`m${index + 2}`, forMs)
+      await sim.run(Math.max(...stallsMs) + 10_000)
+    }
+    expect(sim.converged()).toBe(true)
+    sim.vanish('m1')
+    await sim.run(bounds({ members }).detectionMostMs)
+    expect(sim.running.filter((name) => sim.cluster(name).member('m1'))).toEqual([])
+  }
+})
+
+it.each([
+  { members: 15, reached: 1, forMs: 61_234, keys: KEYS },
+  // The newcomer removes a peer that it has never reached.
+  { members: 30, reached: 1, forMs: 280_000, seed: 2 },
+  { members: 30, reached: 1, forMs: 75_000 },
+  { members: 30, reached: 3, forMs: 41_234 },
+  { members: 70, reached: 1, forMs: 37_654 },
+])('V7 $members members soon list a newcomer that a firewall hid for $forMs ms', async (row) => {
+  const { members, reached, forMs, keys, seed = 1 } = row
+  await using sim = new Simulation({ seed, members, warm: true, checks: false, options: () => ({ keys }) })
+  await sim.run(1000)
+  const others = sim.hosts.slice(reached)
+  sim.add('x')
+  sim.cut(['x'], others)
+  sim.cut(others, ['x'])
+  await sim.run(forMs)
+  sim.heal()
+  await sim.run(3000)
+  expect(others.filter((name) => !sim.cluster(name).member('x'))).toEqual([])
+  await sim.runUntil(() => sim.converged(), { withinMs: bounds({ members }).convergenceMs })
+})
