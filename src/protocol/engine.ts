@@ -15,6 +15,7 @@
  */
 import type { ActivityListener } from './activity.ts'
 import { type Condition, type Counters, LATELY_FAILED_MS, newCounters } from './counters.ts'
+import { Absences } from './detection/absences.ts'
 import { Detector, type DetectorParts } from './detection/detector.ts'
 import { LocalHealth } from './detection/local-health.ts'
 import { Sequences } from './detection/probe.ts'
@@ -22,7 +23,7 @@ import { ProofOfLife } from './detection/proof-of-life.ts'
 import { Reach } from './detection/reach.ts'
 import { Relays } from './detection/relays.ts'
 import type { RoundTrip } from './detection/round-trip.ts'
-import { ABSENCE_MS, ASKED_AFTER_STALL, ClockWatch, isStall, Lateness, LONGEST_SLEEP_MS, stallConsequences } from './detection/stall.ts'
+import { ABSENCE_MS, ASKED_AFTER_STALL, isStall, Lateness, LONGEST_SLEEP_MS, stallConsequences } from './detection/stall.ts'
 import { Rotation } from './detection/targets.ts'
 import { WakeUp } from './detection/wake-up.ts'
 import { Departure, tellEnd } from './gossip/departure.ts'
@@ -72,7 +73,7 @@ export interface EngineOptions {
   readonly layers?: readonly LayerDefinition[] | undefined
   /** For the layers. Default: no datagram is large. */
   readonly paths?: PathLimits | undefined
-  /** For the layers. Default: a clock that stays at 0. */
+  /** Shows whether this machine was suspended. Default: a clock that stays at 0. */
   readonly wallClock?: (() => number) | undefined
   /** For the layers. Default: none is used. */
   readonly cpuTime?: (() => number) | undefined
@@ -83,9 +84,6 @@ const NEVER = Infinity as Instant
 
 /** The end of a leave's timeout is kept for the announcement, or one slow peer with queued messages would use it all up. */
 const LEAVE_RESERVE_MS = 100
-
-/** Probe intervals within which a member that runs again learns that it was removed. */
-const REMOVAL_KNOWN_WITHIN = 10
 
 /** No name: an observer is not on its own list, and a member may have the same name. */
 const NOBODY = ''
@@ -107,7 +105,7 @@ export class Engine {
   /** The tasks that stop when this member leaves. */
   readonly #memberTasks: readonly Task[]
   readonly #wakeUp: WakeUp
-  readonly #clocks = new ClockWatch()
+  readonly #absences: Absences
   readonly #lateness = new Lateness()
   #departure: Departure | undefined
   /** Since when the driver cannot send what the detector has said. */
@@ -116,7 +114,6 @@ export class Engine {
   #settlesName = false
   /** The wait for a list is over, and the name is not settled yet. */
   #settlesForNow = false
-  #longStallEndedAt = -Infinity
   #allSeedsKnown = false
   #toldJoined = false
   /** Who sent the first list, and until when `joined` waits for it to be listed. Undefined once that is told. */
@@ -160,7 +157,12 @@ export class Engine {
     parts.greetings = new Greetings(parts, now)
     const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.ping(peer, at) : undefined)
     const listed = new ListedMembers(members, parts.roster)
-    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, randomness, wallClock, cpuTime, ping, onActivity: options.onActivity, paths: options.paths }, now)
+    this.#absences = new Absences({
+      settings, wallClock, ping, members: listed, counters: parts.counters, memberRules: parts.memberRules, detector: parts.detector,
+      wantsQuietCheck: () => parts.layers.wantsQuietCheck,
+      report: (absence, at) => parts.layers.onAbsence(absence, at),
+    }, now)
+    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, randomness, wallClock, cpuTime, absences: this.#absences, onActivity: options.onActivity, paths: options.paths }, now)
     watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)
@@ -184,7 +186,7 @@ export class Engine {
     }
     this.#schedule.add({ duties: (now) => this.#sendNacks(now), earliest: () => relays.earliest() })
     this.#schedule.add(service)
-    for (const task of [gossip, ...layers.tasks]) this.#schedule.addSender(task)
+    for (const task of [gossip, this.#absences, ...layers.tasks]) this.#schedule.addSender(task)
     this.#schedule.add(proofs)
     this.#schedule.add(blockage)
     this.#schedule.addSender(greetings)
@@ -283,7 +285,7 @@ export class Engine {
 
   /** Whether a stall of this member's own can explain a removal that it learns of now. */
   hasJustStalled(now: Instant): boolean {
-    return now - this.#longStallEndedAt < REMOVAL_KNOWN_WITHIN * this.#parts.settings.probeIntervalMs
+    return this.#absences.hasJustStalled(now)
   }
 
   /** Neither leaving nor hung. */
@@ -485,12 +487,12 @@ export class Engine {
     if (lateMs < 0 || !(isWakeUp || isStall(lateMs, this.#parts.settings))) return
     this.#wakeUp.settle(now)
     this.#lateness.take(lateMs)
+    this.#absences.onWakeUp(lateMs, now)
     this.#parts.layers.onWakeUp(lateMs, now)
     const { settings, counters, health } = this.#parts
     if (!settings.rules.stallGuard || !isStall(lateMs, settings) || !this.#isActive) return
     counters.stalls++
     health.stalled()
-    if (lateMs >= settings.probeIntervalMs) this.#longStallEndedAt = now
     this.#catchUp(lateMs, now)
   }
 
@@ -559,11 +561,11 @@ export class Engine {
     this.#settleAtLast(now)
   }
 
-  /** Does everything that is due except verdicts. The wall clock only shows whether this machine was suspended. */
-  duties(now: Instant, wallClockMs: number): void {
+  /** Does everything that is due except verdicts. */
+  duties(now: Instant): void {
     this.#noticeStall(now, true)
     if (this.#parts.service.isHung) return this.#parts.service.duties(now)
-    if (this.#clocks.leapt(now, wallClockMs)) this.#joinAnew(now)
+    if (this.#absences.takeRejoin(now)) this.#joinAnew(now)
     this.#schedule.run(now)
     this.#parts.layers.reportChanges(now)
     if (this.hasPeers) this.#tellJoined(now)

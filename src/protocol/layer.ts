@@ -6,11 +6,12 @@
  */
 import type { ActivityListener } from './activity.ts'
 import type { Counters } from './counters.ts'
+import type { Absence, Absences } from './detection/absences.ts'
 import type { Sequences } from './detection/probe.ts'
 import type { ProofOfLife } from './detection/proof-of-life.ts'
 import type { ListedMembers, Removal } from './members/roster.ts'
 import type { MemberRules } from './members/rules.ts'
-import type { Entry, StateWatch } from './members/table.ts'
+import type { StateWatch } from './members/table.ts'
 import type { PeerEvent } from './outbox.ts'
 import type { PacketWriter } from './packet-writer.ts'
 import type { Task } from './schedule.ts'
@@ -63,8 +64,7 @@ export interface LayerContext<Event = unknown> {
   readonly cpuTime: () => number
   /** When a probe last got any reply, and whether so many have failed since that this member seems to be cut off. */
   readonly detector: { readonly answeredAt: Instant; readonly isCutOff: boolean }
-  /** Probes a peer at once, and returns the sequence number of its ack. Undefined while this member is leaving or hung. */
-  readonly ping: (peer: Entry, now: Instant) => Sequence | undefined
+  readonly absences: Pick<Absences, 'ageMs'>
   readonly observes: boolean
   /** False for a claim at an address that `allow` excludes. */
   readonly accepts?: ((claim: Claim) => boolean) | undefined
@@ -115,8 +115,10 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   onPeer?(event: PeerEvent, now: Instant): void
   /** Somebody asks to join. Its address is not validated. */
   onHandshake?(sender: Life, from: Address, now: Instant): void
-  /** Some peer had removed this member, which is now returning. */
-  onSelfRemoved?(now: Instant): void
+  /** This member was away, or may have been. A stall is reported before its `onWakeUp`. */
+  onAbsence?(absence: Absence, now: Instant): void
+  /** Whether it is worth a probe of every peer to be spared a `clock-jump` that hid nothing. */
+  readonly wantsQuietCheck?: boolean
   /** Every layer has seen that peer's `join`. */
   afterJoin?(peer: Claim, now: Instant): void
   /** A graceful leave begins. What the layer writes now is part of the flush. */

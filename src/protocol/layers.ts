@@ -1,3 +1,4 @@
+import type { Absence, Absences } from './detection/absences.ts'
 import type { Backpressure, JoinRefusal, Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
 import type { Removal } from './members/roster.ts'
 import type { Outbox } from './outbox.ts'
@@ -7,23 +8,22 @@ import type { Address, Instant, LayerMessage, Life, Message, Packet, Sequence } 
 
 export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer'> {
   readonly outbox: Outbox
+  readonly absences: Absences
 }
 
 /** The layers of one engine: routes commands by name, and messages by kind. Bound: the definitions. */
 export class Layers {
   readonly #outbox: Outbox
-  readonly #memberRules: LayersParts['memberRules']
+  readonly #absences: Absences
   readonly #all: Layer[] = []
   readonly #byName = new Map<string, Layer>()
   readonly #byKind = new Map<string, Layer>()
   readonly #forwarder: Layer | undefined
-  #removedAs: number
 
   constructor(definitions: readonly LayerDefinition[], parts: LayersParts, now: Instant) {
     const { outbox } = parts
     this.#outbox = outbox
-    this.#memberRules = parts.memberRules
-    this.#removedAs = parts.memberRules.removedAs
+    this.#absences = parts.absences
     for (const definition of definitions) {
       const context: LayerContext = {
         ...parts,
@@ -44,6 +44,10 @@ export class Layers {
 
   get hasUnsent(): boolean {
     return this.#all.some(({ hasUnsent }) => hasUnsent)
+  }
+
+  get wantsQuietCheck(): boolean {
+    return this.#all.some(({ wantsQuietCheck }) => wantsQuietCheck)
   }
 
   lingers(patienceMs: number): boolean {
@@ -81,13 +85,16 @@ export class Layers {
       for (const layer of this.#all) layer.onPeer?.(event, now)
       if (event.type === 'join') for (const layer of this.#all) layer.afterJoin?.(event.claim, now)
     }
-    if (this.#removedAs === this.#memberRules.removedAs) return
-    this.#removedAs = this.#memberRules.removedAs
-    for (const layer of this.#all) layer.onSelfRemoved?.(now)
+    this.#absences.noticeAccusations(now)
+  }
+
+  onAbsence(absence: Absence, now: Instant): void {
+    for (const layer of this.#all) layer.onAbsence?.(absence, now)
   }
 
   onPacket(name: string, now: Instant, message: Message): void {
     this.reportChanges(now)
+    this.#absences.onPacket(name, now, message)
     for (const layer of this.#all) layer.onPacket?.(name, now, message)
   }
 

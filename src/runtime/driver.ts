@@ -259,7 +259,7 @@ export class Driver {
         this.input((engine, now) => engine.judge(due, now))
       })
     }
-    this.input((engine, now) => engine.duties(now, this.#surroundings.wallClock()))
+    this.input((engine, now) => engine.duties(now))
   }
 
   #now(): Instant {

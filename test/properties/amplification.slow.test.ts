@@ -37,7 +37,7 @@ function member(self: Claim, settings: Settings = LAN): Engine {
 function run(engine: Engine, fromMs: number, toMs: number): number {
   let bytes = toStranger(engine, fromMs)
   for (let now = fromMs; now <= toMs; now = Math.max(now + 1, engine.wakesAt(at(now)))) {
-    engine.duties(at(now), now)
+    engine.duties(at(now))
     bytes += toStranger(engine, now)
   }
   return bytes
@@ -171,7 +171,7 @@ describe('A1 An address that has proved nothing', () => {
     const asked = engine.takeTransmits().find(({ packet: { message }, to }) => message.kind === 'ping' && sameAddress(to, addressOf('b')))?.packet.message
     let got = 0
     for (let now = 5001; now <= 5901; now += 10) {
-      engine.duties(at(now), now)
+      engine.duties(at(now))
       got += toStranger(engine, now)
     }
     if (asked?.kind === 'ping') answer(engine, asked, 5901)

@@ -32,7 +32,6 @@ import type { BroadcastParts, SharedParts } from './parts.ts'
 import { type Asker, Repairs } from './repairs.ts'
 import type { BroadcastStats } from './stats.ts'
 import { type Kept, KEPT_MS, KeptBroadcasts, MISSED_AFTER_MS } from './kept.ts'
-import { Uptime } from './uptime.ts'
 
 /**
  * Packets by which it compares with others what was heard, and mends what is missing: they must not wait for the broadcasts of today. Also
@@ -75,8 +74,6 @@ export class Broadcasts implements Task {
   readonly #repairs: Repairs
   readonly #tasks: readonly Task[]
   readonly #unknown: TokenBucket
-  /** Counted from its creation, as a seed that answers is on somebody's list before it has one itself. */
-  readonly #uptime: Uptime
   /** Datagrams that are read until then may have waited for so long. */
   #stall: { readonly untilMs: number; readonly lateMs: number } = { untilMs: -Infinity, lateMs: 0 }
   #sweepAt: Instant
@@ -92,16 +89,12 @@ export class Broadcasts implements Task {
       comparing: new TokenBucket(COMPARED_PER_SECOND, COMPARED_PER_SECOND, now),
     }
     this.#parts = parts
-    this.#uptime = new Uptime(context.wallClock, now)
     this.#authors = new Authors(parts)
     this.#overload = new Overload(parts, now)
     this.#forwarder = new Forwarder(parts, (kept, at) => this.own.onSent(kept, at), now)
     this.#handover = new Handover(parts, this.#forwarder)
     this.#repairs = new Repairs(parts, this.#authors, now)
-    this.#digests = new Digests(
-      { ...parts, authors: this.#authors, overload: this.#overload, uptime: this.#uptime },
-      now,
-    )
+    this.#digests = new Digests({ ...parts, authors: this.#authors, overload: this.#overload }, now)
     this.own = new OwnBroadcasts(
       { ...parts, authors: this.#authors, forwarder: this.#forwarder, handover: this.#handover },
       now,
@@ -247,7 +240,7 @@ export class Broadcasts implements Task {
       said: { instance, number },
       bornAt,
     } of kept.dropOutdated(now)) {
-      if (now - bornAt <= this.#uptime.ms(now) && !memberRules.isOwn(instance))
+      if (now - bornAt <= this.#parts.absences.ageMs(now) && !memberRules.isOwn(instance))
         missed += speakers.get(instance)?.heard.expire(number) ?? 0
     }
     losses.add('expired', missed)
@@ -280,7 +273,7 @@ export class Broadcasts implements Task {
     const bornAt = later(now, -item.ageMs - (isUnsure ? this.#stall.lateMs : 0))
     const toldFrom = isUnsure ? later(now, UNSURE_MS) : later(bornAt, MISSED_AFTER_MS)
     // What was said before this member was there is not for its service, but others may have missed it.
-    if (item.ageMs <= this.#uptime.ms(now)) this.#authors.deliver(item, now)
+    if (item.ageMs <= this.#parts.absences.ageMs(now)) this.#authors.deliver(item, now)
     const kept = { said: { name, instance, number, asks, data }, bornAt, toldFrom, targets: [] }
     this.#parts.kept.add(kept)
     return kept

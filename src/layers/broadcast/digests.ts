@@ -10,7 +10,6 @@ import { type Kept, KEPT_MS } from './kept.ts'
 import type { Authors } from './authors.ts'
 import { type Overload, SLOW_ITERATION_MS } from './overload.ts'
 import type { SharedParts } from './parts.ts'
-import type { Uptime } from './uptime.ts'
 
 /** Milliseconds between two comparisons. */
 export const COMPARED_EACH_MS = 1000
@@ -33,7 +32,6 @@ const LAST = 'f'.repeat(16) as Instance
 interface DigestParts extends SharedParts {
   readonly authors: Authors
   readonly overload: Overload
-  readonly uptime: Uptime
 }
 
 export class Digests implements Task {
@@ -121,7 +119,7 @@ export class Digests implements Task {
     if (to === undefined || !comparing.take(now)) return
     const next = this.#page.through === LAST ? FIRST : this.#page.through
     const behind = source === undefined ? next : this.#page.behind
-    const forMs = Math.min(KEPT_MS, Math.ceil(this.#parts.uptime.ms(now)))
+    const forMs = Math.min(KEPT_MS, Math.ceil(this.#parts.absences.ageMs(now)))
     const pull = {
       credit: opens ? 1 : PULL_CREDIT,
       pauseMs: overload.pausedMs(now),

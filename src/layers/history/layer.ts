@@ -1,4 +1,5 @@
 /** Records incidents on the engine's side, where they can be read while the service is blocked. */
+import type { Absence } from '../../protocol/detection/absences.ts'
 import type { JoinRefusal, Layer, LayerContext, LayerDefinition } from '../../protocol/layer.ts'
 import type { Removal } from '../../protocol/members/roster.ts'
 import type { ServiceState } from '../../protocol/service-state.ts'
@@ -70,8 +71,12 @@ export class HistoryLayer implements Layer<never> {
     this.#flushIfAllowed(now)
   }
 
-  onWakeUp(lateMs: number, now: Instant): void {
-    this.#health.onWakeUp(lateMs, now)
+  onAbsence(absence: Absence, now: Instant): void {
+    this.#health.onAbsence(absence, now)
+  }
+
+  onWakeUp(_lateMs: number, now: Instant): void {
+    this.#health.onWakeUp(now)
     this.#flushIfAllowed(now)
   }
 

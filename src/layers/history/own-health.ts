@@ -1,5 +1,5 @@
 /** Notices this member's own stalls and isolation. It sets no timer: it looks whenever the engine wakes anyway. */
-import { ClockWatch } from '../../protocol/detection/stall.ts'
+import type { Absence } from '../../protocol/detection/absences.ts'
 import type { LayerContext } from '../../protocol/layer.ts'
 import { BUSY_AFTER_MS, type ServiceState } from '../../protocol/service-state.ts'
 import { type Instant, later } from '../../protocol/types.ts'
@@ -11,9 +11,6 @@ const SAMPLE_EVERY_MS = 100
 /** Enough to reach back to the start of a block when the watchdog reports it. */
 const SAMPLES = 16
 
-/** Probe intervals within which a member that was suspended hears that peers have missed it. */
-const MISSED_WITHIN = 3
-
 /** A stall or an isolation. The same object is reported again while it lasts. */
 export interface Episode {
   readonly cause: OwnCause
@@ -23,27 +20,20 @@ export interface Episode {
   cpuMs?: number
 }
 
-type Context = Pick<LayerContext, 'settings' | 'counters' | 'detector' | 'wallClock' | 'cpuTime'>
+type Context = Pick<LayerContext, 'settings' | 'detector' | 'cpuTime'>
 
 export class OwnHealth {
   readonly #context: Context
   readonly #report: (episode: Episode, now: Instant) => void
-  readonly #clocks: ClockWatch
   /** Oldest first. Bound: {@link SAMPLES}. */
   readonly #samples: { readonly at: Instant; readonly cpuMs: number }[] = []
   #wokenAt: Instant
-  /** The count at the previous wake-up. */
-  #refutations = 0
-  /** A jump of the wall clock that may yet turn out to be a suspend. */
-  #jump: { readonly episode: Episode; readonly until: Instant } | undefined
   #isolation: { readonly episode: Episode; readonly since: Instant } | undefined
   #block: { readonly episode: Episode; readonly since: Instant; readonly cpuMs: number; isHung: boolean } | undefined
 
   constructor(context: Context, report: (episode: Episode, now: Instant) => void, now: Instant) {
     this.#context = context
     this.#report = report
-    this.#clocks = new ClockWatch(context.settings.probeTimeoutMs)
-    this.#clocks.leapt(now, context.wallClock())
     this.#wokenAt = now
     this.#sample(now)
   }
@@ -52,9 +42,13 @@ export class OwnHealth {
     return this.#block !== undefined
   }
 
-  onWakeUp(lateMs: number, now: Instant): void {
-    if (lateMs >= this.#context.settings.probeTimeoutMs) this.#report(this.#stall(lateMs), now)
-    this.#noticeSuspend(now)
+  onAbsence(absence: Absence, now: Instant): void {
+    if (absence.kind !== 'stalled' || absence.forMs < this.#context.settings.probeTimeoutMs) return
+    const { forMs } = absence
+    this.#report({ cause: 'stalled', forMs, cpuMs: this.#cpuMsSince(this.#cpuMsAt(this.#wokenAt), forMs) }, now)
+  }
+
+  onWakeUp(now: Instant): void {
     this.#noticeIsolation(now)
     this.#reportHang(now)
     this.#sample(now)
@@ -81,20 +75,6 @@ export class OwnHealth {
     this.#report(episode, now)
   }
 
-  /** The clocks cannot tell a suspend from a clock step. Peers can: they accuse only a member that was away. */
-  #noticeSuspend(now: Instant): void {
-    const { settings, counters, wallClock } = this.#context
-    const jumpMs = this.#clocks.jumpMs(now, wallClock())
-    if (jumpMs > 0) {
-      this.#jump = { episode: this.#stall(jumpMs), until: later(now, MISSED_WITHIN * settings.probeIntervalMs) }
-    }
-    const wasAccused = counters.refutations > this.#refutations
-    this.#refutations = counters.refutations
-    if (this.#jump === undefined) return
-    if (wasAccused) this.#report(this.#jump.episode, now)
-    if (wasAccused || now >= this.#jump.until) this.#jump = undefined
-  }
-
   /** It lasts from one reply to the next, even if no peer is left to probe in between. */
   #noticeIsolation(now: Instant): void {
     const { isCutOff, answeredAt } = this.#context.detector
@@ -105,11 +85,6 @@ export class OwnHealth {
     episode.forMs = (isOver ? answeredAt : now) - since
     this.#report(episode, now)
     if (isOver) this.#isolation = undefined
-  }
-
-  /** A stall that has ended since the previous wake-up. */
-  #stall(forMs: number): Episode {
-    return { cause: 'stalled', forMs, cpuMs: this.#cpuMsSince(this.#cpuMsAt(this.#wokenAt), forMs) }
   }
 
   /** At most `forMs`: the baseline is a little older than the stall, and other threads count too. */

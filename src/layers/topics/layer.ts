@@ -1,21 +1,14 @@
 /** Publish and subscribe over the streams. The layer sends nothing and has no deadline until some member publishes. */
+import type { Absence } from '../../protocol/detection/absences.ts'
 import { LAST_WORDS_MS } from '../../protocol/incoming.ts'
 import type { Layer, LayerContext, LayerDefinition } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
-import {
-  type Claim,
-  deniesLeaveBit,
-  hasFeature,
-  type Instant,
-  later,
-  type Life,
-  type Message,
-} from '../../protocol/types.ts'
+import { type Claim, deniesLeaveBit, hasFeature, type Instant, later, type Life } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
 import { type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
 import { STREAMS } from '../streams/layer.ts'
-import { Absences } from './absences.ts'
+import { AbsenceGaps } from './absences.ts'
 import type { Source, TopicsCommand, TopicsEvent } from './commands.ts'
 import { decodeFrame } from './frames.ts'
 import { CHECK_INTERVAL_MS } from './limits.ts'
@@ -31,7 +24,7 @@ export const TOPICS: LayerDefinition = {
   // A first publish may come from an exit handler, and must then correct the exit notice before the process ends.
   isBarrier: (command: TopicsCommand) =>
     command.type === 'subscribe' || (command.type === 'publish' && command.isFirst),
-  create: (context, now) => new Topics(context, now),
+  create: (context) => new Topics(context),
 }
 
 /** Time between two checks beyond this is this member's own stall, and does not count against a subscriber. */
@@ -42,16 +35,16 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
   readonly #context: LayerContext<TopicsEvent>
   readonly #publisher: Publisher
   readonly #subscriptions: Subscriptions
-  readonly #absences: Absences
+  readonly #absences: AbsenceGaps
   #intervalStart: Instant | undefined
 
-  constructor(context: LayerContext<TopicsEvent>, now: Instant) {
+  constructor(context: LayerContext<TopicsEvent>) {
     const streams = context.layer(STREAMS)
     const channel = streams.open(CHANNELS.topics, this)
     this.#context = context
     this.#publisher = new Publisher(channel, streams, context.emit)
     this.#subscriptions = new Subscriptions(channel)
-    this.#absences = new Absences(context, this.#subscriptions, now)
+    this.#absences = new AbsenceGaps(context, this.#subscriptions)
     this.tasks = [this, this.#absences]
   }
 
@@ -153,16 +146,12 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     }
   }
 
-  onSelfRemoved(now: Instant): void {
-    this.#absences.onReturn(now)
+  get wantsQuietCheck(): boolean {
+    return this.#absences.wouldAddGap
   }
 
-  onWakeUp(lateMs: number, now: Instant): void {
-    this.#absences.onWakeUp(lateMs, now)
-  }
-
-  onPacket(name: string, now: Instant, message: Message): void {
-    if (message.kind === 'ack') this.#absences.onAck(name, message, now)
+  onAbsence(absence: Absence, now: Instant): void {
+    this.#absences.onAbsence(absence, now)
   }
 
   onLeave(now: Instant): void {

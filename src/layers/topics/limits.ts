@@ -27,6 +27,3 @@ export const HOLD_BYTES: number = 128 * 1024
 
 /** How often that request is repeated while the handler makes progress. It expires after {@link STALL_TIMEOUT_MS}. */
 export const HOLD_REFRESH_MS = 1000
-
-/** Scales a duration that was measured by a peer's clock, which may run faster than this member's. */
-export const CLOCK_RATE_MARGIN = 0.9

@@ -1,5 +1,5 @@
 /**
- * What this member slept through says nothing about others: stalls, and absences of half an hour and more ({@link ClockWatch}).
+ * What this member slept through says nothing about others: stalls, and absences of half an hour and more ({@link ABSENCE_MS}).
  *
  * The engine asks to be woken at least once a second. If it is woken late, its own loop (or process, or machine) stood still:
  * acks lie unread while deadlines have passed. So at the first input after that, before any packet or deadline is looked at:
@@ -56,8 +56,6 @@ export function stallConsequences(lateMs: number, settings: Settings, members: n
   }
 }
 
-export const ABSENCE_MS: number = 30 * 60 * 1000
-
 /**
  * Absence: a member that was away for half an hour knows a cluster that no longer exists.
  *
@@ -67,6 +65,9 @@ export const ABSENCE_MS: number = 30 * 60 * 1000
  * as most of what it knows is stale. Members missing from the list are suspected here for the minimum, without a word to others,
  * and removed if they do not answer.
  */
+export const ABSENCE_MS: number = 30 * 60 * 1000
+
+/** For the lease, whose safety must not depend on what peers say. */
 export class ClockWatch {
   readonly #leapMs: number
   #lastNowMs = Infinity
@@ -78,20 +79,18 @@ export class ClockWatch {
 
   /** True if the wall clock has leapt ahead since the last call. */
   leapt(now: Instant, wallClockMs: number): boolean {
-    return this.jumpMs(now, wallClockMs) > 0
-  }
-
-  /** The size of that leap, or 0. */
-  jumpMs(now: Instant, wallClockMs: number): number {
     const aheadMs = wallClockMs - this.#lastWallClockMs - (now - this.#lastNowMs)
     this.#lastNowMs = now
     this.#lastWallClockMs = wallClockMs
-    return aheadMs >= this.#leapMs ? aheadMs : 0
+    return aheadMs >= this.#leapMs
   }
 }
 
 /** A wall clock that gains this much on the monotonic clock between two wake-ups shows a suspend, or a clock step. */
 export const SUSPEND_MS = 250
+
+/** Scales a duration that was measured by a peer's clock, which may run faster than this member's. */
+export const CLOCK_RATE_MARGIN = 0.9
 
 /** How late this member's engine was woken, for `stats()`. */
 export class Lateness {

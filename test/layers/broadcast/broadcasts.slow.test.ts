@@ -100,7 +100,7 @@ describe('M1 A broadcast', () => {
     a.input((engine) => {
       engine.receive({ sender: b.engine.self, message: { kind: 'heard', forMs: 0, behind: instance, through: instance, lives, opens: false }, updates: [] }, b.address, 500, inTwoMonths)
       engine.command('messaging', broadcastOf(data(1)), inTwoMonths)
-      engine.duties(inTwoMonths, inTwoMonths)
+      engine.duties(inTwoMonths)
       expect(ofKind(engine.takeTransmits(), 'broadcast')[0]?.message.items[0]?.number).toBe(1)
       expect(engine.self.instance).not.toBe(instance)
     })

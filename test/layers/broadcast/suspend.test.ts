@@ -34,3 +34,45 @@ it('A broadcast arrives although the clock of its sender is set forward', async 
   await sim.run(10_000)
   expect(heard).toEqual(['late'])
 })
+
+it.each([
+  ['after its clock was set back', (sim) => sim.leapWallClock('m0', -86_400_000)],
+  ['that ends in an outage', (sim) => sim.disconnect('m0', 28_765)],
+])('A member gets a broadcast from during a suspend %s', async (_title, prepare) => {
+  await using sim = new Simulation({ seed: 2, members: 4, warm: true })
+  await sim.run(321)
+  const heard = heardBy(sim.cluster('m0'))
+  prepare(sim)
+  await sim.run(1234)
+  sim.suspend('m0', 20_000)
+  await sim.run(7654)
+  void sim.cluster('m2').broadcast('during')
+  await sim.run(45_000)
+  expect(heard).toEqual(['during'])
+})
+
+it.each([
+  { stepsMs: [-8000] },
+  { stepsMs: [-86_400_000], options: { thread: true, keys: [Buffer.alloc(32, 7)] } },
+  { stepsMs: [-60_000, 60_000] },
+  { stepsMs: [60_000] },
+  { stepsMs: [-60_000], fault: 'pause' },
+  { stepsMs: [-60_000], fault: 'disconnect' },
+])('Clock steps of $stepsMs ms replay no broadcast from before a start (fault: $fault)', async (row) => {
+  await using sim = new Simulation({ seed: 1, members: 4, options: () => ({ ...row.options }) })
+  await sim.run(4321)
+  void sim.cluster('m0').broadcast('before')
+  await sim.run(12_345)
+  sim.restart('m2')
+  await sim.run(1)
+  const heard = heardBy(sim.cluster('m2'))
+  await sim.run(3456)
+  if (row.fault) sim[row.fault]('m2', 6789)
+  for (const stepMs of row.stepsMs) {
+    sim.leapWallClock('m2', stepMs)
+    await sim.run(2345)
+  }
+  void sim.cluster('m0').broadcast('after')
+  await sim.run(25_000)
+  expect(heard).toEqual(['after'])
+})

@@ -10,7 +10,6 @@ function connected() {
   const client = new HistoryClient({ view: { peer: () => ({}) } })
   const context = {
     settings: { probeIntervalMs: 1000, probeTimeoutMs: 500 },
-    counters: { refutations: 0 },
     detector: { answeredAt: 0, isCutOff: false },
     memberRules: { self: claim('self') },
     wallClock: () => 0,

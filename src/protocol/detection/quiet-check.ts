@@ -1,16 +1,23 @@
-import type { LayerContext } from '../../protocol/layer.ts'
-import { type Instant, later, type Message, type Sequence } from '../../protocol/types.ts'
-import { CLOCK_RATE_MARGIN } from './limits.ts'
+import type { ListedMembers } from '../members/roster.ts'
+import type { Entry } from '../members/table.ts'
+import type { Settings } from '../settings/settings.ts'
+import { type Instant, later, type Message, type Sequence } from '../types.ts'
+import { CLOCK_RATE_MARGIN } from './stall.ts'
 
-export type Ack = Extract<Message, { kind: 'ack' }>
+type Ack = Extract<Message, { kind: 'ack' }>
 
-type Context = Pick<LayerContext, 'members' | 'settings' | 'ping'>
+export interface QuietCheckParts {
+  readonly members: ListedMembers
+  readonly settings: Settings
+  /** Probes a peer at once, and returns the sequence number of its ack. Undefined while this member is leaving or hung. */
+  readonly ping: (peer: Entry, now: Instant) => Sequence | undefined
+}
 
 /** With more peers the check fails without a probe. */
 const PEERS_LIMIT = 64
 
 /**
- * Proves that no member joined or left during a possible suspend, so that no unknown publisher can have come and gone.
+ * Proves that no member joined or left during a possible suspend.
  * The proof is the digest in an ack, which says how long its sender's list has been unchanged. Every peer must give it,
  * because those on this machine were suspended too.
  */
@@ -20,12 +27,12 @@ export class QuietCheck {
   readonly jumpMs: number
   /** When the check fails unless it has passed. */
   deadline: Instant
-  readonly #members: LayerContext['members']
+  readonly #members: ListedMembers
   /** The probes without an ack. Key: name. Bound: {@link PEERS_LIMIT}. */
   readonly #probes = new Map<string, Sequence | undefined>()
   #isRefuted: boolean
 
-  constructor({ members, settings, ping }: Context, since: Instant, jumpMs: number, now: Instant) {
+  constructor({ members, settings, ping }: QuietCheckParts, since: Instant, jumpMs: number, now: Instant) {
     this.since = since
     this.jumpMs = jumpMs
     this.#members = members

@@ -1,0 +1,189 @@
+/**
+ * Decides whether this member was away, and how old it is (W7, W8).
+ *
+ * A stall shows as a late wake-up. A suspend may stop the monotonic clock, and then shows only as a jump of the wall
+ * clock. The clocks cannot tell that from a correction. Peers can, because they accuse a member that does not run.
+ */
+import type { Counters } from '../counters.ts'
+import { suspicionSpan } from '../settings/formulas.ts'
+import type { Task } from '../schedule.ts'
+import { type Instant, later, type Message } from '../types.ts'
+import { QuietCheck, type QuietCheckParts } from './quiet-check.ts'
+import { ABSENCE_MS, isStall, SUSPEND_MS } from './stall.ts'
+
+/** Probe intervals within which a member that was suspended hears that peers have missed it. */
+const MISSED_WITHIN = 3
+
+/** Probe intervals within which a member that runs again learns that it was removed. */
+const REMOVAL_KNOWN_WITHIN = 10
+
+/** One absence can be reported several times, as its evidence arrives. */
+export type Absence =
+  /** This member did not run: it woke late, or peers have confirmed a suspend. */
+  | { readonly kind: 'stalled'; readonly forMs: number }
+  /** The wall clock jumped forward, and peers have not ruled out that members came and went meanwhile. */
+  | { readonly kind: 'clock-jump'; readonly forMs: number }
+  /** A peer removed this member, or had the time to. */
+  | { readonly kind: 'removed' }
+
+export interface AbsencesParts extends QuietCheckParts {
+  readonly counters: Pick<Counters, 'refutations'>
+  readonly memberRules: { readonly removedAs: number }
+  readonly detector: { readonly isCutOff: boolean }
+  readonly wallClock: () => number
+  readonly wantsQuietCheck: () => boolean
+  readonly report: (absence: Absence, now: Instant) => void
+}
+
+/** One moment by both clocks. */
+export interface ClockReading {
+  readonly now: number
+  readonly wallMs: number
+}
+
+/** The time between two readings, if every gain of the wall clock was a suspend. */
+export function longestElapsedMs(from: ClockReading, to: ClockReading): number {
+  return to.now - from.now + Math.max(0, gainMs(from, to))
+}
+
+function gainMs(from: ClockReading, to: ClockReading): number {
+  return to.wallMs - from.wallMs - (to.now - from.now)
+}
+
+/** Ignores rounding and drift. Negative if the wall clock was set back. */
+function jumpMs(from: ClockReading, to: ClockReading): number {
+  const ms = gainMs(from, to)
+  return Math.abs(ms) >= SUSPEND_MS ? ms : 0
+}
+
+export class Absences implements Task {
+  readonly #parts: AbsencesParts
+  readonly #started: ClockReading
+  #latest: ClockReading
+  /** When peers last accused this member, and for how long it had been suspended by then. */
+  #accused: ClockReading
+  #suspendedMs = 0
+  /** The latest jump since then. An accusation before `until` confirms it. */
+  #jump: { readonly forMs: number; readonly until: Instant } | undefined
+  /** An accusation before then shows that a clock which was set back hides a suspend. */
+  #setBackUntil = -Infinity
+  #check: QuietCheck | undefined
+  #longStallEndedAt = -Infinity
+  #mustRejoin = false
+  #refutations = 0
+  #removedAs: number
+
+  constructor(parts: AbsencesParts, now: Instant) {
+    this.#parts = parts
+    this.#started = this.#latest = this.#accused = this.#read(now)
+    this.#removedAs = parts.memberRules.removedAs
+  }
+
+  /**
+   * How long this process has been a member, with its suspends; infinite after one of unknown length. Without an
+   * accusation, a jump counts only for as long as a suspend could have gone unnoticed.
+   */
+  ageMs(now: Instant): number {
+    const unconfirmedMs = jumpMs(this.#accused, this.#read(now))
+    const unnoticedMs = unconfirmedMs > 0 ? Math.min(unconfirmedMs, this.#removalMs) : 0
+    return now - this.#started.now + this.#suspendedMs + unnoticedMs
+  }
+
+  /** Whether a stall can explain an accusation that arrives now. */
+  hasJustStalled(now: Instant): boolean {
+    return now - this.#longStallEndedAt < REMOVAL_KNOWN_WITHIN * this.#parts.settings.probeIntervalMs
+  }
+
+  /** True once after a jump so long that the member list may be obsolete (W5). */
+  takeRejoin(now: Instant): boolean {
+    this.#noticeJump(now)
+    const mustRejoin = this.#mustRejoin
+    this.#mustRejoin = false
+    return mustRejoin
+  }
+
+  onWakeUp(lateMs: number, now: Instant): void {
+    const { settings, report } = this.#parts
+    if (isStall(lateMs, settings)) report({ kind: 'stalled', forMs: lateMs }, now)
+    if (lateMs >= settings.probeIntervalMs) {
+      this.#longStallEndedAt = now
+      // Peers do not always mention a removal: they may have forgotten it, or hear the refutation first.
+      if (lateMs >= this.#removalMs) this.#onRemoved(now)
+    }
+    this.#noticeJump(now)
+  }
+
+  /** Takes what peers have said about this member since the last call. */
+  noticeAccusations(now: Instant): void {
+    const { counters, memberRules } = this.#parts
+    const wasRemoved = memberRules.removedAs !== this.#removedAs
+    const wasAccused = counters.refutations !== this.#refutations
+    this.#removedAs = memberRules.removedAs
+    this.#refutations = counters.refutations
+    if (wasRemoved) this.#onRemoved(now)
+    if (wasAccused) this.#onAccused(now)
+  }
+
+  onPacket(name: string, now: Instant, message: Message): void {
+    if (message.kind !== 'ack') return
+    this.#check?.onAck(name, message, now)
+    this.duties(now)
+  }
+
+  earliest(): Instant | undefined {
+    return this.#check?.deadline
+  }
+
+  duties(now: Instant): void {
+    const check = this.#check
+    if (check === undefined || (!check.hasPassed && now < check.deadline)) return
+    this.#check = undefined
+    if (!check.hasPassed) this.#parts.report({ kind: 'clock-jump', forMs: check.jumpMs }, now)
+  }
+
+  #noticeJump(now: Instant): void {
+    const { settings, detector, wantsQuietCheck, report } = this.#parts
+    const previous = this.#latest
+    this.#latest = this.#read(now)
+    const forMs = jumpMs(previous, this.#latest)
+    if (forMs === 0) return
+    const until = later(now, MISSED_WITHIN * settings.probeIntervalMs)
+    if (forMs < 0) {
+      if (this.#latest.wallMs <= this.#started.wallMs - SUSPEND_MS && !detector.isCutOff) this.#setBackUntil = until
+      return
+    }
+    this.#jump = { forMs, until }
+    this.#mustRejoin ||= forMs >= ABSENCE_MS
+    if (!wantsQuietCheck()) return report({ kind: 'clock-jump', forMs }, now)
+    const { since = previous.now as Instant, jumpMs: earlierMs = 0 } = this.#check ?? {}
+    this.#check = new QuietCheck(this.#parts, since, earlierMs + forMs, now)
+    this.duties(now)
+  }
+
+  /** A partition can delay the accusation, so even a late one counts for the age. */
+  #onAccused(now: Instant): void {
+    // After a suspend, packets can arrive before the first wake-up.
+    this.#noticeJump(now)
+    const jump = this.#jump
+    this.#suspendedMs += Math.max(jump?.forMs ?? 0, jumpMs(this.#accused, this.#latest))
+    if (now < this.#setBackUntil && !this.hasJustStalled(now)) this.#suspendedMs = Infinity
+    this.#accused = this.#latest
+    this.#jump = undefined
+    if (jump !== undefined && now < jump.until) this.#parts.report({ kind: 'stalled', forMs: jump.forMs }, now)
+  }
+
+  #onRemoved(now: Instant): void {
+    this.#check = undefined
+    this.#parts.report({ kind: 'removed' }, now)
+  }
+
+  /** The shortest silence after which peers remove a member. */
+  get #removalMs(): number {
+    const { settings, members } = this.#parts
+    return settings.probeIntervalMs + suspicionSpan(settings, members.size).leastMs
+  }
+
+  #read(now: Instant): ClockReading {
+    return { now, wallMs: this.#parts.wallClock() }
+  }
+}
