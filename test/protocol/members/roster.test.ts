@@ -58,12 +58,12 @@ describe('A new peer', () => {
     expect(events()).toEqual(['join b', 'suspect b'])
   })
 
-  it('gets six pings within the request timeout, and then probes with backoff', () => {
+  it('gets six pings within the request timeout, then probes with backoff and a ping in each other interval', () => {
     const { roster, hear, pings, probedAt } = setUp()
     hear('b')
     const sent = []
-    for (let attempt = 0, now = 0; attempt < 10; attempt++, now = roster.earliest(now)) sent.push(...pings(now))
-    expect(sent).toHaveLength(6)
+    for (let attempt = 0, now = 0; attempt < 14; attempt++, now = roster.earliest(now)) sent.push(...pings(now))
+    expect(sent).toHaveLength(6 + 4)
     expect(probedAt[0]).toBeLessThanOrEqual(LAN.requestTimeoutMs)
     expect(probedAt.map((at) => (at - probedAt[0]) / LAN.probeIntervalMs)).toEqual([0, 1, 3, 7])
   })
