@@ -38,13 +38,15 @@ export interface Ack {
   readonly next: number
   /** Selective acknowledgements: bit `n`, lowest first, is set if segment `next + n` has arrived. */
   readonly received: Uint8Array
-  /** The highest packet number that has arrived, and how long ago. */
+  /** The highest packet number that has arrived, and how long ago. Beyond `MAX_ACK_DELAY_MS`, that is an upper estimate. */
   readonly packet: number
   readonly delayMs: number
   /** How many datagrams the sender may have in flight. */
   readonly credit: number
   /** How many bytes, if that is more than as many small datagrams hold. */
   readonly creditBytes?: number | undefined
+  /** Present if the service's backlog is the reason for a low credit: the credit of a sender that is leaving. */
+  readonly leaveCredit?: number | undefined
 }
 
 /** Tells a peer that messages for it do not get through. */
@@ -83,7 +85,7 @@ const SIGNAL_WIDTH = ARRAY_WIDTH + BYTE_WIDTH + UINT32_WIDTH
 /** How much more a segment's fields can take than a probe's, which follows two empty fields instead of one. */
 const PROBE_FILL = SEGMENT_WIDTH - SIGNAL_WIDTH - BYTE_WIDTH
 const ACK_WIDTH = ARRAY_WIDTH + 3 * UINT32_WIDTH + 2 * COUNTER_WIDTH
-const LONGEST_ACK_WIDTH = ACK_WIDTH + bytesWidth(WINDOW_SEGMENTS / 8) + UINT32_WIDTH
+const LONGEST_ACK_WIDTH = ACK_WIDTH + bytesWidth(WINDOW_SEGMENTS / 8) + 2 * UINT32_WIDTH
 /** An array of more than 15 elements has a longer header. */
 const LONG_ARRAY_EXTRA = 2
 
@@ -139,8 +141,9 @@ function segmentWidth({ payload, more }: Segment): number {
   return SEGMENT_WIDTH + bytesWidth(payload.length) + further
 }
 
-function ackWidth({ received, creditBytes }: Ack): number {
-  return ACK_WIDTH + bytesWidth(received.length) + (creditBytes === undefined ? 0 : UINT32_WIDTH)
+function ackWidth({ received, creditBytes, leaveCredit }: Ack): number {
+  const optional = leaveCredit === undefined ? Number(creditBytes !== undefined) : 2
+  return ACK_WIDTH + bytesWidth(received.length) + optional * UINT32_WIDTH
 }
 
 function fieldsOfSegment({ stream, sequence, packet, urgent, payload, more }: Segment): Fields {
@@ -149,8 +152,9 @@ function fieldsOfSegment({ stream, sequence, packet, urgent, payload, more }: Se
     : [stream, sequence, packet, urgent, payload, more]
 }
 
-function fieldsOfAck({ stream, next, received, packet, delayMs, credit, creditBytes }: Ack): Fields {
+function fieldsOfAck({ stream, next, received, packet, delayMs, credit, creditBytes, leaveCredit }: Ack): Fields {
   const fields = [stream, next, received, packet, delayMs, credit]
+  if (leaveCredit !== undefined) return [...fields, creditBytes ?? 0, leaveCredit]
   return creditBytes === undefined ? fields : [...fields, creditBytes]
 }
 
@@ -191,10 +195,11 @@ function copiedTogether(views: readonly Uint8Array[]): Uint8Array[] {
   return views.map(({ byteOffset, length }) => new Uint8Array(copy, byteOffset - start, length))
 }
 
-function readAck([stream, next, received, packet, delayMs, credit, creditBytes]: Fields): Ack | undefined {
+function readAck([stream, next, received, packet, delayMs, credit, creditBytes, leaveCredit]: Fields): Ack | undefined {
   if (!isUint32(stream) || !isSafeUint(next) || !isSafeUint(packet) || !isUint32(delayMs) || !isUint32(credit))
     return undefined
   if (!isBytes(received) || received.length > WINDOW_SEGMENTS / 8) return undefined
   const ack = { stream, next, received: received.slice(), packet, delayMs, credit }
-  return isUint32(creditBytes) ? { ...ack, creditBytes } : ack
+  if (!isUint32(creditBytes)) return ack
+  return isUint32(leaveCredit) ? { ...ack, creditBytes, leaveCredit } : { ...ack, creditBytes }
 }

@@ -15,13 +15,14 @@ import type { Outgoing } from './channel.ts'
 import { isFull } from './chunks.ts'
 import { type Ack, type Segment, segmentCapacity, segmentsPerDatagram, type StreamMessage, successor } from './codec.ts'
 import type { Endpoint } from './endpoint.ts'
+import { type Checkpoint, Grant } from './grant.ts'
 import { CREDIT_LIFETIME_MS, DEPARTED_REASSEMBLY_MS, LAST_BURST_LIMIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
+import { NO_FLIGHT } from './path.ts'
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
-import { NO_FLIGHT, type SharedWindow } from './shared-window.ts'
+import type { SharedWindow } from './shared-window.ts'
 import type { StallCause } from './stall-cause.ts'
 import { causeOf } from './stall-watch.ts'
-import { type Checkpoint, Unhandled } from './unhandled.ts'
 
 const NEVER = Infinity as Instant
 
@@ -38,7 +39,8 @@ export class Connection {
   #peer: Claim
   #sender: Sender<Outgoing> | undefined
   #receiver: Receiver | undefined
-  #unhandled = new Unhandled()
+  readonly #isBlocked = (): boolean => saysBusy(this.#endpoint.context.memberRules.self)
+  #grant = new Grant(this.#isBlocked)
   /** When the peer last granted no credit. */
   #deniedAt = -Infinity
   /** That of its path. */
@@ -125,48 +127,49 @@ export class Connection {
     this.#settle(lost, 'onLost', now)
   }
 
-  /** Probes no longer back off. */
+  /** Probes no longer back off, and the peer's handlers no longer set the pace. */
   hurry(): void {
-    this.#sender?.backoff.hint(NEVER)
+    this.#sender?.onLeave()
   }
 
   /** Grants no credit until {@link Connection.resume}. */
   pause(): void {
-    this.#receiver?.pause()
+    this.#grant.setPaused(true)
   }
 
   resume(now: Instant): void {
-    this.#receiver?.resume(now)
+    this.#grant.setPaused(false)
+    this.#receiver?.acknowledgeAt(now)
   }
 
   /** Hands the messages that it completes to their channels. */
   onSegment(segment: Segment, intake: Intake, now: Instant): void {
     const { channels, counts, credit } = this.#endpoint
     const peer = this.#peer
-    const receiver = (this.#receiver ??= new Receiver(segment.stream))
-    if (intake !== 'open') receiver.pause()
+    const receiver = (this.#receiver ??= new Receiver(segment.stream, () => this.#grant.admit()))
+    if (intake !== 'open') this.pause()
     const heldBefore = receiver.heldBytes
     const messages = receiver.onSegment(segment, now)
     // A sender takes an answered probe for progress, and a publisher would wait for as long as the block lasts.
-    if (intake === 'blocked' && segment.payload.length === 0) receiver.withholdAck()
+    if (intake === 'blocked' && segment.payload.length === 0) receiver.acknowledgeAt(NEVER)
     counts.reassemblyBytes += receiver.heldBytes - heldBefore
     if (counts.reassemblyBytes > REASSEMBLY_LIMIT) this.#releaseIncomplete()
     const fullSegments = segment.more?.length ?? Number(isFull(segment.payload, segmentCapacity(peer.name)))
     credit.onSegment(peer.name, segment.urgent, fullSegments, now)
     for (const { channel, data } of messages) channels.get(channel)?.handlers.onMessage(peer, data, now)
-    this.#unhandled.add(messages, fullSegments, now)
+    this.#grant.add(messages, fullSegments, now)
     this.#emitCheckpoint()
   }
 
   onHandled(checkpoint: Checkpoint, waitedMs: number, now: Instant): void {
-    this.#unhandled.onHandled(checkpoint, waitedMs, now)
+    this.#grant.onHandled(checkpoint, waitedMs, now)
     this.#emitCheckpoint()
-    if (this.#unhandled.credit > 0) this.#receiver?.onCredit(now)
+    if (this.#grant.hasReopened) this.#receiver?.acknowledgeAt(now)
   }
 
   /** Its checkpoints went to the instance that had the name in the meantime. */
   onReturned(): void {
-    this.#unhandled = new Unhandled()
+    this.#grant = new Grant(this.#isBlocked)
   }
 
   onPeerAlive(now: Instant): void {
@@ -209,6 +212,7 @@ export class Connection {
   /** Sends what may leave now, and then serves the connections that wait for the room that this one may have freed. */
   flush(now: Instant): void {
     this.#serve(now)
+    for (const late of this.#window.takeBaseProbes(now)) late.#transmit(late.#sender?.probeBase(now), now)
     for (let next = this.#window.next; next !== undefined; next = this.#window.next) next.#serve(now)
   }
 
@@ -289,33 +293,28 @@ export class Connection {
     const window = this.#window
     const firstNew = sender.nextSequence
     const stalledMs = sender.stall?.elapsedMs ?? 0
-    sender.queuedUntil = window.queuedUntil(this, sender.oldestSentAt)
+    const queuedUntil = window.pathOf(this).queuedUntil(sender.oldestSentAt)
     const allowance = window.allowance(this, sender.runLength.segments, now)
     for (let left = allowance; ;) {
-      const segment = sender.poll(now, left)
+      const segment = sender.poll(now, left, now < queuedUntil)
       if (segment === undefined) break
       left -= 1 + (segment.more?.length ?? 0)
       if (segment.sequence < firstNew) counts.retransmissions++
       this.#transmit(segment, now)
     }
     // The segments of a peer that has missed two probes give up their room, once they can be in no queue any more.
-    const freesRoomAt = sender.backoff.unanswered >= 2 ? sender.queuedUntil : NEVER
+    const freesRoomAt = sender.backoff.unanswered >= 2 ? queuedUntil : NEVER
     window.update(this, now >= freesRoomAt ? NO_FLIGHT : sender.flight, sender.isReady, allowance > 0, now)
     const earlyProbe = sender.pollEarlyProbe(now)
     if (earlyProbe !== undefined) this.#probeEarly(earlyProbe, now)
-    if (sender.stall !== undefined && sender.stall.elapsedMs > stalledMs && now >= sender.queuedUntil)
+    if (sender.stall !== undefined && sender.stall.elapsedMs > stalledMs && now >= queuedUntil)
       stalls.onRetry(this.#peer, sender, sender.stall, now)
-    return Math.min(sender.deadline, now < freesRoomAt ? freesRoomAt : NEVER) as Instant
-  }
-
-  /** In segments. A blocked service has no speed to follow, and the thread bounds its backlog in bytes. */
-  get #handlerCredit(): number {
-    return saysBusy(this.#endpoint.context.memberRules.self) ? Infinity : this.#unhandled.credit
+    return Math.min(sender.deadline, window.drainUntil, now < freesRoomAt ? freesRoomAt : NEVER) as Instant
   }
 
   /** A denial waits for fast handlers to make it needless. If their grant overtook it, the sender would stall until its next probe. */
   get #ackAt(): Instant {
-    return (this.#handlerCredit === 0 ? this.#receiver?.delayedAckAt : this.#receiver?.ackAt) ?? NEVER
+    return (this.#grant.awaitsHandlers ? this.#receiver?.delayedAckAt : this.#receiver?.ackAt) ?? NEVER
   }
 
   /** Deadlines move back with each datagram, and waking early is cheaper than updating the heap each time. */
@@ -331,7 +330,7 @@ export class Connection {
     const { routes } = this.#endpoint
     const { writer } = this.#endpoint.context
     const peer = this.#peer
-    const ack = segment !== undefined && this.#handlerCredit === 0 ? undefined : this.#takeAck(now)
+    const ack = segment !== undefined && this.#grant.awaitsHandlers ? undefined : this.#takeAck(now)
     if (segment === undefined && ack === undefined) return
     const message: StreamMessage = { kind: 'stream', targetInstance: peer.instance, segment, ack }
     if (ack === undefined) return writer.bare(routes.nextHop(peer), message)
@@ -347,14 +346,12 @@ export class Connection {
     if (this.#ackAt === NEVER) return undefined
     const { credit, baseCredit } = this.#endpoint
     const { name } = this.#peer
-    const segments = this.#handlerCredit
-    const bytes = credit.bytesFor(name)
-    const datagrams = Math.min(credit.creditFor(name, baseCredit()), segments)
-    return this.#receiver?.takeAck(datagrams, now, bytes && Math.min(bytes, segments * DATAGRAM_LIMIT))
+    const granted = this.#grant.issue(credit.creditFor(name, baseCredit()), credit.bytesFor(name))
+    return this.#receiver?.takeAck(granted, now, credit.iterationMs)
   }
 
   #emitCheckpoint(): void {
-    const checkpoint = this.#unhandled.takeCheckpoint()
+    const checkpoint = this.#grant.takeCheckpoint()
     if (checkpoint !== undefined) this.#endpoint.context.emit({ type: 'checkpoint', name: this.#peer.name, checkpoint })
   }
 

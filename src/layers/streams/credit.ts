@@ -4,9 +4,7 @@
  */
 import type { Task } from '../../protocol/schedule.ts'
 import { type Instant, later } from '../../protocol/types.ts'
-import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, MAX_CREDIT } from './limits.ts'
-
-const READS_PER_ITERATION = 32
+import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, MAX_CREDIT, READS_PER_ITERATION } from './limits.ts'
 
 /** However slow the loop is, this leaves half of each iteration's reads for everything else. */
 const MIN_CREDIT = READS_PER_ITERATION / 2
@@ -72,9 +70,13 @@ export class CreditPool implements Task {
     this.#sampleAt = undefined
   }
 
+  /** How long a datagram may have waited in the socket: the slowest recent loop iteration. */
+  get iterationMs(): number {
+    return Math.max(this.#current.slowestIterationMs, this.#previous.slowestIterationMs)
+  }
+
   get #total(): number {
-    const slowestMs = Math.max(this.#current.slowestIterationMs, this.#previous.slowestIterationMs)
-    return Math.min(MAX_CREDIT, Math.max(MIN_CREDIT, (READS_PER_ITERATION / slowestMs) * this.#maxQueueingMs))
+    return Math.min(MAX_CREDIT, Math.max(MIN_CREDIT, (READS_PER_ITERATION / this.iterationMs) * this.#maxQueueingMs))
   }
 
   #backlogShare(name: string): number | undefined {

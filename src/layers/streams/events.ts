@@ -1,7 +1,7 @@
 import type { InboxCommand } from '../../client/inbox.ts'
 import type { RouteEvent } from '../routes/routes.ts'
+import type { Checkpoint } from './grant.ts'
 import type { StallCause } from './stall-cause.ts'
-import type { Checkpoint } from './unhandled.ts'
 
 /** What the layer tells its client. */
 export type StreamsEvent =

@@ -24,6 +24,9 @@ export const REASSEMBLY_LIMIT: number = 128 * MIB
 /** How far a sender may run ahead of its oldest unacknowledged segment. */
 export const WINDOW_SEGMENTS = 256
 
+/** The most datagrams that Node reads from a socket in one loop iteration. */
+export const READS_PER_ITERATION = 32
+
 /** What a peer may have in flight on a new or idle stream, however many peers there are. */
 export const INITIAL_CREDIT = 4
 

@@ -3,9 +3,11 @@ import { type Instant, later } from '../../protocol/types.ts'
 import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { type ChannelMessage, Reassembler } from './chunks.ts'
 import { type Ack, isNewer, type Segment, successor } from './codec.ts'
+import type { Credit } from './grant.ts'
 import { LAST_BURST_LIMIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
 
 const NONE_RECEIVED = new Uint8Array(0)
+const LONGEST_WAIT_MS = 1000
 const NEVER = Infinity as Instant
 
 export class Receiver {
@@ -17,12 +19,11 @@ export class Receiver {
   #largestPacket = 0
   #largestPacketAt = 0
   #ackAt = NEVER
-  /** While paused: how many more segments are accepted, for those in flight and for a last burst. */
-  #allowance = Infinity
-  /** Whether the latest acknowledgement granted no credit. */
-  #hasDenied = false
+  readonly #admit: () => boolean
 
-  constructor(stream: number) {
+  /** `admit` is asked once for each new segment. */
+  constructor(stream: number, admit: () => boolean = () => true) {
+    this.#admit = admit
     this.#stream = stream
   }
 
@@ -61,39 +62,27 @@ export class Receiver {
     return messages
   }
 
-  takeAck(credit: number, now: Instant, creditBytes?: number): Ack {
+  /** `socketMs` is how long datagrams may wait before they are read. The sender must not take that for its own queue. */
+  takeAck({ credit, creditBytes, leaveCredit }: Credit, now: Instant, socketMs: number = 0): Ack {
     this.#ackAt = NEVER
-    const isPaused = this.#allowance !== Infinity
-    this.#hasDenied = isPaused || credit === 0
+    const heldMs = Math.min(MAX_ACK_DELAY_MS, now - this.#largestPacketAt)
     return {
       stream: this.#stream,
       next: this.#next,
       received: this.#received(),
       packet: this.#largestPacket,
-      delayMs: Math.min(MAX_ACK_DELAY_MS, Math.floor(now - this.#largestPacketAt)),
-      credit: isPaused ? 0 : credit,
-      creditBytes: isPaused ? undefined : creditBytes,
+      delayMs: Math.floor(
+        socketMs > MAX_ACK_DELAY_MS ? MAX_ACK_DELAY_MS + Math.min(socketMs, LONGEST_WAIT_MS) : heldMs,
+      ),
+      credit,
+      creditBytes,
+      leaveCredit,
     }
   }
 
-  /** Grants no credit until {@link Receiver.resume}. */
-  pause(): void {
-    this.#allowance = Math.min(this.#allowance, LAST_BURST_LIMIT)
-  }
-
-  /** Until the next segment, or {@link Receiver.resume}. */
-  withholdAck(): void {
-    this.#ackAt = NEVER
-  }
-
-  resume(now: Instant): void {
-    this.#allowance = Infinity
-    this.#ackAt = now
-  }
-
-  /** There is credit to grant. A sender that has none would otherwise learn of it only by a probe. */
-  onCredit(now: Instant): void {
-    if (this.#hasDenied && this.#allowance === Infinity) this.#ackAt = now
+  /** Replaces the time at which the next acknowledgement is due. */
+  acknowledgeAt(at: Instant): void {
+    this.#ackAt = at
   }
 
   /** Frees what is held. The next acknowledgement names a newer stream, which makes the sender reset. */
@@ -103,8 +92,7 @@ export class Receiver {
 
   #accept(sequence: number, payload: Uint8Array, messages: ChannelMessage[]): void {
     const isInWindow = sequence >= this.#next && sequence < this.#next + LAST_BURST_LIMIT
-    if (!isInWindow || payload.length === 0 || this.#allowance <= 0) return
-    this.#allowance--
+    if (!isInWindow || payload.length === 0 || !this.#admit()) return
     if (sequence === this.#next) this.#advance(payload, messages)
     else this.#outOfOrder.set(sequence, payload)
   }

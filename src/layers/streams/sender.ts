@@ -9,8 +9,8 @@ import { type Ack, isNewer, type Segment } from './codec.ts'
 import { NewReno } from './congestion.ts'
 import { CREDIT_LIFETIME_MS, INITIAL_CREDIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts'
 import { LossDetection } from './loss-detection.ts'
+import type { DelaySample, Flight } from './path.ts'
 import { RunLength } from './run-length.ts'
-import type { DelaySample, Flight } from './shared-window.ts'
 
 /** With this many datagrams in flight, one that is not full waits up to {@link BATCH_MS} for more messages. */
 const BATCH_FROM = INITIAL_CREDIT
@@ -48,8 +48,6 @@ interface Outstanding<Message> {
 export class Sender<Message extends ChannelMessage> {
   readonly backoff: Backoff
   readonly runLength: RunLength = new RunLength()
-  /** Until then the oldest segment may be waiting in this member's own uplink, so silence says nothing about the peer. */
-  queuedUntil: Instant = -Infinity as Instant
   readonly #baseCredit: () => number
   readonly #stream: number
   readonly #segmenter: Segmenter<Message>
@@ -68,6 +66,10 @@ export class Sender<Message extends ChannelMessage> {
   /** In datagrams, and in segments. */
   #credit: number
   #segmentCredit: number
+  /** What replaces the credit once this member leaves. */
+  #leaveCredit = 0
+  #isLeaving = false
+  #baseProbe: { readonly packet: number; readonly sentAt: Instant } | undefined
   /** Not counting early probes, which leave the regular schedule as it is. */
   #lastSentAt: Instant
   #progressAt: Instant
@@ -169,9 +171,26 @@ export class Sender<Message extends ChannelMessage> {
     for (const segment of this.#outstanding) if (segment.state === 'in-flight') this.#setState(segment, 'unsent')
   }
 
-  /** The next segment to send, if one may leave now. All but probes need an `allowance` from the shared window. */
-  poll(now: Instant, allowance: number = Infinity): Segment | undefined {
-    const segment = this.#next(now, allowance)
+  /** The handlers' limit protects later requests, and a member that leaves has none. */
+  onLeave(): void {
+    this.#isLeaving = true
+    this.backoff.hint(NEVER)
+    this.#setCredit(this.#credit, this.#segmentCredit, this.#leaveCredit)
+  }
+
+  /** An empty packet whose round trip is sampled. It is not repeated if it is lost. */
+  probeBase(now: Instant): Segment {
+    const probe = this.#packet(this.#nextSequence, NO_PAYLOAD, true)
+    this.#baseProbe = { packet: probe.packet, sentAt: now }
+    return probe
+  }
+
+  /**
+   * The next segment to send, if one may leave now. All but probes need an `allowance` from the shared window.
+   * `mayBeQueued`: the oldest segment may still be in this member's own uplink.
+   */
+  poll(now: Instant, allowance: number = Infinity, mayBeQueued: boolean = false): Segment | undefined {
+    const segment = this.#next(now, allowance, mayBeQueued)
     if (segment !== undefined) this.#lastSentAt = now
     return segment
   }
@@ -206,8 +225,8 @@ export class Sender<Message extends ChannelMessage> {
     const oldest = this.#nextSequence - this.#outstanding.length
     if (ack.packet > this.#lastPacket || ack.next > this.#nextSequence || (isFresh && ack.next < oldest)) return 'reset'
     this.#largestAcknowledged = ack.packet
-    this.#credit = ack.credit
-    this.#segmentCredit = Math.max(ack.credit, Math.floor((ack.creditBytes ?? 0) / DATAGRAM_LIMIT))
+    this.#setCredit(ack.credit, Math.floor((ack.creditBytes ?? 0) / DATAGRAM_LIMIT), ack.leaveCredit)
+    if (isFresh && ack.packet === this.#baseProbe?.packet) this.#sampleDelay(this.#baseProbe.sentAt, ack, now)
     const [inFlight, { acknowledged }] = [this.#datagramsInFlight, this.#count]
     for (const segment of this.#outstanding) {
       if (covers(ack, segment.sequence)) this.#onAcknowledged(segment, ack, inFlight, now)
@@ -218,11 +237,11 @@ export class Sender<Message extends ChannelMessage> {
       if (this.backoff.unanswered >= PERSISTENT_CONGESTION_PROBES) this.#congestion.onPersistentCongestion()
       this.backoff.reset()
       // A path that carries only the empty probes makes no progress, unlike a peer that is busy with what it has.
-      const isStuck = ack.credit > 0 && this.#outstanding.length > 0 && this.#count.acknowledged <= acknowledged
+      const isStuck = this.#credit > 0 && this.#outstanding.length > 0 && this.#count.acknowledged <= acknowledged
       if (!isStuck) this.#progressAt = now
       if (this.#stall !== undefined) this.#acksDuringStall++
     }
-    if (ack.next > oldest || (isFresh && (ack.credit === 0 || this.#outstanding.length === 0))) this.#endStall()
+    if (ack.next > oldest || (isFresh && (this.#credit === 0 || this.#outstanding.length === 0))) this.#endStall()
     const delivered: Message[] = []
     for (const { completes } of this.#outstanding.splice(0, ack.next - oldest)) {
       this.#count.acknowledged--
@@ -260,11 +279,11 @@ export class Sender<Message extends ChannelMessage> {
     return this.#outstanding.length === 0 ? NEVER : this.backoff.earlyProbeAt
   }
 
-  #next(now: Instant, allowance: number): Segment | undefined {
+  #next(now: Instant, allowance: number, mayBeQueued: boolean): Segment | undefined {
     if (now >= this.#nextLossAt) this.#detectLosses(now)
     const batchUntil = this.#batchUntil
     this.#batchUntil = NEVER
-    if (now >= this.#probeAt) return this.#probe('regular', now)
+    if (now >= this.#probeAt) return this.#probe('regular', now, mayBeQueued)
     if (allowance <= 0 || !this.#hasWindow) return undefined
     const lost = this.#count.unsent > 0 ? this.#outstanding.find(({ state }) => state === 'unsent') : undefined
     if (lost !== undefined) return this.#transmit(lost, true, now)
@@ -310,8 +329,14 @@ export class Sender<Message extends ChannelMessage> {
     this.backoff.reset()
     this.#endStall()
     if (now - this.#lastSentAt < CREDIT_LIFETIME_MS) return
-    this.#credit = this.#segmentCredit = this.#baseCredit()
+    this.#setCredit(this.#baseCredit())
     this.#congestion.onIdle()
+  }
+
+  #setCredit(datagrams: number, segments: number = 0, leaveCredit: number = 0): void {
+    this.#leaveCredit = leaveCredit
+    this.#credit = Math.max(datagrams, this.#isLeaving ? leaveCredit : 0)
+    this.#segmentCredit = Math.max(this.#credit, segments)
   }
 
   #endStall(): void {
@@ -339,12 +364,12 @@ export class Sender<Message extends ChannelMessage> {
     return segment
   }
 
-  #probe(kind: 'regular' | 'early', now: Instant): Segment {
+  #probe(kind: 'regular' | 'early', now: Instant, mayBeQueued: boolean = false): Segment {
     this.backoff.onProbe(kind, now)
     this.#stall ??= new Stall(this.#lossDetection.probeTimeoutMs, now, this.#outstanding[0]?.firstSentAt)
     this.#stall.onRetry(now)
     // A copy of a segment that is still queued would only lengthen the queue.
-    const carriesCopy = kind === 'regular' && (now >= this.queuedUntil || this.oldestBytes <= SMALL_PAYLOAD)
+    const carriesCopy = kind === 'regular' && (!mayBeQueued || this.oldestBytes <= SMALL_PAYLOAD)
     const oldest = carriesCopy ? this.#outstanding[0] : undefined
     if (oldest === undefined) return this.#packet(this.#nextSequence, NO_PAYLOAD, true)
     if (oldest.state === 'in-flight' && oldest.run > 0) this.runLength.onLost(oldest.run, now)
@@ -371,7 +396,9 @@ export class Sender<Message extends ChannelMessage> {
     if (segment.state === 'acknowledged') return
     if (segment.run === 0) return this.#setState(segment, 'acknowledged')
     this.runLength.onAcknowledged(segment.run, now)
-    this.#sampleDelay(segment, ack, now)
+    // Behind a long queue every segment is probed for, so an acknowledgement of a later packet counts too.
+    if (segment.firstPacket === ack.packet || (!segment.wasDeclaredLost && segment.packet === segment.firstPacket))
+      this.#sampleDelay(segment.firstSentAt, ack, now)
     if (segment.packet === ack.packet) {
       this.#lossDetection.onSample(now - segment.sentAt, ack.delayMs)
       // Only the probe got through.
@@ -389,15 +416,10 @@ export class Sender<Message extends ChannelMessage> {
     this.#setState(segment, 'acknowledged')
   }
 
-  /** Behind a long queue every segment is probed for, so an acknowledgement of a later packet counts too. */
-  #sampleDelay(
-    { firstPacket, firstSentAt, packet, wasDeclaredLost }: Outstanding<Message>,
-    ack: Ack,
-    now: Instant,
-  ): void {
-    if (firstPacket !== ack.packet && (wasDeclaredLost || packet !== firstPacket)) return
-    const tookMs = now - firstSentAt - Math.min(ack.delayMs, MAX_ACK_DELAY_MS)
-    this.#sample = { sentAt: firstSentAt, tookMs: Math.max(0, tookMs) }
+  #sampleDelay(sentAt: Instant, { packet, delayMs }: Ack, now: Instant): void {
+    const heldMs = Math.min(delayMs, MAX_ACK_DELAY_MS)
+    const tookMs = Math.max(0, now - sentAt - heldMs)
+    this.#sample = { sentAt, tookMs, peerMs: delayMs - heldMs, isBaseProbe: packet === this.#baseProbe?.packet }
   }
 
   #detectLosses(now: Instant): void {

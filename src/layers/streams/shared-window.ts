@@ -1,7 +1,6 @@
-import { type Instant, later } from '../../protocol/types.ts'
-import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
+import type { Instant } from '../../protocol/types.ts'
 import { CREDIT_LIFETIME_MS, MAX_ACK_DELAY_MS } from './limits.ts'
-import { PathEstimate } from './path-estimate.ts'
+import { type DelaySample, type Flight, Path } from './path.ts'
 
 /** In segments, each of which is at most one small datagram. */
 export interface WindowSizes {
@@ -21,34 +20,12 @@ export const RELAYED_SIZES: WindowSizes = { normal: 4, reduced: 2, reserve: 0 }
 /** The most segments that one stream sends while others wait, unless one of its datagrams holds more. */
 const TURN = 8
 
-/** The slowest supported uplink carries this much within the target delay. */
-const SLOWEST_BYTES_PER_TARGET = DIRECT_SIZES.reduced * DATAGRAM_LIMIT
-/** In targets: how long that uplink takes for a full window, with some room for other traffic. */
-const LONGEST_QUEUE = 5
-
-/** What a stream has in flight. */
-export interface Flight {
-  readonly segments: number
-  /** On the wire. */
-  readonly bytes: number
-}
-
-export const NO_FLIGHT: Flight = { segments: 0, bytes: 0 }
-
-/** One acknowledged datagram's round trip. */
-export interface DelaySample {
-  readonly sentAt: Instant
-  readonly tookMs: number
-}
-
-interface Share {
-  readonly path: PathEstimate
-  flight: Flight
-  /** The segments of that flight that count against the window. */
-  queued: number
-  /** How long its latest segment may wait in the slowest uplink. */
-  queueMs: number
-}
+/** In targets: how long a path is late before the window drains, and the longest delay that is worth it. */
+const DRAIN_AFTER = 3
+/** A drain idles the link for one base round trip, so they are this many apart, and at least a second. */
+const DRAIN_EVERY = 32
+/** More would queue behind each other. */
+const BASE_PROBES = 32
 
 /**
  * Limits what all streams together have waiting in queues, so that probes do not wait behind data or its acknowledgements.
@@ -56,23 +33,27 @@ interface Share {
  * A stream may have in flight what its own path has just been shown to carry. Only the excess counts against the window,
  * as in TCP Vegas. The window therefore never needs to grow, a fast path adds nothing to the queue of a slow one, and a
  * slow path does not hold back a fast one.
+ * A lasting delay is a queue or a slower route. To tell which, the window drains and probes, as in BBR's ProbeRTT.
  * The streams through one relay have a window of their own, which protects the relay's probes in the same way.
  */
 export class SharedWindow<Stream> {
   readonly #targetMs: number
   readonly #sizes: WindowSizes
   /** Bound: the members, as below. */
-  readonly #shares = new Map<Stream, Share>()
+  readonly #paths = new Map<Stream, Path>()
   /** In the order of their turns. */
   readonly #waiting = new Set<Stream>()
   #size: number
-  /** The sums over all shares. */
+  /** The sums over all paths. */
   #queued = 0
   #bytesInFlight = 0
   /** The one with the longest base round trip. */
-  #farthest: PathEstimate | undefined
+  #farthest: Path | undefined
+  #drainUntil = Infinity
+  #nextDrainAt = -Infinity
   #delayedAt = -Infinity
-  #wokeLateAt = -Infinity
+  /** The latest wake-up that was late. */
+  #wakeUp = { at: -Infinity, lateMs: 0 }
   #progressAt = -Infinity as Instant
 
   /** `targetMs` is the queueing delay above which the window is reduced. */
@@ -92,99 +73,111 @@ export class SharedWindow<Stream> {
     return this.#progressAt
   }
 
+  /** When the drain is given up, so that a stalled peer does not hold back the others; infinite if there is none. */
+  get drainUntil(): number {
+    return this.#drainUntil
+  }
+
   /** The stream whose turn it is, if there is room for it. */
   get next(): Stream | undefined {
-    return this.#waiting.size > 0 && this.#queued < this.size ? this.#waiting.values().next().value : undefined
+    const hasRoom = this.#queued < this.size && this.#drainUntil === Infinity
+    return hasRoom && this.#waiting.size > 0 ? this.#waiting.values().next().value : undefined
   }
 
   isWaiting(stream: Stream): boolean {
     return this.#waiting.has(stream)
   }
 
-  /** Until when a segment that the stream sent at `sentAt` may not even have left this member's uplink. */
-  queuedUntil(stream: Stream, sentAt: Instant): Instant {
-    return later(sentAt, this.#shares.get(stream)?.queueMs ?? 0)
+  pathOf(stream: Stream): Path {
+    let path = this.#paths.get(stream)
+    if (path === undefined) this.#paths.set(stream, (path = new Path(this.#targetMs)))
+    return path
   }
 
   /** How many segments the stream may send now, if `runLength` of them fit one datagram. */
   allowance(stream: Stream, runLength: number, now: Instant): number {
     if (now - this.#delayedAt > CREDIT_LIFETIME_MS) this.#size = this.#sizes.normal
-    const { path, flight } = this.#shareOf(stream)
-    const own = Math.max(0, Math.floor((path.capacityBytes(now) - flight.bytes) / DATAGRAM_LIMIT))
+    const path = this.pathOf(stream)
+    if (now >= this.#drainUntil) this.#drainUntil = Infinity
+    if (this.#drainUntil !== Infinity && path.lateSince <= now) return 0
+    const own = path.spare(this.#bytesInFlight, now)
     const room = this.size - this.#queued
     if (room > 0 && this.#waiting.size === 0) return own + room
     if (this.next === stream) return own + Math.min(room, Math.max(TURN, runLength))
-    const mayUseReserve = flight.segments === 0 && !this.#waiting.has(stream) && room + this.#sizes.reserve > 0
+    const mayUseReserve = path.flight.segments === 0 && !this.#waiting.has(stream) && room + this.#sizes.reserve > 0
     return Math.max(own, Number(mayUseReserve))
   }
 
   /** A stream that still has data after its turn goes to the end of the line. */
   update(stream: Stream, flight: Flight, wantsMore: boolean, hadTurn: boolean, now: Instant): void {
-    this.#setFlight(this.#shareOf(stream), flight, now)
+    const path = this.pathOf(stream)
+    this.#setFlight(path, flight, now)
     if (hadTurn || !wantsMore) this.#waiting.delete(stream)
     if (wantsMore) this.#waiting.add(stream)
+    else if (flight.segments === 0) path.onIdle(now)
   }
 
   onAcknowledged(stream: Stream, flight: Flight, sample: DelaySample | undefined, now: Instant): void {
-    const share = this.#shareOf(stream)
-    const { path } = share
+    const path = this.pathOf(stream)
     this.#progressAt = now
     if (sample !== undefined) {
       const longestBaseMs = this.#farthest?.baseMs ?? 0
-      path.onRoundTrip(sample.sentAt, sample.tookMs, longestBaseMs)
+      const ownLoopMs = sample.sentAt < this.#wakeUp.at ? this.#wakeUp.lateMs : 0
+      path.onRoundTrip(sample, ownLoopMs, longestBaseMs)
       if (path.baseMs >= longestBaseMs) this.#farthest = path
-      this.#onDelay(sample.tookMs - path.baseMs, now)
-      // A slow event loop reads a whole flight's acknowledgements at once, which would look like a fast path.
-      if (sample.sentAt >= this.#wokeLateAt)
-        path.onDelivered(Math.max(0, share.flight.bytes - flight.bytes), sample.tookMs, now)
+      this.#onDelay(path.queueingMs, sample.tookMs - path.baseMs, now)
+      // In a loop this slow, probes would wait too long behind the acknowledgements of a larger flight.
+      if (ownLoopMs <= this.#targetMs && flight.bytes < path.flight.bytes)
+        path.onDelivered(path.flight.bytes - flight.bytes, this.#size < this.#sizes.normal, now)
+      if (ownLoopMs + sample.peerMs < this.#targetMs / 2 && this.#shouldDrain(path, now)) {
+        this.#drainUntil = now + 2 * sample.tookMs
+        this.#nextDrainAt = now + Math.max(CREDIT_LIFETIME_MS, DRAIN_EVERY * path.baseMs)
+      }
     }
-    this.#setFlight(share, flight, now)
+    this.#setFlight(path, flight, now)
+  }
+
+  /** Ends a drain that is complete. Returns the streams that must probe their base before any sends data. */
+  takeBaseProbes(now: Instant): readonly Stream[] {
+    if (this.#drainUntil === Infinity) return []
+    for (const { lateSince, flight } of this.#paths.values()) if (lateSince <= now && flight.segments > 0) return []
+    this.#drainUntil = Infinity
+    return [...this.#waiting].filter((stream) => this.pathOf(stream).lateSince <= now).slice(0, BASE_PROBES)
   }
 
   onWakeUp(lateMs: number, now: Instant): void {
-    if (lateMs > this.#targetMs / 2) this.#wokeLateAt = now
-    this.#onDelay(lateMs, now)
+    if (lateMs > MAX_ACK_DELAY_MS) this.#wakeUp = { at: now, lateMs }
+    this.#onDelay(lateMs, lateMs, now)
   }
 
-  /** The stream has ended, or takes another path. */
+  /** The stream has ended, or takes another path. A drain may be waiting for it, and is given up. */
   remove(stream: Stream): void {
-    const share = this.#shares.get(stream)
-    if (share === undefined) return
-    this.#queued -= share.queued
-    this.#bytesInFlight -= share.flight.bytes
-    if (this.#farthest === share.path) this.#farthest = undefined
-    this.#shares.delete(stream)
+    const path = this.#paths.get(stream)
+    if (path === undefined) return
+    this.#queued -= path.queued
+    this.#bytesInFlight -= path.flight.bytes
+    this.#drainUntil = Infinity
+    if (this.#farthest === path) this.#farthest = undefined
+    this.#paths.delete(stream)
     this.#waiting.delete(stream)
   }
 
-  #shareOf(stream: Stream): Share {
-    let share = this.#shares.get(stream)
-    if (share === undefined) {
-      const slackMs = Math.max(2 * MAX_ACK_DELAY_MS, this.#targetMs / 8)
-      share = { path: new PathEstimate(slackMs), flight: NO_FLIGHT, queued: 0, queueMs: 0 }
-      this.#shares.set(stream, share)
-    }
-    return share
+  /** A relay's queue is mostly other members', and would pass for a slower route. */
+  #shouldDrain({ lateSince, queueingMs }: Path, now: Instant): boolean {
+    if (this.#waiting.size === 0 || now < this.#nextDrainAt || this.#sizes === RELAYED_SIZES) return false
+    return now - lateSince > DRAIN_AFTER * this.#targetMs && queueingMs < DRAIN_AFTER * this.#targetMs
   }
 
-  #setFlight(share: Share, flight: Flight, now: Instant): void {
-    const sent = Math.max(0, flight.segments - share.flight.segments)
-    if (sent > 0 && this.#bytesInFlight < SLOWEST_BYTES_PER_TARGET) share.path.onClearUplink(now)
-    this.#bytesInFlight += flight.bytes - share.flight.bytes
-    if (sent > 0)
-      share.queueMs = this.#targetMs * Math.min(LONGEST_QUEUE, this.#bytesInFlight / SLOWEST_BYTES_PER_TARGET)
-    const excessBytes = flight.bytes - share.path.capacityBytes(now)
-    const excess = excessBytes > 0 ? Math.ceil((flight.segments * excessBytes) / flight.bytes) : 0
-    // Only sending takes room. Otherwise a fast peer that stalls would take all of it, many times over.
-    const queued = Math.min(excess, share.queued + sent)
-    this.#queued += queued - share.queued
-    share.queued = queued
-    share.flight = flight
+  #setFlight(path: Path, flight: Flight, now: Instant): void {
+    const { queued, flight: before } = path
+    path.setFlight(flight, this.#bytesInFlight, now)
+    this.#queued += path.queued - queued
+    this.#bytesInFlight += flight.bytes - before.bytes
   }
 
-  /** The reduction itself shortens the queue, so half the target is enough to keep it. */
-  #onDelay(delayMs: number, now: Instant): void {
-    if (delayMs > this.#targetMs) this.#size = this.#sizes.reduced
-    if (delayMs > this.#targetMs / 2) this.#delayedAt = now
+  /** The reduction itself shortens the queue, so a possible delay of half the target is enough to keep it. */
+  #onDelay(certainMs: number, possibleMs: number, now: Instant): void {
+    if (certainMs > this.#targetMs) this.#size = this.#sizes.reduced
+    if (possibleMs > this.#targetMs / 2) this.#delayedAt = now
   }
 }

@@ -8,7 +8,7 @@
 import type { Instant } from '../../protocol/types.ts'
 import { type Channel, costOf } from '../streams/channel.ts'
 import type { Streams } from '../streams/layer.ts'
-import { PEER_QUEUE_LIMIT, TOTAL_QUEUE_LIMIT } from '../streams/limits.ts'
+import { BACKLOG_MS, PEER_QUEUE_LIMIT, TOTAL_QUEUE_LIMIT } from '../streams/limits.ts'
 import type { DropReason, TopicsEvent } from './commands.ts'
 import { DrainRate } from './drain-rate.ts'
 import { encodeControl, isDataOrEnd, type ListFrame } from './frames.ts'
@@ -17,6 +17,9 @@ import { HIGH_WATER_MARK, LOW_WATER_MARK, PUBLISH_WINDOW, STALL_TIMEOUT_MS, SUBS
 
 /** A subscriber that is behind has a backlog of its own, so its queue here is shorter, and has no lower bound. */
 const BEHIND_SHARE = 1 / 4
+
+/** A message takes at least this much of a burst, which bounds the handler calls that a request waits behind. */
+const LEAST_BURST_BYTES = 32
 
 type StreamStates = Pick<Streams, 'progressAt' | 'isSilent' | 'isBehind' | 'inFlightBytes'>
 
@@ -30,6 +33,8 @@ interface Publication {
 interface Recipient {
   readonly name: string
   readonly drainRate: DrainRate
+  /** Published in the current burst, whose first {@link LOW_WATER_MARK} never wait, and when it began or last waited. */
+  burst: { bytes: number; at: Instant }
   /** Undefined until the peer answers the `watch`. Bound: {@link SUBSCRIPTIONS_LIMIT}. */
   topics: Set<string> | undefined
   /** Everything published while a new peer's answer is awaited. Bound: {@link PEER_QUEUE_LIMIT}. */
@@ -83,6 +88,7 @@ export class Publisher {
     const recipient: Recipient = {
       name,
       drainRate: new DrainRate(),
+      burst: { bytes: 0, at: now },
       topics: undefined,
       held: { publications: [], bytes: 0 },
     }
@@ -105,6 +111,9 @@ export class Publisher {
     this.#history.record(topic, now)
     for (const recipient of this.#recipients.values()) {
       if (!wants(recipient, topic)) continue
+      if (now - recipient.burst.at > BACKLOG_MS && this.#backlogOf(recipient) === 0)
+        recipient.burst = { bytes: 0, at: now }
+      recipient.burst.bytes += Math.max(LEAST_BURST_BYTES, frame.length)
       if (recipient.held === undefined) this.#write(recipient, frame, now)
       else if ((recipient.held.bytes += costOf(frame)) > PEER_QUEUE_LIMIT) this.#drop(recipient, 'overflow', now)
       else recipient.held.publications.push(publication)
@@ -118,7 +127,9 @@ export class Publisher {
     this.#draining.delete(topic)
     let window = PUBLISH_WINDOW
     for (const recipient of this.#recipients.values()) {
-      if (wants(recipient, topic)) window = Math.min(window, this.#markOf(recipient, now) / 2)
+      if (!wants(recipient, topic)) continue
+      const restOfBurst = LOW_WATER_MARK - recipient.burst.bytes
+      window = Math.min(window, restOfBurst >= 0 ? restOfBurst : this.#markOf(recipient, now) / 2)
     }
     this.#emit({ type: 'drained', topic, all: this.#congested.size === 0 && this.#holds.size === 0, window })
   }
@@ -263,13 +274,19 @@ export class Publisher {
     return Math.min(HIGH_WATER_MARK, mark)
   }
 
+  #backlogOf({ name, held, topics }: Recipient): number {
+    return held?.bytes ?? (topics === undefined ? 0 : this.#channel.queuedBytes(name))
+  }
+
   #updateCongestion(recipient: Recipient, now: Instant): void {
-    const { name, held, topics } = recipient
-    const backlog = held?.bytes ?? (topics === undefined ? 0 : this.#channel.queuedBytes(name))
+    const { name, burst } = recipient
+    const ownMark = burst.bytes <= LOW_WATER_MARK ? HIGH_WATER_MARK : this.#markOf(recipient, now)
     // Many subscribers of different topics could exhaust the total while each stays below its own mark.
-    const mark = this.#channel.totalBytes > TOTAL_QUEUE_LIMIT / 2 ? 0 : this.#markOf(recipient, now)
-    if (backlog <= mark) {
-      if (this.#congested.delete(recipient)) this.#release(now)
+    const mark = this.#channel.totalBytes > TOTAL_QUEUE_LIMIT / 2 ? 0 : ownMark
+    if (this.#backlogOf(recipient) <= mark) {
+      if (!this.#congested.delete(recipient)) return
+      burst.at = now
+      this.#release(now)
     } else if (!this.#congested.has(recipient)) {
       this.#congested.set(recipient, { progressAt: this.#streams.progressAt(name), stalledMs: 0 })
     }

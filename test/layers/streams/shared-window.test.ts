@@ -1,12 +1,13 @@
 import { expect, it } from 'vitest'
-import { NO_FLIGHT, SharedWindow } from '../../../src/layers/streams/shared-window.ts'
+import { NO_FLIGHT } from '../../../src/layers/streams/path.ts'
+import { SharedWindow } from '../../../src/layers/streams/shared-window.ts'
 import { DATAGRAM_LIMIT } from '../../../src/wire/limits.ts'
 
 const full = (segments) => ({ segments, bytes: segments * DATAGRAM_LIMIT })
 
 function roundTrip(window, stream, flight, sentAt, tookMs) {
   window.update(stream, flight, false, true, sentAt)
-  window.onAcknowledged(stream, NO_FLIGHT, { sentAt, tookMs }, sentAt + tookMs)
+  window.onAcknowledged(stream, NO_FLIGHT, { sentAt, tookMs, peerMs: 0, isBaseProbe: false }, sentAt + tookMs)
 }
 
 it('is reduced by one delayed stream, until a second after the delay has ended', () => {
@@ -54,4 +55,18 @@ it('gives waiting streams turns of eight segments or one full datagram, in order
   expect(window.allowance('a', 56, 0)).toBe(56)
   window.update('a', full(8), true, true, 0)
   expect(window.next).toBe('b')
+})
+
+it.each([
+  ['ends with a probe once the late path is empty', NO_FLIGHT, ['late']],
+  ['is given up if that peer stalls', full(4), []],
+])('A drain %s', (_title, remaining, probed) => {
+  const window = new SharedWindow(100)
+  roundTrip(window, 'late', full(1), 0, 1)
+  window.update('other', NO_FLIGHT, true, false, 1)
+  for (const sentAt of [1, 301]) roundTrip(window, 'late', full(4), sentAt, 70)
+  window.update('late', remaining, true, true, 371)
+  expect([window.allowance('other', 1, 371), window.drainUntil]).toEqual([0, 511])
+  expect(window.takeBaseProbes(371)).toEqual(probed)
+  expect(window.allowance('other', 1, 511)).toBe(8)
 })

@@ -2,6 +2,7 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { isChunked } from '../../../src/layers/streams/chunks.ts'
+import { Grant } from '../../../src/layers/streams/grant.ts'
 import { INITIAL_CREDIT, LAST_BURST_LIMIT, STREAM_MESSAGE_LIMIT } from '../../../src/layers/streams/limits.ts'
 import { Receiver } from '../../../src/layers/streams/receiver.ts'
 import { Sender } from '../../../src/layers/streams/sender.ts'
@@ -55,7 +56,7 @@ class Link {
       this.#carry(() => this.received.push(...this.receiver.onSegment(segment, this.now)))
     }
     if (this.receiver.ackAt > this.now) return
-    const ack = this.receiver.takeAck(this.credit, this.now)
+    const ack = this.receiver.takeAck({ credit: this.credit }, this.now)
     this.#carry(() => {
       const outcome = this.sender.onAck(ack, this.now)
       if (outcome === 'reset') this.wasReset = true
@@ -145,27 +146,27 @@ describe('A stream', () => {
 
   it('stops while the receiver is paused, and resumes even if the new credit is lost', () => {
     const link = new Link()
-    link.receiver.pause()
+    link.credit = 0
     for (let count = 0; count < 50; count++) link.write(CAPACITY - 2)
     link.run(10_000)
     expect(link.received).toHaveLength(INITIAL_CREDIT)
     expect(link.now - link.sender.progressAt).toBeLessThan(500)
-    link.receiver.resume(link.now)
-    link.receiver.takeAck(64, link.now)
+    link.credit = 64
     link.run(500)
     expect(link.received).toHaveLength(50)
   })
 
   it('accepts a bounded amount from a sender that ignores the pause', () => {
-    const receiver = new Receiver(1)
-    receiver.pause()
-    const segments = Array.from({ length: 1000 }, (_, sequence) => ({
+    const grant = new Grant(() => false)
+    const receiver = new Receiver(1, () => grant.admit())
+    grant.setPaused(true)
+    const segments = Array.from({ length: 3000 }, (_, sequence) => ({
       stream: 1,
       sequence,
       packet: sequence + 1,
       payload: Uint8Array.of(8, 0),
     }))
-    expect(segments.flatMap((segment) => receiver.onSegment(segment, 0))).toHaveLength(LAST_BURST_LIMIT)
+    expect(segments.flatMap((segment) => receiver.onSegment(segment, 0))).toHaveLength(4 * LAST_BURST_LIMIT)
   })
 
   it.each([

@@ -1,6 +1,6 @@
 /**
- * The handlers' part of a peer's credit. A datagram can hold hundreds of messages and is acknowledged before they are
- * handled, so a count of datagrams says nothing about how long the next request will wait.
+ * The receiver's end of flow control: what one peer may send. That is its share of the socket, unless the service's
+ * backlog is a reason for less. A datagram can hold hundreds of messages and is acknowledged before they are handled.
  *
  * Every few messages a checkpoint follows them through the inbox. Its return shows that they have been handled, and
  * how long that took. Amounts are weights: see {@link MESSAGE_WEIGHT}.
@@ -8,7 +8,8 @@
 import type { Instant } from '../../protocol/types.ts'
 import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import type { ChannelMessage } from './chunks.ts'
-import { BACKLOG_MS, CREDIT_LIFETIME_MS, PEER_QUEUE_LIMIT } from './limits.ts'
+import type { Ack } from './codec.ts'
+import { BACKLOG_MS, CREDIT_LIFETIME_MS, LAST_BURST_LIMIT, PEER_QUEUE_LIMIT } from './limits.ts'
 
 /** A message weighs this much beyond its bytes, because a handler's time depends mostly on the number of calls. */
 const MESSAGE_WEIGHT = 2048
@@ -19,6 +20,11 @@ const MAX_LIMIT = PEER_QUEUE_LIMIT
 
 const CHECKPOINTS_PER_LIMIT = 4
 
+/** The segments that a pause still admits: those in flight or from a peer that is leaving, and then its last burst. */
+const PAUSE_ALLOWANCE = 4 * LAST_BURST_LIMIT
+
+export type Credit = Pick<Ack, 'credit' | 'creditBytes' | 'leaveCredit'>
+
 export interface Checkpoint {
   /** Of the messages since the previous checkpoint. */
   readonly weight: number
@@ -26,8 +32,12 @@ export interface Checkpoint {
   readonly ahead: number
 }
 
-/** One peer's messages that the handlers have yet to get through, limited to what they drain in {@link BACKLOG_MS}. */
-export class Unhandled {
+export class Grant {
+  readonly #isBlocked: () => boolean
+  /** Finite while paused. */
+  #allowance = Infinity
+  #hasDenied = false
+  /** Of unhandled messages: what the handlers drain in {@link BACKLOG_MS}. */
   #limit = INITIAL_LIMIT
   #measuredAt = -Infinity
   /** Those that a checkpoint follows, and those since. */
@@ -38,11 +48,39 @@ export class Unhandled {
   /** The segments of a message that is still incomplete. */
   #partial = 0
 
-  /** How many more segments fit. Zero only while a checkpoint is under way. */
-  get credit(): number {
-    const room = this.#limit - this.#checked - this.#unchecked
-    // A long message is a single call, so it may arrive ever faster.
-    return room > 0 ? Math.ceil(room / this.#segmentWeight) + this.#partial : 0
+  constructor(isBlocked: () => boolean) {
+    this.#isBlocked = isBlocked
+  }
+
+  /** Whether the handlers have no room until a checkpoint returns. */
+  get awaitsHandlers(): boolean {
+    return this.#handlerRoom === 0
+  }
+
+  /** Whether there is credit for a sender that has none, and would otherwise learn of it only by a probe. */
+  get hasReopened(): boolean {
+    return this.#hasDenied && this.#allowance === Infinity && !this.awaitsHandlers
+  }
+
+  /** The credit for an acknowledgement, given the peer's share of the socket. */
+  issue(datagrams: number, bytes: number | undefined): Credit {
+    const room = this.#allowance === Infinity ? this.#handlerRoom : 0
+    const leaveCredit = Math.min(datagrams, this.#allowance - LAST_BURST_LIMIT)
+    this.#hasDenied = room === 0
+    return {
+      credit: Math.min(datagrams, room),
+      creditBytes: bytes && Math.min(bytes, room * DATAGRAM_LIMIT),
+      leaveCredit: leaveCredit > room ? leaveCredit : undefined,
+    }
+  }
+
+  setPaused(isPaused: boolean): void {
+    this.#allowance = isPaused ? Math.min(this.#allowance, PAUSE_ALLOWANCE) : Infinity
+  }
+
+  /** Whether one more segment is accepted. */
+  admit(): boolean {
+    return this.#allowance-- > 0
   }
 
   /** A datagram has completed these messages. `fullSegments` is zero if its sender had no more to send. */
@@ -70,6 +108,14 @@ export class Unhandled {
     this.#measuredAt = now
     const drained = Math.max(MESSAGE_WEIGHT, (ahead * BACKLOG_MS) / waitedMs)
     this.#limit = Math.min(drained, 2 * Math.max(this.#limit, weight), MAX_LIMIT)
+  }
+
+  /** In segments. A blocked service has no speed to follow, and the thread bounds its backlog in bytes. */
+  get #handlerRoom(): number {
+    if (this.#isBlocked()) return Infinity
+    const room = this.#limit - this.#checked - this.#unchecked
+    // A long message is a single call, so it may arrive ever faster.
+    return room > 0 ? Math.ceil(room / this.#segmentWeight) + this.#partial : 0
   }
 
   /** The next burst may be for another handler. */
