@@ -321,7 +321,7 @@ export class Engine {
 
   /** Begins to look for others; without seeds, begins alone. */
   start(now: Instant, options: { readonly hasSeeds: boolean }): void {
-    if (options.hasSeeds) this.#parts.greetings.seekSeeds(now)
+    if (options.hasSeeds) this.#parts.greetings.seeds.start(now)
     else this.#settleName(now)
   }
 
@@ -331,7 +331,7 @@ export class Engine {
    */
   startAmong(claims: readonly Claim[], now: Instant, { hasSeeds, former = [] }: { readonly hasSeeds: boolean; readonly former?: readonly FormerMember[] }): void {
     const { members, memberRules, greetings, reach, outbox, accepts } = this.#parts
-    if (hasSeeds) greetings.seekSeeds(now)
+    if (hasSeeds) greetings.seeds.start(now)
     // They know its address from the beginning, and so that it works.
     reach.told(now)
     reach.asked(now)
@@ -357,7 +357,7 @@ export class Engine {
 
   /** An unlisted member may lead to another group, so lists are compared without waiting for gossip to settle. */
   expectMerge(now: Instant): void {
-    this.#parts.greetings.repairEagerly(now)
+    this.#parts.greetings.repairs.expectMerge(now)
   }
 
   /** What came of greeting a seed, as text for people. */
@@ -397,7 +397,7 @@ export class Engine {
     if (state === 'hung' && !service.isHung) counters.hangs++
     const hungMs = service.change(state, now)
     if (hungMs === undefined) return
-    greetings.repairSoon(now)
+    greetings.repairs.markStale(now)
     this.#catchUp(hungMs, now)
   }
 
@@ -409,7 +409,7 @@ export class Engine {
 
   /** The wait for a list is over, though not the search: this member announces itself now, as one without seeds does. */
   settleForNow(now: Instant): void {
-    this.#settlesForNow = this.#parts.detector.asksNamesake
+    this.#settlesForNow = this.#parts.detector.conflict.isOpen
     if (!this.#settlesForNow) this.#announceSelf(now)
   }
 
@@ -458,7 +458,7 @@ export class Engine {
   #depart(deadline: Instant, flushUntil: Instant, now: Instant): void {
     if (this.#departure !== undefined) return
     // Nobody lists an observer. And while a newcomer asks who has its name, its good-bye would be about the name's holder.
-    const asksWhoseName = !this.#parts.memberRules.announced && this.#parts.detector.asksNamesake
+    const asksWhoseName = !this.#parts.memberRules.announced && this.#parts.detector.conflict.isOpen
     if (this.#parts.memberRules.observes || asksWhoseName) return this.#parts.outbox.tell({ type: 'departed', spread: true })
     this.#parts.layers.onDepart(now)
     this.#parts.memberRules.depart(now, this.#parts.layers.leaveBits)
@@ -504,7 +504,7 @@ export class Engine {
     this.#parts.detector.stalled(stall.moveMs, now)
     if (stall.dropsNews) {
       this.#parts.queue.keepOnly(this.self.name)
-      this.#parts.greetings.repairSoon(now)
+      this.#parts.greetings.repairs.markStale(now)
     }
     if (stall.asksSome) this.#parts.detector.askSome(ASKED_AFTER_STALL, now)
     if (lateMs >= ABSENCE_MS) this.#joinAnew(now)
@@ -588,7 +588,7 @@ export class Engine {
     const before = this.#parts.outbox.size
     const { failedProbes } = this.#parts.counters
     this.#parts.detector.judgeProbes(due, now)
-    if (this.#parts.counters.failedProbes > failedProbes) this.#parts.greetings.seekSoon(now)
+    if (this.#parts.counters.failedProbes > failedProbes) this.#parts.greetings.seeds.onProbeFailed(now)
     for (const { entry, cause } of this.#parts.memberRules.judgeSuspects(due, now)) this.#parts.detector.question(entry, cause, now)
     this.#detecting.worked(before)
     this.#parts.layers.reportChanges(now)
@@ -656,7 +656,7 @@ export class Engine {
 
   /** Once no namesake is being asked, this member announces itself and has joined. */
   #settleName(now: Instant): void {
-    this.#settlesName = this.#parts.detector.asksNamesake
+    this.#settlesName = this.#parts.detector.conflict.isOpen
     if (this.#settlesName || this.joined) return
     this.#announceSelf(now)
     this.#parts.greetings.markJoined(now)

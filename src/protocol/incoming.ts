@@ -199,7 +199,7 @@ export class Incoming {
         if (this.#parts.greetings.isBack(now)) return void this.#parts.counters.ignored.absent++
         this.#helloAt(message, now)
         if (message.purpose === 'join') {
-          this.#parts.greetings.greeted(now)
+          this.#parts.greetings.seeds.onNewcomer(now)
           this.#parts.layers.onHandshake(sender, from, now)
         }
         return this.#parts.listServer.hello(message, from, now)
@@ -255,7 +255,7 @@ export class Incoming {
   #heard(seen: Address | undefined, now: Instant): void {
     const { reach, memberRules, detector, outbox } = this.#parts
     reach.heard(now)
-    if (!memberRules.observes && reach.fails(now) && detector.hasName) outbox.tell({ type: 'unreached', seen })
+    if (!memberRules.observes && reach.fails(now) && detector.conflict.hasName) outbox.tell({ type: 'unreached', seen })
   }
 
   /** Somebody sees this member there, or has reached it there. `unreachedFrom`: where that one is, if it has asked in vain where this member says it is. */
@@ -263,7 +263,7 @@ export class Incoming {
     if (address === undefined || address.host === this.#self.address.host || this.#parts.memberRules.observes) return
     const { outbox, reach, detector } = this.#parts
     // Nobody asks a member whose name an older process has. Where it looked for a better address, it would take the name back.
-    if (!detector.hasName) return
+    if (!detector.conflict.hasName) return
     const works = unreachedFrom !== undefined || reach.fails(now) ? reach.worksForMost(now) && 'for most' : reach.works(now) || undefined
     outbox.tell({ type: 'seen', address, works, unreachedFrom })
   }
@@ -296,7 +296,7 @@ export class Incoming {
     if (standing.isProven && asksForPlainAck(message.digest)) return this.#parts.writer.bare(from, ack)
     if (standing.isProven && !isSilent) return this.#parts.writer.withGossip(from, ack, now, accused)
     // Its address has changed, or was never right: this is how it learns where others see it.
-    const unreached = isSilent || this.#parts.detector.isSilentNamesake(sender) || hasNeverAnswered(this.#parts.members.get(sender.name), sender)
+    const unreached = isSilent || this.#parts.detector.conflict.isSilentRival(sender) || hasNeverAnswered(this.#parts.members.get(sender.name), sender)
     const longer = { ...ack, seen: from, ...(unreached && { unreached }) }
     const bytes = this.#parts.writer.weigh(longer) - this.#parts.writer.weigh(ack)
     const answer = spend(standing.allowance, bytes) ? longer : ack
@@ -398,7 +398,7 @@ export class Incoming {
   /** Whom this member asks because of a claim. */
   #follow(reception: Reception, claim: Claim, now: Instant): void {
     if (reception === 'ask') this.#parts.detector.doubt(claim.name)
-    else if (reception === 'namesake') this.#parts.detector.askNamesake(claim, now)
+    else if (reception === 'namesake') this.#parts.detector.conflict.onClaim(claim, now)
     else if (reception === 'ended') this.#tellItself(claim, this.#parts.members.get(claim.name)?.shown?.address, now)
     else if (reception === 'suspicion' || reception === 'unanswered') {
       const { members, memberRules, detector, settings } = this.#parts

@@ -9,7 +9,6 @@
  */
 import type { Counters } from '../counters.ts'
 import type { Gossip } from '../gossip/gossip.ts'
-import { compareClaims, isOlder } from '../members/precedence.ts'
 import { type Ack, onDirectAck, onNoDirectAck, onRetried } from '../members/reachability.ts'
 import type { MemberRules } from '../members/rules.ts'
 import type { Suspicions } from '../members/suspicion.ts'
@@ -19,7 +18,7 @@ import { accusedOf, type PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { fraction, type Random, sample } from '../tools/random.ts'
-import { type Address, type Claim, type Instance, type Instant, later, type Life, type Message, sameAddress, type Sequence } from '../types.ts'
+import { type Address, type Claim, type Instant, later, type Life, type Message, sameAddress, type Sequence } from '../types.ts'
 import { AckDelays } from './ack-delays.ts'
 import type { LocalHealth } from './local-health.ts'
 import {
@@ -27,7 +26,7 @@ import {
   type Sequences, takeRetry, turnsIndirect,
 } from './probe.ts'
 import type { Relay, Relays } from './relays.ts'
-import { PredecessorWait } from './predecessor.ts'
+import { NameConflict, type NameConflictParts } from './name-conflict.ts'
 import { Ring } from './ring.ts'
 import { type RoundTrip, withSample } from './round-trip.ts'
 import { SlowPaths } from './slow-paths.ts'
@@ -52,12 +51,7 @@ export const CUT_OFF_AFTER = 3
 /** Members a second that are asked because the service asks for it: a flood of such calls must cost little. */
 export const REQUESTED_PER_SECOND = 20
 
-/** Probe intervals before a namesake is asked again, the first time. */
-export const FIRST_NAMESAKE_REST = 10
-
-export interface DetectorParts {
-  /** See `EngineOptions`. */
-  readonly waitsForNameUntil?: Instant | undefined
+export interface DetectorParts extends NameConflictParts {
   readonly settings: Settings
   readonly members: MemberTable
   readonly memberRules: MemberRules
@@ -75,6 +69,7 @@ export interface DetectorParts {
 }
 
 export class Detector {
+  readonly conflict: NameConflict
   readonly #parts: DetectorParts
   /**
    * In the order in which they began; usually one, so not a map. Bound: what begins while a probe lasts: each interval one round and its sweep,
@@ -102,24 +97,6 @@ export class Detector {
   /** Key: a member that does not answer by itself; value: who has last got an answer from it. Bound: the members. */
   readonly #reachedVia = new Map<string, string>()
   #nextRound: Instant
-  /** The life that is being asked because it claims this member's own name. */
-  #namesake: Claim | undefined
-  /**
-   * Who is asked next, and when: somebody who claimed the name while nobody was asked; or once more the present one, which has answered, but is
-   * the younger one, and may end for this member's answer.
-   */
-  #nextNamesake: { readonly claim: Claim; readonly askAt: Instant } | undefined
-  #isNamesakeAskedAgain = false
-  #predecessor: PredecessorWait | undefined
-  #hasName = true
-  #lastNamesake: Instance | undefined
-  /** The last one to be asked, if it has not answered. */
-  #silentNamesake: Instance | undefined
-  /** Until then nobody is asked, and until the later time not the same life again. */
-  #namesakeRestUntil: Instant
-  #sameNamesakeRestUntil: Instant
-  /** Doubles with each such question. */
-  #namesakeRestMs: number
 
   /** The first round begins at a random point of the interval, so that members that start together do not probe together. */
   constructor(parts: DetectorParts, timing: Random, now: Instant) {
@@ -129,9 +106,7 @@ export class Detector {
     this.#sweep = new Sweep(parts)
     this.#ackDelays = new AckDelays(parts.settings, parts.members)
     this.#answeredAt = now
-    this.#namesakeRestUntil = now
-    this.#sameNamesakeRestUntil = now
-    this.#namesakeRestMs = FIRST_NAMESAKE_REST * parts.settings.probeIntervalMs
+    this.conflict = new NameConflict(parts, (rival, at) => void this.#ask(rival, rival.address, 'namesake', undefined, at))
     this.#doubts = new TokenBucket(DOUBTS_PER_SECOND, DOUBTS_PER_SECOND, now)
     this.#witnessing = new TokenBucket(WITNESSED_PER_SECOND, WITNESSED_PER_SECOND, now)
     this.#requests = new TokenBucket(REQUESTED_PER_SECOND, REQUESTED_PER_SECOND, now)
@@ -140,7 +115,7 @@ export class Detector {
 
   /** A member has asked this one. */
   askedBy(name: string, now: Instant): void {
-    this.#hasName = true
+    this.conflict.onPing()
     this.#ring.askedBy(name, now)
   }
 
@@ -179,31 +154,6 @@ export class Detector {
     return true
   }
 
-  /**
-   * Asks the process that claims this member's own name. One such question at a time: another claimant that is there will be
-   * heard of again. And the same one ever more rarely: otherwise two living processes that cannot reach each other would outbid each
-   * other for ever. Who claims it meanwhile is asked after that, as this member, which nobody lists then, may not hear of it again for long.
-   */
-  askNamesake(claim: Claim, now: Instant): void {
-    if (this.#namesake !== undefined) return
-    const restUntil = claim.instance === this.#lastNamesake ? this.#sameNamesakeRestUntil : this.#namesakeRestUntil
-    if (now < restUntil) {
-      this.#nextNamesake = { claim, askAt: restUntil }
-      return
-    }
-    this.#nextNamesake = undefined
-    this.#namesake = claim
-    this.#lastNamesake = claim.instance
-    // A newcomer's name is often still held by its former life: that is not worth telling yet.
-    const { memberRules, outbox, waitsForNameUntil } = this.#parts
-    if (memberRules.announced) outbox.tell({ type: 'namesake', claim })
-    else if (waitsForNameUntil !== undefined) {
-      this.#predecessor = new PredecessorWait(waitsForNameUntil)
-      outbox.tell({ type: 'predecessor', isAwaited: true })
-    }
-    this.#ask(claim, claim.address, 'namesake', undefined, now)
-  }
-
   get answeredAt(): Instant {
     return this.#answeredAt
   }
@@ -216,20 +166,6 @@ export class Detector {
   /** How many probes have no verdict yet. */
   get openProbes(): number {
     return this.#open.length
-  }
-
-  /** Whether this life has this member's name, and was asked for that in vain. */
-  isSilentNamesake({ instance }: Life): boolean {
-    return instance === this.#silentNamesake
-  }
-
-  get asksNamesake(): boolean {
-    return this.#namesake !== undefined
-  }
-
-  /** False while an older process answers to this member's name: all others ask that one. */
-  get hasName(): boolean {
-    return this.#hasName
   }
 
   /**
@@ -274,7 +210,7 @@ export class Detector {
       if (repeatsConnectedPing(probe, now)) this.#sendConnectedPing(probe, now)
     }
     if (this.#doubted.size > 0) this.#askDoubted(now)
-    if (this.#nextNamesake !== undefined && now >= this.#nextNamesake.askAt) this.#askNextNamesake(this.#nextNamesake.claim, now)
+    this.conflict.duties(now)
     const missed = this.#ring.takeMissed(now)
     if (missed !== undefined && !this.#asks(missed)) this.#askMember(missed, 'missed', now)
     if (now < this.#nextRound) return
@@ -362,7 +298,7 @@ export class Detector {
       if (entry.verdict === 'suspect') this.#unrefuted.add(entry.name)
     }
     if (probe.requested) this.#parts.outbox.tell({ type: 'answered', name: probe.target })
-    if (probe.cause === 'namesake') this.#namesakeAnswered(probe, now)
+    if (probe.cause === 'namesake') this.conflict.onAck(probe, now)
     return true
   }
 
@@ -370,55 +306,6 @@ export class Detector {
     if (phase === 'direct') entry.roundTrip = withSample(entry.roundTrip, tookMs)
     const roundTripMs = this.#slowPaths.onAck(entry.name, tookMs)
     if (roundTripMs !== undefined) this.#parts.outbox.tell({ type: 'slow-path', peer: entry.name, roundTripMs })
-  }
-
-  /**
-   * A newcomer ends; of two that start together and ask each other, only the younger one. A member that others know goes on, as anybody
-   * could end it otherwise, by answering under its name. It takes its name back from a younger process, and leaves it to an older one for as
-   * long as that is there.
-   */
-  #namesakeAnswered({ target, address, sequence }: Probe, now: Instant): void {
-    this.#silentNamesake = undefined
-    if (this.#pollPredecessor(this.#predecessor?.onAck(now))) return
-    const { memberRules, outbox, settings } = this.#parts
-    const claim = this.#namesake
-    const isFirst = claim !== undefined && isOlder(memberRules.self, claim)
-    if ((isFirst && memberRules.announced) || memberRules.isKnown(now)) this.#namesakeSettled(isFirst, now)
-    else if (isFirst && !this.#isNamesakeAskedAgain) this.#nextNamesake = { claim, askAt: later(now, settings.probeIntervalMs) }
-    else {
-      // Lets the holder warn its operator. A ping under its own name is no proof, as an observer may share that name.
-      this.#parts.writer.bare(address, { kind: 'not-me', sequence })
-      outbox.tell({ type: 'conflict', holder: { name: target, address } })
-    }
-  }
-
-  /** Whether the wait for the name goes on. */
-  #pollPredecessor(askAt: Instant | undefined): boolean {
-    if (askAt === undefined || this.#namesake === undefined) return false
-    this.#nextNamesake = { claim: this.#namesake, askAt }
-    return true
-  }
-
-  #askNextNamesake(claim: Claim, now: Instant): void {
-    this.#nextNamesake = undefined
-    if (claim === this.#namesake) {
-      this.#isNamesakeAskedAgain = true
-      this.#ask(claim, claim.address, 'namesake', undefined, now)
-    } else if (compareClaims(claim, this.#parts.memberRules.self) > 0) this.askNamesake(claim, now) // not if the name was taken back since
-  }
-
-  #namesakeSettled(takesNameBack: boolean, now: Instant): void {
-    if (takesNameBack && this.#namesake !== undefined) this.#parts.memberRules.overrule(this.#namesake, now)
-    this.#hasName = takesNameBack
-    this.#namesake = undefined
-    this.#isNamesakeAskedAgain = false
-    if (this.#predecessor !== undefined) this.#parts.outbox.tell({ type: 'predecessor', isAwaited: false })
-    this.#predecessor = undefined
-    // A newcomer has only found that its former life is gone: another one that started with it is asked at once.
-    if (!this.#parts.memberRules.announced) return
-    this.#namesakeRestUntil = later(now, FIRST_NAMESAKE_REST * this.#parts.settings.probeIntervalMs)
-    this.#sameNamesakeRestUntil = later(now, this.#namesakeRestMs)
-    this.#namesakeRestMs *= 2
   }
 
   /** That member reaches the target, and is among the helpers when it is asked next. */
@@ -502,10 +389,9 @@ export class Detector {
   }
 
   earliest(now: Instant): Instant {
-    let earliest = Math.min(this.#nextRound, this.#ring.missedAt) as Instant
+    let earliest = Math.min(this.#nextRound, this.#ring.missedAt, this.conflict.nextProbeAt) as Instant
     for (const probe of this.#open) earliest = Math.min(earliest, probeWakesAt(probe)) as Instant
     if (this.#doubted.size > 0) earliest = Math.min(earliest, this.#doubts.readyAt(now)) as Instant
-    if (this.#nextNamesake !== undefined) earliest = Math.min(earliest, this.#nextNamesake.askAt) as Instant
     return earliest
   }
 
@@ -549,7 +435,7 @@ export class Detector {
     const entry = members.get(probe.target)
     if (probe.cause === 'namesake') {
       this.#close(probe)
-      this.#namesakeGone(probe, now)
+      this.conflict.onGone(probe, now)
     } else if (entry?.verdict === 'suspect' && entry.shown?.instance === probe.targetInstance) this.#accuse(entry, true, now)
     else if (probe.requested || members.size === 2) {
       // The service was refused too, or there is nobody else who could confirm it. Unlike a failed probe it is no sign of bad local
@@ -562,9 +448,8 @@ export class Detector {
 
   /** Nobody who is not a member any more, or another life by now. The questions about those declared failed keep their rate. */
   #askAnew({ cause, target, targetInstance, requested }: Probe, now: Instant): void {
-    if (cause === 'namesake' && this.#namesake !== undefined) {
-      return void this.#ask(this.#namesake, this.#namesake.address, cause, undefined, now, true)
-    }
+    const { rival } = this.conflict
+    if (cause === 'namesake' && rival !== undefined) return void this.#ask(rival, rival.address, cause, undefined, now, true)
     const entry = this.#parts.members.member({ name: target, instance: targetInstance })
     if (cause === 'gone' || entry === undefined || this.#asks(entry)) return
     if (cause === 'doubt') this.#doubted.set(target, true)
@@ -663,17 +548,9 @@ export class Detector {
     return false
   }
 
-  #namesakeGone(probe: Probe, now: Instant): void {
-    this.#silentNamesake = probe.targetInstance
-    this.#namesakeSettled(true, now)
-  }
-
   #unanswered(probe: Probe, now: Instant): void {
     const { counters } = this.#parts
-    if (probe.cause === 'namesake') {
-      if (!this.#pollPredecessor(this.#predecessor?.onTimeout(now))) this.#namesakeGone(probe, now)
-      return
-    }
+    if (probe.cause === 'namesake') return this.conflict.onTimeout(probe, now)
     if (probe.cause === 'gone') return
     counters.failedProbes++
     this.#suspect(probe, now)

@@ -48,7 +48,7 @@ export interface AdmissionParts {
   readonly memberRules: Pick<MemberRules, 'self'>
   readonly proofs: Pick<ProofOfLife, 'isWanted' | 'isSilent' | 'isBelieved'>
   readonly detector: Pick<Detector, 'noteHelper'>
-  readonly greetings: Pick<Greetings, 'repairEagerly'>
+  readonly greetings: Pick<Greetings, 'repairs'>
   readonly counters: Counters
   readonly accepts?: ((claim: Claim) => boolean) | undefined
 }
@@ -138,7 +138,7 @@ export class Admission {
     const { proofs, detector, greetings } = this.#parts
     if (teller === undefined || !proofs.isBelieved(claim, held, teller)) return false
     detector.noteHelper(claim.name, teller.name)
-    greetings.repairEagerly(now)
+    greetings.repairs.expectMerge(now)
     return true
   }
 }

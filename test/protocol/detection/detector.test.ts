@@ -281,7 +281,7 @@ describe('N3 A process with this member’s name', () => {
 
   function meet(table: Rig): Ping {
     expect(table.memberRules.take({ claim: holder, accuser: undefined, refused: false }, at(0), true)).toBe('namesake')
-    table.detector.askNamesake(holder, at(0))
+    table.detector.conflict.onClaim(holder, at(0))
     const [ping] = ofKind(table.sent(), 'ping')
     expect(ping).toMatchObject({ to: STRANGE, message: { target: 'a', targetInstance: instance(0xb) } })
     return (ping as { message: Ping }).message
@@ -290,8 +290,8 @@ describe('N3 A process with this member’s name', () => {
   it('is asked where it is, one such question at a time', () => {
     const table = rig({ timing: drawing(0xffff_ffff) })
     meet(table)
-    table.detector.askNamesake(holder, at(10))
-    expect([table.sent(), table.detector.asksNamesake]).toEqual([[], true])
+    table.detector.conflict.onClaim(holder, at(10))
+    expect([table.sent(), table.detector.conflict.isOpen]).toEqual([[], true])
   })
 
   it('has the name if it answers', () => {
@@ -301,7 +301,7 @@ describe('N3 A process with this member’s name', () => {
     expect(table.detector.answered(asked.sequence, holder, undefined, at(0))).toBe(true)
     expect(table.outbox.takeEvents()).toEqual([{ type: 'namesake', claim: holder }, { type: 'conflict', holder: { name: 'a', address: STRANGE } }])
     // Nothing settles the name for this member any more.
-    expect(table.detector.asksNamesake).toBe(true)
+    expect(table.detector.conflict.isOpen).toBe(true)
     table.detector.judgeProbes(at(5000), at(5000))
     expect(table.told()).toEqual([])
   })
@@ -313,10 +313,10 @@ describe('N3 A process with this member’s name', () => {
     const table = rig({ timing: drawing(0xffff_ffff) })
     table.memberRules.announceSelf(at(0))
     const known = at(KNOWN_AFTER * LAN.probeIntervalMs)
-    table.detector.askNamesake(namesake, known)
+    table.detector.conflict.onClaim(namesake, known)
     const [ping] = ofKind(table.sent(), 'ping')
     expect(table.detector.answered((ping as { message: Ping }).message.sequence, namesake, undefined, known)).toBe(true)
-    expect([table.told(), table.detector.asksNamesake]).toEqual([['namesake a', ...said], false])
+    expect([table.told(), table.detector.conflict.isOpen]).toEqual([['namesake a', ...said], false])
   })
 
   it('is asked via helpers too', () => {
@@ -333,6 +333,6 @@ describe('N3 A process with this member’s name', () => {
     meet(table)
     table.detector.judgeProbes(at(1000), at(1000))
     expect([table.told(), table.counters.failedProbes]).toEqual([['namesake a', 'self alive 1009'], 0])
-    expect(table.detector.asksNamesake).toBe(false)
+    expect(table.detector.conflict.isOpen).toBe(false)
   })
 })

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { BACKLOG } from '../../../src/protocol/gossip/queue.ts'
-import { ATTEMPTS_ONCE_JOINED, BACKLOG_REPAIR_GAP_MS, Greetings } from '../../../src/protocol/lists/greetings.ts'
+import { ATTEMPTS_ONCE_JOINED, Greetings } from '../../../src/protocol/lists/greetings.ts'
+import { BACKLOG_REPAIR_GAP_MS } from '../../../src/protocol/lists/repair-schedule.ts'
 import type { Findings, Source } from '../../../src/protocol/lists/session.ts'
 import type { Address, Digest, Nonce } from '../../../src/protocol/types.ts'
 import { addressOf, at, NO_DIGEST, ofKind, seeded, type Tables, tables, type TransmitOf, update } from '../support.ts'
@@ -79,7 +80,7 @@ function looksUpSeeds(table: Rig, nowMs: number): boolean {
 describe('Seeds', () => {
   it('R1 are to be looked up at once, then each 2.5 s until the list is in', () => {
     const table = rig()
-    table.greetings.seekSeeds(at(100))
+    table.greetings.seeds.start(at(100))
     expect(table.greetings.earliest()).toBe(100)
     const asked: number[] = []
     for (let nowMs = 0; nowMs < 6000; nowMs += 100) {
@@ -92,7 +93,7 @@ describe('Seeds', () => {
   it('H3 are looked up again half a second after the list is in, when lists have come to rest, and then each 30 s for ever', () => {
     const table = rig()
     table.know('x')
-    table.greetings.seekSeeds(at(0))
+    table.greetings.seeds.start(at(0))
     table.greetings.duties(at(0))
     table.told()
     table.greetings.markJoined(at(500))
@@ -105,7 +106,7 @@ describe('Seeds', () => {
     const table = rig()
     table.know('x')
     table.greetings.markJoined(at(0))
-    table.greetings.seekSeeds(at(20_000))
+    table.greetings.seeds.start(at(20_000))
     const asked: number[] = []
     for (let nowMs = 20_000; nowMs < 120_000; nowMs += 100) {
       table.greetings.duties(at(nowMs))
@@ -126,10 +127,10 @@ describe('Seeds', () => {
   it.each([['before', 0], ['after', 520]])('H3 are looked up again much sooner by a newcomer that is greeted itself, %s it has the list', (_, greetedMs) => {
     const table = rig()
     table.know('x')
-    table.greetings.seekSeeds(at(0))
+    table.greetings.seeds.start(at(0))
     const asked: number[] = []
     for (let nowMs = 0; nowMs < 40_000; nowMs += 10) {
-      if (nowMs === greetedMs) table.greetings.greeted(at(nowMs))
+      if (nowMs === greetedMs) table.greetings.seeds.onNewcomer(at(nowMs))
       if (nowMs === 500) table.greetings.markJoined(at(nowMs))
       if (looksUpSeeds(table, nowMs)) asked.push(nowMs)
     }
@@ -140,7 +141,7 @@ describe('Seeds', () => {
     const table = rig()
     table.know('w', 'x', 'y', 'z')
     table.greetings.markJoined(at(0))
-    table.greetings.seekSeeds(at(20_000))
+    table.greetings.seeds.start(at(20_000))
     table.greetings.duties(at(20_000))
     for (const hello of greet(table, 20_000, addressOf('x'), addressOf('y'))) challenge(table, hello, 20_001, table.members.digest(at(20_001)))
     const nextAfter = (gone: string, nowMs: number): number => {
@@ -272,7 +273,7 @@ describe('R1 A seed that is this member itself', () => {
 
   it('is greeted anew in the next round, for the same reason', () => {
     const table = rig()
-    table.greetings.seekSeeds(at(0))
+    table.greetings.seeds.start(at(0))
     table.hellos(0)
     const [hello] = greet(table, 0, B)
     table.greetings.metSelf(hello?.message.nonce as Nonce)
@@ -436,7 +437,7 @@ describe('Once joined', () => {
 describe('W4 Members that are asked after an absence', () => {
   function back(): Rig {
     const table = rig()
-    table.greetings.seekSeeds(at(0))
+    table.greetings.seeds.start(at(0))
     const [hello] = greet(table, 0, B)
     challenge(table, hello, 1)
     giveList(table, table.wants(2)[0], 3)

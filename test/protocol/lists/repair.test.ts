@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest'
-import { repairIsDue } from '../../../src/protocol/lists/greetings.ts'
+import { repairIsDue } from '../../../src/protocol/lists/repair-schedule.ts'
 import type { Digest } from '../../../src/protocol/types.ts'
 import { at, LAN } from '../support.ts'
 
 /** It joined at 0, its last repair was at 95 s, and now it is 100 s. */
-const STATE = { settings: LAN, members: 10, eagerSince: at(0), repairedAt: at(95_000), changesFast: false, inVain: 0, apart: 0 }
+const STATE = { settings: LAN, members: 10, eagerSince: at(0), repairedAt: at(95_000), changesFast: false, fruitless: 0, apart: 0 }
 const NOW = at(100_000)
 
 function digest(sum: number, quietMs: number): Digest {
@@ -49,8 +49,8 @@ describe('R4 A difference between two lists is mended', () => {
   })
 
   it('ever more rarely where the last ones left both lists as they were, up to the interval', () => {
-    const gapMs = (inVain: number): number => {
-      const isDue = (agoMs: number): boolean => repairIsDue(digest(1, 60_000), digest(2, 60_000), { ...STATE, inVain, repairedAt: at(100_000 - agoMs) }, NOW)
+    const gapMs = (fruitless: number): number => {
+      const isDue = (agoMs: number): boolean => repairIsDue(digest(1, 60_000), digest(2, 60_000), { ...STATE, fruitless, repairedAt: at(100_000 - agoMs) }, NOW)
       return [1000, 2000, 4000, 16_000, 30_000].find(isDue) ?? Infinity
     }
     expect([0, 1, 2, 4, 5, 100].map(gapMs)).toEqual([1000, 2000, 4000, 16_000, 30_000, 30_000])

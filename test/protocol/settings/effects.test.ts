@@ -1,6 +1,6 @@
 /** What each setting changes: the same member with one value and with another. */
 import { describe, expect, it } from 'vitest'
-import { repairIsDue } from '../../../src/protocol/lists/greetings.ts'
+import { repairIsDue } from '../../../src/protocol/lists/repair-schedule.ts'
 import { ALL_RULES, type ProfileSettings, type Rules, type Settings } from '../../../src/protocol/settings/settings.ts'
 import type { MessageKind } from '../../../src/protocol/types.ts'
 import { Member } from '../member.ts'
@@ -72,7 +72,7 @@ function seeksWithin(settings: Settings, forMs: number): number {
 }
 
 function isDue(settings: Settings, sinceRepairMs: number): boolean {
-  const state = { settings, members: 10, eagerSince: at(0), repairedAt: at(100_000 - sinceRepairMs), changesFast: false, inVain: 0, apart: 0 }
+  const state = { settings, members: 10, eagerSince: at(0), repairedAt: at(100_000 - sinceRepairMs), changesFast: false, fruitless: 0, apart: 0 }
   return repairIsDue({ sum: 1, count: 9, quietMs: 0 }, { sum: 2, count: 9, quietMs: 0 }, state, at(100_000))
 }
 

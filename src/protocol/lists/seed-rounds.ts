@@ -1,0 +1,215 @@
+/**
+ * When the seeds are contacted (H3 to H5). Rounds go on for as long as a member runs, so that groups that have forgotten each other,
+ * or never met, become one cluster. The handshakes themselves are in greetings.ts.
+ */
+import type { Entry, MemberTable } from '../members/table.ts'
+import { quietBeforeRepairMs } from '../settings/formulas.ts'
+import type { Settings } from '../settings/settings.ts'
+import { below, fraction, type Random } from '../tools/random.ts'
+import { type Address, addressText, type Instant, later } from '../types.ts'
+
+/** Request timeouts between the rounds of a member without peers. */
+const ALONE_TIMEOUTS = 10
+
+/** Seeds that start together may each have met different members, so a newcomer contacts them again after this time. */
+const SECOND_ROUND_MS = 500
+
+/** The same for a newcomer that is a seed itself. In a cold start no list is whole until the seeds have met. */
+export const SEEDS_MEET_MS = 50
+
+/** Between rounds while probes fail, or while other members may be behind a load balancer. */
+const EARLY_ROUND_MS = 5000
+
+/** While no seed replies, rounds back off to this share of the outage so far. */
+const SILENCE_SHARE = 0.1
+
+/** Per member and seed, so that a cluster of any size sends its silent seeds about 50 handshakes a second. */
+const SILENT_MS_PER_HANDSHAKE = 25
+
+/** Per round. Load balancers are few, and many silent seeds must not use up this member's sockets. */
+const ANNOUNCED_TO_LIMIT = 4
+
+/** A seed that is falsely reported gone has refuted that by then. */
+const REFUTED_WITHIN_MS = 500
+
+/** With more seed addresses, the departure of one starts no round: whoever restarts there finds the others. */
+const WATCHED_LIMIT = 16
+
+export interface SeedRoundsParts {
+  readonly settings: Settings
+  readonly members: MemberTable
+  readonly nonces: Random
+  /** Sends this member's claim to that address, from so many fresh ports. */
+  readonly announce: (to: Address, flows: number, now: Instant) => void
+}
+
+interface JoinState {
+  /** When this member joined, or last expected a merge. Undefined before it has joined. */
+  readonly eagerSince: Instant | undefined
+}
+
+interface Silence {
+  readonly since: Instant
+  readonly retryAt: Instant
+}
+
+export class SeedRounds {
+  readonly #parts: SeedRoundsParts
+  readonly #join: JoinState
+  #beganAt: Instant
+  /** Undefined for a member without seeds. */
+  #plannedAt: Instant | undefined
+  /** Defined while a seed's reply is missing. */
+  #silence: Silence | undefined
+  /** The result of the latest lookup, as address texts. */
+  #addresses: ReadonlySet<string> = new Set()
+  /** The name that advertises a seed address, or has replied there. Key: address text. Bound: {@link WATCHED_LIMIT}. */
+  readonly #occupants = new Map<string, string>()
+  #hadLostSeed = false
+  #isSeed = false
+  /** In this round. Bound: {@link ANNOUNCED_TO_LIMIT}. */
+  readonly #announcedTo = new Set<string>()
+
+  constructor(parts: SeedRoundsParts, join: JoinState, now: Instant) {
+    this.#parts = parts
+    this.#join = join
+    this.#beganAt = now
+  }
+
+  /** When the present round began. */
+  get beganAt(): Instant {
+    return this.#beganAt
+  }
+
+  get nextAt(): number {
+    if (this.#plannedAt === undefined) return Infinity
+    const isLeftAlone = this.#hasJoined && this.#parts.members.peers.length === 0
+    return Math.min(
+      this.#plannedAt,
+      isLeftAlone ? this.#beganAt + this.#aloneGapMs : Infinity,
+      this.#silence?.retryAt ?? Infinity,
+    )
+  }
+
+  has(address: Address): boolean {
+    return this.#addresses.has(addressText(address))
+  }
+
+  start(now: Instant): void {
+    this.#plannedAt = now
+  }
+
+  /** The next round begins then at the latest. */
+  advanceTo(at: number): void {
+    if (this.#plannedAt !== undefined && at < this.#plannedAt) this.#plannedAt = at as Instant
+  }
+
+  /** Begins a round if one is due, and returns whether it did. */
+  takeDue(now: Instant): boolean {
+    if (now < this.nextAt) return false
+    this.#beganAt = now
+    this.#plannedAt = later(now, this.#gapMs(now))
+    this.#silence = this.#hasJoined ? this.#nextSilence(now) : undefined
+    this.#announcedTo.clear()
+    return true
+  }
+
+  /** Brings the next round forward while the member at a seed address is gone. */
+  checkOccupants(now: Instant): void {
+    const hasLostSeed = this.#hasLostSeed()
+    if (hasLostSeed === this.#hadLostSeed) return
+    this.#hadLostSeed = hasLostSeed
+    this.#silence = hasLostSeed ? this.#nextSilence(now) : undefined
+  }
+
+  onLookup(addresses: readonly Address[], now: Instant): void {
+    this.#addresses = new Set(addresses.map(addressText))
+    const entries = this.#parts.members.at(new Set(addresses.map(({ host }) => host)))
+    this.#watch(entries)
+    this.#announce(addresses, entries, now)
+  }
+
+  /** `name` is undefined if that seed is this member. */
+  onReply(address: Address, name: string | undefined): void {
+    const key = addressText(address)
+    if (name === undefined) this.#occupants.delete(key)
+    else if (this.#addresses.has(key) && this.#addresses.size <= WATCHED_LIMIT) this.#occupants.set(key, name)
+    if (!this.#hasLostSeed()) this.#silence = undefined
+  }
+
+  onJoined(now: Instant): void {
+    if (this.#plannedAt !== undefined) this.#plannedAt = later(now, this.#isSeed ? SEEDS_MEET_MS : SECOND_ROUND_MS)
+  }
+
+  /** A newcomer has contacted this member, which is therefore a seed. */
+  onNewcomer(now: Instant): void {
+    if (this.#isSeed) return
+    this.#isSeed = true
+    const { eagerSince = -Infinity } = this.#join
+    if (now - eagerSince < SECOND_ROUND_MS) this.advanceTo(Math.max(now, eagerSince + SEEDS_MEET_MS))
+  }
+
+  /** The cluster may have moved to where only the seeds lead. */
+  onProbeFailed(now: Instant): void {
+    if (this.#hasJoined) this.advanceTo(Math.max(now, this.#beganAt + EARLY_ROUND_MS))
+  }
+
+  get #hasJoined(): boolean {
+    return this.#join.eagerSince !== undefined
+  }
+
+  get #aloneGapMs(): number {
+    return ALONE_TIMEOUTS * this.#parts.settings.requestTimeoutMs
+  }
+
+  #gapMs(now: Instant): number {
+    const { settings, members } = this.#parts
+    const { eagerSince } = this.#join
+    if (eagerSince === undefined || members.peers.length === 0) return this.#aloneGapMs
+    const sinceMs = now - eagerSince
+    if (sinceMs < SECOND_ROUND_MS - SEEDS_MEET_MS) return SECOND_ROUND_MS - sinceMs
+    const quietMs = 2 * quietBeforeRepairMs(settings, members.size)
+    if (sinceMs < quietMs) return quietMs
+    // Behind a load balancer chance decides whom it meets, so a newcomer tries more often.
+    const mayBeApart = this.#announcedTo.size > 0 && sinceMs < settings.seedIntervalMs
+    return mayBeApart ? Math.min(EARLY_ROUND_MS, settings.seedIntervalMs) : settings.seedIntervalMs
+  }
+
+  /** Restarted seeds know nobody, and nobody probes a member that left. So silent seeds are retried soon, with jitter. */
+  #nextSilence(now: Instant): Silence {
+    const since = this.#silence?.since ?? now
+    const handshakes = this.#parts.members.size * Math.max(1, this.#addresses.size)
+    const mostMs = Math.max(this.#aloneGapMs, SILENCE_SHARE * (now - since), SILENT_MS_PER_HANDSHAKE * handshakes)
+    const leastMs = this.#silence === undefined ? Math.min(REFUTED_WITHIN_MS, mostMs / 2) : mostMs / 2
+    return { since, retryAt: later(now, leastMs + (mostMs - leastMs) * fraction(this.#parts.nonces)) }
+  }
+
+  #hasLostSeed(): boolean {
+    for (const name of this.#occupants.values()) if (this.#parts.members.get(name)?.verdict === 'gone') return true
+    return false
+  }
+
+  #watch(entries: readonly Entry[]): void {
+    for (const key of this.#occupants.keys()) if (!this.#addresses.has(key)) this.#occupants.delete(key)
+    if (this.#addresses.size > WATCHED_LIMIT) return this.#occupants.clear()
+    for (const { name, shown, verdict } of entries) {
+      if (shown !== undefined && verdict !== 'gone' && this.has(shown.address))
+        this.#occupants.set(addressText(shown.address), name)
+    }
+  }
+
+  /**
+   * An address that no member advertises may be a load balancer, which pins all handshakes from one port to one backend, even a dead
+   * one. Announcements from fresh ports reach other backends, which then validate this member.
+   */
+  #announce(addresses: readonly Address[], entries: readonly Entry[], now: Instant): void {
+    const advertised = new Set(entries.map(({ shown, claim }) => addressText((shown ?? claim).address)))
+    for (const address of addresses) {
+      const key = addressText(address)
+      if (advertised.has(key) || this.#announcedTo.has(key) || this.#announcedTo.size >= ANNOUNCED_TO_LIMIT) continue
+      this.#announcedTo.add(key)
+      // With a fixed number, a round-robin balancer could lead each member to the same backend for ever.
+      this.#parts.announce(address, 2 + below(this.#parts.nonces, 2), now)
+    }
+  }
+}
