@@ -24,7 +24,7 @@ import { isError } from './input/realm.ts'
  * | `ROLLCALL_CLUSTER` | only as a warning: datagrams of another cluster arrive |
  * | `ROLLCALL_TIMEOUT` | what `waitFor` waited for did not happen in time, or who was asked has not answered; as a warning: messages to a listed peer are stuck on every path |
  * | `ROLLCALL_OVERFLOW` | a reader of `events()` or a blocked service fell too far behind; as a warning: messages were dropped, or may not have arrived |
- * | `ROLLCALL_LIMIT` | subscribe() beyond 4,096 topics, lease() beyond 256 leases, presence.set() beyond a size limit; as a warning: a limit was reached, and what exceeds it is ignored |
+ * | `ROLLCALL_LIMIT` | subscribe() beyond 4,096 topics, lease() beyond 256 leases, presence.set() beyond a size limit; as a warning: a limit was reached, and what exceeds it is ignored, or the process is short of CPU |
  * | `ROLLCALL_THREAD` | the protocol thread cannot start, or has died |
  * | `ROLLCALL_LEASE` | the reason of a term's aborted signal; as a warning: a lease has no majority, differing settings or a failing store |
  * | `ROLLCALL_SEEDS_FILE` | only as a warning: `seedsFile` is damaged, is not this cluster's, or cannot be read or written |

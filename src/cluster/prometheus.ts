@@ -207,6 +207,8 @@ const CORE_RULES: readonly StatRule[] = [
   gauge('loop.lastLateMs', 'loop_late_seconds', 'how late the protocol’s last timer fired'),
   gauge('loop.worstLateMs', 'loop_worst_late_seconds', 'the longest delay of a protocol timer'),
   counter('loop.timesLate', 'loop_late', 'times a protocol timer fired 50 ms or more late'),
+  gauge('overload.cpuWaitMs', 'overload_cpu_wait_seconds', 'how long the process has lately waited for a CPU; 0 with CPU to spare'),
+  counter('overload.heldBackMs', 'overload_held_back_seconds', 'time for which a shortage of CPU held back membership traffic'),
   gauge('queues.*', 'queue_depth',
     'pending work: `updates` still to be gossiped, `probes` without a verdict, `relays` (probes for others) without a reply, '
     + '`greetings` (unfinished handshakes with seeds and peers)', 'queue'),

@@ -80,6 +80,13 @@ export interface Condition {
     /** How often one was late by 50 ms or more. */
     readonly timesLate: number
   }
+  /** Whether the process is short of CPU. `stats()` always has it. */
+  readonly overload?: {
+    /** How long it has lately waited for a CPU, up to 250 ms. 0 while there is CPU to spare. */
+    readonly cpuWaitMs: number
+    /** For how long, in all, it has held back membership traffic for that reason. */
+    readonly heldBackMs: number
+  }
   /** What is waiting or in progress. */
   readonly queues: {
     /** Updates that still have sends left. */
@@ -113,6 +120,7 @@ export const NO_CONDITION: Condition = {
   incarnation: 0,
   localHealth: 0,
   loop: { lastLateMs: 0, worstLateMs: 0, timesLate: 0 },
+  overload: { cpuWaitMs: 0, heldBackMs: 0 },
   queues: { updates: 0, probes: 0, relays: 0, greetings: 0 },
   members: { alive: 0, suspect: 0, failed: 0, left: 0 },
   failedLately: 0,

@@ -22,6 +22,7 @@ import { Sequences } from './detection/probe.ts'
 import { ProofOfLife } from './detection/proof-of-life.ts'
 import { Reach } from './detection/reach.ts'
 import { Relays } from './detection/relays.ts'
+import { ReplyTimes } from './detection/reply-times.ts'
 import type { RoundTrip } from './detection/round-trip.ts'
 import { ABSENCE_MS, ASKED_AFTER_STALL, isStall, Lateness, LONGEST_SLEEP_MS, stallConsequences } from './detection/stall.ts'
 import { Rotation } from './detection/targets.ts'
@@ -43,6 +44,8 @@ import { MemberRules, type MemberRulesParts } from './members/rules.ts'
 import { Suspicions } from './members/suspicion.ts'
 import { type Entry, MemberTable, type StateWatch } from './members/table.ts'
 import { type EngineEvent, Outbox, type Transmit, Waiting } from './outbox.ts'
+import { Budget } from './overload/budget.ts'
+import { Overload } from './overload/overload.ts'
 import { PacketWriter, type PacketWriterParts } from './packet-writer.ts'
 import { Schedule, type Task } from './schedule.ts'
 import { type ServiceState, ServiceStatus } from './service-state.ts'
@@ -75,7 +78,7 @@ export interface EngineOptions {
   readonly paths?: PathLimits | undefined
   /** Shows whether this machine was suspended. Default: a clock that stays at 0. */
   readonly wallClock?: (() => number) | undefined
-  /** For the layers. Default: none is used. */
+  /** Of the whole process. Default: none is used. */
   readonly cpuTime?: (() => number) | undefined
 }
 
@@ -107,6 +110,7 @@ export class Engine {
   readonly #wakeUp: WakeUp
   readonly #absences: Absences
   readonly #lateness = new Lateness()
+  readonly #overload: Overload
   #departure: Departure | undefined
   /** Since when the driver cannot send what the detector has said. */
   #heldSince: Instant | undefined
@@ -135,6 +139,7 @@ export class Engine {
       suspicions: new Suspicions(settings, members),
       healing: new Healing(members, settings),
       health: new LocalHealth(settings.rules, watch),
+      budget: new Budget(settings, now),
       relays: new Relays(settings),
       reach: new Reach(settings),
       rotation: new Rotation<Entry>(randomness('rotation')),
@@ -146,7 +151,8 @@ export class Engine {
       listed: this.#listed.bind(this),
       announce: this.#announceTo.bind(this),
     } as { -readonly [Name in keyof Parts]: Parts[Name] }
-    parts.roster = new Roster(parts, now)
+    parts.replyTimes = new ReplyTimes(parts)
+    parts.roster = new Roster(parts)
     parts.memberRules = new MemberRules(parts, options.self, now)
     parts.service = new ServiceStatus(parts, now)
     parts.writer = new PacketWriter(parts)
@@ -167,6 +173,7 @@ export class Engine {
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)
     this.#randomness = randomness
+    this.#overload = new Overload(parts, cpuTime)
     this.#wakeUp = new WakeUp(later(now, LONGEST_SLEEP_MS))
     this.#detecting = new Waiting(outbox)
     this.#schedule = new Schedule(outbox)
@@ -273,6 +280,7 @@ export class Engine {
       incarnation: this.self.incarnation,
       localHealth: this.localHealth,
       loop: { lastLateMs: lastMs, worstLateMs: worstMs, timesLate: times },
+      overload: { cpuWaitMs: this.#parts.budget.cpuWaitMs, heldBackMs: this.#parts.budget.heldBackMs },
       queues: { updates: this.queueDepth, probes: this.#parts.detector.openProbes, relays: this.#parts.relays.size, greetings: this.#parts.greetings.open },
       members: { alive: peers.length + (this.#parts.memberRules.observes ? 0 : 1) - suspect, suspect, failed: failed.size + departed.length + ended, left: left.size - ended },
       failedLately: failedLately.length,
@@ -487,6 +495,7 @@ export class Engine {
     if (lateMs < 0 || !(isWakeUp || isStall(lateMs, this.#parts.settings))) return
     this.#wakeUp.settle(now)
     this.#lateness.take(lateMs)
+    this.#overload.onWakeUp(lateMs, now)
     this.#absences.onWakeUp(lateMs, now)
     this.#parts.layers.onWakeUp(lateMs, now)
     const { settings, counters, health } = this.#parts
@@ -589,7 +598,7 @@ export class Engine {
     const { failedProbes } = this.#parts.counters
     this.#parts.detector.judgeProbes(due, now)
     if (this.#parts.counters.failedProbes > failedProbes) this.#parts.greetings.seeds.onProbeFailed(now)
-    for (const { entry, cause } of this.#parts.memberRules.judgeSuspects(due, now)) this.#parts.detector.question(entry, cause, now)
+    for (const { entry, cause } of this.#parts.memberRules.judgeSuspects(due, now, this.#parts.budget.graceMs)) this.#parts.detector.question(entry, cause, now)
     this.#detecting.worked(before)
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)

@@ -33,6 +33,7 @@ import { asksForPlainAck, type Roster } from './members/roster.ts'
 import { lacksOnlyAnswer, type MemberRules, type Reception } from './members/rules.ts'
 import type { Entry, MemberTable, StateWatch } from './members/table.ts'
 import type { Outbox } from './outbox.ts'
+import type { Budget } from './overload/budget.ts'
 import { accusedOf, type PacketWriter } from './packet-writer.ts'
 import { lingerMs } from './settings/formulas.ts'
 import type { Settings } from './settings/settings.ts'
@@ -63,6 +64,7 @@ export interface IncomingParts {
   readonly sequences: Sequences
   readonly gossip: Gossip
   readonly writer: PacketWriter
+  readonly budget: Budget
   readonly listServer: ListServer
   readonly greetings: Greetings
   readonly layers: Layers
@@ -293,6 +295,8 @@ export class Incoming {
     // A suspect that asks is told so: where its port refuses, the answer may be all that reaches it.
     const accused = held?.verdict === 'suspect' && held.claim.state === 'suspect' ? held : undefined
     const isSilent = this.#parts.proofs.isSilent(sender, now)
+    const counterPing = asksForPlainAck(message.digest) ? this.#parts.roster.counterPings.begin(sender, from, now) : undefined
+    if (counterPing !== undefined) return this.#parts.writer.bare(from, { ...ack, counterPing })
     if (standing.isProven && asksForPlainAck(message.digest)) return this.#parts.writer.bare(from, ack)
     if (standing.isProven && !isSilent) return this.#parts.writer.withGossip(from, ack, now, accused)
     // Its address has changed, or was never right: this is how it learns where others see it.
@@ -320,7 +324,11 @@ export class Incoming {
     const { departure } = this
     if (departure?.answered(message.sequence, answerer)) return departure.duties(now)
     const { members, memberRules, detector, greetings, proofs, roster } = this.#parts
-    if (message.relayed === undefined && roster.answered(message.sequence, answerer, now)) return
+    if (message.relayed === undefined && roster.counterPings.onAck(message.sequence, answerer)) return
+    if (message.relayed === undefined && roster.answered(message.sequence, answerer, now)) {
+      if (message.counterPing !== undefined) this.#parts.writer.bare(from, { kind: 'ack', sequence: message.counterPing, relayed: undefined, digest: members.digest(now) })
+      return
+    }
     const proof = message.relayed === undefined ? proofs.answered(message.sequence, answerer, now) : undefined
     if (proof !== undefined) this.#proven(answerer, proof, from, standing.allowance, now)
     const isAnswer = proof !== undefined || detector.answered(message.sequence, answerer, message.relayed === undefined ? undefined : packet.sender.name, now)
@@ -376,7 +384,7 @@ export class Incoming {
     const ping: Message = { kind: 'ping', sequence, target, targetInstance, digest }
     if (!standing.isProven) return this.#parts.writer.limited(entry.shown.address, ping)
     this.#parts.writer.withGossip(entry.shown.address, ping, now, entry)
-    if (this.#parts.settings.rules.refusals) this.#parts.writer.sendConnected(entry.shown.address, ping, sequence, accusedOf(entry))
+    if (this.#parts.settings.rules.refusals && this.#parts.budget.take('retry', now)) this.#parts.writer.sendConnected(entry.shown.address, ping, sequence, accusedOf(entry))
   }
 
   #hear(update: Update, from: Address, allowance: Allowance, now: Instant, passOn = true): void {
@@ -388,6 +396,7 @@ export class Incoming {
       const held = this.#parts.members.get(claim.name)
       if (held !== undefined && isWorthAnswering(claim, held.claim)) this.#answer(held, from, allowance, now)
     } else if (reception === 'refuted') {
+      this.#parts.gossip.onRefuted()
       const self = this.#parts.members.get(claim.name)
       if (self !== undefined) this.#answer(self, from, allowance, now)
     } else if (reception === 'moved') this.#tellItself(claim, this.#parts.members.get(claim.name)?.wasAt, now)

@@ -48,6 +48,8 @@ export type EngineEvent =
   | { readonly type: 'removed'; readonly silentMs: number }
   /** Round trips to that peer persistently take at least this long, which is about `probeTimeoutMs` or more. */
   | { readonly type: 'slow-path'; readonly peer: string; readonly roundTripMs: number }
+  /** This member has been short of CPU for so long, and has held back traffic. */
+  | { readonly type: 'overload'; readonly forMs: number; readonly cpuWaitMs: number }
   /** The service is no longer hung. This member had withdrawn for `hungMs`. */
   | { readonly type: 'resumed'; readonly hungMs: number }
   /** Others answer this member, but none has asked it at the address that it advertises. `seen` is where they see it. */

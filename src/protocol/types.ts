@@ -199,7 +199,7 @@ export type Purpose = 'join' | 'repair' | 'observe'
  */
 export type Message =
   | { readonly kind: 'ping'; readonly sequence: Sequence; readonly target: string; readonly targetInstance: Instance; readonly digest: Digest }
-  | { readonly kind: 'ack'; readonly sequence: Sequence; readonly relayed: Life | undefined; readonly digest: Digest; readonly seen?: Address | undefined; readonly unreached?: boolean | undefined }
+  | { readonly kind: 'ack'; readonly sequence: Sequence; readonly relayed: Life | undefined; readonly digest: Digest; readonly seen?: Address | undefined; readonly unreached?: boolean | undefined; readonly counterPing?: Sequence | undefined }
   | { readonly kind: 'nack'; readonly sequence: Sequence }
   | { readonly kind: 'ping-req'; readonly sequence: Sequence; readonly target: string; readonly targetInstance: Instance; readonly address: Address }
   | { readonly kind: 'not-me'; readonly sequence: Sequence }

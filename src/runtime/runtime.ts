@@ -236,6 +236,7 @@ export class Runtime implements Port {
       case 'duplicate':
       case 'shared-address':
       case 'cut-off':
+      case 'overload':
       case 'resumed':
         return this.#warnings.warn({ kind: event.type }, () => engineWarning(event, engine.self))
       case 'removed': {

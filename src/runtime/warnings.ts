@@ -98,12 +98,14 @@ export function removedWarning(silentMs: number, suggestsThread: boolean): Rollc
 }
 
 /** The warning about an event of the engine that an operator should know of. `self` is this member. */
-export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'resumed' }>, self: Claim): RollcallError {
+export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'overload' | 'resumed' }>, self: Claim): RollcallError {
   switch (event.type) {
     case 'limit':
       return new RollcallError('ROLLCALL_LIMIT', `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`)
     case 'cut-off':
       return new RollcallError('ROLLCALL_CUT_OFF', `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`)
+    case 'overload':
+      return new RollcallError('ROLLCALL_LIMIT', `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. Raise its CPU limit or request, or run fewer processes on this host. If CPU is not scarce, look for blocking calls such as execSync`)
     case 'resumed':
       return new RollcallError('ROLLCALL_REMOVED', `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`)
     case 'duplicate':

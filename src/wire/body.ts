@@ -49,22 +49,24 @@ export const BODIES: Bodies<Exclude<PacketKind, LayerMessage['kind']>> = {
   },
   ack: {
     number: 2,
-    width: (sender, { relayed, seen, unreached }) => {
+    width: (sender, { relayed, seen, unreached, counterPing }) => {
       const life = relayed === undefined ? BYTE_WIDTH : ARRAY_WIDTH + textWidth(relayed.name) + ID_WIDTH + INCARNATION_WIDTH
-      return ARRAY_WIDTH + textWidth(sender) + UINT32_WIDTH + life + DIGEST_WIDTH + addressWidth(seen) + (unreached ? BYTE_WIDTH : 0)
+      const tail = counterPing === undefined ? addressWidth(seen) + (unreached ? BYTE_WIDTH : 0) : 3 * BYTE_WIDTH + UINT32_WIDTH
+      return ARRAY_WIDTH + textWidth(sender) + UINT32_WIDTH + life + DIGEST_WIDTH + tail
     },
-    fields: (sender, { sequence, relayed, digest, seen, unreached }) => {
+    fields: (sender, { sequence, relayed, digest, seen, unreached, counterPing }) => {
       const life = relayed === undefined ? null : [relayed.name, idBytes(relayed.instance), relayed.incarnation]
-      return [sender, sequence, life, digest.sum, digest.count, digest.quietMs, ...addressFields(seen), ...(unreached ? [true] : [])]
+      const tail = counterPing === undefined ? [...addressFields(seen), ...(unreached ? [true] : [])] : [null, null, null, counterPing]
+      return [sender, sequence, life, digest.sum, digest.count, digest.quietMs, ...tail]
     },
-    read: ([, sequence, life, sum, count, quietMs, host, port, unreached]) => {
+    read: ([, sequence, life, sum, count, quietMs, host, port, unreached, counterPing]) => {
       const digest = digestOf(sum, count, quietMs)
       if (!isUint32(sequence) || digest === undefined) return undefined
       const address = addressOf(host, port)
-      const seen = address && { seen: address, ...(unreached === true && { unreached }) }
-      if (life === null) return { kind: 'ack', sequence: sequence as Sequence, relayed: undefined, digest, ...seen }
+      const tail = address ? { seen: address, ...(unreached === true && { unreached }) } : isUint32(counterPing) && { counterPing: counterPing as Sequence }
+      if (life === null) return { kind: 'ack', sequence: sequence as Sequence, relayed: undefined, digest, ...tail }
       const relayed = Array.isArray(life) ? lifeOf(life[0], life[1], life[2]) : undefined
-      return relayed && { kind: 'ack', sequence: sequence as Sequence, relayed, digest, ...seen }
+      return relayed && { kind: 'ack', sequence: sequence as Sequence, relayed, digest, ...tail }
     },
   },
   'ping-req': {

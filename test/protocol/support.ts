@@ -14,6 +14,8 @@ import { MemberRules } from '../../src/protocol/members/rules.ts'
 import { Suspicions } from '../../src/protocol/members/suspicion.ts'
 import { type Entry, MemberTable } from '../../src/protocol/members/table.ts'
 import { type EngineEvent, Outbox, type Transmit } from '../../src/protocol/outbox.ts'
+import { ReplyTimes } from '../../src/protocol/detection/reply-times.ts'
+import { Budget } from '../../src/protocol/overload/budget.ts'
 import { PacketWriter } from '../../src/protocol/packet-writer.ts'
 import { profileSettings, type Settings, ALL_RULES } from '../../src/protocol/settings/settings.ts'
 import { hashText } from '../../src/protocol/tools/hash.ts'
@@ -212,6 +214,8 @@ export interface Tables {
   readonly memberRules: MemberRules
   readonly writer: PacketWriter
   readonly gossip: Gossip
+  readonly budget: Budget
+  readonly replyTimes: ReplyTimes
   readonly health: LocalHealth
   readonly relays: Relays
   readonly sequences: Sequences
@@ -244,13 +248,15 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   const roster = { tell: (event) => outbox.tell(event), fill() {}, onAck() {} }
   const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, healing, queue, outbox, counters, observes, reach: new Reach(settings), newInstance: () => instance(0xfeed) }, self, now)
   const writer = new PacketWriter({ settings, codec: CODEC, members, queue, outbox, memberRules })
-  const gossip = new Gossip({ settings, members, queue, writer, random: seeded(3) }, now)
+  const budget = new Budget(settings, now)
+  const gossip = new Gossip({ budget, settings, members, queue, writer, random: seeded(3) }, now)
   const sequences = new Sequences(seeded(2))
   if (announced) memberRules.announceSelf(now)
   queue.remove(self.name)
   outbox.takeEvents()
   return {
     settings, health, relays: new Relays(settings), members, rotation, suspicions, healing, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
+    budget, replyTimes: new ReplyTimes({ settings, members, budget }),
     told: () => outbox.takeEvents().map(eventWords),
     sent: () => outbox.takeTransmits(),
     queued: () => readUpdates(queue.take(1200, Infinity, now)),

@@ -7,7 +7,7 @@
 import type { Settings } from '../settings/settings.ts'
 import { BoundedMap } from '../tools/bounded-map.ts'
 import type { Instant, Life, Sequence } from '../types.ts'
-import { answers, type Probe } from './probe.ts'
+import { answers, type Probe, retryOf } from './probe.ts'
 
 /** An ack is late from this share of the probe interval on. */
 const LATE_SHARE = 0.75
@@ -69,10 +69,10 @@ export class AckDelays {
     this.#ended.clear()
   }
 
-  /** A direct ack for no open probe. */
-  onLateAck(sequence: Sequence, answerer: Life, now: Instant): void {
-    const probe = this.#ended.get(sequence)
-    if (probe !== undefined && answers(probe, answerer)) this.onAck(probe, now)
+  /** The probe that has ended before this ack came. */
+  endedProbe(sequence: Sequence, answerer: Life): Probe | undefined {
+    const probe = this.#ended.get(sequence) ?? this.#ended.get(retryOf(sequence))
+    return probe !== undefined && answers(probe, answerer) ? probe : undefined
   }
 
   /** A direct ack. It is timed from the probe's last ping, or a lost first ping would look like a delay. */

@@ -14,6 +14,7 @@ import type { MemberRules } from '../members/rules.ts'
 import type { Suspicions } from '../members/suspicion.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
+import type { Budget } from '../overload/budget.ts'
 import { accusedOf, type PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
@@ -22,13 +23,14 @@ import { type Address, type Claim, type Instant, later, type Life, type Message,
 import { AckDelays } from './ack-delays.ts'
 import type { LocalHealth } from './local-health.ts'
 import {
-  answers, beginProbe, isRefused, noteOther, noteRefusal, type Probe, type ProbeCause, probeWakesAt, putOff, repeatsConnectedPing,
-  type Sequences, takeRetry, turnsIndirect,
+  answers, beginProbe, isRefused, isReplyTo, noteOther, noteRefusal, type Probe, type ProbeCause, probeWakesAt, putOff, repeatsConnectedPing,
+  retryOf, type Sequences, takeRetry, turnsIndirect,
 } from './probe.ts'
 import type { Relay, Relays } from './relays.ts'
 import { NameConflict, type NameConflictParts } from './name-conflict.ts'
+import type { ReplyTimes } from './reply-times.ts'
 import { Ring } from './ring.ts'
-import { type RoundTrip, withSample } from './round-trip.ts'
+import { overdueAfterMs, type RoundTrip, withSample } from './round-trip.ts'
 import { SlowPaths } from './slow-paths.ts'
 import { Sweep } from './sweep.ts'
 import { goneToAsk, leftToTell, type Rotation, witnessesOf } from './targets.ts'
@@ -64,6 +66,8 @@ export interface DetectorParts extends NameConflictParts {
   readonly counters: Counters
   readonly helperRandom: Random
   readonly health: LocalHealth
+  readonly budget: Budget
+  readonly replyTimes: ReplyTimes
   readonly relays: Relays
   readonly gossip: Pick<Gossip, 'answer' | 'tellItself'>
 }
@@ -126,11 +130,11 @@ export class Detector {
 
   /**
    * Asks a member out of turn. `last`: always. `witness`, for any of the reasons that {@link ProbeCause} lists: unless it is
-   * being asked already, and at most {@link WITNESSED_PER_SECOND}. Returns whether it is being asked.
+   * being asked already, and within the budget and {@link WITNESSED_PER_SECOND}. Returns whether it is being asked.
    */
   question(entry: Entry, cause: 'witness' | 'last', now: Instant): boolean {
     if (cause === 'witness' && this.#asks(entry)) return true
-    if (cause === 'witness' && !this.#witnessing.take(now)) return false
+    if (cause === 'witness' && !(this.#witnessing.take(now) && this.#parts.budget.take('probe', now))) return false
     // One that was put before a stall: this one takes its place.
     this.#open = this.#open.filter((probe) => probe.cause !== 'last' || probe.target !== entry.name)
     this.#askMember(entry, cause, now)
@@ -187,7 +191,12 @@ export class Detector {
   /** Asks `count` random members at once, to learn soon how things stand. */
   askSome(count: number, now: Instant): void {
     const { helperRandom, members } = this.#parts
-    for (const entry of sample(helperRandom, members.peers, count, () => true)) if (!this.#asks(entry)) this.#askMember(entry, 'round', now)
+    for (const entry of sample(helperRandom, members.peers, count, () => true)) this.#askExtra(entry, 'round', now)
+  }
+
+  /** A probe that only speeds up detection, and is left out when the budget is spent. */
+  #askExtra(entry: Entry, cause: ProbeCause, now: Instant): void {
+    if (!this.#asks(entry) && this.#parts.budget.take('probe', now)) this.#askMember(entry, cause, now)
   }
 
   /** Probes a member out of turn, even beside an open probe. Returns the number that its ack will carry. */
@@ -198,7 +207,7 @@ export class Detector {
   /** A member whose stream data arrives is running, so a missing ack is probably packet loss, and worth another ping (P10). */
   onData(sender: Life, now: Instant): void {
     for (const probe of this.#open) {
-      if (answers(probe, sender) && takeRetry(probe, now)) this.#ping(probe, this.#parts.members.get(probe.target), now)
+      if (answers(probe, sender) && takeRetry(probe, now) && this.#parts.budget.take('retry', now)) this.#ping(probe, this.#parts.members.get(probe.target), now)
     }
   }
 
@@ -212,7 +221,7 @@ export class Detector {
     if (this.#doubted.size > 0) this.#askDoubted(now)
     this.conflict.duties(now)
     const missed = this.#ring.takeMissed(now)
-    if (missed !== undefined && !this.#asks(missed)) this.#askMember(missed, 'missed', now)
+    if (missed !== undefined) this.#askExtra(missed, 'missed', now)
     if (now < this.#nextRound) return
     members.forgetOutdated(now)
     // Missed rounds are not made up for: a burst of probes after a stall would only detect the stall.
@@ -228,7 +237,7 @@ export class Detector {
     const { members, helperRandom, settings, gossip } = this.#parts
     const gone = goneToAsk(members, helperRandom, now)
     if (gone !== undefined) this.#askGone(gone, now)
-    for (const entry of this.#sweep.nextTargets(now)) this.#askGone(entry, now)
+    for (const entry of this.#sweep.nextTargets(now)) if (this.#parts.budget.take('probe', now)) this.#askGone(entry, now)
     const left = leftToTell(members, helperRandom, settings.rules.witnesses, now)
     if (left?.shown !== undefined) gossip.tellItself(left.name, left.shown.address, now)
   }
@@ -280,7 +289,7 @@ export class Detector {
   /** An ack from `answerer`, direct or passed on by a helper. False if no probe waits for it. */
   answered(sequence: Sequence, answerer: Life, helper: string | undefined, now: Instant): boolean {
     const probe = this.#find(sequence)
-    if (probe === undefined && helper === undefined) this.#ackDelays.onLateAck(sequence, answerer, now)
+    if (probe === undefined && helper === undefined) this.#onLateAck(sequence, answerer, now)
     if (probe === undefined || !answers(probe, answerer)) return false
     if (helper === undefined) this.#ackDelays.onAck(probe, now)
     this.#close(probe)
@@ -292,7 +301,8 @@ export class Detector {
     if (entry?.shown?.instance === answerer.instance) {
       if (helper === undefined) onDirectAck(entry)
       else onNoDirectAck(entry, probe.address)
-      if (helper === undefined && !probe.isRepeat) this.#timeAck(entry, probe, now - probe.askedAt)
+      if (helper === undefined) this.#timeAck(entry, probe, sequence, now)
+      if (helper === undefined && !probe.isRepeat) this.#checkPath(entry, now - probe.askedAt)
       this.#parts.memberRules.answered(entry, now)
       this.#parts.roster.onAck(entry, { address: helper === undefined ? probe.address : undefined, askedAt: probe.askedAt }, now)
       if (entry.verdict === 'suspect') this.#unrefuted.add(entry.name)
@@ -302,8 +312,24 @@ export class Detector {
     return true
   }
 
-  #timeAck(entry: Entry, { phase }: Probe, tookMs: number): void {
-    if (phase === 'direct') entry.roundTrip = withSample(entry.roundTrip, tookMs)
+  /** A helper was quicker, or the probe has failed. */
+  #onLateAck(sequence: Sequence, answerer: Life, now: Instant): void {
+    const probe = this.#ackDelays.endedProbe(sequence, answerer)
+    if (probe === undefined) return
+    this.#ackDelays.onAck(probe, now)
+    const entry = this.#parts.members.member(answerer)
+    if (entry !== undefined && now < probe.deadline) this.#timeAck(entry, probe, sequence, now)
+  }
+
+  /** A sample counts as twice the timeout at most. The estimate then follows a slower path, but hardly moves for a stall. */
+  #timeAck(entry: Entry, { sequence: first, askedAt, isRepeat }: Probe, sequence: Sequence, now: Instant): void {
+    if (sequence !== first || isRepeat) return
+    const tookMs = Math.min(now - askedAt, 2 * overdueAfterMs(entry.roundTrip, this.#parts.settings))
+    entry.roundTrip = withSample(entry.roundTrip, tookMs)
+    this.#parts.replyTimes.onProbe(tookMs)
+  }
+
+  #checkPath(entry: Entry, tookMs: number): void {
     const roundTripMs = this.#slowPaths.onAck(entry.name, tookMs)
     if (roundTripMs !== undefined) this.#parts.outbox.tell({ type: 'slow-path', peer: entry.name, roundTripMs })
   }
@@ -396,7 +422,7 @@ export class Detector {
   }
 
   #find(sequence: Sequence): Probe | undefined {
-    for (const probe of this.#open) if (probe.sequence === sequence) return probe
+    for (const probe of this.#open) if (isReplyTo(probe.sequence, sequence)) return probe
     return undefined
   }
 
@@ -470,10 +496,10 @@ export class Detector {
   }
 
   #begin(life: Life, address: Address, cause: ProbeCause, roundTrip: RoundTrip | undefined, now: Instant, isRepeat = false): Probe {
-    const { sequences, settings, health } = this.#parts
+    const { sequences, settings, health, replyTimes, budget } = this.#parts
     const { name: target, instance: targetInstance } = life
-    const neededMs = this.#ackDelays.neededMs(now)
-    const probe = beginProbe({ cause, isRepeat, sequence: sequences.next(), target, targetInstance, address, roundTrip, neededMs }, settings, health, now)
+    const waits = { neededMs: this.#ackDelays.neededMs(now), replyMs: replyTimes.peerMs, graceMs: budget.graceMs }
+    const probe = beginProbe({ cause, isRepeat, sequence: sequences.next(), target, targetInstance, address, roundTrip, ...waits }, settings, health, now)
     this.#open.push(probe)
     return probe
   }
@@ -505,8 +531,8 @@ export class Detector {
     return cause !== 'namesake'
   }
 
-  #pingFor({ sequence, target, targetInstance }: Probe, now: Instant): Message {
-    return { kind: 'ping', sequence, target, targetInstance, digest: this.#parts.members.digest(now) }
+  #pingFor({ sequence, target, targetInstance, askedAt }: Probe, now: Instant): Message {
+    return { kind: 'ping', sequence: now === askedAt ? sequence : retryOf(sequence), target, targetInstance, digest: this.#parts.members.digest(now) }
   }
 
   #overdue(probe: Probe, now: Instant): void {
@@ -516,8 +542,8 @@ export class Detector {
 
   #sendConnectedPing(probe: Probe, now: Instant): void {
     probe.connectedPingSent = true
-    const { settings, members, writer } = this.#parts
-    if (!settings.rules.refusals) return
+    const { settings, members, writer, budget } = this.#parts
+    if (!settings.rules.refusals || !(probe.requested || budget.take('retry', now))) return
     probe.pingedAt = now
     const about = this.#accuses(probe) ? members.get(probe.target) : undefined
     writer.sendConnected(probe.address, this.#pingFor(probe, now), probe.sequence, accusedOf(about))
@@ -525,7 +551,7 @@ export class Detector {
 
   /** Asks via helpers, and once more directly: where packets are lost at random, its own path is as good as a helper's. */
   #askHelpers(probe: Probe, now: Instant): void {
-    const { settings, members, suspicions, writer, helperRandom, counters } = this.#parts
+    const { settings, members, suspicions, writer, helperRandom, counters, budget } = this.#parts
     const { sequence, target, targetInstance, address } = probe
     this.#ping(probe, members.get(target), now)
     const mayHelp = (peer: Entry): boolean => peer.name !== target && peer.verdict === 'alive'
@@ -536,8 +562,10 @@ export class Detector {
     const known = members.get(this.#reachedVia.get(target) ?? '')
     if (known !== undefined && mayHelp(known) && helpers.length > 0 && !helpers.includes(known)) helpers[0] = known
     if (helpers.length > 0) counters.indirectProbes++
-    probe.helpers = helpers.length
     for (const helper of helpers) {
+      // One helper is needed to tell a broken link from a failure.
+      if (!budget.take('retry', now) && probe.helpers > 0) break
+      probe.helpers++
       writer.withGossip((helper.shown as Claim).address, { kind: 'ping-req', sequence, target, targetInstance, address }, now)
     }
   }

@@ -83,6 +83,10 @@ export type ProbeTarget = Pick<Probe, 'cause' | 'sequence' | 'target' | 'targetI
   readonly roundTrip: RoundTrip | undefined
   /** How long acks currently need, if this member's own packets are delayed (ack-delays.ts). Default: 0. */
   readonly neededMs?: number
+  /** Its ack is not overdue before this time (reply-times.ts). Default: 0. */
+  readonly replyMs?: number
+  /** Added to its length under overload. Default: 0. */
+  readonly graceMs?: number
 }
 
 /**
@@ -90,11 +94,11 @@ export type ProbeTarget = Pick<Probe, 'cause' | 'sequence' | 'target' | 'targetI
  * asks helpers.
  */
 export function beginProbe(target: ProbeTarget, settings: Settings, health: LocalHealth, now: Instant): Probe {
-  const { cause, isRepeat = false, sequence, target: name, targetInstance, address, roundTrip, neededMs = 0 } = target
-  const timeoutMs = overdueAfterMs(roundTrip, settings) * health.factor
-  // It starts in the indirect phase: it asks no helpers, sends no connected ping when overdue, and its answer is not timed.
+  const { cause, isRepeat = false, sequence, target: name, targetInstance, address, roundTrip, neededMs = 0, replyMs = 0, graceMs = 0 } = target
+  const timeoutMs = Math.max(overdueAfterMs(roundTrip, settings) * health.factor, replyMs)
+  // It starts in the indirect phase: it asks no helpers and sends no connected ping when overdue.
   const isAlone = cause === 'last' || cause === 'gone'
-  const lengthMs = cause === 'last' ? settings.probeTimeoutMs : Math.max(settings.probeIntervalMs * health.factor, neededMs)
+  const lengthMs = cause === 'last' ? settings.probeTimeoutMs + graceMs : Math.max(settings.probeIntervalMs * health.factor, settings.probeIntervalMs + graceMs, neededMs)
   const [indirectAt, deadline] = [later(now, Math.min(timeoutMs, lengthMs)), later(now, lengthMs)]
   return {
     cause,
@@ -176,6 +180,16 @@ export function answers(probe: Probe, answerer: Life): boolean {
 export function probeWakesAt(probe: Probe): Instant {
   const next = probe.phase === 'direct' ? probe.indirectAt : probe.deadline
   return probe.connectedPingAt === undefined || next < probe.connectedPingAt ? next : probe.connectedPingAt
+}
+
+/** The number that repetitions of a ping carry. A late ack then shows whether the first ping was delayed or lost. */
+export function retryOf(sequence: Sequence): Sequence {
+  return ((sequence ^ 1) >>> 0) as Sequence
+}
+
+/** Whether a reply with that number is to the ping `first` or to one of its repetitions. */
+export function isReplyTo(first: Sequence, sequence: Sequence): boolean {
+  return sequence === first || sequence === retryOf(first)
 }
 
 /**

@@ -15,11 +15,13 @@
 import { areLostTogether } from '../members/healing.ts'
 import { compareClaims, saysLiving } from '../members/precedence.ts'
 import { type Entry, MANY_CHANGES, type MemberTable } from '../members/table.ts'
+import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
 import { type Claim, type Digest, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
-import type { Sequences } from './probe.ts'
+import { isReplyTo, retryOf, type Sequences } from './probe.ts'
+import type { ReplyTimes } from './reply-times.ts'
 
 /**
  * Lives that are asked at one time. Beyond that the first one is given up: if it is there, it has answered, or speaks again. Those of whom
@@ -27,7 +29,7 @@ import type { Sequences } from './probe.ts'
  */
 export const UNPROVEN_LIMIT = 1024
 
-/** The first wait for an answer is this part of `requestTimeoutMs`, as a lost question should hold up a newcomer for a moment only. */
+/** The first wait for an answer is at least this part of `requestTimeoutMs`, as a lost question should hold up a newcomer for a moment only. */
 const FIRST_WAIT = 0.1
 
 /**
@@ -97,7 +99,7 @@ export interface Proof {
   readonly askedAt: Instant
   /** See {@link Terms}. */
   readonly isKnownToOthers: boolean
-  /** How long it took to answer; undefined if it was asked more than once, as either question may be the one answered. */
+  /** How long it took to answer; undefined if the ack is to a repetition. */
   readonly tookMs: number | undefined
 }
 
@@ -106,6 +108,8 @@ export interface ProofOfLifeParts {
   readonly members: MemberTable
   readonly sequences: Sequences
   readonly writer: PacketWriter
+  readonly budget: Budget
+  readonly replyTimes: ReplyTimes
 }
 
 export class ProofOfLife {
@@ -185,17 +189,20 @@ export class ProofOfLife {
   /** What this ack proves; undefined if no question waits for it. */
   answered(sequence: Sequence, answerer: Life, now: Instant): Proof | undefined {
     const unproven = this.#find(answerer)
-    if (unproven?.sequence !== sequence) return undefined
+    if (unproven === undefined || !isReplyTo(unproven.sequence, sequence)) return undefined
     this.#forget(unproven.key)
-    const { update, terms: { isAhead, isKnownToOthers = false }, others, asked, askedAt } = unproven
+    const { update, terms: { isAhead, isKnownToOthers = false }, others, askedAt } = unproven
+    const tookMs = sequence === unproven.sequence ? now - askedAt : undefined
+    if (tookMs !== undefined) this.#parts.replyTimes.onValidation(tookMs)
+    this.#parts.budget.refund('validation', now)
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
-    return { updates: [update, ...others], askedAt, isKnownToOthers, tookMs: asked === 1 ? now - askedAt : undefined }
+    return { updates: [update, ...others], askedAt, isKnownToOthers, tookMs }
   }
 
   /** Whether this life was asked where it says it is, and has not answered in time. */
   isSilent(life: Life, now: Instant): boolean {
     const unproven = this.#find(life)
-    return unproven !== undefined && unproven.asked > 0 && now - unproven.askedAt >= this.#parts.settings.requestTimeoutMs
+    return unproven !== undefined && unproven.asked > 0 && now - unproven.askedAt >= this.#parts.settings.requestTimeoutMs + this.#parts.budget.graceMs
   }
 
   /** What members report of an instance that has not answered here yet. */
@@ -204,7 +211,9 @@ export class ProofOfLife {
   }
 
   duties(now: Instant): void {
-    for (let key = this.#wakes.takeDue(now); key !== undefined; key = this.#wakes.takeDue(now)) {
+    while (this.#parts.budget.allows('validation', now)) {
+      const key = this.#wakes.takeDue(now)
+      if (key === undefined) return
       const unproven = this.#unproven.get(key) as Unproven
       // Members may have told of it meanwhile.
       const { update: { claim }, terms, until } = unproven
@@ -213,8 +222,9 @@ export class ProofOfLife {
     }
   }
 
-  earliest(): Instant | undefined {
-    return this.#wakes.earliest()
+  earliest(now: Instant): Instant | undefined {
+    const dueAt = this.#wakes.earliest()
+    return dueAt === undefined ? undefined : (Math.max(dueAt, this.#parts.budget.readyAt('validation', now)) as Instant)
   }
 
   /** Asked for each ping and ack, and mostly nobody is unproven: no key is made then. */
@@ -243,13 +253,17 @@ export class ProofOfLife {
   /** Asks if it is time and paid for. */
   #goOn(unproven: Unproven, now: Instant): void {
     const { update: { claim }, sequence, price } = unproven
-    if (now >= unproven.askAt && unproven.credit >= price) {
-      const { settings, members, writer } = this.#parts
+    const { settings, members, writer, budget, replyTimes } = this.#parts
+    // That is a reply, like an ack: the newcomer's `start()` waits for it.
+    const isAwaited = unproven.asked === 0 && unproven.terms.isItsWord === true
+    if (now >= unproven.askAt && unproven.credit >= price && (budget.take('validation', now) || isAwaited)) {
       unproven.credit -= price
-      if (unproven.asked++ === 0) unproven.askedAt = now
-      unproven.askAt = later(now, unproven.waitMs)
-      unproven.waitMs = Math.min(LONGER_BY * unproven.waitMs, PATIENCE * settings.requestTimeoutMs)
-      writer.limited(claim.address, questionTo(claim, sequence, members.digest(now)))
+      const isFirst = unproven.asked++ === 0
+      if (isFirst) unproven.askedAt = now
+      const waitMs = Math.max(unproven.waitMs, replyTimes.newcomerMs)
+      unproven.askAt = later(now, waitMs)
+      unproven.waitMs = Math.min(LONGER_BY * waitMs, PATIENCE * settings.requestTimeoutMs)
+      writer.limited(claim.address, questionTo(claim, isFirst ? sequence : retryOf(sequence), members.digest(now)))
     }
     this.#wakes.set(unproven.key, unproven.credit >= price ? unproven.askAt : unproven.until)
   }

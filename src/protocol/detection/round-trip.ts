@@ -20,15 +20,19 @@ export interface RoundTrip {
   readonly variationMs: number
 }
 
-/** Adds a sample. Only from answers to a ping that was sent once: had it been sent twice, either could be the one answered. */
+/** Adds a sample. Only from the ack to a first ping, which retries cannot be mistaken for: see `retryOf`. */
 export function withSample(held: RoundTrip | undefined, sampleMs: number): RoundTrip {
   if (held === undefined) return { smoothedMs: sampleMs, variationMs: sampleMs / 2 }
   const variationMs = held.variationMs + (Math.abs(sampleMs - held.smoothedMs) - held.variationMs) / 4
   return { smoothedMs: held.smoothedMs + (sampleMs - held.smoothedMs) / 8, variationMs }
 }
 
+export function timeoutOf({ smoothedMs, variationMs }: RoundTrip): number {
+  return smoothedMs + 4 * variationMs
+}
+
 /** Milliseconds without an answer after which helpers are asked; for a member that has never answered, the probe timeout. */
 export function overdueAfterMs(held: RoundTrip | undefined, { probeTimeoutMs, rules }: Settings): number {
   if (held === undefined || !rules.earlyHelp) return probeTimeoutMs
-  return Math.min(probeTimeoutMs, Math.max(SOONEST_MS, held.smoothedMs + 4 * held.variationMs))
+  return Math.min(probeTimeoutMs, Math.max(SOONEST_MS, timeoutOf(held)))
 }

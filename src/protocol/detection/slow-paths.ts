@@ -2,8 +2,8 @@
  * Notices peers whose round trip is too long for `probeTimeoutMs`. Every probe of such a peer is also sent through helpers, which
  * multiplies the traffic without any other symptom.
  *
- * The smoothed round-trip time cannot show this, because late acks are not sampled (round-trip.ts). Loss and pauses delay single
- * acks too, so only an unbroken series of late ones counts. The ring probes one neighbour often enough at any cluster size.
+ * Loss and pauses delay single acks too, so only an unbroken series of late ones counts.
+ * The ring probes one neighbour often enough at any cluster size.
  */
 import type { Settings } from '../settings/settings.ts'
 

@@ -8,6 +8,7 @@
  * the other.
  */
 import type { Entry, MemberTable } from '../members/table.ts'
+import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
@@ -50,6 +51,7 @@ export interface GossipParts {
   readonly members: MemberTable
   readonly queue: GossipQueue
   readonly writer: PacketWriter
+  readonly budget: Budget
   readonly random: Random
 }
 
@@ -72,6 +74,8 @@ export class Gossip {
   #nextRound: Instant | undefined
   /** The latest packet was an answer. */
   #answeredLast = false
+  /** The next round carries this member's refutation, and does not wait for the budget. */
+  #isRefuting = false
 
   constructor(parts: GossipParts, now: Instant) {
     const { settings, members, random } = parts
@@ -97,9 +101,13 @@ export class Gossip {
     for (const told of [name, this.#parts.members.self]) tell(this.#patientAnswers, at, told, name)
   }
 
+  onRefuted(): void {
+    this.#isRefuting = true
+  }
+
   /** For a packet of gossip that another part sends; false if it has to be left out. */
   takeToken(now: Instant): boolean {
-    return this.#tokens.take(now)
+    return this.#tokens.readyAt(now) <= now && this.#parts.budget.take('gossip', now) && this.#tokens.take(now)
   }
 
   duties(now: Instant): void {
@@ -115,13 +123,18 @@ export class Gossip {
 
   earliest(now: Instant): Instant | undefined {
     this.#schedule(now)
-    const readyAt = this.#tokens.readyAt(now)
-    // An answer waits for nothing but a token.
-    if (this.#answers.size > 0) return readyAt
+    if (this.#nextRound === undefined && this.#answers.size + this.#patientAnswers.size === 0) return undefined
+    const tokenAt = this.#tokens.readyAt(now)
+    const readyAt = Math.max(tokenAt, this.#parts.budget.readyAt('gossip', now))
+    for (const answer of this.#answers.values()) if (readyAt === tokenAt || this.#refutes(answer)) return tokenAt
     const roundAt = this.#nextRound === undefined ? Infinity : Math.max(this.#nextRound, this.#roundReadyAt(now))
     const patientAt = this.#patientAnswers.size === 0 ? Infinity : Math.max(readyAt, this.#isNewsLittle ? now : this.#patientUntil)
-    const earliest = Math.min(roundAt, patientAt)
-    return earliest === Infinity ? undefined : (earliest as Instant)
+    return Math.min(roundAt, patientAt, this.#answers.size > 0 ? readyAt : Infinity) as Instant
+  }
+
+  /** Whether it corrects what its recipient has just sent about this member. */
+  #refutes({ names, target }: Answer): boolean {
+    return target === undefined && names.has(this.#parts.members.self)
   }
 
   get #isNewsLittle(): boolean {
@@ -129,7 +142,7 @@ export class Gossip {
   }
 
   #roundReadyAt(now: Instant): Instant {
-    const readyAt = this.#tokens.readyAt(now)
+    const readyAt = Math.max(this.#tokens.readyAt(now), this.#isRefuting ? now : this.#parts.budget.readyAt('gossip', now)) as Instant
     return this.#isFast ? readyAt : (Math.max(readyAt, this.#unfilled.readyAt(now)) as Instant)
   }
 
@@ -149,13 +162,15 @@ export class Gossip {
   }
 
   #round(now: Instant): void {
-    const { settings, members, queue, writer } = this.#parts
+    const { settings, members, queue, writer, budget } = this.#parts
     this.#answeredLast = false
+    this.#isRefuting = false
     if (members.peers.length === 0) queue.flush()
     // No more than there are tokens for: a member taken from the ring but not told would wait until the ring comes round again.
     const count = this.#tokens.count(settings.gossipFanOut, now)
     for (const peer of this.#ring.take(this.#isFast ? count : this.#unfilled.count(count, now))) {
       if (queue.size === 0 || !this.#tokens.take(now)) break
+      budget.charge('gossip', now)
       writer.withGossip((peer.shown as Claim).address, { kind: 'gossip', target: peer.name }, now)
       this.#isFilling = queue.hasMore
       if (!this.#isFilling) this.#unfilled.take(now)
@@ -174,7 +189,8 @@ export class Gossip {
   #sendAnswers(answers: Map<string, Answer>, most: number, now: Instant): boolean {
     let sent = 0
     for (const [key, answer] of answers) {
-      if (sent === most || !this.#tokens.take(now)) break
+      if (sent === most || this.#tokens.readyAt(now) > now) break
+      if (!(this.#refutes(answer) ? this.#tokens.take(now) : this.takeToken(now))) continue
       this.#sendAnswer(answers, key, answer)
       this.#answeredLast = true
       sent++

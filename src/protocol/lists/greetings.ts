@@ -9,7 +9,9 @@
  * ```
  */
 import type { Counters } from '../counters.ts'
+import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { Outbox } from '../outbox.ts'
+import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { hexDigits } from '../tools/random.ts'
 import {
@@ -61,6 +63,8 @@ interface Reply extends Pick<Challenge, 'cookie' | 'digest'> {
 
 export interface GreetingParts extends SeedRoundsParts, RepairScheduleParts {
   readonly writer: PacketWriter
+  readonly budget: Budget
+  readonly replyTimes: ReplyTimes
   readonly outbox: Outbox
   readonly counters: Counters
   /** This member asks for the list only to see it. */
@@ -113,8 +117,8 @@ export class Greetings {
   greet(addresses: readonly Address[], now: Instant): void {
     const before = this.#greetings
     this.#greetings = new Map([...before].filter(([, { ofSeed }]) => !ofSeed))
-    this.seeds.onLookup(addresses, now)
-    for (const address of addresses) {
+    const hasList = this.joined && !this.isBack(now)
+    for (const address of this.seeds.onLookup(addresses, now, hasList)) {
       const key = addressText(address)
       const held = before.get(key)
       // Look-ups come in one by one: an address already being asked is not asked again for each of them.
@@ -125,7 +129,8 @@ export class Greetings {
         this.#greetings.set(key, { ...held, member: undefined, ofSeed: true })
         continue
       }
-      this.#begin(address, this.joined && !this.isBack(now) ? 'repair' : 'join', now, { wanted: this.isBack(now), ofSeed: true })
+      const attempts = hasList && this.seeds.hasFailed(address) ? ATTEMPTS_ONCE_JOINED - 1 : 0
+      this.#begin(address, hasList ? 'repair' : 'join', now, { wanted: this.isBack(now), ofSeed: true, attempts })
     }
   }
 
@@ -226,14 +231,14 @@ export class Greetings {
 
   /** A member's digest, heard in an ack: the member that pinged mends the difference. */
   compare(digest: Digest, from: Address, now: Instant): void {
-    if (this.#session !== undefined || !this.repairs.isDue(digest, now)) return
+    if (!this.repairs.isDue(digest, now) || !this.#mayRepair(now)) return
     this.repairs.restartGap(now)
     this.#begin(from, 'repair', now, { wanted: true, ofSeed: false })
   }
 
   duties(now: Instant): void {
     this.seeds.checkOccupants(now)
-    if (this.repairs.takeDue(now) && this.#session === undefined) this.#repairBacklog(now)
+    if (this.repairs.takeDue(now) && this.#mayRepair(now)) this.#repairBacklog(now)
     if (this.seeds.takeDue(now)) {
       this.#countAlone()
       this.#parts.outbox.tell({ type: 'seek-seeds' })
@@ -247,7 +252,18 @@ export class Greetings {
     if (session === undefined) return
     const request = session.next(now)
     if (request === 'given-up' || this.#isOutpaced(session, now)) this.#giveUp(session, now)
-    else if (request !== undefined) this.#parts.writer.bare(session.partner.address, request)
+    else if (request !== undefined) {
+      this.#parts.budget.charge('handshake', now)
+      this.#parts.writer.bare(session.partner.address, request)
+    }
+  }
+
+  #mayRepair(now: Instant): boolean {
+    return this.#session === undefined && this.#parts.budget.allows('handshake', now)
+  }
+
+  get #requestTimeoutMs(): number {
+    return Math.max(this.#parts.settings.requestTimeoutMs, this.#parts.replyTimes.peerMs)
   }
 
   #repairBacklog(now: Instant): void {
@@ -281,12 +297,16 @@ export class Greetings {
   }
 
   #askAgain(greeting: Greeting, now: Instant): void {
-    const { settings, writer } = this.#parts
+    const { writer, budget } = this.#parts
     if ((this.joined || !greeting.ofSeed) && greeting.attempts >= ATTEMPTS_ONCE_JOINED) {
       this.#forget(greeting.address)
       return
     }
-    const waitMs = settings.requestTimeoutMs * Math.min(PATIENCE, 1 << Math.min(greeting.attempts, 8))
+    if (this.joined && !budget.take('handshake', now)) {
+      greeting.askAgainAt = budget.readyAt('handshake', now)
+      return
+    }
+    const waitMs = Math.max(this.#requestTimeoutMs, this.#parts.settings.requestTimeoutMs * Math.min(PATIENCE, 1 << Math.min(greeting.attempts, 8)))
     greeting.attempts++
     greeting.askAgainAt = later(now, waitMs)
     const { address, nonce, purpose } = greeting
@@ -311,7 +331,8 @@ export class Greetings {
   #converse({ address, purpose, nonce, reply, begunAt }: Greeting, now: Instant): void {
     if (reply === undefined) return
     this.#partner = reply
-    const { settings, members } = this.#parts
+    const { members } = this.#parts
+    const settings = { ...this.#parts.settings, requestTimeoutMs: this.#requestTimeoutMs }
     const partner = { address, nonce, cookie: reply.cookie, answeredWithinMs: now - begunAt }
     if (purpose === 'join') this.#session = new ListClient({ partner, settings, now })
     else this.#session = new ComparisonClient({ partner, settings, members, records: Math.max(reply.digest.count, members.digest(now).count), now })

@@ -5,7 +5,7 @@
 import type { Entry, MemberTable } from '../members/table.ts'
 import { quietBeforeRepairMs } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
-import { below, fraction, type Random } from '../tools/random.ts'
+import { below, fraction, type Random, sample } from '../tools/random.ts'
 import { type Address, addressText, type Instant, later } from '../types.ts'
 
 /** Request timeouts between the rounds of a member without peers. */
@@ -34,6 +34,9 @@ const REFUTED_WITHIN_MS = 500
 
 /** With more seed addresses, the departure of one starts no round: whoever restarts there finds the others. */
 const WATCHED_LIMIT = 16
+
+/** Per round. A seed that is a member is probed anyway, and with a headless service every member is a seed. */
+const MEMBER_SEEDS_LIMIT = 3
 
 export interface SeedRoundsParts {
   readonly settings: Settings
@@ -66,9 +69,13 @@ export class SeedRounds {
   /** The name that advertises a seed address, or has replied there. Key: address text. Bound: {@link WATCHED_LIMIT}. */
   readonly #occupants = new Map<string, string>()
   #hadLostSeed = false
+  /** This round was brought forward for a lost seed, and is not for the others. */
+  #isRetry = false
   #isSeed = false
   /** In this round. Bound: {@link ANNOUNCED_TO_LIMIT}. */
   readonly #announcedTo = new Set<string>()
+  /** The members' addresses that this round contacts. Bound: {@link MEMBER_SEEDS_LIMIT}. */
+  readonly #chosen = new Set<string>()
 
   constructor(parts: SeedRoundsParts, join: JoinState, now: Instant) {
     this.#parts = parts
@@ -95,6 +102,11 @@ export class SeedRounds {
     return this.#addresses.has(addressText(address))
   }
 
+  /** Whether the member at that address has failed. It is probed too (H2), so one handshake a round is enough. */
+  hasFailed(address: Address): boolean {
+    return this.#parts.members.failed.has(this.#occupants.get(addressText(address)) ?? '')
+  }
+
   start(now: Instant): void {
     this.#plannedAt = now
   }
@@ -108,9 +120,11 @@ export class SeedRounds {
   takeDue(now: Instant): boolean {
     if (now < this.nextAt) return false
     this.#beganAt = now
+    this.#isRetry = this.#hadLostSeed && now < (this.#plannedAt as Instant)
     this.#plannedAt = later(now, this.#gapMs(now))
     this.#silence = this.#hasJoined ? this.#nextSilence(now) : undefined
     this.#announcedTo.clear()
+    this.#chosen.clear()
     return true
   }
 
@@ -122,11 +136,13 @@ export class SeedRounds {
     this.#silence = hasLostSeed ? this.#nextSilence(now) : undefined
   }
 
-  onLookup(addresses: readonly Address[], now: Instant): void {
+  /** Returns the addresses to contact. Without a current list, that is all of them. */
+  onLookup(addresses: readonly Address[], now: Instant, hasList: boolean): readonly Address[] {
     this.#addresses = new Set(addresses.map(addressText))
     const entries = this.#parts.members.at(new Set(addresses.map(({ host }) => host)))
     this.#watch(entries)
     this.#announce(addresses, entries, now)
+    return hasList ? this.#withFewMembers(addresses, entries) : addresses
   }
 
   /** `name` is undefined if that seed is this member. */
@@ -182,6 +198,17 @@ export class SeedRounds {
     const mostMs = Math.max(this.#aloneGapMs, SILENCE_SHARE * (now - since), SILENT_MS_PER_HANDSHAKE * handshakes)
     const leastMs = this.#silence === undefined ? Math.min(REFUTED_WITHIN_MS, mostMs / 2) : mostMs / 2
     return { since, retryAt: later(now, leastMs + (mostMs - leastMs) * fraction(this.#parts.nonces)) }
+  }
+
+  #withFewMembers(addresses: readonly Address[], entries: readonly Entry[]): readonly Address[] {
+    const alive = entries.flatMap(({ shown, verdict }) =>
+      shown && verdict === 'alive' && this.has(shown.address) ? addressText(shown.address) : [],
+    )
+    const limit = this.#isRetry ? 0 : MEMBER_SEEDS_LIMIT
+    if (alive.length <= limit) return addresses
+    for (const key of sample(this.#parts.nonces, alive, limit - this.#chosen.size, () => true)) this.#chosen.add(key)
+    const skipped = new Set(alive.filter((key) => !this.#chosen.has(key)))
+    return addresses.filter((address) => !skipped.has(addressText(address)))
   }
 
   #hasLostSeed(): boolean {

@@ -13,11 +13,12 @@
  * ```
  */
 import type { Detector } from '../detection/detector.ts'
-import type { Sequences } from '../detection/probe.ts'
+import { isReplyTo, retryOf, type Sequences } from '../detection/probe.ts'
+import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { LeaveReason, Outbox, PeerEvent } from '../outbox.ts'
+import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
-import { TokenBucket } from '../tools/bucket.ts'
 import { Deadlines } from '../tools/deadlines.ts'
 import {
   type Address,
@@ -30,13 +31,10 @@ import {
   sameAddress,
   type Sequence,
 } from '../types.ts'
+import { CounterPings } from './counter-pings.ts'
 import type { Ack } from './reachability.ts'
 import { KNOWN_AFTER, type MemberRules } from './rules.ts'
 import type { Entry, MemberTable, Suspicion } from './table.ts'
-
-/** When a partition heals, half of the cluster is withheld at once. Their acks must fit the socket's buffer. */
-export const WITHHELD_PROBES_AT_ONCE = 128
-export const WITHHELD_PROBES_PER_SECOND = 4000
 
 /**
  * The first attempts are plain pings. Nearly all peers answer those. A probe costs more: it uses up transmissions of gossip, and its
@@ -90,10 +88,13 @@ export interface RosterParts {
   readonly detector: Pick<Detector, 'ping'>
   readonly sequences: Sequences
   readonly writer: PacketWriter
+  readonly budget: Budget
+  readonly replyTimes: ReplyTimes
   readonly outbox: Outbox
 }
 
 export class Roster {
+  readonly counterPings: CounterPings
   readonly #parts: RosterParts
   /** Key: {@link keyOf} the address. Bound: the listed peers. */
   readonly #byAddress = new Map<string, Entry>()
@@ -103,13 +104,12 @@ export class Roster {
   readonly #probes = new Deadlines<string>()
   /** The peers of the first list that share an address with another. Bound: that list. */
   readonly #contested: Entry[] = []
-  readonly #pace: TokenBucket
   /** {@link Roster.peers} while some are withheld, until that changes. */
   #listed: readonly Entry[] | undefined
 
-  constructor(parts: RosterParts, now: Instant) {
+  constructor(parts: RosterParts) {
     this.#parts = parts
-    this.#pace = new TokenBucket(WITHHELD_PROBES_PER_SECOND, WITHHELD_PROBES_AT_ONCE, now)
+    this.counterPings = new CounterPings(parts)
   }
 
   /** The listed peers. */
@@ -201,9 +201,12 @@ export class Roster {
   answered(sequence: Sequence, answerer: Life, now: Instant): boolean {
     const entry = this.#withheld.size === 0 ? undefined : this.#parts.members.member(answerer)
     const withheld = entry && this.#withheld.get(entry)
-    if (entry === undefined || withheld?.ping?.sequence !== sequence) return false
+    if (entry === undefined || withheld?.ping === undefined || !isReplyTo(withheld.ping.sequence, sequence))
+      return false
     const { ping } = withheld
     withheld.ping = undefined
+    if (sequence === ping.sequence) this.#parts.replyTimes.onValidation(now - ping.askedAt)
+    this.#parts.budget.refund('validation', now)
     this.onAck(entry, ping, now)
     return true
   }
@@ -223,24 +226,31 @@ export class Roster {
   }
 
   duties(now: Instant): void {
-    while (this.#pace.readyAt(now) <= now) {
+    const { detector, settings, budget, replyTimes } = this.#parts
+    while (budget.allows('validation', now)) {
       const name = this.#probes.takeDue(now)
       if (name === undefined) return
       const entry = this.#parts.members.get(name) as Entry
       const withheld = this.#withheld.get(entry) as Withheld
-      this.#pace.take(now)
-      const { detector, settings } = this.#parts
+      const ack = this.counterPings.takeAck(entry, now)
+      if (ack !== undefined) this.onAck(entry, ack, now)
+      if (!entry.isWithheld) continue
+      budget.charge('validation', now)
       // The peer may have moved, and an ack must be recent to displace another.
       if (withheld.attempts > PLAIN_PINGS) withheld.ping = undefined
       if (isProbe(withheld.attempts)) detector.ping(entry, now)
       else if (withheld.attempts < PLAIN_PINGS || withheld.ackedAt === undefined) this.#ping(entry, withheld, now)
-      this.#probes.set(name, later(now, backoffMs(withheld.attempts++, settings)))
+      // Plain pings that would follow before an ack can be expected are skipped.
+      const { newcomerMs } = replyTimes
+      let waitMs = backoffMs(withheld.attempts++, settings)
+      while (waitMs < newcomerMs && withheld.attempts < PLAIN_PINGS) waitMs += backoffMs(withheld.attempts++, settings)
+      this.#probes.set(name, later(now, Math.max(waitMs, newcomerMs)))
     }
   }
 
   earliest(now: Instant): Instant | undefined {
     const dueAt = this.#probes.earliest()
-    return dueAt === undefined ? undefined : (Math.max(dueAt, this.#pace.readyAt(now)) as Instant)
+    return dueAt === undefined ? undefined : (Math.max(dueAt, this.#parts.budget.readyAt('validation', now)) as Instant)
   }
 
   #ping(entry: Entry, withheld: Withheld, now: Instant): void {
@@ -249,7 +259,7 @@ export class Roster {
     const ping = (withheld.ping ??= { sequence: sequences.next(), address, askedAt: now })
     writer.limited(ping.address, {
       kind: 'ping',
-      sequence: ping.sequence,
+      sequence: now === ping.askedAt ? ping.sequence : retryOf(ping.sequence),
       target,
       targetInstance,
       digest: PLAIN_DIGEST,

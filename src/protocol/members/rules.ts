@@ -294,8 +294,8 @@ export class MemberRules {
     else roster.tell({ type, claim: entry.shown as Claim }, now)
   }
 
-  /** Declares failed the suspects whose deadline had passed at `due`. Returns those to ask instead. */
-  judgeSuspects(due: Instant, now: Instant): readonly Question[] {
+  /** Declares failed the suspects whose deadline had passed at `due`. Returns those to ask instead. A last probe lasts `graceMs` longer. */
+  judgeSuspects(due: Instant, now: Instant, graceMs = 0): readonly Question[] {
     const { suspicions, settings } = this.#parts
     const questions: Question[] = []
     for (let entry = suspicions.takeDue(due); entry !== undefined; entry = suspicions.takeDue(due)) {
@@ -304,7 +304,7 @@ export class MemberRules {
       // S7: nobody has declared it yet, so only a member whose own last question failed may.
       const mustAskItself = settings.rules.lastQuestion && saysLiving(entry.claim)
       if (mustAskItself && suspicion.ownProbeFailed && !suspicion.asked) {
-        suspicions.ask(entry, later(now, settings.probeTimeoutMs))
+        suspicions.ask(entry, later(now, settings.probeTimeoutMs + graceMs))
         questions.push({ entry, cause: 'last' })
       } else if (due < suspicion.deadline) {
         suspicions.goOn(entry)

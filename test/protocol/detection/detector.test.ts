@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest'
+import { retryOf } from '../../../src/protocol/detection/probe.ts'
 import { KNOWN_AFTER } from '../../../src/protocol/members/rules.ts'
 import type { Entry } from '../../../src/protocol/members/table.ts'
 import type { Transmit } from '../../../src/protocol/outbox.ts'
@@ -71,7 +72,7 @@ describe('A probe that is not answered', () => {
     expect(table.sent()).toEqual([])
     table.detector.duties(at(500))
     const sent = table.sent()
-    expect(ofKind(sent, 'ping')).toMatchObject([{ to: addressOf(asked.target), message: { ...asked, digest: { count: 6 } } }])
+    expect(ofKind(sent, 'ping')).toMatchObject([{ to: addressOf(asked.target), message: { ...asked, sequence: retryOf(asked.sequence), digest: { count: 6 } } }])
     const helpers = ofKind(sent, 'ping-req')
     expect(new Set(helpers.map(({ to }) => addressText(to))).size).toBe(3)
     for (const { to, message } of helpers) {

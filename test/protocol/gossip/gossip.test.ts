@@ -17,7 +17,7 @@ function rig(options: { readonly peers: number; readonly random?: Random; readon
   const table = tables({ settings })
   table.know(...Array.from({ length: peers }, (_, number) => `p${number}`))
   const { members, queue, writer } = table
-  return { ...table, gossip: new Gossip({ settings, members, queue, writer, random }, at(0)) }
+  return { ...table, gossip: new Gossip({ budget: table.budget, settings, members, queue, writer, random }, at(0)) }
 }
 
 function news(table: Tables, name: string, nowMs = 0): void {

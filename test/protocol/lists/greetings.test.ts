@@ -28,8 +28,7 @@ function rig(): Rig {
   const lists: Listed[] = []
   const listed = ({ updates }: Findings, { address: from }: Source, purpose: string): void =>
     void lists.push({ names: updates.map(({ claim }) => claim.name), from, purpose })
-  const { settings, members, writer, outbox, counters } = table
-  const greetings = new Greetings({ settings, members, writer, outbox, counters, queue: table.queue, healing: table.healing, observes: false, nonces: seeded(4), listed, announce: () => {} }, at(0))
+  const greetings = new Greetings({ ...table, observes: false, nonces: seeded(4), listed, announce: () => {} }, at(0))
   return {
     ...table, greetings, lists,
     hellos(nowMs) {

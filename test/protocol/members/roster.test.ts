@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { Roster, WITHHELD_PROBES_AT_ONCE } from '../../../src/protocol/members/roster.ts'
+import { Roster } from '../../../src/protocol/members/roster.ts'
+import { FULL_BURST } from '../../../src/protocol/overload/budget.ts'
 import { addressOf, claim, eventWords, LAN, ofKind, tables, update } from '../support.ts'
 
 const SHARED = { address: addressOf('shared') }
@@ -11,7 +12,7 @@ function setUp() {
   const [probedAt, removals] = [[], []]
   const detector = { ping: (_entry, now) => probedAt.push(now) }
   const layers = { beforeRemoval: ({ reason }) => removals.push(reason) }
-  const roster = new Roster({ ...parts, detector, layers }, 0)
+  const roster = new Roster({ ...parts, detector, layers })
   parts.roster.tell = (...event) => roster.tell(...event)
   const inWords = (event) => (event.type === 'shared-address' ? `shared ${event.names.join(' ')}` : eventWords(event))
   return {
@@ -38,7 +39,7 @@ describe('A new peer', () => {
     const { roster, hear, pings, listed, events } = setUp()
     hear('b')
     const [{ sequence }] = pings(0)
-    expect(roster.answered(sequence + 1, claim('b'), 1)).toBe(false)
+    expect(roster.answered(sequence + 2, claim('b'), 1)).toBe(false)
     expect(roster.answered(sequence, claim('b', { life: 2 }), 1)).toBe(false)
     expect([listed(), events(), roster.member(claim('b'))]).toEqual([[], [], undefined])
     expect(roster.answered(sequence, claim('b'), 2)).toBe(true)
@@ -70,8 +71,8 @@ describe('A new peer', () => {
 
   it('waits for its ping when too many appear at once', () => {
     const { hear, pings } = setUp()
-    for (let index = 0; index < WITHHELD_PROBES_AT_ONCE + 3; index++) hear(`m${index}`)
-    expect([pings(0).length, pings(1).length]).toEqual([WITHHELD_PROBES_AT_ONCE, 3])
+    for (let index = 0; index < FULL_BURST + 3; index++) hear(`m${index}`)
+    expect([pings(0).length, pings(1).length]).toEqual([FULL_BURST, 3])
   })
 
   it('on the first list needs no ack, unless it is suspected or shares an address', () => {

@@ -1,0 +1,49 @@
+/**
+ * How long replies have lately taken, over all peers. No retry comes sooner (P5, V1).
+ *
+ * A peer's own round trip is not enough. In a large cluster it is sampled once in minutes, and a new peer has none.
+ */
+import type { Settings } from '../settings/settings.ts'
+import { type RoundTrip, timeoutOf, withSample } from './round-trip.ts'
+
+/** What a real process that has just started needs for one ack. */
+const COLD_ACK_MS = 1
+
+export interface ReplyTimesParts {
+  readonly settings: Settings
+  readonly members: { readonly size: number }
+  readonly budget: { readonly graceMs: number }
+}
+
+export class ReplyTimes {
+  readonly #parts: ReplyTimesParts
+  #probes: RoundTrip | undefined
+  #validations: RoundTrip | undefined
+
+  constructor(parts: ReplyTimesParts) {
+    this.#parts = parts
+  }
+
+  /** When the reply of an established peer is overdue. */
+  get peerMs(): number {
+    const { settings, budget } = this.#parts
+    return (
+      (this.#probes === undefined ? 0 : Math.min(settings.probeTimeoutMs, timeoutOf(this.#probes))) + budget.graceMs
+    )
+  }
+
+  /** The same for a new or returning peer. It is slower, because all members validate it at once. */
+  get newcomerMs(): number {
+    const { settings, members } = this.#parts
+    const expectedMs = this.#validations === undefined ? members.size * COLD_ACK_MS : timeoutOf(this.#validations)
+    return Math.max(this.peerMs, Math.min(settings.probeIntervalMs, expectedMs))
+  }
+
+  onProbe(tookMs: number): void {
+    this.#probes = withSample(this.#probes, tookMs)
+  }
+
+  onValidation(tookMs: number): void {
+    this.#validations = withSample(this.#validations, Math.min(this.#parts.settings.probeIntervalMs, tookMs))
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * Estimates how long this process waits for a CPU (O1): the part of a timer's delay that its own CPU time does not explain.
+ *
+ * Acks are no use here. A long path, packet loss and a dead peer all delay them, although packets are as cheap as ever.
+ */
+import type { Instant } from '../types.ts'
+
+/** Shorter waits are noise: timers on Windows have a resolution of 16 ms. */
+const LEAST_WAIT_MS = 20
+
+/** Bounds all that follows from the estimate. Longer waits are stalls, which extend deadlines by themselves (W2). */
+export const MOST_WAIT_MS = 250
+
+/** A wait counts if it occurs so often within the window. One stall is not overload. */
+const RECURRENCES = 3
+const WINDOW_MS = 4000
+
+/** Reading the CPU time is a system call, so punctual wake-ups do it only so often. */
+const READ_EVERY_MS = 100
+
+interface Wait {
+  readonly at: Instant
+  readonly forMs: number
+}
+
+export class CpuWait {
+  readonly #cpuTime: () => number
+  #cpuMs: number
+  #readAt = -Infinity
+  /** Longest first. Bound: {@link WINDOW_MS} / {@link LEAST_WAIT_MS}, since waits do not overlap. */
+  #waits: readonly Wait[] = []
+
+  constructor(cpuTime: () => number) {
+    this.#cpuTime = cpuTime
+    this.#cpuMs = cpuTime()
+  }
+
+  /** Returns the new estimate, which is 0 while there is CPU to spare. */
+  onWakeUp(lateMs: number, now: Instant): number {
+    if (lateMs >= LEAST_WAIT_MS || now - this.#readAt >= READ_EVERY_MS) this.#sample(lateMs, now)
+    return this.#waits[RECURRENCES - 1]?.forMs ?? 0
+  }
+
+  #sample(lateMs: number, now: Instant): void {
+    const beforeMs = this.#cpuMs
+    this.#cpuMs = this.#cpuTime()
+    this.#readAt = now
+    const forMs = Math.min(MOST_WAIT_MS, lateMs - (this.#cpuMs - beforeMs))
+    if (this.#waits.length > 0) this.#waits = this.#waits.filter(({ at }) => now - at < WINDOW_MS)
+    if (forMs >= LEAST_WAIT_MS) this.#waits = [...this.#waits, { at: now, forMs }].toSorted((a, b) => b.forMs - a.forMs)
+  }
+}
