@@ -3,8 +3,8 @@
 import { bounds } from 'rollcall'
 
 for (const options of [{ profile: 'lan' }, { profile: 'lan', suspicionFactor: 4 }, { profile: 'fast' }]) {
-  const { detectionMeanMs, probePacketsPerSecond } = bounds({ members: 20, ...options })
-  const seconds = (detectionMeanMs / 1000).toFixed(1)
-  console.log(options, `detects a failed host in ${seconds} s, with ${Math.round(probePacketsPerSecond)} packets/s`)
+  const { detectionMeanMs, toleratedStallMs = 0, probePacketsPerSecond } = bounds({ members: 20, ...options })
+  const [detects, survives] = [detectionMeanMs, toleratedStallMs].map((ms) => `${(ms / 1000).toFixed(1)} s`)
+  console.log(options, `detects in ${detects}, survives ${survives}, ${Math.round(probePacketsPerSecond)} packets/s`)
 }
 // #endregion

@@ -2,7 +2,7 @@
 import { type Fields, number, optional, required } from '../checks.ts'
 import { type MethodOptions, numeric, optionsOf, type WithText } from '../input/normalize.ts'
 import { LATE_PING_MS, RING_FROM } from '../protocol/detection/ring.ts'
-import { bucketedSpreadMs, convergenceMs, spreadMs, suspicionMs, suspicionSpan, updateSends } from '../protocol/settings/formulas.ts'
+import { bucketedSpreadMs, convergenceMs, lastPingLeadMs, spreadMs, suspicionMs, suspicionSpan, updateSends } from '../protocol/settings/formulas.ts'
 import type { Settings } from '../protocol/settings/settings.ts'
 import { exponential, naturalLogarithm, power } from '../protocol/tools/arithmetic.ts'
 import {
@@ -39,6 +39,11 @@ export interface Bounds {
   readonly detectionUsuallyMs: number
   /** The same, at most. */
   readonly detectionMostMs: number
+  /**
+   * A member survives a stall or an outage of up to this length. A dead host looks the same until then, so it is never detected sooner.
+   * `bounds()` always returns it.
+   */
+  readonly toleratedStallMs?: number
   /** How many times each member sends an update. */
   readonly updateSends: number
   /** Within this time a fresh update has reached all members, if gossip was quiet before. */
@@ -99,6 +104,7 @@ export function bounds(options: WithText<BoundsOptions>): Bounds {
     detectionMeanMs: detectionMeanMs(settings, members),
     detectionUsuallyMs: detectionUsuallyMs(settings, members, ONE_IN_A_THOUSAND),
     detectionMostMs: detectionMostMs(settings, members),
+    toleratedStallMs: settings.probeIntervalMs + leastMs - lastPingLeadMs(settings),
     updateSends: updateSends(members),
     spreadMs: bucketedSpreadMs(settings, members),
     convergenceMs: convergenceMs(settings, members),

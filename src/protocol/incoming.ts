@@ -415,6 +415,7 @@ export class Incoming {
       if (entry === undefined) return
       // After a partition there may be too many to ask them all at once. Then the others are believed, and the roster paces the probes.
       if (reception === 'unanswered') return detector.question(entry, 'witness', now) ? undefined : memberRules.answered(entry, now)
+      detector.search.onSuspicion(now)
       if (memberRules.observes || !isWitness(members, claim, settings.rules.witnesses)) return
       detector.question(entry, 'witness', now)
     }

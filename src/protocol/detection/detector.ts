@@ -24,13 +24,14 @@ import { AckDelays } from './ack-delays.ts'
 import type { LocalHealth } from './local-health.ts'
 import {
   answers, beginProbe, isRefused, isReplyTo, noteOther, noteRefusal, type Probe, type ProbeCause, probeWakesAt, putOff, repeatsConnectedPing,
-  retryOf, type Sequences, takeRetry, turnsIndirect,
+  repeatsLastPing, retryOf, type Sequences, takeRetry, turnsIndirect,
 } from './probe.ts'
 import type { Relay, Relays } from './relays.ts'
 import { NameConflict, type NameConflictParts } from './name-conflict.ts'
 import type { ReplyTimes } from './reply-times.ts'
 import { Ring } from './ring.ts'
 import { overdueAfterMs, type RoundTrip, withSample } from './round-trip.ts'
+import { Search } from './search.ts'
 import { SlowPaths } from './slow-paths.ts'
 import { Sweep } from './sweep.ts'
 import { goneToAsk, leftToTell, type Rotation, witnessesOf } from './targets.ts'
@@ -43,9 +44,6 @@ export const DOUBTED_LIMIT = 256
 
 /** Suspicions a second that a member asks about as a witness. If more are raised, other witnesses suffice, or somebody lies. */
 export const WITNESSED_PER_SECOND = 20
-
-/** The most members that are asked at once because others were silent. */
-export const MOST_ASKED_AT_ONCE = 32
 
 /** Probe intervals of silence, from everybody, after which this member says that it may be cut off. */
 export const CUT_OFF_AFTER = 3
@@ -74,6 +72,7 @@ export interface DetectorParts extends NameConflictParts {
 
 export class Detector {
   readonly conflict: NameConflict
+  readonly search: Search
   readonly #parts: DetectorParts
   /**
    * In the order in which they began; usually one, so not a map. Bound: what begins while a probe lasts: each interval one round and its sweep,
@@ -111,6 +110,7 @@ export class Detector {
     this.#ackDelays = new AckDelays(parts.settings, parts.members)
     this.#answeredAt = now
     this.conflict = new NameConflict(parts, (rival, at) => void this.#ask(rival, rival.address, 'namesake', undefined, at))
+    this.search = new Search(parts, { probePeer: (entry, at) => this.#askExtra(entry, 'round', at), probeSuspect: (entry, at) => this.question(entry, 'witness', at) })
     this.#doubts = new TokenBucket(DOUBTS_PER_SECOND, DOUBTS_PER_SECOND, now)
     this.#witnessing = new TokenBucket(WITNESSED_PER_SECOND, WITNESSED_PER_SECOND, now)
     this.#requests = new TokenBucket(REQUESTED_PER_SECOND, REQUESTED_PER_SECOND, now)
@@ -194,9 +194,12 @@ export class Detector {
     for (const entry of sample(helperRandom, members.peers, count, () => true)) this.#askExtra(entry, 'round', now)
   }
 
-  /** A probe that only speeds up detection, and is left out when the budget is spent. */
-  #askExtra(entry: Entry, cause: ProbeCause, now: Instant): void {
-    if (!this.#asks(entry) && this.#parts.budget.take('probe', now)) this.#askMember(entry, cause, now)
+  /** A probe that only speeds up detection, and is left out when the budget is spent. Returns whether one is open. */
+  #askExtra(entry: Entry, cause: ProbeCause, now: Instant): boolean {
+    if (this.#asks(entry)) return true
+    if (!this.#parts.budget.take('probe', now)) return false
+    this.#askMember(entry, cause, now)
+    return true
   }
 
   /** Probes a member out of turn, even beside an open probe. Returns the number that its ack will carry. */
@@ -216,12 +219,14 @@ export class Detector {
     const { settings, rotation, members, health } = this.#parts
     for (const probe of this.#open) {
       if (turnsIndirect(probe, now)) this.#overdue(probe, now)
+      if (repeatsLastPing(probe, now)) this.#ping(probe, members.get(probe.target), now)
       if (repeatsConnectedPing(probe, now)) this.#sendConnectedPing(probe, now)
     }
     if (this.#doubted.size > 0) this.#askDoubted(now)
     this.conflict.duties(now)
     const missed = this.#ring.takeMissed(now)
     if (missed !== undefined) this.#askExtra(missed, 'missed', now)
+    this.search.duties(now)
     if (now < this.#nextRound) return
     members.forgetOutdated(now)
     // Missed rounds are not made up for: a burst of probes after a stall would only detect the stall.
@@ -262,10 +267,7 @@ export class Detector {
     if (silent.length > 0) this.#heardNothing(silent, now)
   }
 
-  /**
-   * Neither the members that were asked nor helpers have answered. Many may be gone at once, or this member is cut off: so twice as
-   * many are asked now. If it is cut off, the others suspect it, and its own doubts would only cost them packets.
-   */
+  /** Neither the members that were asked nor helpers have answered. Many may be gone at once, or this member is cut off. */
   #heardNothing(silent: readonly Probe[], now: Instant): void {
     const { health, outbox, members, settings } = this.#parts
     const since = Math.min(...silent.map(({ askedAt }) => askedAt)) as Instant
@@ -278,7 +280,7 @@ export class Detector {
         outbox.tell({ type: 'cut-off', silentMs: now - this.#answeredAt })
       }
     }
-    if (settings.rules.asksMore) this.askSome(Math.min(MOST_ASKED_AT_ONCE, 2 * silent.length), now)
+    this.search.onSilence(now)
   }
 
   hasVerdictsDue(now: Instant): boolean {
@@ -294,6 +296,7 @@ export class Detector {
     if (helper === undefined) this.#ackDelays.onAck(probe, now)
     this.#close(probe)
     this.#answeredAt = now
+    this.search.onAck(probe.target)
     if (helper === undefined) this.#reachedVia.delete(probe.target)
     else this.noteHelper(probe.target, helper)
     this.#parts.health.probeAnswered()
@@ -415,7 +418,7 @@ export class Detector {
   }
 
   earliest(now: Instant): Instant {
-    let earliest = Math.min(this.#nextRound, this.#ring.missedAt, this.conflict.nextProbeAt) as Instant
+    let earliest = Math.min(this.#nextRound, this.#ring.missedAt, this.conflict.nextProbeAt, this.search.nextAt) as Instant
     for (const probe of this.#open) earliest = Math.min(earliest, probeWakesAt(probe)) as Instant
     if (this.#doubted.size > 0) earliest = Math.min(earliest, this.#doubts.readyAt(now)) as Instant
     return earliest
@@ -619,6 +622,7 @@ export class Detector {
     const begins = this.#accuse(entry, isRefused(probe), now, { isTold: !this.#isCutOff(probe) })
     this.#keepRefusal(probe)
     if (!begins) return
+    if (this.#answeredAt > probe.askedAt) this.search.onSuspicion(now)
     // The suspect is told at once and directly, so that a living one refutes before many have heard.
     this.#askMember(entry, 'suspicion', now).requested = probe.requested
   }

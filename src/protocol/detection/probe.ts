@@ -19,6 +19,7 @@
  *
  * Source: SWIM (DSN 2002) section 3.1.
  */
+import { lastPingLeadMs } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import type { Random } from '../tools/random.ts'
 import { type Address, type Instance, type Instant, later, type Life, type Sequence } from '../types.ts'
@@ -63,6 +64,8 @@ export interface Probe {
   refusals: number
   /** When to send another connected ping, to see whether the address refuses again. */
   connectedPingAt: Instant | undefined
+  /** When a last probe repeats its ping, in case an outage has ended since the first. */
+  lastPingAt: Instant | undefined
   /** How many helpers were asked, and how many of them said they had no answer. */
   helpers: number
   nacks: number
@@ -116,6 +119,7 @@ export function beginProbe(target: ProbeTarget, settings: Settings, health: Loca
     connectedPingSent: false,
     refusals: 0,
     connectedPingAt: undefined,
+    lastPingAt: cause === 'last' ? later(deadline, -Math.min(lengthMs / 2, Math.max(lastPingLeadMs(settings), replyMs))) : undefined,
     helpers: 0,
     nacks: 0,
     retries: 0,
@@ -127,6 +131,7 @@ export function putOff(probe: Probe, byMs: number): void {
   probe.indirectAt = later(probe.indirectAt, byMs)
   probe.deadline = later(probe.deadline, byMs)
   if (probe.connectedPingAt !== undefined) probe.connectedPingAt = later(probe.connectedPingAt, byMs)
+  if (probe.lastPingAt !== undefined) probe.lastPingAt = later(probe.lastPingAt, byMs)
 }
 
 /** True once, when it is time to ask helpers. */
@@ -155,6 +160,13 @@ export function repeatsConnectedPing(probe: Probe, now: Instant): boolean {
   return true
 }
 
+/** True once, shortly before the deadline of a last probe. */
+export function repeatsLastPing(probe: Probe, now: Instant): boolean {
+  if (probe.lastPingAt === undefined || now < probe.lastPingAt) return false
+  probe.lastPingAt = undefined
+  return true
+}
+
 /** The address has refused. */
 export function noteRefusal(probe: Probe, now: Instant): void {
   probe.refusals++
@@ -178,7 +190,7 @@ export function answers(probe: Probe, answerer: Life): boolean {
 
 /** When the probe next needs attention. */
 export function probeWakesAt(probe: Probe): Instant {
-  const next = probe.phase === 'direct' ? probe.indirectAt : probe.deadline
+  const next = probe.phase === 'direct' ? probe.indirectAt : probe.lastPingAt ?? probe.deadline
   return probe.connectedPingAt === undefined || next < probe.connectedPingAt ? next : probe.connectedPingAt
 }
 

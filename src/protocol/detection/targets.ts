@@ -125,7 +125,7 @@ export class Rotation<Item extends Turn> {
 }
 
 /**
- * The witnesses of a suspicion: the few members that follow the hash of that suspect and incarnation on the list, who ask the suspect
+ * The witnesses of a suspicion: the few unsuspected members that follow the hash of that suspect and incarnation on the list, who ask the suspect
  * as soon as they hear of it. All members compute the same few without exchanging a word, and different ones for each suspicion. So
  * it is confirmed or refuted within one probe, by members that reach the suspect over other paths than its accuser.
  */
@@ -133,7 +133,7 @@ export function witnessesOf(members: MemberTable, suspect: Life, witnesses: numb
   const found: string[] = []
   for (const { name, verdict } of members.list.around(hashText(suspect.name, suspect.incarnation))) {
     if (found.length >= witnesses) break
-    if (name !== suspect.name && verdict !== 'gone') found.push(name)
+    if (name !== suspect.name && verdict === 'alive') found.push(name)
   }
   return found
 }

@@ -202,7 +202,9 @@ export class Greetings {
       greeting.reply = { sender, cookie: message.cookie, digest: message.digest }
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
       if (isMended) this.repairs.onAgreed()
-      const wanted = !this.joined || (greeting.wanted && !isMended) || this.repairs.isDue(message.digest, now)
+      // No gossip is on its way to a seed that is not a member here, so waiting would not repair anything.
+      const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender)?.verdict ?? 'gone') === 'gone'
+      const wanted = !this.joined || ((greeting.wanted || isUnlistedSeed) && !isMended) || this.repairs.isDue(message.digest, now)
       if (wanted && this.#session === undefined) this.#converse(greeting, now)
       else if (this.joined && !this.isBack(now)) this.#forget(greeting.address)
       return true

@@ -52,6 +52,10 @@ export class Suspicions {
     this.#members = members
   }
 
+  get size(): number {
+    return this.#deadlines.size
+  }
+
   /** So many peers are suspected at once that one cause, such as a partition, is likely. */
   get areMany(): boolean {
     return this.#deadlines.size > MANY_CHANGES

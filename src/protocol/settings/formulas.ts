@@ -98,6 +98,11 @@ export function refusedMs(settings: Settings, members: number): number {
   return Math.max(1000, 4 * spreadMs(settings, members))
 }
 
+/** Milliseconds before a verdict at which the suspect is pinged for the last time, unless acks take longer. */
+export function lastPingLeadMs({ probeTimeoutMs }: Settings): number {
+  return probeTimeoutMs / 5
+}
+
 /** Milliseconds for which two lists must both have rested before a difference between them is more than news still spreading. */
 export function quietBeforeRepairMs(settings: Settings, members: number): number {
   return Math.max(1000, 2 * spreadMs(settings, members))

@@ -59,7 +59,7 @@ export interface Rules {
   readonly refusals: boolean
   /** Every second ping goes to a neighbour that expects it. */
   readonly ring: boolean
-  /** After silence twice as many are asked. */
+  /** When several fail, members search along the ring for more. */
   readonly asksMore: boolean
   /** Helpers are asked as soon as an answer is overdue by that member's own round-trip times. */
   readonly earlyHelp: boolean

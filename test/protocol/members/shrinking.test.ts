@@ -232,13 +232,16 @@ describe('The last question', () => {
     }
   })
 
-  it('S6 is one ping and no more: no helpers, and a timeout for the answer', () => {
+  it('S6 is one ping, repeated shortly before the verdict: no helpers, and a timeout for the answer', () => {
     const rig = five()
     const detector = new Detector({ ...rig, helperRandom: seeded(6) }, drawing(0xffff_ffff), at(0))
     rig.memberRules.suspect(rig.b, false, at(0))
     rig.sent()
     detector.question(rig.b, 'last', at(100))
     expect(ofKind(rig.sent(), 'ping').map(({ message }) => message.target)).toEqual(['b'])
+    expect(detector.earliest(at(100))).toBe(500)
+    detector.duties(at(500))
+    expect(rig.sent()).toMatchObject([{ packet: { message: { kind: 'ping', target: 'b' } } }])
     detector.duties(at(599))
     expect([rig.sent(), detector.hasVerdictsDue(at(599)), detector.hasVerdictsDue(at(600))]).toEqual([[], false, true])
     detector.duties(at(600))
