@@ -126,6 +126,8 @@ export interface Surroundings {
   wallClock(): number
   /** The milliseconds of CPU time that the whole process has used. It takes a system call. */
   cpuTime(): number
+  /** A timer has just fired so late. Returns how much of that was a wait for a CPU. It takes system calls. */
+  cpuWait(lateMs: number): number
   /** May fire up to a millisecond early, or any amount late: the callback must look at the clock. */
   timer(afterMs: number, then: () => void, options: { readonly unref: boolean }): Timer
   readonly randomness: Randomness

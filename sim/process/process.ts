@@ -244,6 +244,10 @@ export class VirtualProcess implements Surroundings, TcpUser {
     return this.cpu.usedMs
   }
 
+  cpuWait(lateMs: number): number {
+    return this.machine.load?.lasts === true ? lateMs : 0
+  }
+
   /** Both clocks of the machine run at another speed from now on, and the waiting timers are moved accordingly. */
   drift(perMillion: number): void {
     const { clock } = this.machine

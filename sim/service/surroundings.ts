@@ -28,6 +28,7 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     now: () => process.now(),
     wallClock: () => process.wallClock(),
     cpuTime: () => process.cpuTime(),
+    cpuWait: (lateMs) => process.cpuWait(lateMs),
     timer: (afterMs, then) => process.timer(afterMs, () => call(then)),
     randomness: process.randomness,
     boundAddresses: process.boundAddresses,

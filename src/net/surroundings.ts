@@ -5,6 +5,7 @@ import type { Random } from '../protocol/tools/random.ts'
 import type { Address } from '../protocol/types.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 import type { Threads } from '../thread/link.ts'
+import { cpuTime, cpuWaitMeter } from './cpu-wait.ts'
 import { canonicalIp, isLinkLocal } from './ip.ts'
 import { interfaceMtu, LOOPBACK_MTU } from './mtu.ts'
 import { joinGroup } from './multicast.ts'
@@ -25,10 +26,8 @@ export function realSurroundings(): Surroundings & Threads {
   return {
     now: () => performance.now(),
     wallClock: () => Date.now(),
-    cpuTime() {
-      const { user, system } = process.cpuUsage()
-      return (user + system) / 1000
-    },
+    cpuTime,
+    cpuWait: cpuWaitMeter(),
     timer: startTimer,
     randomness: () => random,
     bind: bindSocket,

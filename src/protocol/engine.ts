@@ -78,8 +78,10 @@ export interface EngineOptions {
   readonly paths?: PathLimits | undefined
   /** Shows whether this machine was suspended. Default: a clock that stays at 0. */
   readonly wallClock?: (() => number) | undefined
-  /** Of the whole process. Default: none is used. */
+  /** For the layers. Default: none is used. */
   readonly cpuTime?: (() => number) | undefined
+  /** See `Surroundings`. Default: CPU is never scarce. */
+  readonly cpuWait?: ((lateMs: number) => number) | undefined
 }
 
 /** Later than any instant. */
@@ -173,7 +175,7 @@ export class Engine {
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)
     this.#randomness = randomness
-    this.#overload = new Overload(parts, cpuTime)
+    this.#overload = new Overload(parts, options.cpuWait ?? (() => 0))
     this.#wakeUp = new WakeUp(later(now, LONGEST_SLEEP_MS))
     this.#detecting = new Waiting(outbox)
     this.#schedule = new Schedule(outbox)

@@ -62,6 +62,7 @@ export function createEndpoint(options: RuntimeOptions, parts: EndpointParts): E
     randomness: surroundings.randomness,
     wallClock: () => surroundings.wallClock(),
     cpuTime: () => surroundings.cpuTime(),
+    cpuWait: (lateMs) => surroundings.cpuWait(lateMs),
     watch: surroundings.watch,
     onActivity: surroundings.onActivity,
     paths: pathLimits(options.mtu, transport, surroundings),

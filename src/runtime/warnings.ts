@@ -105,7 +105,7 @@ export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limi
     case 'cut-off':
       return new RollcallError('ROLLCALL_CUT_OFF', `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`)
     case 'overload':
-      return new RollcallError('ROLLCALL_LIMIT', `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. Raise its CPU limit or request, or run fewer processes on this host. If CPU is not scarce, look for blocking calls such as execSync`)
+      return new RollcallError('ROLLCALL_LIMIT', `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. Raise its CPU limit or request, or run fewer processes on this host`)
     case 'resumed':
       return new RollcallError('ROLLCALL_REMOVED', `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`)
     case 'duplicate':

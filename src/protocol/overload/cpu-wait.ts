@@ -1,5 +1,5 @@
 /**
- * Estimates how long this process waits for a CPU (O1): the part of a timer's delay that its own CPU time does not explain.
+ * Estimates how long this process waits for a CPU (O1), from the delays of its timers.
  *
  * Acks are no use here. A long path, packet loss and a dead peer all delay them, although packets are as cheap as ever.
  */
@@ -15,38 +15,25 @@ export const MOST_WAIT_MS = 250
 const RECURRENCES = 3
 const WINDOW_MS = 4000
 
-/** Reading the CPU time is a system call, so punctual wake-ups do it only so often. */
-const READ_EVERY_MS = 100
-
 interface Wait {
   readonly at: Instant
   readonly forMs: number
 }
 
 export class CpuWait {
-  readonly #cpuTime: () => number
-  #cpuMs: number
-  #readAt = -Infinity
+  readonly #measure: (lateMs: number) => number
   /** Longest first. Bound: {@link WINDOW_MS} / {@link LEAST_WAIT_MS}, since waits do not overlap. */
   #waits: readonly Wait[] = []
 
-  constructor(cpuTime: () => number) {
-    this.#cpuTime = cpuTime
-    this.#cpuMs = cpuTime()
+  constructor(measure: (lateMs: number) => number) {
+    this.#measure = measure
   }
 
   /** Returns the new estimate, which is 0 while there is CPU to spare. */
   onWakeUp(lateMs: number, now: Instant): number {
-    if (lateMs >= LEAST_WAIT_MS || now - this.#readAt >= READ_EVERY_MS) this.#sample(lateMs, now)
-    return this.#waits[RECURRENCES - 1]?.forMs ?? 0
-  }
-
-  #sample(lateMs: number, now: Instant): void {
-    const beforeMs = this.#cpuMs
-    this.#cpuMs = this.#cpuTime()
-    this.#readAt = now
-    const forMs = Math.min(MOST_WAIT_MS, lateMs - (this.#cpuMs - beforeMs))
+    const forMs = lateMs < LEAST_WAIT_MS ? 0 : Math.min(MOST_WAIT_MS, this.#measure(lateMs))
     if (this.#waits.length > 0) this.#waits = this.#waits.filter(({ at }) => now - at < WINDOW_MS)
     if (forMs >= LEAST_WAIT_MS) this.#waits = [...this.#waits, { at: now, forMs }].toSorted((a, b) => b.forMs - a.forMs)
+    return this.#waits[RECURRENCES - 1]?.forMs ?? 0
   }
 }

@@ -27,9 +27,9 @@ export class Overload {
   readonly #cpuWait: CpuWait
   #episode: Episode | undefined
 
-  constructor(parts: OverloadParts, cpuTime: () => number) {
+  constructor(parts: OverloadParts, measureWait: (lateMs: number) => number) {
     this.#parts = parts
-    this.#cpuWait = new CpuWait(cpuTime)
+    this.#cpuWait = new CpuWait(measureWait)
   }
 
   onWakeUp(lateMs: number, now: Instant): void {

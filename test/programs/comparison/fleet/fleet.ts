@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url'
 import { launch, nextMessage } from '../../../processes/launch.ts'
 import { type Load, toldBy } from '../figures.ts'
 import { cpuOf } from '../linux.ts'
+import { limitCpu } from './cpu-limit.ts'
 import { Lists } from './lists.ts'
 import { addressOf, namespaceOf, sent, sideOf } from './network.ts'
 import type { Save } from './profiler.ts'
@@ -65,7 +66,7 @@ export class Fleet {
   }
 
   /** Resolves when the new member lists itself. */
-  start(host: number, isProfiled: boolean): Promise<void> {
+  async start(host: number, isProfiled: boolean): Promise<void> {
     const name = `m${this.#started++}`
     const child = launch('nsenter', [namespaceOf(host), ...this.#command(name, host, isProfiled)], {
       stdio: ['ignore', 'pipe', 'inherit', isProfiled ? 'ipc' : 'ignore'],
@@ -78,7 +79,7 @@ export class Fleet {
       this.#children.delete(child)
       if (this.#running.get(host)?.child === child) throw new Error(`${name} exited by itself with ${code ?? signal}`)
     })
-    return new Promise((resolve) => {
+    const joined = new Promise<void>((resolve) => {
       createInterface({ input: child.stdout as Readable }).on('line', (line) => {
         const [warning, told] = [warningIn(line), toldBy(line)]
         if (warning !== undefined) {
@@ -89,6 +90,10 @@ export class Fleet {
         }
       })
     })
+    const { members, cpuLimit } = this.#settings
+    if (this.#started <= members) await joined
+    if (cpuLimit !== undefined) limitCpu(child.pid as number, host, cpuLimit)
+    await joined
   }
 
   /** Resolves when the process has exited. At SIGINT it leaves first. */

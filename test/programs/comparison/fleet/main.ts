@@ -7,6 +7,7 @@ import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { launchNode } from '../../../processes/launch.ts'
 import { UNSHARE } from '../linux.ts'
+import { removeCpuLimits } from './cpu-limit.ts'
 import { HEAD } from './report.ts'
 import { settingsOf, USAGE } from './settings.ts'
 
@@ -21,7 +22,7 @@ if (args.includes('--help')) {
   console.log(USAGE)
   process.exit()
 }
-const { systems, members, runs, profile, json } = settingsOf(args)
+const { systems, members, runs, profile, json, cpuLimit } = settingsOf(args)
 requireTool('unshare', 'util-linux')
 requireTool('bridge', 'iproute2')
 for (const system of systems) {
@@ -36,6 +37,7 @@ for (let run = 1; run <= runs; run++) {
   for (const system of systems) {
     if (!json) console.log(`\n${system}, ${members} members, run ${run} of ${runs}\n${HEAD}`)
     const [code] = await once(launchNode(RUN, [system, `${run}`, ...args], { wrapper: UNSHARE }), 'exit')
+    if (cpuLimit !== undefined) removeCpuLimits()
     if (code === 0) continue
     console.error(`run ${run} of ${system} ended early`)
     process.exitCode = 1

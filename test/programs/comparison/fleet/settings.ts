@@ -13,6 +13,7 @@ A system is rollcall (this build), serf, or the folder of a built or installed r
   --runs N          clusters of each system; the systems take turns (1)
   --wait SECONDS    give up this long after a phase began or last started a member (60)
   --idle-rate N     the most packets per member and second that count as idle (3)
+  --cpu-limit N     millicores for each member; the first members get the limit once they have joined (none)
   --options JSON    further options for rollcall's Cluster
   --profile FOLDER  write CPU profiles of rollcall: one old member in each phase, and one restarted member
   --progress        print the traffic every 5 s, to stderr
@@ -25,6 +26,7 @@ export interface Settings {
   readonly runs: number
   readonly waitMs: number
   readonly idleRate: number
+  readonly cpuLimit: number | undefined
   readonly options: object
   readonly profile: string | undefined
   readonly progress: boolean
@@ -47,13 +49,14 @@ export function settingsOf(args: string[]): Settings {
       runs: { type: 'string', default: '1' },
       wait: { type: 'string', default: '60' },
       'idle-rate': { type: 'string', default: '3' },
+      'cpu-limit': { type: 'string' },
       options: { type: 'string', default: '{}' },
       profile: { type: 'string' },
       progress: { type: 'boolean', default: false },
       json: { type: 'boolean', default: false },
     },
   })
-  const integer = (flag: 'members' | 'runs' | 'wait', min: number, max: number): number => {
+  const integer = (flag: 'members' | 'runs' | 'wait' | 'cpu-limit', min: number, max: number): number => {
     const value = Number(values[flag])
     if (Number.isInteger(value) && value >= min && value <= max) return value
     throw new Error(`--${flag} must be an integer from ${min} to ${max}`)
@@ -67,6 +70,7 @@ export function settingsOf(args: string[]): Settings {
     runs: integer('runs', 1, 100),
     waitMs: integer('wait', 10, 3600) * 1000,
     idleRate,
+    cpuLimit: values['cpu-limit'] === undefined ? undefined : integer('cpu-limit', 10, 1000),
     options: JSON.parse(values.options),
     profile: values.profile,
     progress: values.progress,

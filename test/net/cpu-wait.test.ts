@@ -1,0 +1,27 @@
+import { describe, expect, it } from 'vitest'
+import { cpuWaitMeter } from '../../src/net/cpu-wait.ts'
+
+describe('O1 The wait for a CPU in a delay of 130 ms', () => {
+  it.each([
+    ['a throttled thread', 14, 116, 116],
+    ['a thread that also waited earlier', 30, 900, 130],
+    ['a computation', 130, 0, 0],
+    ['a computation that is sometimes preempted', 900, 100, 0],
+    ['a blocking call or a pause', 1, 0, 0],
+    ['a starved process, where the system reports no waits', 10, undefined, 120],
+    ['a computation, where the system reports no waits', 105, undefined, 0],
+  ])('of %s', (_title, ranMs, waitedMs, expected) => {
+    const readings = [
+      { ranMs: 500, waitedMs: waitedMs === undefined ? undefined : 70 },
+      { ranMs: 500 + ranMs, waitedMs: waitedMs === undefined ? undefined : 70 + waitedMs },
+    ]
+    const meter = cpuWaitMeter(() => readings.shift())
+    expect([meter(130), meter(130)]).toEqual([0, expected])
+  })
+
+  it('is at most that delay on this system', () => {
+    const meter = cpuWaitMeter()
+    meter(130)
+    expect(meter(130)).toSatisfy((ms) => ms >= 0 && ms <= 130)
+  })
+})
