@@ -29,6 +29,7 @@ describe('The bounds', () => {
       firstProbeMostMs: 398_000,
       suspicionLeastMs: 4000,
       suspicionMostMs: 24_000,
+      toleratedStallMs: 1000 + 4000 - 100,
       // An interval without an answer, the least suspicion, 7 rounds of gossip.
       detectionMeanMs: expect.closeTo(530 + 1000 + 4000 + 140, -1) as number,
       detectionUsuallyMs: expect.closeTo(1940 + 1000 + 4000 + 140, -2) as number,

@@ -100,6 +100,10 @@ export class FakeSurroundings implements Surroundings {
     return this.nowMs
   }
 
+  cpuWait(): number {
+    return 0
+  }
+
   cpuTime(): number {
     return 0
   }
