@@ -77,7 +77,7 @@ describe('The text for Prometheus', () => {
     const text = prometheusText(stats)
     const values = [...parseExposition(text).values()].flatMap(({ samples }) => samples.map(({ value }) => value))
     const sums = [stats.sent.packets, stats.sent.bytes, stats.received.accepted]
-    const times = [stats.loop.lastLateMs, stats.loop.worstLateMs]
+    const times = [stats.loop.lastLateMs, stats.loop.worstLateMs, ...Object.values(stats.overload)]
     const all = PATHS.map((_, index) => index + 1).filter((value) => !sums.includes(value))
     const wanted = all.map((value) => (times.includes(value) ? value / 1000 : value))
     expect([...values].sort((a, b) => a - b)).toEqual(wanted.sort((a, b) => a - b))

@@ -5,6 +5,7 @@ import { SEED_ADDRESSES_LIMIT } from '../../src/runtime/seeds.ts'
 import { WARNINGS_PER_KIND } from '../../src/runtime/warnings.ts'
 import { DOUBTED_LIMIT, DOUBTS_PER_SECOND } from '../../src/protocol/detection/detector.ts'
 import { CONFLICT_BACKOFF_INTERVALS } from '../../src/protocol/detection/name-conflict.ts'
+import { retryOf } from '../../src/protocol/detection/probe.ts'
 import { RELAY_LIMIT } from '../../src/protocol/detection/relays.ts'
 import { ASKED_AT_ONCE, ComparisonClient } from '../../src/protocol/lists/comparison-client.ts'
 import { RECORD_LIMIT } from '../../src/protocol/lists/session.ts'
@@ -170,7 +171,7 @@ describe('One who claims a member’s name over and over', () => {
       member.gossip('b', update('a', { life: 9, incarnation: 10 * incarnation, address: STRANGE }))
       member.run(100)
     }
-    const asked = new Map(member.pingsTo('a').map(({ sequence: asking, atMs }) => [asking, atMs] as const).reverse())
+    const asked = new Map(member.pingsTo('a').map(({ sequence: asking, atMs }) => [Math.min(asking, retryOf(asking)), atMs] as const).reverse())
     const begins = [...asked.values()].sort((a, b) => a - b)
     const rests = begins.slice(1).map((atMs, index) => Math.round((atMs - (begins[index] as number)) / LAN.probeIntervalMs) - 1)
     expect(rests).toEqual([1, 2, 4, 8].map((factor) => factor * CONFLICT_BACKOFF_INTERVALS))

@@ -75,9 +75,9 @@ export class AckDelays {
     return probe !== undefined && answers(probe, answerer) ? probe : undefined
   }
 
-  /** A direct ack. It is timed from the probe's last ping, or a lost first ping would look like a delay. */
-  onAck({ target, askedAt, pingedAt, isRepeat }: Probe, now: Instant): void {
-    const delayMs = now - pingedAt
+  /** A direct ack. One to a repetition is timed from the probe's last ping, or a lost ping would look like a delay. */
+  onAck({ target, sequence, askedAt, pingedAt, isRepeat }: Probe, acked: Sequence, now: Instant): void {
+    const delayMs = now - (acked === sequence ? askedAt : pingedAt)
     if (isRepeat || delayMs > this.#maxMs) return
     if (now - askedAt < this.#settings.probeTimeoutMs) this.#promptAt = now
     if (this.#run !== undefined && this.#continues(this.#run, target, askedAt)) this.#run.delayMs = delayMs

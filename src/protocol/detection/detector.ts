@@ -293,7 +293,7 @@ export class Detector {
     const probe = this.#find(sequence)
     if (probe === undefined && helper === undefined) this.#onLateAck(sequence, answerer, now)
     if (probe === undefined || !answers(probe, answerer)) return false
-    if (helper === undefined) this.#ackDelays.onAck(probe, now)
+    if (helper === undefined) this.#ackDelays.onAck(probe, sequence, now)
     this.#close(probe)
     this.#answeredAt = now
     this.search.onAck(probe.target)
@@ -319,7 +319,7 @@ export class Detector {
   #onLateAck(sequence: Sequence, answerer: Life, now: Instant): void {
     const probe = this.#ackDelays.endedProbe(sequence, answerer)
     if (probe === undefined) return
-    this.#ackDelays.onAck(probe, now)
+    this.#ackDelays.onAck(probe, sequence, now)
     const entry = this.#parts.members.member(answerer)
     if (entry !== undefined && now < probe.deadline) this.#timeAck(entry, probe, sequence, now)
   }
@@ -329,7 +329,7 @@ export class Detector {
     if (sequence !== first || isRepeat) return
     const tookMs = Math.min(now - askedAt, 2 * overdueAfterMs(entry.roundTrip, this.#parts.settings))
     entry.roundTrip = withSample(entry.roundTrip, tookMs)
-    this.#parts.replyTimes.onProbe(tookMs)
+    this.#parts.replyTimes.onProbe(entry.name, tookMs)
   }
 
   #checkPath(entry: Entry, tookMs: number): void {

@@ -18,6 +18,7 @@ export interface ReplyTimesParts {
 export class ReplyTimes {
   readonly #parts: ReplyTimesParts
   #probes: RoundTrip | undefined
+  #latest: { readonly peer: string; readonly tookMs: number } | undefined
   #validations: RoundTrip | undefined
 
   constructor(parts: ReplyTimesParts) {
@@ -39,8 +40,11 @@ export class ReplyTimes {
     return Math.max(this.peerMs, Math.min(settings.probeIntervalMs, expectedMs))
   }
 
-  onProbe(tookMs: number): void {
-    this.#probes = withSample(this.#probes, tookMs)
+  /** A delay counts as far as two peers in a row show it, so that one slow peer does not hold up the retries to all. */
+  onProbe(peer: string, tookMs: number): void {
+    const before = this.#latest
+    this.#latest = { peer, tookMs }
+    if (before !== undefined && before.peer !== peer) this.#probes = withSample(this.#probes, Math.min(tookMs, before.tookMs))
   }
 
   onValidation(tookMs: number): void {
