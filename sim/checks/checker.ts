@@ -192,7 +192,7 @@ export interface CheckedWorld {
 export type CheckerName =
   | 'incarnation' | 'return' | 'self-belief' | 'suspicion-least' | 'blameless' | 'story' | 'budget' | 'repair' | 'answer' | 'heal' | 'turn'
   | 'namesake' | 'calm' | 'flapping' | 'separation' | 'ended-lives' | 'chance' | 'convergence' | 'endings' | 'strangers' | 'broadcasts'
-  | 'at-most-once' | 'order' | 'delivery' | 'topics' | 'hung' | 'message-progress' | 'presence-progress' | 'lease-progress'
+  | 'at-most-once' | 'order' | 'delivery' | 'topics' | 'hung' | 'message-progress' | 'presence-progress' | 'lease-progress' | 'overload'
 
 /** One rule. Its methods return how it was broken, or undefined; a broken rule fails the run with the checker's name. */
 export interface Checker {

@@ -107,6 +107,7 @@ export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
   convergence: {
     demands: 'when the faults of a scenario are over, all see the same within `bounds(settings).convergenceMs`, and still do 20 probe intervals and a longest suspicion later',
   },
+  overload: { demands: 'a cluster that is short of CPU removes no reachable member, and its traffic returns to the idle rate' },
   endings: { demands: 'a member of a scenario closes by itself only in a name conflict, and only one of the two does' },
   strangers: { demands: 'nobody lists a member that an attacker forged, and no non-member is sent more than three times the bytes that it has sent' },
 }

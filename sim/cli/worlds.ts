@@ -15,6 +15,7 @@ import { examine } from '../search/examine.ts'
 import { type Constraints, faultKinds, type PropertyFault } from '../scenario/constraints.ts'
 import { randomScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
+import { drawOverloaded } from '../scenario/overloaded.ts'
 import { drawSaturated } from '../scenario/saturated.ts'
 import { drawUntidy, sometimesWithDefaultNames } from '../scenario/untidy.ts'
 import { serviceHash } from './service.ts'
@@ -80,10 +81,10 @@ function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unkn
   const calls = service === undefined ? constraints.calls : constraints.calls ?? []
   const scenario = randomScenario(seed, { ...asked, faults, calls }, applicationOf(code))
   if (runsPrograms === true) return programScenario(scenario)
-  // Untidy and saturated scenarios test rollcall itself, and the user's code may rely on fixed names.
+  // Untidy, saturated and overloaded scenarios test rollcall itself, and the user's code may rely on fixed names.
   if (service !== undefined) return scenario
   const limits = { ...asked, faults: faultKinds(faults) }
-  return drawUntidy(seed, limits) ?? drawSaturated(seed, limits) ?? sometimesWithDefaultNames(scenario)
+  return drawUntidy(seed, limits) ?? drawSaturated(seed, limits) ?? drawOverloaded(seed, limits) ?? sometimesWithDefaultNames(scenario)
 }
 
 /** Flags override the module. */

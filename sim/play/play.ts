@@ -12,6 +12,7 @@ import { converge, stayConverged } from './checks/convergence.ts'
 import { Endings } from './checks/endings.ts'
 import { Exits } from './checks/exits.ts'
 import { ForeignWarnings } from './checks/foreign.ts'
+import { OverloadRecovery } from './checks/overload.ts'
 import { FalseSuspicions } from './checks/suspicions.ts'
 import { refuseIf, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { causeText } from '../../src/errors.ts'
@@ -156,10 +157,12 @@ async function playThrough<S, M>(
   const endings = program === undefined ? new Endings(sim, scenario) : undefined
   const foreign = new ForeignWarnings(sim, scenario)
   const suspicions = new FalseSuspicions(sim, scenario)
+  const overload = new OverloadRecovery(sim, scenario)
   const checkEndings = async (): Promise<void> => {
     exits.check()
     foreign.check()
     suspicions.check()
+    overload.check()
     await endings?.check()
   }
   const [holds, replays] = [new Holds(sim, scenario), new Replays(sim, scenario)]
@@ -170,6 +173,7 @@ async function playThrough<S, M>(
     if (step.do === 'add' || step.do === 'restart') traffic.listen(step.host)
     exits.after(step)
     foreign.after(step)
+    overload.after(step)
     if (!('host' in step && backends.includes(step.host))) endings?.after(step)
     measured.detections.after()
   }

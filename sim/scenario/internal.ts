@@ -19,7 +19,12 @@ export interface InternalSetup {
   readonly site?: readonly string[] | undefined
   /** The run fails if running members are suspected more often than this. Only for scenarios whose faults explain none. */
   readonly falseSuspicionsAtMost?: number | undefined
+  /** The run fails unless traffic is at its idle rate so long after the last step, or if a reachable member is removed. */
+  readonly idleWithinMs?: number | undefined
 }
+
+/** For how long traffic is measured once {@link InternalSetup.idleWithinMs} is over. */
+export const IDLE_WINDOW_MS = 10_000
 
 /** Voters and name conflicts need names that are known in advance. */
 export function needsFixedNames({ steps }: Pick<Scenario, 'steps'>): boolean {

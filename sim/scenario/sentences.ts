@@ -77,13 +77,14 @@ function opening({ seed, members, warm, settings, thread, hungAfterMs, mtu, opti
   return `Seed ${seed}: ${parts.join('; ')}.`
 }
 
-function internalClauses({ defaultNames, history, foreign = [], site = [], falseSuspicionsAtMost }: InternalSetup): readonly string[] {
+function internalClauses({ defaultNames, history, foreign = [], site = [], falseSuspicionsAtMost, idleWithinMs }: InternalSetup): readonly string[] {
   return [
     ...(defaultNames === true ? ['each process has a new default name'] : []),
     ...(history === undefined ? [] : [`${counted(history.count, 'member')} failed earlier, one every ${lengthText(history.everyMs)}`]),
     ...foreign.map((host) => `${host} belongs to another cluster`),
     ...(site.length === 0 ? [] : [`no uplink lies between ${enumerated(site)}`]),
     ...(falseSuspicionsAtMost === undefined ? [] : [`at most ${counted(falseSuspicionsAtMost, 'false suspicion')} may occur`]),
+    ...(idleWithinMs === undefined ? [] : [`traffic must be idle ${lengthText(idleWithinMs)} after the last step`]),
   ]
 }
 

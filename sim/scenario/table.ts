@@ -149,6 +149,7 @@ const history = objectOf({ count: required(number({ whole: true, atLeast: 1, atM
 
 const internal: Check = objectOf({
   defaultNames: optional(flag), history: optional(history), foreign: optional(hosts), site: optional(hosts),
+  idleWithinMs: optional(period),
   falseSuspicionsAtMost: optional(number({ whole: true, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })),
 })
 
