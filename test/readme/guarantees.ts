@@ -14,6 +14,11 @@ export const GUARANTEE_TESTS = {
     ['scenarios/frozen.slow.test.ts', 'for a second and a half is not removed'],
     ['scenarios/loss.release.test.ts', 'remove nobody in ten minutes'],
   ],
+  'Overload slows a cluster down': [
+    ['scenarios/overload.slow.test.ts', 'Overload slows a cluster down'],
+    ['scenarios/overload.slow.test.ts', 'warns once with the remedy'],
+    ['sim/scenario/overloaded.slow.test.ts', 'catch a mutant without feedback'],
+  ],
   "A member's own traffic gets nobody removed": [
     ['layers/streams/slow-uplink.slow.test.ts', 'A publisher fills an uplink of'],
     ['layers/streams/mixed-paths.slow.test.ts', 'far subscribers fill'],

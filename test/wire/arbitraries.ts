@@ -94,7 +94,7 @@ const evidence = fc.record({
 export const messagesByKind: { readonly [Kind in PacketKind]: fc.Arbitrary<Message> } = {
   ping: fc.record({ kind: fc.constant('ping'), sequence: sequences, target: names, targetInstance: instances, digest: digests }),
   ack: fc.record({ kind: fc.constant('ack'), sequence: sequences, relayed: fc.option(lives, { nil: undefined }), digest: digests, seen: addresses }, { requiredKeys: ['kind', 'sequence', 'relayed', 'digest'] })
-    .chain((ack) => (ack.seen === undefined ? fc.constant(ack) : fc.constantFrom(ack, { ...ack, unreached: true }))),
+    .chain((ack) => (ack.seen === undefined ? fc.oneof(fc.constant(ack), sequences.map((counterPing) => ({ ...ack, counterPing }))) : fc.constantFrom(ack, { ...ack, unreached: true }))),
   nack: fc.record({ kind: fc.constant('nack'), sequence: sequences }),
   'ping-req': fc.record({
     kind: fc.constant('ping-req'), sequence: sequences, target: names, targetInstance: instances, address: addresses,
