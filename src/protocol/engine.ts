@@ -599,7 +599,7 @@ export class Engine {
     const before = this.#parts.outbox.size
     const { failedProbes } = this.#parts.counters
     this.#parts.detector.judgeProbes(due, now)
-    if (this.#parts.counters.failedProbes > failedProbes) this.#parts.greetings.seeds.onProbeFailed(now)
+    if (this.#parts.counters.failedProbes > failedProbes) this.#parts.greetings.seeds.onProbeFailed()
     for (const { entry, cause } of this.#parts.memberRules.judgeSuspects(due, now, this.#parts.budget.graceMs)) this.#parts.detector.question(entry, cause, now)
     this.#detecting.worked(before)
     this.#parts.layers.reportChanges(now)

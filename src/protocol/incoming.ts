@@ -18,6 +18,7 @@ import type { Sequences } from './detection/probe.ts'
 import type { Allowance, Proof, ProofOfLife } from './detection/proof-of-life.ts'
 import type { Reach } from './detection/reach.ts'
 import type { Relays } from './detection/relays.ts'
+import type { ReplyTimes } from './detection/reply-times.ts'
 import { withSample } from './detection/round-trip.ts'
 import { isWitness } from './detection/targets.ts'
 import type { Departure } from './gossip/departure.ts'
@@ -65,6 +66,7 @@ export interface IncomingParts {
   readonly gossip: Gossip
   readonly writer: PacketWriter
   readonly budget: Budget
+  readonly replyTimes: ReplyTimes
   readonly listServer: ListServer
   readonly greetings: Greetings
   readonly layers: Layers
@@ -384,6 +386,8 @@ export class Incoming {
     const ping: Message = { kind: 'ping', sequence, target, targetInstance, digest }
     if (!standing.isProven) return this.#parts.writer.limited(entry.shown.address, ping)
     this.#parts.writer.withGossip(entry.shown.address, ping, now, entry)
+    // The witnesses of a suspect try its port themselves.
+    if (entry.verdict === 'suspect' && !this.#parts.replyTimes.isLossy(now)) return
     if (this.#parts.settings.rules.refusals && this.#parts.budget.take('retry', now)) this.#parts.writer.sendConnected(entry.shown.address, ping, sequence, accusedOf(entry))
   }
 

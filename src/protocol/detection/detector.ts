@@ -296,6 +296,7 @@ export class Detector {
     if (helper === undefined) this.#ackDelays.onAck(probe, sequence, now)
     this.#close(probe)
     this.#answeredAt = now
+    if (helper !== undefined || sequence !== probe.sequence) this.#parts.replyTimes.onLoss(now)
     this.search.onAck(probe.target)
     if (helper === undefined) this.#reachedVia.delete(probe.target)
     else this.noteHelper(probe.target, helper)
@@ -554,13 +555,14 @@ export class Detector {
 
   /** Asks via helpers, and once more directly: where packets are lost at random, its own path is as good as a helper's. */
   #askHelpers(probe: Probe, now: Instant): void {
-    const { settings, members, suspicions, writer, helperRandom, counters, budget } = this.#parts
+    const { settings, members, suspicions, writer, helperRandom, counters, budget, replyTimes } = this.#parts
     const { sequence, target, targetInstance, address } = probe
-    this.#ping(probe, members.get(target), now)
+    const entry = members.get(target)
+    this.#ping(probe, entry, now)
     const mayHelp = (peer: Entry): boolean => peer.name !== target && peer.verdict === 'alive'
-    // Its first accuser has used all helpers, and each witness adds other paths.
-    const isOneOfMany = suspicions.areMany && members.get(target)?.verdict === 'suspect'
-    const helpers = [...sample(helperRandom, members.peers, isOneOfMany ? Math.min(1, settings.indirectProbes) : settings.indirectProbes, mayHelp)]
+    // Its first accuser has used all helpers, and each witness adds other paths. Together they could bury a suspect that is only slow.
+    const isOneEnough = entry?.verdict === 'suspect' && (suspicions.areMany || !replyTimes.isLossy(now))
+    const helpers = [...sample(helperRandom, members.peers, isOneEnough ? Math.min(1, settings.indirectProbes) : settings.indirectProbes, mayHelp)]
     // Where only a few reach it, chance would find them now and then, and suspect it in between.
     const known = members.get(this.#reachedVia.get(target) ?? '')
     if (known !== undefined && mayHelp(known) && helpers.length > 0 && !helpers.includes(known)) helpers[0] = known

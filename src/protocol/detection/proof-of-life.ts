@@ -38,6 +38,9 @@ const FIRST_WAIT = 0.1
  */
 const LONGER_BY = 1.5
 
+/** The same while no packets are lost: the newcomer is probably busy with the pings of all others. */
+const LOSSLESS_LONGER_BY = 4
+
 /** But it is no more than this many times `requestTimeoutMs`. */
 const PATIENCE = 10
 
@@ -85,7 +88,7 @@ interface Unproven {
   /** How often it was asked, and when first. */
   asked: number
   askedAt: Instant
-  /** When it may be asked next, and how long after that again. */
+  /** When it may be asked next, and how long that wait is. */
   askAt: Instant
   waitMs: number
   readonly until: Instant
@@ -194,6 +197,7 @@ export class ProofOfLife {
     const { update, terms: { isAhead, isKnownToOthers = false }, others, askedAt } = unproven
     const tookMs = sequence === unproven.sequence ? now - askedAt : undefined
     if (tookMs !== undefined) this.#parts.replyTimes.onValidation(tookMs)
+    else this.#parts.replyTimes.onLoss(now)
     this.#parts.budget.refund('validation', now)
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
     return { updates: [update, ...others], askedAt, isKnownToOthers, tookMs }
@@ -260,9 +264,9 @@ export class ProofOfLife {
       unproven.credit -= price
       const isFirst = unproven.asked++ === 0
       if (isFirst) unproven.askedAt = now
-      const waitMs = Math.max(unproven.waitMs, replyTimes.newcomerMs)
-      unproven.askAt = later(now, waitMs)
-      unproven.waitMs = Math.min(LONGER_BY * waitMs, PATIENCE * settings.requestTimeoutMs)
+      else unproven.waitMs *= replyTimes.isLossy(now) ? LONGER_BY : LOSSLESS_LONGER_BY
+      unproven.waitMs = Math.max(replyTimes.newcomerMs, Math.min(unproven.waitMs, PATIENCE * settings.requestTimeoutMs))
+      unproven.askAt = later(now, unproven.waitMs)
       writer.limited(claim.address, questionTo(claim, isFirst ? sequence : retryOf(sequence), members.digest(now)))
     }
     this.#wakes.set(unproven.key, unproven.credit >= price ? unproven.askAt : unproven.until)

@@ -1,13 +1,17 @@
 /**
- * How long replies have lately taken, over all peers. No retry comes sooner (P5, V1).
+ * How long replies have lately taken, over all peers, and whether any were lost. Retries follow both (P3, P5, V1).
  *
  * A peer's own round trip is not enough. In a large cluster it is sampled once in minutes, and a new peer has none.
  */
 import type { Settings } from '../settings/settings.ts'
+import type { Instant } from '../types.ts'
 import { type RoundTrip, timeoutOf, withSample } from './round-trip.ts'
 
 /** What a real process that has just started needs for one ack. */
 const COLD_ACK_MS = 1
+
+/** Probe intervals for which loss is expected to recur. */
+const LOSS_MEMORY_INTERVALS = 60
 
 export interface ReplyTimesParts {
   readonly settings: Settings
@@ -19,6 +23,7 @@ export class ReplyTimes {
   readonly #parts: ReplyTimesParts
   #probes: RoundTrip | undefined
   #latest: { readonly peer: string; readonly tookMs: number } | undefined
+  #lostAt = -Infinity
   #validations: RoundTrip | undefined
 
   constructor(parts: ReplyTimesParts) {
@@ -40,11 +45,22 @@ export class ReplyTimes {
     return Math.max(this.peerMs, Math.min(settings.probeIntervalMs, expectedMs))
   }
 
+  /** Whether retries have lately helped. If not, a silent peer is dead or behind, and more packets would only bury it. */
+  isLossy(now: Instant): boolean {
+    return now - this.#lostAt < LOSS_MEMORY_INTERVALS * this.#parts.settings.probeIntervalMs
+  }
+
+  /** A retry or a helper has got the ack that the first ping did not. */
+  onLoss(now: Instant): void {
+    this.#lostAt = now
+  }
+
   /** A delay counts as far as two peers in a row show it, so that one slow peer does not hold up the retries to all. */
   onProbe(peer: string, tookMs: number): void {
     const before = this.#latest
     this.#latest = { peer, tookMs }
-    if (before !== undefined && before.peer !== peer) this.#probes = withSample(this.#probes, Math.min(tookMs, before.tookMs))
+    if (before !== undefined && before.peer !== peer)
+      this.#probes = withSample(this.#probes, Math.min(tookMs, before.tookMs))
   }
 
   onValidation(tookMs: number): void {

@@ -5,6 +5,7 @@
  * nothing. So each member probes along the ring until it finds survivors, and stands in for witnesses that are suspects themselves.
  * These are ordinary probes, so no timeout gets shorter.
  */
+import type { Suspicions } from '../members/suspicion.ts'
 import type { Entry, MemberTable, Suspicion } from '../members/table.ts'
 import type { Settings } from '../settings/settings.ts'
 import { hashText } from '../tools/hash.ts'
@@ -26,7 +27,7 @@ const WALK_EVERY = 3
 export interface SearchParts {
   readonly settings: Settings
   readonly members: MemberTable
-  readonly suspicions: { readonly size: number }
+  readonly suspicions: Pick<Suspicions, 'size' | 'refutedAt'>
   readonly replyTimes: { readonly peerMs: number }
 }
 
@@ -64,12 +65,14 @@ export class Search {
 
   /** A suspicion has begun, and this member is in touch with some peer. */
   onSuspicion(now: Instant): void {
-    if (this.#parts.suspicions.size < 2) return
+    const { suspicions, settings } = this.#parts
+    // Refutations show loss, broken links or slow members, where more probes would only raise more false suspicions.
+    if (suspicions.size < 2 || now - suspicions.refutedAt < WALK_EVERY * settings.probeIntervalMs) return
     this.#witnessAt = Math.min(this.#witnessAt, now + this.#stepMs)
     this.#heardAt = now
     this.#beginWalk(1, now)
     const walk = this.#walk
-    if (walk !== undefined && walk.probed.size > 0) walk.stepAt = Math.min(walk.stepAt, now + this.#gapMs(walk, now))
+    if (walk !== undefined) walk.stepAt = Math.min(walk.stepAt, now + this.#gapMs(walk, now))
   }
 
   /** Neither the target of a probe nor its helpers have replied. */
@@ -90,10 +93,9 @@ export class Search {
 
   #beginWalk(stride: number, now: Instant): void {
     const { rules, probeIntervalMs } = this.#parts.settings
-    if (this.#walk !== undefined || !rules.asksMore) return
-    const stepAt = Math.max(now, this.#nextWalkAt)
-    this.#walk = { probed: new Set(), acked: new Set(), stride, stepAt }
-    this.#nextWalkAt = stepAt + WALK_EVERY * probeIntervalMs
+    if (this.#walk !== undefined || now < this.#nextWalkAt || !rules.asksMore) return
+    this.#walk = { probed: new Set(), acked: new Set(), stride, stepAt: now }
+    this.#nextWalkAt = now + WALK_EVERY * probeIntervalMs
   }
 
   #step(walk: Walk, now: Instant): void {

@@ -129,7 +129,7 @@ export class Greetings {
         this.#greetings.set(key, { ...held, member: undefined, ofSeed: true })
         continue
       }
-      const attempts = hasList && this.seeds.hasFailed(address) ? ATTEMPTS_ONCE_JOINED - 1 : 0
+      const attempts = hasList && !this.seeds.isRetried(address) ? ATTEMPTS_ONCE_JOINED - 1 : 0
       this.#begin(address, hasList ? 'repair' : 'join', now, { wanted: this.isBack(now), ofSeed: true, attempts })
     }
   }
@@ -202,8 +202,8 @@ export class Greetings {
       greeting.reply = { sender, cookie: message.cookie, digest: message.digest }
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
       if (isMended) this.repairs.onAgreed()
-      // No gossip is on its way to a seed that is not a member here, so waiting would not repair anything.
-      const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender)?.verdict ?? 'gone') === 'gone'
+      // Neither gossip nor probes go to a seed that is unknown or has left, so waiting would not repair anything.
+      const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender) === undefined || this.#parts.members.left.has(sender))
       const wanted = !this.joined || ((greeting.wanted || isUnlistedSeed) && !isMended) || this.repairs.isDue(message.digest, now)
       if (wanted && this.#session === undefined) this.#converse(greeting, now)
       else if (this.joined && !this.isBack(now)) this.#forget(greeting.address)

@@ -111,9 +111,10 @@ export class RepairSchedule {
     const { queue, settings, healing } = this.#parts
     const hasBacklog = (queue.hasBacklog || healing.isActive(now)) && this.#eagerSince !== undefined
     if (!hasBacklog && this.#backlog === undefined) return false
+    const awaitsReturns = this.#awaitsReturns(now)
     const gapMs = Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs)
-    const nextAt = later(now, gapMs / (this.#awaitsReturns(now) ? HEALING_SPEEDUP : 1))
-    const backlog = (this.#backlog ??= { at: nextAt, left: 0 })
+    const nextAt = later(now, gapMs / (awaitsReturns ? HEALING_SPEEDUP : 1))
+    const backlog = (this.#backlog ??= { at: awaitsReturns ? later(now, (nextAt - now) / 2) : nextAt, left: 0 })
     if (hasBacklog) backlog.left = REPAIRS_AFTER_BACKLOG
     if (now < backlog.at) return false
     backlog.at = nextAt

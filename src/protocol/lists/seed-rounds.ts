@@ -38,9 +38,13 @@ const WATCHED_LIMIT = 16
 /** Per round. A seed that is a member is probed anyway, and with a headless service every member is a seed. */
 const MEMBER_SEEDS_LIMIT = 3
 
+/** A known seed gets the handshakes of about so many members. Those of a whole cluster could bury it. */
+const FEW_MEMBERS = 4
+
 export interface SeedRoundsParts {
   readonly settings: Settings
   readonly members: MemberTable
+  readonly budget: { readonly graceMs: number }
   readonly nonces: Random
   /** Sends this member's claim to that address, from so many fresh ports. */
   readonly announce: (to: Address, flows: number, now: Instant) => void
@@ -69,8 +73,9 @@ export class SeedRounds {
   /** The name that advertises a seed address, or has replied there. Key: address text. Bound: {@link WATCHED_LIMIT}. */
   readonly #occupants = new Map<string, string>()
   #hadLostSeed = false
-  /** This round was brought forward for a lost seed, and is not for the others. */
-  #isRetry = false
+  #hasFailedProbe = false
+  /** How many seeds that are members this round contacts. */
+  #memberSeeds = MEMBER_SEEDS_LIMIT
   #isSeed = false
   /** In this round. Bound: {@link ANNOUNCED_TO_LIMIT}. */
   readonly #announcedTo = new Set<string>()
@@ -94,6 +99,7 @@ export class SeedRounds {
     return Math.min(
       this.#plannedAt,
       isLeftAlone ? this.#beganAt + this.#aloneGapMs : Infinity,
+      this.#hasFailedProbe ? this.#beganAt + EARLY_ROUND_MS : Infinity,
       this.#silence?.retryAt ?? Infinity,
     )
   }
@@ -102,9 +108,14 @@ export class SeedRounds {
     return this.#addresses.has(addressText(address))
   }
 
-  /** Whether the member at that address has failed. It is probed too (H2), so one handshake a round is enough. */
-  hasFailed(address: Address): boolean {
-    return this.#parts.members.failed.has(this.#occupants.get(addressText(address)) ?? '')
+  /**
+   * Whether a silent seed gets more than one handshake in a round. A known one does not if it is probed as failed (H2), or if many
+   * others contact it too: it may be silent because of them.
+   */
+  isRetried(address: Address): boolean {
+    const { members } = this.#parts
+    const name = this.#occupants.get(addressText(address))
+    return name === undefined || (members.peers.length <= FEW_MEMBERS && !members.failed.has(name))
   }
 
   start(now: Instant): void {
@@ -120,7 +131,8 @@ export class SeedRounds {
   takeDue(now: Instant): boolean {
     if (now < this.nextAt) return false
     this.#beganAt = now
-    this.#isRetry = this.#hadLostSeed && now < (this.#plannedAt as Instant)
+    this.#memberSeeds = this.#includesMembers(now) ? MEMBER_SEEDS_LIMIT : 0
+    this.#hasFailedProbe = false
     this.#plannedAt = later(now, this.#gapMs(now))
     this.#silence = this.#hasJoined ? this.#nextSilence(now) : undefined
     this.#announcedTo.clear()
@@ -166,8 +178,8 @@ export class SeedRounds {
   }
 
   /** The cluster may have moved to where only the seeds lead. */
-  onProbeFailed(now: Instant): void {
-    if (this.#hasJoined) this.advanceTo(Math.max(now, this.#beganAt + EARLY_ROUND_MS))
+  onProbeFailed(): void {
+    this.#hasFailedProbe = this.#hasJoined
   }
 
   get #hasJoined(): boolean {
@@ -195,19 +207,32 @@ export class SeedRounds {
   #nextSilence(now: Instant): Silence {
     const since = this.#silence?.since ?? now
     const handshakes = this.#parts.members.size * Math.max(1, this.#addresses.size)
-    const mostMs = Math.max(this.#aloneGapMs, SILENCE_SHARE * (now - since), SILENT_MS_PER_HANDSHAKE * handshakes)
+    const mostMs = Math.max(
+      this.#aloneGapMs,
+      SILENCE_SHARE * (now - since),
+      (SILENT_MS_PER_HANDSHAKE + this.#parts.budget.graceMs) * handshakes,
+    )
     const leastMs = this.#silence === undefined ? Math.min(REFUTED_WITHIN_MS, mostMs / 2) : mostMs / 2
     return { since, retryAt: later(now, leastMs + (mostMs - leastMs) * fraction(this.#parts.nonces)) }
   }
 
+  /** An early round only looks for members that are missing. Newcomers always compare, since a cold start leaves lists incomplete. */
+  #includesMembers(now: Instant): boolean {
+    const { members, nonces } = this.#parts
+    if (now < (this.#plannedAt as Instant)) return false
+    const isNew = now - (this.#join.eagerSince ?? now) < 2 * SECOND_ROUND_MS
+    return isNew || members.peers.length <= FEW_MEMBERS || fraction(nonces) * members.peers.length < FEW_MEMBERS
+  }
+
   #withFewMembers(addresses: readonly Address[], entries: readonly Entry[]): readonly Address[] {
-    const alive = entries.flatMap(({ shown, verdict }) =>
-      shown && verdict === 'alive' && this.has(shown.address) ? addressText(shown.address) : [],
+    const listed = entries.flatMap(({ shown, verdict }) =>
+      shown && verdict !== 'gone' && this.has(shown.address) ? addressText(shown.address) : [],
     )
-    const limit = this.#isRetry ? 0 : MEMBER_SEEDS_LIMIT
-    if (alive.length <= limit) return addresses
-    for (const key of sample(this.#parts.nonces, alive, limit - this.#chosen.size, () => true)) this.#chosen.add(key)
-    const skipped = new Set(alive.filter((key) => !this.#chosen.has(key)))
+    const limit = this.#memberSeeds
+    if (listed.length <= limit) return addresses
+    for (const key of sample(this.#parts.nonces, listed, limit - this.#chosen.size, () => true)) this.#chosen.add(key)
+    if (!this.#hasLostSeed()) this.#silence = undefined
+    const skipped = new Set(listed.filter((key) => !this.#chosen.has(key)))
     return addresses.filter((address) => !skipped.has(addressText(address)))
   }
 

@@ -467,6 +467,7 @@ export class MemberRules {
     const { lostAt } = entry.reachability
     if (previous === undefined && lostAt !== undefined) this.#onReturn(lostAt, now)
     const sameLifeSuspect = wasSuspect && !replaces
+    if (sameLifeSuspect) suspicions.refutedAt = now
     if (claim.state === 'suspect') {
       this.#beginSuspicion(entry, update, now, sameLifeSuspect)
       return 'suspicion'

@@ -41,6 +41,8 @@ export const REFUSALS_WANTED = 2
 const NOBODY: ReadonlySet<string> = new Set<string>()
 
 export class Suspicions {
+  /** When a suspect last refuted. */
+  refutedAt: number = -Infinity
   readonly #settings: Settings
   readonly #members: MemberTable
   /** Key: name. Bound: the members with the verdict `suspect`. */

@@ -15,14 +15,20 @@ describe('Reply times', () => {
       [900, FULL.probeTimeoutMs],
       [7, 7],
     ]) {
-      for (let count = 0; count < 100; count++) times.onProbe(tookMs)
+      for (let count = 0; count < 100; count++) times.onProbe(`m${count % 2}`, tookMs)
       expect(times.peerMs).toBeCloseTo(expected, 0)
     }
   })
 
+  it('P5 do not follow one slow peer', () => {
+    const times = replyTimes()
+    for (const peer of 'bbcbdbbc') times.onProbe(peer, peer === 'b' ? 400 : 1)
+    expect(times.peerMs).toBeLessThan(3)
+  })
+
   it('O3 grow beyond their limits under overload', () => {
     const times = replyTimes({ graceMs: 2000 })
-    times.onProbe(900)
+    for (const peer of 'bc') times.onProbe(peer, 900)
     expect([times.peerMs, times.newcomerMs]).toEqual([2500, 2500])
   })
 

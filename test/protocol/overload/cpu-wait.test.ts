@@ -1,14 +1,10 @@
 import { describe, expect, it, vi } from 'vitest'
 import { CpuWait } from '../../../src/protocol/overload/cpu-wait.ts'
 
-/** The estimate after each wake-up. Before each, the process has used `usedMs` of CPU time. */
+/** The estimate after each wake-up. Of each delay, `usedMs` were no wait. */
 function estimates(delays, { everyMs = 313, usedMs = 0 } = {}) {
-  let cpuMs = 5000
-  const wait = new CpuWait(() => cpuMs)
-  return delays.map((lateMs, index) => {
-    cpuMs += usedMs
-    return wait.onWakeUp(lateMs, index * everyMs)
-  })
+  const wait = new CpuWait((lateMs) => Math.max(0, lateMs - usedMs))
+  return delays.map((lateMs, index) => wait.onWakeUp(lateMs, index * everyMs))
 }
 
 describe('O1 The wait for a CPU', () => {
@@ -33,20 +29,15 @@ describe('O1 The wait for a CPU', () => {
     expect(estimates([100, 100, 100], { usedMs })).toEqual([0, 0, expected])
   })
 
-  it('is not explained by CPU time from before a punctual wake-up', () => {
-    expect(estimates([0, 100, 0, 100, 0, 100], { usedMs: 45 }).at(-1)).toBe(55)
-  })
-
   it('is forgotten after 4 s', () => {
     expect(estimates([50, 50, 50, 0, 0], { everyMs: 999 })).toEqual([0, 0, 50, 50, 50])
     expect(estimates([50, 50, 50, 0, 0], { everyMs: 1000 })).toEqual([0, 0, 50, 50, 0])
   })
 
-  it('reads the CPU time ten times a second while timers are punctual', () => {
-    const cpuTime = vi.fn(() => 0)
-    const wait = new CpuWait(cpuTime)
-    cpuTime.mockClear()
+  it('takes no system call while timers are punctual', () => {
+    const measure = vi.fn(() => 0)
+    const wait = new CpuWait(measure)
     for (let now = 0; now < 1000; now++) wait.onWakeUp(1, now)
-    expect(cpuTime).toHaveBeenCalledTimes(10)
+    expect(measure).not.toHaveBeenCalled()
   })
 })

@@ -5,7 +5,7 @@ import { tables } from '../support.ts'
 /** The function that it returns wakes a member ten times a second, and returns the events. */
 function member() {
   const { budget, outbox } = tables()
-  const overload = new Overload({ budget, outbox }, () => 0)
+  const overload = new Overload({ budget, outbox }, (lateMs) => lateMs)
   let now = 13
   return (forMs, { lateMs = 80, sends = true } = {}) => {
     for (const until = now + forMs; now < until; now += 100) {
