@@ -43,6 +43,7 @@ function keepGossiping(sim, host) {
 
 /** Throttles m0, as a CPU limit does. */
 async function stutter(sim, forMs) {
+  sim.busy('m0', HOUR_MS, { lateMs: 0.001, datagramMs: 0 })
   for (const until = sim.now + forMs; sim.now < until; await sim.run(317)) sim.pause('m0', 293)
 }
 

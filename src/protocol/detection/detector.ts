@@ -296,7 +296,7 @@ export class Detector {
     if (helper === undefined) this.#ackDelays.onAck(probe, sequence, now)
     this.#close(probe)
     this.#answeredAt = now
-    if (helper !== undefined || sequence !== probe.sequence) this.#parts.replyTimes.onLoss(now)
+    if (helper !== undefined || sequence !== probe.sequence) this.#parts.replyTimes.onLoss()
     this.search.onAck(probe.target)
     if (helper === undefined) this.#reachedVia.delete(probe.target)
     else this.noteHelper(probe.target, helper)
@@ -558,10 +558,12 @@ export class Detector {
     const { settings, members, suspicions, writer, helperRandom, counters, budget, replyTimes } = this.#parts
     const { sequence, target, targetInstance, address } = probe
     const entry = members.get(target)
-    this.#ping(probe, entry, now)
+    // Its witnesses together could bury a suspect that is only slow.
+    const isSpared = entry?.verdict === 'suspect' && !replyTimes.isLossy
+    if (!isSpared || probe.pingedAt < now) this.#ping(probe, entry, now)
     const mayHelp = (peer: Entry): boolean => peer.name !== target && peer.verdict === 'alive'
-    // Its first accuser has used all helpers, and each witness adds other paths. Together they could bury a suspect that is only slow.
-    const isOneEnough = entry?.verdict === 'suspect' && (suspicions.areMany || !replyTimes.isLossy(now))
+    // Its first accuser has used all helpers, and each witness adds other paths.
+    const isOneEnough = isSpared || (suspicions.areMany && entry?.verdict === 'suspect')
     const helpers = [...sample(helperRandom, members.peers, isOneEnough ? Math.min(1, settings.indirectProbes) : settings.indirectProbes, mayHelp)]
     // Where only a few reach it, chance would find them now and then, and suspect it in between.
     const known = members.get(this.#reachedVia.get(target) ?? '')

@@ -38,8 +38,9 @@ const FIRST_WAIT = 0.1
  */
 const LONGER_BY = 1.5
 
-/** The same while no packets are lost: the newcomer is probably busy with the pings of all others. */
+/** The same among so many members, while no packets are lost: the newcomer is probably busy with the pings of all others. */
 const LOSSLESS_LONGER_BY = 4
+const CROWD = 12
 
 /** But it is no more than this many times `requestTimeoutMs`. */
 const PATIENCE = 10
@@ -197,7 +198,7 @@ export class ProofOfLife {
     const { update, terms: { isAhead, isKnownToOthers = false }, others, askedAt } = unproven
     const tookMs = sequence === unproven.sequence ? now - askedAt : undefined
     if (tookMs !== undefined) this.#parts.replyTimes.onValidation(tookMs)
-    else this.#parts.replyTimes.onLoss(now)
+    else this.#parts.replyTimes.onLoss()
     this.#parts.budget.refund('validation', now)
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
     return { updates: [update, ...others], askedAt, isKnownToOthers, tookMs }
@@ -264,7 +265,7 @@ export class ProofOfLife {
       unproven.credit -= price
       const isFirst = unproven.asked++ === 0
       if (isFirst) unproven.askedAt = now
-      else unproven.waitMs *= replyTimes.isLossy(now) ? LONGER_BY : LOSSLESS_LONGER_BY
+      else unproven.waitMs *= replyTimes.isLossy || members.size < CROWD ? LONGER_BY : LOSSLESS_LONGER_BY
       unproven.waitMs = Math.max(replyTimes.newcomerMs, Math.min(unproven.waitMs, PATIENCE * settings.requestTimeoutMs))
       unproven.askAt = later(now, unproven.waitMs)
       writer.limited(claim.address, questionTo(claim, isFirst ? sequence : retryOf(sequence), members.digest(now)))

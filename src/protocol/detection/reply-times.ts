@@ -4,14 +4,13 @@
  * A peer's own round trip is not enough. In a large cluster it is sampled once in minutes, and a new peer has none.
  */
 import type { Settings } from '../settings/settings.ts'
-import type { Instant } from '../types.ts'
 import { type RoundTrip, timeoutOf, withSample } from './round-trip.ts'
 
 /** What a real process that has just started needs for one ack. */
 const COLD_ACK_MS = 1
 
-/** Probe intervals for which loss is expected to recur. */
-const LOSS_MEMORY_INTERVALS = 60
+/** So many first pings in a row are hardly ever acked at 20 % loss. */
+const LOSSLESS_AFTER = 12
 
 export interface ReplyTimesParts {
   readonly settings: Settings
@@ -23,7 +22,7 @@ export class ReplyTimes {
   readonly #parts: ReplyTimesParts
   #probes: RoundTrip | undefined
   #latest: { readonly peer: string; readonly tookMs: number } | undefined
-  #lostAt = -Infinity
+  #acksSinceLoss = Infinity
   #validations: RoundTrip | undefined
 
   constructor(parts: ReplyTimesParts) {
@@ -46,17 +45,18 @@ export class ReplyTimes {
   }
 
   /** Whether retries have lately helped. If not, a silent peer is dead or behind, and more packets would only bury it. */
-  isLossy(now: Instant): boolean {
-    return now - this.#lostAt < LOSS_MEMORY_INTERVALS * this.#parts.settings.probeIntervalMs
+  get isLossy(): boolean {
+    return this.#acksSinceLoss < LOSSLESS_AFTER
   }
 
   /** A retry or a helper has got the ack that the first ping did not. */
-  onLoss(now: Instant): void {
-    this.#lostAt = now
+  onLoss(): void {
+    this.#acksSinceLoss = 0
   }
 
   /** A delay counts as far as two peers in a row show it, so that one slow peer does not hold up the retries to all. */
   onProbe(peer: string, tookMs: number): void {
+    this.#acksSinceLoss++
     const before = this.#latest
     this.#latest = { peer, tookMs }
     if (before !== undefined && before.peer !== peer)
@@ -64,6 +64,7 @@ export class ReplyTimes {
   }
 
   onValidation(tookMs: number): void {
+    this.#acksSinceLoss++
     this.#validations = withSample(this.#validations, Math.min(this.#parts.settings.probeIntervalMs, tookMs))
   }
 }

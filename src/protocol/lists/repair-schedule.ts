@@ -4,7 +4,7 @@ import type { Healing } from '../members/healing.ts'
 import { type Entry, MANY_CHANGES, type MemberTable } from '../members/table.ts'
 import { quietBeforeRepairMs } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
-import { type Random, sample } from '../tools/random.ts'
+import { fraction, type Random, sample } from '../tools/random.ts'
 import { type Digest, type Instant, later } from '../types.ts'
 import { SEEDS_MEET_MS } from './seed-rounds.ts'
 
@@ -108,13 +108,17 @@ export class RepairSchedule {
 
   /** Whether a backlog calls for a repair now. One repair carries what gossip needs dozens of packets for. */
   takeDue(now: Instant): boolean {
-    const { queue, settings, healing } = this.#parts
+    const { queue, settings, healing, nonces } = this.#parts
     const hasBacklog = (queue.hasBacklog || healing.isActive(now)) && this.#eagerSince !== undefined
     if (!hasBacklog && this.#backlog === undefined) return false
     const awaitsReturns = this.#awaitsReturns(now)
     const gapMs = Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs)
     const nextAt = later(now, gapMs / (awaitsReturns ? HEALING_SPEEDUP : 1))
-    const backlog = (this.#backlog ??= { at: awaitsReturns ? later(now, (nextAt - now) / 2) : nextAt, left: 0 })
+    // A heal begins everywhere at once. With jitter, fewer pings cross and more counter-pings are of use.
+    const backlog = (this.#backlog ??= {
+      at: awaitsReturns ? later(now, (nextAt - now) * fraction(nonces)) : nextAt,
+      left: 0,
+    })
     if (hasBacklog) backlog.left = REPAIRS_AFTER_BACKLOG
     if (now < backlog.at) return false
     backlog.at = nextAt

@@ -108,14 +108,9 @@ export class SeedRounds {
     return this.#addresses.has(addressText(address))
   }
 
-  /**
-   * Whether a silent seed gets more than one handshake in a round. A known one does not if it is probed as failed (H2), or if many
-   * others contact it too: it may be silent because of them.
-   */
+  /** Whether a silent seed gets more than one handshake in a round. A known one may be silent because so many contact it. */
   isRetried(address: Address): boolean {
-    const { members } = this.#parts
-    const name = this.#occupants.get(addressText(address))
-    return name === undefined || (members.peers.length <= FEW_MEMBERS && !members.failed.has(name))
+    return this.#parts.members.peers.length <= FEW_MEMBERS || !this.#occupants.has(addressText(address))
   }
 
   start(now: Instant): void {

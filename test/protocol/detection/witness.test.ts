@@ -114,7 +114,7 @@ describe('A member that hears of a suspicion', () => {
     member.gossip('b', update('c', { state: 'suspect' }, 'b'))
     member.run(900)
     const asked = ofKind(member.sent, 'ping').filter(({ message }) => message.target === 'c')
-    expect(asked.length).toBeGreaterThanOrEqual(3)
+    expect(asked.length).toBeGreaterThanOrEqual(2)
     expect(asked.some(({ connectedPing }) => connectedPing !== undefined)).toBe(true)
     for (const { packet } of asked) expect(readUpdates(packet.updates).map(({ claim: { name, state } }) => `${name} ${state}`)).toContain('c suspect')
   })
