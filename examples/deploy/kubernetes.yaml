@@ -50,6 +50,9 @@ spec:
       containers:
         - name: hello
           image: hello:1 # yours
+          resources:
+            requests:
+              cpu: 50m # for rollcall, and the least that a limit must leave it; add your service's share
           env:
             - name: NAME
               valueFrom:

@@ -72,7 +72,8 @@ describe('A member that others have removed', () => {
   it.each([10_000, 75_000])('is told so once, and how long it stood still or was cut off (%i ms)', async (forMs) => {
     const seconds = expect.stringContaining(`for ${forMs / 1000}.`)
     expect(await warningsAfter(forMs, (sim) => sim.pause('m3', forMs))).toEqual([seconds])
-    expect(await warningsAfter(forMs, (sim) => sim.partition(['m3']))).toEqual([seconds])
+    // The silence lasts from the last ack before the partition to the first after it.
+    expect(await warningsAfter(forMs, (sim) => sim.partition(['m3']))).toEqual([expect.stringMatching(`for (${forMs / 1000}|${forMs / 1000 + 1})\\.`)])
   })
 
   it('is told nothing where another was cut off for a moment, and had removed all', async () => {

@@ -1,4 +1,5 @@
 /** The measurements as text. */
+import { bounds } from '../../../src/index.ts'
 import { type AgreementRow, CHANGES } from './agreement.ts'
 import type { DatagramRow } from './datagrams.ts'
 import type { DeathsRow } from './deaths.ts'
@@ -31,11 +32,11 @@ export function datagramTable(rows: readonly DatagramRow[]): string {
   return [`${'microseconds'.padEnd(width)}  median    95 %`, ...lines].join('\n')
 }
 
-export const DEATHS_HEAD = '| members | death | median, ms | 99 % | longest | false positives |\n| ---: | --- | ---: | ---: | ---: | ---: |'
+export const DEATHS_HEAD = '| members | death | median, ms | 99 % | longest | tolerated stall | false positives |\n| ---: | --- | ---: | ---: | ---: | ---: | ---: |'
 
 export function deathsLine({ members, death, profile, loss, talking, medianMs, mostMs, worstMs, removedAlive }: DeathsRow): string {
   const setting = `${profile === undefined ? '' : `, \`${profile}\``}${loss === undefined ? '' : `, ${100 * loss} % loss`}`
-  return `| ${members} | ${death}${setting}${talking ? ', while services talk' : ''} | ${[medianMs, mostMs, worstMs, removedAlive].map(grouped).join(' | ')} |`
+  return `| ${members} | ${death}${setting}${talking ? ', while services talk' : ''} | ${[medianMs, mostMs, worstMs, bounds({ members, profile }).toleratedStallMs ?? 0, removedAlive].map(grouped).join(' | ')} |`
 }
 
 export const BROADCASTS_HEAD = '| members | loss | missed | twice | median, ms | 99 % | longest | packets a member |\n| ---: | ---: | ---: | ---: | ---: | ---: | ---: | ---: |'

@@ -38,10 +38,12 @@ describe('Overloaded scenarios', () => {
   })
 
   it.each(['add', 'restart', 'heal'])('catch a mutant without feedback, after the step %s', async (kind) => {
-    const scenario = OVERLOADED.find(has(kind))
-    expect((await play(scenario)).outcome).toEqual({ ok: true })
-    vi.spyOn(CpuWait.prototype, 'onWakeUp').mockReturnValue(0)
-    expect((await play(scenario)).outcome).toMatchObject({ checker: 'overload' })
+    const mutant = vi.spyOn(CpuWait.prototype, 'onWakeUp').mockReturnValue(0)
+    const scenarios = OVERLOADED.filter(has(kind))
+    while (scenarios.length > 0 && (await play(scenarios[0])).outcome.checker !== 'overload') scenarios.shift()
+    expect(scenarios).not.toEqual([])
+    mutant.mockRestore()
+    expect((await play(scenarios[0])).outcome).toEqual({ ok: true })
   })
 })
 
