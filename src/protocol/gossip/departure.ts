@@ -10,7 +10,7 @@ import type { Sequences } from '../detection/probe.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
-import { lingerMs, updateSends } from '../settings/formulas.ts'
+import { drainMs, lingerMs, updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { type Random, sample } from '../tools/random.ts'
 import {
@@ -21,6 +21,8 @@ import {
 export const AT_ONCE = 4
 /** Milliseconds between two groups: about two round-trip times of a local network. */
 export const SPACING_MS = 20
+/** The same once the silence has lasted {@link drainMs}, and is an outage rather than loss. */
+const OUTAGE_SPACING_MS = 200
 export const ACKS_WANTED = 3
 
 /** Probe intervals after which one ack is enough. */
@@ -84,8 +86,9 @@ export class Departure {
     if (now >= this.#deadline && this.#sends > 0) return this.#end(false)
     if (now < this.#nextAt) return
     if (this.#triedMs >= lingerMs(this.#parts) && this.#lingersUntil() === undefined) return this.#end(false)
-    this.#triedMs += SPACING_MS
-    this.#nextAt = later(now, SPACING_MS)
+    const spacingMs = this.#triedMs < drainMs(this.#parts.settings) ? SPACING_MS : OUTAGE_SPACING_MS
+    this.#triedMs += spacingMs
+    this.#nextAt = later(now, spacingMs)
     const { members, random } = this.#parts
     const silent = sample(random, members.peers, AT_ONCE, (peer) => !this.#acknowledged.has(peer.name))
     const told = silent.length > 0 ? silent : sample(random, members.peers, AT_ONCE, () => true)
