@@ -19,7 +19,7 @@ import { HIGH_WATER_MARK, LOW_WATER_MARK, PUBLISH_WINDOW, STALL_TIMEOUT_MS, SUBS
 const BEHIND_SHARE = 1 / 4
 
 /** A message takes at least this much of a burst, which bounds the handler calls that a request waits behind. */
-const LEAST_BURST_BYTES = 32
+const LEAST_BURST_BYTES = 64
 
 type StreamStates = Pick<Streams, 'progressAt' | 'isSilent' | 'isBehind' | 'inFlightBytes'>
 
@@ -129,7 +129,8 @@ export class Publisher {
     for (const recipient of this.#recipients.values()) {
       if (!wants(recipient, topic)) continue
       const restOfBurst = LOW_WATER_MARK - recipient.burst.bytes
-      window = Math.min(window, restOfBurst >= 0 ? restOfBurst : this.#markOf(recipient, now) / 2)
+      const isInBurst = restOfBurst >= 0 && !this.#streams.isSilent(recipient.name)
+      window = Math.min(window, isInBurst ? restOfBurst : this.#markOf(recipient, now) / 2)
     }
     this.#emit({ type: 'drained', topic, all: this.#congested.size === 0 && this.#holds.size === 0, window })
   }
@@ -279,8 +280,10 @@ export class Publisher {
   }
 
   #updateCongestion(recipient: Recipient, now: Instant): void {
-    const { name, burst } = recipient
-    const ownMark = burst.bytes <= LOW_WATER_MARK ? HIGH_WATER_MARK : this.#markOf(recipient, now)
+    const { name, burst, held } = recipient
+    // Requests overtake what is held, so a burst waits for the peer's subscriptions.
+    const isExempt = held === undefined && burst.bytes <= LOW_WATER_MARK
+    const ownMark = isExempt ? HIGH_WATER_MARK : this.#markOf(recipient, now)
     // Many subscribers of different topics could exhaust the total while each stays below its own mark.
     const mark = this.#channel.totalBytes > TOTAL_QUEUE_LIMIT / 2 ? 0 : ownMark
     if (this.#backlogOf(recipient) <= mark) {

@@ -117,8 +117,8 @@ it.each([
 describe('Awaited publishes for a slow handler', () => {
   it.each([
     { count: 250, handlerMs: 20 },
-    { count: 400, handlerMs: 7, options: { ...THREAD, ...WITH_KEYS } },
-    { count: 300, handlerMs: 11, peers: 4, roundTripMs: 37 },
+    { count: 256, handlerMs: 7, options: { ...THREAD, ...WITH_KEYS } },
+    { count: 233, handlerMs: 11, peers: 4, roundTripMs: 37 },
   ])('do not wait in bursts of $count small messages', async (row) => {
     await using sim = await started(row)
     for (const burst of [1, 2, 3]) {
@@ -128,6 +128,25 @@ describe('Awaited publishes for a slow handler', () => {
       await sim.run(1.2 * row.count * row.handlerMs)
       expect(sim.seen.messages).toBe(burst * row.count * (row.peers ?? 1))
     }
+  })
+
+  it.each([450, 560, 620])('leave room for a request that follows %i small messages', async (count) => {
+    await using sim = await started({ handlerMs: 20 })
+    await sim.settle(sim.load.publish(count, 1))
+    expect(await sim.settle(sim.cluster('m0').ask('m1', 'ping'))).toBe('pong')
+  })
+
+  it('are not overtaken by a request that follows the first burst', async () => {
+    await using sim = await started({})
+    const [subscriber, publisher] = [sim.cluster('m0'), sim.cluster('m1')]
+    let handled = 0
+    subscriber.topic('back').subscribe(() => void handled++)
+    subscriber.on('message', ({ reply }) => reply(handled))
+    const job = async () => {
+      for (const number of range(250)) await publisher.topic('back').publish(number)
+      return publisher.ask('m0', 'how many?')
+    }
+    expect(await sim.settle(job())).toBe(250)
   })
 
   it('leave room for requests once they are sustained', async () => {
