@@ -5,7 +5,7 @@ import { drainMs } from '../../protocol/settings/formulas.ts'
 import { type Claim, hasFeature, type Instant, later } from '../../protocol/types.ts'
 import { type Channel, type ChannelHandlers, CHANNELS, costOf } from '../streams/channel.ts'
 import { STREAMS, type Streams } from '../streams/layer.ts'
-import { MESSAGE_OVERHEAD } from '../streams/limits.ts'
+import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import type { DirectEvent, Outbound, Sender } from './commands.ts'
 import { decodeFrame, encodeFrame, frameType } from './frames.ts'
 import { OwedReplies, REPLIES_FOLLOW } from './owed-replies.ts'
@@ -21,6 +21,8 @@ export interface StreamedParts extends LayerContext<DirectEvent> {
 }
 
 export class StreamedMessages implements ChannelHandlers, Task {
+  /** `send()` has no promise to await, so a program may end right after a burst. */
+  readonly lastBurst: number = LAST_BURST_LIMIT
   readonly owed: OwedReplies
   readonly #parts: StreamedParts
   readonly #streams: Streams

@@ -14,6 +14,11 @@ export const CHANNELS = { messaging: 0, topics: 1, presence: 2 } as const
 
 /** Handlers may write to any channel. */
 export interface ChannelHandlers {
+  /**
+   * Datagrams that may leave for one peer when this member ends with messages queued on this channel. The default is
+   * the most credit that a receiver grants, since more can delay a slow one's probes.
+   */
+  readonly lastBurst?: number
   /** Called at most once for each message, in the order in which the peer wrote them. */
   onMessage(from: Claim, data: Uint8Array, now: Instant): void
   /** The peer's process has received these messages. */

@@ -16,7 +16,7 @@ import { isFull } from './chunks.ts'
 import { type Ack, type Segment, segmentCapacity, segmentsPerDatagram, type StreamMessage, successor } from './codec.ts'
 import type { Endpoint } from './endpoint.ts'
 import { type Checkpoint, Grant } from './grant.ts'
-import { CREDIT_LIFETIME_MS, DEPARTED_REASSEMBLY_MS, LAST_BURST_LIMIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
+import { CREDIT_LIFETIME_MS, DEPARTED_REASSEMBLY_MS, MAX_CREDIT, NO_PATH_MS, REASSEMBLY_LIMIT } from './limits.ts'
 import { NO_FLIGHT } from './path.ts'
 import { Receiver } from './receiver.ts'
 import { Sender } from './sender.ts'
@@ -223,7 +223,9 @@ export class Connection {
 
   /** For a member that is ending and cannot wait for credit. */
   sendLastBurst(now: Instant): void {
-    for (const segment of this.#sender?.lastBurst(LAST_BURST_LIMIT, now) ?? []) this.#transmit(segment, now)
+    const inUse = [...this.#endpoint.channels.values()].filter((channel) => channel.queuedBytes(this.#peer.name) > 0)
+    const limit = Math.max(MAX_CREDIT, ...inUse.map(({ handlers }) => handlers.lastBurst ?? 0))
+    for (const segment of this.#sender?.lastBurst(limit, now) ?? []) this.#transmit(segment, now)
   }
 
   /** Gives back all that it holds of the endpoint. */

@@ -9,6 +9,9 @@ import { DEPARTED_LIMIT, UNLISTED_LIMIT, UNLISTED_MS } from './limits.ts'
 /** The member table reports no changes of unlisted peers, so it is polled. */
 const POLL_MS = 100
 
+/** A sender that still runs retransmits more often than this. */
+const SILENT_MS = 3000
+
 interface Held<Datagram> {
   readonly sender: Instance
   readonly datagram: Datagram
@@ -38,6 +41,7 @@ export class UnlistedDatagrams<Datagram> {
 
 interface UnlistedSender extends Origin {
   readonly since: Instant
+  readonly heardAt: Instant
   readonly channels: Set<ChannelHandlers>
   /** Kept, because the news of its end has no metadata. */
   claim?: Claim | undefined
@@ -63,9 +67,10 @@ export class UnlistedSenders {
     const entry = this.#context.members.get(name)
     if (this.#ended.has(instance) || this.#context.members.member(origin.sender) !== undefined) return
     if (entry?.shown !== undefined && entry.listings > 0 && isFormerInstance(origin.sender, entry.shown)) return
-    if (!this.#pending.has(instance) && this.#pending.size < UNLISTED_LIMIT)
-      this.#pending.set(instance, { ...origin, since: now, channels: new Set() })
-    this.#pending.get(instance)?.channels.add(channel)
+    if (!this.#pending.has(instance) && this.#pending.size >= UNLISTED_LIMIT) return
+    const pending = this.#pending.get(instance) ?? { ...origin, since: now, channels: new Set<ChannelHandlers>() }
+    pending.channels.add(channel)
+    this.#pending.set(instance, { ...pending, heardAt: now })
   }
 
   onPeer({ type, claim }: PeerEvent): void {
@@ -81,7 +86,7 @@ export class UnlistedSenders {
   duties(now: Instant): void {
     this.#pollAt = undefined
     for (const [instance, pending] of this.#pending) {
-      const { sender, from, since, channels } = pending
+      const { sender, from, since, heardAt, channels } = pending
       const { name, incarnation } = sender
       const entry = this.#context.members.get(name)
       const last = entry?.claim.instance === instance ? entry.claim : undefined
@@ -91,7 +96,8 @@ export class UnlistedSenders {
       this.#pending.delete(instance)
       // The connection of that name may belong to another instance.
       const peer = entry === undefined || (last !== undefined && !entry.isListed) ? pending.claim : undefined
-      if (peer !== undefined) {
+      // A running sender retransmits, so its messages can follow its join.
+      if (peer !== undefined && (hasEnded || now - heardAt >= SILENT_MS)) {
         this.#ended.set(instance, true)
         for (const channel of channels) channel.onUnlisted?.(peer)
         this.#deliver(peer, now)

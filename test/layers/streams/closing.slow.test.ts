@@ -107,15 +107,39 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('Closing, %s:', (_t
     expect(log).toEqual(['gap m0'])
   })
 
-  it("a topic's last burst is as large as that of direct messages", async () => {
-    await using sim = await started(3)
-    const [log, topic] = [record(sim.cluster('m1')), sim.cluster('m0').topic('t')]
-    const messages = range(300).map((number) => String(number).padEnd(900))
-    await sim.settle(topic.publish('first'))
-    await sim.run(123)
-    for (const message of messages) void topic.publish(message)
+  it('a first publish before close() does not flood the peers that do not subscribe', async () => {
+    await using sim = await started(12)
+    const { sent } = sim.stats().network
+    for (const _ of range(50)) void sim.cluster('m0').topic('t').publish(new Uint8Array(20_000))
     await sim.settle(sim.cluster('m0').close())
-    await sim.run(500)
-    expect(log).toEqual(['first', ...messages])
+    await sim.run(123)
+    expect(sim.stats().network.sent - sent).toBeLessThan(11 * 200)
+  })
+
+  it('the messages of a running newcomer follow its join, however late', async () => {
+    const service = ({ name, cluster }) => {
+      if (name === 'job') void cluster.start().then(() => cluster.send('m3', 'hi'))
+    }
+    await using sim = await started(4, { suspicionFactor: 20 }, { service })
+    const log = []
+    sim.cluster('m3').on('join', ({ name }) => log.push(name))
+    sim.cluster('m3').on('message', ({ data }) => log.push(data))
+    sim.add('job')
+    sim.cut(['m3'], ['job', 'm0', 'm1', 'm2'])
+    await sim.run(12_345)
+    sim.heal()
+    await sim.run(9000)
+    expect(log).toEqual(['job', 'hi'])
+  })
+
+  it('a leaver that nobody answers slows down', async () => {
+    await using sim = await started(8, { suspicionFactor: 20 })
+    sim.partition(['m0'])
+    const left = sim.cluster('m0').leave({ timeoutMs: 25_000 })
+    await sim.run(7123)
+    const { sent } = sim.stats().network
+    await sim.run(10_000)
+    expect(sim.stats().network.sent - sent).toBeLessThan(1000)
+    await sim.settle(left)
   })
 })

@@ -140,7 +140,7 @@ describe('Awaited publishes for a slow handler', () => {
     await using sim = await started({})
     const [subscriber, publisher] = [sim.cluster('m0'), sim.cluster('m1')]
     let handled = 0
-    subscriber.topic('back').subscribe(() => void handled++)
+    subscriber.topic('back').subscribe(() => handled++)
     subscriber.on('message', ({ reply }) => reply(handled))
     const job = async () => {
       for (const number of range(250)) await publisher.topic('back').publish(number)
