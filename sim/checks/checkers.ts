@@ -44,72 +44,43 @@ import { suspicionLeastChecker } from './suspicion-least.ts'
 import { turnChecker } from './turn.ts'
 import type { WaiverCounts, WaivingChecker } from './waivers.ts'
 
-interface CheckerEntry {
-  /** What it demands of the members: a clause, for tables. */
-  readonly demands: string
-  /** Makes its checkers, for one run. Undefined for rules that are not judged while a run goes on. */
-  readonly make?: (() => Checker | readonly Checker[]) | undefined
-}
+/** Makes the checkers of a rule, for one run. Undefined for rules that are not judged while a run goes on. */
+type CheckerFactory = (() => Checker | readonly Checker[]) | undefined
 
 /** Every rule that runs are held to. The checker of each is in a file of its name in this folder. */
-export const CHECKERS: Readonly<Record<CheckerName, CheckerEntry>> = {
-  incarnation: { make: incarnationChecker, demands: 'the claim that an observer holds about a name only rises while it holds one' },
-  return: { make: returnChecker, demands: 'no removed member returns without a higher claim' },
-  'self-belief': { make: selfBeliefChecker, demands: 'no running member considers itself removed' },
-  'suspicion-least': {
-    make: suspicionLeastChecker, demands: 'a member that removes another has suspected that instance for the minimum time, by its own clock, unless another process has acked at its address',
-  },
-  blameless: {
-    make: blamelessChecker,
-    demands: 'a running member is removed only with a cause: since the suspicion can have arisen, datagrams between it and other members failed, or it or the observer stalled',
-  },
-  story: {
-    make: () => [storyChecker(), onePerAddressChecker(), answeredChecker()],
-    demands: 'events and `members()` agree at every event, the events about a name or an address come in their order, and only a process that has answered joins',
-  },
-  budget: { make: budgetChecker, demands: 'datagrams, gossip, pages and remembered names stay within their limits' },
-  repair: { make: repairChecker, demands: 'anti-entropy does not run between identical lists' },
-  answer: { make: answerChecker, demands: 'a stale claim is answered with the newer one' },
-  heal: { make: healChecker, demands: 'failed members are probed in case they are back' },
-  turn: {
-    make: turnChecker,
-    demands: 'probes go round-robin: each member is probed again within 2 (2n - 1) intervals, or twice that where local health has stretched them',
-  },
-  namesake: { make: namesakeChecker, demands: 'two processes in a name conflict do not take the name from each other forever' },
-  calm: { make: calmChecker, demands: 'after convergence in the fault-free phase, no running member is removed' },
-  flapping: {
-    make: flappingChecker,
-    demands: 'a member that is unreachable at its advertised address joins each list at most once in ten minutes',
-  },
-  separation: { make: separationChecker, demands: 'only members that seeds connect see one another, so two services stay two' },
-  'ended-lives': {
-    make: endedLivesChecker,
-    demands: 'nobody lists an ended instance for longer than it takes to probe each member in turn and suspect it for the longest time, each doubled',
-  },
-  hung: { make: hungChecker, demands: 'a blocked service stays listed until `hungAfterMs`, and is removed within a second after that' },
-  'at-most-once': { make: atMostOnceChecker, demands: 'no message is delivered twice' },
-  order: { make: orderChecker, demands: 'the direct messages of one sender arrive in order, and so do its topic messages' },
-  delivery: {
-    make: () => [deliveryChecker(), lastRepliesChecker()],
-    demands: 'between members that stay connected, every message arrives intact and every request gets its reply, also from a member that then leaves',
-  },
-  topics: { make: topicsChecker, demands: 'a subscriber gets every message or a gap, and every message if no fault occurs' },
-  'message-progress': { make: messageProgressChecker, demands: 'a message to a listed member arrives within a bound, or there is no path and the user is told' },
-  'presence-progress': { make: presenceProgressChecker, demands: 'a presence change reaches a listed member within a bound, or there is no path and the owner is told' },
-  'lease-progress': { make: leaseProgressChecker, demands: 'a lease gets a holder within a bound once a candidate reaches a majority' },
-  broadcasts: {
-    make: broadcastsChecker,
-    demands: 'a broadcast is delivered once to each instance that was listed by then and stays, and to none that started later',
-  },
+export const CHECKERS: Readonly<Record<CheckerName, CheckerFactory>> = {
+  incarnation: incarnationChecker,
+  return: returnChecker,
+  'self-belief': selfBeliefChecker,
+  'suspicion-least': suspicionLeastChecker,
+  blameless: blamelessChecker,
+  story: () => [storyChecker(), onePerAddressChecker(), answeredChecker()],
+  budget: budgetChecker,
+  repair: repairChecker,
+  answer: answerChecker,
+  heal: healChecker,
+  turn: turnChecker,
+  namesake: namesakeChecker,
+  calm: calmChecker,
+  flapping: flappingChecker,
+  separation: separationChecker,
+  'ended-lives': endedLivesChecker,
+  hung: hungChecker,
+  'at-most-once': atMostOnceChecker,
+  order: orderChecker,
+  delivery: () => [deliveryChecker(), lastRepliesChecker()],
+  topics: topicsChecker,
+  'message-progress': messageProgressChecker,
+  'presence-progress': presenceProgressChecker,
+  'lease-progress': leaseProgressChecker,
+  broadcasts: broadcastsChecker,
   // Counted in each run, and judged by a swarm over all its runs.
-  chance: { demands: 'where packets are lost independently, running members are removed at most three times as often as `bounds` expects' },
+  chance: undefined,
   // Judged by `play`: when the faults are over, and between the steps.
-  convergence: {
-    demands: 'when the faults of a scenario are over, all see the same within `bounds(settings).convergenceMs`, and still do 20 probe intervals and a longest suspicion later',
-  },
-  overload: { demands: 'a cluster that is short of CPU removes no reachable member, and its traffic returns to the idle rate' },
-  endings: { demands: 'a member of a scenario closes by itself only in a name conflict, and only one of the two does' },
-  strangers: { demands: 'nobody lists a member that an attacker forged, and no non-member is sent more than three times the bytes that it has sent' },
+  convergence: undefined,
+  overload: undefined,
+  endings: undefined,
+  strangers: undefined,
 }
 
 export class Checkers implements CheckedWorld {
@@ -120,7 +91,7 @@ export class Checkers implements CheckedWorld {
   readonly #loop: Loop
   readonly #network: Network
   readonly #chance: ChanceChecker = chanceChecker()
-  readonly #checkers: readonly Checker[] = [...Object.values(CHECKERS).flatMap(({ make }) => make?.() ?? []), this.#chance]
+  readonly #checkers: readonly Checker[] = [...Object.values(CHECKERS).flatMap((make) => make?.() ?? []), this.#chance]
   readonly #senders: readonly Checker[] = this.#checkers.filter(({ sent }) => sent !== undefined)
   readonly #samplers: readonly Checker[] = this.#checkers.filter(({ sample }) => sample !== undefined)
   /** Key: host. The present life, or the last. */

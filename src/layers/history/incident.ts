@@ -7,7 +7,6 @@ export const REFUSAL_CAUSES = ['wrong-key', 'wrong-cluster', 'not-allowed'] as c
 
 export type RemovalCause = (typeof REMOVAL_CAUSES)[number]
 export type OwnCause = (typeof OWN_CAUSES)[number]
-export type RefusalCause = (typeof REFUSAL_CAUSES)[number]
 
 /** The cause of an {@link Incident}. The set is open: a later release may add causes. */
 export type IncidentCause =

@@ -179,7 +179,7 @@ const AT_THE_API = new Set(['at-most-once', 'order', 'delivery', 'topics', 'hung
 
 /** Of several checkers of one name, the first. The others have tests of their own. */
 const JUDGED = Object.entries(CHECKERS).filter(([name]) => !AT_THE_API.has(name))
-  .flatMap(([name, { make }]) => (make === undefined ? [] : [[name as CheckerName, () => [make()].flat()[0]] as const]))
+  .flatMap(([name, make]) => (make === undefined ? [] : [[name as CheckerName, () => [make()].flat()[0]] as const]))
 
 describe('Every checker that follows a run', () => {
   it.each(JUDGED)('finds a history that breaks its rule, and accepts one that keeps it: %s', (name, make) => {
