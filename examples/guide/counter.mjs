@@ -1,4 +1,4 @@
-/** The service of the tutorial. It counts requests per path on the owner of that path, and runs one job. */
+/** The tutorial's second service. It counts requests per path on the owner of that path, and runs one job. */
 // #region counter
 import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'

@@ -1,2 +1,3 @@
 /** What the page on testing shows are tests: they run here. */
 import '../../examples/testing.ts'
+import '../../examples/tutorial/pool-test.ts'
