@@ -41,7 +41,7 @@ export interface Bounds {
   readonly detectionMostMs: number
   /**
    * A member survives a stall or an outage of up to this length. A dead host looks the same until then, so it is never detected sooner.
-   * `bounds()` always returns it.
+   * On a long path, subtract two round trips. `bounds()` always returns it.
    */
   readonly toleratedStallMs?: number
   /** How many times each member sends an update. */

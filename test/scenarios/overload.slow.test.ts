@@ -261,3 +261,25 @@ it('A member that holds back for long warns once with the remedy, and has metric
   expect(metric('cpu_wait_seconds')).toBe(0)
   expect(metric('held_back_seconds_total')).toBeCloseTo(heldBackMs / 1000)
 })
+
+it('H3 An overloaded member that is left alone reaches the last of many dead seeds', async () => {
+  const seeds = ['10.0.0.1', ...Array.from({ length: 24 }, (_, index) => `10.0.0.${100 + index}`), '10.0.0.3']
+  await using sim = new Simulation({ seed: 1, members: 2, options: (host) => ({ seeds: host === 'm1' ? seeds : [] }) })
+  await sim.run(5013)
+  sim.busy('m1', HOUR_MS, { lateMs: 50, datagramMs: 0.1 })
+  sim.leave('m0')
+  await sim.run(20_000)
+  sim.add('late')
+  await sim.run(30_000)
+  expect(listing(sim, 'late')).toEqual(['m1'])
+})
+
+it('P5 A stall of a newcomer is not taken for its round trip', async () => {
+  await using sim = await started(16)
+  sim.add('new')
+  await sim.runUntil(() => listing(sim, 'new').length > 0, { withinMs: 1000 })
+  sim.pause('new', 800)
+  await sim.run(3000)
+  expect(listing(sim, 'new')).toHaveLength(16)
+  for (const host of sim.hosts) expect(sim.cluster(host).rtt('new')?.smoothedMs ?? 0).toBeLessThan(50)
+})

@@ -38,9 +38,8 @@ const FIRST_WAIT = 0.1
  */
 const LONGER_BY = 1.5
 
-/** The same among so many members, while no packets are lost: the newcomer is probably busy with the pings of all others. */
-const LOSSLESS_LONGER_BY = 4
-const CROWD = 12
+/** The same where the newcomer is probably busy with the pings of all others. */
+const BURIED_LONGER_BY = 4
 
 /** But it is no more than this many times `requestTimeoutMs`. */
 const PATIENCE = 10
@@ -103,7 +102,7 @@ export interface Proof {
   readonly askedAt: Instant
   /** See {@link Terms}. */
   readonly isKnownToOthers: boolean
-  /** How long it took to answer; undefined if the ack is to a repetition. */
+  /** How long it took to answer; undefined if the ack is late, which may show a busy newcomer rather than the path. */
   readonly tookMs: number | undefined
 }
 
@@ -201,7 +200,8 @@ export class ProofOfLife {
     else this.#parts.replyTimes.onLoss()
     this.#parts.budget.refund('validation', now)
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
-    return { updates: [update, ...others], askedAt, isKnownToOthers, tookMs }
+    const isPrompt = now - askedAt <= FIRST_WAIT * this.#parts.settings.requestTimeoutMs
+    return { updates: [update, ...others], askedAt, isKnownToOthers, tookMs: isPrompt ? tookMs : undefined }
   }
 
   /** Whether this life was asked where it says it is, and has not answered in time. */
@@ -265,7 +265,7 @@ export class ProofOfLife {
       unproven.credit -= price
       const isFirst = unproven.asked++ === 0
       if (isFirst) unproven.askedAt = now
-      else unproven.waitMs *= replyTimes.isLossy || members.size < CROWD ? LONGER_BY : LOSSLESS_LONGER_BY
+      else unproven.waitMs *= replyTimes.mayBuryNewcomer ? BURIED_LONGER_BY : LONGER_BY
       unproven.waitMs = Math.max(replyTimes.newcomerMs, Math.min(unproven.waitMs, PATIENCE * settings.requestTimeoutMs))
       unproven.askAt = later(now, unproven.waitMs)
       writer.limited(claim.address, questionTo(claim, isFirst ? sequence : retryOf(sequence), members.digest(now)))

@@ -12,6 +12,9 @@ const COLD_ACK_MS = 1
 /** So many first pings in a row are hardly ever acked at 20 % loss. */
 const LOSSLESS_AFTER = 12
 
+/** From so many members on, their validations are a burden for a newcomer. */
+const CROWD = 12
+
 export interface ReplyTimesParts {
   readonly settings: Settings
   readonly members: { readonly size: number }
@@ -24,6 +27,7 @@ export class ReplyTimes {
   #latest: { readonly peer: string; readonly tookMs: number } | undefined
   #acksSinceLoss = Infinity
   #validations: RoundTrip | undefined
+  #latestValidationMs: number | undefined
 
   constructor(parts: ReplyTimesParts) {
     this.#parts = parts
@@ -49,6 +53,11 @@ export class ReplyTimes {
     return this.#acksSinceLoss < LOSSLESS_AFTER
   }
 
+  /** Whether a silent newcomer is more likely behind than unlucky: many validate it, acks take time, and none are lost. */
+  get mayBuryNewcomer(): boolean {
+    return this.#parts.members.size >= CROWD && this.newcomerMs >= CROWD * COLD_ACK_MS && !this.isLossy
+  }
+
   /** A retry or a helper has got the ack that the first ping did not. */
   onLoss(): void {
     this.#acksSinceLoss = 0
@@ -63,8 +72,12 @@ export class ReplyTimes {
       this.#probes = withSample(this.#probes, Math.min(tookMs, before.tookMs))
   }
 
+  /** Likewise, one newcomer that stalls does not hold up the next. */
   onValidation(tookMs: number): void {
     this.#acksSinceLoss++
-    this.#validations = withSample(this.#validations, Math.min(this.#parts.settings.probeIntervalMs, tookMs))
+    const beforeMs = this.#latestValidationMs
+    this.#latestValidationMs = tookMs
+    if (beforeMs === undefined) return
+    this.#validations = withSample(this.#validations, Math.min(this.#parts.settings.probeIntervalMs, tookMs, beforeMs))
   }
 }

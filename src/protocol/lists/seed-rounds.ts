@@ -44,7 +44,7 @@ const FEW_MEMBERS = 4
 export interface SeedRoundsParts {
   readonly settings: Settings
   readonly members: MemberTable
-  readonly budget: { readonly graceMs: number }
+  readonly budget: { readonly graceMs: number; readonly cpuWaitMs: number }
   readonly nonces: Random
   /** Sends this member's claim to that address, from so many fresh ports. */
   readonly announce: (to: Address, flows: number, now: Instant) => void
@@ -149,7 +149,11 @@ export class SeedRounds {
     const entries = this.#parts.members.at(new Set(addresses.map(({ host }) => host)))
     this.#watch(entries)
     this.#announce(addresses, entries, now)
-    return hasList ? this.#withFewMembers(addresses, entries) : addresses
+    const wanted = hasList ? this.#withFewMembers(addresses, entries) : addresses
+    if (this.#parts.budget.cpuWaitMs === 0 || wanted.length < 2) return wanted
+    // The budget may not last for a whole round, so each begins elsewhere.
+    const first = below(this.#parts.nonces, wanted.length)
+    return [...wanted.slice(first), ...wanted.slice(0, first)]
   }
 
   /** `name` is undefined if that seed is this member. */
@@ -220,8 +224,11 @@ export class SeedRounds {
   }
 
   #withFewMembers(addresses: readonly Address[], entries: readonly Entry[]): readonly Address[] {
-    const listed = entries.flatMap(({ shown, verdict }) =>
-      shown && verdict !== 'gone' && this.has(shown.address) ? addressText(shown.address) : [],
+    // After a refusal, another process may have the address.
+    const listed = entries.flatMap(({ shown, verdict, suspicion }) =>
+      shown && verdict !== 'gone' && !suspicion?.wasRefused && this.has(shown.address)
+        ? addressText(shown.address)
+        : [],
     )
     const limit = this.#memberSeeds
     if (listed.length <= limit) return addresses

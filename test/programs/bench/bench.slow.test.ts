@@ -49,7 +49,7 @@ describe('The time until all know of a death', () => {
     const row = await measureDeaths({ members: 5, death: 'ended', deaths: 4, seed: 1, talking: false })
     expect(row.medianMs).toBeGreaterThan(0)
     expect(row.worstMs).toBeLessThan(100)
-    expect(deathsLine({ ...row, medianMs: 1234.5, mostMs: 2000, worstMs: 3000 })).toBe('| 5 | ended | 1,235 | 2,000 | 3,000 | 0 |')
+    expect(deathsLine({ ...row, medianMs: 1234.5, mostMs: 2000, worstMs: 3000 })).toBe('| 5 | ended | 1,235 | 2,000 | 3,000 | 2,900 | 0 |')
     expect(deathsCases(true).map(({ members, talking }) => [members, talking]).slice(0, 3)).toEqual([[64, false], [64, true], [8, false]])
   })
 })

@@ -38,6 +38,7 @@ describe('Reply times', () => {
 
   it('V1 replace that guess with measured validations, which do not delay probes', () => {
     const times = replyTimes({ size: 300 })
+    times.onValidation(800)
     times.onValidation(20)
     expect([times.peerMs, times.newcomerMs]).toEqual([0, 60])
   })
