@@ -44,7 +44,11 @@ function keepGossiping(sim, host) {
 /** Throttles m0, as a CPU limit does. */
 async function stutter(sim, forMs) {
   sim.busy('m0', HOUR_MS, { lateMs: 0.001, datagramMs: 0 })
-  for (const until = sim.now + forMs; sim.now < until; await sim.run(317)) sim.pause('m0', 293)
+  for (const until = sim.now + forMs; sim.now < until; await sim.run(317)) {
+    // Sets a timer for the pause to delay.
+    sim.cluster('m0').send('m2', 1)
+    sim.pause('m0', 293)
+  }
 }
 
 /** Lets a host vanish, and expects that it alone is removed, in the promised time. */

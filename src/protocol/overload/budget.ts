@@ -15,6 +15,9 @@ export const FULL_RATE = 4000
 /** Under overload there is still a burst, so that a single event on a busy host is handled as quickly as ever. */
 const OVERLOAD_BURST = 18
 
+/** A packet also costs its receiver a turn on the CPU, and often draws a reply that costs two more. */
+const WAITS_PER_PACKET = 4
+
 /** A probe crosses up to four event loops, and each may wait more than once. */
 const WAITS_PER_PROBE = 8
 
@@ -94,9 +97,10 @@ export class Budget {
     return active * this.#packetMs
   }
 
-  /** Under overload, one packet for every second time that the process gets a CPU, which leaves room for replies. */
   get #packetMs(): number {
-    return this.#cpuWaitMs > 0 ? 2 * this.#cpuWaitMs : 1000 / Math.max(FULL_RATE, this.#settings.gossipPerSecond)
+    return this.#cpuWaitMs > 0
+      ? WAITS_PER_PACKET * this.#cpuWaitMs
+      : 1000 / Math.max(FULL_RATE, this.#settings.gossipPerSecond)
   }
 
   get #burstMs(): number {

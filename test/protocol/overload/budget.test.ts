@@ -26,8 +26,8 @@ function rates(budget, kinds) {
 describe('O2 The budget', () => {
   it.each([
     [0, 128, 4000],
-    [20, 18, 25],
-    [250, 18, 2],
+    [20, 18, 12.5],
+    [250, 18, 1],
   ])('at a wait of %d ms has a burst of %d and a rate of %d', (waitMs, burst, rate) => {
     expect(drain(budgetAt(waitMs), 'gossip', 3_600_013)).toBe(burst)
     expect(rates(budgetAt(waitMs), ['gossip'])).toEqual([rate])
@@ -37,18 +37,18 @@ describe('O2 The budget', () => {
     const settings = { gossipBurst: 500, gossipPerSecond: 8000 }
     expect(drain(budgetAt(0, settings), 'gossip', 0)).toBe(500)
     expect(rates(budgetAt(0, settings), ['gossip'])).toEqual([8000])
-    expect(rates(budgetAt(50, settings), ['gossip'])).toEqual([10])
+    expect(rates(budgetAt(50, settings), ['gossip'])).toEqual([5])
   })
 
   it('is shared equally', () => {
-    expect(rates(budgetAt(20), ['gossip', 'probe', 'retry', 'validation', 'handshake'])).toEqual([5, 5, 5, 5, 5])
+    expect(rates(budgetAt(20), ['gossip', 'probe', 'retry', 'validation', 'handshake'])).toEqual(Array(5).fill(2.5))
   })
 
   it('says when the next packet may leave', () => {
     const budget = budgetAt(50)
     drain(budget, 'probe', 13)
-    expect([budget.readyAt('probe', 14), budget.readyAt('gossip', 14)]).toEqual([113, 14])
-    expect([budget.take('probe', 112), budget.take('probe', 113)]).toEqual([false, true])
+    expect([budget.readyAt('probe', 14), budget.readyAt('gossip', 14)]).toEqual([213, 14])
+    expect([budget.take('probe', 212), budget.take('probe', 213)]).toEqual([false, true])
   })
 
   it('gives back one packet for a refund, but never more than a burst', () => {
@@ -62,7 +62,7 @@ describe('O2 The budget', () => {
   it('bounds the debt of packets that do not wait', () => {
     const budget = budgetAt(50)
     for (let count = 0; count < 1000; count++) budget.charge('handshake', 0)
-    expect(budget.readyAt('handshake', 0)).toBe(18 * 100)
+    expect(budget.readyAt('handshake', 0)).toBe(18 * 200)
   })
 
   it('gains no burst from a changing estimate, and recovers as soon as overload ends', () => {
