@@ -32,3 +32,9 @@ export function escaped(text: string): string {
 export function escapedLines(text: string): string {
   return text.split('\n').map(escaped).join('\n')
 }
+
+/** The same for JSON without indentation. Its value does not change. */
+export function escapedJson(json: string): string {
+  const escapedUnit = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`
+  return json.replace(ALL_HIDDEN, (character) => character.split('').map(escapedUnit).join(''))
+}

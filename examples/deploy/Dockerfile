@@ -5,6 +5,7 @@ WORKDIR /app
 COPY package.json package-lock.json rollcall-*.tgz ./
 RUN npm ci --omit=dev
 COPY service.ts ./
+ENV ROLLCALL_CLUSTER=hello
 USER node
 EXPOSE 7390/udp 8080
 # Node itself, without a shell or npm in front: they may keep SIGTERM to themselves.

@@ -5,7 +5,8 @@ services:
     deploy:
       replicas: 3
     environment:
-      SEEDS: hello # this service's name stands for all its containers
+      ROLLCALL_CLUSTER: hello
+      ROLLCALL_SEEDS: hello # this service's name stands for all its containers
       ROLLCALL_KEY: ${ROLLCALL_KEY:?make one with "openssl rand -base64 32"}
     ports:
       - "8080-8082:8080" # HTTP, one port of the machine for each container; members reach each other without

@@ -63,9 +63,9 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            - name: CLUSTER
+            - name: ROLLCALL_CLUSTER
               value: hello.$(NAMESPACE)
-            - name: SEEDS
+            - name: ROLLCALL_SEEDS
               value: hello-members
             - name: ROLLCALL_KEY
               valueFrom:

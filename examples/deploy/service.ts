@@ -1,11 +1,13 @@
 /**
  * A small HTTP service whose processes know one another, for containers, Kubernetes and systemd. It needs no build: Node 22.18 and
- * later run it as it is, with `NAME=api-1 SEEDS=10.0.3.5,10.0.3.6 ROLLCALL_KEY=... node service.ts`.
+ * later run it as it is, with `NAME=api-1 ROLLCALL_SEEDS=10.0.3.5,10.0.3.6 ROLLCALL_KEY=... node service.ts`.
  */
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const { CLUSTER = 'hello', NAME, HOST, PORT, ADVERTISE, SEEDS, VOTERS, ROLLCALL_KEY = '', HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
+// The rollcall commands read these three too, so they work wherever the service runs.
+const { ROLLCALL_CLUSTER = 'hello', ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env
+const { CLUSTER = ROLLCALL_CLUSTER, SEEDS = ROLLCALL_SEEDS, NAME, HOST, PORT, ADVERTISE, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
 const cluster = new Cluster({
   cluster: CLUSTER, // one per service and environment, since a stale DNS answer may lead to another
   name: NAME, // undefined: the host name and a random suffix

@@ -31,9 +31,9 @@ spec:
               valueFrom:
                 fieldRef:
                   fieldPath: metadata.namespace
-            - name: CLUSTER
+            - name: ROLLCALL_CLUSTER
               value: hello.$(NAMESPACE)
-            - name: SEEDS
+            - name: ROLLCALL_SEEDS
               value: hello-members
             # Further replicas compete for the lease without voting, so scaling above three needs no change here.
             - name: VOTERS

@@ -17,7 +17,7 @@ import { runLines, Timeline } from './report.ts'
 import { readScenarioFile } from './scenario-file.ts'
 import { shownTo } from '../play/options.ts'
 import { loadUserCode, replayArguments, USER_CODE, userCodeOf } from './user-code.ts'
-import { counted, duration, print, shownWhile, widthOf } from '../../src/cli/text.ts'
+import { counted, duration, jsonText, print, shownWhile, widthOf } from '../../src/cli/text.ts'
 
 /** Reads `name=value`, or the value alone where the argument stands for one option. */
 function option(argument: string, only?: string) {
@@ -108,7 +108,7 @@ export const run: Command = command({
   const width = widthOf(console.output)
   const chart = values.json ? [] : runChart(history, width)
   const output = runsPrograms ? history : undefined
-  print(console.output, values.json ? [JSON.stringify(played)] : runLines({ ...played, ...code, output }, chart, width))
+  print(console.output, values.json ? [jsonText(played)] : runLines({ ...played, ...code, output }, chart, width))
   for (const line of refusalLines(exercisedBy(ended))) print(console.errors, [line])
   if (!report.outcome.ok) return report.outcome.kind
   if (expected === undefined || expected.toLowerCase() === report.traceHash) return 'passed'

@@ -1,5 +1,5 @@
 /** The result of a swarm, as text and as JSON. */
-import { columns, counted, duration, grouped, wrapped } from '../../src/cli/text.ts'
+import { columns, counted, duration, grouped, jsonText, wrapped } from '../../src/cli/text.ts'
 import { untriedLines, warningLines } from '../play/exercised.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import { type KindTally, LEAST_WORLDS, type Tally } from './campaign.ts'
@@ -24,7 +24,7 @@ type ResultHead = Course & Pick<SavedResult, 'version' | 'seeds' | 'added' | 'fl
 export function resultJson(head: ResultHead, tally: Tally, findings: readonly Finding[]): string {
   const { convergence, chance, unproven } = tally
   const failures = findings.map((finding) => ({ ...finding, again: againOf(finding) }))
-  return JSON.stringify(Object.assign({}, head, tally, { convergence, chance, unproven, failures }))
+  return jsonText(Object.assign({}, head, tally, { convergence, chance, unproven, failures }))
 }
 
 /** What a swarm found, for people. */

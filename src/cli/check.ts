@@ -18,8 +18,10 @@ import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
 import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
+import { fetchSides } from './survey/fetch.ts'
+import { type Sides, sidesText, splitLines } from './survey/sides.ts'
 import { addressesOf, newSender, seedOf } from './targets.ts'
-import { counted, duration, grouped, print, widthOf, wrapped } from './text.ts'
+import { counted, duration, grouped, jsonText, print, printWrapped, widthOf, wrapped } from './text.ts'
 import { type Responder, type Unlisted, unlistedAmong } from './unlisted.ts'
 
 interface Finding {
@@ -205,6 +207,12 @@ function aboutMembers(members: readonly Member[]): readonly Finding[] {
   ]
 }
 
+/** Only a note: a health check that failed on every side would restart the whole cluster. */
+function aboutSides(sides: Sides): readonly Finding[] {
+  if (sides.length === 0) return []
+  return [{ about: 'list', state: 'note', says: `the cluster is split: ${escaped(sidesText(sides))}`, todo: 'check that UDP passes between the sides, and that they have the same keys' }]
+}
+
 function aboutUnlisted({ claim, witnesses, isAlone }: Unlisted): Finding {
   const [name, address] = [escaped(claim.name), addressText(claim.address)]
   return {
@@ -247,6 +255,8 @@ export const check: Command = command({
     else targets.push(...observer.members().slice(0, DISCOVERED_CHECKS).map(({ address }) => seedOf(address)))
     await observer?.close()
   }
+  const sides = await fetchSides(targets, shared, patienceMs)
+  printWrapped(values.json ? console.errors : output, splitLines(sides))
   const responders: Responder[] = []
   for (const seed of targets) {
     const { text } = seed
@@ -265,10 +275,10 @@ export const check: Command = command({
     // This comes first, because an observer can lead separate groups to each other.
     const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs })
     const observer = await observing(values, seeds, console)
-    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members())), ...unlisted.map(aboutUnlisted)])
+    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members())), ...aboutSides(sides), ...unlisted.map(aboutUnlisted)])
     await observer?.close()
   }
-  if (values.json) print(output, [JSON.stringify(all)])
+  if (values.json) print(output, [jsonText(all)])
   return all.some(({ findings }) => findings.some(({ state }) => state === 'wrong')) ? 'unreached' : 'passed'
 })
 

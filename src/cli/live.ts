@@ -4,9 +4,10 @@ import { escaped } from '../characters.ts'
 import type { DepartedMember, Member } from '../client/member.ts'
 import { cut } from './cells.ts'
 import { type Command, command } from './command.ts'
-import { ARGUMENTS, observing, SEEDS, sharedOf } from './observer.ts'
+import { ARGUMENTS, observing, SEEDS } from './observer.ts'
 import { fetchRemovals, removalLines } from './removals.ts'
-import { columns, duration, print, widthOf } from './text.ts'
+import { splitLines } from './survey/sides.ts'
+import { columns, duration, jsonText, print, printWrapped, widthOf } from './text.ts'
 
 /** In one line, and whatever a member may say harmless for a terminal. */
 export function metadataText({ metadata }: Member): string {
@@ -30,13 +31,14 @@ export const members: Command = command({
 }, async (values, console, operands) => {
   const cluster = await observing(values, operands, console)
   if (cluster === undefined) return 'unreached'
-  const removals = await fetchRemovals(cluster, sharedOf(values))
+  const { removals, sides } = await fetchRemovals(cluster, values, operands)
+  printWrapped(console.errors, splitLines(sides ?? []))
   const all = cluster.members()
   // It has just come, so these are the ones that members told it of.
   const failed = cluster.departed().filter(({ reason }) => reason === 'failed')
   // Nor can it know who has returned how often.
   const listed = all.map(({ returns: _, ...member }) => member)
-  if (values.json) print(console.output, [JSON.stringify({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })), removals })])
+  if (values.json) print(console.output, [jsonText({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })), removals, sides })])
   else {
     const up = ({ startedAtMs }: Member): string => duration(Math.max(0, Date.now() - startedAtMs))
     const rows = columns([['name', 'address', 'state', 'up'], ...all.map((member) => [member.name, member.address, stateText(member), up(member)])])
@@ -45,7 +47,7 @@ export const members: Command = command({
     print(console.output, console.output.isTTY === true ? full.map((row) => cut(row, width)) : full)
     if (removals?.length) print(console.output, removalLines(removals))
     if (failed.length > 0) {
-      const ends = failed.map((member) => [member.name, member.address, failureText(member)])
+      const ends = failed.map((member) => [member.name, member.address, sides?.some((side) => side.includes(member.name)) ? 'runs on another side of the partition' : failureText(member)])
       print(console.output, ['', 'failed in the last hour and not rejoined:', ...columns(ends, 3).map((row) => row.trimEnd())])
     }
   }

@@ -48,16 +48,16 @@ function isHelp(word: string): boolean {
   return word === '--help' || word === '-h'
 }
 
-/** Fits a screen of 80 columns and 24 lines: of each command only the first sentence and an example. */
+/** Fits a screen of 80 columns and 24 lines: of each command only the first sentence, and an example if it has flags. */
 function generalHelp({ what, commands, statuses }: Program, program: string, width: number): readonly string[] {
   const label = Math.max(...Object.keys(commands).map((name) => name.length)) + 4
   return [
     what,
     ...wrapped(`${program} <command> --help lists the arguments of a command.`, width),
     '',
-    ...Object.entries(commands).flatMap(([name, { what, example }]) => [
+    ...Object.entries(commands).flatMap(([name, { what, example, table }]) => [
       ...wrapped(`  ${name}`.padEnd(label) + what.replace(/(?<=\.) [^]*/, ''), width, label - 2),
-      ...wrapped(`${' '.repeat(label)}${name} ${example}`, width, 2),
+      ...(Object.keys(table).length === 0 ? [] : wrapped(`${' '.repeat(label)}${name} ${example}`, width, 2)),
     ]),
     'Exit status:',
     ...statuses.flatMap((status) => {

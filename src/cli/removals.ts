@@ -4,10 +4,13 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { resolveOptions } from '../cluster/options.ts'
 import type { IncidentCause } from '../layers/history/incident.ts'
 import { realSurroundings } from '../net/surroundings.ts'
-import type { Shared } from './observer.ts'
+import { type ObserverValues, seedsOf, sharedOf } from './observer.ts'
+import { BRIEF_GRACE_MS, resolveAll } from './survey/fetch.ts'
+import type { Sides } from './survey/sides.ts'
+import { type Survey, survey } from './survey/survey.ts'
+import { seedOf } from './targets.ts'
 import { columns, counted, duration } from './text.ts'
-import { type Survey, survey } from './why/survey.ts'
-import { type Finding, isRemoval, verdict } from './why/verdict.ts'
+import { type Explained, explainRemovals, isBystander } from './why/causes.ts'
 
 export interface Removal {
   readonly name: string
@@ -23,55 +26,37 @@ const MOST_SHOWN = 10
 
 const FIRST_ASKED = 3
 const PATIENCE_MS = 1500
-/** Every member sees every removal, so after one reply the others are hardly waited for. */
-const GRACE_MS = 100
 
-/** How much earlier or later than its peers a member that is cut off may notice that. */
-const ISOLATION_SLACK_MS = 30_000
+interface Recent {
+  /** Newest first. Undefined if no member that keeps a history has replied. */
+  readonly removals: readonly Removal[] | undefined
+  readonly sides: Sides | undefined
+}
 
-/** Newest first. Undefined if no member that keeps a history has replied. */
-export async function fetchRemovals(observer: Cluster, shared: Shared): Promise<readonly Removal[] | undefined> {
-  const { cluster, keys } = resolveOptions(shared)
+export async function fetchRemovals(observer: Cluster, values: ObserverValues, operands: readonly string[]): Promise<Recent> {
+  const { cluster, keys } = resolveOptions(sharedOf(values))
+  const seeds = await resolveAll(seedsOf(operands, values.discover).map(seedOf))
   const hasReplied = (name: string): number => Number(observer.rtt(name) !== undefined)
   const asked = observer
     .members()
     .toSorted((one, other) => hasReplied(other.name) - hasReplied(one.name) || one.startedAtMs - other.startedAtMs)
     .slice(0, FIRST_ASKED)
     .map(({ host, port }) => ({ host, port }))
-  const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs: GRACE_MS, surroundings: realSurroundings() }
-  const found = await survey(asked, options)
-  return found.accounts.length === 0 ? undefined : removalsOf(found)
+  const slowestMs = Math.max(0, ...observer.members().map(({ name }) => observer.rtt(name)?.smoothedMs ?? 0))
+  const graceMs = BRIEF_GRACE_MS + 2 * slowestMs
+  const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs, surroundings: realSurroundings() }
+  const found = await survey([...asked, ...seeds], options)
+  return { removals: found.accounts.length === 0 ? undefined : removalsOf(found), sides: found.sides }
 }
 
 export function removalsOf(found: Survey): readonly Removal[] {
-  const observations = found.accounts.flatMap((account) => account.observations)
-  const names = new Set(observations.filter(isRemoval).map(({ name }) => name))
-  const findings = [...names]
-    .flatMap((name) => verdict({ name }, found).findings)
-    .filter(({ kind, ageMs }) => kind === 'removal' && ageMs <= RECENT_MS)
-  return findings
-    .filter((finding) => !isSeenFromOutside(finding, findings))
-    .sort((one, other) => one.ageMs - other.ageMs)
-    .map(({ name, byPeers, cause, ageMs, returned }) => ({
-      name,
-      address: byPeers[0]?.address,
-      cause,
-      ageMs,
-      ...(returned !== undefined && { returnedAfterMs: returned.afterMs }),
-    }))
+  return explainRemovals(found)
+    .filter((removal) => removal.ageMs <= RECENT_MS && !isBystander(removal))
+    .map(summaryOf)
 }
 
-/** A member that is cut off removes all its peers. That says nothing about them if more members removed it. */
-function isSeenFromOutside({ byPeers }: Finding, all: readonly Finding[]): boolean {
-  return byPeers.every(({ seenBy, ageMs }) =>
-    all.some(
-      (other) =>
-        other.name === seenBy &&
-        other.byPeers.length > byPeers.length &&
-        ageMs <= other.ageMs + ISOLATION_SLACK_MS &&
-        ageMs >= other.ageMs - (other.returned?.afterMs ?? Infinity),
-    ),
-  )
+export function summaryOf({ name, address, cause, ageMs, returned }: Explained): Removal {
+  return { name, address, cause, ageMs, ...(returned !== undefined && { returnedAfterMs: returned.afterMs }) }
 }
 
 /** A paragraph, or nothing. Graceful leaves are left out first, so that a deploy does not hide a failure. */

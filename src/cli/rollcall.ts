@@ -1,5 +1,6 @@
 /** The program `rollcall`. */
 import { check } from './check.ts'
+import { history } from './history/command.ts'
 import { keys } from './keys/command.ts'
 import { key, members } from './live.ts'
 import { type Program, runProgram } from './program.ts'
@@ -11,6 +12,7 @@ export const ROLLCALL: Program = {
   commands: {
     members,
     watch,
+    history,
     why,
     check,
     key,

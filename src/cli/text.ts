@@ -1,4 +1,5 @@
 /** Text for terminals: lines that fit a width, tables, readable numbers and names, and a line that shows progress. */
+import { escapedJson } from '../characters.ts'
 import { cellsOf, fittingStart } from './cells.ts'
 
 /** The part of `process.stdout` that is used. */
@@ -16,6 +17,21 @@ export function widthOf({ columns }: Output): number {
 
 export function print(output: Output, lines: readonly string[]): void {
   output.write(`${lines.join('\n')}\n`)
+}
+
+/** Prints nothing if there are no lines. */
+export function printWrapped(output: Output, lines: readonly string[]): void {
+  if (lines.length > 0) print(output, wrapped(lines.join('\n'), widthOf(output), 2))
+}
+
+/** JSON on one line that is safe to show on a terminal. */
+export function jsonText(value: object): string {
+  return escapedJson(JSON.stringify(value))
+}
+
+/** Separates the paragraphs by empty lines, and omits empty ones. */
+export function paragraphs(all: readonly (readonly string[])[]): readonly string[] {
+  return all.filter((lines) => lines.length > 0).flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]))
 }
 
 /** A blank between a number and its unit, where a line must not break. */
@@ -59,6 +75,16 @@ export function grouped(value: number, places = 0): string {
 /** `1 seed`, `2,000 seeds`. */
 export function counted(count: number, word: string): string {
   return `${grouped(count)} ${word}${count === 1 ? '' : 's'}`
+}
+
+const MOST_NAMES = 5
+
+/** `a`, `a and b`, `a, b and 7 more`. */
+export function namesText(names: readonly string[]): string {
+  const distinct = [...new Set(names)]
+  const omitted = distinct.length - MOST_NAMES
+  const shown = omitted > 1 ? [...distinct.slice(0, MOST_NAMES), `${omitted} more`] : distinct
+  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
 }
 
 const CLEAR_LINE = '\r\u001b[K'

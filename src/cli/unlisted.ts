@@ -2,7 +2,9 @@
 import { setTimeout as sleep } from 'node:timers/promises'
 import { saysLiving } from '../protocol/members/precedence.ts'
 import type { Address, Claim, Life } from '../protocol/types.ts'
-import { type ListOptions, ListRequest } from './keys/list-request.ts'
+import type { ListOptions } from './survey/list-request.ts'
+import { ListSurvey, STRAGGLER_MS } from './survey/lists.ts'
+import { listsAsLiving, type MemberList } from './survey/sides.ts'
 
 /** A member, and the address at which it has replied. */
 export interface Responder {
@@ -19,15 +21,8 @@ export interface Unlisted {
   readonly isAlone: boolean
 }
 
-interface MemberList {
-  readonly owner: string
-  readonly claims: readonly Claim[]
-}
-
 /** How many of a member's peers are asked. */
 const PEERS_ASKED = 3
-/** A silent peer proves nothing, so it is not worth a long wait. */
-const PEER_PATIENCE_MS = 1500
 /** A member that has just joined is listed within this time. */
 const RECHECK_MS = 1000
 
@@ -40,39 +35,25 @@ export async function unlistedAmong(responders: readonly Responder[], options: L
 }
 
 async function findUnlisted(responders: readonly Responder[], options: ListOptions): Promise<Unlisted[]> {
-  const lists = await download(
-    responders.map(({ address, sender }) => ({ address, name: sender.name })),
-    options,
-  )
+  const lists = await download(responders, options)
   const found = await Promise.all(lists.map((list) => judge(list, lists, options)))
   return found.filter((unlisted) => unlisted !== undefined)
 }
 
 async function judge(own: MemberList, all: readonly MemberList[], options: ListOptions): Promise<Unlisted | undefined> {
-  const claim = own.claims.find(({ name }) => name === own.owner)
-  if (claim === undefined) return undefined
-  const listsIt = ({ claims }: MemberList): boolean =>
-    claims.some((other) => other.instance === claim.instance && saysLiving(other))
+  const claim = own.owner
+  const listsIt = (list: MemberList): boolean => listsAsLiving(list, claim)
   const lists = all.filter((list) => list !== own)
   if (lists.some(listsIt)) return undefined
 
   // Failed peers come last in a list. They are asked too, since a member that is cut off has removed everybody.
   const peers = own.claims.filter((peer) => peer !== claim)
-  const unasked = peers.filter(({ name }) => !lists.some(({ owner }) => owner === name)).slice(0, PEERS_ASKED)
-  lists.push(...(await download(unasked, { ...options, patienceMs: Math.min(options.patienceMs, PEER_PATIENCE_MS) })))
+  const unasked = peers.filter(({ name }) => !lists.some(({ owner }) => owner.name === name)).slice(0, PEERS_ASKED)
+  lists.push(...(await download(unasked, { ...options, patienceMs: Math.min(options.patienceMs, STRAGGLER_MS) })))
   if (lists.length === 0 || lists.some(listsIt)) return undefined
-  return { claim, witnesses: lists.map(({ owner }) => owner), isAlone: !peers.some(saysLiving) }
+  return { claim, witnesses: lists.map(({ owner }) => owner.name), isAlone: !peers.some(saysLiving) }
 }
 
-async function download(
-  members: readonly Pick<Claim, 'name' | 'address'>[],
-  options: ListOptions,
-): Promise<MemberList[]> {
-  const lists = await Promise.all(
-    members.map(async ({ name, address }) => {
-      const claims = await new ListRequest(address, options).run()
-      return typeof claims === 'string' ? [] : [{ owner: name, claims }]
-    }),
-  )
-  return lists.flat()
+function download(members: readonly Pick<Claim, 'address'>[], options: ListOptions): Promise<readonly MemberList[]> {
+  return new ListSurvey(options).askSeeds(members.map(({ address }) => address))
 }

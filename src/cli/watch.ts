@@ -7,10 +7,11 @@ import type { IncidentCause } from '../layers/history/incident.ts'
 import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import { type Command, command } from './command.ts'
 import { metadataText } from './live.ts'
-import { ARGUMENTS, observing, SEEDS, sharedOf } from './observer.ts'
+import { ARGUMENTS, observing, SEEDS } from './observer.ts'
 import { fetchRemovals, type Removal, removalLines } from './removals.ts'
 import { clock, type Happened, type Screen, screenLines, type Watched } from './screen.ts'
-import { counted, type Output, print } from './text.ts'
+import { splitLines } from './survey/sides.ts'
+import { counted, jsonText, type Output, print, printWrapped } from './text.ts'
 
 /** The table is drawn anew this often: times in it go on. */
 const DRAWN_EVERY_MS = 1000
@@ -29,7 +30,8 @@ export const watch: Command = command({
   const interrupted = console.interruption()
   const cluster = await observing(values, operands, console)
   if (cluster === undefined) return 'unreached'
-  const removals = await fetchRemovals(cluster, sharedOf(values))
+  const { removals, sides } = await fetchRemovals(cluster, values, operands)
+  printWrapped(console.errors, splitLines(sides ?? []))
   const ended = new AbortController()
   interrupted.addEventListener('abort', () => ended.abort())
   if (interrupted.aborted) ended.abort()
@@ -45,7 +47,7 @@ export const watch: Command = command({
       // `why` could not follow up on a cause where no member keeps a history.
       const cause = removals === undefined ? undefined : causeOf(event, cluster)
       if (table !== undefined) table.add(event, cause)
-      else print(output, [values.json ? JSON.stringify({ at: new Date().toISOString(), ...event, hung: hungOf(event, cluster), cause }) : `${clock(Date.now())}  ${eventText(event, cluster, cause)}`])
+      else print(output, [values.json ? jsonText({ at: new Date().toISOString(), ...event, hung: hungOf(event, cluster), cause }) : `${clock(Date.now())}  ${eventText(event, cluster, cause)}`])
     }
   } catch (error) {
     if (!ended.signal.aborted) throw error

@@ -180,7 +180,7 @@ describe('The command rollcall', () => {
     expect([await ended, output]).toEqual([[0, null], expect.stringMatching(/leave \(left\) +api-2 /)])
   })
 
-  it.each([[], ['members'], ['watch'], ['check'], ['key'], ['sim']])('has a help that fits a screen of 80 by 24: %s', async (...words) => {
+  it.each([[], ['members'], ['watch'], ['history'], ['check'], ['key'], ['sim']])('has a help that fits a screen of 80 by 24: %s', async (...words) => {
     const lines = (await rollcall([...words, '--help'])).output.trimEnd().split('\n')
     expect([lines.length <= 23, Math.max(...lines.map((line) => line.length)) <= 80]).toEqual([true, true])
   })
@@ -191,8 +191,33 @@ describe('The command rollcall', () => {
     await cluster.all[0]?.waitFor(({ length }) => length === 1)
     const why = (...words: readonly string[]): Promise<Said> => rollcall(['why', ...words], { ROLLCALL_KEY: KEY })
     const [json, unknown, bare] = await Promise.all([why('api-2', cluster.seed, '--json'), why('apj-1', cluster.seed), why()])
-    expect(JSON.parse(json.output)).toMatchObject({ cause: 'left', incidents: [{ name: 'api-2', cause: 'left', seenBy: 'api-1' }] })
+    expect(JSON.parse(json.output)).toMatchObject({ cause: 'left', fits: ['left'], known: true, incidents: [{ name: 'api-2', cause: 'left', seenBy: 'api-1' }] })
     expect([json.status, unknown.output, bare.status]).toEqual([0, expect.stringContaining('Did you mean api-1?'), 2])
+  })
+
+  it('shows the sides of a split first, and keeps its exit status and its JSON', async () => {
+    const ask = async (command: readonly string[]): Promise<Said> => {
+      await using cluster = await pair()
+      await using third = new Cluster({ name: 'api-3', host: '127.0.0.1', port: 0 })
+      await third.start()
+      await using fourth = new Cluster({ name: 'api-4', host: '127.0.0.1', port: 0, seeds: [third.self.address] })
+      await fourth.start()
+      await third.waitFor('api-4')
+      return await rollcall([...command, cluster.seed, third.self.address])
+    }
+    const split = expect.stringMatching(/^The cluster is split.*\n.*api-1 and api-2\n.*api-3 and api-4\n/)
+    for (const command of [['why', 'api-4'], ['history'], ['check'], ['keys']]) expect(await ask(command)).toMatchObject({ status: 0, output: split })
+    expect(await ask(['members'])).toMatchObject({ status: 0, errors: split })
+    const { output, errors } = await ask(['keys', '--json'])
+    expect([errors, JSON.parse(output)]).toMatchObject([split, { ready: false, sides: [['api-1', 'api-2'], ['api-3', 'api-4']] }])
+  })
+
+  it('escapes hidden characters in JSON, and keeps the value', async () => {
+    const metadata = 'a\u007f\u009b\u2028\u202e\u{e0041}'
+    await using member = new Cluster({ name: 'api-1', host: '127.0.0.1', port: 0, metadata })
+    await member.start()
+    const { output } = await rollcall(['members', member.self.address, '--json'])
+    expect([output, JSON.parse(output).members[0].metadata]).toEqual([expect.stringMatching(/^[ -~]+\n$/), metadata])
   })
 
   it('makes keys that a cluster takes', async () => {

@@ -4,10 +4,11 @@ import { MOST_MEMBERS } from '../../protocol/members/rules.ts'
 import { mistakeWarnings, sharedText } from '../../runtime/seed-report.ts'
 import { blaming, type Command, command, time, whole } from '../command.ts'
 import { ARGUMENTS, PATIENCE_MS, SEEDS, seedsOf, sharedOf } from '../observer.ts'
+import { discoveredSeeds } from '../survey/discovered.ts'
+import { splitLines } from '../survey/sides.ts'
 import { seedOf } from '../targets.ts'
-import { duration, print, widthOf, wrapped } from '../text.ts'
+import { duration, jsonText, print, printWrapped, widthOf, wrapped } from '../text.ts'
 import { advise, type Expectation } from './advice.ts'
-import { discoveredSeeds } from './discovered.ts'
 import { reportLines } from './report.ts'
 import { type Survey, survey } from './survey.ts'
 
@@ -70,7 +71,8 @@ export const keys: Command = command(
       return 'unreached'
     }
     const advice = advise(found, expected)
-    if (values.json) print(output, [JSON.stringify({ ...advice, keyFile: fingerprints, members: found.members })])
+    printWrapped(values.json ? errors : output, splitLines(found.sides ?? []))
+    if (values.json) print(output, [jsonText({ ...advice, keyFile: fingerprints, members: found.members, sides: found.sides })])
     else print(output, reportLines(found, advice, expected, widthOf(output)))
     if (advice.ready || values.wait === undefined) return 'passed'
     print(errors, [`The step was not complete within ${duration(values.wait)}.`])

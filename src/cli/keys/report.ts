@@ -15,7 +15,7 @@ const BLOCKERS: Readonly<Record<Blocker['reason'], string>> = {
 }
 
 export function reportLines(
-  { members }: Survey,
+  { members, sides = [] }: Survey,
   advice: Advice,
   { fingerprints, ignored }: Expectation,
   width: number,
@@ -31,7 +31,7 @@ export function reportLines(
   const summary = [
     `Key file: ${keysText(fingerprints)}`,
     ...(ignored.length === 0 ? [] : [`Ignored: ${namesText(ignored)}`]),
-    ...(advice.ready ? readyLines(advice, fingerprints) : blockedLines(advice)),
+    ...(advice.ready ? readyLines(advice, fingerprints) : blockedLines(advice, sides.flat())),
   ]
   return [
     ...columns([header, ...rows], header.length).map((row) => row.trimEnd()),
@@ -53,10 +53,12 @@ function readyLines({ safeSteps }: Advice, [active, ...others]: readonly string[
   return ['All members match the key file. Safe next step:', ...safeSteps.map((step) => `  ${steps[step]}`)]
 }
 
-function blockedLines({ blockers, incompatible }: Advice): readonly string[] {
+function blockedLines({ blockers, incompatible }: Advice, running: readonly string[]): readonly string[] {
   const lines = ['No further step is safe yet:']
+  const apart = blockers.filter(({ reason, name = '' }) => reason === 'failed' && running.includes(name))
+  if (apart.length > 0) lines.push(`  ${namesText(apart.flatMap(({ name }) => name ?? []))}: on another side of the partition (heal it first)`)
   for (const [reason, text] of Object.entries(BLOCKERS)) {
-    const group = blockers.filter((blocker) => blocker.reason === reason)
+    const group = blockers.filter((blocker) => blocker.reason === reason && !apart.includes(blocker))
     const names = group.flatMap(({ name }) => name ?? [])
     if (group.length > 0) lines.push(names.length === 0 ? `  ${text}` : `  ${namesText(names)}: ${text}`)
   }

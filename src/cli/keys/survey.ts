@@ -1,12 +1,14 @@
 /** Collects the keys of all members. Every seed is asked, since members without a common key form separate clusters. */
-import { compareClaims, saysLiving } from '../../protocol/members/precedence.ts'
-import { addressText, type Claim, saysHung } from '../../protocol/types.ts'
+import { saysLiving } from '../../protocol/members/precedence.ts'
+import { type Address, addressText, type Claim, saysHung } from '../../protocol/types.ts'
 import { familyOf } from '../../runtime/own-address.ts'
 import type { Seed } from '../../runtime/seeds.ts'
 import { parseKeyReport } from '../../wire/key-report.ts'
 import type { Sealing } from '../../wire/key-ring.ts'
+import type { ListOptions } from '../survey/list-request.ts'
+import { ListSurvey } from '../survey/lists.ts'
+import type { Sides } from '../survey/sides.ts'
 import { addressesOf } from '../targets.ts'
-import { type ListOptions, ListRequest } from './list-request.ts'
 
 export interface MemberKeys {
   readonly name: string
@@ -24,43 +26,33 @@ export interface Survey {
   readonly members: readonly MemberKeys[]
   /** Seeds that did not reply. */
   readonly silentSeeds: readonly string[]
+  /** Present while the cluster is split. */
+  readonly sides?: Sides
 }
 
 export async function survey(seeds: readonly Seed[], options: ListOptions): Promise<Survey> {
-  const replies = await Promise.all(seeds.map((seed) => askSeed(seed, options)))
-  const newest = new Map<string, Claim>()
-  for (const claim of replies.flatMap(({ claims }) => claims)) {
-    const held = newest.get(claim.name)
-    if (held === undefined || compareClaims(claim, held) > 0) newest.set(claim.name, claim)
-  }
+  const lists = new ListSurvey(options)
+  const resolved = await Promise.all(seeds.map(async (seed) => ({ seed, addresses: await addressesOf(seed) })))
+  await lists.askSeeds(resolved.flatMap(({ addresses }) => (typeof addresses === 'string' ? [] : addresses)))
+  await lists.askRemoved()
+  const { claims, sides } = lists.membership()
   // A process that announced its exit cannot return with old keys. Any other may only be paused or partitioned.
-  const members = [...newest.values()].filter((claim) => claim.state !== 'left' || saysHung(claim)).map(memberKeys)
+  const members = claims.filter((claim) => claim.state !== 'left' || saysHung(claim)).map(memberKeys)
   return {
     members: members.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
-    silentSeeds: replies.flatMap(({ silent }) => silent),
+    silentSeeds: resolved.flatMap(({ seed, addresses }) => (typeof addresses === 'string' ? seed.text : silentAmong(addresses, lists))),
+    ...(sides.length > 0 && { sides }),
   }
 }
 
-async function askSeed(
-  seed: Seed,
-  options: ListOptions,
-): Promise<{ readonly claims: readonly Claim[]; readonly silent: readonly string[] }> {
-  const addresses = await addressesOf(seed)
-  if (typeof addresses === 'string') return { claims: [], silent: [seed.text] }
-  const replies = await Promise.all(
-    addresses.map(async (address) => ({ address, list: await new ListRequest(address, options).run() })),
-  )
-  // A dual-stack name also has addresses in a family that the cluster does not use.
-  const families = new Set(
-    replies.filter(({ list }) => typeof list !== 'string').map(({ address }) => familyOf(address.host)),
-  )
-  const silent = replies.filter(
-    ({ address, list }) => list === 'silent' && (families.size === 0 || families.has(familyOf(address.host))),
-  )
-  return {
-    claims: replies.flatMap(({ list }) => (typeof list === 'string' ? [] : list)),
-    silent: silent.map(({ address }) => addressText(address)),
-  }
+/** A dual-stack name also has addresses in a family that the cluster does not use. */
+function silentAmong(addresses: readonly Address[], { outcomes }: ListSurvey): readonly string[] {
+  const replying = addresses.filter((address) => typeof outcomes.get(addressText(address)) === 'object')
+  const families = new Set(replying.map(({ host }) => familyOf(host)))
+  return addresses
+    .filter(({ host }) => families.size === 0 || families.has(familyOf(host)))
+    .map(addressText)
+    .filter((address) => outcomes.get(address) === 'silent')
 }
 
 function memberKeys(claim: Claim): MemberKeys {

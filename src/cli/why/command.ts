@@ -1,12 +1,12 @@
 /** The command `why`. */
 import { escaped } from '../../characters.ts'
-import { resolveOptions } from '../../cluster/options.ts'
 import { withoutWholeKeys } from '../../errors.ts'
-import { sharedText } from '../../runtime/seed-report.ts'
 import { type Command, command, UsageError } from '../command.ts'
-import { ARGUMENTS, SEEDS, sharedOf } from '../observer.ts'
-import { print, widthOf, wrapped } from '../text.ts'
-import { fetchSurvey } from './fetch.ts'
+import { ARGUMENTS, SEEDS } from '../observer.ts'
+import { fetchSurvey } from '../survey/fetch.ts'
+import { remembersMs } from '../survey/observation.ts'
+import { splitLines } from '../survey/sides.ts'
+import { jsonText, print, printWrapped, widthOf, wrapped } from '../text.ts'
 import { reportedIncidents, reportLines, surveyLines } from './report.ts'
 import { parseSubject, type Subject } from './subject.ts'
 import { verdict } from './verdict.ts'
@@ -17,29 +17,21 @@ export const why: Command = command(
     example: 'api-3 10.0.0.1',
     operands: {
       form: `<name>|<address> ${SEEDS.form}`,
-      what: `a member’s name, or an IP address with or without a port; then the ${SEEDS.what}`,
+      what: `a member’s name, the host name in a default name, or an IP address with or without a port; then the ${SEEDS.what}`,
     },
     table: ARGUMENTS,
   },
   async (values, { output, errors }, [first, ...seeds]) => {
     const subject = subjectOf(first)
-    const report = (text: string): void => print(errors, wrapped(escaped(text), widthOf(errors), 2))
-    const survey = await fetchSurvey(values, seeds, { subject, report })
-    if (survey.listed.length === 0) {
-      const { cluster, keys } = resolveOptions(sharedOf(values))
-      const here = sharedText(
-        cluster,
-        keys.map(({ fingerprint }) => fingerprint),
-      )
-      report(
-        `No seed has replied (tried: ${here}). Give a healthy member as a seed, with its --cluster, and its key in ROLLCALL_KEY or --key-file.`,
-      )
-      return 'unreached'
-    }
+    const survey = await fetchSurvey(values, seeds, errors, subject)
+    if (survey === undefined) return 'unreached'
     const found = verdict(subject, survey)
     if (values.json) {
-      print(output, [JSON.stringify({ cause: found.cause, incidents: reportedIncidents(found, Date.now()) })])
-      for (const line of surveyLines(survey)) report(line)
+      const { accounts, sides } = survey
+      const { cause, fits, isUnknown } = found
+      const incidents = reportedIncidents(found, Date.now())
+      printWrapped(errors, [...splitLines(sides ?? []), ...surveyLines(survey)])
+      print(output, [jsonText({ cause, incidents, fits, known: !isUnknown, remembersMs: remembersMs(accounts), sides })])
     } else {
       const lines = reportLines(subject, survey, found)
       print(output, output.isTTY === true ? wrapped(lines.join('\n'), widthOf(output), 2) : lines)

@@ -1,5 +1,29 @@
-/** The words for each explanation. */
-import type { Explanation } from './verdict.ts'
+/** A fault that could have left the evidence. */
+export type Explanation =
+  | 'left'
+  | 'exited'
+  | 'killed'
+  | 'restarted'
+  | 'hung'
+  | 'busy'
+  | 'frozen'
+  | 'waiting'
+  | 'machine-lost'
+  | 'dropped'
+  | 'rejected'
+  | 'partition'
+  | 'slow'
+  | 'peers-gone'
+  | 'witness'
+  | 'wrong-key'
+  | 'wrong-cluster'
+  | 'not-allowed'
+  | 'replies-dropped'
+  | 'name-taken'
+  | 'command'
+  | 'gave-up'
+  | 'never-arrived'
+  | 'never-sent'
 
 export const EXPLANATIONS: Readonly<Record<Explanation, { readonly cause: string; readonly remedy: string }>> = {
   left: { cause: 'it left gracefully', remedy: 'none, if it was stopped on purpose' },
@@ -31,7 +55,7 @@ export const EXPLANATIONS: Readonly<Record<Explanation, { readonly cause: string
     cause: 'it waited in a synchronous call, such as `execSync()` or a read from a slow disk',
     remedy: 'set `thread: true`, or use the asynchronous call',
   },
-  'machine-lost': { cause: 'its machine or container went down', remedy: 'check that the machine is up' },
+  'machine-lost': { cause: 'its machine, container or zone went down', remedy: 'check that the machine is up' },
   dropped: {
     cause: 'a firewall or the network dropped its packets',
     remedy: 'allow UDP on its port in both directions, and check the network between it and its peers',
@@ -39,6 +63,10 @@ export const EXPLANATIONS: Readonly<Record<Explanation, { readonly cause: string
   rejected: {
     cause: 'a firewall rejected the packets to its port',
     remedy: 'allow UDP on its port, and reload firewall rules atomically',
+  },
+  partition: {
+    cause: 'a network partition separated groups of members',
+    remedy: 'check the routes and firewalls between the sides, which merge by themselves once UDP passes',
   },
   slow: {
     cause: 'its replies come late, because of load or latency',
@@ -50,7 +78,7 @@ export const EXPLANATIONS: Readonly<Record<Explanation, { readonly cause: string
     remedy: 'ask `why` about those members',
   },
   'wrong-key': {
-    cause: 'its key is wrong, or only one side has a key',
+    cause: 'its key is wrong, as after a missed rotation, or only one side has a key',
     remedy: 'give it the members’ `keys` and `sealing`; `rollcall keys` shows their fingerprints',
   },
   'wrong-cluster': {
@@ -64,6 +92,11 @@ export const EXPLANATIONS: Readonly<Record<Explanation, { readonly cause: string
   'replies-dropped': {
     cause: 'its key and cluster name are right, but the members have not reached it or admitted it',
     remedy: 'allow incoming UDP on its port, check its `advertise`, and read its warnings',
+  },
+  'name-taken': { cause: 'its name was taken by a running member', remedy: 'stop or rename one of the two' },
+  command: {
+    cause: 'the sender was no member, but a rollcall command on that host',
+    remedy: 'set ROLLCALL_CLUSTER and ROLLCALL_KEY for the commands',
   },
   'gave-up': { cause: 'its process ended before it had joined', remedy: 'read the end of its log' },
   'never-arrived': {

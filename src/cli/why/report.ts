@@ -3,16 +3,17 @@ import { escaped } from '../../characters.ts'
 import { nearest } from '../../checks.ts'
 import { hostOf } from '../../layers/evidence/codec.ts'
 import type { Incident } from '../../layers/history/incident.ts'
-import { counted, duration } from '../text.ts'
-import type { Observation } from './account.ts'
-import { EXPLANATIONS } from './explanations.ts'
+import { type Observation, remembersMs } from '../survey/observation.ts'
+import { areApart, sidesText, splitLines } from '../survey/sides.ts'
+import type { Survey } from '../survey/survey.ts'
+import { counted, duration, namesText, paragraphs } from '../text.ts'
+import { type Explained, isBystander, stallTotals } from './causes.ts'
+import { type Explanation, EXPLANATIONS } from './explanations.ts'
 import { isAbout, type Subject } from './subject.ts'
-import type { Survey } from './survey.ts'
-import { type Explanation, type Finding, isIncident, stallTotals, type Verdict } from './verdict.ts'
+import { type Finding, isIncident, type Verdict } from './verdict.ts'
 
 /** A member that flaps has hundreds. */
 const MOST_FINDINGS = 5
-const MOST_NAMES = 5
 
 /** Below this share of a core, a busy process was also kept waiting. */
 const FULL_SHARE = 0.6
@@ -21,18 +22,16 @@ const FULL_SHARE = 0.6
 export function reportLines(subject: Subject, survey: Survey, verdict: Verdict): readonly string[] {
   const { findings } = verdict
   const omitted = findings.length - MOST_FINDINGS
-  const paragraphs = [
+  const hasRemoval = findings.some(({ kind, rank }) => kind === 'removal' && rank !== 'aside')
+  return paragraphs([
+    splitLines(survey.sides ?? []),
     presentLines(subject, survey),
+    findings.every(({ rank }) => rank === 'aside') ? quietLines(subject, survey, verdict) : [],
     ...findings.slice(0, MOST_FINDINGS).map((finding) => findingLines(finding, survey)),
-    omitted > 0 ? [`${counted(omitted, 'earlier incident')} not shown; --json has all.`] : [],
-    findings.length > 0 ? [] : quietLines(subject, survey, verdict),
+    omitted > 0 ? [`${counted(omitted, 'more incident')} not shown; --json has all.`] : [],
     accusationLines(verdict),
-    surveyLines(survey),
-  ]
-  return paragraphs
-    .filter((lines) => lines.length > 0)
-    .flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]))
-    .map(escaped)
+    [...(hasRemoval ? [] : memoryLines(survey)), ...surveyLines(survey)],
+  ]).map(escaped)
 }
 
 /** Each member's entries, newest first. `atMs` is by the clock that `nowMs` was read from. */
@@ -40,7 +39,7 @@ export function reportedIncidents(
   { findings }: Verdict,
   nowMs: number,
 ): readonly (Incident & { readonly ageMs: number; readonly seenBy: string })[] {
-  const observations = findings.filter(isIncident).flatMap(({ byPeers, byItself }) => [...byPeers, ...byItself])
+  const observations = findings.filter(isIncident).flatMap(({ byPeers, byItself, repeats = [] }) => [...byPeers, ...byItself, ...repeats])
   return [...new Set(observations)]
     .sort((one, other) => one.ageMs - other.ageMs)
     .map(({ ageMs, name, cause, accusers, forMs, cpuMs, count, seenBy }) => ({
@@ -66,7 +65,33 @@ function presentLines(subject: Subject, { listed }: Survey): readonly string[] {
 function findingLines(finding: Finding, survey: Survey): readonly string[] {
   const seen = peerEvidence(finding)
   const lines = explanationLines(finding.fits, ownEvidence(finding), seen && `Seen by peers: ${seen}.`)
-  return [headline(finding, survey), ...(finding.fits.length > 0 ? lines : [`Cause: ${finding.cause}.`])]
+  return [headline(finding, survey), ...contextLines(finding), ...(finding.fits.length > 0 ? lines : [`Cause: ${finding.cause}.`])]
+}
+
+function contextLines({ removal, repeats = [], ageMs }: Finding): readonly string[] {
+  if (repeats.length > 0) {
+    const latestMs = Math.min(ageMs, ...repeats.map((each) => each.ageMs))
+    return [`That was the longest of ${repeats.length + 1} on record. The latest was ${duration(latestMs)} ago.`]
+  }
+  if (removal === undefined) return []
+  const { partition, companions } = removal
+  const others = isBystander(removal) ? [] : companions.map(({ name }) => name).sort()
+  return [
+    ...(partition === undefined ? [] : [`A partition split the cluster: ${sidesText(partition.sides)}.`]),
+    ...(others.length === 0 ? [] : [`Removed at about the same time: ${namesText(others)}.`]),
+  ]
+}
+
+function returnText({ name, address, returned, process, byPeers }: Explained, { listed, sides }: Survey): string {
+  const member = listed.find((each) => each.name === name) ?? listed.find((each) => each.address === address)
+  const successor = member === undefined || member.name === name ? '' : ` ${member.name} is at its address now.`
+  if (returned !== undefined) {
+    const when = returned.afterMs === 0 ? 'at once' : `${duration(returned.afterMs)} later`
+    return ` and returned ${when}${returned.isSameProcess ? '' : ', as a new process'}.${successor}`
+  }
+  if (areApart(sides ?? [], name, byPeers[0].seenBy)) return ', and runs on another side.'
+  if (member?.name === name) return ', and is listed now.'
+  return process === 'ended' ? ` and returned as a new process.${successor}` : ', and has not returned.'
 }
 
 function explanationLines(fits: readonly Explanation[], measured?: string, seen?: string): readonly string[] {
@@ -84,27 +109,21 @@ function explanationLines(fits: readonly Explanation[], measured?: string, seen?
   ]
 }
 
-function headline({ kind, name, cause, ageMs, returned, byPeers }: Finding, { listed }: Survey): string {
+function headline({ kind, name, cause, ageMs, removal, byPeers }: Finding, survey: Survey): string {
   const ago = `${duration(ageMs)} ago`
   switch (kind) {
-    case 'removal': {
-      const removed = `${name} was removed ${ago}`
-      if (returned === undefined) {
-        return `${removed}, and ${listed.some((each) => each.name === name) ? 'is listed now' : 'has not returned'}.`
-      }
-      const when = returned.afterMs === 0 ? 'at once' : `${duration(returned.afterMs)} later`
-      return `${removed} and returned ${when}${returned.isSameProcess ? '' : ', as a new process'}.`
-    }
+    case 'removal':
+      return `${name} was removed ${ago}${removal === undefined ? '.' : returnText(removal, survey)}`
     case 'own':
-      return `${name} ${cause === 'stalled' ? 'stalled' : 'was cut off'} ${ago}. No peer that was asked removed it.`
+      return `${name} ${cause === 'stalled' ? 'stalled' : 'was cut off'} ${ago}. No peer that was asked remembers a removal.`
     case 'refusal': {
-      const member = listed.find(({ address }) => address === name)
+      const member = survey.listed.find(({ address }) => address === name)
       return `${name} was refused ${ago}.${member === undefined ? '' : ` ${member.name} is listed there now.`}`
     }
     case 'suspicions':
       return `${name} has refuted ${counted(byPeers.length, 'suspicion')} in time, the latest ${ago}.`
     case 'handshake':
-      return `${name} tried to join from ${byPeers[0]?.address} ${ago}, and is not listed.`
+      return `${name} tried to join from ${byPeers[0]?.address} ${ago}, and is not listed there.`
     default:
       return kind satisfies never
   }
@@ -153,13 +172,13 @@ function removalEvidence(observations: readonly Observation[]): string {
   }
 }
 
-function quietLines(subject: Subject, survey: Survey, { isUnknown, fits }: Verdict): readonly string[] {
+function quietLines(subject: Subject, survey: Survey, { isUnknown, fits, findings }: Verdict): readonly string[] {
   const asked = namesText(survey.accounts.map(({ name }) => name))
   const listed = survey.listed.filter((member) => isAbout(subject, member)).map(({ name }) => name)
   const state = listed.length > 0 ? `${namesText(listed)} ${listed.length > 1 ? 'are' : 'is'} listed` : undefined
   const standing = state ?? `${subject.name} ${isUnknown ? 'is not listed' : 'has failed'}`
   if (survey.accounts.length === 0) return [`${standing}. No member could be asked for its history.`]
-  if (!isUnknown) return [`${standing}. No incident of it is known to ${asked}.`]
+  if (!isUnknown) return [`${standing}. No incident of ${findings.length > 0 ? 'its own' : 'it'} is known to ${asked}.`]
   if (subject.host === undefined) return unknownNameLines(subject, survey, asked)
   const senders = [...survey.listed, ...survey.accounts.flatMap(({ observations }) => observations)]
   const hasOtherPorts = senders.some(({ address }) => address !== undefined && hostOf(address) === subject.host)
@@ -189,19 +208,16 @@ function accusationLines({ sickAccuser }: Verdict): readonly string[] {
   ]
 }
 
+export function memoryLines({ accounts }: Survey): readonly string[] {
+  if (accounts.length === 0) return []
+  return [`The members that were asked remember the last ${duration(remembersMs(accounts))}. A restart erases a member’s history.`]
+}
+
 export function surveyLines({ older, silent }: Survey): readonly string[] {
   return [
     ...(older.length > 0 ? [`Skipped ${namesText(older)}: releases before 0.5 keep no history.`] : []),
     ...(silent.length > 0 ? [`No reply to this command from ${namesText(silent)}.`] : []),
   ]
-}
-
-/** `a`, `a and b`, `a, b and 7 more`. */
-function namesText(names: readonly string[]): string {
-  const distinct = [...new Set(names)]
-  const omitted = distinct.length - MOST_NAMES
-  const shown = omitted > 1 ? [...distinct.slice(0, MOST_NAMES), `${omitted} more`] : distinct
-  return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
 }
 
 function capitalized(text: string): string {

@@ -1,4 +1,4 @@
-/** What `why` is asked about: a member's name, or an address with or without a port. */
+/** What `why` is asked about: a member's name, the host name in a default name, or an address with or without a port. */
 import { isIP, SocketAddress } from 'node:net'
 import { hostOf } from '../../layers/evidence/codec.ts'
 import { addressText } from '../../protocol/types.ts'
@@ -28,7 +28,12 @@ export function isAbout(
   subject: Subject,
   { name, address }: { readonly name: string; readonly address?: string | undefined },
 ): boolean {
-  if (name === subject.name) return true
+  if (name === subject.name || hostNameOf(name) === subject.name) return true
   if (address === undefined) return false
   return subject.address === undefined ? hostOf(address) === subject.host : address === subject.address
+}
+
+/** A default name is the host name and a suffix that changes with each process. Undefined for other names. */
+export function hostNameOf(name: string): string | undefined {
+  return /^(.+)-[\da-f]{6}$/.exec(name)?.[1]
 }

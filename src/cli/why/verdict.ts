@@ -1,37 +1,20 @@
 /** Combines the members' accounts into what happened, and why. A pure function of the survey. */
-import { hostOf, REFUTED } from '../../layers/evidence/codec.ts'
+import { hostOf, NAME_TAKEN, REFUTED } from '../../layers/evidence/codec.ts'
 import { type IncidentCause, OWN_CAUSES, REFUSAL_CAUSES } from '../../layers/history/incident.ts'
-import type { Account, Observation } from './account.ts'
-import { isAbout, type Subject } from './subject.ts'
-import type { Survey } from './survey.ts'
+import { parseSeed } from '../../runtime/seeds.ts'
+import { type Account, byAge, groupedBy, isRefusal, type NonEmpty, type Observation, TOGETHER_MS } from '../survey/observation.ts'
+import { MOST_SUBJECTS, type Survey } from '../survey/survey.ts'
+import { type Explained, explainRemovals, isBystander, stallFits } from './causes.ts'
+import { endOf, isDuring } from './departures.ts'
+import type { Explanation } from './explanations.ts'
+import { hostNameOf, isAbout, type Subject } from './subject.ts'
 
-/** A fault that could have left the evidence. */
-export type Explanation =
-  | 'left'
-  | 'exited'
-  | 'killed'
-  | 'restarted'
-  | 'hung'
-  | 'busy'
-  | 'frozen'
-  | 'waiting'
-  | 'machine-lost'
-  | 'dropped'
-  | 'rejected'
-  | 'slow'
-  | 'peers-gone'
-  | 'witness'
-  | 'wrong-key'
-  | 'wrong-cluster'
-  | 'not-allowed'
-  | 'replies-dropped'
-  | 'gave-up'
-  | 'never-arrived'
-  | 'never-sent'
+/** What a finding says about the subject, the most telling first. An `aside` is shown, but is never the verdict. */
+const RANKS = { removal: 0, predecessor: 1, join: 2, network: 3, stall: 4, suspicions: 5, aside: 6 } as const
 
 /** One event, as one or more members saw it. */
 export interface Finding {
-  /** `own`: a stall or isolation without a removal. `handshake`: an unfinished join. `suspicions`: all refuted in time. */
+  /** `own`: the stalls or the isolations without a removal. `handshake`: an unfinished join. `suspicions`: all refuted in time. */
   readonly kind: 'removal' | 'own' | 'refusal' | 'handshake' | 'suspicions'
   readonly name: string
   readonly ageMs: number
@@ -41,7 +24,10 @@ export interface Finding {
   readonly byPeers: readonly Observation[]
   /** The member's own incidents that explain it. */
   readonly byItself: readonly Observation[]
-  readonly returned?: Observation['returned']
+  readonly rank: keyof typeof RANKS
+  readonly removal?: Explained
+  /** Shorter incidents of the same cause. */
+  readonly repeats?: readonly Observation[]
 }
 
 export interface SickAccuser {
@@ -51,54 +37,40 @@ export interface SickAccuser {
 }
 
 export interface Verdict {
-  /** Of the latest removal or refusal, or else of the latest stall or isolation. */
+  /** Of the first finding. */
   readonly cause: IncidentCause | null
   /** What fits that finding, or the lack of any trace of the subject. */
   readonly fits: readonly Explanation[]
-  /** Newest first. */
+  /** By rank, and then newest first. */
   readonly findings: readonly Finding[]
   /** No member that was asked lists the subject, or has any evidence of it. */
   readonly isUnknown: boolean
   readonly sickAccuser: SickAccuser | undefined
 }
 
-/** Members learn of one removal at about the same time. */
-const GOSSIP_MS = 2000
-
-/** How long a peer is taken to have been silent if the evidence does not say. */
-const SILENCE_MS = 1000
-
-/** A frozen process uses no CPU. A busy one uses more than this share of a core, even on an overloaded machine. */
-const BUSY_SHARE = 0.03
-
 /** Fewer false accusations than this may be chance. */
 const LEAST_ACCUSATIONS = 3
 
-/** If witnesses differ, the one with the most specific evidence is right. */
-const BY_SPECIFICITY: readonly IncidentCause[] = ['left', 'exited', 'hung', 'port-closed', 'replaced', 'no-reply']
+/** Systems assign ports from here up to a socket that asks for none, as a command's does. */
+const FIRST_EPHEMERAL_PORT = 32_768
 
 export function verdict(subject: Subject, survey: Survey): Verdict {
-  const observations = survey.accounts.flatMap((account) => account.observations)
-  const about = observations.filter((observation) => isAbout(subject, observation))
-  const removals = groupRemovals(about.filter(isRemoval)).map((group) => explainRemoval(group, survey))
-  const explaining = new Set(removals.flatMap(({ byItself }) => byItself))
-  const own = survey.accounts
-    .filter((account) => isAbout(subject, account))
-    .flatMap((account) => account.observations.filter((each) => isOwn(each) && !explaining.has(each)))
-  const addresses = new Set(about.map(({ address }) => address))
-  const refusals = observations.filter((each) => isRefusal(each) && addresses.has(each.address))
-  const handshakes = about.filter(
-    ({ cause, name }) => cause === 'handshake' && !survey.listed.some((member) => member.name === name),
-  )
-  const incidents = [...removals, ...own.map(ownFinding), ...joinFindings([...refusals, ...handshakes])].sort(byAge)
-  const refuted = mostSeen(survey.accounts, (each) => isRefuted(each) && isAbout(subject, each))
-  const findings = incidents.length > 0 ? incidents : suspicionFindings(refuted, about)
-  const main = findings.find(({ kind }) => kind === 'removal' || kind === 'refusal') ?? findings[0]
-  const isKnown = [...survey.listed, ...survey.failed].some((member) => isAbout(subject, member))
-  const isUnknown = main === undefined && !isKnown
+  const all = explainRemovals(survey)
+  const places = [...survey.listed, ...survey.failed, ...all].filter((each) => isAbout(subject, each))
+  const addresses = new Set(places.flatMap(({ address }) => address ?? []))
+  const removals = all.filter((each) => isAbout(subject, each) || addresses.has(each.address ?? ''))
+  const findings = [
+    ...removals.map((removal) => removalFinding(subject, removal)),
+    ...ownFindings(subject, survey, removals),
+    ...refusalsOf(subject, survey, addresses, all).map((group) => refusalFinding(group, subject, survey, addresses)),
+    ...handshakeFindings(subject, survey),
+    ...suspicionFindings(subject, survey, removals),
+  ].sort((one, other) => RANKS[one.rank] - RANKS[other.rank] || byAge(one, other))
+  const main = findings.find(({ rank }) => rank !== 'aside')
+  const isUnknown = findings.length === 0 && places.length === 0
   return {
     cause: main !== undefined && isIncident(main) ? main.cause : null,
-    fits: main?.fits ?? (isUnknown ? ['never-arrived', 'never-sent'] : []),
+    fits: main?.fits ?? (isUnknown ? unknownFits(survey) : []),
     findings,
     isUnknown,
     sickAccuser: sickAccuser(survey.accounts),
@@ -110,186 +82,92 @@ export function isIncident({ kind }: Finding): boolean {
   return kind !== 'handshake' && kind !== 'suspicions'
 }
 
-/** Only a removal names an instance. That also holds for the causes of later releases. */
-export function isRemoval({ instance }: Observation): boolean {
-  return instance !== undefined
-}
-
 function isOwn({ cause }: Observation): boolean {
   return OWN_CAUSES.some((own) => own === cause)
-}
-
-function isRefusal({ cause }: Observation): boolean {
-  return REFUSAL_CAUSES.some((refusal) => refusal === cause)
 }
 
 function isRefuted({ cause }: Observation): boolean {
   return cause === REFUTED.silent || cause === REFUTED.closed
 }
 
-function byAge(one: { readonly ageMs: number }, other: { readonly ageMs: number }): number {
-  return one.ageMs - other.ageMs
+function unknownFits({ accounts }: Survey): readonly Explanation[] {
+  if (accounts.length === 0) return []
+  const fits = ['never-arrived', 'never-sent'] as const
+  return accounts.some(({ isBasic }) => isBasic) ? [...fits, 'name-taken'] : fits
 }
 
-/** Several members' observations of one removal, the earliest first. */
-type Removal = readonly [Observation, ...Observation[]]
-
-function groupRemovals(observations: readonly Observation[]): readonly Removal[] {
-  const groups: [Observation, ...Observation[]][] = []
-  for (const observation of observations.toSorted(byAge).reverse()) {
-    const group = groups.findLast(([first]) => first.instance === observation.instance)
-    if (group !== undefined && belongsTo(group, observation)) group.push(observation)
-    else groups.push([observation])
-  }
-  return groups
+/** A default name changes with each process. Any other name at the subject's address may be an unrelated member's. */
+function removalFinding(subject: Subject, removal: Explained): Finding {
+  const { name, ageMs, cause, fits, byPeers, byItself } = removal
+  const isSameHost = hostNameOf(name) !== undefined && hostNameOf(name) === hostNameOf(subject.name)
+  const rank = isAbout(subject, removal) ? 'removal' : isSameHost ? 'predecessor' : 'aside'
+  return { kind: 'removal', name, ageMs, cause, fits, byPeers, byItself, removal, rank: isBystander(removal) ? 'aside' : rank }
 }
 
-function belongsTo(group: Removal, { seenBy, ageMs }: Observation): boolean {
-  if (group.some((each) => each.seenBy === seenBy)) return false
-  const [first] = group
-  return first.returned === undefined || first.ageMs - ageMs <= first.returned.afterMs + GOSSIP_MS
+/** For each member and cause, the longest incident stands for all. */
+function ownFindings(subject: Subject, { accounts }: Survey, removals: readonly Explained[]): readonly Finding[] {
+  const explaining = new Set(removals.flatMap(({ byItself }) => byItself))
+  const own = accounts
+    .filter((account) => isAbout(subject, account))
+    .flatMap(({ observations }) => observations.filter((each) => isOwn(each) && !explaining.has(each)))
+    .sort((one, other) => (other.forMs ?? 0) - (one.forMs ?? 0))
+  return groupedBy(own, ({ cause, name }) => `${cause} ${name}`).map(([longest, ...repeats]) => {
+    const { name, ageMs, cause } = longest
+    const finding = { kind: 'own', name, ageMs, cause, byPeers: [], byItself: [longest], repeats } as const
+    return cause === 'stalled'
+      ? { ...finding, rank: 'stall', fits: stallFits([longest]) }
+      : { ...finding, rank: 'network', fits: ['dropped', 'peers-gone'] }
+  })
 }
 
-function explainRemoval(group: Removal, survey: Survey): Finding {
-  const [first] = group
-  const seen = BY_SPECIFICITY.find((cause) => group.some((each) => each.cause === cause)) ?? first.cause
-  const returned = group.find((each) => each.returned !== undefined)?.returned
-  const account = survey.accounts.find(({ name }) => name === first.name)
-  const byItself = account === undefined ? [] : ownExplanation(account, first, seen)
-  const finding = { kind: 'removal', name: first.name, ageMs: first.ageMs, byPeers: group, byItself, returned } as const
-  const [own] = byItself
-  if (own?.cause === 'stalled') {
-    return seen === 'hung'
-      ? { ...finding, cause: seen, fits: ['hung'] }
-      : { ...finding, cause: own.cause, fits: stallFits(byItself) }
-  }
-  if (own !== undefined) return { ...finding, cause: own.cause, fits: [seen === 'no-reply' ? 'dropped' : 'rejected'] }
-  return { ...finding, cause: seen, fits: peerFits(seen, aftermath(group, account, survey)) }
-}
-
-/** A stall leaves the port open, and a member that announced its end was not cut off. */
-function ownExplanation(account: Account, removal: Observation, seen: IncidentCause): readonly Observation[] {
-  const stalls = seen === 'no-reply' || seen === 'hung' ? stallsBefore(account, removal) : []
-  if (stalls.length > 0) return stalls
-  return seen === 'no-reply' || seen === 'port-closed' ? isolationsAround(account, removal) : []
-}
-
-/** The stalls that take up most of the silence that led to a removal. */
-function stallsBefore({ observations }: Account, removal: Observation): readonly Observation[] {
-  const silenceMs = Math.max(removal.forMs ?? 0, SILENCE_MS)
-  const overlapMs = ({ ageMs, forMs = 0 }: Observation): number =>
-    Math.min(ageMs + forMs, removal.ageMs + silenceMs) - Math.max(ageMs, removal.ageMs)
-  const stalls = observations.filter((each) => each.cause === 'stalled' && overlapMs(each) > 0)
-  const lastsUntilRemoval = stalls.some((each) => each.ageMs <= removal.ageMs)
-  return lastsUntilRemoval || sum(stalls.map(overlapMs)) >= silenceMs / 2 ? stalls : []
-}
-
-function isolationsAround({ observations }: Account, removal: Observation): readonly Observation[] {
-  return observations.filter(
-    ({ cause, ageMs, forMs = 0 }) =>
-      cause === 'cut-off' && ageMs + forMs >= removal.ageMs - GOSSIP_MS && ageMs <= removal.ageMs + GOSSIP_MS,
-  )
-}
-
-/** What is known of the removed process since. */
-interface Aftermath {
-  readonly process: 'survived' | 'ended' | 'unknown'
-  /** Its port is closed now. */
-  readonly isVacant: boolean
-  /** It has given its own account, which has no stall for that time. */
-  readonly deniesStall: boolean
-  /** Every member that removed it was cut off at the time. */
-  readonly hasCutOffWitnesses: boolean
-}
-
-function aftermath(group: Removal, account: Account | undefined, { accounts, vacant }: Survey): Aftermath {
-  const [{ instance, address = '' }] = group
-  const isSameProcess = account?.instance === instance
-  const survived = isSameProcess || group.some(({ returned }) => returned?.isSameProcess)
-  const hasSuccessor = account !== undefined || group.some(({ returned }) => returned !== undefined)
-  return {
-    process: survived ? 'survived' : hasSuccessor ? 'ended' : 'unknown',
-    isVacant: vacant.includes(address),
-    deniesStall: isSameProcess,
-    hasCutOffWitnesses: group.every((removal) =>
-      accounts.some((witness) => witness.name === removal.seenBy && isolationsAround(witness, removal).length > 0),
-    ),
-  }
-}
-
-function peerFits(
-  seen: IncidentCause,
-  { process, isVacant, deniesStall, hasCutOffWitnesses }: Aftermath,
-): readonly Explanation[] {
-  switch (seen) {
-    case 'left':
-      return ['left']
-    case 'exited':
-      return ['exited']
-    case 'hung':
-      return ['hung']
-    case 'replaced':
-      return ['restarted']
-    case 'port-closed':
-      return process === 'unknown' ? ['killed', 'rejected'] : [process === 'ended' ? 'killed' : 'rejected']
-    case 'no-reply':
-      // A firewall's ICMP errors may be lost or rate-limited.
-      if (deniesStall) return hasCutOffWitnesses ? ['witness', 'dropped', 'rejected'] : ['dropped', 'rejected']
-      if (process === 'survived') return ['frozen', 'busy', 'dropped']
-      if (process === 'ended') return ['machine-lost', 'killed', 'frozen', 'busy', 'dropped']
-      return isVacant ? ['killed', 'rejected', 'frozen', 'busy'] : ['machine-lost', 'frozen', 'busy', 'dropped']
-    default:
-      return []
-  }
-}
-
-function stallFits(stalls: readonly Observation[]): readonly Explanation[] {
-  const { forMs, cpuMs } = stallTotals(stalls)
-  if (cpuMs === undefined) return ['busy', 'frozen']
-  return cpuMs >= BUSY_SHARE * forMs ? ['busy'] : ['frozen', 'waiting']
-}
-
-export function stallTotals(stalls: readonly Observation[]): {
-  readonly forMs: number
-  readonly cpuMs: number | undefined
-} {
-  const isMeasured = stalls.every(({ cpuMs }) => cpuMs !== undefined)
-  return {
-    forMs: sum(stalls.map(({ forMs = 0 }) => forMs)),
-    cpuMs: isMeasured ? sum(stalls.map(({ cpuMs = 0 }) => cpuMs)) : undefined,
-  }
-}
-
-function ownFinding(observation: Observation): Finding {
-  const { name, ageMs, cause } = observation
-  const fits: readonly Explanation[] = cause === 'stalled' ? stallFits([observation]) : ['dropped', 'peers-gone']
-  return { kind: 'own', name, ageMs, cause, fits, byPeers: [], byItself: [observation] }
-}
-
-/** A process that refutes a report of its closed port is behind a firewall that rejects. */
-function suspicionFindings(refuted: readonly Observation[], all: readonly Observation[]): readonly Finding[] {
-  const byPeers = refuted.toSorted(byAge)
+/** Since its last return. A process that refutes a report of its closed port is behind a firewall that rejects. */
+function suspicionFindings(subject: Subject, { accounts }: Survey, removals: readonly Explained[]): readonly Finding[] {
+  const sinceMs = Math.min(...removals.map(endOf)) - TOGETHER_MS
+  const matches = (each: Observation): boolean => isRefuted(each) && isAbout(subject, each) && each.ageMs < sinceMs
+  const byPeers = mostSeen(accounts, matches).toSorted(byAge)
   const [latest] = byPeers
-  const wasRejected = all.some(({ cause }) => cause === REFUTED.closed)
+  const wasRejected = mostSeen(accounts, (each) => matches(each) && each.cause === REFUTED.closed).length > 0
   if (latest === undefined || (!wasRejected && byPeers.length < LEAST_ACCUSATIONS)) return []
   const { name, ageMs, cause } = latest
   const fits: readonly Explanation[] = wasRejected ? ['rejected'] : ['dropped', 'slow']
-  return [{ kind: 'suspicions', name, ageMs, cause, fits, byPeers, byItself: [] }]
+  return [{ kind: 'suspicions', rank: wasRejected ? 'network' : 'suspicions', name, ageMs, cause, fits, byPeers, byItself: [] }]
 }
 
-/** One finding for each cause and sender. A joiner retries from other ports, so a refused sender is a host. */
-function joinFindings(observations: readonly Observation[]): readonly Finding[] {
-  const groups = new Map<string, [Observation, ...Observation[]]>()
-  for (const each of observations.toSorted(byAge)) {
-    const key = `${each.cause} ${isRefusal(each) ? hostOf(each.name) : each.name}`
-    if (groups.get(key)?.push(each) === undefined) groups.set(key, [each])
+/** One group for each cause and host, since a joiner retries from other ports. Members' addresses are kept apart. */
+function refusalsOf(subject: Subject, { accounts }: Survey, addresses: ReadonlySet<string>, removals: readonly Explained[]): readonly NonEmpty<Observation>[] {
+  // A member that lacks the key refuses all its peers.
+  const isByOutsider = ({ seenBy, ageMs }: Observation): boolean =>
+    removals.some((each) => each.name === seenBy && !isBystander(each) && isDuring(each, ageMs))
+  const refusals = accounts
+    .flatMap(({ observations }) => observations.filter(isRefusal))
+    .filter((each) => (addresses.has(each.name) ? !isByOutsider(each) : isAbout(subject, each)))
+  return groupedBy(refusals.sort(byAge), ({ cause, name }) => `${cause} ${addresses.has(name) ? name : hostOf(name)}`)
+}
+
+/** A refused packet cannot be read, so only its port tells a member from a command. */
+function refusalFinding(byPeers: NonEmpty<Observation>, subject: Subject, { vacant }: Survey, addresses: ReadonlySet<string>): Finding {
+  const [{ name, ageMs, cause }] = byPeers
+  const fits = REFUSAL_CAUSES.filter((each) => each === cause)
+  const finding = { kind: 'refusal', name, ageMs, cause, fits, byPeers, byItself: [] } as const
+  if (addresses.has(name)) return { ...finding, rank: 'removal' }
+  const senders = [...new Set(byPeers.map((each) => each.name))]
+  const hasFixedPort = senders.some((sender) => (parseSeed(sender)?.port ?? 0) < FIRST_EPHEMERAL_PORT)
+  if (hasFixedPort || subject.address !== undefined) return { ...finding, rank: 'join' }
+  return senders.slice(0, MOST_SUBJECTS).every((sender) => vacant.includes(sender))
+    ? { ...finding, rank: 'aside', fits: ['command', ...fits] }
+    : { ...finding, rank: 'join', fits: [...fits, 'command'] }
+}
+
+function handshakeFindings(subject: Subject, { accounts, listed }: Survey): readonly Finding[] {
+  const isUnfinished = ({ cause, name, address }: Observation): boolean => {
+    const member = listed.find((each) => each.name === name)
+    return cause === NAME_TAKEN ? member?.address !== address : cause === 'handshake' && member === undefined
   }
-  return [...groups.values()].map((byPeers) => {
+  const handshakes = accounts.flatMap(({ observations }) => observations.filter((each) => isAbout(subject, each) && isUnfinished(each)))
+  return groupedBy(handshakes.sort(byAge), ({ name }) => name).map((byPeers) => {
     const [{ name, ageMs, cause }] = byPeers
-    const refusal = REFUSAL_CAUSES.find((each) => each === cause)
-    const kind = refusal === undefined ? 'handshake' : 'refusal'
-    const fits: readonly Explanation[] = refusal === undefined ? ['replies-dropped', 'gave-up'] : [refusal]
-    return { kind, name, ageMs, cause, fits, byPeers, byItself: [] }
+    const fits: readonly Explanation[] = cause === NAME_TAKEN ? ['name-taken'] : ['replies-dropped', 'gave-up']
+    return { kind: 'handshake', rank: 'join', name, ageMs, cause, fits, byPeers, byItself: [] }
   })
 }
 
@@ -314,8 +192,4 @@ function sickAccuser(accounts: readonly Account[]): SickAccuser | undefined {
     }
   }
   return undefined
-}
-
-function sum(numbers: readonly number[]): number {
-  return numbers.reduce((total, each) => total + each, 0)
 }

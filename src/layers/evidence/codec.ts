@@ -18,7 +18,16 @@ import type { IncidentCause } from '../history/incident.ts'
 /** A suspicion that was refuted, by what had raised it: silence, or a closed port. */
 export const REFUTED = { silent: 'refuted', closed: 'refuted-closed' } as const
 
-/** An incident, a {@link REFUTED} suspicion, or a `handshake` that has not led to a join. */
+/** A handshake under the name of a listed member at another address. */
+export const NAME_TAKEN = 'name-taken'
+
+/** When it was removed, that peer and the sender had keys with which they could not exchange packets. */
+export const KEYS_DIFFER = 'keys-differ'
+
+/** The time since which the sender has every removal. */
+export const HORIZON = 'horizon'
+
+/** An incident, one of the causes above, or a `handshake` that has not led to a join. */
 export interface Evidence {
   /** By the monotonic clock of the member that reports it. For a stall or an isolation, its end so far. */
   readonly atMs: number
@@ -31,7 +40,7 @@ export interface Evidence {
   readonly forMs?: number | undefined
   readonly cpuMs?: number | undefined
   readonly count?: number | undefined
-  /** When a removed member was listed again, and whether it was still the same process. */
+  /** When its name or its address was listed again, and whether it was still the same process. */
   readonly returned?: { readonly afterMs: number; readonly isSameProcess: boolean } | undefined
 }
 

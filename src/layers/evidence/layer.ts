@@ -1,19 +1,23 @@
 /** Answers `rollcall why` from the history and the trail. It keeps no state about the asker, and sets no timer. */
+import type { Absence } from '../../protocol/detection/absences.ts'
 import { AMPLIFICATION } from '../../protocol/incoming.ts'
 import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { Removal } from '../../protocol/members/roster.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
-import { type Address, addressText, type Instant, type Life } from '../../protocol/types.ts'
+import { type Address, addressText, type Claim, type Instant, type Life, sameAddress } from '../../protocol/types.ts'
+import { parseKeyReport } from '../../wire/key-report.ts'
 import { FEATURES } from '../features.ts'
 import { HISTORY, type HistoryLayer, type IncidentRecord } from '../history/layer.ts'
-import { kindOf } from '../history/log.ts'
+import { HISTORY_LIMITS, kindOf } from '../history/log.ts'
+import { EvidenceClock } from './clock.ts'
 import {
   type Evidence,
   EVIDENCE_BODIES,
   type EvidenceMessage,
   type EvidenceReply,
   type EvidenceRequest,
+  HORIZON,
   hostOf,
   MOST_ACCUSERS,
 } from './codec.ts'
@@ -28,9 +32,13 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
   readonly #history: HistoryLayer
   readonly #trail = new Trail()
   readonly #replies: TokenBucket
+  readonly #clock: EvidenceClock
+  readonly #startedAt: Instant
 
   constructor(context: LayerContext, now: Instant) {
     this.#context = context
+    this.#clock = new EvidenceClock(now)
+    this.#startedAt = now
     this.#history = context.layer(HISTORY)
     this.#replies = new TokenBucket(REPLIES_PER_SECOND, REPLIES_PER_SECOND, now)
   }
@@ -38,17 +46,29 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
   command(): void {}
 
   beforeRemoval({ claim }: Removal, now: Instant): void {
-    this.#trail.onRemoval(claim, now)
+    this.#trail.onRemoval(claim, this.#keysDiffer(claim), now)
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
     if (event.type !== 'suspect') return this.#trail.onPeer(event, now)
-    const { name } = event.claim
-    this.#trail.onSuspect(name, event.accuser, this.#context.members.get(name)?.suspicion?.wasRefused === true)
+    const { claim, accuser } = event
+    const wasRefused = this.#context.members.get(claim.name)?.suspicion?.wasRefused === true
+    this.#trail.onSuspect(claim.name, { accuser, wasRefused, keysDiffer: this.#keysDiffer(claim) })
   }
 
   onHandshake(sender: Life, from: Address, now: Instant): void {
-    if (this.#context.members.get(sender.name)?.isListed !== true) this.#trail.onHandshake(sender, from, now)
+    const held = this.#context.members.get(sender.name)
+    const holder = held?.isListed === true ? held.claim : undefined
+    if (holder !== undefined && (holder.instance === sender.instance || sameAddress(holder.address, from))) return
+    this.#trail.onHandshake(sender, from, holder !== undefined, now)
+  }
+
+  onAbsence(absence: Absence, now: Instant): void {
+    if (absence.kind === 'stalled') this.#clock.onStall(absence.forMs, now)
+  }
+
+  onWakeUp(_lateMs: number, now: Instant): void {
+    this.#clock.onWakeUp(now)
   }
 
   receive(message: EvidenceMessage, origin: Origin, now: Instant): void {
@@ -66,7 +86,7 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
     const page = (count: number): EvidenceReply => ({
       kind: 'evidence-reply',
       sequence: message.sequence,
-      nowMs: Math.round(now),
+      nowMs: this.#clock.read(now),
       hasMore: count < rest.length,
       items: rest.slice(0, count),
     })
@@ -82,7 +102,7 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
    */
   #select({ name, host }: EvidenceRequest, now: Instant): readonly Evidence[] {
     const incidents = this.#history.log.records().map((record) => this.#evidenceOf(record))
-    const all = [...incidents, ...this.#trail.handshakes]
+    const all = [...incidents, ...this.#trail.obstacles, this.#horizon(incidents)]
     const isSubject = (item: Evidence): boolean =>
       (name === '' && host === '') ||
       item.name === name ||
@@ -90,7 +110,19 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
     const addresses = new Set(all.filter(isSubject).map(({ address }) => address))
     const isRelevant = (item: Evidence): boolean =>
       item.address === undefined || isSubject(item) || (item.instance === undefined && addresses.has(item.address))
-    return [...all.filter(isRelevant), ...this.#trail.refuted(now)].sort((one, other) => other.atMs - one.atMs)
+    return [...all.filter(isRelevant), ...this.#trail.refuted(now)].map((item) => ({ ...item, atMs: this.#clock.read(item.atMs) })).sort((one, other) => other.atMs - one.atMs)
+  }
+
+  #horizon(incidents: readonly Evidence[]): Evidence {
+    const removals = incidents.filter(({ instance }) => instance !== undefined)
+    const atMs = removals.at(-HISTORY_LIMITS.removals)?.atMs ?? this.#startedAt
+    return { atMs, name: this.#context.memberRules.self.name, cause: HORIZON, accusers: [] }
+  }
+
+  /** Members of 0.2, which have no features, do not report their keys. */
+  #keysDiffer(peer: Claim): boolean {
+    const { self } = this.#context.memberRules
+    return (peer.features ?? 0) !== 0 && (refuses(self, peer) || refuses(peer, self))
   }
 
   #evidenceOf({ incident, at, until = at, peer }: IncidentRecord): Evidence {
@@ -108,6 +140,13 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
     const { instance, address } = peer
     return { ...item, instance, address: addressText(address), returned: this.#trail.returnOf(instance, at) }
   }
+}
+
+function refuses(receiver: Claim, sender: Claim): boolean {
+  const [held, used] = [parseKeyReport(receiver.keyReport), parseKeyReport(sender.keyReport)]
+  if (held === undefined || used === undefined) return false
+  if (used.sealing === 'accept') return held.sealing === 'require'
+  return !held.fingerprints.some((key) => key === used.fingerprints[0])
 }
 
 export const EVIDENCE: LayerDefinition<EvidenceLayer> = {

@@ -1,4 +1,4 @@
-/** The evidence that is no incident: returns, refuted suspicions, and handshakes that have not led to a join. */
+/** The evidence that is no incident: returns, refuted suspicions, differing keys, and handshakes that have not led to a join. */
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import {
@@ -11,11 +11,12 @@ import {
   startOf,
 } from '../../protocol/types.ts'
 import { HISTORY_LIMITS } from '../history/log.ts'
-import { type Evidence, hostOf, REFUTED } from './codec.ts'
+import { type Evidence, hostOf, KEYS_DIFFER, NAME_TAKEN, REFUTED } from './codec.ts'
 
 const MOST_SUSPECTS = 256
 const MOST_REFUTED = 32
 const MOST_HANDSHAKES = 64
+const MOST_KEY_MISMATCHES = 64
 
 /** Older accusations say nothing of a member's present health. */
 const REFUTED_KEPT_MS = 3_600_000
@@ -26,20 +27,35 @@ interface Absence {
   readonly since: Instant
 }
 
+interface Accusation {
+  readonly accuser: string
+  readonly wasRefused: boolean
+  readonly keysDiffer: boolean
+}
+
 export class Trail {
   /** Key: name. */
   readonly #absences = new BoundedMap<string, Absence>(HISTORY_LIMITS.removals)
+  /** Key: address. */
+  readonly #vacancies = new BoundedMap<string, Absence>(HISTORY_LIMITS.removals)
+  /** The name that last joined at each address, while it is listed. */
+  readonly #occupants = new BoundedMap<string, string>(HISTORY_LIMITS.removals)
+  /** Key: {@link removalKey}. */
+  readonly #keyMismatches = new BoundedMap<string, Evidence>(MOST_KEY_MISMATCHES)
   /** Key: {@link removalKey}. */
   readonly #returns = new BoundedMap<string, Evidence['returned']>(HISTORY_LIMITS.removals)
   /** The first accusation of each current suspect. */
-  readonly #accusations = new BoundedMap<string, Pick<Evidence, 'cause' | 'accusers'>>(MOST_SUSPECTS)
+  readonly #accusations = new BoundedMap<string, Accusation>(MOST_SUSPECTS)
   /** Oldest first. Bound: {@link MOST_REFUTED}. */
   readonly #refuted: Evidence[] = []
   /** Key: name. */
   readonly #handshakes = new BoundedMap<string, Evidence>(MOST_HANDSHAKES)
+  /** Handshakes under a taken name. Key: instance. */
+  readonly #conflicts = new BoundedMap<Instance, Evidence>(MOST_HANDSHAKES)
 
-  get handshakes(): Iterable<Evidence> {
-    return this.#handshakes.values()
+  /** What has kept others from joining, or from staying. */
+  get obstacles(): readonly Evidence[] {
+    return [...this.#handshakes.values(), ...this.#conflicts.values(), ...this.#keyMismatches.values()]
   }
 
   refuted(now: Instant): readonly Evidence[] {
@@ -50,12 +66,26 @@ export class Trail {
     return this.#returns.get(removalKey(instance, removedAt))
   }
 
-  onRemoval(claim: Claim, now: Instant): void {
-    this.#absences.set(claim.name, { instance: claim.instance, startedAtMs: startOf(claim), since: now })
+  onRemoval(claim: Claim, keysDiffer: boolean, now: Instant): void {
+    const { name, instance } = claim
+    const address = addressText(claim.address)
+    const key = removalKey(instance, now)
+    const absence = { instance, startedAtMs: startOf(claim), since: now }
+    this.#absences.set(name, absence)
+    // After a quick restart under a new name, the successor has joined already.
+    if ((this.#occupants.get(address) ?? name) !== name) this.#returns.set(key, { afterMs: 0, isSameProcess: false })
+    else {
+      this.#occupants.delete(address)
+      this.#vacancies.set(address, absence)
+    }
+    // Keys that changed after the peer fell silent are not the cause.
+    if (keysDiffer && this.#accusations.get(name)?.keysDiffer !== false) {
+      this.#keyMismatches.set(key, { atMs: Math.round(now), name, cause: KEYS_DIFFER, address, accusers: [] })
+    }
   }
 
-  onSuspect(name: string, accuser: string, wasRefused: boolean): void {
-    this.#accusations.set(name, { cause: wasRefused ? REFUTED.closed : REFUTED.silent, accusers: [accuser] })
+  onSuspect(name: string, accusation: Accusation): void {
+    this.#accusations.set(name, accusation)
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
@@ -66,28 +96,39 @@ export class Trail {
   }
 
   /** A joiner that gets no reply also tries from other ports, so the first port is kept. */
-  onHandshake({ name }: Life, from: Address, now: Instant): void {
-    const first = this.#handshakes.get(name)?.address
+  onHandshake({ name, instance }: Life, from: Address, isTaken: boolean, now: Instant): void {
+    const first = (isTaken ? this.#conflicts.get(instance) : this.#handshakes.get(name))?.address
     const address = first !== undefined && hostOf(first) === from.host ? first : addressText(from)
-    this.#handshakes.set(name, { atMs: Math.round(now), name, cause: 'handshake', address, accusers: [] })
+    const item = { atMs: Math.round(now), name, address, accusers: [] }
+    if (isTaken) this.#conflicts.set(instance, { ...item, cause: NAME_TAKEN })
+    else this.#handshakes.set(name, { ...item, cause: 'handshake' })
   }
 
   #onRefuted(name: string, now: Instant): void {
     const accusation = this.#accusations.get(name)
     if (accusation === undefined) return
-    this.#refuted.push({ atMs: Math.round(now), name, ...accusation })
+    const cause = accusation.wasRefused ? REFUTED.closed : REFUTED.silent
+    this.#refuted.push({ atMs: Math.round(now), name, cause, accusers: [accusation.accuser] })
     if (this.#refuted.length > MOST_REFUTED) this.#refuted.shift()
   }
 
-  /** A process that has renewed its instance ID keeps its start time. */
   #onJoin(claim: Claim, now: Instant): void {
+    const address = addressText(claim.address)
     this.#handshakes.delete(claim.name)
-    const absence = this.#absences.get(claim.name)
-    if (absence === undefined) return
+    this.#conflicts.delete(claim.instance)
+    this.#occupants.set(address, claim.name)
+    for (const absence of [this.#absences.get(claim.name), this.#vacancies.get(address)]) {
+      if (absence !== undefined) this.#onReturn(absence, claim, now)
+    }
     this.#absences.delete(claim.name)
-    const { instance, startedAtMs, since } = absence
+    this.#vacancies.delete(address)
+  }
+
+  /** A process that has renewed its instance ID keeps its start time. */
+  #onReturn({ instance, startedAtMs, since }: Absence, claim: Claim, now: Instant): void {
+    const key = removalKey(instance, since)
     const isSameProcess = claim.instance === instance || startOf(claim) === startedAtMs
-    this.#returns.set(removalKey(instance, since), { afterMs: Math.round(now - since), isSameProcess })
+    if (isSameProcess || !this.#returns.has(key)) this.#returns.set(key, { afterMs: Math.round(now - since), isSameProcess })
   }
 }
 

@@ -33,7 +33,7 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
     const entries = this.#byKind[kind]
     entries.delete(key)
     entries.set(key, entry)
-    if (entries.size > HISTORY_LIMITS[kind]) entries.delete(entries.keys().next().value as number | string)
+    if (entries.size > HISTORY_LIMITS[kind]) entries.delete(kind === 'stalls' || kind === 'cutOffs' ? oldestOfCommonestLength(entries) : oldest(entries))
     this.#incidents = undefined
   }
 
@@ -63,4 +63,18 @@ export function kindOf(cause: IncidentCause): Kind {
 
 function refusalKey(address: string, cause: IncidentCause): string {
   return `${cause} ${address}`
+}
+
+function oldest<Key>(entries: ReadonlyMap<Key, LogEntry>): Key {
+  return entries.keys().next().value as Key
+}
+
+/** Lengths are classed by powers of two, so that many harmless episodes never evict the long one that caused a removal. */
+function oldestOfCommonestLength<Key>(entries: ReadonlyMap<Key, LogEntry>): Key {
+  const classes = new Map<number, Key[]>()
+  for (const [key, { incident }] of entries) {
+    const magnitude = Math.clz32(incident.forMs ?? 0)
+    if (classes.get(magnitude)?.push(key) === undefined) classes.set(magnitude, [key])
+  }
+  return [...classes.values()].reduce((most, keys) => (keys.length > most.length ? keys : most))[0] as Key
 }

@@ -9,7 +9,7 @@ const BACK = { afterMs: 15_000, isSameProcess: true }
 function account(name, ...observations) {
   const address = `10.0.0.${name.at(-1)}:7390`
   const filled = observations.map((each) => ({ name, accusers: [], seenBy: name, ...each }))
-  return { name, address, instance: `instance of ${name}`, observations: filled }
+  return { name, address, instance: `instance of ${name}`, observations: filled, remembersMs: 600_000 }
 }
 
 function removal(ageMs, more = {}) {
@@ -51,7 +51,8 @@ describe('A removal', () => {
 
   it.each([
     [8900, ['busy']],
-    [600, ['busy']],
+    [2600, ['busy', 'frozen', 'waiting']],
+    [600, ['frozen', 'waiting', 'busy']],
     [12, ['frozen', 'waiting']],
   ])('after a stall of 9 s with %i ms of CPU fits %j', (cpuMs, fits) => {
     const accounts = [account('api-1', removal(20_000)), account('api-3', stall(15_000, 9000, cpuMs))]
@@ -61,6 +62,7 @@ describe('A removal', () => {
   it.each([
     ['older', stall(300_000, 18_500, 18_300)],
     ['newer', stall(2000, 900, 900)],
+    ['short, and under way at the removal', stall(61_700, 900, 900)],
     ['much shorter', stall(63_000, 600, 600)],
   ])('is not explained by a stall that is %s', (_, unrelated) => {
     const accounts = [account('api-1', removal(62_000, { returned: BACK })), account('api-3', unrelated)]
@@ -79,14 +81,33 @@ describe('A removal', () => {
   it('is blamed on a witness that was cut off', () => {
     const isolation = { cause: 'cut-off', ageMs: 47_000, forMs: 20_000 }
     const accounts = [account('api-1', removal(62_000, { returned: BACK }), isolation), account('api-3')]
-    expect(why('api-3', accounts).fits[0]).toBe('witness')
+    const { cause, findings } = why('api-3', accounts)
+    expect([cause, findings[0].fits[0]]).toEqual([null, 'witness'])
   })
 
   it('comes before older ones, of which only a few are printed', () => {
     const flaps = Array.from({ length: 8 }, (_, index) => removal(60_000 * (8 - index), { returned: BACK }))
     const { text, findings } = why('api-3', [account('api-1', ...flaps), account('api-2', ...flaps)])
     expect(findings.map(({ ageMs }) => ageMs / 60_000)).toEqual([1, 2, 3, 4, 5, 6, 7, 8])
-    expect(text).toContain('3 earlier incidents not shown')
+    expect(text).toContain('3 more incidents not shown')
+  })
+
+  it('may be due to a stall that a full history has dropped', () => {
+    const stalls = Array.from({ length: 40 }, (_, index) => stall(1000 * index, 600, 600))
+    const accounts = [account('api-1', removal(62_000, { returned: BACK })), account('api-3', ...stalls)]
+    expect(why('api-3', accounts).fits).toContain('busy')
+  })
+
+  it('may be due to a key if the witnesses do not compare keys', () => {
+    const witness = { ...account('api-1', removal(62_000, { returned: BACK })), isBasic: true, hasKeys: true }
+    const own = account('api-3', { cause: 'cut-off', ageMs: 47_000, forMs: 20_000 })
+    expect(why('api-3', [witness, own]).fits).toEqual(['dropped', 'wrong-key'])
+  })
+
+  it('of another member at the same address is shown, but is not the verdict', () => {
+    const earlier = removal(9000, { name: 'job-7', instance: 'other', cause: 'exited' })
+    const { cause, text } = why('api-3', [account('api-1', earlier), account('api-3')])
+    expect([cause, text]).toEqual([null, expect.stringMatching(/job-7 was removed .* api-3 is at its address now/)])
   })
 
   it('keeps a cause of a later release', () => {
@@ -108,6 +129,12 @@ describe('An address', () => {
     expect(why(address, accounts).cause).toBe(cause)
   })
 
+  it('of a member is not blamed for a command that has ended, but for a joiner that still runs', () => {
+    const seen = [account('api-1', refusal('10.0.0.3:51234')), account('api-3')]
+    expect(why('10.0.0.3', seen, { vacant: ['10.0.0.3:51234'] }).cause).toBeNull()
+    expect(why('10.0.0.3', seen).cause).toBe('wrong-key')
+  })
+
   it('is reported if nothing has arrived from it', () => {
     expect(why('10.0.0.8', accounts).text).toContain('Nothing from 10.0.0.8 has arrived at api-1.')
     expect(why('10.0.0.9:7002', accounts).text).toContain('Other ports of that host')
@@ -117,7 +144,8 @@ describe('An address', () => {
 describe('The report', () => {
   it('has no cause for a healthy member', () => {
     const { cause, text } = why('api-3', [account('api-1'), account('api-3')])
-    expect([cause, text]).toEqual([null, 'api-3 is listed. No incident of it is known to api-1 and api-3.'])
+    expect(cause).toBeNull()
+    expect(text).toMatch(/^api-3 is listed. No incident of it is known to api-1 and api-3.\n\n.* remember the last 10 min/)
   })
 
   it('suggests a name', () => {

@@ -40,6 +40,17 @@ describe('The history layer', () => {
     expect([client.stats.incidents['no-reply'], layer.stats.incidents['wrong-key']]).toEqual([700, 3000])
   })
 
+  it('keeps a long stall through any number of short ones, also when longer ones had filled the log', () => {
+    const { layer, client } = connected()
+    const lengths = [...Array(50).fill(40_000), 6100, ...Array.from({ length: 300 }, (_, index) => 500 + 7 * index)]
+    for (const [index, forMs] of lengths.entries()) {
+      layer.onAbsence({ kind: 'stalled', forMs }, 60_000 * index)
+      layer.onWakeUp(forMs, 60_000 * index)
+    }
+    const kept = client.entries().map(({ forMs }) => forMs)
+    expect([kept.length, kept.includes(6100), kept.at(-1)]).toEqual([HISTORY_LIMITS.stalls, true, lengths.at(-1)])
+  })
+
   it('counts attempts from other ports of one joiner for its first address', () => {
     const { client, refuse } = connected()
     for (const port of [7390, 50_001, 7390, 50_002]) refuse(port, 0, 'one')

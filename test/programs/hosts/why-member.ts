@@ -4,6 +4,7 @@ import { Cluster } from '../../../src/index.ts'
 const cluster = new Cluster(JSON.parse(process.argv[2] ?? '{}')).on('warning', () => {})
 
 process.on('disconnect', () => process.exit())
+process.on('SIGTERM', () => void cluster.leave().then(() => process.exit()))
 process.on('message', (forMs: number) => {
   const until = performance.now() + forMs
   while (performance.now() < until);

@@ -1,7 +1,8 @@
-/** `rollcall why` against seven faults of real processes in network namespaces: `node dist/test/programs/hosts/why.js`. */
+/** `rollcall why` and `history` against faults of real processes in network namespaces: `node dist/test/programs/hosts/why.js`. */
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import { promisify } from 'node:util'
@@ -20,13 +21,15 @@ const JOINERS = {
 }
 const HOSTS = [...MEMBERS, ...Object.keys(JOINERS)]
 
-const addressOf = (name: string): string => `10.0.0.${HOSTS.indexOf(name) + 1}`
+const FLEET = ['seed', 'api-1', 'api-2', 'zone-1', 'zone-2', 'web']
+
+const addressOf = (name: string): string => `10.0.0.${[...HOSTS, ...FLEET].indexOf(name) + 1}`
 
 /** By what `why` is asked about: the first cause that it must give. */
 const EXPECTED: readonly (readonly [fault: string, subject: string, text: RegExp])[] = [
   ['SIGKILL', 'killed', /^Cause: .*\n {2}1\. Its process was killed/m],
   ['SIGSTOP', 'stopped', /^Cause: it stalled .*\n {2}1\. Its process was frozen/m],
-  ['a busy loop', 'busy', /^Cause: it stalled .* Its own code or garbage collection/m],
+  ['a busy loop', 'busy', /^Cause: it stalled .*(\n {2}1\.)? Its own code or garbage collection/m],
   ['a firewall', 'walled', /^Cause: it kept running.* A firewall or the network dropped/m],
   ['a wrong key', addressOf('key'), /^Cause: its key is wrong/m],
   ['a wrong cluster name', addressOf('cluster'), /^Cause: its cluster name differs/m],
@@ -55,6 +58,11 @@ class Stage {
     return this.#processes.get(name)!
   }
 
+  async stop(name: string, signal: NodeJS.Signals): Promise<void> {
+    this.process(name).kill(signal)
+    await once(this.process(name), 'exit')
+  }
+
   drop(name: string, rule: string): void {
     const chain = 'add chain inet faults in { type filter hook input priority 0; }'
     this.spaces.rules(name, ['add table inet faults', chain, `add rule inet faults in ${rule} drop`])
@@ -68,14 +76,14 @@ class Stage {
     }
   }
 
-  async why(subject: string): Promise<string> {
-    const command = [process.execPath, CLI, 'why', subject, addressOf('seed')]
+  async rollcall(...operands: readonly string[]): Promise<string> {
+    const command = [process.execPath, CLI, ...operands, addressOf('seed')]
     const words = ['netns', 'exec', this.spaces.nameOf('peer'), ...command]
     return (await promisify(execFile)('ip', words, { env: { ...process.env, ROLLCALL_KEY: KEY } })).stdout
   }
 }
 
-async function play(stage: Stage): Promise<void> {
+async function playWhy(stage: Stage): Promise<void> {
   for (const name of HOSTS) stage.connect(name)
   stage.drop('seed', `ip saddr ${addressOf('blocked')} udp dport 7390`)
   for (const name of MEMBERS) stage.start(name)
@@ -94,19 +102,59 @@ async function play(stage: Stage): Promise<void> {
   stage.spaces.rules('walled', ['delete table inet faults'])
   await stage.until('three return', (lists) => lists.get('seed')?.length === MEMBERS.length - 1)
 
-  const answers = await Promise.all(EXPECTED.map(([, subject]) => stage.why(subject)))
+  const answers = await Promise.all(EXPECTED.map(([, subject]) => stage.rollcall('why', subject)))
   for (const [index, [fault]] of EXPECTED.entries()) console.log(`--- ${fault}\n${answers[index]}`)
   for (const [index, [fault, , text]] of EXPECTED.entries()) assert.match(answers[index]!, text, fault)
+  console.log(`All ${EXPECTED.length} faults were told apart.`)
+}
+
+async function playHistory(stage: Stage): Promise<void> {
+  const zone = ['zone-1', 'zone-2']
+  const start = (name: string): void => stage.start(name, name === 'web' ? { name: undefined } : {})
+  const listing = (size: number, names = ['seed']): Promise<void> =>
+    stage.until(`${names.join()} list ${size}`, (lists) => names.every((name) => lists.get(name)?.length === size))
+  const restart = async (name: string, signal: NodeJS.Signals): Promise<void> => {
+    await stage.stop(name, signal)
+    await listing(FLEET.length - 1)
+    start(name)
+    await listing(FLEET.length, FLEET)
+  }
+  for (const name of [...FLEET, 'peer']) stage.connect(name)
+  for (const name of FLEET) start(name)
+  await listing(FLEET.length, FLEET)
+
+  for (const name of ['api-1', 'api-2']) await restart(name, 'SIGTERM')
+
+  const sides = [['api-1', 'api-2'], ['seed', 'web', ...zone]]
+  for (const [index, side] of sides.entries()) {
+    for (const name of side) stage.drop(name, `ip saddr { ${sides[1 - index]!.map(addressOf).join()} }`)
+  }
+  for (const side of sides) await listing(side.length, side)
+  assert.match(await stage.rollcall('keys'), /^The cluster is split.*\n {2}4 members.*\n {2}2 members/)
+  assert.equal(JSON.parse(await stage.rollcall('members', '--json')).sides?.length, 2)
+  for (const name of FLEET) stage.spaces.rules(name, ['delete table inet faults'])
+  await listing(FLEET.length, FLEET)
+
+  for (let crash = 0; crash < 3; crash++) await restart('web', 'SIGKILL')
+
+  for (const name of zone) stage.drop(name, 'meta l4proto udp')
+  for (const name of zone) await stage.stop(name, 'SIGKILL')
+  await listing(FLEET.length - zone.length)
+
+  console.log(await stage.rollcall('history'))
+  const { entries }: { entries: { kind: string }[] } = JSON.parse(await stage.rollcall('history', '--json'))
+  assert.deepEqual(entries.map(({ kind }) => kind), ['outage', 'crash-loop', 'partition', 'deploy'])
 }
 
 const problem = obstacle()
 if (problem === undefined) {
   removeOnSignal()
-  const stage = new Stage()
-  try {
-    await play(stage)
-    console.log(`All ${EXPECTED.length} faults were told apart.`)
-  } finally {
-    await stage.spaces.close()
+  for (const play of [playWhy, playHistory]) {
+    const stage = new Stage()
+    try {
+      await play(stage)
+    } finally {
+      await stage.spaces.close()
+    }
   }
 } else throw new Error(`This check cannot run: ${problem}`)

@@ -1,7 +1,7 @@
-/** Generated scenarios with one fault each, and what `rollcall why` makes of them. */
+/** Generated scenarios with a fault, a load and a past, and what `rollcall why` makes of them. */
 import { Simulation } from '../../../sim/index.ts'
 import { Streams } from '../../../sim/kernel/random.ts'
-import type { Explanation } from '../../../src/cli/why/verdict.ts'
+import type { Explanation } from '../../../src/cli/why/explanations.ts'
 import { below, fraction } from '../../../src/protocol/tools/random.ts'
 import { askWhy, hostOf, OPERATOR, OPERATOR_OPTIONS } from './ask.ts'
 
@@ -15,6 +15,9 @@ interface Stage {
   readonly victim: string
   /** Every other host, the operator's included. */
   readonly others: readonly string[]
+  /** The victim, and up to half of the members with it. */
+  readonly zone: readonly string[]
+  readonly members: readonly string[]
   readonly forMs: number
 }
 
@@ -25,6 +28,9 @@ interface Fault {
   readonly options?: object
   /** The victim is a new host, and the question is about its address. */
   readonly joins?: true
+  readonly leastMembers?: number
+  /** The victim's peers rotate to this key. */
+  readonly newKey?: string
   readonly inject?: (stage: Stage) => void
 }
 
@@ -74,6 +80,43 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   'firewall reject': { is: ['rejected'], inject: reject },
   'inbound cut': { is: ['dropped'], inject: (stage) => cut(stage, stage.others, [stage.victim]) },
   'outbound cut': { is: ['dropped'], inject: (stage) => cut(stage, [stage.victim], stage.others) },
+  split: {
+    is: ['partition'],
+    leastMembers: 4,
+    inject(stage) {
+      const rest = stage.members.filter((host) => !stage.zone.includes(host))
+      cut(stage, stage.zone, rest)
+      stage.sim.cut(rest, stage.zone)
+    },
+  },
+  'lost zone': {
+    is: ['machine-lost'],
+    leastMembers: 4,
+    inject({ sim, zone }) {
+      for (const host of zone) sim.vanish(host)
+    },
+  },
+  'crash loop': {
+    is: ['restarted', 'killed'],
+    inject({ sim, victim, forMs }) {
+      for (const share of [0, 0.25, 0.5]) {
+        sim.at(sim.now + share * forMs, () => sim.crash(victim))
+        sim.at(sim.now + share * forMs + (forMs % 2000), () => sim.restart(victim))
+      }
+    },
+  },
+  'missed key': {
+    is: ['wrong-key'],
+    newKey: OTHER_KEY,
+    inject({ sim, victim, members, forMs }) {
+      const rotate = (hosts: readonly string[]): void => {
+        for (const step of ['add', 'use'] as const) for (const host of hosts) sim.cluster(host).keys[step](OTHER_KEY)
+      }
+      rotate(members.filter((host) => host !== victim))
+      sim.at(sim.now + forMs, () => rotate([victim]))
+    },
+  },
+  'taken name': { is: ['name-taken'], joins: true, options: { name: 'm0' } },
   'wrong key': { is: ['wrong-key'], joins: true, options: { keys: OTHER_KEY } },
   'wrong cluster': { is: ['wrong-cluster'], joins: true, options: { cluster: 'staging' } },
   'not allowed': {
@@ -93,15 +136,39 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   },
 }
 
+/** Each is over within 13 seconds. */
+const EARLIER_INCIDENTS: readonly ((sim: Simulation, host: string) => void)[] = [
+  (sim, host) => sim.restart(host),
+  (sim, host) => sim.pause(host, 9300),
+  (sim, host) => sim.blockService(host, 1700),
+  (sim, host) => {
+    sim.partition([host])
+    sim.at(sim.now + 12_700, () => sim.heal())
+  },
+]
+
+/** Short requests that take this share of a core. */
+async function serve(sim: Simulation, host: string, share: number, forMs: number): Promise<void> {
+  for (let ms = 0; ms < forMs; ms += 50) {
+    sim.blockService(host, 50 * share)
+    await sim.run(50)
+  }
+}
+
 /** Faults take turns, and everything else is drawn from the seed. */
 export async function play(seed: number) {
   const [name, fault] = Object.entries(FAULTS)[seed % Object.keys(FAULTS).length]!
   const random = new Streams(seed).open('host', OPERATOR, 0, 'timing')
   const between = (least: number, most: number): number => least + fraction(random) * (most - least)
   const isLarge = below(random, 25) === 0
-  const members = Array.from({ length: isLarge ? 30 + below(random, 21) : 2 + below(random, 11) }, (_, n) => `m${n}`)
+  const size = Math.max(fault.leastMembers ?? 0, isLarge ? 30 + below(random, 21) : 2 + below(random, 11))
+  const members = Array.from({ length: size }, (_, n) => `m${n}`)
   const victim = fault.joins ? JOINER : members[below(random, members.length)]!
-  const key = below(random, 2) === 0 ? KEY : undefined
+  const peers = members.filter((host) => host !== victim)
+  const zone = fault.leastMembers === undefined ? [victim] : [victim, ...peers.slice(-1 - below(random, (size >> 1) - 1))]
+  const [hasDefaultNames, hasLoad, hasPast, hasRestarts] = Array.from({ length: 4 }, () => below(random, 3) === 0)
+  const naming = hasDefaultNames && name !== 'taken name' && { name: undefined }
+  let key = below(random, 2) === 0 || fault.newKey !== undefined ? KEY : undefined
   const threaded = new Set([...members, JOINER].filter(() => below(random, 4) === 0))
   const allow = name === 'not allowed' ? ['10.0.0.0/16'] : undefined
   await using sim = new Simulation({
@@ -113,19 +180,36 @@ export async function play(seed: number) {
     options: (host) =>
       host === OPERATOR
         ? OPERATOR_OPTIONS
-        : { keys: key, allow, thread: threaded.has(host), ...(host === victim && fault.options) },
+        : { keys: key, allow, thread: threaded.has(host), ...naming, ...(host === victim && fault.options) },
   })
   await sim.runUntil(() => sim.converged(), { withinMs: 60_000 })
   await sim.run(between(1000, 4000))
+  if (hasPast) {
+    const host = fault.joins || below(random, 2) === 0 ? peers[below(random, peers.length)]! : victim
+    EARLIER_INCIDENTS[below(random, EARLIER_INCIDENTS.length)]!(sim, host)
+    await sim.run(between(25_000, 45_000))
+    await sim.runUntil(() => sim.converged(), { withinMs: 60_000 })
+  }
+  if (hasLoad && !fault.joins) await serve(sim, victim, between(0.2, 0.95), between(1500, 3000))
   sim.add(OPERATOR)
   if (fault.joins) sim.add(JOINER)
 
   const forMs = between(12_000, 20_000)
-  fault.inject?.({ sim, victim, forMs, others: sim.hosts.filter((host) => host !== victim) })
+  fault.inject?.({ sim, victim, zone, members, forMs, others: sim.hosts.filter((host) => host !== victim) })
+  key = fault.newKey ?? key
   // One question in four comes while the fault lasts.
   const isOver = below(random, 4) > 0
   await sim.run(fault.joins ? between(2000, 6000) : isOver ? forMs + between(5000, 15_000) : forMs - 1700)
-  const answer = await askWhy(sim, fault.joins ? hostOf(sim, JOINER) : victim, members.slice(0, 3), key)
+  if (hasRestarts && isOver && !fault.joins) {
+    // The seeds come first. One witness remains.
+    for (const host of peers.filter((each) => !zone.includes(each)).slice(0, -1).slice(0, 4)) {
+      sim.leave(host)
+      await sim.run(between(1200, 2000))
+      sim.restart(host)
+      await sim.run(between(2000, 4000))
+    }
+  }
+  const answer = await askWhy(sim, fault.joins ? hostOf(sim, JOINER) : victim, members.slice(0, 4), key)
   const isNamed = answer.fits.some((fit) => fault.is.includes(fit))
   return { seed, fault: name, ...answer, isNamed, isCertain: answer.fits.length === 1 }
 }

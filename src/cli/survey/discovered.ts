@@ -1,4 +1,4 @@
-/** Seeds for `rollcall keys --discover`. */
+/** Seeds for a survey with `--discover`. */
 import { Cluster, type KeyInput } from '../../index.ts'
 import { keyList } from '../../input/keys.ts'
 import type { DiscoverScope } from '../../runtime/port.ts'

@@ -1,26 +1,14 @@
 /** Downloads the evidence that one member holds. */
 import { newRing } from '../../cluster/keys.ts'
-import type { Evidence, EvidenceReply, EvidenceRequest } from '../../layers/evidence/codec.ts'
+import { type Evidence, type EvidenceReply, type EvidenceRequest, HORIZON } from '../../layers/evidence/codec.ts'
+import { HISTORY_LIMITS } from '../../layers/history/log.ts'
 import { KINDS } from '../../layers/index.ts'
-import { type Address, addressText, type Claim, type Sequence } from '../../protocol/types.ts'
+import { type Address, addressText, type Claim, type Sequence, startOf } from '../../protocol/types.ts'
 import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
-import type { ListOptions } from '../keys/list-request.ts'
 import { newSender } from '../targets.ts'
-
-/** Evidence with its age, since the members' clocks cannot be compared. */
-export interface Observation extends Omit<Evidence, 'atMs'> {
-  readonly ageMs: number
-  /** The member that reported it. */
-  readonly seenBy: string
-}
-
-export interface Account {
-  readonly name: string
-  readonly address: string
-  readonly instance: string
-  readonly observations: readonly Observation[]
-}
+import type { ListOptions } from './list-request.ts'
+import { type Account, isRemoval, type Observation } from './observation.ts'
 
 export interface AccountOptions extends ListOptions {
   readonly surroundings: Surroundings
@@ -28,12 +16,14 @@ export interface AccountOptions extends ListOptions {
   readonly graceMs?: number
 }
 
-export type Selection = Pick<EvidenceRequest, 'name' | 'host'>
-
 const RETRY_MS = 150
 
-/** A page holds about 15 items, and the newest come first. */
-const MOST_PAGES = 16
+/** A full history has about 600 items, and a page about 10. The newest come first. */
+const MOST_PAGES = 128
+
+/** A path may drop full-size datagrams. After this many requests without any reply, they are shortened. */
+const FULL_SIZE_ATTEMPTS = 4
+const SHORTENED_BY = 300
 
 /** What the padding's own length field may add. */
 const PADDING_RESERVE = 2
@@ -41,33 +31,33 @@ const PADDING_RESERVE = 2
 export class AccountRequest {
   readonly #member: Claim
   readonly #to: Address
-  readonly #selection: Selection
   readonly #options: AccountOptions
   readonly #codec: WireCodec
   readonly #sender = newSender('why')
   /** With times by this machine's clock. A new incident shifts the pages, so an item can arrive twice. Bound: {@link MOST_PAGES}. */
   readonly #items = new Map<string, Evidence>()
   #pages = 0
+  #firstAttempts = 0
+  #isComplete = false
   #offset = 0
   #sequence = 0
   #transport: Transport | undefined
   #retry: Timer | undefined
-  #grace: Timer | undefined
+  #timeout: Timer | undefined
   #settle: () => void = () => {}
 
-  constructor(member: Claim, to: Address, selection: Selection, options: AccountOptions) {
+  constructor(member: Claim, to: Address, options: AccountOptions) {
     const { cluster, keys, surroundings } = options
     const ring = newRing({ cluster, keys, sealing: keys.length > 0 ? 'require' : 'accept' }, surroundings)
     this.#member = member
     this.#to = to
-    this.#selection = selection
     this.#options = options
     this.#codec = new WireCodec({ cluster, ring, kinds: KINDS })
   }
 
   /** Whether the member has replied. */
   async run(): Promise<boolean> {
-    const { surroundings, patienceMs } = this.#options
+    const { surroundings } = this.#options
     const done = new Promise<void>((resolve) => {
       this.#settle = () => {
         surroundings.handedOver()
@@ -82,38 +72,48 @@ export class AccountRequest {
     } catch {
       return false // this machine lacks that address family
     }
-    const timeout = surroundings.timer(patienceMs, this.#settle, { unref: false })
     this.#requestPage()
     await done
-    timeout.cancel()
-    this.#grace?.cancel()
+    this.#sequence = -1
+    this.#timeout?.cancel()
     this.#retry?.cancel()
     await this.#transport.close()
     return this.#pages > 0
   }
 
-  /** Shortens the wait for a first reply. */
-  giveUpUnlessAnswered(withinMs: number): void {
-    if (this.#pages > 0) return
-    const giveUp = (): void => {
-      if (this.#pages === 0) this.#settle()
-    }
-    this.#grace ??= this.#options.surroundings.timer(withinMs, giveUp, { unref: true })
-  }
-
   /** With ages as of `now`, by this machine's monotonic clock. */
   account(now: number): Account {
     const { name, instance, address } = this.#member
-    const observations = Array.from(this.#items.values(), ({ atMs, ...item }) => ({
+    const items = Array.from(this.#items.values(), ({ atMs, ...item }) => ({
       ...item,
       ageMs: Math.max(0, Math.round(now - atMs)),
       seenBy: name,
     }))
-    return { name, instance, address: addressText(address), observations }
+    const horizon = items.find(({ cause }) => cause === HORIZON)
+    return {
+      name,
+      instance,
+      address: addressText(address),
+      observations: items.filter(({ cause }) => cause !== HORIZON),
+      remembersMs: horizon?.ageMs ?? this.#estimateMemoryMs(items),
+      isBasic: horizon === undefined,
+      hasKeys: this.#options.keys.length > 0,
+    }
+  }
+
+  #estimateMemoryMs(items: readonly Observation[]): number {
+    const oldestMs = (some: readonly Observation[]): number => Math.max(0, ...some.map(({ ageMs }) => ageMs))
+    const removals = items.filter(isRemoval)
+    if (removals.length >= HISTORY_LIMITS.removals) return oldestMs(removals)
+    const upMs = Math.round(this.#options.surroundings.wallClock() - startOf(this.#member))
+    return Math.max(oldestMs(items), this.#isComplete ? upMs : 0)
   }
 
   #requestPage(): void {
-    this.#sequence = this.#options.surroundings.randomness('nonce').uint32()
+    const { surroundings, patienceMs } = this.#options
+    this.#timeout?.cancel()
+    this.#timeout = surroundings.timer(patienceMs, this.#settle, { unref: false })
+    this.#sequence = surroundings.randomness('nonce').uint32()
     this.#send()
   }
 
@@ -124,11 +124,14 @@ export class AccountRequest {
       kind: 'evidence-request',
       sequence: this.#sequence as Sequence,
       targetInstance: this.#member.instance,
-      ...this.#selection,
+      name: '',
+      host: '',
       offset: this.#offset,
       paddingBytes: 0,
     }
-    const message = { ...bare, paddingBytes: this.#codec.roomFor(sender, bare) - PADDING_RESERVE }
+    if (this.#pages === 0) this.#firstAttempts++
+    const spareBytes = this.#firstAttempts > FULL_SIZE_ATTEMPTS ? SHORTENED_BY : PADDING_RESERVE
+    const message = { ...bare, paddingBytes: this.#codec.roomFor(sender, bare) - spareBytes }
     this.#transport?.send(this.#to, this.#codec.encode({ sender, message, updates: [] }))
     this.#retry?.cancel()
     this.#retry = this.#options.surroundings.timer(RETRY_MS, () => this.#send(), { unref: false })
@@ -147,6 +150,7 @@ export class AccountRequest {
       this.#items.set(`${item.cause} ${item.atMs} ${item.name}`, { ...item, atMs: item.atMs + clockOffset })
     }
     this.#offset += items.length
+    this.#isComplete = !hasMore
     if (++this.#pages < MOST_PAGES && hasMore) return this.#requestPage()
     this.#sequence = -1
     this.#settle()

@@ -1,0 +1,31 @@
+/** The command `history`. */
+import { type Command, command } from '../command.ts'
+import { ARGUMENTS, SEEDS } from '../observer.ts'
+import { fetchSurvey } from '../survey/fetch.ts'
+import { remembersMs } from '../survey/observation.ts'
+import { splitLines } from '../survey/sides.ts'
+import { jsonText, print, printWrapped, widthOf } from '../text.ts'
+import { surveyLines } from '../why/report.ts'
+import { entriesOf } from './entries.ts'
+import { historyLines, reportedEntry } from './report.ts'
+
+export const history: Command = command(
+  {
+    what: 'Shows past partitions, outages, deploys and crash loops. It groups the removals that the members remember.',
+    example: '10.0.0.1',
+    operands: SEEDS,
+    table: ARGUMENTS,
+  },
+  async (values, { output, errors }, seeds) => {
+    const survey = await fetchSurvey(values, seeds, errors)
+    if (survey === undefined) return 'unreached'
+    const { accounts, sides } = survey
+    const found = entriesOf(survey)
+    if (values.json) {
+      printWrapped(errors, [...splitLines(sides ?? []), ...surveyLines(survey)])
+      const entries = found.map((entry) => reportedEntry(entry, Date.now()))
+      print(output, [jsonText({ entries, remembersMs: remembersMs(accounts), sides })])
+    } else print(output, historyLines(found, survey, output.isTTY === true ? widthOf(output) : Infinity))
+    return accounts.length > 0 ? 'passed' : 'unreached'
+  },
+)

@@ -1,0 +1,65 @@
+/** Runs a survey with the arguments of a command. */
+import { escaped } from '../../characters.ts'
+import { resolveOptions } from '../../cluster/options.ts'
+import { realSurroundings } from '../../net/surroundings.ts'
+import type { Address } from '../../protocol/types.ts'
+import { sharedText } from '../../runtime/seed-report.ts'
+import type { Seed } from '../../runtime/seeds.ts'
+import { blaming } from '../command.ts'
+import { type ObserverValues, PATIENCE_MS, seedsOf, type Shared, sharedOf } from '../observer.ts'
+import { addressesOf, seedOf } from '../targets.ts'
+import { type Output, printWrapped } from '../text.ts'
+import type { Subject } from '../why/subject.ts'
+import { discoveredSeeds } from './discovered.ts'
+import { ListSurvey, STRAGGLER_MS } from './lists.ts'
+import type { Sides } from './sides.ts'
+import { type Survey, survey } from './survey.ts'
+
+/** For commands that survey on the side. Health checks run them, so a dead member must not hold them up for long. */
+export const BRIEF_GRACE_MS = 400
+
+/** Undefined if no seed has replied. Problems go to `errors`. */
+export async function fetchSurvey(
+  values: ObserverValues,
+  operands: readonly string[],
+  errors: Output,
+  subject?: Subject,
+): Promise<Survey | undefined> {
+  const report = (text: string): void => printWrapped(errors, [escaped(text)])
+  const given = seedsOf(operands, values.discover).map(seedOf)
+  const shared = sharedOf(values)
+  const { cluster, discover, keys } = blaming(`--discover ${values.discover}`, () =>
+    resolveOptions({ ...shared, discover: values.discover }),
+  )
+  const patienceMs = values.patience ?? PATIENCE_MS
+  const discovered = discover === undefined ? [] : await discoveredSeeds(discover, shared, patienceMs)
+  const seeds = await resolveAll([...given, ...discovered], report)
+  const found = await survey(seeds, { cluster, keys, patienceMs, surroundings: realSurroundings() }, subject)
+  if (found.listed.length > 0) return found
+  const fingerprints = keys.map(({ fingerprint }) => fingerprint)
+  report(
+    `No seed has replied (tried: ${sharedText(cluster, fingerprints)}). Give a healthy member as a seed, with its --cluster, and its key in ROLLCALL_KEY or --key-file.`,
+  )
+  return undefined
+}
+
+export async function fetchSides(seeds: readonly Seed[], shared: Shared, patienceMs: number): Promise<Sides> {
+  const { cluster, keys } = resolveOptions(shared)
+  const lists = new ListSurvey({ cluster, keys, patienceMs: Math.min(patienceMs, STRAGGLER_MS), onlyActiveKey: true })
+  await lists.askSeeds(await resolveAll(seeds), BRIEF_GRACE_MS)
+  await lists.askRemoved([], BRIEF_GRACE_MS)
+  return lists.membership().sides
+}
+
+/** `report` is told of each seed that has no address. */
+export async function resolveAll(seeds: readonly Seed[], report?: (problem: string) => void): Promise<Address[]> {
+  const resolved = await Promise.all(
+    seeds.map(async (seed) => {
+      const addresses = await addressesOf(seed)
+      if (typeof addresses !== 'string') return addresses
+      report?.(`${seed.text}: ${addresses}`)
+      return []
+    }),
+  )
+  return resolved.flat()
+}

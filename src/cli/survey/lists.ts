@@ -1,0 +1,74 @@
+/** The part of a survey that all commands share: it downloads member lists, and keeps each one. */
+import { realSurroundings } from '../../net/surroundings.ts'
+import { saysLiving } from '../../protocol/members/precedence.ts'
+import { type Address, addressText } from '../../protocol/types.ts'
+import { type ListOptions, ListRequest } from './list-request.ts'
+import { compareLists, type MemberList, type Membership } from './sides.ts'
+
+/** Once one seed has replied, the network works, and a member that takes longer than this is stalled or unreachable. */
+export const STRAGGLER_MS = 1500
+
+/** One reply is enough to reveal a side. */
+const MOST_FAILED_ASKED = 16
+
+export type Outcome = MemberList | 'vacant' | 'silent'
+
+export class ListSurvey {
+  /** Key: address. Bound: the addresses that were asked. */
+  readonly outcomes: Map<string, Outcome> = new Map()
+  readonly #options: ListOptions
+  readonly #ofSeeds: MemberList[] = []
+  readonly #ofRemoved: MemberList[] = []
+
+  constructor(options: ListOptions) {
+    this.#options = options
+  }
+
+  membership(): Membership {
+    const { surroundings = realSurroundings() } = this.#options
+    return compareLists(this.#ofSeeds, this.#ofRemoved, surroundings.wallClock())
+  }
+
+  /** After the first reply, the other seeds have `graceMs` for theirs. */
+  async askSeeds(seeds: readonly Address[], graceMs?: number): Promise<readonly MemberList[]> {
+    const lists = await this.#download(seeds, this.#options, graceMs)
+    this.#ofSeeds.push(...lists)
+    return lists
+  }
+
+  /** Members that the seeds hold as failed may run on another side. So may those at the `further` addresses. */
+  async askRemoved(further: readonly Address[] = [], withinMs: number = STRAGGLER_MS): Promise<readonly MemberList[]> {
+    const { claims } = this.membership()
+    const taken = new Set(claims.filter(saysLiving).map(({ address }) => addressText(address)))
+    const isFree = (address: Address): boolean => !taken.has(addressText(address))
+    const failed = claims.filter(({ state }) => state === 'failed').map(({ address }) => address)
+    const addresses = [...further.filter(isFree), ...failed.filter(isFree).slice(0, MOST_FAILED_ASKED)]
+    const patienceMs = Math.min(this.#options.patienceMs, withinMs)
+    const lists = await this.#download(addresses, { ...this.#options, patienceMs })
+    this.#ofRemoved.push(...lists)
+    return lists
+  }
+
+  async #download(addresses: readonly Address[], options: ListOptions, graceMs?: number): Promise<MemberList[]> {
+    const requests = [...new Map(addresses.map((address) => [addressText(address), address]))]
+      .filter(([text]) => !this.outcomes.has(text))
+      .map(([, address]) => new ListRequest(address, options))
+    const lists = await Promise.all(
+      requests.map(async (request) => {
+        const outcome = await outcomeOf(request)
+        this.outcomes.set(addressText(request.to), outcome)
+        if (typeof outcome === 'string') return []
+        if (graceMs !== undefined) for (const other of requests) other.giveUpUnlessAnswered(graceMs)
+        return [outcome]
+      }),
+    )
+    return lists.flat()
+  }
+}
+
+async function outcomeOf(request: ListRequest): Promise<Outcome> {
+  const claims = await request.run()
+  if (typeof claims === 'string') return claims
+  const owner = claims.find(({ name }) => name === request.responder)
+  return owner === undefined ? 'silent' : { owner, address: request.to, claims }
+}

@@ -1,0 +1,194 @@
+/** Collects evidence from the seeds, from the oldest members, and from members that were removed but still run. */
+import { hostOf } from '../../layers/evidence/codec.ts'
+import { FEATURES } from '../../layers/features.ts'
+import { saysLiving } from '../../protocol/members/precedence.ts'
+import { type Address, addressText, type Claim, hasFeature, saysBusy, startOf } from '../../protocol/types.ts'
+import { parseSeed } from '../../runtime/seeds.ts'
+import { addressOf } from '../../wire/fields.ts'
+import { isAbout, type Subject } from '../why/subject.ts'
+import { type AccountOptions, AccountRequest } from './account.ts'
+import { ListSurvey, STRAGGLER_MS } from './lists.ts'
+import { type Account, byAge, isRefusal, isRemoval, type Observation, series, TOGETHER_MS } from './observation.ts'
+import type { MemberList, Sides } from './sides.ts'
+
+interface Place {
+  readonly name: string
+  readonly address: string
+}
+
+interface Listed extends Place {
+  readonly instance: string
+  /** Its start is by its own clock, so this is only as exact as the clocks agree. */
+  readonly upMs: number
+  readonly isBusy: boolean
+  readonly isSuspect: boolean
+}
+
+export interface Survey {
+  /** Of the members that replied. */
+  readonly accounts: readonly Account[]
+  /** The members of all sides. Empty if no seed replied. */
+  readonly listed: readonly Listed[]
+  /** The members that the seeds remember as failed. */
+  readonly failed: readonly Place[]
+  /** Present while the cluster is split. */
+  readonly sides?: Sides
+  /** Members whose release keeps no history. */
+  readonly older: readonly string[]
+  /** Members and seeds that did not reply. */
+  readonly silent: readonly string[]
+  /** Addresses at which nothing listens now. */
+  readonly vacant: readonly string[]
+}
+
+/** On each side. Every member sees every removal, so a few are enough. */
+const WITNESSES = 4
+const MOST_SEEDS = 16
+
+/** A host may run many members. */
+export const MOST_SUBJECTS = 4
+
+/** How many removed members are asked: of those that went together, and in all. */
+const REMOVED_PER_WAVE = 3
+const MOST_REMOVED = 12
+
+/** The accounts cover all members. The subject is asked too, if it runs. */
+export function survey(seeds: readonly Address[], options: AccountOptions, subject?: Subject): Promise<Survey> {
+  return new Surveyor(options, subject).run(seeds.slice(0, MOST_SEEDS))
+}
+
+class Surveyor {
+  readonly #options: AccountOptions
+  readonly #subject: Subject | undefined
+  readonly #lists: ListSurvey
+  /** Names, here and below. */
+  readonly #asked = new Set<string>()
+  readonly #older = new Set<string>()
+  readonly #silent = new Set<string>()
+  readonly #answered: AccountRequest[] = []
+
+  constructor(options: AccountOptions, subject: Subject | undefined) {
+    this.#lists = new ListSurvey({ ...options, onlyActiveKey: true })
+    this.#options = { ...options, patienceMs: Math.min(options.patienceMs, options.graceMs ?? STRAGGLER_MS) }
+    this.#subject = subject
+  }
+
+  async run(seeds: readonly Address[]): Promise<Survey> {
+    const { patienceMs } = this.#options
+    await this.#askWitnesses(await this.#lists.askSeeds(seeds, patienceMs))
+    await this.#askWitnesses(await this.#lists.askRemoved(this.#formerAddresses(), patienceMs))
+    return this.#result(seeds.map(addressText))
+  }
+
+  #result(seeds: readonly string[]): Survey {
+    const { outcomes } = this.#lists
+    const { claims, sides } = this.#lists.membership()
+    const accounts = this.#accounts()
+    const nowMs = this.#options.surroundings.wallClock()
+    // A seed may have lost the handshake, and replied as a witness.
+    const isSilent = (seed: string): boolean =>
+      typeof outcomes.get(seed) === 'string' && !accounts.some(({ address }) => address === seed)
+    return {
+      accounts,
+      listed: claims.filter(saysLiving).map((claim) => listedOf(claim, nowMs)),
+      failed: claims.filter((claim) => !saysLiving(claim)).map(placeOf),
+      ...(sides.length > 0 && { sides }),
+      older: [...this.#older],
+      silent: [...seeds.filter(isSilent), ...this.#silent],
+      vacant: [...outcomes.keys()].filter((address) => outcomes.get(address) === 'vacant'),
+    }
+  }
+
+  #accounts(): readonly Account[] {
+    const now = this.#options.surroundings.now()
+    return this.#answered.map((request) => request.account(now)).sort((one, other) => (one.name < other.name ? -1 : 1))
+  }
+
+  /** Newest first. */
+  #observations(): readonly Observation[] {
+    return this.#accounts()
+      .flatMap(({ observations }) => observations)
+      .sort(byAge)
+  }
+
+  async #askWitnesses(responders: readonly MemberList[]): Promise<void> {
+    const { claims, sides } = this.#lists.membership()
+    const listed = claims.filter(saysLiving).sort((one, other) => startOf(one) - startOf(other))
+    const subjects = listed.filter((claim) => this.#isSubject(placeOf(claim))).slice(0, MOST_SUBJECTS)
+    const peers = listed.filter((claim) => !subjects.includes(claim))
+    const groups = sides.length > 0 ? sides.map((side) => peers.filter(({ name }) => side.includes(name))) : [peers]
+    const others = [...subjects, ...groups.flatMap(firstWitnesses), ...this.#survivors(listed)]
+    await Promise.all([
+      ...responders.map(({ owner, address }) => this.#ask(owner, address)),
+      ...others.map((claim) => this.#ask(claim, claim.address)),
+    ])
+  }
+
+  /** Only a member that has outlived its removal can tell a stall from a partition. */
+  #survivors(listed: readonly Claim[]): readonly Claim[] {
+    const byName = new Map(listed.filter(keepsHistory).map((claim) => [claim.name, claim]))
+    const returned = this.#observations().filter((each) => each.returned?.isSameProcess && byName.has(each.name))
+    return sample(returned.filter(({ name }) => !this.#asked.has(name))).flatMap(({ name }) => byName.get(name) ?? [])
+  }
+
+  /** Where a process may still run. Histories reach further back than lists do. */
+  #formerAddresses(): readonly Address[] {
+    const observations = this.#observations()
+    const missing = observations.filter((each) => isRemoval(each) && each.returned === undefined)
+    const places = [...missing, ...this.#lists.membership().claims.map(placeOf)].filter((each) => this.#isSubject(each))
+    // On a member's host, a refused sender that has ended since was probably a command.
+    const refused = observations.filter((each) => places.length > 0 && isRefusal(each) && this.#isSubject(each))
+    return [
+      ...addressesIn(places).slice(0, MOST_SUBJECTS),
+      ...addressesIn(refused).slice(0, MOST_SUBJECTS),
+      ...addressesIn(sample(missing.filter(({ cause }) => cause === 'no-reply'))),
+    ]
+  }
+
+  async #ask(claim: Claim, address: Address): Promise<void> {
+    if (this.#asked.has(claim.name)) return
+    this.#asked.add(claim.name)
+    if (!keepsHistory(claim)) return void this.#older.add(claim.name)
+    const request = new AccountRequest(claim, address, this.#options)
+    if (await request.run()) this.#answered.push(request)
+    else this.#silent.add(claim.name)
+  }
+
+  #isSubject(place: Pick<Observation, 'name' | 'address'>): boolean {
+    return this.#subject !== undefined && isAbout(this.#subject, place)
+  }
+}
+
+/** If there are too few, those that keep no history are added, so that they are reported as skipped. */
+function firstWitnesses(members: readonly Claim[]): readonly Claim[] {
+  const witnesses = members.filter((claim) => keepsHistory(claim) && claim.state === 'alive').slice(0, WITNESSES)
+  return witnesses.length < WITNESSES ? [...witnesses, ...members.filter((claim) => !keepsHistory(claim))] : witnesses
+}
+
+/** A few members from each of the latest waves of removals. */
+function sample(removals: readonly Observation[]): readonly Observation[] {
+  const distinct = (all: readonly Observation[]): Observation[] => [
+    ...new Map(all.map((each) => [each.name, each])).values(),
+  ]
+  const waves = series(removals, TOGETHER_MS).toReversed()
+  return distinct(waves.flatMap((wave) => distinct(wave).slice(0, REMOVED_PER_WAVE))).slice(0, MOST_REMOVED)
+}
+
+function addressesIn(places: readonly Pick<Observation, 'address'>[]): readonly Address[] {
+  const texts = new Set(places.flatMap(({ address }) => address ?? []))
+  return [...texts].flatMap((text) => addressOf(hostOf(text), parseSeed(text)?.port) ?? [])
+}
+
+function keepsHistory(claim: Claim): boolean {
+  return hasFeature(claim, FEATURES.evidence)
+}
+
+function listedOf(claim: Claim, nowMs: number): Listed {
+  const { instance, state } = claim
+  const upMs = nowMs - startOf(claim)
+  return { ...placeOf(claim), instance, upMs, isBusy: saysBusy(claim), isSuspect: state === 'suspect' }
+}
+
+function placeOf({ name, address }: Claim): Place {
+  return { name, address: addressText(address) }
+}
