@@ -59,6 +59,7 @@ export function survey(seeds: readonly Address[], options: AccountOptions, subje
 
 class Surveyor {
   readonly #options: AccountOptions
+  readonly #graceMs: number
   readonly #subject: Subject | undefined
   readonly #lists: ListSurvey
   /** Names, here and below. */
@@ -69,14 +70,14 @@ class Surveyor {
 
   constructor(options: AccountOptions, subject: Subject | undefined) {
     this.#lists = new ListSurvey({ ...options, onlyActiveKey: true })
-    this.#options = { ...options, patienceMs: Math.min(options.patienceMs, options.graceMs ?? STRAGGLER_MS) }
+    this.#options = { ...options, patienceMs: Math.min(options.patienceMs, STRAGGLER_MS) }
+    this.#graceMs = Math.min(options.patienceMs, options.graceMs ?? STRAGGLER_MS)
     this.#subject = subject
   }
 
   async run(seeds: readonly Address[]): Promise<Survey> {
-    const { patienceMs } = this.#options
-    await this.#askWitnesses(await this.#lists.askSeeds(seeds, patienceMs))
-    await this.#askWitnesses(await this.#lists.askRemoved(this.#formerAddresses(), patienceMs))
+    await this.#askWitnesses(await this.#lists.askSeeds(seeds, this.#graceMs))
+    await this.#askWitnesses(await this.#lists.askRemoved(this.#formerAddresses(), this.#graceMs))
     return this.#result(seeds.map(addressText))
   }
 
@@ -119,8 +120,8 @@ class Surveyor {
     const groups = sides.length > 0 ? sides.map((side) => peers.filter(({ name }) => side.includes(name))) : [peers]
     const others = [...subjects, ...groups.flatMap(firstWitnesses), ...this.#survivors(listed)]
     await Promise.all([
-      ...responders.map(({ owner, address }) => this.#ask(owner, address)),
-      ...others.map((claim) => this.#ask(claim, claim.address)),
+      ...responders.map(({ owner, address }) => this.#ask(owner, address, this.#options.patienceMs)),
+      ...others.map((claim) => this.#ask(claim, claim.address, this.#graceMs)),
     ])
   }
 
@@ -145,11 +146,11 @@ class Surveyor {
     ]
   }
 
-  async #ask(claim: Claim, address: Address): Promise<void> {
+  async #ask(claim: Claim, address: Address, patienceMs: number): Promise<void> {
     if (this.#asked.has(claim.name)) return
     this.#asked.add(claim.name)
     if (!keepsHistory(claim)) return void this.#older.add(claim.name)
-    const request = new AccountRequest(claim, address, this.#options)
+    const request = new AccountRequest(claim, address, { ...this.#options, patienceMs })
     if (await request.run()) this.#answered.push(request)
     else this.#silent.add(claim.name)
   }

@@ -1,5 +1,5 @@
 /** Decides which faults fit each removal. A fault is left out only if some evidence speaks against it. */
-import { KEYS_DIFFER } from '../../layers/evidence/codec.ts'
+import { KEYS_DIFFER, REFUTED } from '../../layers/evidence/codec.ts'
 import type { IncidentCause } from '../../layers/history/incident.ts'
 import { type Observation, TOGETHER_MS } from '../survey/observation.ts'
 import type { Survey } from '../survey/survey.ts'
@@ -115,8 +115,8 @@ function partitionFits(facts: Facts, survey: Survey): readonly Explanation[] | u
 
 function solitaryFits(facts: Facts, survey: Survey): readonly Explanation[] {
   const { address = '', process, stalled, isolations, partition } = facts
-  if (isolations.length > 0) return ['dropped']
   // A firewall's ICMP errors may be lost or rate-limited.
+  if (isolations.length > 0) return wasEverRejected(facts, survey) ? ['dropped', 'rejected'] : ['dropped']
   if (partition !== undefined) return ['dropped', 'rejected', 'partition']
   if (process === 'survived') {
     const fits: readonly Explanation[] = stalled === 'unknown' ? ['frozen', 'busy', 'dropped'] : ['dropped', 'rejected']
@@ -135,4 +135,8 @@ function withCompanions({ companions, process, isolations }: Facts, fits: readon
 
 function hasCutOffWitnesses({ byPeers }: Facts, { accounts }: Survey): boolean {
   return byPeers.every((removal) => accounts.some((witness) => witness.name === removal.seenBy && isolationsAround(witness, removal).length > 0))
+}
+
+function wasEverRejected({ name }: Facts, { accounts }: Survey): boolean {
+  return accounts.some(({ observations }) => observations.some((each) => each.cause === REFUTED.closed && each.name === name))
 }
