@@ -33,7 +33,11 @@ interface Recent {
   readonly sides: Sides | undefined
 }
 
-export async function fetchRemovals(observer: Cluster, values: ObserverValues, operands: readonly string[]): Promise<Recent> {
+export async function fetchRemovals(
+  observer: Cluster,
+  values: ObserverValues,
+  operands: readonly string[],
+): Promise<Recent> {
   const { cluster, keys } = resolveOptions(sharedOf(values))
   const seeds = await resolveAll(seedsOf(operands, values.discover).map(seedOf))
   const hasReplied = (name: string): number => Number(observer.rtt(name) !== undefined)

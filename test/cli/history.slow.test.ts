@@ -6,7 +6,12 @@ const hosts = (from, to) => Array.from({ length: to - from }, (_, index) => `m${
 const kinds = ({ entries }) => entries.map(({ kind }) => kind)
 
 async function started(members, options = {}) {
-  const sim = new Simulation({ seed: members, members, checks: false, options: (host) => (host === OPERATOR ? OPERATOR_OPTIONS : options) })
+  const sim = new Simulation({
+    seed: members,
+    members,
+    checks: false,
+    options: (host) => (host === OPERATOR ? OPERATOR_OPTIONS : options),
+  })
   await sim.runUntil(() => sim.converged(), { withinMs: 30_000 })
   sim.add(OPERATOR)
   await sim.run(3170)

@@ -49,7 +49,10 @@ it.concurrent.each([
   await leaving.leave()
   await witness.waitFor(({ length }) => length === 1)
   const why = async (name: string) => JSON.parse(await cli(command, 'rollcall', 'why', name, ...seeds, '--json'))
-  expect([await why('leaving'), await why('witness')]).toMatchObject([{ cause: 'left' }, { cause: null, incidents: [] }])
+  expect([await why('leaving'), await why('witness')]).toMatchObject([
+    { cause: 'left' },
+    { cause: null, incidents: [] },
+  ])
   const { entries } = JSON.parse(await cli('current', 'rollcall', 'history', ...seeds, '--json'))
   expect(entries).toMatchObject([{ kind: 'removal', names: ['leaving'] }])
 })

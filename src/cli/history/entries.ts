@@ -37,7 +37,14 @@ const RULES: readonly Rule[] = [
   ['deploy', (all, survey) => leaves(all).filter((group) => wasReplaced(group, survey))],
   ['shutdown', leaves],
   ['outage', outages],
-  ['crash-loop', (all) => repeats(all.filter((each) => isFailure(each) && !hasSurvived(each)), ({ address }) => address)],
+  [
+    'crash-loop',
+    (all) =>
+      repeats(
+        all.filter((each) => isFailure(each) && !hasSurvived(each)),
+        ({ address }) => address,
+      ),
+  ],
   ['flapping', (all) => repeats(all.filter(isFailure), ({ name }) => name)],
   ['removal', (all) => all.map((each) => [each])],
 ]
@@ -84,7 +91,9 @@ function isOneByOne(group: NonEmpty<Explained>): boolean {
 
 /** A replacement may have another name and address, and may start first. */
 function wasReplaced(group: NonEmpty<Explained>, { listed }: Survey): boolean {
-  return group.some(({ process, ageMs }) => process === 'ended' || listed.some(({ upMs }) => Math.abs(upMs - ageMs) < DEPLOY_GAP_MS))
+  return group.some(
+    ({ process, ageMs }) => process === 'ended' || listed.some(({ upMs }) => Math.abs(upMs - ageMs) < DEPLOY_GAP_MS),
+  )
 }
 
 function repeats(removals: readonly Explained[], keyOf: (removal: Explained) => unknown): Groups {

@@ -14,7 +14,10 @@ const MOST_ENTRIES = 9
 export function historyLines(entries: readonly Entry[], survey: Survey, width: number): readonly string[] {
   const kept = entries.toSorted((one, other) => weightOf(other) - weightOf(one)).slice(0, MOST_ENTRIES)
   const shown = entries.filter((entry) => kept.includes(entry))
-  const heads = columns(shown.map(({ kind, ageMs }) => [`${duration(ageMs)} ago`, kind.replace('-', ' '), '']), 3)
+  const heads = columns(
+    shown.map(({ kind, ageMs }) => [`${duration(ageMs)} ago`, kind.replace('-', ' '), '']),
+    3,
+  )
   const rows = shown.flatMap((entry, index) => {
     const head = heads[index] ?? ''
     return wrapped(head + escaped(entryText(entry)), width, head.length)
@@ -31,7 +34,14 @@ export function historyLines(entries: readonly Entry[], survey: Survey, width: n
 /** `atMs` is by the clock that `nowMs` was read from. */
 export function reportedEntry({ kind, ageMs, removals }: Entry, nowMs: number): object {
   const names = [...new Set(removals.map(({ name }) => name))].sort()
-  return { kind, atMs: nowMs - ageMs, ageMs, names, sides: removals[0].partition?.sides, removals: removals.map(summaryOf) }
+  return {
+    kind,
+    atMs: nowMs - ageMs,
+    ageMs,
+    names,
+    sides: removals[0].partition?.sides,
+    removals: removals.map(summaryOf),
+  }
 }
 
 /** Neither deploys nor single failures may push a larger failure off the screen. */
@@ -56,7 +66,9 @@ function entryText(entry: Entry): string {
       return `${names} failed within ${span} (${causes})${outageHint(entry)}; ${returnsText(entry)}`
     case 'deploy':
     case 'shutdown':
-      return isFailure(first) ? `${names} restarted in turn within ${span}, without leaving (${causes})` : `${names} left gracefully within ${span}`
+      return isFailure(first)
+        ? `${names} restarted in turn within ${span}, without leaving (${causes})`
+        : `${names} left gracefully within ${span}`
     case 'crash-loop':
     case 'flapping':
       return `${last.name} at ${last.address} failed ${counted(removals.length, 'time')} (${causes}), last ${duration(last.ageMs)} ago`

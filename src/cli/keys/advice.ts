@@ -28,11 +28,17 @@ export interface Advice {
   readonly incompatible: readonly string[]
 }
 
-export function advise({ members, silentSeeds, sides = [] }: Survey, { fingerprints, ignored, leastMembers }: Expectation): Advice {
+export function advise(
+  { members, silentSeeds, sides = [] }: Survey,
+  { fingerprints, ignored, leastMembers }: Expectation,
+): Advice {
   const counted = members.filter(({ name, address }) => !ignored.includes(name) && !ignored.includes(address))
   const strictest = SEALINGS.findLast((mode) => counted.some(({ sealing }) => sealing === mode))
   // To the largest side, the members of the others have failed.
-  const apart = sides.filter((side) => counted.some(({ name }) => side.includes(name))).slice(1).flat()
+  const apart = sides
+    .filter((side) => counted.some(({ name }) => side.includes(name)))
+    .slice(1)
+    .flat()
   const blockers = counted.flatMap((member): Blocker[] => {
     if (apart.includes(member.name)) return [{ reason: 'failed', name: member.name }]
     const reason = doubtAbout(member, fingerprints) ?? (member.sealing === strictest ? undefined : 'sealing')

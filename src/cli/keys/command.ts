@@ -72,7 +72,8 @@ export const keys: Command = command(
     }
     const advice = advise(found, expected)
     printWrapped(values.json ? errors : output, splitLines(found.sides ?? []))
-    if (values.json) print(output, [jsonText({ ...advice, keyFile: fingerprints, members: found.members, sides: found.sides })])
+    if (values.json)
+      print(output, [jsonText({ ...advice, keyFile: fingerprints, members: found.members, sides: found.sides })])
     else print(output, reportLines(found, advice, expected, widthOf(output)))
     if (advice.ready || values.wait === undefined) return 'passed'
     print(errors, [`The step was not complete within ${duration(values.wait)}.`])

@@ -56,7 +56,10 @@ function readyLines({ safeSteps }: Advice, [active, ...others]: readonly string[
 function blockedLines({ blockers, incompatible }: Advice, running: readonly string[]): readonly string[] {
   const lines = ['No further step is safe yet:']
   const apart = blockers.filter(({ reason, name = '' }) => reason === 'failed' && running.includes(name))
-  if (apart.length > 0) lines.push(`  ${namesText(apart.flatMap(({ name }) => name ?? []))}: on another side of the partition (heal it first)`)
+  if (apart.length > 0)
+    lines.push(
+      `  ${namesText(apart.flatMap(({ name }) => name ?? []))}: on another side of the partition (heal it first)`,
+    )
   for (const [reason, text] of Object.entries(BLOCKERS)) {
     const group = blockers.filter((blocker) => blocker.reason === reason && !apart.includes(blocker))
     const names = group.flatMap(({ name }) => name ?? [])

@@ -40,7 +40,9 @@ export async function survey(seeds: readonly Seed[], options: ListOptions): Prom
   const members = claims.filter((claim) => claim.state !== 'left' || saysHung(claim)).map(memberKeys)
   return {
     members: members.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
-    silentSeeds: resolved.flatMap(({ seed, addresses }) => (typeof addresses === 'string' ? seed.text : silentAmong(addresses, lists))),
+    silentSeeds: resolved.flatMap(({ seed, addresses }) =>
+      typeof addresses === 'string' ? seed.text : silentAmong(addresses, lists),
+    ),
     ...(sides.length > 0 && { sides }),
   }
 }

@@ -29,7 +29,7 @@ const EARLIER_CPU_MS = 1100
 export function explainRemovals(survey: Survey): readonly Explained[] {
   const departures = departuresOf(survey)
   const partitions = partitionsOf(departures, survey.sides ?? [])
-  return departures.map((departure) => {
+  const explained = departures.map((departure) => {
     const { seen, stalled, stalls, isolations } = departure
     const partition = partitions.find((each) => each.departures.includes(departure))
     const facts = { ...departure, partition, companions: departures.filter((other) => wentWith(departure, other)) }
@@ -38,8 +38,15 @@ export function explainRemovals(survey: Survey): readonly Explained[] {
     const cause = seen === 'hung' ? seen : (byItself[0]?.cause ?? seen)
     const fits = fitsOf(facts, survey)
     const partial = stalled === 'partly' ? stallFits(stalls) : []
-    return { ...facts, cause, byItself, fits: [...new Set(wasUnreachable ? [...fits, ...partial] : [...partial, ...fits])] }
+    return {
+      ...facts,
+      cause,
+      byItself,
+      fits: [...new Set(wasUnreachable ? [...fits, ...partial] : [...partial, ...fits])],
+    }
   })
+  const affected = explained.filter((each) => !isBystander(each))
+  return explained.map((each) => ({ ...each, companions: affected.filter((other) => wentWith(each, other)) }))
 }
 
 /** A member that is cut off removes all its peers, which says nothing about them. */
@@ -51,13 +58,14 @@ export function stallFits(stalls: readonly Observation[]): readonly Explanation[
   const { forMs, cpuMs } = stallTotals(stalls)
   if (cpuMs === undefined) return ['busy', 'frozen', 'waiting']
   if (cpuMs < BUSY_SHARE * forMs) return ['frozen', 'waiting']
-  const ranMostly = cpuMs >= forMs / 2
-  const ranMeanwhile = cpuMs > EARLIER_CPU_MS * stalls.length
-  if (ranMostly && ranMeanwhile) return ['busy']
-  return ranMostly || ranMeanwhile ? ['busy', 'frozen', 'waiting'] : ['frozen', 'waiting', 'busy']
+  const ranMeanwhile = cpuMs >= forMs / 2 && cpuMs > EARLIER_CPU_MS * stalls.length
+  return ranMeanwhile ? ['busy'] : ['busy', 'frozen', 'waiting']
 }
 
-export function stallTotals(stalls: readonly Observation[]): { readonly forMs: number; readonly cpuMs: number | undefined } {
+export function stallTotals(stalls: readonly Observation[]): {
+  readonly forMs: number
+  readonly cpuMs: number | undefined
+} {
   const isMeasured = stalls.every(({ cpuMs }) => cpuMs !== undefined)
   return {
     forMs: stalls.reduce((sum, { forMs = 0 }) => sum + forMs, 0),
@@ -66,7 +74,8 @@ export function stallTotals(stalls: readonly Observation[]): { readonly forMs: n
 }
 
 function wentWith(one: Departure, other: Departure): boolean {
-  if (Math.abs(one.ageMs - other.ageMs) > TOGETHER_MS || one.name === other.name || one.address === other.address) return false
+  if (Math.abs(one.ageMs - other.ageMs) > TOGETHER_MS || one.name === other.name || one.address === other.address)
+    return false
   return one.byPeers.some(({ seenBy }) => other.byPeers.some((each) => each.seenBy === seenBy))
 }
 
@@ -98,7 +107,9 @@ function silenceFits(facts: Facts, survey: Survey): readonly Explanation[] {
   const witnesses = facts.byPeers.map(({ seenBy }) => seenBy)
   const involved = survey.accounts.filter(({ name }) => name === facts.name || witnesses.includes(name))
   const showsKeys = ({ cause, name, seenBy, ageMs }: Observation): boolean =>
-    cause === KEYS_DIFFER && (seenBy === facts.name ? witnesses.includes(name) : name === facts.name) && isDuring(facts, ageMs)
+    cause === KEYS_DIFFER &&
+    (seenBy === facts.name ? witnesses.includes(name) : name === facts.name) &&
+    isDuring(facts, ageMs)
   if (involved.some(({ observations }) => observations.some(showsKeys))) {
     return facts.stalled === 'unknown' ? ['wrong-key', ...fits] : ['wrong-key']
   }
@@ -107,7 +118,8 @@ function silenceFits(facts: Facts, survey: Survey): readonly Explanation[] {
 
 /** Undefined unless it had company on its side of a partition. */
 function partitionFits(facts: Facts, survey: Survey): readonly Explanation[] | undefined {
-  const hadCompany = (name: string): boolean => facts.partition?.sides.some((side) => side.length > 1 && side.includes(name)) === true
+  const hadCompany = (name: string): boolean =>
+    facts.partition?.sides.some((side) => side.length > 1 && side.includes(name)) === true
   if (!hadCompany(facts.name)) return undefined
   if (facts.byPeers.some(({ seenBy }) => hadCompany(seenBy))) return ['partition']
   return hasCutOffWitnesses(facts, survey) ? ['witness'] : ['witness', 'partition']
@@ -123,20 +135,29 @@ function solitaryFits(facts: Facts, survey: Survey): readonly Explanation[] {
     return hasCutOffWitnesses(facts, survey) ? ['witness', ...fits] : fits
   }
   if (process === 'ended') return ['machine-lost', 'killed', 'frozen', 'busy', 'dropped']
-  return survey.vacant.includes(address) ? ['killed', 'rejected', 'frozen', 'busy', 'dropped'] : ['machine-lost', 'frozen', 'busy', 'dropped']
+  return survey.vacant.includes(address)
+    ? ['killed', 'rejected', 'frozen', 'busy', 'dropped']
+    : ['machine-lost', 'frozen', 'busy', 'dropped']
 }
 
 /** Members that fall silent together probably have a common cause, so those causes come first. */
-function withCompanions({ companions, process, isolations }: Facts, fits: readonly Explanation[]): readonly Explanation[] {
+function withCompanions(
+  { companions, process, isolations }: Facts,
+  fits: readonly Explanation[],
+): readonly Explanation[] {
   if (!companions.some(({ seen, stalled }) => seen === 'no-reply' && stalled !== 'yes')) return fits
   if (isolations.length > 0 || isBystander({ fits })) return [...fits, 'partition']
   return process === 'survived' ? ['partition', ...fits] : ['machine-lost', 'partition', ...fits]
 }
 
 function hasCutOffWitnesses({ byPeers }: Facts, { accounts }: Survey): boolean {
-  return byPeers.every((removal) => accounts.some((witness) => witness.name === removal.seenBy && isolationsAround(witness, removal).length > 0))
+  return byPeers.every((removal) =>
+    accounts.some((witness) => witness.name === removal.seenBy && isolationsAround(witness, removal).length > 0),
+  )
 }
 
 function wasEverRejected({ name }: Facts, { accounts }: Survey): boolean {
-  return accounts.some(({ observations }) => observations.some((each) => each.cause === REFUTED.closed && each.name === name))
+  return accounts.some(({ observations }) =>
+    observations.some((each) => each.cause === REFUTED.closed && each.name === name),
+  )
 }

@@ -31,7 +31,9 @@ export const why: Command = command(
       const { cause, fits, isUnknown } = found
       const incidents = reportedIncidents(found, Date.now())
       printWrapped(errors, [...splitLines(sides ?? []), ...surveyLines(survey)])
-      print(output, [jsonText({ cause, incidents, fits, known: !isUnknown, remembersMs: remembersMs(accounts), sides })])
+      print(output, [
+        jsonText({ cause, incidents, fits, known: !isUnknown, remembersMs: remembersMs(accounts), sides }),
+      ])
     } else {
       const lines = reportLines(subject, survey, found)
       print(output, output.isTTY === true ? wrapped(lines.join('\n'), widthOf(output), 2) : lines)

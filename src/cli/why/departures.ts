@@ -1,7 +1,16 @@
 /** Merges the witnesses' reports of each removal, and adds what the removed member recorded at that time. */
 import type { IncidentCause } from '../../layers/history/incident.ts'
 import { HISTORY_LIMITS } from '../../layers/history/log.ts'
-import { type Account, byAge, GOSSIP_MS, groupedBy, isRemoval, type NonEmpty, type Observation, TOGETHER_MS } from '../survey/observation.ts'
+import {
+  type Account,
+  byAge,
+  GOSSIP_MS,
+  groupedBy,
+  isRemoval,
+  type NonEmpty,
+  type Observation,
+  TOGETHER_MS,
+} from '../survey/observation.ts'
 import { areApart } from '../survey/sides.ts'
 import type { Survey } from '../survey/survey.ts'
 
@@ -83,7 +92,11 @@ function departureOf(byPeers: NonEmpty<Observation>, all: readonly Observation[]
   const seen = BY_SPECIFICITY.find((cause) => byPeers.some((each) => each.cause === cause)) ?? first.cause
   const returned = byPeers.find((each) => each.returned !== undefined)?.returned
   const account = survey.accounts.find((each) => each.name === name)
-  const process = hasSurvived(byPeers, survey) ? 'survived' : returned !== undefined || hasSuccessor(first, all, survey) ? 'ended' : 'unknown'
+  const process = hasSurvived(byPeers, survey)
+    ? 'survived'
+    : returned !== undefined || hasSuccessor(first, all, survey)
+      ? 'ended'
+      : 'unknown'
   // A member that announced its end was not cut off.
   const isolations = seen === 'no-reply' || seen === 'port-closed' ? isolationsAround(account, first) : []
   return { name, address, ageMs, seen, byPeers, returned, process, isolations, ...stallsBefore(account, first, seen) }
@@ -103,7 +116,11 @@ function hasSuccessor(removal: Observation, all: readonly Observation[], { liste
   return listed.some(follows) || all.some((other) => other.ageMs < removal.ageMs && follows(other))
 }
 
-function stallsBefore(account: Account | undefined, removal: Observation, seen: IncidentCause): Pick<Departure, 'stalled' | 'stalls'> {
+function stallsBefore(
+  account: Account | undefined,
+  removal: Observation,
+  seen: IncidentCause,
+): Pick<Departure, 'stalled' | 'stalls'> {
   // A stall leaves the port open.
   if (seen !== 'no-reply' && seen !== 'hung') return { stalled: 'no', stalls: [] }
   if (account === undefined) return { stalled: 'unknown', stalls: [] }

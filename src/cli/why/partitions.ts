@@ -12,7 +12,8 @@ export interface Partition {
 /** The departures come newest first. `present` has the sides that the lists show now. */
 export function partitionsOf(departures: readonly Departure[], present: Sides): readonly Partition[] {
   const unreached = departures.filter(
-    ({ seen, process, stalled }) => (seen === 'no-reply' || seen === 'port-closed') && process === 'survived' && stalled !== 'yes',
+    ({ seen, process, stalled }) =>
+      (seen === 'no-reply' || seen === 'port-closed') && process === 'survived' && stalled !== 'yes',
   )
   const lasting = unreached.filter(({ name, byPeers }) =>
     byPeers.some(({ seenBy, returned }) => returned === undefined && areApart(present, name, seenBy)),
@@ -32,7 +33,8 @@ function overlap(one: Departure, other: Departure): boolean {
 }
 
 function areMutual(one: Departure, other: Departure): boolean {
-  const wasRemovedBy = ({ byPeers }: Departure, { name }: Departure): boolean => byPeers.some(({ seenBy }) => seenBy === name)
+  const wasRemovedBy = ({ byPeers }: Departure, { name }: Departure): boolean =>
+    byPeers.some(({ seenBy }) => seenBy === name)
   return overlap(one, other) && wasRemovedBy(one, other) && wasRemovedBy(other, one)
 }
 

@@ -39,7 +39,9 @@ export function reportedIncidents(
   { findings }: Verdict,
   nowMs: number,
 ): readonly (Incident & { readonly ageMs: number; readonly seenBy: string })[] {
-  const observations = findings.filter(isIncident).flatMap(({ byPeers, byItself, repeats = [] }) => [...byPeers, ...byItself, ...repeats])
+  const observations = findings
+    .filter(isIncident)
+    .flatMap(({ byPeers, byItself, repeats = [] }) => [...byPeers, ...byItself, ...repeats])
   return [...new Set(observations)]
     .sort((one, other) => one.ageMs - other.ageMs)
     .map(({ ageMs, name, cause, accusers, forMs, cpuMs, count, seenBy }) => ({
@@ -65,7 +67,11 @@ function presentLines(subject: Subject, { listed }: Survey): readonly string[] {
 function findingLines(finding: Finding, survey: Survey): readonly string[] {
   const seen = peerEvidence(finding)
   const lines = explanationLines(finding.fits, ownEvidence(finding), seen && `Seen by peers: ${seen}.`)
-  return [headline(finding, survey), ...contextLines(finding), ...(finding.fits.length > 0 ? lines : [`Cause: ${finding.cause}.`])]
+  return [
+    headline(finding, survey),
+    ...contextLines(finding),
+    ...(finding.fits.length > 0 ? lines : [`Cause: ${finding.cause}.`]),
+  ]
 }
 
 function contextLines({ removal, repeats = [], ageMs }: Finding): readonly string[] {
@@ -210,7 +216,9 @@ function accusationLines({ sickAccuser }: Verdict): readonly string[] {
 
 export function memoryLines({ accounts }: Survey): readonly string[] {
   if (accounts.length === 0) return []
-  return [`The members that were asked remember the last ${duration(remembersMs(accounts))}. A restart erases a member’s history.`]
+  return [
+    `The members that were asked remember the last ${duration(remembersMs(accounts))}. A restart erases a member’s history.`,
+  ]
 }
 
 export function surveyLines({ older, silent }: Survey): readonly string[] {

@@ -2,7 +2,15 @@
 import { hostOf, NAME_TAKEN, REFUTED } from '../../layers/evidence/codec.ts'
 import { type IncidentCause, OWN_CAUSES, REFUSAL_CAUSES } from '../../layers/history/incident.ts'
 import { parseSeed } from '../../runtime/seeds.ts'
-import { type Account, byAge, groupedBy, isRefusal, type NonEmpty, type Observation, TOGETHER_MS } from '../survey/observation.ts'
+import {
+  type Account,
+  byAge,
+  groupedBy,
+  isRefusal,
+  type NonEmpty,
+  type Observation,
+  TOGETHER_MS,
+} from '../survey/observation.ts'
 import { MOST_SUBJECTS, type Survey } from '../survey/survey.ts'
 import { type Explained, explainRemovals, isBystander, stallFits } from './causes.ts'
 import { endOf, isDuring } from './departures.ts'
@@ -101,7 +109,17 @@ function removalFinding(subject: Subject, removal: Explained): Finding {
   const { name, ageMs, cause, fits, byPeers, byItself } = removal
   const isSameHost = hostNameOf(name) !== undefined && hostNameOf(name) === hostNameOf(subject.name)
   const rank = isAbout(subject, removal) ? 'removal' : isSameHost ? 'predecessor' : 'aside'
-  return { kind: 'removal', name, ageMs, cause, fits, byPeers, byItself, removal, rank: isBystander(removal) ? 'aside' : rank }
+  return {
+    kind: 'removal',
+    name,
+    ageMs,
+    cause,
+    fits,
+    byPeers,
+    byItself,
+    removal,
+    rank: isBystander(removal) ? 'aside' : rank,
+  }
 }
 
 /** For each member and cause, the longest incident stands for all. */
@@ -130,11 +148,27 @@ function suspicionFindings(subject: Subject, { accounts }: Survey, removals: rea
   if (latest === undefined || (!wasRejected && byPeers.length < LEAST_ACCUSATIONS)) return []
   const { name, ageMs, cause } = latest
   const fits: readonly Explanation[] = wasRejected ? ['rejected'] : ['dropped', 'slow']
-  return [{ kind: 'suspicions', rank: wasRejected ? 'network' : 'suspicions', name, ageMs, cause, fits, byPeers, byItself: [] }]
+  return [
+    {
+      kind: 'suspicions',
+      rank: wasRejected ? 'network' : 'suspicions',
+      name,
+      ageMs,
+      cause,
+      fits,
+      byPeers,
+      byItself: [],
+    },
+  ]
 }
 
 /** One group for each cause and host, since a joiner retries from other ports. Members' addresses are kept apart. */
-function refusalsOf(subject: Subject, { accounts }: Survey, addresses: ReadonlySet<string>, removals: readonly Explained[]): readonly NonEmpty<Observation>[] {
+function refusalsOf(
+  subject: Subject,
+  { accounts }: Survey,
+  addresses: ReadonlySet<string>,
+  removals: readonly Explained[],
+): readonly NonEmpty<Observation>[] {
   // A member that lacks the key refuses all its peers.
   const isByOutsider = ({ seenBy, ageMs }: Observation): boolean =>
     removals.some((each) => each.name === seenBy && !isBystander(each) && isDuring(each, ageMs))
@@ -145,7 +179,12 @@ function refusalsOf(subject: Subject, { accounts }: Survey, addresses: ReadonlyS
 }
 
 /** A refused packet cannot be read, so only its port tells a member from a command. */
-function refusalFinding(byPeers: NonEmpty<Observation>, subject: Subject, { vacant }: Survey, addresses: ReadonlySet<string>): Finding {
+function refusalFinding(
+  byPeers: NonEmpty<Observation>,
+  subject: Subject,
+  { vacant }: Survey,
+  addresses: ReadonlySet<string>,
+): Finding {
   const [{ name, ageMs, cause }] = byPeers
   const fits = REFUSAL_CAUSES.filter((each) => each === cause)
   const finding = { kind: 'refusal', name, ageMs, cause, fits, byPeers, byItself: [] } as const
@@ -163,7 +202,9 @@ function handshakeFindings(subject: Subject, { accounts, listed }: Survey): read
     const member = listed.find((each) => each.name === name)
     return cause === NAME_TAKEN ? member?.address !== address : cause === 'handshake' && member === undefined
   }
-  const handshakes = accounts.flatMap(({ observations }) => observations.filter((each) => isAbout(subject, each) && isUnfinished(each)))
+  const handshakes = accounts.flatMap(({ observations }) =>
+    observations.filter((each) => isAbout(subject, each) && isUnfinished(each)),
+  )
   return groupedBy(handshakes.sort(byAge), ({ name }) => name).map((byPeers) => {
     const [{ name, ageMs, cause }] = byPeers
     const fits: readonly Explanation[] = cause === NAME_TAKEN ? ['name-taken'] : ['replies-dropped', 'gave-up']

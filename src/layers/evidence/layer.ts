@@ -110,7 +110,9 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
     const addresses = new Set(all.filter(isSubject).map(({ address }) => address))
     const isRelevant = (item: Evidence): boolean =>
       item.address === undefined || isSubject(item) || (item.instance === undefined && addresses.has(item.address))
-    return [...all.filter(isRelevant), ...this.#trail.refuted(now)].map((item) => ({ ...item, atMs: this.#clock.read(item.atMs) })).sort((one, other) => other.atMs - one.atMs)
+    return [...all.filter(isRelevant), ...this.#trail.refuted(now)]
+      .map((item) => ({ ...item, atMs: this.#clock.read(item.atMs) }))
+      .sort((one, other) => other.atMs - one.atMs)
   }
 
   #horizon(incidents: readonly Evidence[]): Evidence {

@@ -128,7 +128,8 @@ export class Trail {
   #onReturn({ instance, startedAtMs, since }: Absence, claim: Claim, now: Instant): void {
     const key = removalKey(instance, since)
     const isSameProcess = claim.instance === instance || startOf(claim) === startedAtMs
-    if (isSameProcess || !this.#returns.has(key)) this.#returns.set(key, { afterMs: Math.round(now - since), isSameProcess })
+    if (isSameProcess || !this.#returns.has(key))
+      this.#returns.set(key, { afterMs: Math.round(now - since), isSameProcess })
   }
 }
 

@@ -33,7 +33,8 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
     const entries = this.#byKind[kind]
     entries.delete(key)
     entries.set(key, entry)
-    if (entries.size > HISTORY_LIMITS[kind]) entries.delete(kind === 'stalls' || kind === 'cutOffs' ? oldestOfCommonestLength(entries) : oldest(entries))
+    if (entries.size > HISTORY_LIMITS[kind])
+      entries.delete(kind === 'stalls' || kind === 'cutOffs' ? oldestOfCommonestLength(entries) : oldest(entries))
     this.#incidents = undefined
   }
 

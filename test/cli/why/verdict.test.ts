@@ -51,8 +51,7 @@ describe('A removal', () => {
 
   it.each([
     [8900, ['busy']],
-    [2600, ['busy', 'frozen', 'waiting']],
-    [600, ['frozen', 'waiting', 'busy']],
+    [600, ['busy', 'frozen', 'waiting']],
     [12, ['frozen', 'waiting']],
   ])('after a stall of 9 s with %i ms of CPU fits %j', (cpuMs, fits) => {
     const accounts = [account('api-1', removal(20_000)), account('api-3', stall(15_000, 9000, cpuMs))]
@@ -145,7 +144,9 @@ describe('The report', () => {
   it('has no cause for a healthy member', () => {
     const { cause, text } = why('api-3', [account('api-1'), account('api-3')])
     expect(cause).toBeNull()
-    expect(text).toMatch(/^api-3 is listed. No incident of it is known to api-1 and api-3.\n\n.* remember the last 10 min/)
+    expect(text).toMatch(
+      /^api-3 is listed. No incident of it is known to api-1 and api-3.\n\n.* remember the last 10 min/,
+    )
   })
 
   it('suggests a name', () => {

@@ -125,7 +125,10 @@ async function playHistory(stage: Stage): Promise<void> {
 
   for (const name of ['api-1', 'api-2']) await restart(name, 'SIGTERM')
 
-  const sides = [['api-1', 'api-2'], ['seed', 'web', ...zone]]
+  const sides = [
+    ['api-1', 'api-2'],
+    ['seed', 'web', ...zone],
+  ]
   for (const [index, side] of sides.entries()) {
     for (const name of side) stage.drop(name, `ip saddr { ${sides[1 - index]!.map(addressOf).join()} }`)
   }
@@ -143,7 +146,10 @@ async function playHistory(stage: Stage): Promise<void> {
 
   console.log(await stage.rollcall('history'))
   const { entries }: { entries: { kind: string }[] } = JSON.parse(await stage.rollcall('history', '--json'))
-  assert.deepEqual(entries.map(({ kind }) => kind), ['outage', 'crash-loop', 'partition', 'deploy'])
+  assert.deepEqual(
+    entries.map(({ kind }) => kind),
+    ['outage', 'crash-loop', 'partition', 'deploy'],
+  )
 }
 
 const problem = obstacle()

@@ -165,7 +165,8 @@ export async function play(seed: number) {
   const members = Array.from({ length: size }, (_, n) => `m${n}`)
   const victim = fault.joins ? JOINER : members[below(random, members.length)]!
   const peers = members.filter((host) => host !== victim)
-  const zone = fault.leastMembers === undefined ? [victim] : [victim, ...peers.slice(-1 - below(random, (size >> 1) - 1))]
+  const zone =
+    fault.leastMembers === undefined ? [victim] : [victim, ...peers.slice(-1 - below(random, (size >> 1) - 1))]
   const [hasDefaultNames, hasLoad, hasPast, hasRestarts] = Array.from({ length: 4 }, () => below(random, 3) === 0)
   const naming = hasDefaultNames && name !== 'taken name' && { name: undefined }
   let key = below(random, 2) === 0 || fault.newKey !== undefined ? KEY : undefined
@@ -202,7 +203,10 @@ export async function play(seed: number) {
   await sim.run(fault.joins ? between(2000, 6000) : isOver ? forMs + between(5000, 15_000) : forMs - 1700)
   if (hasRestarts && isOver && !fault.joins) {
     // The seeds come first. One witness remains.
-    for (const host of peers.filter((each) => !zone.includes(each)).slice(0, -1).slice(0, 4)) {
+    for (const host of peers
+      .filter((each) => !zone.includes(each))
+      .slice(0, -1)
+      .slice(0, 4)) {
       sim.leave(host)
       await sim.run(between(1200, 2000))
       sim.restart(host)
