@@ -45,9 +45,9 @@ export interface SickAccuser {
 }
 
 export interface Verdict {
-  /** Of the first finding. */
+  /** Of the first finding that is an incident. */
   readonly cause: IncidentCause | null
-  /** What fits that finding, or the lack of any trace of the subject. */
+  /** What fits the first finding, or the lack of any trace of the subject. */
   readonly fits: readonly Explanation[]
   /** By rank, and then newest first. */
   readonly findings: readonly Finding[]
@@ -74,11 +74,11 @@ export function verdict(subject: Subject, survey: Survey): Verdict {
     ...handshakeFindings(subject, survey),
     ...suspicionFindings(subject, survey, removals),
   ].sort((one, other) => RANKS[one.rank] - RANKS[other.rank] || byAge(one, other))
-  const main = findings.find(({ rank }) => rank !== 'aside')
+  const telling = findings.filter(({ rank }) => rank !== 'aside')
   const isUnknown = findings.length === 0 && places.length === 0
   return {
-    cause: main !== undefined && isIncident(main) ? main.cause : null,
-    fits: main?.fits ?? (isUnknown ? unknownFits(survey) : []),
+    cause: telling.find(isIncident)?.cause ?? null,
+    fits: telling[0]?.fits ?? (isUnknown ? unknownFits(survey) : []),
     findings,
     isUnknown,
     sickAccuser: sickAccuser(survey.accounts),
@@ -140,7 +140,7 @@ function ownFindings(subject: Subject, { accounts }: Survey, removals: readonly 
 
 /** Since its last return. A process that refutes a report of its closed port is behind a firewall that rejects. */
 function suspicionFindings(subject: Subject, { accounts }: Survey, removals: readonly Explained[]): readonly Finding[] {
-  const sinceMs = Math.min(...removals.map(endOf)) - TOGETHER_MS
+  const sinceMs = Math.min(...removals.filter((each) => !isBystander(each)).map(endOf)) - TOGETHER_MS
   const matches = (each: Observation): boolean => isRefuted(each) && isAbout(subject, each) && each.ageMs < sinceMs
   const byPeers = mostSeen(accounts, matches).toSorted(byAge)
   const [latest] = byPeers
@@ -151,7 +151,7 @@ function suspicionFindings(subject: Subject, { accounts }: Survey, removals: rea
   return [
     {
       kind: 'suspicions',
-      rank: wasRejected ? 'network' : 'suspicions',
+      rank: wasRejected ? 'removal' : 'suspicions',
       name,
       ageMs,
       cause,
