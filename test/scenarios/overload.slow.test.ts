@@ -182,6 +182,10 @@ describe('O2 A member that has spent its budget', () => {
   it('refutes at once', async () => {
     await using sim = await spent()
     sim.on('packet', ({ from, kind }) => (from === 'm0' && kind === 'ack' ? 'drop' : 'pass'))
+    void sim
+      .cluster('m3')
+      .probe('m0')
+      .catch(() => {})
     // Without its acks, only gossip can carry the refutation promptly.
     await sim.runUntil(() => sim.stats().membership.suspicions > 0, { withinMs: 3000 })
     const packets = recordPackets(sim)
