@@ -102,12 +102,18 @@ export class Faults {
   readonly #suspends: Pick<HostFault, 'fromMs' | 'untilMs'>[] = []
   /** By name of the host: how many datagrams to it were changed in transit, or are a stranger's. */
   readonly #changed = new Map<string, number>()
+  #resets = 0
 
   /** Counts a fault. A fault of one host is noted with its name, and with the time at which it ends. */
   note(kind: FaultKind, atMs: number, host?: string, untilMs: number = atMs): void {
     this.#counts.set(kind, (this.#counts.get(kind) ?? 0) + 1)
     this.#lastMs.set(kind, Math.max(this.lastMs(kind), untilMs))
     if (host !== undefined) this.#add(host, { kind, fromMs: atMs, untilMs })
+  }
+
+  /** Counts a reset that broke a connection. Members use no TCP, so it excuses nothing. */
+  noteReset(): void {
+    this.#resets++
   }
 
   /** Notes that a host's service works in slices. */
@@ -157,8 +163,9 @@ export class Faults {
   }
 
   /** How often each kind has happened. */
-  get counts(): Readonly<Record<FaultKind, number>> {
-    return Object.fromEntries(FAULT_KINDS.map((kind) => [kind, this.count(kind)])) as Record<FaultKind, number>
+  get counts(): Readonly<Record<FaultKind, number> & { reset?: number }> {
+    const counts = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, this.count(kind)])) as Record<FaultKind, number>
+    return this.#resets === 0 ? counts : { ...counts, reset: this.#resets }
   }
 
   /** How often it has happened. */

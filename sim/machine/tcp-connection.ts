@@ -17,6 +17,8 @@ const MOST_WAIT_MS = 120_000
 /** How often a segment is sent again before the connection counts as broken: after about 2 and 15 minutes. */
 const TRIES_TO_OPEN = 6
 const TRIES = 15
+/** When the far end of a severed connection is reset, if the network has lost the RST. */
+const SEVERED_MS = 1000
 /** How much a process may leave unread before no more is taken in, and how much of what it writes waits in the kernel. */
 const UNREAD_BYTES = 131_072
 const UNSENT_BYTES = 131_072
@@ -56,7 +58,7 @@ export interface TcpSurroundings {
   /** Whether ports where nothing listens stay silent. */
   silent(): boolean
   readonly watch: TcpWatch | undefined
-  /** The other end, for the watch alone. Undefined if it is gone, or behind address translation. */
+  /** The other end, for the watch and for faults. Undefined if it is gone, or behind address translation. */
   peerOf(connection: TcpConnection): TcpConnection | undefined
 }
 
@@ -241,6 +243,20 @@ export class TcpConnection {
     this.#writes.length = 0
     this.#resumeWrites()
     this.#forgetIfDone()
+  }
+
+  /**
+   * Something on the path resets both ends. Data in flight from this end still arrives. Returns false if the connection is not
+   * established or does not leave the machine.
+   */
+  sever(): boolean {
+    if (!this.#isOpen || this.#isOver || this.#isLoopback) return false
+    const { scheduler, peerOf } = this.#stack.surroundings
+    const peer = peerOf(this)
+    if (peer !== undefined) scheduler.schedule(new HostCall(peer.#stack.surroundings.name, () => peer.#fail('ECONNRESET')), this.#nowMs + SEVERED_MS)
+    this.#stack.send(this.local, this.remote, { flags: RST, id: this.id, number: 0, confirmed: 0 })
+    this.#fail('ECONNRESET')
+    return true
   }
 
   /** Nothing of it remains. */

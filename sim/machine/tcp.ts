@@ -86,6 +86,11 @@ export class TcpStack {
     for (const connection of this.#connections.values()) if (connection.user === user) connection.close()
   }
 
+  /** Resets the connections to other machines, and returns whether there were any. */
+  sever(): boolean {
+    return [...this.#connections.values()].map((connection) => connection.sever()).includes(true)
+  }
+
   /** The machine vanishes. */
   vanish(): void {
     this.#listeners.clear()

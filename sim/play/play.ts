@@ -16,7 +16,6 @@ import { OverloadRecovery } from './checks/overload.ts'
 import { FalseSuspicions } from './checks/suspicions.ts'
 import { refuseIf, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { causeText } from '../../src/errors.ts'
-import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { SimulatedPacket } from '../network/packets.ts'
 import { Simulation } from '../simulation/simulation.ts'
@@ -30,12 +29,13 @@ import { parseScenario } from '../scenario/parse.ts'
 import { programScenario } from './programs.ts'
 import { Replays } from './replays.ts'
 import { type FailureKind, Measurement, type Outcome, type PlayFailure, type PlayReport } from './report.ts'
-import { type Aim, aimOf, isLeaseStep, latestMs, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
+import { isLeaseStep, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
 import { onlyBeginsQuiet } from '../scenario/sentences.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { Run } from './run.ts'
 import { LONG_CALM_MS, Supervisor } from './supervisor.ts'
 import { Traffic } from './traffic.ts'
+import { WaitingSteps } from './waiting.ts'
 
 /**
  * Plays a scenario to its end, or to its first failure, which is then in the report. The report is plain data.
@@ -177,14 +177,13 @@ async function playThrough<S, M>(
     if (!('host' in step && backends.includes(step.host))) endings?.after(step)
     measured.detections.after()
   }
-  const aimed = new Aimed(sim, scenario, carryOut)
+  const waiting = new WaitingSteps(sim, scenario, carryOut)
   if (clients !== undefined && call !== undefined) new Clients(sim, calls, scenario, clients).start()
   for (const [index, step] of scenario.steps.entries()) {
     if (step.atMs > 0 || !LAYOUT.has(step.do)) await runTo(sim, step.atMs)
     await checkEndings()
     if (onlyBeginsQuiet(scenario, index)) sim.summarize(() => carryOut(step))
-    else if (aimOf(step) === undefined) carryOut(step)
-    else aimed.begin(step)
+    else waiting.begin(step)
   }
   await runTo(sim, measured.quietFromMs)
   sim.history.quietMs = sim.now
@@ -270,7 +269,8 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
     case 'addresses':
       return sim.addresses(step.host, step.addresses)
     case 'disconnect':
-      return sim.disconnect(step.host, step.forMs)
+      if (step.reset === true) sim.reset(step.host)
+      return step.reset === true && step.forMs === 0 ? undefined : sim.disconnect(step.host, step.forMs)
     case 'translate':
       return sim.translate(step.host, step.router, step.ports)
     case 'forward':
@@ -302,44 +302,6 @@ function setMetadata<S, M>(sim: Simulation<S, M>, host: string, metadata: unknow
 /** As above. A member that has not started, or that observes, has nothing to say. */
 function broadcast<S, M>(sim: Simulation<S, M>, host: string, data: unknown): void {
   sim.tell(host, (cluster) => void cluster.broadcast(data).catch(() => undefined))
-}
-
-interface Waiting {
-  readonly step: Step
-  readonly aim: Aim
-  /** How often the host must still do it. */
-  left: number
-}
-
-/** Steps that wait for a moment of their host. */
-class Aimed<S, M> {
-  readonly #sim: Simulation<S, M>
-  readonly #carryOut: (step: Step) => void
-  /** Bound: one per step. */
-  readonly #waiting = new Set<Waiting>()
-
-  constructor(sim: Simulation<S, M>, { steps }: Scenario, carryOut: (step: Step) => void) {
-    this.#sim = sim
-    this.#carryOut = carryOut
-    if (steps.some((step) => aimOf(step) !== undefined)) sim.on('moment', (host, moment) => this.#reached(host, moment))
-  }
-
-  begin(step: Step): void {
-    const aim = aimOf(step)
-    if (aim !== undefined) this.#waiting.add({ step, aim, left: aim.count })
-  }
-
-  #reached(host: string, moment: Moment): void {
-    const { now } = this.#sim
-    for (const waiting of this.#waiting) {
-      const { step, aim } = waiting
-      if (now >= latestMs(step)) this.#waiting.delete(waiting)
-      else if ('host' in step && step.host === host && aim.moment === moment && --waiting.left === 0) {
-        this.#waiting.delete(waiting)
-        this.#carryOut({ ...step, atMs: now })
-      }
-    }
-  }
 }
 
 interface Hold {

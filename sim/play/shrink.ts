@@ -286,6 +286,11 @@ function* fewerOptions(start: Scenario): Walk {
       const plain = withStep(current, index, { atMs: added.atMs, do: 'add', host: added.host })
       if (yield plain) current = plain
     }
+    const triggered = current.steps[index]
+    if (triggered?.upon !== undefined) {
+      const timed = withStep(current, index, { ...triggered, upon: undefined })
+      if (yield timed) current = timed
+    }
     const aimed = current.steps[index]
     if (aimed !== undefined && aimOf(aimed) !== undefined) {
       const timed = withStep(current, index, { ...aimed, after: undefined } as Step)

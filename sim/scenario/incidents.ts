@@ -5,7 +5,7 @@ import type { LinkOptions } from '../network/link-options.ts'
 import { Dice } from './dice.ts'
 import { connectedBy } from './layout.ts'
 import { later, momentIn, type Plan } from './plan.ts'
-import { aimOf, endsProcess, firstHosts, type JsonData, latestMs, type Step } from './scenario.ts'
+import { endsProcess, firstHosts, type JsonData, isTimed, latestMs, type Step } from './scenario.ts'
 
 const DAY_MS = 86_400_000
 
@@ -421,7 +421,7 @@ export function seedThatRuns(plan: Plan, steps: readonly Step[]): readonly Step[
   const last = steps
     .filter(isAbout)
     .toSorted((one, other) => latestMs(one) - latestMs(other))
-    .findLast((step) => endsProcess(step) || (step.do === 'restart' && aimOf(step) === undefined))
+    .findLast((step) => endsProcess(step) || (step.do === 'restart' && isTimed(step)))
   if (last === undefined || last.do === 'restart') return []
   return [
     {

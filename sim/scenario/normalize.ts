@@ -7,6 +7,7 @@ import { PROFILES } from '../../src/protocol/settings/settings.ts'
 import { MOMENTS } from '../kernel/moments.ts'
 import { DISTRIBUTIONS } from '../network/link-options.ts'
 import { PROPERTY_FAULTS } from './constraints.ts'
+import { TRIGGER_EVENTS } from './scenario.ts'
 import { STEP_KINDS } from './table.ts'
 
 /** The fixed words of each field that takes them. */
@@ -14,6 +15,7 @@ const WORDS: ReadonlyMap<string, readonly string[]> = new Map(
   Object.entries({
     do: STEP_KINDS,
     distribution: Object.keys(DISTRIBUTIONS),
+    event: TRIGGER_EVENTS,
     faults: PROPERTY_FAULTS,
     moment: MOMENTS,
     moments: MOMENTS,
@@ -31,8 +33,15 @@ export function normalizeScenario(scenario: unknown): unknown {
     if (field === 'options') return mapValues(value, (options) => normalizeOptions(options))
     if (field === 'clocks') return mapValues(value, (clock) => normalizeFields(clock))
     if (field === 'startMs') return mapValues(value, (ms) => normalizeField(ms, field))
+    if (field === 'steps' && Array.isArray(value)) return normalizeField(value.map(expandReset), field)
     return normalizeField(value, field)
   })
+}
+
+/** `reset` is a shorthand, because another value of `do` would break exhaustive switches over `Step`. */
+function expandReset(step: unknown): unknown {
+  const isReset = isObject(step) && fixedWord(step['do'], ['reset']) === 'reset'
+  return isReset ? { forMs: 0, ...step, do: 'disconnect', reset: true } : step
 }
 
 /** A copy with durations in fields named `…Ms` as milliseconds, and fixed words in their canonical letter case. */

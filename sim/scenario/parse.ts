@@ -51,7 +51,7 @@ export function scenarioText(scenario: Scenario): string {
 function ordered(scenario: InternalScenario): Scenario {
   const { settings, options, network, clocks, startMs, clients, internal } = scenario
   const steps = scenario.steps.map((step) => {
-    const sorted = { ...step, ...('options' in step ? { options: byName(step.options) } : {}), ...('after' in step ? { after: byName(step.after) } : {}) }
+    const sorted = { ...step, upon: byName(step.upon), ...('options' in step ? { options: byName(step.options) } : {}), ...('after' in step ? { after: byName(step.after) } : {}) }
     return inOrder(sorted, stepFields(step.do)) as unknown as Step
   })
   const sorted = { ...scenario, settings: byName(settings), options: byName(options), network: byName(network), clocks: byName(clocks), startMs: byName(startMs), clients: byName(clients), internal: byName(internal), steps }

@@ -77,6 +77,21 @@ export interface Aim {
   readonly withinMs: number
 }
 
+/**
+ * The membership event for which a step waits, from its time on. If the step has a `host`, that host must emit the event or be its
+ * subject. A step that also has `after` then goes on to wait for that moment.
+ */
+export interface Trigger {
+  /** The event of `Cluster`. Later releases may add others. */
+  readonly event: 'join' | 'leave' | (string & Record<never, never>)
+  /** The time from the event to the step, in milliseconds. */
+  readonly delayMs: number
+  /** If the event takes longer than this to come, nothing happens. In milliseconds. */
+  readonly withinMs: number
+}
+
+export const TRIGGER_EVENTS = ['join', 'leave'] as const
+
 /** Makes a `publish` step sustained: rounds of `count` awaited calls to all peers, each round `everyMs` after the last has finished. */
 export interface FanOut {
   /** The API that carries the data. */
@@ -97,9 +112,9 @@ export interface LeaseVoting {
 
 /**
  * One action. `atMs` is in virtual milliseconds from the start. Most are commands of `Simulation`, under the same or a similar
- * name.
+ * name. `upon` is for `partition`, `cut`, `heal`, `hold`, `call` and the steps that take `after`.
  */
-export type Step = { readonly atMs: number } & (
+export type Step = { readonly atMs: number; readonly upon?: Trigger | undefined } & (
   | { readonly do: 'partition'; readonly groups: readonly (readonly string[])[] }
   | { readonly do: 'cut'; readonly from: readonly string[]; readonly to: readonly string[] }
   | { readonly do: 'heal'; readonly groups?: readonly (readonly string[])[] | undefined }
@@ -129,7 +144,8 @@ export type Step = { readonly atMs: number } & (
   | { readonly do: 'drift'; readonly host: string; readonly perMillion: number }
   /** Its addresses from now on, in place of those it had. */
   | { readonly do: 'addresses'; readonly host: string; readonly addresses: readonly HostAddress[] }
-  | { readonly do: 'disconnect'; readonly host: string; readonly forMs: number }
+  /** It has no network for this long. With `reset`, its TCP connections break too, and `forMs` may be 0. */
+  | { readonly do: 'disconnect'; readonly host: string; readonly forMs: number; readonly reset?: boolean | undefined; readonly after?: Aim | undefined }
   /** It is behind this router, whose `ports` lead to its own; without a router, behind none. */
   | { readonly do: 'translate'; readonly host: string; readonly router?: string | undefined; readonly ports?: Readonly<Record<string, number>> | undefined }
   /** The address leads to these hosts in turn; to nobody if there are none. */
@@ -180,9 +196,15 @@ export function aimOf(step: Step): Aim | undefined {
   return 'after' in step ? step.after : undefined
 }
 
+/** Whether a step is carried out at its time. The others may come later or never. */
+export function isTimed(step: Step): boolean {
+  return aimOf(step) === undefined && step.upon === undefined
+}
+
 /** From this time on, a step is no longer carried out. */
 export function latestMs(step: Step): number {
-  return step.atMs + (aimOf(step)?.withinMs ?? 0)
+  const { withinMs = 0, delayMs = 0 } = step.upon ?? {}
+  return step.atMs + withinMs + delayMs + (aimOf(step)?.withinMs ?? 0)
 }
 
 /** When the last step has been carried out and every fault with a duration is over: the quiet begins then. */
@@ -320,7 +342,7 @@ export function seedRunsInTheEnd(scenario: Scenario): boolean {
   // Those that wait for a moment may come late or never.
   for (const step of scenario.steps.toSorted((one, other) => latestMs(one) - latestMs(other))) {
     if (endsProcess(step)) running.delete(step.host)
-    if (step.do === 'restart' && seeds.has(step.host) && aimOf(step) === undefined) running.add(step.host)
+    if (step.do === 'restart' && seeds.has(step.host) && isTimed(step)) running.add(step.host)
   }
   const forwarded = new Set(scenario.steps.flatMap((step) => (step.do === 'forward' ? [step.address] : [])))
   const given = Object.values(scenario.options ?? {}).flatMap((options) => options.seeds ?? [])

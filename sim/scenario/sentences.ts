@@ -27,7 +27,7 @@ export function scenarioLines(scenario: Scenario, runsPrograms = false): readonl
 /** Whether a step heals nothing, and only marks when the faults that exist from the start end. */
 export function onlyBeginsQuiet({ steps }: Scenario, index: number): boolean {
   const step = steps[index]
-  if (index !== steps.length - 1 || step === undefined || !mendsAll(step)) return false
+  if (index !== steps.length - 1 || step === undefined || step.upon !== undefined || !mendsAll(step)) return false
   const last = steps.slice(0, -1).findLast((one) => one.do === 'partition' || one.do === 'cut' || mendsAll(one))
   return last === undefined || last.do === 'heal'
 }
@@ -43,8 +43,12 @@ export function sentence(step: Step): string {
 
 function timed(step: Step, what: string): string {
   const aim = aimOf(step)
-  if (aim === undefined) return `At ${momentText(step.atMs)}, ${what}.`
-  return `From ${momentText(step.atMs)} on, ${what} right after its ${ordinal(aim.count)} ${aim.moment}, if that comes within ${lengthText(aim.withinMs)}.`
+  const { atMs, upon } = step
+  const action = aim === undefined ? what : `${what} right after its ${ordinal(aim.count)} ${aim.moment}, if that comes within ${lengthText(aim.withinMs)}`
+  if (upon === undefined) return aim === undefined ? `At ${momentText(atMs)}, ${action}.` : `From ${momentText(atMs)} on, ${action}.`
+  const event = `the first ${upon.event} event${'host' in step ? ` on or about ${step.host}` : ''}`
+  const period = `between ${momentText(atMs)} and ${momentText(atMs + upon.withinMs)}`
+  return `${upon.delayMs === 0 ? 'Upon' : `${lengthText(upon.delayMs)} after`} ${event} ${period}, ${action}.`
 }
 
 /** `1st`, `2nd`, `11th`. */
@@ -177,7 +181,8 @@ function clause(step: Step): string {
     case 'addresses':
       return `${step.host} has ${step.addresses.length === 1 ? 'the address' : 'the addresses'} ${enumerated(step.addresses.map(addressWords))} from now on`
     case 'disconnect':
-      return `${step.host} has no network for ${lengthText(step.forMs)}`
+      if (step.reset !== true) return `${step.host} has no network for ${lengthText(step.forMs)}`
+      return `${step.host} has its connections reset${step.forMs === 0 ? '' : ` and no network for ${lengthText(step.forMs)}`}`
     case 'translate':
       return routerClause(step)
     case 'forward':

@@ -14,7 +14,7 @@ import { MOMENTS } from '../kernel/moments.ts'
 import { linkCheck } from '../network/link-options.ts'
 import { addressCheck, addressesCheck, portsCheck } from '../network/routes.ts'
 import type { InternalScenario } from './internal.ts'
-import type { Step } from './scenario.ts'
+import { type Step, TRIGGER_EVENTS } from './scenario.ts'
 
 /** A year: no run and no fault lasts longer. */
 export const LONGEST_MS = 31_536_000_000
@@ -80,6 +80,8 @@ const aim = optional(objectOf({
   moment: required(oneOf(MOMENTS)), count: required(number({ whole: true, atLeast: 1, atMost: 1_000_000_000 })), withinMs: time,
 }))
 
+const upon = optional(objectOf({ event: required(oneOf(TRIGGER_EVENTS)), delayMs: time, withinMs: time }))
+
 /** Each size leaves room for the message's number within the limit of its call. */
 function burst(maxBytes: number): Fields {
   return {
@@ -90,28 +92,28 @@ function burst(maxBytes: number): Fields {
 
 /** Key: the action. Its fields besides `atMs` and `do`. */
 const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
-  partition: { groups: required(groups(1)) },
-  cut: { from: required(hosts), to: required(hosts) },
-  hold: { from: required(hosts), to: required(hosts), forMs: time },
-  heal: { groups: optional(groups(2)) },
+  partition: { groups: required(groups(1)), upon },
+  cut: { from: required(hosts), to: required(hosts), upon },
+  hold: { from: required(hosts), to: required(hosts), forMs: time, upon },
+  heal: { groups: optional(groups(2)), upon },
   link: { from: required(host), to: required(host), options: required(linkCheck) },
   network: { options: required(linkCheck), uplink: optional(host) },
-  crash: { host: required(host), after: aim },
-  exit: { host: required(host), after: aim },
-  vanish: { host: required(host), after: aim },
-  leave: { host: required(host), after: aim },
+  crash: { host: required(host), upon, after: aim },
+  exit: { host: required(host), upon, after: aim },
+  vanish: { host: required(host), upon, after: aim },
+  leave: { host: required(host), upon, after: aim },
   add: { host: required(newHost), as: optional(host) },
-  restart: { host: required(host), newAddress: optional(flag), after: aim },
-  pause: { host: required(host), forMs: time, suspend: optional(flag), after: aim },
-  block: { host: required(host), forMs: time, after: aim },
-  'block-service': { host: required(host), forMs: time, sliceMs: optional(period), after: aim },
+  restart: { host: required(host), newAddress: optional(flag), upon, after: aim },
+  pause: { host: required(host), forMs: time, suspend: optional(flag), upon, after: aim },
+  block: { host: required(host), forMs: time, upon, after: aim },
+  'block-service': { host: required(host), forMs: time, sliceMs: optional(period), upon, after: aim },
   busy: { host: required(host), forMs: time, ...LOAD_FIELDS },
   'full-disk': { host: required(host), forMs: time },
   'slow-disk': { host: required(host), forMs: time, byMs: time },
   leap: { host: required(host), byMs: required(leap) },
   drift: { host: required(host), perMillion: required(drift) },
   addresses: { host: required(host), addresses: required(addressesCheck) },
-  disconnect: { host: required(host), forMs: time },
+  disconnect: { host: required(host), forMs: time, reset: optional(flag), upon, after: aim },
   translate: { host: required(host), router: optional(addressCheck), ports: optional(portsCheck) },
   forward: { address: required(addressCheck), hosts: required(arrayOf(host, 'names of hosts')) },
   metadata: { host: required(host), metadata: required(metadata) },
@@ -120,7 +122,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   send: { host: required(host), to: required(host), ...burst(1_048_000) },
   ask: { host: required(host), to: required(host), ...burst(1_048_000) },
   publish: { host: required(host), ...burst(1_048_000), fanOut: optional(fanOut) },
-  call: { host: required(host), with: required(json), lease: optional(lease) },
+  call: { host: required(host), with: required(json), lease: optional(lease), upon },
   replay: { forMs: time, perSecond: required(number({ whole: false, atLeast: 0.001, atMost: 1_000_000 })) },
 }
 

@@ -54,8 +54,8 @@ export interface SimulationStats {
   readonly network: NetworkCounters
   /** Events that the members emitted. */
   readonly membership: MembershipCounters
-  /** How often each kind of fault has happened. */
-  readonly faults: Readonly<Record<FaultKind, number>>
+  /** How often each kind of fault has happened. `reset` counts the resets that broke a connection, and is absent until one has. */
+  readonly faults: Readonly<Record<FaultKind, number> & { reset?: number }>
   /** Events of any kind: arrivals, timers, callbacks at a set time. */
   readonly events: number
 }

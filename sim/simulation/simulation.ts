@@ -436,6 +436,21 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     if (after.some((own) => isIPv6(own.host))) this.#faults.note('ipv6', this.now, name)
   }
 
+  /**
+   * Resets the host's TCP connections to other hosts, as a proxy or firewall does. Both ends get `ECONNRESET` and run on. What the
+   * host has just sent still arrives, but the reply does not.
+   */
+  reset(name: string): void {
+    const { machine } = this.#hosts.named(name)
+    this.#noEffect.oneHost('reset', arguments)
+    this.#command('reset the connections of', name, { do: 'disconnect', host: name, forMs: 0, reset: true })
+    const sever = (): void => {
+      if (machine.tcp?.sever() === true) this.#faults.noteReset()
+    }
+    // A `moment` handler runs inside the host's write, where no socket can report an error yet.
+    this.#scheduler.schedule(new Appointment(this.#settling, sever), this.now)
+  }
+
   /** For this time a host has no network and none of its addresses, as with a cable pulled out. Its process runs on. */
   disconnect(name: string, forMs: number): void {
     const host = this.#hosts.named(name)
@@ -768,7 +783,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
 /** The commands that may spoil what services are doing. One that restarts a process that runs is another. */
 const DISTURBING: ReadonlySet<string> = new Set([
   'partition', 'cut', 'disconnect', 'crash', 'exit', 'vanish', 'leave', 'pause', 'suspend', 'block', 'busy', 'fill the disk of', 'slow down the disk of',
-  'block the service of', 'signal',
+  'block the service of', 'signal', 'reset the connections of',
 ])
 
 /** A step that is carried out now. */
