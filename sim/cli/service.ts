@@ -6,11 +6,10 @@ import { inspect } from 'node:util'
 import { type Argument, blaming, UsageError } from '../../src/cli/command.ts'
 import { isObject, problemList, problemsOf } from '../../src/checks.ts'
 import { causeText, thrownText } from '../../src/errors.ts'
-import { fixedWord } from '../../src/input/text.ts'
 import { Trace } from '../kernel/trace.ts'
 import type { History } from '../report/history.ts'
 import type { Called } from '../play/calls.ts'
-import { type Constraints, THOROUGH_FAULTS } from '../scenario/constraints.ts'
+import { faultSet, type SearchConstraints } from '../scenario/constraints.ts'
 import { type RunOptions, runOptionsOf } from '../play/options.ts'
 import { type PropertyOptions, resolveProperty } from '../search/options.ts'
 import { isProperty, type ServiceModule, serviceModuleCheck } from '../search/service-module.ts'
@@ -22,7 +21,7 @@ export const SERVICE: Argument & { readonly form: string } = {
 /** A module in its two parts. */
 export interface Loaded {
   readonly options: RunOptions<unknown>
-  readonly constraints: Constraints
+  readonly constraints: SearchConstraints
   /** Whether it has the options of `checkProperty`, and so their defaults. */
   readonly isProperty?: boolean
 }
@@ -47,22 +46,22 @@ export async function loaded(file: string, program?: RunOptions['program']): Pro
   }
   const service = program !== undefined && isObject(own) ? { ...own, program } : own
   if (isProperty(service)) return blaming(`--service ${file}`, () => loadedProperty(service as PropertyOptions<unknown>))
-  const expanded = withThoroughKinds(service)
+  const expanded = withExpandedSets(service)
   const problems = problemsOf(expanded, serviceModuleCheck)
   if (problems.length > 0) throw refused(problemList('its default export has', problems))
   const { worlds: constraints = {}, ...options } = expanded as ServiceModule
   return { options, constraints }
 }
 
-/** The list, with the kinds that the word `thorough` stands for. */
-export function expandThorough(kinds: readonly unknown[]): readonly unknown[] {
-  return [...new Set(kinds.flatMap((kind) => (fixedWord(kind, ['thorough']) === 'thorough' ? THOROUGH_FAULTS : kind)))]
+/** The list, with the kinds that `thorough` and `harsh` stand for. */
+export function expandSets(kinds: readonly unknown[]): readonly unknown[] {
+  return [...new Set(kinds.flatMap((kind) => faultSet(kind) ?? kind))]
 }
 
-function withThoroughKinds(module: unknown): unknown {
+function withExpandedSets(module: unknown): unknown {
   if (!isObject(module) || !isObject(module['worlds'])) return module
   const kinds = [module['worlds']['faults']].flat()
-  return kinds.includes('thorough') ? { ...module, worlds: { ...module['worlds'], faults: expandThorough(kinds) } } : module
+  return kinds.some(faultSet) ? { ...module, worlds: { ...module['worlds'], faults: expandSets(kinds) } } : module
 }
 
 /** A swarm has its own flags for the number of runs, the seeds and the folder. */

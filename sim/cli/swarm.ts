@@ -11,7 +11,7 @@ import { blaming, type Command, command, range, time, UsageError, whole } from '
 import { type Finding, findingLines, investigated } from './failure.ts'
 import { inlineReplayer, workerReplayer } from './replayer.ts'
 import { generatorOf, rangesOf, readResults } from './saved-results.ts'
-import { expandThorough, type Loaded, silence } from './service.ts'
+import { expandSets, type Loaded, silence } from './service.ts'
 import { readShard, seedsOfShard } from './shard.ts'
 import { resultJson, swarmLines } from './swarm-output.ts'
 import { counted, duration, grouped, print, shownWhile, widthOf } from '../../src/cli/text.ts'
@@ -48,8 +48,8 @@ const ARGUMENTS = {
     read: (text: string) => drawable({ constraints: { lengthAtMostMs: time(text) } }).constraints.lengthAtMostMs,
   },
   kinds: {
-    form: '<kind>,<kind>...', what: 'the kinds of faults that scenarios may have, or thorough; all by default', example: 'loss,crash',
-    read: (text: string) => drawable({ kinds: expandThorough(text.split(',')) as PropertyFault[] }).kinds,
+    form: '<kind>,<kind>...', what: 'the kinds of faults that scenarios may have, thorough or harsh; all by default', example: 'loss,crash',
+    read: (text: string) => drawable({ kinds: expandSets(text.split(',')) as PropertyFault[] }).kinds,
   },
   with: {
     form: '<kind>,<kind>...', what: 'runs only the scenarios that have all of these kinds of faults', example: 'stranger',

@@ -12,7 +12,7 @@ import { type Property, resolveProperty } from '../search/options.ts'
 import { generateScenario, isInRange } from '../search/scenarios.ts'
 import type { PlayReport } from '../play/report.ts'
 import { examine } from '../search/examine.ts'
-import { type Constraints, faultKinds, type PropertyFault } from '../scenario/constraints.ts'
+import { type SearchConstraints, faultKinds, isPropertyFault, type SearchFault } from '../scenario/constraints.ts'
 import { randomScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { drawOverloaded } from '../scenario/overloaded.ts'
@@ -26,11 +26,11 @@ export interface Worlds extends UserCode {
   /** The fewest and the most members at the start. Default: those of `drawScenario`. */
   readonly members?: readonly [least: number, most: number] | undefined
   /** The kinds of faults that worlds may have. Default: all that any cluster can have. */
-  readonly kinds?: readonly PropertyFault[] | undefined
+  readonly kinds?: readonly SearchFault[] | undefined
   /** Whether hosts run programs, by `--program` or by the service module. */
   readonly runsPrograms?: boolean | undefined
   /** What the service module says about its worlds. */
-  readonly constraints?: Constraints | undefined
+  readonly constraints?: SearchConstraints | undefined
   /** Whether the constraints are the options of `checkProperty`, with their defaults filled in. */
   readonly isProperty?: boolean | undefined
   /** Default: `random`. */
@@ -79,7 +79,7 @@ function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unkn
   }
   const faults = without === undefined ? kinds : kinds.filter((kind) => !faultKinds([kind]).includes(without))
   const calls = service === undefined ? constraints.calls : constraints.calls ?? []
-  const scenario = randomScenario(seed, { ...asked, faults, calls }, applicationOf(code))
+  const scenario = randomScenario(seed, { ...asked, faults: faults.filter(isPropertyFault), calls }, applicationOf(code))
   if (runsPrograms === true) return programScenario(scenario)
   // Untidy, saturated and overloaded scenarios test rollcall itself, and the user's code may rely on fixed names.
   if (service !== undefined) return scenario
@@ -88,7 +88,7 @@ function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unkn
 }
 
 /** Flags override the module. */
-function constraintsOf({ members, kinds, constraints = {} }: Worlds): Constraints {
+function constraintsOf({ members, kinds, constraints = {} }: Worlds): SearchConstraints {
   const [membersAtLeast, membersAtMost] = members ?? [constraints.membersAtLeast, constraints.membersAtMost]
   return { ...constraints, faults: kinds, membersAtLeast, membersAtMost }
 }

@@ -17,7 +17,7 @@ const MOST_WAIT_MS = 120_000
 /** How often a segment is sent again before the connection counts as broken: after about 2 and 15 minutes. */
 const TRIES_TO_OPEN = 6
 const TRIES = 15
-/** When the far end of a severed connection is reset, if the network has lost the RST. */
+/** When the far end of a severed connection is reset, if no RST has reached it. */
 const SEVERED_MS = 1000
 /** How much a process may leave unread before no more is taken in, and how much of what it writes waits in the kernel. */
 const UNREAD_BYTES = 131_072
@@ -254,7 +254,8 @@ export class TcpConnection {
     const { scheduler, peerOf } = this.#stack.surroundings
     const peer = peerOf(this)
     if (peer !== undefined) scheduler.schedule(new HostCall(peer.#stack.surroundings.name, () => peer.#fail('ECONNRESET')), this.#nowMs + SEVERED_MS)
-    this.#stack.send(this.local, this.remote, { flags: RST, id: this.id, number: 0, confirmed: 0 })
+    // An RST could overtake data in flight. The reply to that data gets one instead.
+    if (this.#sent.length === 0) this.#stack.send(this.local, this.remote, { flags: RST, id: this.id, number: 0, confirmed: 0 })
     this.#fail('ECONNRESET')
     return true
   }

@@ -1,6 +1,6 @@
 /** Scenarios for programs, which choose their own name, settings, keys, addresses, metadata and messages. */
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
-import type { Constraints } from '../scenario/constraints.ts'
+import type { SearchConstraints } from '../scenario/constraints.ts'
 import type { InternalScenario } from '../scenario/internal.ts'
 import { isLeaseStep, type Scenario, type Step } from '../scenario/scenario.ts'
 
@@ -29,7 +29,7 @@ const MESSAGE_STEPS: ReadonlySet<Step['do']> = new Set([
 ])
 
 /** Fills in the defaults for generating scenarios of programs. */
-export function programConstraints(given: Constraints = {}): Constraints {
+export function programConstraints(given: SearchConstraints = {}): SearchConstraints {
   return {
     ...given,
     membersAtMost: given.membersAtMost ?? Math.max(HOSTS_AT_MOST, given.membersAtLeast ?? 0),

@@ -214,6 +214,9 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
       case 'slow-disk':
         add('link', 'disk slow', step.atMs + step.forMs, step.host)
         break
+      case 'disconnect':
+        if (step.reset === true) add('point', 'connections reset', step.atMs, step.host)
+        break
       case 'add':
         add('point', 'added', step.atMs, step.host)
         break

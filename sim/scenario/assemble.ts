@@ -46,10 +46,10 @@ export function assemble(
   }
 }
 
-/** Puts each backend in one of the groups of each partition, or leaves it with all others. */
+/** Puts each backend in one of the groups of each partition that names none, or leaves it with all others. */
 function withBackendSides({ seed }: Plan, steps: readonly Step[], backends: readonly string[]): readonly Step[] {
   return steps.map((step) => {
-    if (step.do !== 'partition') return step
+    if (step.do !== 'partition' || step.groups.flat().some((host) => backends.includes(host))) return step
     const sides = backends.map((name) => new Dice(seed, 'side', name, step.atMs).whole(0, step.groups.length))
     const groups = step.groups.map((group, side) => [...group, ...backends.filter((_, index) => sides[index] === side)])
     return { ...step, groups }

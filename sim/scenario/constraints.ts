@@ -1,5 +1,6 @@
 /** What users may ask of the generator. */
 import { arrayOf, type Check, type Field, flag, number, objectOf, oneOf, optional } from '../../src/checks.ts'
+import { fixedWord } from '../../src/input/text.ts'
 import { type Profile, PROFILES } from '../../src/protocol/settings/settings.ts'
 import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
 import { type Moment, MOMENTS } from '../kernel/moments.ts'
@@ -26,15 +27,48 @@ export const THOROUGH_FAULTS: readonly PropertyFault[] = [
   'clock-jump',
 ]
 
+/** What `faults: 'harsh'` adds to the thorough kinds. Only targeted scenarios have them. */
+const HARSH_KINDS = ['reset', 'long-outage'] as const
+
+/** Any kind of fault that a search can inject. This union is open: later releases may add kinds. */
+export type SearchFault = PropertyFault | 'reset' | 'long-outage'
+
+export const SEARCH_FAULTS: readonly SearchFault[] = [...PROPERTY_FAULTS, ...HARSH_KINDS]
+
+export const HARSH_FAULTS: readonly SearchFault[] = [...THOROUGH_FAULTS, ...HARSH_KINDS]
+
+/** The words that stand for several kinds. */
+export const FAULT_SETS: ReadonlyMap<string, readonly SearchFault[]> = new Map([
+  ['thorough', THOROUGH_FAULTS],
+  ['harsh', HARSH_FAULTS],
+])
+
+/** The kinds that a word stands for, in any letter case. Undefined if it names no set. */
+export function faultSet(word: unknown): readonly SearchFault[] | undefined {
+  return [...FAULT_SETS].find(([name]) => fixedWord(word, [name]) === name)?.[1]
+}
+
+/** Whether the faults include a whole set, as far as a single member can have it. */
+export function includesSet(faults: readonly SearchFault[], set: readonly SearchFault[]): boolean {
+  return set.every((fault) => faults.includes(fault) || BETWEEN_MEMBERS.includes(fault))
+}
+
+export function isPropertyFault(fault: SearchFault): fault is PropertyFault {
+  return !HARSH_KINDS.some((kind) => kind === fault)
+}
+
 /** Faults that need two members. */
-export const BETWEEN_MEMBERS: readonly PropertyFault[] = ['partition', 'cut', 'held']
+export const BETWEEN_MEMBERS: readonly SearchFault[] = ['partition', 'cut', 'held']
 
 /** The `faults` of a property: kinds, `'thorough'`, or a list with both. */
 export type FaultChoice = 'thorough' | readonly (PropertyFault | 'thorough')[]
 
-/** The kinds under which these faults are counted, in the same order. A leave and a new host are not counted. */
-export function faultKinds(faults: readonly PropertyFault[]): readonly FaultKind[] {
-  const kinds = faults.flatMap((fault) =>
+/** A {@link FaultChoice} that may also have `'harsh'` and its kinds. This union is open: later releases may add to it. */
+export type SearchFaults = 'thorough' | 'harsh' | readonly (SearchFault | 'thorough' | 'harsh')[]
+
+/** The kinds under which these faults are counted, in the same order. A leave, a new host and the harsh kinds have none. */
+export function faultKinds(faults: readonly SearchFault[]): readonly FaultKind[] {
+  const kinds = faults.filter(isPropertyFault).flatMap((fault) =>
     fault === 'leave' || fault === 'add' ? [] : fault === 'partition' ? 'cut' : fault,
   )
   return [...new Set(kinds)]
@@ -76,6 +110,9 @@ export interface DrawConstraints {
 /** {@link DrawConstraints} whose `faults` may also be `partition`, `leave` and `add`. */
 export type Constraints = Omit<DrawConstraints, 'faults'> & { readonly faults?: readonly PropertyFault[] | undefined }
 
+/** Those of a swarm, whose `faults` may also be harsh. */
+export type SearchConstraints = Omit<DrawConstraints, 'faults'> & { readonly faults?: readonly SearchFault[] | undefined }
+
 const members = number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })
 
 export const CONSTRAINT_FIELDS: Readonly<Record<keyof DrawConstraints, Field>> = {
@@ -83,7 +120,7 @@ export const CONSTRAINT_FIELDS: Readonly<Record<keyof DrawConstraints, Field>> =
   membersAtMost: optional(members),
   lengthAtMostMs: optional(number({ whole: false, atLeast: 0, atMost: LONGEST_MS })),
   profiles: optional(arrayOf(oneOf(PROFILES), 'profiles', 1)),
-  faults: optional(arrayOf(oneOf(PROPERTY_FAULTS), 'kinds of faults')),
+  faults: optional(arrayOf(oneOf(SEARCH_FAULTS), 'kinds of faults')),
   namesakes: optional(flag),
   calls: optional(arrayOf(json, 'JSON data')),
   clients: optional(clientCount),

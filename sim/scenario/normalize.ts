@@ -6,7 +6,7 @@ import { fixedWord } from '../../src/input/text.ts'
 import { PROFILES } from '../../src/protocol/settings/settings.ts'
 import { MOMENTS } from '../kernel/moments.ts'
 import { DISTRIBUTIONS } from '../network/link-options.ts'
-import { PROPERTY_FAULTS } from './constraints.ts'
+import { SEARCH_FAULTS } from './constraints.ts'
 import { TRIGGER_EVENTS } from './scenario.ts'
 import { STEP_KINDS } from './table.ts'
 
@@ -16,7 +16,7 @@ const WORDS: ReadonlyMap<string, readonly string[]> = new Map(
     do: STEP_KINDS,
     distribution: Object.keys(DISTRIBUTIONS),
     event: TRIGGER_EVENTS,
-    faults: PROPERTY_FAULTS,
+    faults: SEARCH_FAULTS,
     moment: MOMENTS,
     moments: MOMENTS,
     profiles: PROFILES,

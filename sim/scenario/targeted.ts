@@ -2,6 +2,7 @@
  * Generates the scenarios of property tests. A swarm has thousands of runs, so `drawScenario` can leave each fault to chance. A test has
  * a few dozen, so here most scenarios contain every requested fault, and an outage that lasts until the failure detector reacts. Long
  * scenarios have one such outage of each kind (`outages.ts`); short ones have faults at any distance from each other (`chain.ts`).
+ * A harsh search mixes in two more shapes (`harsh/`).
  */
 import { suspicionSpan } from '../../src/protocol/settings/formulas.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
@@ -10,9 +11,13 @@ import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import { type Application, assemble } from './assemble.ts'
 import { chainable, drawChain } from './chain.ts'
-import { BETWEEN_MEMBERS, PROPERTY_FAULTS, type PropertyFault, THOROUGH_FAULTS } from './constraints.ts'
+import { HARSH_FAULTS, includesSet, isPropertyFault, PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from './constraints.ts'
 import { Dice } from './dice.ts'
 import { drawClock, linkFaults } from './environment.ts'
+import { backendFaults, resets } from './harsh/connections.ts'
+import { drawEpisodes } from './harsh/episodes.ts'
+import { drawLongOutage } from './harsh/long-outage.ts'
+import { type Cast, omitting } from './harsh/steps.ts'
 import { drawAimed, INCIDENTS, namesake, seedThatRuns } from './incidents.ts'
 import { MAX_IN_TURN, OUTAGES, outages, REPEATED, startTime, type TargetedPlan } from './outages.ts'
 import type { Plan } from './plan.ts'
@@ -23,7 +28,7 @@ export interface Target extends Application, Workload {
   readonly members: number
   /** Those of the members, at least one. The slowest determine how long outages last. */
   readonly settings: readonly Settings[]
-  readonly faults: readonly PropertyFault[]
+  readonly faults: readonly SearchFault[]
   readonly lengthAtMostMs?: number | undefined
   readonly moments?: readonly Moment[] | undefined
   readonly namesakes?: boolean | undefined
@@ -41,6 +46,10 @@ const CLOCK_FAULTS: readonly PropertyFault[] = ['clock-offset', 'clock-jump']
 const WRONG_CLOCKS = 0.3
 /** One seed in this many has a long scenario. */
 const LONG_EVERY = 4
+/** What consecutive seeds give in a harsh search. The first of the usual ones is long, and the others are short. */
+const HARSH_SHAPES = ['usual', 'episodes', 'usual', 'episodes', 'long-outage', 'usual', 'episodes', 'usual'] as const
+/** The share of harsh scenarios with resets. */
+const WITH_RESETS = 0.5
 /** The moments for a test that names none. */
 const DEFAULT_AIMS: readonly Moment[] = ['send', 'answer', 'write']
 /** Probe intervals to allow for an unreachable member to become suspected. */
@@ -57,8 +66,23 @@ const PREREQUISITES: Readonly<Partial<Record<PropertyFault, PropertyFault>>> = {
 
 export function targetedScenario(seed: number, target: Target): Scenario {
   const full = planFor(seed, target)
+  const { backends = [], calls = [], clients, runsPrograms = false, faults, without } = target
+  const cast = { backends, runsPrograms, payloads: clients === undefined ? calls : [] }
   const isShort = isShortSeed(seed) && chainable(full).length > 0
-  const { plan, steps: main } = (isShort ? shortFaults : longFaults)(full, target.without)
+  const draft = harshFaults(full, cast, target) ?? (isShort ? shortFaults : longFaults)(full, without)
+  const scenario = completed(draft, target)
+  const isHarsh = includesSet(faults, HARSH_FAULTS)
+  const hasResets = faults.includes('reset') && (!isHarsh || new Dice(seed, 'include', 'reset').chance(WITH_RESETS))
+  // These come first, so that one which waits for a call is ready when the call is made.
+  const steps = [
+    ...(hasResets ? resets(draft.plan, cast, scenario) : []),
+    ...(isHarsh && draft.calmMs === undefined ? omitting(without, backendFaults(draft.plan, cast, scenario)) : []),
+    ...scenario.steps,
+  ]
+  return { ...scenario, steps: steps.sort((one, other) => one.atMs - other.atMs) }
+}
+
+function completed({ plan, steps: main, calmMs }: Draft, target: Target): Scenario {
   const incidents = [...main, ...addedHosts(plan), ...drawAimed(plan)]
   const network = faultyLinks(plan)
   // Calls and link faults go on through the recovery from the last outage.
@@ -68,7 +92,8 @@ export function targetedScenario(seed: number, target: Target): Scenario {
   }
   const steps = [...incidents, ...seedThatRuns(whole, incidents)]
   if (network !== undefined) steps.push({ atMs: whole.lengthMs, do: 'heal' })
-  return assemble(whole, { network, ...faultyMachines(plan), steps }, target)
+  const hasCalls = main.some((step) => step.do === 'call')
+  return assemble(whole, { network, ...faultyMachines(plan), calmMs, steps }, hasCalls ? { ...target, calls: [] } : target)
 }
 
 /** The first seed of a default search is a long one. */
@@ -80,6 +105,20 @@ export function isShortSeed(seed: number): boolean {
 interface Draft {
   readonly plan: TargetedPlan
   readonly steps: readonly Step[]
+  /** The time that a service gets to recover from a long outage. */
+  readonly calmMs?: number | undefined
+}
+
+/** Undefined if the seed has one of the usual shapes. */
+function harshFaults(full: TargetedPlan, cast: Cast, { faults, without }: Target): Draft | undefined {
+  const shape = faults.some(isPropertyFault) ? HARSH_SHAPES.at((full.seed - 1) % HARSH_SHAPES.length) : 'long-outage'
+  const outage = shape === 'long-outage' && faults.includes(shape) ? drawLongOutage(full, cast) : undefined
+  const hasEpisodes = shape === 'episodes' && includesSet(faults, HARSH_FAULTS)
+  const steps = outage?.steps ?? (hasEpisodes ? drawEpisodes(full, cast) : [])
+  if (steps.length === 0) return undefined
+  const plan = { ...full, lengthMs: Math.min(full.latestStartMs, endMs({ steps })) }
+  const others = randomIncidents(plan, THOROUGH_FAULTS.filter((fault) => !CLOCK_FAULTS.includes(fault)))
+  return { plan, steps: [...omitting(without, steps), ...others], calmMs: outage?.forMs }
 }
 
 function longFaults(plan: TargetedPlan, without: FaultKind | undefined): Draft {
@@ -95,7 +134,7 @@ function shortFaults(full: TargetedPlan, without: FaultKind | undefined): Draft 
 
 function planFor(seed: number, target: Target): TargetedPlan {
   const { members, settings, moments = [], namesakes = false } = target
-  const faults = chosenFaults(seed, target.faults)
+  const faults = chosenFaults(seed, target.faults.filter(isPropertyFault))
   const probeIntervalMs = Math.max(...settings.map((one) => one.probeIntervalMs))
   const suspicionMs = Math.max(...settings.map((one) => suspicionSpan(one, members).mostMs))
   const removalMs = Math.ceil(PROBES_TO_SUSPECT * probeIntervalMs + suspicionMs)
@@ -120,7 +159,7 @@ function planFor(seed: number, target: Target): TargetedPlan {
 }
 
 function chosenFaults(seed: number, requested: readonly PropertyFault[]): readonly PropertyFault[] {
-  const isThorough = THOROUGH_FAULTS.every((fault) => requested.includes(fault) || BETWEEN_MEMBERS.includes(fault))
+  const isThorough = includesSet(requested, THOROUGH_FAULTS)
   const thorough = isThorough ? THOROUGH_FAULTS.filter((fault) => requested.includes(fault)) : []
   const named = requested.filter((fault) => !thorough.includes(fault))
   const included = [

@@ -100,7 +100,8 @@ function aroundEdge(dice: Dice, plan: Plan, edge: Edge, payloads: readonly JsonD
   )
 }
 
-function round(dice: Dice, plan: Plan, atMs: number, payloads: readonly JsonData[]): readonly Step[] {
+/** Calls to a few hosts at about the same time. */
+export function round(dice: Dice, plan: Plan, atMs: number, payloads: readonly JsonData[]): readonly Step[] {
   const choices = dice.chance(CONTENDED) ? [dice.one(payloads)] : payloads
   const isSimultaneous = dice.chance(SIMULTANEOUS)
   // A host may be called twice, for races within one process.

@@ -2,7 +2,7 @@
 import type { CallOrStub } from '../../src/input/normalize.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { refuseIf } from '../kernel/errors.ts'
-import type { FaultChoice, PropertyFault } from '../scenario/constraints.ts'
+import type { PropertyFault, SearchFaults } from '../scenario/constraints.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
 import { notCovered, warningLines } from '../play/exercised.ts'
 import { runOptionsOf } from '../play/options.ts'
@@ -34,9 +34,9 @@ import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
  * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid.
  */
 export async function checkProperty<S = undefined, M = unknown, Use extends string = 'call', C = JsonData>(
-  options: PropertyOptions<S, M, CallOrStub<Use, FaultChoice, readonly PropertyFault[]>, C> = {},
+  options: PropertyOptions<S, M, CallOrStub<Use, SearchFaults, readonly PropertyFault[]>, C> = {},
 ): Promise<PropertyCoverage> {
-  const resolved = resolveProperty(options as PropertyOptions<S, M, FaultChoice>)
+  const resolved = resolveProperty(options as PropertyOptions<S, M, SearchFaults>)
   const onSimulation: typeof resolved.onSimulation = (sim) => {
     sim.history.isProperty = true
     resolved.onSimulation?.(sim)

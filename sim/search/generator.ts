@@ -1,5 +1,5 @@
 /** Which generator turns a seed into a scenario. */
-import { BETWEEN_MEMBERS, type Constraints, type PropertyFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
+import { BETWEEN_MEMBERS, HARSH_FAULTS, includesSet, isPropertyFault, type SearchConstraints, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
 import { Dice } from '../scenario/dice.ts'
 import { drawScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
@@ -31,14 +31,14 @@ const OTHER_KINDS = 3
  * a property do, so each seed narrows them to one size, one profile and a few kinds of faults.
  */
 export function targetedWithin(
-  constraints: Constraints,
+  constraints: SearchConstraints,
   code: RunOptions<unknown>,
   seed: number,
   without?: FaultKind,
 ): Scenario {
   const { calls = [], clients, faults = [...COMMON_FAULTS, 'leave', 'add'], namesakes = true } = constraints
   const { lengthAtMostMs, moments, sealed } = constraints
-  const { members, settings, silentPorts } = drawScenario(seed, { ...constraints, calls })
+  const { members, settings, silentPorts } = drawScenario(seed, { ...constraints, faults: constraints.faults?.filter(isPropertyFault), calls })
   const possible = faults.filter((fault) => members > 1 || !BETWEEN_MEMBERS.includes(fault))
   const property = resolveProperty<unknown, unknown>({
     members,
@@ -54,9 +54,9 @@ export function targetedWithin(
 }
 
 /** With dozens of kinds at once a service hardly works, and so shows few of its bugs. */
-function someKinds(seed: number, allowed: readonly PropertyFault[]): readonly PropertyFault[] {
-  if (allowed.length <= THOROUGH_FAULTS.length) return allowed
-  const others = allowed.filter((fault) => !THOROUGH_FAULTS.includes(fault))
+function someKinds(seed: number, allowed: readonly SearchFault[]): readonly SearchFault[] {
+  if (allowed.length <= THOROUGH_FAULTS.length || includesSet(allowed, HARSH_FAULTS)) return allowed
+  const others = allowed.filter((fault) => !HARSH_FAULTS.includes(fault))
   const otherShare = Math.min(THOROUGH_SHARE, OTHER_KINDS / others.length)
   return allowed.filter((fault) =>
     new Dice(seed, 'kinds', fault).chance(others.includes(fault) ? otherShare : THOROUGH_SHARE),

@@ -18,10 +18,12 @@ import {
   BETWEEN_MEMBERS,
   CONSTRAINT_FIELDS,
   type DrawConstraints,
-  type FaultChoice,
-  PROPERTY_FAULTS,
+  FAULT_SETS,
+  faultSet,
   type PropertyFault,
-  THOROUGH_FAULTS,
+  SEARCH_FAULTS,
+  type SearchFault,
+  type SearchFaults,
 } from '../scenario/constraints.ts'
 import { normalizeFields } from '../scenario/normalize.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
@@ -36,7 +38,7 @@ import { PLAY_FIELDS, type RunOptions } from '../play/options.ts'
 export interface PropertyOptions<
   S = undefined,
   M = unknown,
-  Faults extends FaultChoice = readonly PropertyFault[],
+  Faults extends SearchFaults = readonly PropertyFault[],
   C = JsonData,
 >
   extends Omit<RunOptions<S, M>, 'call'>, Pick<DrawConstraints, 'clients'> {
@@ -48,7 +50,8 @@ export interface PropertyOptions<
   readonly call?: Call<S, C> | undefined
   /**
    * The faults to inject. Default: `partition`, `crash` and `pause`. `'thorough'`, alone or in the list, has those and adds power loss,
-   * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks.
+   * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks. `'harsh'` adds connection resets, outages of
+   * minutes, faults of backends, and faults while the service reacts to another. Later releases may add more to `'harsh'`.
    */
   readonly faults?: Faults | undefined
   /** The exact number of hosts at the start, instead of a range. */
@@ -65,7 +68,7 @@ export interface PropertyOptions<
   readonly sealed?: boolean | undefined
   /** Whether a second process may start under a name in use. Default: false. */
   readonly namesakes?: boolean | undefined
-  /** The number of scenarios. Default: 20, or 60 with `'thorough'`. */
+  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 100 with `'harsh'`. */
   readonly runs?: number | undefined
   /** The seed of the first scenario; the others count up from it. Default: 1. */
   readonly seed?: number | undefined
@@ -87,13 +90,14 @@ export const DEFAULTS = {
   encryptEvery: 10,
   runs: 20,
   thoroughRuns: 60,
+  harshRuns: 100,
   shrinkRuns: 60,
 } as const
 
-type Defaulted = 'seed' | 'faults' | 'membersAtLeast' | 'membersAtMost' | 'profiles' | 'runs' | 'shrinkRuns'
+type Defaulted = 'seed' | 'membersAtLeast' | 'membersAtMost' | 'profiles' | 'runs' | 'shrinkRuns'
 
 /** Valid options, with their defaults. */
-export type Property<S, M> = PropertyOptions<S, M> & {
+export type Property<S, M> = PropertyOptions<S, M, readonly SearchFault[]> & { readonly faults: readonly SearchFault[] } & {
   readonly [Name in Defaulted]: NonNullable<PropertyOptions[Name]>
 }
 
@@ -106,7 +110,7 @@ export function isPath(value: unknown): value is string | URL {
 export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   ...PLAY_FIELDS,
   ...CONSTRAINT_FIELDS,
-  faults: optional(arrayOf(oneOf([...PROPERTY_FAULTS, 'thorough']), 'kinds of faults, or "thorough"')),
+  faults: optional(arrayOf(oneOf([...SEARCH_FAULTS, ...FAULT_SETS.keys()]), 'kinds of faults, or "thorough" or "harsh"')),
   members: CONSTRAINT_FIELDS.membersAtMost,
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
@@ -128,7 +132,7 @@ const MISTAKEN_NAMES = {
 
 /** Throws `SIMULATION_OPTIONS` with the problems, if there are any. `subject` introduces them. */
 export function resolveProperty<S, M>(
-  given: PropertyOptions<S, M, FaultChoice>,
+  given: PropertyOptions<S, M, SearchFaults>,
   subject: string = 'the options of checkProperty have',
 ): Property<S, M> {
   const options = isObject(given) ? normalized<S, M>(given) : given
@@ -144,22 +148,27 @@ export function resolveProperty<S, M>(
     seed: options.seed ?? DEFAULTS.seed,
     faults: kindsOf(options.faults ?? DEFAULTS.faults, membersAtMost),
     profiles: options.profiles ?? DEFAULTS.profiles,
-    runs: options.runs ?? ([options.faults].flat().includes('thorough') ? DEFAULTS.thoroughRuns : DEFAULTS.runs),
+    runs: options.runs ?? defaultRuns([options.faults].flat()),
     shrinkRuns: options.shrinkRuns ?? DEFAULTS.shrinkRuns,
   }
 }
 
+function defaultRuns(faults: readonly unknown[]): number {
+  if (faults.includes('harsh')) return DEFAULTS.harshRuns
+  return faults.includes('thorough') ? DEFAULTS.thoroughRuns : DEFAULTS.runs
+}
+
 /** Accepts durations and any letter case, as `drawScenario` does. */
-function normalized<S, M>(options: PropertyOptions<S, M, FaultChoice>): PropertyOptions<S, M, FaultChoice> {
+function normalized<S, M>(options: PropertyOptions<S, M, SearchFaults>): PropertyOptions<S, M, SearchFaults> {
   const { lengthAtMostMs, moments, profiles } = options
-  const listed = fixedWord(options.faults, ['thorough']) === 'thorough' ? (['thorough'] as const) : options.faults
-  const faults = Array.isArray(listed) ? listed.map((fault) => fixedWord(fault, ['thorough'])) : listed
+  const listed = typeof options.faults === 'string' && faultSet(options.faults) ? [options.faults] : options.faults
+  const faults = Array.isArray(listed) ? listed.map((fault) => fixedWord(fault, [...FAULT_SETS.keys()])) : listed
   return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles }) }
 }
 
-function kindsOf(choice: FaultChoice, membersAtMost: number): readonly PropertyFault[] {
-  const thorough = THOROUGH_FAULTS.filter((fault) => membersAtMost > 1 || !BETWEEN_MEMBERS.includes(fault))
-  return [...new Set([choice].flat().flatMap((fault) => (fault === 'thorough' ? thorough : fault)))]
+function kindsOf(choice: SearchFaults, membersAtMost: number): readonly SearchFault[] {
+  const isPossible = (fault: SearchFault): boolean => membersAtMost > 1 || !BETWEEN_MEMBERS.includes(fault)
+  return [...new Set([choice].flat().flatMap((fault) => faultSet(fault)?.filter(isPossible) ?? (fault as SearchFault)))]
 }
 
 function mistakenNames(options: unknown): readonly string[] {
@@ -167,7 +176,7 @@ function mistakenNames(options: unknown): readonly string[] {
   return used.map(([name, meant]) => `${name} is not an option, did you mean ${meant}?`)
 }
 
-function conflicts<S, M>(options: PropertyOptions<S, M, FaultChoice>): readonly string[] {
+function conflicts<S, M>(options: PropertyOptions<S, M, SearchFaults>): readonly string[] {
   const { members, membersAtLeast, membersAtMost, call, calls = [], replay } = options
   const faults = [options.faults].flat()
   const problems: string[] = []
