@@ -85,13 +85,23 @@ function valuesOfType(type: string): Check {
   )
 }
 
+function byName(check: Check): Check {
+  return (value, path, problems) => {
+    const names = isObject(value) ? Object.keys(value) : []
+    including(Object.fromEntries(names.map((name) => [name, check])))(value, path, problems)
+  }
+}
+
 const EXERCISED = including({
-  calls: ifPresent(including({ made: count, succeeded: count, error: ifPresent(text) })),
+  calls: ifPresent(including({ made: count, succeeded: count, error: ifPresent(text), unsettled: ifPresent(including({ count, example: text })) })),
   sometimes: valuesOfType('number'),
   hints: valuesOfType('string'),
   addresses: valuesOfType('boolean'),
   faults: ifPresent(arrayOf(text, 'faults')),
   wroteToDisk: ifPresent(flag),
+  longestOutageMs: ifPresent(amount),
+  runsWithBrokenConnection: ifPresent(count),
+  backends: ifPresent(byName(including({ faults: arrayOf(text, 'faults'), reliesOnDisk: flag }))),
 })
 
 const RESULT = including({

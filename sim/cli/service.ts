@@ -67,8 +67,8 @@ function withExpandedSets(module: unknown): unknown {
 /** A swarm has its own flags for the number of runs, the seeds and the folder. */
 function loadedProperty(given: PropertyOptions<unknown>): Loaded {
   const property = resolveProperty(given, 'its default export has')
-  const { faults, membersAtLeast, membersAtMost, lengthAtMostMs, profiles, sealed, namesakes, calls, clients, moments } = property
-  const constraints = { faults, membersAtLeast, membersAtMost, lengthAtMostMs, profiles, sealed, namesakes, calls, clients, moments }
+  const { faults, memberNames, membersAtLeast, membersAtMost, lengthAtMostMs, profiles, sealed, namesakes, calls, clients, moments } = property
+  const constraints = { faults, memberNames, membersAtLeast, membersAtMost, lengthAtMostMs, profiles, sealed, namesakes, calls, clients, moments }
   return { options: runOptionsOf(property), constraints, isProperty: true }
 }
 

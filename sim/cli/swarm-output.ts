@@ -1,6 +1,6 @@
 /** The result of a swarm, as text and as JSON. */
 import { columns, counted, duration, grouped, jsonText, wrapped } from '../../src/cli/text.ts'
-import { untriedLines, warningLines } from '../play/exercised.ts'
+import { extentLines, untriedLines, warningLines } from '../play/exercised.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import { type KindTally, LEAST_WORLDS, type Tally } from './campaign.ts'
 import { againOf } from './deprecated/json-output.ts'
@@ -97,7 +97,7 @@ function serviceVerdict({ kinds, unproven, exercised }: Tally): readonly string[
     ...told('Made a difference', ({ changed }) => changed > 0),
     ...told('Made no difference', ({ worlds, changed }) => worlds > 0 && changed === 0),
     ...told('Never happened', ({ worlds }) => worlds === 0),
-    ...(exercised === undefined ? [] : [...untriedLines(exercised), ...warningLines(exercised)]),
+    ...(exercised === undefined ? [] : [...extentLines(exercised), ...untriedLines(exercised, kinds.filter(({ worlds }) => worlds === 0).map(({ kind }) => kind)), ...warningLines(exercised)]),
     ...(unproven.length > 0 ? unproven.map((text) => `NOT PROVEN: ${text}.`) : ['Passed.']),
   ]
 }

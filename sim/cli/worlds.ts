@@ -16,6 +16,7 @@ import { type SearchConstraints, faultKinds, isPropertyFault, type SearchFault }
 import { randomScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { drawOverloaded } from '../scenario/overloaded.ts'
+import { withNames } from '../scenario/renaming.ts'
 import { drawSaturated } from '../scenario/saturated.ts'
 import { drawUntidy, sometimesWithDefaultNames } from '../scenario/untidy.ts'
 import { serviceHash } from './service.ts'
@@ -30,7 +31,7 @@ export interface Worlds extends UserCode {
   /** Whether hosts run programs, by `--program` or by the service module. */
   readonly runsPrograms?: boolean | undefined
   /** What the service module says about its worlds. */
-  readonly constraints?: SearchConstraints | undefined
+  readonly constraints?: (SearchConstraints & Pick<Property<unknown, unknown>, 'memberNames'>) | undefined
   /** Whether the constraints are the options of `checkProperty`, with their defaults filled in. */
   readonly isProperty?: boolean | undefined
   /** Default: `random`. */
@@ -79,7 +80,7 @@ function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unkn
   }
   const faults = without === undefined ? kinds : kinds.filter((kind) => !faultKinds([kind]).includes(without))
   const calls = service === undefined ? constraints.calls : constraints.calls ?? []
-  const scenario = randomScenario(seed, { ...asked, faults: faults.filter(isPropertyFault), calls }, applicationOf(code))
+  const scenario = withNames(randomScenario(seed, { ...asked, faults: faults.filter(isPropertyFault), calls }, applicationOf(code)), constraints.memberNames)
   if (runsPrograms === true) return programScenario(scenario)
   // Untidy, saturated and overloaded scenarios test rollcall itself, and the user's code may rely on fixed names.
   if (service !== undefined) return scenario
@@ -88,14 +89,15 @@ function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unkn
 }
 
 /** Flags override the module. */
-function constraintsOf({ members, kinds, constraints = {} }: Worlds): SearchConstraints {
+function constraintsOf({ members, kinds, constraints: { memberNames: _names, ...constraints } = {} }: Worlds): SearchConstraints {
   const [membersAtLeast, membersAtMost] = members ?? [constraints.membersAtLeast, constraints.membersAtMost]
   return { ...constraints, faults: kinds, membersAtLeast, membersAtMost }
 }
 
 function propertyOf(worlds: Worlds, code: RunOptions<unknown>): Property<unknown, unknown> {
   const asked = constraintsOf(worlds)
-  return resolveProperty({ ...code, ...asked, sealed: worlds.runsPrograms === true ? undefined : asked.sealed })
+  const property = resolveProperty({ ...code, ...asked, sealed: worlds.runsPrograms === true ? undefined : asked.sealed })
+  return { ...property, memberNames: worlds.constraints?.memberNames }
 }
 
 /** Which scenarios shrinking may try. The user's conditions may rely on every limit that was stated; the protocol's checkers on none. */

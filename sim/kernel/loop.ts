@@ -25,7 +25,7 @@ const LOOKED_AT = 1000
 
 interface Invariant {
   readonly name: string
-  readonly test: () => boolean
+  readonly test: () => unknown
 }
 
 export class Loop {
@@ -54,7 +54,7 @@ export class Loop {
     return this.#events
   }
 
-  always(name: string, test: () => boolean): void {
+  always(name: string, test: () => unknown): void {
     this.#invariants.push({ name, test })
   }
 

@@ -508,7 +508,7 @@ export class TcpConnection {
   #fail(code: string): void {
     if (this.#isOver) return
     this.#error = code === 'ECONNRESET' && this.#hasPeerEnded ? 'EPIPE' : code
-    this.#stack.surroundings.watch?.failed(this.#ends, code)
+    this.#stack.surroundings.watch?.failed(this.#ends, code, this.#isOpen && !this.#isClosed)
     this.forget()
     if (!this.#isClosed) this.#tell((events) => events.failed(code))
   }

@@ -26,8 +26,8 @@ export type EndStall = (outcome: StallOutcome, bytesBehind: number) => void
 export interface TcpWatch {
   /** A connection that this machine asked for is open. */
   connected(ends: Ends): void
-  /** `code` is the system's, such as `ECONNREFUSED`. */
-  failed(ends: Ends, code: string): void
+  /** `code` is the system's, such as `ECONNREFUSED`. `wasOpen`: it was established, and this end had not closed it. */
+  failed(ends: Ends, code: string, wasOpen: boolean): void
   /** A host name has no address. */
   unresolved(name: string): void
   /** Returns a function that is called at most once, when the wait is over, with the bytes that were queued behind. */

@@ -90,6 +90,24 @@ export class Barriers {
   }
 }
 
+/** For each host, the lowest number among the hosts that a chain of links connects it with. */
+export function sidesOf(size: number, linked: (one: number, other: number) => boolean): readonly number[] {
+  const sides = Array.from({ length: size }, () => -1)
+  for (let first = 0; first < size; first++) {
+    if (sides[first] !== -1) continue
+    sides[first] = first
+    const reached = [first]
+    for (const one of reached) {
+      for (let other = 0; other < size; other++) {
+        if (sides[other] !== -1 || !linked(one, other)) continue
+        sides[other] = first
+        reached.push(other)
+      }
+    }
+  }
+  return sides
+}
+
 /** A power of two, so that adding hosts one by one does not copy the table each time. */
 function withCapacity(count: number): number {
   let capacity = 16

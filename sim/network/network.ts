@@ -314,6 +314,12 @@ export class Network {
     this.#barriers.cut(numbersOf(from), numbersOf(to))
   }
 
+  /** Whether both have a network, and no partition or cut blocks either direction. */
+  linked(one: Machine, other: Machine): boolean {
+    if (this.#barriers.blocked(one.number, other.number) || this.#barriers.blocked(other.number, one.number)) return false
+    return one.addresses.length > 0 && other.addresses.length > 0
+  }
+
   healAll(): void {
     this.#barriers.healAll()
   }

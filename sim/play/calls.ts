@@ -18,6 +18,8 @@ export interface Called {
   readonly answer?: unknown
   /** What it threw, or why there was no service to ask. */
   readonly error?: unknown
+  /** The virtual time at which it returned or failed. Not enumerable, so that calls compare equal whatever their timing. */
+  readonly settledAtMs?: number
 }
 
 /** Carries out a step `call`. */
@@ -30,10 +32,23 @@ export type Call<S, C = JsonData> = (service: S, what: Payload<C>) => unknown
 type Payload<C> = [C] extends [never] ? JsonData : C extends JsonData ? C : C & JsonData
 
 /** Must be true in the end. */
-export type Final<S, M> = (sim: Simulation<S, M>, calls: readonly Called[]) => boolean | Promise<boolean>
+export type Final<S, M, D = unknown, P = unknown> = (sim: Simulation<S, M, D, P>, calls: readonly Called[]) => boolean | Promise<boolean>
 
 /** How long calls may take once all faults are over, and services that start: connections find that out late. */
 export const PATIENCE_MS = 600_000
+
+/** How long a search without final conditions waits for open calls: longer than TCP's longest retransmission timeout. */
+export const LINGER_MS = 180_000
+
+export interface CallCounts {
+  /** Leaves out the calls of hosts that were down. */
+  readonly made: number
+  readonly succeeded: number
+  /** What one failed call threw. */
+  readonly error?: string | undefined
+  /** The calls that were still open at the end, and a description of one. Undefined if there are none. */
+  readonly unsettled?: { readonly count: number; readonly example: string } | undefined
+}
 
 export class Calls<S, M> {
   readonly #sim: Simulation<S, M>
@@ -44,6 +59,7 @@ export class Calls<S, M> {
   #made = 0
   #succeeded = 0
   #firstError: string | undefined
+  #unsettled: CallCounts['unsettled']
 
   constructor(sim: Simulation<S, M>, call: Call<S> | undefined) {
     this.#sim = sim
@@ -54,9 +70,8 @@ export class Calls<S, M> {
     return this.#calls
   }
 
-  /** `made` leaves out the calls of hosts that were down. */
-  get counts(): { readonly made: number; readonly succeeded: number; readonly error: string | undefined } {
-    return { made: this.#made, succeeded: this.#succeeded, error: this.#firstError }
+  get counts(): CallCounts {
+    return { made: this.#made, succeeded: this.#succeeded, error: this.#firstError, unsettled: this.#unsettled }
   }
 
   /** Does not wait for it. `onSettled` is called unless the run has ended by then. */
@@ -71,11 +86,12 @@ export class Calls<S, M> {
       return call(service, what)
     }
     const settle = (result: Pick<Called, 'answer' | 'error'>): void => {
-      this.#calls[index] = { atMs, host, with: what, ...result }
+      if (this.#sim.isDisposed) return
+      this.#calls[index] = Object.defineProperty({ atMs, host, with: what, ...result }, 'settledAtMs', { value: this.#sim.now })
       this.#open--
       if ('answer' in result) this.#succeeded++
       else if (wasMade) this.#firstError ??= errorText(result.error)
-      if (!this.#sim.isDisposed) onSettled?.()
+      onSettled?.()
     }
     this.#open++
     // As in a handler, where it lets no time pass by itself.
@@ -93,14 +109,25 @@ export class Calls<S, M> {
     }
   }
 
+  /** Counts the calls that are still open after this time. The run has its verdict by now, so a failure only ends the wait. */
+  async linger(withinMs: number): Promise<void> {
+    if (this.#open > 0 && withinMs > 0) await this.#sim.runUntil(() => this.#open === 0, { withinMs }).catch(() => {})
+    this.#unsettled = this.#stillOpen()
+  }
+
+  #stillOpen(): CallCounts['unsettled'] {
+    const open = this.#calls.find(({ settledAtMs }) => settledAtMs === undefined)
+    return open && { count: this.#open, example: `the call of ${open.host} with ${JSON.stringify(open.with)}, made at ${open.atMs} ms` }
+  }
+
   async #settled(patienceMs: number): Promise<void> {
     try {
       await this.#sim.runUntil(() => this.#open === 0, { withinMs: patienceMs })
     } catch (error) {
-      const open = this.#calls.find((call) => !('answer' in call || 'error' in call))
+      const open = this.#stillOpen()
       if (open === undefined || !(error instanceof SimulationError) || (error.code !== 'SIMULATION_NOT_REACHED' && error.code !== 'SIMULATION_IDLE')) throw error
-      const what = `the call of ${open.host} with ${JSON.stringify(open.with)}, made at ${open.atMs} ms`
-      throw this.#sim.failure('SIMULATION_NOT_REACHED', `${what}, has not settled ${patienceMs} ms after all faults were over`)
+      this.#unsettled = open
+      throw this.#sim.failure('SIMULATION_NOT_REACHED', `${open.example}, has not settled ${patienceMs} ms after all faults were over`)
     }
   }
 

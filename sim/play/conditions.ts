@@ -4,18 +4,18 @@ import { causeText } from '../../src/errors.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Called, Final } from './calls.ts'
 
-/** `S` is the type of the service, `M` that of the members' metadata. */
-export interface ConditionOptions<S = undefined, M = unknown> {
+/** `S` is the type of the service, and the others are those of `Cluster`. */
+export interface ConditionOptions<S = undefined, M = unknown, D = unknown, P = unknown> {
   /** Named conditions that must hold after every event. Each is synchronous, and returns a boolean or uses assertions. */
-  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean | void>> | undefined
+  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M, D, P>) => boolean | void>> | undefined
   /** Named conditions that must hold once the cluster has recovered. Each returns a boolean or uses assertions, and may be async. */
   readonly finally?:
     | Readonly<
-        Record<string, (sim: Simulation<S, M>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>>
+        Record<string, (sim: Simulation<S, M, D, P>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>>
       >
     | undefined
   /** Named conditions that must return true after some event of at least one run. Each is synchronous; throwing counts as false. */
-  readonly sometimes?: Readonly<Record<string, (sim: Simulation<S, M>) => boolean>> | undefined
+  readonly sometimes?: Readonly<Record<string, (sim: Simulation<S, M, D, P>) => boolean>> | undefined
 }
 
 /** Every collection has at most one entry per condition. */

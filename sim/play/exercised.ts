@@ -1,7 +1,12 @@
 /** What runs have exercised of the user's code, and whether that is enough for a pass to mean something. */
-import { PROPERTY_FAULTS, type PropertyFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
-import type { Step } from '../scenario/scenario.ts'
+import { PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
+import { LONG_OUTAGE_MS } from '../scenario/harsh/long-outage.ts'
+import { isTimed, type Step } from '../scenario/scenario.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'
+import { durationText } from '../report/words.ts'
+import { type BackendCoverage, backendCoverage, combinedBackend, sparedOf } from './backend-coverage.ts'
+import type { CallCounts } from './calls.ts'
+import { longestOutageMs } from './outage-length.ts'
 import type { Run } from './run.ts'
 
 /** Later addresses are not counted. */
@@ -11,10 +16,8 @@ const MAX_NAMED = 10
 
 /** Plain data, since it crosses between threads and is saved with the result of a swarm. */
 export interface Exercised {
-  /** Undefined without the `call` option. `error` is what one failed call threw. */
-  readonly calls?:
-    | { readonly made: number; readonly succeeded: number; readonly error?: string | undefined }
-    | undefined
+  /** Undefined without the `call` option. */
+  readonly calls?: CallCounts | undefined
   /** By `sometimes` condition: the runs in which it was true. */
   readonly sometimes: Readonly<Record<string, number>>
   /** By `sometimes` condition: what it did instead of returning a boolean. */
@@ -25,6 +28,12 @@ export interface Exercised {
   readonly faults?: readonly PropertyFault[] | undefined
   /** Whether a host other than a backend wrote to its disk. */
   readonly wroteToDisk?: boolean | undefined
+  /** This and the next two are missing in the results of 0.5 and earlier. */
+  readonly longestOutageMs?: number | undefined
+  /** The runs in which an open TCP connection was reset or timed out. */
+  readonly runsWithBrokenConnection?: number | undefined
+  /** By name. */
+  readonly backends?: Readonly<Record<string, BackendCoverage>> | undefined
 }
 
 export const NOTHING_EXERCISED: Exercised = { sometimes: {}, hints: {}, addresses: {}, faults: [] }
@@ -42,34 +51,48 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     // A partition is counted as a cut too, but says nothing about one-way cuts.
     faults: PROPERTY_FAULTS.filter((fault) => (fault === 'cut' ? reachedStep(fault, run) : occurred(fault, run))),
     wroteToDisk: [...sim.history.diskWriters].some((host) => scenario.backends?.includes(host) !== true),
+    longestOutageMs: longestOutageMs(run),
+    runsWithBrokenConnection: sim.history.connections.broken > 0 ? 1 : 0,
+    backends: backendCoverage(run),
   }
 }
 
-export function occurred<S, M>(fault: PropertyFault, run: Run<S, M>): boolean {
+export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
+  if (fault === 'long-outage') return longestOutageMs(run) >= LONG_OUTAGE_MS
   if (fault === 'partition' || fault === 'leave' || fault === 'add') return reachedStep(fault, run)
-  return run.report.stats.faults[fault] > 0
+  return (run.report.stats.faults[fault] ?? 0) > 0
 }
 
-function reachedStep<S, M>(kind: Step['do'], { scenario, report }: Run<S, M>): boolean {
-  return scenario.steps.some((step) => step.do === kind && step.atMs <= report.endedAtMs)
+function reachedStep<S, M>(kind: Step['do'], { scenario, report, sim }: Run<S, M>): boolean {
+  // A step that waits may never be carried out. For a program, the history has a leave as a signal.
+  const wasDone = sim.history.steps.some((step) => step.do === kind) || (kind === 'leave' && sim.history.signals.length > 0)
+  return scenario.steps.some((step) => step.do === kind && (isTimed(step) ? step.atMs <= report.endedAtMs : wasDone))
 }
 
 /** The values do not depend on the order of the two, so neither does a swarm's verdict on which worker was faster. */
 export function combined(one: Exercised, other: Exercised): Exercised {
-  const both = [one.calls, other.calls].filter((calls) => calls !== undefined)
-  const calls = {
-    made: both.reduce((sum, { made }) => sum + made, 0),
-    succeeded: both.reduce((sum, { succeeded }) => sum + succeeded, 0),
-    error: both.flatMap(({ error }) => error ?? []).sort()[0],
-  }
   const faults = one.faults && other.faults && new Set([...one.faults, ...other.faults])
   return {
-    calls: both.length === 0 ? undefined : calls,
+    calls: one.calls && other.calls ? combinedCalls(one.calls, other.calls) : (one.calls ?? other.calls),
     sometimes: merged(one.sometimes, other.sometimes, (runs, more) => runs + more),
     hints: merged(one.hints, other.hints, (hint, another) => (hint < another ? hint : another)),
     addresses: merged(one.addresses, other.addresses, (before, now) => before || now, MAX_ADDRESSES),
     faults: faults && PROPERTY_FAULTS.filter((fault) => faults.has(fault)),
     wroteToDisk: one.wroteToDisk === true || other.wroteToDisk === true,
+    longestOutageMs: Math.max(one.longestOutageMs ?? 0, other.longestOutageMs ?? 0),
+    runsWithBrokenConnection: (one.runsWithBrokenConnection ?? 0) + (other.runsWithBrokenConnection ?? 0),
+    backends: merged(one.backends ?? {}, other.backends ?? {}, combinedBackend),
+  }
+}
+
+function combinedCalls(one: CallCounts, other: CallCounts): CallCounts {
+  const [example] = [one, other].flatMap(({ unsettled }) => unsettled?.example ?? []).sort()
+  const count = (one.unsettled?.count ?? 0) + (other.unsettled?.count ?? 0)
+  return {
+    made: one.made + other.made,
+    succeeded: one.succeeded + other.succeeded,
+    error: [one, other].flatMap(({ error }) => error ?? []).sort()[0],
+    unsettled: example === undefined ? undefined : { count, example },
   }
 }
 
@@ -120,24 +143,54 @@ export function untriedFaults({ faults = PROPERTY_FAULTS }: Exercised): readonly
   return PROPERTY_FAULTS.filter((fault) => !faults.includes(fault))
 }
 
+/** By backend: the faults that only other hosts met. */
+export function sparedFaults({ backends = {}, faults = [] }: Exercised): Readonly<Record<string, readonly PropertyFault[]>> {
+  return Object.fromEntries(Object.entries(backends).map(([name, backend]) => [name, sparedOf(backend, faults)]))
+}
+
+/** How far the faults went. */
+export function extentLines(exercised: Exercised): readonly string[] {
+  const { longestOutageMs: outageMs = 0, runsWithBrokenConnection: broken, addresses } = exercised
+  const lines = outageMs === 0 ? [] : [`Longest outage: ${durationText(outageMs)}.`]
+  if (broken !== undefined && Object.values(addresses).includes(true)) lines.push(`A TCP connection broke in ${counted(broken, 'run')}.`)
+  for (const [name, faults] of Object.entries(sparedFaults(exercised))) {
+    if (faults.length > 0) lines.push(`The backend ${name} was spared: ${faults.join(', ')}.`)
+  }
+  return lines
+}
+
 /** One line or none. It names the kinds that any service meets, and counts the others. */
-export function untriedLines(exercised: Exercised): readonly string[] {
+export function untriedLines(exercised: Exercised, requested: readonly SearchFault[] = []): readonly string[] {
   const untried = untriedFaults(exercised)
   if (untried.length === 0) return []
-  const common = THOROUGH_FAULTS.filter((fault) => untried.includes(fault))
-  const rarer = untried.length - common.length
+  const missed = untried.filter((fault) => requested.includes(fault))
+  const common = THOROUGH_FAULTS.filter((fault) => untried.includes(fault) && !missed.includes(fault))
+  const rarer = untried.length - missed.length - common.length
   const groups = [
+    ...(missed.length === 0 ? [] : [`${missed.join(', ')} (requested, but met in no run)`]),
     ...(common.length === 0 ? [] : [`${common.join(', ')} (all in faults: 'thorough')`]),
     ...(rarer === 0 ? [] : [`${counted(rarer, 'rarer kind')} of fault`]),
   ]
-  return [`Not tried: ${groups.join(' and ')}.`]
+  return [`Not tried: ${enumerated(groups)}.`]
 }
 
 /** What makes a pass misleading: one sentence with a remedy for each cause. */
 export function warningLines(exercised: Exercised): readonly string[] {
-  if (exercised.wroteToDisk !== true || !untriedFaults(exercised).includes('vanish')) return refusalLines(exercised)
-  return [
-    ...refusalLines(exercised),
-    "The service wrote to its disk but never lost power, so a missing fsync would pass. Add 'vanish' to faults, or use faults: 'thorough'.",
-  ]
+  return [...refusalLines(exercised), ...powerLines(exercised), ...unsettledLines(exercised)]
+}
+
+function powerLines({ faults, wroteToDisk, backends = {} }: Exercised): readonly string[] {
+  if (faults === undefined) return []
+  const gap = 'wrote to its disk but never lost power, so a missing fsync would pass.'
+  const lines = Object.entries(backends)
+    .filter(([, backend]) => backend.reliesOnDisk && !backend.faults.includes('vanish'))
+    .map(([name]) => `The backend ${name} ${gap} Use faults: 'harsh', with enough runs.`)
+  if (wroteToDisk !== true || faults.includes('vanish')) return lines
+  return [`The service ${gap} Add 'vanish' to faults, or use faults: 'thorough'.`, ...lines]
+}
+
+function unsettledLines({ calls }: Exercised): readonly string[] {
+  if (calls?.unsettled === undefined) return []
+  const { count, example } = calls.unsettled
+  return [`${counted(count, 'call')} never settled, such as ${example}. Add any finally condition to make that a failure with a report.`]
 }

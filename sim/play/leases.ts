@@ -18,13 +18,13 @@ export class Leases<S, M> {
   /** Must be called for each new process. A voter votes from its start, but competes only after a step. */
   vote(cluster: Cluster<M>): void {
     for (const voting of this.#votings.values()) {
-      if (firstHosts({ members: voting.voters }).includes(cluster.self.name)) void open(cluster, voting).release()
+      if (this.#votersOf(voting).includes(cluster.self.name)) void this.#open(cluster, voting).release()
     }
   }
 
   begin(cluster: Cluster<M>, { with: action, lease: settings }: LeaseStep): void {
-    const lease = open(cluster, settings)
-    const voting = { ...settings, voters: firstHosts({ members: settings.voters }) }
+    const lease = this.#open(cluster, settings)
+    const voting = { ...settings, voters: this.#votersOf(settings) }
     const report = (role: 'candidate' | 'holder' | 'none'): void =>
       this.#sim.checks?.observeState(cluster, { type: 'lease', name: lease.name, voting, role })
     if (action === 'release') {
@@ -40,13 +40,17 @@ export class Leases<S, M> {
       signal.addEventListener('abort', () => report(this.#watched.has(lease) ? 'candidate' : 'none'))
     })
   }
+
+  #open(cluster: Cluster<M>, voting: LeaseVoting): Lease {
+    return cluster.lease(nameOf(voting), { voters: this.#votersOf(voting), leaseMs: voting.leaseMs })
+  }
+
+  #votersOf({ voters }: LeaseVoting): readonly string[] {
+    return firstHosts({ members: voters, names: this.#sim.history.scenario?.names })
+  }
 }
 
 /** Steps with different settings mean different leases, so members never disagree about one. */
 function nameOf({ voters, leaseMs }: LeaseVoting): string {
   return `rollcall-sim-${voters}-${leaseMs}`
-}
-
-function open<M>(cluster: Cluster<M>, voting: LeaseVoting): Lease {
-  return cluster.lease(nameOf(voting), { voters: firstHosts({ members: voting.voters }), leaseMs: voting.leaseMs })
 }

@@ -29,7 +29,7 @@ import { parseScenario } from '../scenario/parse.ts'
 import { programScenario } from './programs.ts'
 import { Replays } from './replays.ts'
 import { type FailureKind, Measurement, type Outcome, type PlayFailure, type PlayReport } from './report.ts'
-import { isLeaseStep, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
+import { firstHosts, isLeaseStep, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
 import { onlyBeginsQuiet } from '../scenario/sentences.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { Run } from './run.ts'
@@ -47,13 +47,13 @@ import { WaitingSteps } from './waiting.ts'
  *
  * @throws SimulationError `SIMULATION_OPTIONS` if the scenario (see {@link parseScenario}) or an option is not valid.
  */
-export async function play<S = undefined, M = unknown>(written: Scenario, options: RunOptions<S, M> = {}): Promise<PlayReport> {
-  return (await replayScenario(written, options)).report
+export async function play<S = undefined, M = unknown, D = unknown, P = unknown>(written: Scenario, options: RunOptions<S, M, D, P> = {}): Promise<PlayReport> {
+  return (await replayScenario(written, options as RunOptions<S, M>)).report
 }
 
 /** {@link play}, with what the run leaves behind. A failure that is confirmed keeps the time and trace of its first run. */
-export async function replayScenario<S, M>(written: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
-  const run = await runScenario(written, options)
+export async function replayScenario<S, M>(written: Scenario, options: RunOptions<S, M>, ending?: Ending<S, M>): Promise<Run<S, M>> {
+  const run = await runScenario(written, options, ending)
   const longer = await retryWithLongCalm(run)
   return longer?.report.outcome.ok === true ? longer : run
 }
@@ -72,23 +72,25 @@ export async function retryWithLongCalm<S, M>({ scenario, options, report: { out
 /** Chooses how long a run without programs goes on once its members agree. It is called at that time, with the full length. */
 export type CalmLength<S, M> = (fullMs: number, conditions: Conditions<S, M>) => number
 
-/** Ways to end a run early. */
-export interface Shortcuts<S, M> {
+/** How a run ends. */
+export interface Ending<S, M> {
   /** Without it, the run has exactly the fault-free phase that the scenario asks for. */
   readonly calmLength?: CalmLength<S, M>
   /** How long it then waits for open calls. */
   readonly patienceMs?: number | undefined
+  /** How long a run that has passed goes on, to tell slow calls from those that never settle. Its report is made before. */
+  readonly lingerMs?: number | undefined
 }
 
 /** One run. */
 export async function runScenario<S, M>(
-  written: Scenario, options: RunOptions<S, M>, { calmLength = (fullMs) => fullMs, patienceMs = PATIENCE_MS }: Shortcuts<S, M> = {},
+  written: Scenario, options: RunOptions<S, M>, { calmLength = (fullMs) => fullMs, patienceMs = PATIENCE_MS, lingerMs = 0 }: Ending<S, M> = {},
 ): Promise<Run<S, M>> {
   refuseIf(problemsOf(options, objectOf(PLAY_FIELDS)), 'the options of play have')
   const { program, backends = {} } = options
   const parsed = withBackends(written, Object.keys(backends))
   const scenario: InternalScenario = program === undefined ? parsed : programScenario(parsed)
-  const { seed, members, warm, settings, thread, hungAfterMs, mtu, network, clocks, receiveBufferBytes, silentPorts, internal = {} } = scenario
+  const { seed, warm, settings, thread, hungAfterMs, mtu, network, clocks, receiveBufferBytes, silentPorts, internal = {} } = scenario
   const namesakes = namesakesIn(scenario)
   /** Those of each life of a member. */
   const given: Partial<ClusterOptions<M>>[] = []
@@ -103,7 +105,7 @@ export async function runScenario<S, M>(
     return made
   }
   await using sim = new Simulation<S, M>({
-    seed, members, warm, network, receiveBufferBytes, silentPorts, service: options.service, program, backends, options: own, checks: options.checks,
+    seed, members: firstHosts(scenario), warm, network, receiveBufferBytes, silentPorts, service: options.service, program, backends, options: own, checks: options.checks,
     clocks: (name) => clocks?.[name],
   })
   sim.history.scenario = scenario
@@ -125,9 +127,11 @@ export async function runScenario<S, M>(
   } catch (error) {
     const failure = failureOf(error, sim.now)
     sim.history.failure = failure
-    return ended(failure)
+    return { ...ended(failure), error }
   }
-  return ended({ ok: true })
+  const passed = ended({ ok: true })
+  await calls.linger(lingerMs)
+  return passed
 }
 
 /** The parsed scenario, whose steps may name these backends without listing them. */

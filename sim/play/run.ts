@@ -1,4 +1,5 @@
 /** One run of a scenario, with all that a search needs to know about it. */
+import { SimulationError } from '../kernel/errors.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Calls } from './calls.ts'
@@ -14,6 +15,8 @@ export interface Run<S, M> {
   readonly sim: Simulation<S, M>
   readonly conditions: Conditions<S, M>
   readonly calls: Calls<S, M>
+  /** What ended a failed run. */
+  readonly error?: unknown
 }
 
 export type FailedRun<S, M> = Run<S, M> & { readonly report: { readonly outcome: PlayFailure } }
@@ -25,4 +28,14 @@ export function hasFailed<S, M>(run: Run<S, M>): run is FailedRun<S, M> {
 /** What the failed condition threw, if anything. */
 export function causeOf<S, M>({ report: { outcome }, conditions }: FailedRun<S, M>): unknown {
   return outcome.checker === undefined ? undefined : conditions.thrown.get(outcome.checker)
+}
+
+/** The codes with which `import()` and `require()` fail, whenever they are called. */
+const LOADER_CODE = /MODULE_NOT_FOUND$|^ERR_(?:UNKNOWN_FILE_EXTENSION|UNSUPPORTED_DIR_IMPORT|PACKAGE_|REQUIRE_|IMPORT_)/
+
+/** The error of the run, if it failed because the user's code did not load. */
+export function loadFailureOf<S, M>({ error, sim }: Run<S, M>): SimulationError | undefined {
+  if (!(error instanceof SimulationError) || error.cause === undefined) return undefined
+  const { code } = Object(error.cause) as NodeJS.ErrnoException
+  return error.cause === sim.loadError || LOADER_CODE.test(String(code)) ? error : undefined
 }

@@ -10,6 +10,7 @@ import { scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import type { RunOptions } from './options.ts'
 import { play } from './play.ts'
 import type { Outcome, PlayFailure } from './report.ts'
+import { withHostKeys } from '../scenario/renaming.ts'
 import { aimOf, endMs, firstHosts, isLeaseStep, namedIn, type Scenario, seedRunsInTheEnd, type Step, withOtherHosts } from '../scenario/scenario.ts'
 
 export interface ShrinkOptions {
@@ -119,8 +120,8 @@ function isNew(tried: Set<string>, candidate: Scenario): boolean {
  * A test for {@link shrink}: plays a candidate and says whether it fails like `failure`. That is with the same kind and the same
  * checker, and, for a crash, with the same first line of the message except for the numbers in it.
  */
-export function failsLike<S = undefined, M = unknown>(
-  failure: PlayFailure, options: RunOptions<S, M> = {},
+export function failsLike<S = undefined, M = unknown, D = unknown, P = unknown>(
+  failure: PlayFailure, options: RunOptions<S, M, D, P> = {},
 ): (candidate: Scenario) => Promise<boolean> {
   return async (candidate) => {
     const { outcome } = await play(candidate, options)
@@ -407,39 +408,16 @@ function withStep(scenario: Scenario, index: number, step: Step): Scenario {
 
 /** With this many of the first hosts only. */
 function withMembers(scenario: Scenario, members: number): Scenario {
-  return withHostsThere({ ...scenario, members })
+  return withHostsThere({ ...scenario, members, ...(scenario.names && { names: scenario.names.slice(0, members) }) })
 }
 
 /** Without one of the first hosts; those with higher numbers move down by one. */
 function withoutMember(scenario: Scenario, member: number): Scenario {
+  if (scenario.names !== undefined) return withMembers({ ...scenario, names: scenario.names.toSpliced(member, 1) }, scenario.members - 1)
   const names = new Map(firstHosts(scenario).map((name, index) => [name, index > member ? `m${index - 1}` : index < member ? name : undefined]))
   const renamed = (host: string): string | undefined => (names.has(host) ? names.get(host) : host)
   const steps = scenario.steps.flatMap((step) => withOtherHosts(step, renamed) ?? [])
   return withHostsThere({ ...withHostKeys(scenario, renamed), members: scenario.members - 1, steps })
-}
-
-/** With the hosts renamed or removed in the fields that have an entry by host. */
-function withHostKeys(scenario: InternalScenario, renamed: (host: string) => string | undefined): InternalScenario {
-  const { options, clocks, startMs, internal } = scenario
-  const renamedAll = (hosts: readonly string[] = []): readonly string[] | undefined => {
-    const left = hosts.flatMap((host) => renamed(host) ?? [])
-    return left.length === 0 ? undefined : left
-  }
-  return {
-    ...scenario, options: withKeys(options, renamed), clocks: withKeys(clocks, renamed), ...(startMs && { startMs: withKeys(startMs, renamed) }),
-    ...(internal && { internal: { ...internal, foreign: renamedAll(internal.foreign), site: renamedAll(internal.site) } }),
-  }
-}
-
-/** With the keys renamed or removed; undefined if none is left. */
-function withKeys<Value>(
-  byHost: Readonly<Record<string, Value>> | undefined, renamed: (host: string) => string | undefined,
-): Readonly<Record<string, Value>> | undefined {
-  const kept = Object.entries(byHost ?? {}).flatMap(([host, value]) => {
-    const name = renamed(host)
-    return name === undefined ? [] : [[name, value] as const]
-  })
-  return kept.length === 0 ? undefined : Object.fromEntries(kept)
 }
 
 /** Without anything in its steps, options and clocks about hosts that do not exist at that time: what remains can be played. */

@@ -12,6 +12,8 @@ export interface ConnectionCounts {
 export class Connections extends Map<string, ConnectionCounts> {
   /** How many stalls are not over yet. */
   stalled: number = 0
+  /** How often an end of an open connection was reset or timed out. */
+  broken: number = 0
 
   count(destination: string, answer: keyof ConnectionCounts): void {
     if (this.size === MOST_DESTINATIONS && !this.has(destination)) return

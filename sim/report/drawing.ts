@@ -7,7 +7,7 @@ import { KINDS, type Said, TRAFFIC_BIN_MS } from './history.ts'
 import { applicationLanes } from './lanes.ts'
 import type { Band, Picture, Samples, Seen } from './picture.ts'
 import { momentText } from '../scenario/sentences.ts'
-import { cutTo, fitted, headingWidth, short, text, textWidth } from './svg.ts'
+import { axisBreak, cutTo, fitted, headingWidth, short, text, textWidth } from './svg.ts'
 import { hostsText } from './words.ts'
 
 /** A row of the drawing, for whoever points at it. */
@@ -101,7 +101,8 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
   out.push(...texts.map(({ y, words, kind }) => (kind === 'head' ? text(left, y, words, 'head') : text(left - 7, y, words, kind, 'end'))))
   out.push(...delays(picture, samples, rows, x))
   for (const { from, to } of scale.stretches.filter(({ isCut }) => isCut)) {
-    out.push(`<path class="cut" d="M${short(across(from))} ${top}H${short(across(to))}V${foot}H${short(across(from))}z"/>`)
+    // Not a fill, which would look like a state of the members.
+    out.push(axisBreak(across((from + to) / 2), top, bottom))
   }
   out.push(application.svg, words.svg, axis(picture, across, width, bottom + 2))
   if (isAlone) return { svg: out.join(''), width, height: foot + 4, left, rows, marksRemovals }
@@ -339,7 +340,7 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
 }
 
 /** How a request ends that did not fail. */
-const FINE = /: (?:[23]\d\d after \d+ ms|no answer yet)$/
+const FINE = /: (?:[1-3]\d\d after \d+ ms|no answer yet)$/
 
 interface Spoken {
   readonly line: number

@@ -10,7 +10,7 @@ import type { Event, History, Said } from './history.ts'
 import { page, type PageData } from './page.ts'
 import { type Picture, pictureOf, type Samples, sampled } from './picture.ts'
 import { DRAWING_STYLE, PAGE_STYLE } from './style.ts'
-import { escaped, textWidth } from './svg.ts'
+import { axisBreak, escaped, textWidth } from './svg.ts'
 import { TimeScale, Views } from './views.ts'
 import { shortened } from './words.ts'
 
@@ -29,15 +29,17 @@ export function reportSvg(history: History): string {
   const { picture, samples } = lookedAt(history)
   const { svg, width, height, marksRemovals } = drawn(picture, samples, history.traffic, WIDTHS.wide)
   let end = marksRemovals ? -24 : 66
-  const legend = legendOf(history, marksRemovals).map(([name, words]) => {
+  const legend = legendOf(history, picture, marksRemovals).map(([name, words]) => {
     const x = end + 24
     end = x + 24 + textWidth(words)
     const wide = name === 'removed' ? 3 : 18
-    const sign = name === 'down' || name === 'still' ? `<path class="truth ${name}" d="M${x} ${height + 17}h18"/>` : `<path class="${name}" d="M${x + 18 - wide} ${height + 12}h${wide}v10h-${wide}z"/>`
+    const sign = name === 'cut' ? axisBreak(x + 12, height + 12, height + 22)
+      : name === 'down' || name === 'still' ? `<path class="truth ${name}" d="M${x} ${height + 17}h18"/>` : `<path class="${name}" d="M${x + 18 - wide} ${height + 12}h${wide}v10h-${wide}z"/>`
     return `${sign}<text class="soft" x="${x + 24}" y="${height + 21}">${words}</text>`
   }).join('')
-  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="-12 -12 ${width + 24} ${height + 46}"><title>${escaped(titleOf(history, picture))}</title>
-<style>${DRAWING_STYLE}</style><path class="paper" d="M-12-12H${width + 12}V${height + 34}H-12z"/>${svg}${legend}</svg>
+  const right = Math.max(width, Math.ceil(end))
+  return `<svg xmlns="http://www.w3.org/2000/svg" viewBox="-12 -12 ${right + 24} ${height + 46}"><title>${escaped(titleOf(history, picture))}</title>
+<style>${DRAWING_STYLE}</style><path class="paper" d="M-12-12H${right + 12}V${height + 34}H-12z"/>${svg}${legend}</svg>
 `
 }
 
@@ -48,8 +50,9 @@ const LEGEND_ALONE = [['alive', 'runs'], ['gone', 'does not run'], ['still', 'st
 /** Key: class of a drawing. The style shows the one whose text is then about as large as the rest of the page. */
 const WIDTHS = { wide: 900, medium: 620, narrow: 380 } as const
 
-function legendOf({ hosts, busy }: History, marksRemovals: boolean): readonly (readonly [name: string, words: string])[] {
-  return hosts.length === 1 ? LEGEND_ALONE : LEGEND.filter(([name]) => (name !== 'busy' || busy.all.length > 0) && (name !== 'removed' || marksRemovals))
+function legendOf({ hosts, busy }: History, { scale }: Picture, marksRemovals: boolean): readonly (readonly [name: string, words: string])[] {
+  const states = hosts.length === 1 ? LEGEND_ALONE : LEGEND.filter(([name]) => (name !== 'busy' || busy.all.length > 0) && (name !== 'removed' || marksRemovals))
+  return scale.stretches.some(({ isCut }) => isCut) ? [...states, ['cut', 'idle time, compressed']] : states
 }
 
 /** Throws `SIMULATION_STATE` if nothing has run yet. */
@@ -68,7 +71,7 @@ export function reportHtml(history: History): string {
 <html lang="en"><meta charset="utf-8"><meta name="viewport" content="width=device-width"><title>${escaped(`${title}${result === '' ? '' : `: ${result}`}`)}</title>
 <style>${PAGE_STYLE}</style>
 <header><h1>${escaped(title)}</h1>${result === '' ? '' : `<p class="result">${escaped(result)}</p>`}${failureHtml(history)}${storyHtml(history)}</header>
-<main><section><p class="legend">${legendOf(history, drawings.some((one) => one.marksRemovals)).map(([name, words]) => `<span><i class="${name}"></i>${words}</span> `).join('')}</p>
+<main><section><p class="legend">${legendOf(history, picture, drawings.some((one) => one.marksRemovals)).map(([name, words]) => `<span>${name === 'cut' ? `<svg aria-hidden="true">${axisBreak(12, 0, 10)}</svg>` : `<i class="${name}"></i>`}${words}</span> `).join('')}</p>
 ${drawings.map(({ name, svg, width, height }) => `<div class="plot ${name}" tabindex="0" role="slider" aria-label="Time" aria-valuemin="0">
 <svg viewBox="0 0 ${width} ${height}" aria-hidden="true">${svg}</svg><div class="cursor"><b></b></div><div class="tip" hidden></div></div>`).join('\n')}</section>
 <aside>${verdictHtml(history)}<h2></h2><canvas id="matrix"></canvas><p id="now"></p><div id="changes"></div><div id="application"></div><div id="said"></div><div id="asked" class="soft"></div><div id="why" aria-live="polite"></div>

@@ -2,7 +2,7 @@
  * What there is to see in a run, before anybody draws it: what was true, which hosts were parted for long, what was done and for how
  * long that lasted, and at each step of time how many see whom.
  */
-import { Barriers } from '../network/barriers.ts'
+import { Barriers, sidesOf } from '../network/barriers.ts'
 import { needsFinalHeal } from '../scenario/final-heal.ts'
 import type { Step } from '../scenario/scenario.ts'
 import { linkText } from '../scenario/sentences.ts'
@@ -135,23 +135,6 @@ function factsOf({ steps, hosts }: History, endMs: number): readonly Fact[] {
     const still = stills.filter((one) => one.fromMs <= fromMs && fromMs < one.toMs).map(({ host }) => host)
     return index === 0 || now.length > 0 || stills.some((one) => one.fromMs === fromMs || one.toMs === fromMs) ? [{ fromMs, sides, still }] : []
   })
-}
-
-function sidesOf(size: number, linked: (one: number, other: number) => boolean): readonly number[] {
-  const sides = Array.from({ length: size }, () => -1)
-  for (let first = 0; first < size; first++) {
-    if (sides[first] !== -1) continue
-    sides[first] = first
-    const reached = [first]
-    for (const one of reached) {
-      for (let other = 0; other < size; other++) {
-        if (sides[other] !== -1 || !linked(one, other)) continue
-        sides[other] = first
-        reached.push(other)
-      }
-    }
-  }
-  return sides
 }
 
 /** Characters in the label of a band. */

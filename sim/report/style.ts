@@ -8,7 +8,7 @@ const DRAWING = `
 svg text{fill:var(--ink);font-size:11.5px;font-family:system-ui,'Segoe UI',Roboto,'DejaVu Sans',sans-serif;font-variant-numeric:tabular-nums}
 svg .soft{fill:var(--soft)} svg .head{font-weight:600;font-size:12.5px} svg .alarm{fill:var(--alarm);font-weight:700}
 svg .label,svg .soft,svg .head{paint-order:stroke;stroke:var(--paper);stroke-width:3px;stroke-linejoin:round}
-svg .delay{fill:var(--soft);font-size:11px} svg .loss{fill:var(--alarm)} .paper,.cut{fill:var(--paper)} .cut{opacity:.8}
+svg .delay{fill:var(--soft);font-size:11px} svg .loss{fill:var(--alarm)} .paper{fill:var(--paper)} .cut{fill:none;stroke:var(--ink)}
 path.alive{fill:var(--alive)} path.busy{fill:var(--busy)} path.suspect{fill:var(--suspect)} path.gone{fill:var(--gone)} path.removed{fill:var(--ink)}
 path.alive,path.busy,path.suspect,path.gone{shape-rendering:crispEdges}
 .guide,.band,.truth,.curve,.under{fill:none;stroke:var(--ink)}
@@ -45,7 +45,7 @@ code{font-size:12.5px;overflow-wrap:anywhere;user-select:all} pre{white-space:pr
 main{display:grid;grid-template-columns:minmax(0,1fr) 300px;gap:28px;align-items:start}
 aside{position:sticky;top:14px;min-width:0;overflow-wrap:anywhere}
 .legend{font-size:12.5px;color:var(--soft);margin:0 0 10px} .legend span{white-space:nowrap;margin-right:14px}
-.legend i{display:inline-block;width:18px;height:10px;margin-right:6px}
+.legend i,.legend svg{display:inline-block;width:18px;height:10px;margin-right:6px}
 .legend .alive{background:var(--alive)} .legend .busy{background:var(--busy)} .legend .suspect{background:var(--suspect)} .legend .gone{background:var(--gone);outline:1px solid var(--line)}
 .legend .removed{background:var(--ink);width:3px} .legend .down,.legend .still{height:0;border-top:2px solid var(--ink);vertical-align:4px} .legend .still{border-top-style:dotted}
 .plot{position:relative;cursor:crosshair;touch-action:pan-y;outline-offset:6px;user-select:none} .plot svg{display:block;width:100%;height:auto}

@@ -16,6 +16,12 @@ export function text(x: number, y: number, words: string, name: string, anchor?:
   return `<text x="${short(x)}" y="${short(y)}" class="${name}"${anchor === undefined ? '' : ` text-anchor="${anchor}"`}>${escaped(words)}</text>`
 }
 
+/** Two zigzag lines, the usual sign for a break in an axis. */
+export function axisBreak(x: number, top: number, bottom: number): string {
+  const zigzag = 'l4 5-4 5'.repeat(Math.ceil((bottom - top) / 10))
+  return `<path class="cut" d="M${short(x - 4)} ${top}${zigzag}M${short(x)} ${top}${zigzag}"/>`
+}
+
 /** With at most one decimal: a drawing has thousands of numbers. */
 export function short(value: number): string {
   return String(Math.round(value * 10) / 10)

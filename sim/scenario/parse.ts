@@ -72,17 +72,22 @@ function byName(value: unknown): unknown {
 
 function conflicts(scenario: Scenario): readonly string[] {
   const problems = settingProblems(withoutExpert(scenario.settings ?? {}))
-  return [...problems.map((text) => `settings: ${text}`), ...strangerProblems(scenario), ...backendProblems(scenario), ...orderProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps), ...internalProblems(scenario)]
+  return [...problems.map((text) => `settings: ${text}`), ...nameProblems(scenario), ...strangerProblems(scenario), ...backendProblems(scenario), ...orderProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps), ...internalProblems(scenario)]
 }
 
-function internalProblems({ internal = {}, members, warm, steps }: InternalScenario): readonly string[] {
+function nameProblems({ members, names }: Scenario): readonly string[] {
+  const isValid = names === undefined || (names.length === members && new Set(names).size === members)
+  return isValid ? [] : [problem('names', `must be ${members} different names, one for each member`, names)]
+}
+
+function internalProblems({ internal = {}, members, names, warm, steps }: InternalScenario): readonly string[] {
   const { defaultNames, history, foreign = [], site = [] } = internal
   const isAdded = (host: string): boolean => steps.some((step) => step.do === 'add' && step.host === host)
   return [
     ...(defaultNames === true && needsFixedNames({ steps }) ? [problem('internal.defaultNames', 'must not be set with a lease or a shared name', defaultNames)] : []),
     ...(history !== undefined && warm !== true ? [problem('warm', 'must be true for internal.history', warm)] : []),
     ...foreign.flatMap((host, index) => (isAdded(host) ? [] : [problem(`internal.foreign[${index}]`, 'must be a host that a step adds', host)])),
-    ...site.flatMap((host, index) => (firstHosts({ members }).includes(host) ? [] : [problem(`internal.site[${index}]`, 'must be one of the first members', host)])),
+    ...site.flatMap((host, index) => (firstHosts({ members, names }).includes(host) ? [] : [problem(`internal.site[${index}]`, 'must be one of the first members', host)])),
   ]
 }
 

@@ -16,6 +16,8 @@ export interface Scenario {
   readonly seed: number
   /** The number of members, called `m0`, `m1` and so on. The first three are the seeds of all. */
   readonly members: number
+  /** Other names for these members, one for each. */
+  readonly names?: readonly string[] | undefined
   /** True if the members know one another from the beginning. Default: false. */
   readonly warm?: boolean | undefined
   /** The protocol's settings, the same for all members. Default: the `lan` profile. */
@@ -177,8 +179,8 @@ export function isLeaseStep(step: Step): step is LeaseStep {
 }
 
 /** The hosts that exist from the start. */
-export function firstHosts({ members }: Pick<Scenario, 'members'>): readonly string[] {
-  return Array.from({ length: members }, (_, index) => `m${index}`)
+export function firstHosts({ members, names }: Pick<Scenario, 'members' | 'names'>): readonly string[] {
+  return Array.from({ length: members }, (_, index) => names?.[index] ?? `m${index}`)
 }
 
 /** All hosts that ever exist, in the order in which they appear, without the backends. */

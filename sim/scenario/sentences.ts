@@ -57,12 +57,13 @@ function ordinal(count: number): string {
   return `${count}${['th', 'st', 'nd', 'rd'][last] ?? 'th'}`
 }
 
-function opening({ seed, members, warm, settings, thread, hungAfterMs, mtu, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts, backends = [], startMs = {}, clients, internal = {} }: InternalScenario, runsPrograms: boolean): string {
+function opening({ seed, members, names, warm, settings, thread, hungAfterMs, mtu, options = {}, sealed, network, clocks = {}, receiveBufferBytes, silentPorts, backends = [], startMs = {}, clients, internal = {} }: InternalScenario, runsPrograms: boolean): string {
   const { profile = 'lan', expert: _, ...single } = settings ?? {}
   const changes = Object.entries(single).filter(([, value]) => value !== undefined)
   const but = changes.length === 0 ? '' : `, but ${changes.map(([name, value]) => `${name} ${value}`).join(', ')}`
   const parts = [
     runsPrograms ? `a program on ${counted(members, 'host')}` : `${counted(members, 'member')} with the ${profile} settings${but}`,
+    ...(names === undefined ? [] : [`named ${enumerated(names)}`]),
     ...(backends.length === 0 ? [] : [`${backends.length === 1 ? 'the backend' : 'the backends'} ${enumerated(backends)}`]),
     ...Object.entries(startMs).map(([host, ms]) => `${host} starts ${lengthText(ms)} late`),
     ...(clients === undefined ? [] : [clientsText(clients)]),

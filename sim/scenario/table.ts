@@ -167,6 +167,7 @@ function byHost(check: Check, what: string): Check {
 export const SCENARIO_FIELDS: Readonly<Record<keyof InternalScenario, Field>> = {
   seed: required(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER })),
   members: required(number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })),
+  names: optional(arrayOf(newHost, 'names of hosts')),
   warm: optional(flag),
   settings: optional(settings),
   thread: optional(flag),

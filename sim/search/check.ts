@@ -1,19 +1,20 @@
 /** A property test in one call. */
 import type { CallOrStub } from '../../src/input/normalize.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
-import { refuseIf } from '../kernel/errors.ts'
+import { refuseIf, SimulationError } from '../kernel/errors.ts'
 import type { PropertyFault, SearchFaults } from '../scenario/constraints.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
+import { LINGER_MS } from '../play/calls.ts'
 import { notCovered, warningLines } from '../play/exercised.ts'
 import { runOptionsOf } from '../play/options.ts'
 import { replayScenario } from '../play/play.ts'
-import { causeOf, type FailedRun, hasFailed, type Run } from '../play/run.ts'
+import { causeOf, type FailedRun, hasFailed, loadFailureOf, type Run } from '../play/run.ts'
 import { examine } from './examine.ts'
 import { Coverage, type PropertyCoverage } from './coverage.ts'
 import { PropertyError } from './error.ts'
 import { loadScenario, propertyFiles, saveFailure } from './files.ts'
 import { type Failed, investigate, type Investigation, unshrunk } from './investigate.ts'
-import { failureMessage, notCoveredMessage } from './messages.ts'
+import { failureMessage, loadFailureMessage, notCoveredMessage } from './messages.ts'
 import { type Property, type PropertyOptions, resolveProperty } from './options.ts'
 import { type LocalReplay, localReplayer, replayOf } from './replayer.ts'
 import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
@@ -31,10 +32,10 @@ import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
  * ```
  *
  * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if no call succeeded or a `sometimes` condition never held.
- * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid.
+ * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid, or `SIMULATION_START` if a program cannot load.
  */
-export async function checkProperty<S = undefined, M = unknown, Use extends string = 'call', C = JsonData>(
-  options: PropertyOptions<S, M, CallOrStub<Use, SearchFaults, readonly PropertyFault[]>, C> = {},
+export async function checkProperty<S = undefined, M = unknown, Use extends string = 'call', C = JsonData, D = unknown, P = unknown>(
+  options: PropertyOptions<S, M, CallOrStub<Use, SearchFaults, readonly PropertyFault[]>, C, D, P> = {},
 ): Promise<PropertyCoverage> {
   const resolved = resolveProperty(options as PropertyOptions<S, M, SearchFaults>)
   const onSimulation: typeof resolved.onSimulation = (sim) => {
@@ -50,7 +51,9 @@ async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage>
   let programSettings: readonly Settings[] = []
   for (let index = 0; index < property.runs; index++) {
     const scenario = generateScenario(property, property.seed + index, { programSettings })
-    const run = wellFormed(await examine(scenario, runOptionsOf(property)))
+    // Waiting for a call that hangs is costly, and one such call justifies the warning.
+    const lingerMs = coverage.calls.unsettled === undefined ? LINGER_MS : 0
+    const run = wellFormed(await examine(scenario, runOptionsOf(property), lingerMs))
     coverage.add(run)
     if (hasFailed(run)) throw await reportFailure(property, await investigateRun(property, run), coverage)
     if (property.program !== undefined) programSettings = memberSettings(run.sim)
@@ -65,7 +68,7 @@ async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage>
 
 async function replay<S, M>(property: Property<S, M>, scenario: Scenario): Promise<PropertyCoverage> {
   const coverage = new Coverage(property)
-  const run = wellFormed(await replayScenario(scenario, runOptionsOf(property)))
+  const run = wellFormed(await replayScenario(scenario, runOptionsOf(property), { lingerMs: LINGER_MS }))
   coverage.add(run)
   if (hasFailed(run)) throw await reportFailure(property, unshrunk(failureOf(run)), coverage)
   return coverage
@@ -81,14 +84,17 @@ function failureOf<S, M>(run: FailedRun<S, M>): Failed<LocalReplay<S, M>> {
   return { ...replayOf(run), outcome: run.report.outcome }
 }
 
-function investigateRun<S, M>(
+async function investigateRun<S, M>(
   property: Property<S, M>,
   run: FailedRun<S, M>,
 ): Promise<Investigation<LocalReplay<S, M>>> {
-  return investigate(failureOf(run), localReplayer(runOptionsOf(property)), {
+  const investigation = await investigate(failureOf(run), localReplayer(runOptionsOf(property)), {
     shrinkRuns: property.shrinkRuns,
     isAllowed: (scenario) => isInRange(property, scenario),
   })
+  const error = investigation.neverLoads === true ? loadFailureOf(investigation.smallest.run) : undefined
+  if (error === undefined) return investigation
+  throw new SimulationError('SIMULATION_START', loadFailureMessage(error), { cause: error.cause })
 }
 
 async function reportFailure<S, M>(

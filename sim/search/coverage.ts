@@ -1,13 +1,15 @@
 /** Counts what the runs of a property exercised. */
 import { counted } from '../scenario/sentences.ts'
-import { PROPERTY_FAULTS, type PropertyFault } from '../scenario/constraints.ts'
+import { type PropertyFault, SEARCH_FAULTS, type SearchFault } from '../scenario/constraints.ts'
 import {
   combined,
   type Exercised,
   exercisedBy,
+  extentLines,
   NOTHING_EXERCISED,
   occurred,
   refusedAddresses,
+  sparedFaults,
   untriedFaults,
   untriedLines,
   warningLines,
@@ -20,11 +22,17 @@ export interface PropertyCoverage {
   /** The number of scenarios that were run. */
   readonly runs: number
   /** For each requested fault, the runs in which it occurred. For a replay, every fault that occurred. */
-  readonly faults: Readonly<Partial<Record<PropertyFault, number>>>
+  readonly faults: Readonly<Partial<Record<SearchFault, number>>>
   /** The runs in which a member removed another as failed. */
   readonly runsWithRemoval: number
-  /** How often `call` was invoked, and how often it returned or resolved, over all runs. */
-  readonly calls: { readonly made: number; readonly succeeded: number }
+  /** How often `call` was invoked, and how often it returned or resolved, over all runs. `unsettled` counts the calls that were still open when their run ended, and is absent if there are none. */
+  readonly calls: { readonly made: number; readonly succeeded: number; readonly unsettled?: number }
+  /** The longest time for which a link was blocked, or a host was stalled, disconnected, or down before a restart. */
+  readonly longestOutageMs?: number
+  /** The runs in which an open TCP connection was reset or timed out. */
+  readonly runsWithBrokenConnection?: number
+  /** For each backend, the kinds of faults that only other hosts met. Absent without backends, and for a replay. */
+  readonly spared?: Readonly<Record<string, readonly PropertyFault[]>>
   /** For each invariant, the runs in which it held to the end. */
   readonly invariants: Readonly<Record<string, number>>
   /** For each final condition, the passing runs that checked it. */
@@ -41,22 +49,25 @@ export interface PropertyCoverage {
 
 export class Coverage<S, M> implements PropertyCoverage {
   runs: number = 0
-  readonly faults: Partial<Record<PropertyFault, number>>
+  readonly faults: Partial<Record<SearchFault, number>>
   runsWithRemoval: number = 0
   calls: PropertyCoverage['calls'] = { made: 0, succeeded: 0 }
   readonly invariants: Record<string, number>
   readonly finally: Record<string, number>
   sometimes: Readonly<Record<string, number>>
+  longestOutageMs: number = 0
+  runsWithBrokenConnection: number = 0
+  declare spared?: Readonly<Record<string, readonly PropertyFault[]>>
   declare refused?: readonly string[]
   declare untried?: readonly PropertyFault[]
   readonly #isReplay: boolean
-  readonly #countedFaults: ReadonlySet<PropertyFault>
+  readonly #countedFaults: ReadonlySet<SearchFault>
   #exercised: Exercised = NOTHING_EXERCISED
 
   constructor(property: Property<S, M>) {
     const isReplay = property.replay !== undefined
     this.#isReplay = isReplay
-    this.#countedFaults = new Set(isReplay ? PROPERTY_FAULTS : property.faults)
+    this.#countedFaults = new Set(isReplay ? SEARCH_FAULTS : property.faults)
     this.faults = zeros(isReplay ? [] : property.faults)
     this.invariants = zeros(Object.keys(property.invariants ?? {}))
     this.finally = zeros(Object.keys(property.finally ?? {}))
@@ -88,15 +99,20 @@ export class Coverage<S, M> implements PropertyCoverage {
         lines.push(`  ${label} ${JSON.stringify(name)}: ${counted(runs, 'run')}`)
     }
     if (this.calls.made > 0) lines.push(`  ${counted(this.calls.made, 'call')}, ${this.calls.succeeded} succeeded`)
-    return [...lines, ...untriedLines(this.#exercised), ...warningLines(this.#exercised)].join('\n')
+    return [...lines, ...extentLines(this.#exercised), ...untriedLines(this.#exercised, [...this.#countedFaults]), ...warningLines(this.#exercised)].join('\n')
   }
 
   #exercise(more: Exercised): void {
     // A replay is no search, so what it leaves out is no gap.
     this.#exercised = combined(this.#exercised, this.#isReplay ? { ...more, faults: undefined } : more)
     if (!this.#isReplay) this.untried = untriedFaults(this.#exercised)
-    const { calls: { made, succeeded } = this.calls, sometimes } = this.#exercised
-    this.calls = { made, succeeded }
+    const { calls, sometimes, longestOutageMs = 0, runsWithBrokenConnection = 0 } = this.#exercised
+    const { made = 0, succeeded = 0, unsettled } = calls ?? {}
+    this.calls = { made, succeeded, ...(unsettled && { unsettled: unsettled.count }) }
+    this.longestOutageMs = longestOutageMs
+    this.runsWithBrokenConnection = runsWithBrokenConnection
+    const spared = sparedFaults(this.#exercised)
+    if (!this.#isReplay && Object.keys(spared).length > 0) this.spared = spared
     this.sometimes = { ...this.sometimes, ...sometimes }
     const refused = refusedAddresses(this.#exercised)
     if (refused.length > 0) this.refused = refused

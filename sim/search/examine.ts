@@ -1,8 +1,9 @@
 /** How `checkProperty` and swarms judge a generated scenario. */
 import type { Scenario } from '../scenario/scenario.ts'
 import { isShortSeed } from '../scenario/targeted.ts'
+import { LINGER_MS } from '../play/calls.ts'
 import type { RunOptions } from '../play/options.ts'
-import { type CalmLength, retryWithLongCalm, runScenario } from '../play/play.ts'
+import { type CalmLength, retryWithLongCalm, runScenario, type Ending } from '../play/play.ts'
 import type { Run } from '../play/run.ts'
 
 /** The part of the usual fault-free phase that a short run keeps: about 5 s with the `lan` settings. */
@@ -12,15 +13,15 @@ const SHORT_CALM = 1 / 6
  * A failure is always that of a run which `play` repeats exactly. If a final condition needed a long fault-free phase
  * to be judged, the result's scenario has that phase.
  */
-export async function examine<S, M>(scenario: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
+export async function examine<S, M>(scenario: Scenario, options: RunOptions<S, M>, lingerMs: number = LINGER_MS): Promise<Run<S, M>> {
   // Few services need the long fault-free phase that follows a long outage, so it is played only to confirm a failure.
   const { calmMs, ...hurried } = scenario
   if (calmMs !== undefined) {
-    const run = await runBriefly(hurried, options)
-    return run.report.outcome.ok ? run : runScenario(scenario, options)
+    const run = await runBriefly(hurried, options, { lingerMs })
+    return run.report.outcome.ok ? run : runScenario(scenario, options, { lingerMs })
   }
   const testsUserCode = (options.service ?? options.invariants ?? options.finally) !== undefined
-  const run = await (testsUserCode && isShortSeed(scenario.seed) ? runBriefly : runScenario)(scenario, options)
+  const run = await (testsUserCode && isShortSeed(scenario.seed) ? runBriefly : runScenario)(scenario, options, { lingerMs })
   return (await retryWithLongCalm(run)) ?? run
 }
 
@@ -28,12 +29,12 @@ export async function examine<S, M>(scenario: Scenario, options: RunOptions<S, M
  * Ends soon after the members agree, unless a `sometimes` condition has yet to hold. A slow service may still be
  * recovering then, so a run that was cut short and failed is repeated in full.
  */
-async function runBriefly<S, M>(scenario: Scenario, options: RunOptions<S, M>): Promise<Run<S, M>> {
+async function runBriefly<S, M>(scenario: Scenario, options: RunOptions<S, M>, ending: Ending<S, M>): Promise<Run<S, M>> {
   let wasCutShort = false
   const calmLength: CalmLength<S, M> = (fullMs, { occurred }) => {
     wasCutShort = Object.keys(options.sometimes ?? {}).every((name) => occurred.has(name))
     return wasCutShort ? Math.ceil(fullMs * SHORT_CALM) : fullMs
   }
-  const run = await runScenario(scenario, options, { calmLength })
-  return wasCutShort && !run.report.outcome.ok ? runScenario(scenario, options) : run
+  const run = await runScenario(scenario, options, { ...ending, calmLength })
+  return wasCutShort && !run.report.outcome.ok ? runScenario(scenario, options, ending) : run
 }

@@ -25,6 +25,8 @@ export interface Investigation<Result extends Replayed = Replayed> {
   readonly hitLimit: boolean
   /** How a second run of the smallest scenario differed, if it did. */
   readonly difference?: string | undefined
+  /** Whether the user's code fails to load even without faults. That is a mistake in the setup, and no counterexample. */
+  readonly neverLoads?: boolean | undefined
 }
 
 /** The investigation of a failure that is left as it is. */
@@ -40,10 +42,22 @@ export async function investigate<Result extends Replayed>(
   const repeated = await repeat(found, replayer)
   if (typeof repeated === 'string') return { ...unshrunk(found), difference: repeated }
   if (limits.signal?.aborted === true) return unshrunk(found)
+  const unloadable = await loadFailureWithoutFaults(repeated, replayer)
+  if (unloadable !== undefined) return { ...unshrunk(unloadable), neverLoads: true }
   const shrunk = (await shrinkQuickly(repeated, replayer, limits)) ?? (await shrinkRun(repeated, replayer, limits))
   if (shrunk.smallest === repeated) return shrunk
   const again = await repeat(shrunk.smallest, replayer)
   return { ...shrunk, original: found.scenario, difference: typeof again === 'string' ? again : undefined }
+}
+
+/** A fault can keep a program from loading too, as when a power loss has damaged a file that it reads. */
+async function loadFailureWithoutFaults<Result extends Replayed>(
+  { failedToLoad, scenario: { seed, members, names, steps } }: Failed<Result>,
+  replayer: Replayer<Result>,
+): Promise<Failed<Result> | undefined> {
+  if (failedToLoad !== true) return undefined
+  const result = await replayer.play({ seed, members, names, steps: steps.filter((step) => step.do === 'add') })
+  return result?.failedToLoad === true && !result.outcome.ok ? { ...result, outcome: result.outcome } : undefined
 }
 
 /** The second run if it is the same as the first, or else how they differ. */

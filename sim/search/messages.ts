@@ -12,6 +12,8 @@ import type { LocalReplay } from './replayer.ts'
 /** A scenario of up to this many characters is printed in full, so that the log of a CI job is enough to replay it. */
 const MAX_INLINE_LENGTH = 2000
 
+const LOG_START = /\n(?=Seed -?\d+, at )/
+
 export const ORIGINAL_HEADING = 'The original scenario, in case the shrunk one shows a different bug:'
 
 export function failureMessage<S, M>(
@@ -22,7 +24,7 @@ export function failureMessage<S, M>(
 ): string {
   const { scenario, outcome, run } = investigation.smallest
   // The failure itself may take several lines; the long log after it goes last.
-  const [headline = '', ...details] = outcome.message.split(/\n(?=Seed -?\d+, at )/)
+  const [headline = '', ...details] = outcome.message.split(LOG_START)
   const steps = scenarioLines(scenario, run.sim.history.runsPrograms).map((line) => `  ${line}`)
   const paragraphs = [
     [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(cause)],
@@ -39,6 +41,11 @@ export function failureMessage<S, M>(
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n')
+}
+
+export function loadFailureMessage({ message }: SimulationError): string {
+  const [headline = ''] = message.split(LOG_START)
+  return `${headline.trimEnd()}\nIt cannot load even without faults. Check its entry file, its imports and its environment.`
 }
 
 function absentHostLines(cause: unknown): readonly string[] {

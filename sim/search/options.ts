@@ -1,12 +1,14 @@
 /** The options of a property test: their types, defaults and validation. */
 import {
   arrayOf,
+  type Check,
   type Field,
   isObject,
   number,
   objectOf,
   oneOf,
   optional,
+  problem,
   problemsOf,
   single,
 } from '../../src/checks.ts'
@@ -27,21 +29,25 @@ import {
 } from '../scenario/constraints.ts'
 import { normalizeFields } from '../scenario/normalize.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
+import { MOST_HOSTS } from '../machine/machine.ts'
+import { newName } from '../simulation/arguments.ts'
 import type { Call } from '../play/calls.ts'
 import { PLAY_FIELDS, type RunOptions } from '../play/options.ts'
 
 /**
  * The options of `play`, the constraints of `drawScenario`, and those of the search. A swarm's module may export the same object.
  * `S` is the type of the service, `M` of the metadata, and `Faults` of `faults`, as in `PropertyOptions<Store, unknown, 'thorough'>`.
- * `C` is the type of a payload in `calls`.
+ * `C` is the type of a payload in `calls`, `D` of messages and `P` of presence values.
  */
 export interface PropertyOptions<
   S = undefined,
   M = unknown,
   Faults extends SearchFaults = readonly PropertyFault[],
   C = JsonData,
+  D = unknown,
+  P = unknown,
 >
-  extends Omit<RunOptions<S, M>, 'call'>, Pick<DrawConstraints, 'clients'> {
+  extends Omit<RunOptions<S, M, D, P>, 'call'>, Pick<DrawConstraints, 'clients'> {
   /** Moments of a host right after which its process may also end or stall. Default: `send`, `answer` and `write`, for some crashes. */
   readonly moments?: readonly Moment[] | undefined
   /** The payloads that clients may send, as JSON data. Default: none. */
@@ -54,8 +60,8 @@ export interface PropertyOptions<
    * minutes, faults of backends, and faults while the service reacts to another. Later releases may add more to `'harsh'`.
    */
   readonly faults?: Faults | undefined
-  /** The exact number of hosts at the start, instead of a range. */
-  readonly members?: number | undefined
+  /** The exact number of hosts at the start, or their names, instead of a range. */
+  readonly members?: number | readonly string[] | undefined
   /** The fewest hosts at the start, also when shrinking. Default: 3, or `membersAtMost` if that is less. */
   readonly membersAtLeast?: number | undefined
   /** The most hosts at the start. Default: 5, or `membersAtLeast` if that is more. */
@@ -99,7 +105,7 @@ type Defaulted = 'seed' | 'membersAtLeast' | 'membersAtMost' | 'profiles' | 'run
 /** Valid options, with their defaults. */
 export type Property<S, M> = PropertyOptions<S, M, readonly SearchFault[]> & { readonly faults: readonly SearchFault[] } & {
   readonly [Name in Defaulted]: NonNullable<PropertyOptions[Name]>
-}
+} & { readonly memberNames?: readonly string[] | undefined }
 
 const MAX_RUNS = 1_000_000_000
 
@@ -107,11 +113,21 @@ export function isPath(value: unknown): value is string | URL {
   return value instanceof URL ? value.protocol === 'file:' : typeof value === 'string' && value !== ''
 }
 
+const membersCheck: Check = (value, path, problems) => {
+  if (!Array.isArray(value)) return number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })(value, path, problems)
+  arrayOf(newName, 'names', 1)(value, path, problems)
+  if (new Set(value).size < value.length) problems.push(problem(path, 'must not have a name twice', value))
+}
+
+function countOf(members: PropertyOptions['members']): number | undefined {
+  return typeof members === 'object' ? members.length : members
+}
+
 export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   ...PLAY_FIELDS,
   ...CONSTRAINT_FIELDS,
   faults: optional(arrayOf(oneOf([...SEARCH_FAULTS, ...FAULT_SETS.keys()]), 'kinds of faults, or "thorough" or "harsh"')),
-  members: CONSTRAINT_FIELDS.membersAtMost,
+  members: optional(membersCheck),
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
   shrinkRuns: optional(number({ whole: true, atLeast: 0, atMost: MAX_RUNS })),
@@ -140,11 +156,12 @@ export function resolveProperty<S, M>(
   refuseIf(problemsOf(options, objectOf(PROPERTY_FIELDS)), subject)
   refuseIf(conflicts(options), subject)
   const membersAtMost =
-    options.members ?? options.membersAtMost ?? Math.max(DEFAULTS.membersAtMost, options.membersAtLeast ?? 0)
+    countOf(options.members) ?? options.membersAtMost ?? Math.max(DEFAULTS.membersAtMost, options.membersAtLeast ?? 0)
   return {
     ...options,
+    memberNames: typeof options.members === 'object' ? options.members : undefined,
     membersAtMost,
-    membersAtLeast: options.members ?? options.membersAtLeast ?? Math.min(DEFAULTS.membersAtLeast, membersAtMost),
+    membersAtLeast: countOf(options.members) ?? options.membersAtLeast ?? Math.min(DEFAULTS.membersAtLeast, membersAtMost),
     seed: options.seed ?? DEFAULTS.seed,
     faults: kindsOf(options.faults ?? DEFAULTS.faults, membersAtMost),
     profiles: options.profiles ?? DEFAULTS.profiles,
@@ -186,7 +203,7 @@ function conflicts<S, M>(options: PropertyOptions<S, M, SearchFaults>): readonly
   if ((membersAtLeast ?? 0) > (membersAtMost ?? Infinity)) {
     problems.push(`membersAtLeast must not exceed membersAtMost; got ${membersAtLeast} and ${membersAtMost}`)
   }
-  if ((members ?? membersAtMost) === 1 && (faults.includes('partition') || faults.includes('cut'))) {
+  if ((countOf(members) ?? membersAtMost) === 1 && (faults.includes('partition') || faults.includes('cut'))) {
     problems.push('a partition needs at least 2 members')
   }
   if (options.program !== undefined && (options.sealed === true || options.namesakes === true)) {

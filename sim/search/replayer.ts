@@ -4,7 +4,7 @@ import { drawLines } from '../kernel/random.ts'
 import { type RunOptions, shownTo } from '../play/options.ts'
 import { runScenario } from '../play/play.ts'
 import type { Outcome } from '../play/report.ts'
-import { causeOf, hasFailed, type Run } from '../play/run.ts'
+import { causeOf, hasFailed, loadFailureOf, type Run } from '../play/run.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import { TwoTraces } from '../simulation/twice.ts'
@@ -16,6 +16,8 @@ export interface Replayed {
   readonly traceHash: string
   /** The type of what the failed condition threw, such as `AssertionError`. Undefined if that is not known. */
   readonly causeType?: string | undefined
+  /** Whether it failed because the user's code did not load. */
+  readonly failedToLoad?: boolean | undefined
   /** When all members first listed each other, if they did. */
   readonly formedAtMs?: number | undefined
 }
@@ -45,7 +47,8 @@ export function localReplayer<S, M>(options: RunOptions<S, M> = {}): Replayer<Lo
 export function replayOf<S, M>(run: Run<S, M>): LocalReplay<S, M> {
   const { outcome, traceHash } = run.report
   const cause = hasFailed(run) ? causeOf(run) : undefined
-  return { run, scenario: run.scenario, outcome, traceHash, causeType: isError(cause) ? cause.name : typeof cause }
+  const causeType = isError(cause) ? cause.name : typeof cause
+  return { run, scenario: run.scenario, outcome, traceHash, causeType, failedToLoad: loadFailureOf(run) !== undefined }
 }
 
 async function replayOnce<S, M>(

@@ -4,6 +4,7 @@ import { type Profile, profileSettings, SETTING_NAMES, type Settings } from '../
 import type { FaultKind } from '../kernel/faults.ts'
 import { Dice } from '../scenario/dice.ts'
 import { parseScenario } from '../scenario/parse.ts'
+import { withNames } from '../scenario/renaming.ts'
 import { firstHosts, type Scenario } from '../scenario/scenario.ts'
 import { targetedScenario } from '../scenario/targeted.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -29,14 +30,14 @@ export function generateScenario<S, M>(
   const settings =
     programSettings.length > 0
       ? programSettings
-      : firstHosts({ members }).map((host) => settingsOf(property, profile, host))
+      : firstHosts({ members, names: property.memberNames }).map((host) => settingsOf(property, profile, host))
   const isEncrypted = requiredEncryption(property) ?? seed % DEFAULTS.encryptEvery === 0
   const scenario = parseScenario({
     ...targetedScenario(seed, { ...property, ...applicationOf(property), members, settings, without }),
     settings: profile === 'lan' ? undefined : { profile },
     sealed: isEncrypted ? true : undefined,
   })
-  return property.program === undefined ? scenario : programScenario(scenario)
+  return withNames(property.program === undefined ? scenario : programScenario(scenario), property.memberNames)
 }
 
 export function memberSettings<S, M>(sim: Simulation<S, M>): readonly Settings[] {

@@ -42,6 +42,8 @@ export class Services<M, S> {
   readonly #hasUserCode: boolean
   readonly told: Told
   readonly mailboxes: Mailboxes
+  /** What an entry file last threw before any virtual time had passed in it. */
+  loadError: unknown
   /** By host name: the service of the present life, or of the last one. */
   readonly #services = new Map<string, HostedService<M, S>>()
 
@@ -256,10 +258,15 @@ export class HostedService<M, S> implements CodeOwner {
   /** Runs a program in place of the factory. Its exports are the service. */
   load(entry: URL): void {
     this.#state = { type: 'loading' }
+    const { scheduler } = this.#process
+    const sinceMs = scheduler.nowMs
     // In an event, because a restart may come between two runs, when nothing watches the program.
     this.#after(0, () => void this.nodeProcess?.load(entry).then(
       (exports) => void (this.#state = { type: 'ready', service: exports as S, seen: attributed(exports as S, this) }),
-      (cause: unknown) => this.#escalate('SIMULATION_START', `the program of ${this.name} failed`, cause, 'unhandledRejection'),
+      (cause: unknown) => {
+        if (scheduler.nowMs === sinceMs) this.#services.loadError = cause
+        this.#escalate('SIMULATION_START', `the program of ${this.name} failed`, cause, 'unhandledRejection')
+      },
     ))
   }
 

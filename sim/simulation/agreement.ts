@@ -8,6 +8,7 @@
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Member } from '../../src/client/member.ts'
+import { sidesOf } from '../network/barriers.ts'
 
 /** What is needed of a simulated host to compare views. */
 export interface HostView {
@@ -81,6 +82,14 @@ export class Agreement {
     const subject = this.#hosts[index]
     return observer?.running === true && subject !== undefined && difference(observer, subject, this.#hosts) !== undefined
   }
+}
+
+/** Whether every running host sees exactly the members that it is linked with, directly or through other members. */
+export function agreesPerSide<Host extends HostView>(hosts: readonly Host[], linked: (one: Host, other: Host) => boolean): boolean {
+  const members = hosts.filter(isMember)
+  const running = [...members, ...hosts.filter((host) => host.running && host.observes)]
+  const sides = sidesOf(running.length, (one, other) => one < members.length && linked(running[one] as Host, running[other] as Host))
+  return [...new Set(sides)].every((side) => new Agreement(running.filter((_, index) => sides[index] === side)).holds())
 }
 
 type Difference =

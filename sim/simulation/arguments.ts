@@ -23,7 +23,6 @@ const names = arrayOf(single((value) => (typeof value === 'string' ? undefined :
 const ms: Field = required(single((value) => lengthProblem(value, 0)))
 const then = required(callable)
 
-const within = required(objectOf({ withinMs: ms }))
 const patience = required(objectOf({ withinMs: optional(single((value) => lengthProblem(value, 0))) }))
 /** Its fields are checked where they are read. */
 const linkOptions = required(single((value) => (isObject(value) ? undefined : 'must be an object of link options')))
@@ -54,14 +53,15 @@ const bytes: Check = single((value) => {
 })
 
 export type Call =
-  | 'run' | 'runUntil' | 'settle' | 'call' | 'always' | 'at' | 'on' | 'release' | 'partition' | 'cut' | 'heal' | 'link' | 'network' | 'add' | 'restart'
+  | 'run' | 'runUntil' | 'converged' | 'settle' | 'call' | 'always' | 'at' | 'on' | 'release' | 'partition' | 'cut' | 'heal' | 'link' | 'network' | 'add' | 'restart'
   | 'pause' | 'block' | 'blockService' | 'busy' | 'fillDisk' | 'slowDisk' | 'setWallClock' | 'addresses' | 'disconnect' | 'translate' | 'forward' | 'report' | 'chart'
   | 'uplink' | 'suspend' | 'work' | 'signal' | 'stranger' | 'send' | 'record' | 'onDatagram'
 
 /** Key: call, then argument. */
 const CALLS: Readonly<Record<Call, Fields>> = {
   run: { forMs: ms },
-  runUntil: { test: then, options: within },
+  runUntil: { test: then, options: patience },
+  converged: { options: required(objectOf({ perSide: optional(flag) })) },
   settle: { promise: required(single((value) => (isThenable(value) ? undefined : 'must be a promise'))), options: patience },
   call: { then, options: patience },
   always: { name: required(single((value) => (typeof value === 'string' && value !== '' ? undefined : 'must be a string'))), test: then },

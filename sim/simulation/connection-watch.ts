@@ -40,7 +40,8 @@ export class ConnectionWatch implements TcpWatch {
     this.#history.connections.count(this.#peerOf(ends), 'accepted')
   }
 
-  failed(ends: Ends, code: string): void {
+  failed(ends: Ends, code: string, wasOpen: boolean): void {
+    if (wasOpen) this.#history.connections.broken++
     const peer = this.#peerOf(ends)
     if (code === 'ECONNREFUSED' && ends.listeningPort === undefined) this.#history.connections.count(peer, 'refused')
     this.#noteFailure(

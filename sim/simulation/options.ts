@@ -17,8 +17,15 @@ import type { Host } from '../service/host.ts'
 import type { Backends, ProgramFactory } from '../service/program.ts'
 import { backendsCheck } from './programs.ts'
 
+/** The validators among a member's options. The types of a simulation's clusters are inferred from these alone. */
+interface Validators<M, D, P> {
+  readonly readMetadata?: ((raw: unknown) => M) | undefined
+  readonly readMessage?: ((raw: unknown) => D) | undefined
+  readonly readPresence?: ((raw: unknown, key: string) => P) | undefined
+}
+
 /** Which members there are, the options of each, and how they start. */
-export interface MemberChoices<M> {
+export interface MemberChoices<M, D = unknown, P = unknown> {
   /** How many members there are, named `m0`, `m1` and so on; or their names. Default: 3. */
   readonly members?: number | readonly string[] | undefined
   /**
@@ -27,13 +34,13 @@ export interface MemberChoices<M> {
    */
   readonly warm?: boolean | undefined
   /** A function from the name of a host to the options of its member, on top of the defaults: its name, the default port, and the first three members as seeds unless it has `discover`. */
-  readonly options?: ((name: string) => Partial<OptionsWithKeySource<M>>) | undefined
+  readonly options?: ((name: string) => Partial<OptionsWithKeySource<M>> | Validators<M, D, P>) | undefined
   /** How the clocks of a host differ from virtual time. Default: not at all. */
   readonly clocks?: ((name: string) => ClockOptions | undefined) | undefined
 }
 
-/** `M` is the members' metadata, `S` the user's service. */
-export interface SimulationOptions<M = unknown, S = undefined> extends MemberChoices<M> {
+/** `M` is the members' metadata, `S` the user's service, `D` a message and `P` a presence value. */
+export interface SimulationOptions<M = unknown, S = undefined, D = unknown, P = unknown> extends MemberChoices<M, D, P> {
   /** A whole number, from which everything random in the run is derived. */
   readonly seed: number
   /** How links behave unless {@link Simulation.link} says otherwise. Default: 0.2 to 1 ms one way, no loss. */
@@ -42,7 +49,7 @@ export interface SimulationOptions<M = unknown, S = undefined> extends MemberCho
    * Makes the service of a host, each time a process starts there. Its member starts when that is done: if a promise is returned, once it is
    * fulfilled, or at once when the service calls `cluster.start()` itself. If it rejects, the run fails.
    */
-  readonly service?: ((host: Host<M> & DeprecatedHostCalls) => S | Promise<S>) | undefined
+  readonly service?: ((host: Host<M, D, P> & DeprecatedHostCalls) => S | Promise<S>) | undefined
   /**
    * The entry file that a host runs, with fresh modules in each process. The `Cluster` that it creates is the host's member, with the
    * program's own options. A host without a program runs `service`, or a plain member. Needs `rollcall/sim/node`.
@@ -131,7 +138,7 @@ export function memberOptions<M>(
 ): ClusterOptions<M> {
   const first = names.filter((host) => !Object.hasOwn(backends, host)).slice(0, SEEDS)
   const seeds = first.flatMap((seed) => (seed === name ? [] : [dnsName(seed, names.indexOf(seed))]))
-  const chosen = given?.(name)
+  const chosen = given?.(name) as Partial<OptionsWithKeySource<M>> | undefined
   // Default seeds would hide whether discovery works.
   const discovers = (normalizeOptions({ discover: chosen?.discover }) as ClusterOptions).discover !== undefined
   const options = { name, port: DEFAULT_PORT, seeds: discovers ? [] : seeds, ...chosen }

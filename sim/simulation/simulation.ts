@@ -11,10 +11,11 @@
  * - `observations.ts` tells what happened, `agreement.ts` whether all members see the same, `checks` whether a rule was broken.
  */
 import { isIPv6 } from 'node:net'
+import { isObject, isThenable } from '../../src/checks.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { FormerMember } from '../../src/protocol/members/former.ts'
 import type { Surroundings } from '../../src/surroundings.ts'
-import { Agreement } from './agreement.ts'
+import { Agreement, agreesPerSide } from './agreement.ts'
 import { checkArguments, refuseLoop } from './arguments.ts'
 import { Checkers } from '../checks/checkers.ts'
 import { SimulationError, type SimulationErrorCode, type SimulationErrorOptions } from '../kernel/errors.ts'
@@ -62,12 +63,13 @@ import { Stranger } from './stranger.ts'
  * sim.heal()
  * ```
  *
- * `S` is what {@link SimulationOptions.service} makes on each host, `M` the members' metadata.
+ * `S` is what {@link SimulationOptions.service} makes on each host. `M`, `D` and `P` are those of `Cluster`, and are inferred from
+ * `readMetadata`, `readMessage` and `readPresence` in the members' options.
  *
  * Commands can be given between runs, in handlers, and at a set time with {@link Simulation.at}. A command throws a
  * {@link SimulationError} for a host that does not exist or an argument that is not valid.
  */
-export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
+export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown> implements AsyncDisposable {
   /** Everything random in the run is derived from it. */
   readonly seed: number
   /** @internal Undefined if the checks are off. */
@@ -90,7 +92,9 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   #begun = false
   #disposed = false
 
-  constructor(options: SimulationOptions<M, S>) {
+  constructor(given: SimulationOptions<M, S, D, P>) {
+    // Only the user's code depends on the types of messages and presence values.
+    const options = given as SimulationOptions<M, S>
     checkOptions(options)
     this.seed = options.seed
     this.#streams = new Streams(this.seed)
@@ -152,6 +156,11 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     return this.#hosts.awaitsStart
   }
 
+  /** @internal See {@link Services.loadError}. */
+  get loadError(): unknown {
+    return this.#services.loadError
+  }
+
   /** @internal */
   get isDisposed(): boolean {
     return this.#disposed
@@ -169,8 +178,8 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
   }
 
   /** The cluster of a host's present process, or of its last one. Handlers added to it hear that life only. Throws if a program has created none. */
-  cluster(name: string): Cluster<M> {
-    return this.#hosts.named(name).cluster
+  cluster(name: string): TestedCluster<M, D, P> {
+    return this.#hosts.named(name).cluster as TestedCluster<M, D, P>
   }
 
   /** @internal The member of a host's current or last process. Undefined if its program has started none. */
@@ -230,12 +239,13 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
 
   /**
    * Runs until the test is true. It is called at once and after every event. If it is not true in time, rejects with
-   * `SIMULATION_NOT_REACHED` or `SIMULATION_IDLE`, whose message contains {@link Simulation.why}.
+   * `SIMULATION_NOT_REACHED` or `SIMULATION_IDLE`, whose message contains {@link Simulation.why}. `withinMs` defaults to a minute.
    */
-  async runUntil(test: () => boolean, options: { readonly withinMs: number }): Promise<void> {
+  async runUntil(test: () => boolean, options: { readonly withinMs?: number | undefined } = {}): Promise<void> {
     checkArguments('runUntil', { test, options })
-    if (await this.#advance(this.now + options.withinMs, test)) return
-    const lines = [`not reached within ${options.withinMs} ms. As for the members:`, this.why(), ...this.#services.why()]
+    const { withinMs = DEFAULT_WITHIN_MS } = options
+    if (await this.#advance(this.now + withinMs, test)) return
+    const lines = [`not reached within ${withinMs} ms. As for the members:`, this.why(), ...this.#services.why()]
     throw (this.history.failure = this.#scheduler.size > 0 ? this.#journal.error('SIMULATION_NOT_REACHED', lines.join('\n'))
       : this.#journal.error('SIMULATION_IDLE', ['waits while nothing is scheduled,', ...lines].join(' ')))
   }
@@ -249,7 +259,7 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     let settled = false
     const mark = (): void => void (settled = true)
     promise.then(mark, mark)
-    await this.runUntil(() => settled, { withinMs: options.withinMs ?? CALL_PATIENCE_MS })
+    await this.runUntil(() => settled, options)
     return promise
   }
 
@@ -301,10 +311,14 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
     return this.#journal.error(code, headline, options)
   }
 
-  /** Tests an invariant after every event from now on, and when a run begins and ends. The run fails if it is false or throws. */
-  always(name: string, test: (sim: Simulation<S, M>) => boolean): void {
+  /** Tests an invariant after every event from now on, and when a run begins and ends. It returns a boolean or uses assertions. */
+  always(name: string, test: (sim: Simulation<S, M, D, P>) => boolean | void): void {
     checkArguments('always', { name, test })
-    this.#loop.always(name, () => test(this))
+    this.#loop.always(name, () => {
+      const result: unknown = test(this)
+      // An assertion that holds returns nothing or, in some libraries, an object for chaining.
+      return result === undefined || (isObject(result) && !isThenable(result)) || result
+    })
   }
 
   /** Calls back at a virtual time. May be called before or during a run. If the callback throws, the run fails. */
@@ -708,9 +722,16 @@ export class Simulation<S = undefined, M = unknown> implements AsyncDisposable {
    * Whether every running host sees exactly the running hosts: all alive, in their present lives, with their present addresses
    * and metadata. Hosts that only observe must see the others so too, and nobody sees them. False before the first run.
    * Programs without a member are ignored, except for their first 5 s if they are likely to start one.
+   *
+   * With `perSide`, each host must see exactly its own side of the present partition: the members that it reaches, also through others.
    */
-  converged(): boolean {
-    return this.#begun && this.#agreement.holds() && this.#hosts.starting().length === 0
+  converged(options?: { readonly perSide?: boolean | undefined }): boolean {
+    if (options !== undefined) checkArguments('converged', { options })
+    if (!this.#begun) return false
+    const agrees = options?.perSide === true
+      ? agreesPerSide(this.#hosts.members, (one, other) => this.#network.linked(one.machine, other.machine))
+      : this.#agreement.holds()
+    return agrees && this.#hosts.starting().length === 0
   }
 
   /** In words, why {@link Simulation.converged} is false: who lacks, suspects or still holds whom. */
@@ -786,11 +807,14 @@ const DISTURBING: ReadonlySet<string> = new Set([
   'block the service of', 'signal', 'reset the connections of',
 ])
 
+/** A `Cluster` through which a test may also send what the validators reject. */
+type TestedCluster<M, D, P> = Pick<Cluster, 'setMetadata'> & Cluster<M, D, P> & Pick<Cluster<M>, 'send' | 'broadcast' | 'ask' | 'askAll' | 'presence'>
+
 /** A step that is carried out now. */
 type Done = Step extends infer One ? (One extends Step ? Omit<One, 'atMs'> : never) : never
 
-/** How long {@link Simulation.call} waits by default. */
-const CALL_PATIENCE_MS = 60_000
+/** How long `runUntil`, `settle` and `call` wait by default. */
+const DEFAULT_WITHIN_MS = 60_000
 
 /** The arguments of {@link Simulation.on}. */
 type Listened<M> =

@@ -67,8 +67,8 @@ export function isSimulated(subject: unknown): boolean {
 }
 
 /** Hosts only read real files: what they write would be there for all of them, and in the next run. */
-export function refuseReal(node: SimulatedNode): never {
-  return node.host.refuse('a real file', 'write below /data, which is a disk of its own for each host')
+export function refuseReal(node: SimulatedNode, call: string, target: string): never {
+  return node.host.refuse('a real file', `write below /data, which is a disk of its own for each host. The call was ${call}(${target})`)
 }
 
 /** The files of one process. The methods have the names and the arguments of Node's functions. */
@@ -333,7 +333,8 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
 
   /** A call to the system. `make` is given the places of the paths, which its error names. */
   *#call<Result>(call: string, paths: readonly Path[], make: (...places: [DiskPath, DiskPath]) => Result, takes: SystemCall['takes'] = 'a moment'): Operation<Result> {
-    const places = paths.map((path) => placeOf(path) ?? refuseReal(this.#node))
+    if (paths.includes('')) throw fileError('ENOENT', call, ...paths.map(textOfPath))
+    const places = paths.map((path) => placeOf(path) ?? refuseReal(this.#node, call, textOfPath(path)))
     return (yield {
       takes,
       make: () => {

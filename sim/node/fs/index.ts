@@ -7,7 +7,9 @@
  */
 import fs from 'node:fs'
 import { pipeline } from 'node:stream/promises'
+import { runHandler } from '../../service/outside.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
+import { hasInvalidTarget } from './arguments.ts'
 import { FileHandle } from './handle.ts'
 import { OutsideFiles } from './outside.ts'
 import { optionsOf, transferOf, type WriteOptions } from './values.ts'
@@ -71,11 +73,18 @@ function writePieces(path: unknown, pieces: Iterable<unknown>, { flag, ...option
 }
 
 function operationOf(node: SimulatedNode, name: FileCall, given: readonly unknown[]): Operation<unknown> {
+  // Node's own function throws here, except that `exists` returns false.
+  if (hasInvalidTarget(name, given)) return completed(runHandler(() => real.get(name)?.(...given)))
   let files = known.get(node)
   if (files === undefined) known.set(node, (files = { disk: new Files(node), outside: new OutsideFiles(node) }))
+  const isNameless = given[0] === '' && !READING.some((reading) => reading === name)
   // A real file can be copied to the simulated disk.
-  if (name === 'copyFile' || isSimulated(given[0])) return (files.disk[name] as (...given: readonly unknown[]) => Operation<unknown>)(...given)
+  if (name === 'copyFile' || isNameless || isSimulated(given[0])) return (files.disk[name] as (...given: readonly unknown[]) => Operation<unknown>)(...given)
   return outsideOperation(files.outside, name, given)
+}
+
+function* completed(result: unknown): Operation<unknown> {
+  return yield { takes: 'nothing', make: () => result }
 }
 
 function* outsideOperation(files: OutsideFiles, name: FileCall, given: readonly unknown[]): Operation<unknown> {

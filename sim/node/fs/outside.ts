@@ -67,7 +67,7 @@ export class OutsideFiles {
     const path = isPath ? posix.normalize(textOfPath(subject).replaceAll(sep, '/')) : ''
     const standard = STANDARD.get(isPath ? path : subject)
     if (standard !== undefined) return () => this.#standardCall(name, standard, others)
-    if (!onlyReads(name, others[0])) refuseReal(this.#node)
+    if (!onlyReads(name, others[0])) refuseReal(this.#node, name, isPath ? path : String(subject))
     if (name === 'close' && typeof subject === 'number' && !this.#opened.has(subject)) return () => fail('EBADF', name)
     if (/^\/dev\/u?random$/.test(path)) this.#node.host.refuse(path, 'use crypto.randomBytes')
     if (/^\/(?:proc|sys)(?:\/|$)/.test(path)) return () => this.#kernelCall(name, path, others[0])
@@ -110,7 +110,7 @@ export class OutsideFiles {
         return void this.#print(descriptor, typeof first === 'string' ? Buffer.from(first, encoding) : bytesOf(first))
       }
       default:
-        return refuseReal(this.#node)
+        return refuseReal(this.#node, name, String(descriptor))
     }
   }
 

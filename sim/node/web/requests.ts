@@ -10,6 +10,8 @@ const MOST_READ = 1000
 const REQUEST = /^([A-Z]+) (\S+) HTTP\/1\.[01]\r\n(?:[^]*?\r\n)?host: ?([^\r]+)/i
 /** Not what says that the answer is still to come, as `100 Continue` does. */
 const ANSWER = /^HTTP\/1\.[01] ([2-5]\d\d)/
+/** The status that ends a request, after any interim responses. 101 accepts an upgrade, as to a WebSocket. */
+const FINAL_STATUS = /^(?:HTTP\/1\.1 1\d\d.*\r\n(?:.+\r\n)*\r\n)*?HTTP\/1\.[01] (101|[2-5]\d\d)/
 
 const GIVEN_UP = 'given up'
 
@@ -81,7 +83,7 @@ export class Requests {
 
   read(bytes: Uint8Array): void {
     if (this.#request === undefined) return
-    const [, status] = ANSWER.exec(beginningOf(bytes)) ?? []
+    const [, status] = FINAL_STATUS.exec(beginningOf(bytes)) ?? []
     if (status !== undefined) this.#end(status)
   }
 

@@ -40,6 +40,8 @@ describe('A passing property', () => {
       runs: 2,
       faults: { partition: 2 },
       runsWithRemoval: 2,
+      runsWithBrokenConnection: 0,
+      longestOutageMs: expect.any(Number),
       calls,
       invariants: { up: 2 },
       sometimes: { removal: 2 },

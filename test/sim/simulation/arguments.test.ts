@@ -59,7 +59,7 @@ describe('The arguments of a simulation', () => {
     ['run', ['1000'], `forMs ${ms}; got "1000"`],
     ['run', [], `forMs ${ms}; got undefined`],
     ['run', [Infinity], `forMs ${ms}; got Infinity`],
-    ['runUntil', [() => true], 'options must be an object with withinMs; got undefined'],
+    ['runUntil', [() => true, 5], 'options must be an object with withinMs; got 5'],
     ['runUntil', [() => true, { withinMs: 1, within: 2 }], 'options.within is not an option, did you mean withinMs?; got 2'],
     ['runUntil', [true, { withinMs: 1 }], 'test must be a function; got true'],
     ['settle', [7, { withinMs: 1 }], 'promise must be a promise; got 7'],

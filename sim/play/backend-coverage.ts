@@ -1,0 +1,57 @@
+/** Which faults reached the backends. The totals of a search do not show that, since most faults hit members. */
+import type { PropertyFault } from '../scenario/constraints.ts'
+import { namedIn, type Step } from '../scenario/scenario.ts'
+import { applicationOf } from './options.ts'
+import type { Run } from './run.ts'
+
+export interface BackendCoverage {
+  /** The kinds of faults that were aimed at it. */
+  readonly faults: readonly PropertyFault[]
+  /** Whether it may crash and wrote to its disk. */
+  readonly reliesOnDisk: boolean
+}
+
+/** Partitions, resets and faults of the whole network are not here: they reach a backend without naming it. */
+const FAULT_OF_STEP: Readonly<Partial<Record<Step['do'], PropertyFault>>> = {
+  cut: 'cut',
+  hold: 'held',
+  crash: 'crash',
+  exit: 'exit',
+  vanish: 'vanish',
+  restart: 'restart',
+  leave: 'leave',
+  pause: 'pause',
+  block: 'blocked',
+  'block-service': 'blocked-service',
+  busy: 'busy',
+  leap: 'clock-jump',
+  drift: 'clock-drift',
+  'full-disk': 'full-disk',
+  'slow-disk': 'slow-disk',
+}
+
+/** Only members have the last ones. */
+const HOST_FAULTS: readonly PropertyFault[] = [...Object.values(FAULT_OF_STEP), 'clock-offset', 'new-address', 'readdressed']
+
+/** By name. */
+export function backendCoverage<S, M>({ options, sim: { history } }: Run<S, M>): Readonly<Record<string, BackendCoverage>> {
+  return Object.fromEntries(
+    applicationOf(options).backends.map(({ name, crashes }) => {
+      const steps = history.steps.filter((step) => namedIn(step).some(({ host }) => host === name))
+      const faults = HOST_FAULTS.filter((fault) => steps.some((step) => FAULT_OF_STEP[step.do] === fault))
+      return [name, { faults, reliesOnDisk: crashes && history.diskWriters.has(name) }]
+    }),
+  )
+}
+
+export function combinedBackend(one: BackendCoverage, other: BackendCoverage): BackendCoverage {
+  return {
+    faults: HOST_FAULTS.filter((fault) => one.faults.includes(fault) || other.faults.includes(fault)),
+    reliesOnDisk: one.reliesOnDisk || other.reliesOnDisk,
+  }
+}
+
+/** Those of the faults that occurred which only other hosts met. */
+export function sparedOf({ faults }: BackendCoverage, occurred: readonly PropertyFault[]): readonly PropertyFault[] {
+  return HOST_FAULTS.filter((fault) => occurred.includes(fault) && !faults.includes(fault))
+}

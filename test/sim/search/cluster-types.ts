@@ -1,0 +1,71 @@
+/** The types of simulated clusters. This file is only compiled, against the built declarations. */
+import { expect, expectTypeOf } from 'vitest'
+import type { Cluster, ClusterOptions } from 'rollcall'
+import { checkProperty, type Host, play, playTwice, type PropertyOptions, Simulation } from 'rollcall/sim'
+
+type Meta = { http: number }
+type Job = { id: string }
+declare function serve(cluster: Cluster<Meta, Job>): { jobs: Job[] }
+declare function serveAny(cluster: Cluster): void
+declare function serveMeta(cluster: Cluster<Meta>): void
+declare function metadataOf<M>(cluster: Cluster<M>): M
+declare function inspect<S>(sim: Simulation<S>): void
+declare const declared: ClusterOptions<Meta, Job>
+const readMetadata = (raw: unknown) => raw as Meta
+const options = () => ({ metadata: { http: 80 }, readMetadata, readMessage: (raw: unknown) => raw as Job })
+const seed = 1
+
+// They are inferred from the validators, or from an annotation.
+const sim = new Simulation({ seed, options, service: ({ cluster }) => serve(cluster) })
+serve(sim.cluster('m0'))
+expectTypeOf(sim.cluster('m0').ask('m1', { id: 'a' })).toEqualTypeOf<Promise<Job>>()
+expectTypeOf(metadataOf(sim.cluster('m0'))).toEqualTypeOf<Meta>()
+sim.always('no jobs', (own) => expect(own.service('m0').jobs).toEqual([]))
+void new Simulation({ seed, options: (name) => ({ ...declared, name }), service: ({ cluster }) => serve(cluster) })
+void new Simulation({ seed, service: ({ cluster }) => serve(cluster), options: () => declared })
+void new Simulation({ seed, service: ({ cluster }: Host<Meta, Job>) => serve(cluster) })
+void new Simulation({
+  seed,
+  options: () => ({ readMetadata: (raw) => raw as Meta, readPresence: (raw) => Number(raw) }),
+  service: ({ cluster }) => expectTypeOf(cluster).toEqualTypeOf<Cluster<Meta, unknown, number>>(),
+})
+void checkProperty({
+  members: ['gateway', 'worker'],
+  faults: 'thorough',
+  options,
+  service: ({ cluster }) => serve(cluster),
+  calls: ['a'],
+  call: ({ jobs }, id) => jobs.push({ id }),
+  invariants: { port: (own) => own.cluster('worker').self.metadata.http === 80 },
+  finally: { typed: (own) => void serve(own.cluster('worker')) },
+})
+void checkProperty({ service: ({ cluster }: Host<Meta, Job>) => serve(cluster) })
+void play({ seed, members: 1, steps: [] }, { options, service: ({ cluster }) => serve(cluster) })
+void playTwice(() => sim, async (own) => void serve(own.cluster('m0')))
+// @ts-expect-error Nothing says that messages are jobs.
+void new Simulation({ seed, service: ({ cluster }) => serve(cluster) })
+// @ts-expect-error This is no Meta.
+void new Simulation<undefined, Meta>({ seed, options: () => ({ metadata: 'invalid' }) })
+
+// Code that takes no notice of the types compiles too.
+inspect(sim)
+serveAny(sim.cluster('m0'))
+void sim.cluster('m0').send('m1', 'invalid')
+void sim.cluster('m0').ask('m1', 'invalid')
+void sim.cluster('m0').broadcast('invalid')
+void sim.cluster('m0').setMetadata('invalid')
+void new Simulation({ seed, options: () => ({ readPresence: Number }) }).cluster('m0').presence.set('key', 'invalid')
+void new Simulation({ seed, options, service: ({ cluster }) => serveAny(cluster) })
+void new Simulation({ seed, options, service: ({ cluster }: Host) => serveAny(cluster) })
+void new Simulation({ seed, options, service: ({ cluster }: Host<Meta>) => serveMeta(cluster) })
+void new Simulation<void, Meta>({ seed, options, service: ({ cluster }) => serveMeta(cluster) })
+void new Simulation({ seed, options: (name) => (name === 'm0' ? { readMetadata } : { metadata: 'invalid' }) })
+void new Simulation({ seed, options: (name) => (name === 'm0' ? options() : { metadata: 'invalid' }) })
+void new Simulation({ seed, options: (name) => (name === 'm0' ? { readMetadata } : { readMetadata: String }) })
+void new Simulation({ seed, options: () => ({ metadata: 1 }), service: ({ cluster }) => cluster.setMetadata('other') })
+void checkProperty({ options, onSimulation: inspect, invariants: { early: (own: Simulation) => own.now < 1 } })
+const untyped: PropertyOptions = { options }
+void checkProperty({ ...untyped, options })
+let current = sim.cluster('m0')
+current = {} as Cluster<Meta, Job>
+serve(current)
