@@ -36,7 +36,7 @@ const HOST_FAULTS: readonly PropertyFault[] = [...Object.values(FAULT_OF_STEP), 
 /** By name. */
 export function backendCoverage<S, M>({ options, sim: { history } }: Run<S, M>): Readonly<Record<string, BackendCoverage>> {
   return Object.fromEntries(
-    applicationOf(options).backends.map(({ name, crashes }) => {
+    (applicationOf(options).backends ?? []).map(({ name, crashes }) => {
       const steps = history.steps.filter((step) => namedIn(step).some(({ host }) => host === name))
       const faults = HOST_FAULTS.filter((fault) => steps.some((step) => FAULT_OF_STEP[step.do] === fault))
       return [name, { faults, reliesOnDisk: crashes && history.diskWriters.has(name) }]

@@ -17,11 +17,15 @@ import type { Host } from '../service/host.ts'
 import type { Backends, ProgramFactory } from '../service/program.ts'
 import { backendsCheck } from './programs.ts'
 
-/** The validators among a member's options. The types of a simulation's clusters are inferred from these alone. */
-interface Validators<M, D, P> {
-  readonly readMetadata?: ((raw: unknown) => M) | undefined
-  readonly readMessage?: ((raw: unknown) => D) | undefined
-  readonly readPresence?: ((raw: unknown, key: string) => P) | undefined
+/** `T` is inferred from it, but other hosts may validate differently, as in a test of two versions. */
+type Validator<Arguments extends unknown[], T> = ((...given: Arguments) => T) | ((...given: Arguments) => unknown) | undefined
+
+/** A member's options, from whose validators a simulation takes its types. A test may give metadata that they reject. */
+interface MemberOptions<M, D, P> extends Omit<OptionsWithKeySource<unknown>, 'admit'> {
+  readonly readMetadata?: Validator<[raw: unknown], M>
+  readonly readMessage?: Validator<[raw: unknown], D>
+  readonly readPresence?: Validator<[raw: unknown, key: string], P>
+  readonly admit?: ClusterOptions<M>['admit']
 }
 
 /** Which members there are, the options of each, and how they start. */
@@ -34,7 +38,7 @@ export interface MemberChoices<M, D = unknown, P = unknown> {
    */
   readonly warm?: boolean | undefined
   /** A function from the name of a host to the options of its member, on top of the defaults: its name, the default port, and the first three members as seeds unless it has `discover`. */
-  readonly options?: ((name: string) => Partial<OptionsWithKeySource<M>> | Validators<M, D, P>) | undefined
+  readonly options?: ((name: string) => MemberOptions<M, D, P>) | undefined
   /** How the clocks of a host differ from virtual time. Default: not at all. */
   readonly clocks?: ((name: string) => ClockOptions | undefined) | undefined
 }

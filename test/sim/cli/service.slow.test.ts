@@ -25,7 +25,7 @@ describe('A swarm of a service', () => {
     expect(tally.failures).toEqual([])
     expect(tally.kinds).toMatchObject([{ kind: 'crash', changed: 1 }, { kind: 'clock-jump', replayed: 2, changed: 0 }])
     const lines = swarmLines(tally, { tookMs: 1, workers: 1, interrupted: false }, 80)
-    expect(lines.join(' ')).toMatch(/Made a difference: crash\. Made no difference: clock-jump\. Not tried: partition, .*'thorough'.* Passed\.$/)
+    expect(lines.join(' ')).toMatch(/Made a difference: crash\. Made no difference: clock-jump\. Longest outage: [\d.]+ m?s\. Not tried: partition, .*'thorough'.* Passed\.$/)
   })
 
   it('tells it nothing that nobody has said, and leaves its metadata alone', () => {

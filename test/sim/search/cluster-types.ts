@@ -21,10 +21,10 @@ serve(sim.cluster('m0'))
 expectTypeOf(sim.cluster('m0').ask('m1', { id: 'a' })).toEqualTypeOf<Promise<Job>>()
 expectTypeOf(metadataOf(sim.cluster('m0'))).toEqualTypeOf<Meta>()
 sim.always('no jobs', (own) => expect(own.service('m0').jobs).toEqual([]))
-void new Simulation({ seed, options: (name) => ({ ...declared, name }), service: ({ cluster }) => serve(cluster) })
-void new Simulation({ seed, service: ({ cluster }) => serve(cluster), options: () => declared })
-void new Simulation({ seed, service: ({ cluster }: Host<Meta, Job>) => serve(cluster) })
-void new Simulation({
+new Simulation({ seed, options: (name) => ({ ...declared, name }), service: ({ cluster }) => serve(cluster) })
+new Simulation({ seed, service: ({ cluster }) => serve(cluster), options: () => declared })
+new Simulation({ seed, service: ({ cluster }: Host<Meta, Job>) => serve(cluster) })
+new Simulation({
   seed,
   options: () => ({ readMetadata: (raw) => raw as Meta, readPresence: (raw) => Number(raw) }),
   service: ({ cluster }) => expectTypeOf(cluster).toEqualTypeOf<Cluster<Meta, unknown, number>>(),
@@ -43,9 +43,11 @@ void checkProperty({ service: ({ cluster }: Host<Meta, Job>) => serve(cluster) }
 void play({ seed, members: 1, steps: [] }, { options, service: ({ cluster }) => serve(cluster) })
 void playTwice(() => sim, async (own) => void serve(own.cluster('m0')))
 // @ts-expect-error Nothing says that messages are jobs.
-void new Simulation({ seed, service: ({ cluster }) => serve(cluster) })
-// @ts-expect-error This is no Meta.
-void new Simulation<undefined, Meta>({ seed, options: () => ({ metadata: 'invalid' }) })
+new Simulation({ seed, service: ({ cluster }) => serve(cluster) })
+// @ts-expect-error The other options are checked too.
+new Simulation({ seed, options: () => ({ readMetadata, port: true }) })
+new Simulation<undefined, Meta>({ seed, options: () => ({ admit: ({ metadata }) => metadata.http > 0 }) })
+new Simulation({ seed, options: () => ({ readMetadata, admit: ({ name }) => name !== 'm1' }) })
 
 // Code that takes no notice of the types compiles too.
 inspect(sim)
@@ -55,14 +57,14 @@ void sim.cluster('m0').ask('m1', 'invalid')
 void sim.cluster('m0').broadcast('invalid')
 void sim.cluster('m0').setMetadata('invalid')
 void new Simulation({ seed, options: () => ({ readPresence: Number }) }).cluster('m0').presence.set('key', 'invalid')
-void new Simulation({ seed, options, service: ({ cluster }) => serveAny(cluster) })
-void new Simulation({ seed, options, service: ({ cluster }: Host) => serveAny(cluster) })
-void new Simulation({ seed, options, service: ({ cluster }: Host<Meta>) => serveMeta(cluster) })
-void new Simulation<void, Meta>({ seed, options, service: ({ cluster }) => serveMeta(cluster) })
-void new Simulation({ seed, options: (name) => (name === 'm0' ? { readMetadata } : { metadata: 'invalid' }) })
-void new Simulation({ seed, options: (name) => (name === 'm0' ? options() : { metadata: 'invalid' }) })
-void new Simulation({ seed, options: (name) => (name === 'm0' ? { readMetadata } : { readMetadata: String }) })
-void new Simulation({ seed, options: () => ({ metadata: 1 }), service: ({ cluster }) => cluster.setMetadata('other') })
+new Simulation({ seed, options, service: ({ cluster }) => serveAny(cluster) })
+new Simulation({ seed, options, service: ({ cluster }: Host) => serveAny(cluster) })
+new Simulation({ seed, options, service: ({ cluster }: Host<Meta>) => serveMeta(cluster) })
+new Simulation<void, Meta>({ seed, options, service: ({ cluster }) => serveMeta(cluster) })
+new Simulation({ seed, options: (name) => (name === 'm0' ? { readMetadata } : { metadata: 'invalid' }) })
+new Simulation({ seed, options: (name) => (name === 'm0' ? options() : { metadata: 'invalid' }) })
+new Simulation({ seed, options: (name) => (name === 'm0' ? { readMetadata } : { readMetadata: String }) })
+new Simulation({ seed, options: () => ({ metadata: 1 }), service: ({ cluster }) => cluster.setMetadata('other') })
 void checkProperty({ options, onSimulation: inspect, invariants: { early: (own: Simulation) => own.now < 1 } })
 const untyped: PropertyOptions = { options }
 void checkProperty({ ...untyped, options })
