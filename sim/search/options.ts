@@ -74,7 +74,7 @@ export interface PropertyOptions<
   readonly sealed?: boolean | undefined
   /** Whether a second process may start under a name in use. Default: false. */
   readonly namesakes?: boolean | undefined
-  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 100 with `'harsh'`. */
+  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 90 with `'harsh'`. */
   readonly runs?: number | undefined
   /** The seed of the first scenario; the others count up from it. Default: 1. */
   readonly seed?: number | undefined
@@ -96,7 +96,7 @@ export const DEFAULTS = {
   encryptEvery: 10,
   runs: 20,
   thoroughRuns: 60,
-  harshRuns: 100,
+  harshRuns: 90,
   shrinkRuns: 60,
 } as const
 

@@ -22,10 +22,12 @@ const STOPS = ['crash', 'vanish', 'leave', 'leave'] as const
 const STALLS = ['pause', 'partition', 'cut', 'hold', 'reset'] as const
 /** The share of changes that a second fault follows. The others meet calls alone. */
 const STRUCK = 0.7
+/** The share of second faults after a return that hit the returning member. */
+const SAME_HOST = 0.65
 /** The share of second faults that wait for a moment of their host. */
 const AIMED = 0.4
 /** The share of scenarios that end by stopping a member for good, since its return may repair the damage. */
-const FINAL_STOP = 0.7
+const FINAL_STOP = 0.8
 /** How long a service is taken to work on an event or a call, with the `lan` settings. */
 const REACTION_MS = 500
 
@@ -88,7 +90,7 @@ class Episodes {
     const arrival = {
       atMs: backMs,
       subject,
-      victims: others.length === 0 || dice.chance(0.6) ? [subject] : others,
+      victims: others.length === 0 || dice.chance(SAME_HOST) ? [subject] : others,
       noticed: !isStop(cause) || dice.chance(0.5) ? rejoin : undefined,
     }
     const afterwards = this.#reaction(arrival, endsWithStop)

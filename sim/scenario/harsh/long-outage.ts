@@ -17,6 +17,8 @@ const LENGTHS_MS = [
 const SPLIT = 0.6
 /** The share of the others that hit a backend, if there is one. */
 const OF_BACKEND = 0.4
+/** The share during which only one host gets calls, so that the other side keeps its stale state. */
+const ONE_SIDED = 0.7
 const ROUNDS = 3
 
 export function drawLongOutage(plan: TargetedPlan, cast: Cast): { steps: readonly Step[]; forMs: number } {
@@ -25,15 +27,23 @@ export function drawLongOutage(plan: TargetedPlan, cast: Cast): { steps: readonl
   const [leastMs, mostMs] = LENGTHS_MS.at(plan.seed % LENGTHS_MS.length) ?? LENGTHS_MS[0]
   const atMs = Math.min(plan.latestStartMs, dice.time(2 * nearMs, 3 * nearMs))
   const forMs = dice.time(leastMs, mostMs)
-  const faults = outage(dice, plan, cast, { host: dice.one(firstHosts(plan)), atMs, forMs })
+  const [host = 'm0', other = host] = dice.shuffled(firstHosts(plan))
+  const faults = outage(dice, plan, cast, { host, atMs, forMs })
   // What happens early in the outage has expired by its end. Later calls are optional, as they may repair the damage.
-  const times = [
-    ...dice.delays(ROUNDS, 1, nearMs).map((ms) => atMs - ms),
-    ...dice.delays(ROUNDS, 10, plan.removalMs).map((ms) => atMs + ms),
-    ...dice.delays(dice.one([0, ROUNDS]), 100, forMs).map((ms) => atMs + forMs - ms),
-    ...dice.delays(dice.one([0, ROUNDS]), 10, nearMs).map((ms) => atMs + forMs + ms),
+  const during = [
+    ...dice.delays(ROUNDS, 10, plan.removalMs),
+    ...dice.delays(dice.one([0, ROUNDS]), 100, forMs).map((ms) => forMs - ms),
   ]
-  return { steps: [...faults, ...times.flatMap((ms) => calls(dice, plan, cast, ms))], forMs }
+  const around = [
+    ...dice.delays(ROUNDS, 1, nearMs).map((ms) => -ms),
+    ...dice.delays(dice.one([0, ROUNDS]), 10, nearMs).map((ms) => forMs + ms),
+  ]
+  const called = dice.chance(ONE_SIDED) ? [other] : undefined
+  const load = [
+    ...during.flatMap((ms) => calls(dice, plan, cast, atMs + ms, called)),
+    ...around.flatMap((ms) => calls(dice, plan, cast, atMs + ms)),
+  ]
+  return { steps: [...faults, ...load], forMs }
 }
 
 function outage(dice: Dice, plan: TargetedPlan, cast: Cast, period: Period): readonly Step[] {

@@ -7,10 +7,11 @@ import { namedIn, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { generateScenario } from '../../../sim/search/scenarios.ts'
 
+const entry = new URL('../play/backend.mjs', import.meta.url)
 const application = {
   calls: ['a', 'b'],
   call: () => true,
-  backends: { db: { entry: 'db.js', crashes: true }, cache: { entry: 'cache.js' } },
+  backends: { db: { entry, crashes: true }, cache: { entry } },
 }
 
 function generate(options) {
@@ -23,8 +24,8 @@ const kindsOf = (steps) => [...new Set(steps.map((step) => (step.reset ? 'reset'
 
 // The hashes come from release 0.5. Other scenarios could fail tests that users have seen pass.
 it.each([
-  [undefined, 'HASH0'],
-  ['thorough', 'HASH1'],
+  [undefined, '57d3729fac525cf0'],
+  ['thorough', '343c8b084425ff9b'],
 ])('The scenarios of faults: %s do not change', (faults, hash) => {
   const text = generate({ faults }).map(scenarioText).join('')
   expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe(hash)
@@ -56,7 +57,7 @@ describe("faults: 'harsh'", () => {
 
   it('has outages of minutes, and allows as long for the recovery', () => {
     const long = scenarios.filter(({ calmMs }) => calmMs !== undefined)
-    expect(long).toHaveLength(12)
+    expect(long).toHaveLength(11)
     expect(Math.max(...long.map(({ calmMs }) => calmMs))).toBeGreaterThan(180_000)
     for (const scenario of long) {
       const [first, last] = scenario.steps.filter((step) => !['call', 'leap', 'disconnect'].includes(step.do) && !(step.host === 'db' && step.do !== 'pause'))
