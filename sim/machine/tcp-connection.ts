@@ -134,7 +134,14 @@ export class TcpConnection {
   /** The other end while it has a stall, which ends on arrival here: the confirmation may come after a failure that the data causes. */
   #stalledPeer: TcpConnection | undefined
 
-  constructor(stack: Stack, user: TcpUser, local: Address, remote: Address, id: number, accept?: (connection: TcpConnection) => void) {
+  constructor(
+    stack: Stack,
+    user: TcpUser,
+    local: Address,
+    remote: Address,
+    id: number,
+    accept?: (connection: TcpConnection) => void,
+  ) {
     this.#stack = stack
     this.user = user
     this.local = local
@@ -253,9 +260,14 @@ export class TcpConnection {
     if (!this.#isOpen || this.#isOver || this.#isLoopback) return false
     const { scheduler, peerOf } = this.#stack.surroundings
     const peer = peerOf(this)
-    if (peer !== undefined) scheduler.schedule(new HostCall(peer.#stack.surroundings.name, () => peer.#fail('ECONNRESET')), this.#nowMs + SEVERED_MS)
+    if (peer !== undefined)
+      scheduler.schedule(
+        new HostCall(peer.#stack.surroundings.name, () => peer.#fail('ECONNRESET')),
+        this.#nowMs + SEVERED_MS,
+      )
     // An RST could overtake data in flight. The reply to that data gets one instead.
-    if (this.#sent.length === 0) this.#stack.send(this.local, this.remote, { flags: RST, id: this.id, number: 0, confirmed: 0 })
+    if (this.#sent.length === 0)
+      this.#stack.send(this.local, this.remote, { flags: RST, id: this.id, number: 0, confirmed: 0 })
     this.#fail('ECONNRESET')
     return true
   }
@@ -422,7 +434,9 @@ export class TcpConnection {
     segment.isAgain = sentMs > 0
     segment.sentMs = this.#stack.surroundings.scheduler.nowMs
     const header = { flags, id: this.id, number, confirmed: this.#expected }
-    return this.#stack.send(this.local, this.remote, header, bytes, () => this.#fail(this.#isOpen ? 'ECONNRESET' : 'ECONNREFUSED'))
+    return this.#stack.send(this.local, this.remote, header, bytes, () =>
+      this.#fail(this.#isOpen ? 'ECONNRESET' : 'ECONNREFUSED'),
+    )
   }
 
   /** The other side has all segments before this number. `isAll` says that it had nothing else to say. */
@@ -436,7 +450,8 @@ export class TcpConnection {
     this.#arrived(upTo)
     const { nowMs } = this.#stack.surroundings.scheduler
     const newest = this.#sent.findLast(({ number }) => number < upTo) as Segment
-    if (!newest.isAgain) this.#tripMs = 0.875 * (this.#tripMs ?? nowMs - newest.sentMs) + 0.125 * (nowMs - newest.sentMs)
+    if (!newest.isAgain)
+      this.#tripMs = 0.875 * (this.#tripMs ?? nowMs - newest.sentMs) + 0.125 * (nowMs - newest.sentMs)
     const before = this.#sent.length
     for (const { number, bytes } of this.#sent) if (number < upTo) this.#unsentBytes -= bytes.length
     this.#sent = this.#sent.filter(({ number }) => number >= upTo)
@@ -486,7 +501,11 @@ export class TcpConnection {
     const missing = this.#sent.find(({ number, bytes }) => isConnecting || (bytes.length > 0 && number >= arrived))
     if (missing === undefined || this.#nowMs - missing.queuedMs < STALL_MS) return
     const { number, bytes, queuedMs: sinceMs } = missing
-    this.#stall = { number, length: bytes.length, end: watch.stalled(this.#ends, { of: isConnecting ? 'connect' : 'send', sinceMs, bytes }) }
+    this.#stall = {
+      number,
+      length: bytes.length,
+      end: watch.stalled(this.#ends, { of: isConnecting ? 'connect' : 'send', sinceMs, bytes }),
+    }
     if (peer !== undefined) peer.#stalledPeer = this
   }
 
@@ -502,7 +521,8 @@ export class TcpConnection {
 
   /** Data has waited for the process here until now. */
   #waited(stall: Stall): void {
-    if (this.#nowMs - stall.sinceMs >= STALL_MS) this.#stack.surroundings.watch?.stalled(this.#ends, stall)('delivered', 0)
+    if (this.#nowMs - stall.sinceMs >= STALL_MS)
+      this.#stack.surroundings.watch?.stalled(this.#ends, stall)('delivered', 0)
   }
 
   #fail(code: string): void {

@@ -68,9 +68,9 @@ export type SearchFaults = 'thorough' | 'harsh' | readonly (SearchFault | 'thoro
 
 /** The kinds under which these faults are counted, in the same order. A leave, a new host and the harsh kinds have none. */
 export function faultKinds(faults: readonly SearchFault[]): readonly FaultKind[] {
-  const kinds = faults.filter(isPropertyFault).flatMap((fault) =>
-    fault === 'leave' || fault === 'add' ? [] : fault === 'partition' ? 'cut' : fault,
-  )
+  const kinds = faults
+    .filter(isPropertyFault)
+    .flatMap((fault) => (fault === 'leave' || fault === 'add' ? [] : fault === 'partition' ? 'cut' : fault))
   return [...new Set(kinds)]
 }
 
@@ -111,7 +111,9 @@ export interface DrawConstraints {
 export type Constraints = Omit<DrawConstraints, 'faults'> & { readonly faults?: readonly PropertyFault[] | undefined }
 
 /** Those of a swarm, whose `faults` may also be harsh. */
-export type SearchConstraints = Omit<DrawConstraints, 'faults'> & { readonly faults?: readonly SearchFault[] | undefined }
+export type SearchConstraints = Omit<DrawConstraints, 'faults'> & {
+  readonly faults?: readonly SearchFault[] | undefined
+}
 
 const members = number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })
 

@@ -188,7 +188,10 @@ function stop(how: 'crash' | 'exit' | 'vanish' | 'leave'): Outage {
   }
 }
 
-export function partition(groups: readonly (readonly string[])[], { atMs, forMs }: Omit<Period, 'host'>): readonly Step[] {
+export function partition(
+  groups: readonly (readonly string[])[],
+  { atMs, forMs }: Omit<Period, 'host'>,
+): readonly Step[] {
   return [
     { atMs, do: 'partition', groups },
     { atMs: atMs + forMs, do: 'heal' },

@@ -11,7 +11,15 @@ import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import { type Application, assemble } from './assemble.ts'
 import { chainable, drawChain } from './chain.ts'
-import { HARSH_FAULTS, includesSet, isPropertyFault, PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from './constraints.ts'
+import {
+  HARSH_FAULTS,
+  includesSet,
+  isPropertyFault,
+  PROPERTY_FAULTS,
+  type PropertyFault,
+  type SearchFault,
+  THOROUGH_FAULTS,
+} from './constraints.ts'
 import { Dice } from './dice.ts'
 import { drawClock, linkFaults } from './environment.ts'
 import { backendFaults, resets } from './harsh/connections.ts'
@@ -93,7 +101,11 @@ function completed({ plan, steps: main, calmMs }: Draft, target: Target): Scenar
   const steps = [...incidents, ...seedThatRuns(whole, incidents)]
   if (network !== undefined) steps.push({ atMs: whole.lengthMs, do: 'heal' })
   const hasCalls = main.some((step) => step.do === 'call')
-  return assemble(whole, { network, ...faultyMachines(plan), calmMs, steps }, hasCalls ? { ...target, calls: [] } : target)
+  return assemble(
+    whole,
+    { network, ...faultyMachines(plan), calmMs, steps },
+    hasCalls ? { ...target, calls: [] } : target,
+  )
 }
 
 /** The first seed of a default search is a long one. */
@@ -117,7 +129,10 @@ function harshFaults(full: TargetedPlan, cast: Cast, { faults, without }: Target
   const steps = outage?.steps ?? (hasEpisodes ? drawEpisodes(full, cast) : [])
   if (steps.length === 0) return undefined
   const plan = { ...full, lengthMs: Math.min(full.latestStartMs, endMs({ steps })) }
-  const others = randomIncidents(plan, THOROUGH_FAULTS.filter((fault) => !CLOCK_FAULTS.includes(fault)))
+  const others = randomIncidents(
+    plan,
+    THOROUGH_FAULTS.filter((fault) => !CLOCK_FAULTS.includes(fault)),
+  )
   return { plan, steps: [...omitting(without, steps), ...others], calmMs: outage?.forMs }
 }
 

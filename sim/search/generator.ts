@@ -1,5 +1,13 @@
 /** Which generator turns a seed into a scenario. */
-import { BETWEEN_MEMBERS, HARSH_FAULTS, includesSet, isPropertyFault, type SearchConstraints, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
+import {
+  BETWEEN_MEMBERS,
+  HARSH_FAULTS,
+  includesSet,
+  isPropertyFault,
+  type SearchConstraints,
+  type SearchFault,
+  THOROUGH_FAULTS,
+} from '../scenario/constraints.ts'
 import { Dice } from '../scenario/dice.ts'
 import { drawScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
@@ -38,7 +46,11 @@ export function targetedWithin(
 ): Scenario {
   const { calls = [], clients, faults = [...COMMON_FAULTS, 'leave', 'add'], namesakes = true } = constraints
   const { lengthAtMostMs, moments, sealed } = constraints
-  const { members, settings, silentPorts } = drawScenario(seed, { ...constraints, faults: constraints.faults?.filter(isPropertyFault), calls })
+  const { members, settings, silentPorts } = drawScenario(seed, {
+    ...constraints,
+    faults: constraints.faults?.filter(isPropertyFault),
+    calls,
+  })
   const possible = faults.filter((fault) => members > 1 || !BETWEEN_MEMBERS.includes(fault))
   const property = resolveProperty<unknown, unknown>({
     members,

@@ -35,7 +35,11 @@ export function backendFaults(plan: TargetedPlan, cast: Cast, scenario: Scenario
     const dice = new Dice(plan.seed, 'backend faults', host)
     const steps: Step[] = []
     if (dice.chance(STALLED)) {
-      const period = { host, atMs: someRequest(dice, plan, scenario).atMs, forMs: dice.delay(REQUEST_MS, plan.removalMs) }
+      const period = {
+        host,
+        atMs: someRequest(dice, plan, scenario).atMs,
+        forMs: dice.delay(REQUEST_MS, plan.removalMs),
+      }
       steps.push(...transient(dice, dice.one(['pause', 'cut', 'hold']), period, allHosts(plan, cast)))
     }
     if (crashes && dice.chance(POWER_LOSS)) {

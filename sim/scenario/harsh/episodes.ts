@@ -84,7 +84,8 @@ class Episodes {
     const departure = { atMs, subject, victims: this.#hosts, noticed: isNoticed ? removal : undefined }
     // Peers do not react to a brief crash before the restart.
     const meanwhile = isLong || cause === 'leave' ? this.#reaction(departure) : []
-    const backMs = Math.max(atMs + (isLong ? plan.removalMs : 0), endMs({ steps: meanwhile })) + dice.delay(10, reactionMs)
+    const backMs =
+      Math.max(atMs + (isLong ? plan.removalMs : 0), endMs({ steps: meanwhile })) + dice.delay(10, reactionMs)
 
     const rejoin = { event: 'join', withinMs: isStop(cause) ? reactionMs : 10 * reactionMs }
     const arrival = {
@@ -131,7 +132,10 @@ class Episodes {
     const timed: readonly Step[] = isStop(fault)
       ? [{ atMs, do: fault, host }]
       : transient(dice, fault, { host, atMs, forMs }, this.#hosts)
-    const steps = following(change, timed.flatMap((step) => this.#sometimesAimed(step)))
+    const steps = following(
+      change,
+      timed.flatMap((step) => this.#sometimesAimed(step)),
+    )
     if (!isStop(fault) || isFinal) return steps
     return [...steps, { atMs: endMs({ steps }) + dice.delay(10, this.#reactionMs), do: 'restart', host }]
   }
@@ -150,6 +154,8 @@ class Episodes {
 /** Anchors steps whose times count from a change. */
 function following({ atMs, noticed }: Change, steps: readonly Step[]): readonly Step[] {
   return steps.map((step) =>
-    noticed === undefined ? { ...step, atMs: atMs + step.atMs } : { ...step, atMs, upon: { ...noticed, delayMs: step.atMs } },
+    noticed === undefined
+      ? { ...step, atMs: atMs + step.atMs }
+      : { ...step, atMs, upon: { ...noticed, delayMs: step.atMs } },
   )
 }

@@ -50,7 +50,12 @@ function outage(dice: Dice, plan: TargetedPlan, cast: Cast, period: Period): rea
   if (plan.members > 1 && dice.chance(SPLIT)) return partition(drawGroups(dice, period.host, plan), period)
   const hosts = allHosts(plan, cast)
   if (cast.backends.length > 0 && dice.chance(OF_BACKEND)) {
-    return transient(dice, dice.one(['partition', 'cut', 'pause']), { ...period, host: dice.one(cast.backends).name }, hosts)
+    return transient(
+      dice,
+      dice.one(['partition', 'cut', 'pause']),
+      { ...period, host: dice.one(cast.backends).name },
+      hosts,
+    )
   }
   const fault = dice.one(['cut', 'pause', 'crash'] as const)
   if (fault !== 'crash') return transient(dice, fault, period, hosts)

@@ -62,7 +62,9 @@ export function calls(
   hosts?: readonly string[],
 ): readonly Step[] {
   if (payloads.length === 0 || atMs < 0) return []
-  return hosts?.map((host) => ({ atMs, do: 'call', host, with: dice.one(payloads) })) ?? round(dice, plan, atMs, payloads)
+  return (
+    hosts?.map((host) => ({ atMs, do: 'call', host, with: dice.one(payloads) })) ?? round(dice, plan, atMs, payloads)
+  )
 }
 
 const COUNTED_AS: Readonly<Partial<Record<Step['do'], FaultKind>>> = {

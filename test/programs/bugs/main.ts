@@ -1,5 +1,5 @@
 /**
- * Scores the search of `checkProperty`: `node dist/test/programs/bugs/main.js [--faults default] [--seeds 1,101] [SERVICE...]`.
+ * Scores the search of `checkProperty`: `node dist/test/programs/bugs/main.js [--faults harsh|default] [--seeds 1,101] [SERVICE...]`.
  * It searches for each bug from each starting seed, and fails if a correct version does not pass.
  */
 import { mkdtempSync, rmSync } from 'node:fs'

@@ -46,7 +46,11 @@ it("A step can wait for what the event's handler does", async () => {
 })
 
 it('A trigger is described and validated', () => {
-  const scenario = (trigger) => ({ seed: 1, members: 3, steps: [{ atMs: 3000, do: 'leave', host: 'm1', upon: trigger }] })
+  const scenario = (trigger) => ({
+    seed: 1,
+    members: 3,
+    steps: [{ atMs: 3000, do: 'leave', host: 'm1', upon: trigger }],
+  })
   expect(describeScenario(scenario(upon))).toContain(
     '37 ms after the first leave event on or about m1 between 3 s and 23 s, m1 leaves.',
   )

@@ -17,13 +17,19 @@ export function options(buggy) {
     finally: {
       'every upstream is a member': (sim) => {
         for (const [host, { upstreams }] of sim.services)
-          for (const name of upstreams.keys()) assert.ok(sim.cluster(host).member(name), `${host} still routes to ${name}`)
+          for (const name of upstreams.keys())
+            assert.ok(sim.cluster(host).member(name), `${host} still routes to ${name}`)
       },
     },
   }
 }
 
-export const proof = { seed: 1, members: 3, calmMs: 2000, steps: [
-  { atMs: 4000, do: 'restart', host: 'm2' },
-  { atMs: 4080, do: 'leave', host: 'm2' },
-] }
+export const proof = {
+  seed: 1,
+  members: 3,
+  calmMs: 2000,
+  steps: [
+    { atMs: 4000, do: 'restart', host: 'm2' },
+    { atMs: 4080, do: 'leave', host: 'm2' },
+  ],
+}

@@ -5,9 +5,11 @@ import assert from 'node:assert/strict'
 export function options(buggy) {
   let revived
   return {
-    onSimulation: () => { revived = [] },
+    onSimulation: () => {
+      revived = []
+    },
     service: ({ name, cluster }) => {
-      const tokens = new Set()
+      const tokens = new Set<string>()
       const tombstones = new Map() // token -> rounds since it was revoked
       const audit = new Set() // for the test alone: what this process has seen revoked
       let count = 0
@@ -16,14 +18,18 @@ export function options(buggy) {
         audit.add(token)
         tombstones.set(token, Math.max(age, tombstones.get(token) ?? 0))
       }
-      const share = () => cluster.peers().forEach((peer) => cluster.send(peer.name, { live: [...tokens], dead: [...tombstones] }))
+      const share = () =>
+        cluster.peers().forEach((peer) => cluster.send(peer.name, { live: [...tokens], dead: [...tombstones] }))
       cluster.on('message', ({ data }) => {
         for (const [token, age] of data.dead) revoke(token, age)
         for (const token of data.live) if (!tombstones.has(token)) tokens.add(token)
         for (const token of tokens) if (audit.has(token)) revived.push(`${token} on ${name}`)
       })
       setInterval(() => {
-        for (const [token, age] of tombstones) buggy && age >= 15 ? tombstones.delete(token) : tombstones.set(token, age + 1)
+        for (const [token, age] of tombstones) {
+          if (buggy && age >= 15) tombstones.delete(token)
+          else tombstones.set(token, age + 1)
+        }
         share()
       }, 2000)
       return {
@@ -36,13 +42,20 @@ export function options(buggy) {
     },
     calls: ['rotate'],
     call: (service) => service.rotate(),
-    invariants: { 'a revoked token stays revoked': () => assert.ok(revived.length === 0, `valid again: ${revived[0]}`) },
+    invariants: {
+      'a revoked token stays revoked': () => assert.ok(revived.length === 0, `valid again: ${revived[0]}`),
+    },
   }
 }
 
-export const proof = { seed: 1, members: 3, calmMs: 5000, steps: [
-  { atMs: 3000, do: 'call', host: 'm0', with: 'rotate' },
-  { atMs: 4000, do: 'partition', groups: [['m2']] },
-  { atMs: 5000, do: 'call', host: 'm0', with: 'rotate' },
-  { atMs: 40000, do: 'heal' },
-] }
+export const proof = {
+  seed: 1,
+  members: 3,
+  calmMs: 5000,
+  steps: [
+    { atMs: 3000, do: 'call', host: 'm0', with: 'rotate' },
+    { atMs: 4000, do: 'partition', groups: [['m2']] },
+    { atMs: 5000, do: 'call', host: 'm0', with: 'rotate' },
+    { atMs: 40000, do: 'heal' },
+  ],
+}

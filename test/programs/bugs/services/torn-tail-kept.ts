@@ -4,7 +4,13 @@ import assert from 'node:assert/strict'
 import fs from 'node:fs'
 import { promisify } from 'node:util'
 
-const idOf = (line) => { try { return [JSON.parse(line).id] } catch { return [] } }
+const idOf = (line) => {
+  try {
+    return [JSON.parse(line).id]
+  } catch {
+    return []
+  }
+}
 export function options(buggy) {
   return {
     service: ({ cluster }) => {
@@ -31,16 +37,21 @@ export function options(buggy) {
       'every acknowledged event is read back': async (sim, calls) => {
         for (const name of sim.hosts) sim.restart(name)
         await sim.runUntil(() => sim.hosts.every((name) => sim.services.has(name)), { withinMs: 60_000 })
-        for (const { host, answer } of calls) if (answer) assert.ok(sim.service(host).loaded.has(answer), `event ${answer} is lost`)
+        for (const { host, answer } of calls)
+          if (answer) assert.ok(sim.service(host).loaded.has(answer), `event ${answer} is lost`)
       },
     },
   }
 }
 
 const all = (step) => ['m0', 'm1', 'm2'].map((host) => ({ ...step, host }))
-export const proof = { seed: 1, members: 3, steps: [
-  ...all({ atMs: 2900, do: 'vanish', after: { moment: 'write', count: 1, withinMs: 1000 } }),
-  ...all({ atMs: 3000, do: 'call', with: 'record' }),
-  ...all({ atMs: 4000, do: 'restart' }),
-  ...all({ atMs: 6000, do: 'call', with: 'record' }),
-] }
+export const proof = {
+  seed: 1,
+  members: 3,
+  steps: [
+    ...all({ atMs: 2900, do: 'vanish', after: { moment: 'write', count: 1, withinMs: 1000 } }),
+    ...all({ atMs: 3000, do: 'call', with: 'record' }),
+    ...all({ atMs: 4000, do: 'restart' }),
+    ...all({ atMs: 6000, do: 'call', with: 'record' }),
+  ],
+}

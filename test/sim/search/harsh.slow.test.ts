@@ -20,7 +20,7 @@ function generate(options) {
 }
 
 const stepsOf = (scenarios) => scenarios.flatMap(({ steps }) => steps)
-const kindsOf = (steps) => [...new Set(steps.map((step) => (step.reset ? 'reset' : step.do)))].sort().join(' ')
+const kindsOf = (steps) => [...new Set<string>(steps.map((step) => (step.reset ? 'reset' : step.do)))].sort().join(' ')
 
 // The hashes come from release 0.5. Other scenarios could fail tests that users have seen pass.
 it.each([
@@ -60,7 +60,9 @@ describe("faults: 'harsh'", () => {
     expect(long).toHaveLength(11)
     expect(Math.max(...long.map(({ calmMs }) => calmMs))).toBeGreaterThan(180_000)
     for (const scenario of long) {
-      const [first, last] = scenario.steps.filter((step) => !['call', 'leap', 'disconnect'].includes(step.do) && !(step.host === 'db' && step.do !== 'pause'))
+      const [first, last] = scenario.steps.filter(
+        (step) => !['call', 'leap', 'disconnect'].includes(step.do) && !(step.host === 'db' && step.do !== 'pause'),
+      )
       expect(first.forMs ?? last.atMs - first.atMs).toBe(scenario.calmMs)
     }
   })
@@ -76,7 +78,9 @@ describe("faults: 'harsh'", () => {
 
   it.each([0, 9001])('begins no fault after a lengthAtMostMs of %i', (lengthAtMostMs) => {
     const all = stepsOf(generate({ lengthAtMostMs, backends: { cache: application.backends.cache } }))
-    expect(all.filter((step) => step.atMs > lengthAtMostMs && !['call', 'heal', 'restart'].includes(step.do))).toEqual([])
+    expect(all.filter((step) => step.atMs > lengthAtMostMs && !['call', 'heal', 'restart'].includes(step.do))).toEqual(
+      [],
+    )
   })
 
   it.each([true, false])('reaches a swarm (isProperty: %s)', (isProperty) => {
