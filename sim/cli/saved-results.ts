@@ -93,7 +93,14 @@ function byName(check: Check): Check {
 }
 
 const EXERCISED = including({
-  calls: ifPresent(including({ made: count, succeeded: count, error: ifPresent(text), unsettled: ifPresent(including({ count, example: text })) })),
+  calls: ifPresent(
+    including({
+      made: count,
+      succeeded: count,
+      error: ifPresent(text),
+      unsettled: ifPresent(including({ count, example: text })),
+    }),
+  ),
   sometimes: valuesOfType('number'),
   hints: valuesOfType('string'),
   addresses: valuesOfType('boolean'),

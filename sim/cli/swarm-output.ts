@@ -97,7 +97,16 @@ function serviceVerdict({ kinds, unproven, exercised }: Tally): readonly string[
     ...told('Made a difference', ({ changed }) => changed > 0),
     ...told('Made no difference', ({ worlds, changed }) => worlds > 0 && changed === 0),
     ...told('Never happened', ({ worlds }) => worlds === 0),
-    ...(exercised === undefined ? [] : [...extentLines(exercised), ...untriedLines(exercised, kinds.filter(({ worlds }) => worlds === 0).map(({ kind }) => kind)), ...warningLines(exercised)]),
+    ...(exercised === undefined
+      ? []
+      : [
+          ...extentLines(exercised),
+          ...untriedLines(
+            exercised,
+            kinds.filter(({ worlds }) => worlds === 0).map(({ kind }) => kind),
+          ),
+          ...warningLines(exercised),
+        ]),
     ...(unproven.length > 0 ? unproven.map((text) => `NOT PROVEN: ${text}.`) : ['Passed.']),
   ]
 }

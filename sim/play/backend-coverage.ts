@@ -31,10 +31,18 @@ const FAULT_OF_STEP: Readonly<Partial<Record<Step['do'], PropertyFault>>> = {
 }
 
 /** Only members have the last ones. */
-const HOST_FAULTS: readonly PropertyFault[] = [...Object.values(FAULT_OF_STEP), 'clock-offset', 'new-address', 'readdressed']
+const HOST_FAULTS: readonly PropertyFault[] = [
+  ...Object.values(FAULT_OF_STEP),
+  'clock-offset',
+  'new-address',
+  'readdressed',
+]
 
 /** By name. */
-export function backendCoverage<S, M>({ options, sim: { history } }: Run<S, M>): Readonly<Record<string, BackendCoverage>> {
+export function backendCoverage<S, M>({
+  options,
+  sim: { history },
+}: Run<S, M>): Readonly<Record<string, BackendCoverage>> {
   return Object.fromEntries(
     (applicationOf(options).backends ?? []).map(({ name, crashes }) => {
       const steps = history.steps.filter((step) => namedIn(step).some(({ host }) => host === name))

@@ -11,7 +11,10 @@ export interface ConditionOptions<S = undefined, M = unknown, D = unknown, P = u
   /** Named conditions that must hold once the cluster has recovered. Each returns a boolean or uses assertions, and may be async. */
   readonly finally?:
     | Readonly<
-        Record<string, (sim: Simulation<S, M, D, P>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>>
+        Record<
+          string,
+          (sim: Simulation<S, M, D, P>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>
+        >
       >
     | undefined
   /** Named conditions that must return true after some event of at least one run. Each is synchronous; throwing counts as false. */

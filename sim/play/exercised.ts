@@ -65,7 +65,8 @@ export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
 
 function reachedStep<S, M>(kind: Step['do'], { scenario, report, sim }: Run<S, M>): boolean {
   // A step that waits may never be carried out. For a program, the history has a leave as a signal.
-  const wasDone = sim.history.steps.some((step) => step.do === kind) || (kind === 'leave' && sim.history.signals.length > 0)
+  const wasDone =
+    sim.history.steps.some((step) => step.do === kind) || (kind === 'leave' && sim.history.signals.length > 0)
   return scenario.steps.some((step) => step.do === kind && (isTimed(step) ? step.atMs <= report.endedAtMs : wasDone))
 }
 
@@ -144,7 +145,10 @@ export function untriedFaults({ faults = PROPERTY_FAULTS }: Exercised): readonly
 }
 
 /** By backend: the faults that only other hosts met. */
-export function sparedFaults({ backends = {}, faults = [] }: Exercised): Readonly<Record<string, readonly PropertyFault[]>> {
+export function sparedFaults({
+  backends = {},
+  faults = [],
+}: Exercised): Readonly<Record<string, readonly PropertyFault[]>> {
   return Object.fromEntries(Object.entries(backends).map(([name, backend]) => [name, sparedOf(backend, faults)]))
 }
 
@@ -152,7 +156,8 @@ export function sparedFaults({ backends = {}, faults = [] }: Exercised): Readonl
 export function extentLines(exercised: Exercised): readonly string[] {
   const { longestOutageMs: outageMs = 0, runsWithBrokenConnection: broken, addresses } = exercised
   const lines = outageMs === 0 ? [] : [`Longest outage: ${durationText(outageMs)}.`]
-  if (broken !== undefined && Object.values(addresses).includes(true)) lines.push(`A TCP connection broke in ${counted(broken, 'run')}.`)
+  if (broken !== undefined && Object.values(addresses).includes(true))
+    lines.push(`A TCP connection broke in ${counted(broken, 'run')}.`)
   for (const [name, faults] of Object.entries(sparedFaults(exercised))) {
     if (faults.length > 0) lines.push(`The backend ${name} was spared: ${faults.join(', ')}.`)
   }
@@ -192,5 +197,7 @@ function powerLines({ faults, wroteToDisk, backends = {} }: Exercised): readonly
 function unsettledLines({ calls }: Exercised): readonly string[] {
   if (calls?.unsettled === undefined) return []
   const { count, example } = calls.unsettled
-  return [`${counted(count, 'call')} never settled, such as ${example}. Add any finally condition to make that a failure with a report.`]
+  return [
+    `${counted(count, 'call')} never settled, such as ${example}. Add any finally condition to make that a failure with a report.`,
+  ]
 }

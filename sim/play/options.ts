@@ -39,7 +39,10 @@ export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknow
 }
 
 /** {@link PlayOptions} whose conditions may use assertions. */
-export type RunOptions<S = undefined, M = unknown, D = unknown, P = unknown> = Omit<PlayOptions<S, M, D, P>, keyof ConditionOptions> &
+export type RunOptions<S = undefined, M = unknown, D = unknown, P = unknown> = Omit<
+  PlayOptions<S, M, D, P>,
+  keyof ConditionOptions
+> &
   ConditionOptions<S, M, D, P>
 
 /** Key: name. Of `invariants` and `finally`. */

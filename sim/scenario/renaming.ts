@@ -15,21 +15,30 @@ export function withNames(scenario: Scenario, given: readonly string[] | undefin
 }
 
 /** With the hosts renamed or removed in the fields that have an entry by host. */
-export function withHostKeys(scenario: InternalScenario, renamed: (host: string) => string | undefined): InternalScenario {
+export function withHostKeys(
+  scenario: InternalScenario,
+  renamed: (host: string) => string | undefined,
+): InternalScenario {
   const { options, clocks, startMs, internal } = scenario
   const renamedAll = (hosts: readonly string[] = []): readonly string[] | undefined => {
     const left = hosts.flatMap((host) => renamed(host) ?? [])
     return left.length === 0 ? undefined : left
   }
   return {
-    ...scenario, options: withKeys(options, renamed), clocks: withKeys(clocks, renamed), ...(startMs && { startMs: withKeys(startMs, renamed) }),
-    ...(internal && { internal: { ...internal, foreign: renamedAll(internal.foreign), site: renamedAll(internal.site) } }),
+    ...scenario,
+    options: withKeys(options, renamed),
+    clocks: withKeys(clocks, renamed),
+    ...(startMs && { startMs: withKeys(startMs, renamed) }),
+    ...(internal && {
+      internal: { ...internal, foreign: renamedAll(internal.foreign), site: renamedAll(internal.site) },
+    }),
   }
 }
 
 /** With the keys renamed or removed; undefined if none is left. */
 function withKeys<Value>(
-  byHost: Readonly<Record<string, Value>> | undefined, renamed: (host: string) => string | undefined,
+  byHost: Readonly<Record<string, Value>> | undefined,
+  renamed: (host: string) => string | undefined,
 ): Readonly<Record<string, Value>> | undefined {
   const kept = Object.entries(byHost ?? {}).flatMap(([host, value]) => {
     const name = renamed(host)
@@ -37,4 +46,3 @@ function withKeys<Value>(
   })
   return kept.length === 0 ? undefined : Object.fromEntries(kept)
 }
-

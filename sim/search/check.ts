@@ -34,7 +34,14 @@ import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
  * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if no call succeeded or a `sometimes` condition never held.
  * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid, or `SIMULATION_START` if a program cannot load.
  */
-export async function checkProperty<S = undefined, M = unknown, Use extends string = 'call', C = JsonData, D = unknown, P = unknown>(
+export async function checkProperty<
+  S = undefined,
+  M = unknown,
+  Use extends string = 'call',
+  C = JsonData,
+  D = unknown,
+  P = unknown,
+>(
   options: PropertyOptions<S, M, CallOrStub<Use, SearchFaults, readonly PropertyFault[]>, C, D, P> = {},
 ): Promise<PropertyCoverage> {
   const resolved = resolveProperty(options as PropertyOptions<S, M, SearchFaults>)

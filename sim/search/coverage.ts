@@ -99,7 +99,12 @@ export class Coverage<S, M> implements PropertyCoverage {
         lines.push(`  ${label} ${JSON.stringify(name)}: ${counted(runs, 'run')}`)
     }
     if (this.calls.made > 0) lines.push(`  ${counted(this.calls.made, 'call')}, ${this.calls.succeeded} succeeded`)
-    return [...lines, ...extentLines(this.#exercised), ...untriedLines(this.#exercised, [...this.#countedFaults]), ...warningLines(this.#exercised)].join('\n')
+    return [
+      ...lines,
+      ...extentLines(this.#exercised),
+      ...untriedLines(this.#exercised, [...this.#countedFaults]),
+      ...warningLines(this.#exercised),
+    ].join('\n')
   }
 
   #exercise(more: Exercised): void {

@@ -13,7 +13,11 @@ const SHORT_CALM = 1 / 6
  * A failure is always that of a run which `play` repeats exactly. If a final condition needed a long fault-free phase
  * to be judged, the result's scenario has that phase.
  */
-export async function examine<S, M>(scenario: Scenario, options: RunOptions<S, M>, lingerMs: number = LINGER_MS): Promise<Run<S, M>> {
+export async function examine<S, M>(
+  scenario: Scenario,
+  options: RunOptions<S, M>,
+  lingerMs: number = LINGER_MS,
+): Promise<Run<S, M>> {
   // Few services need the long fault-free phase that follows a long outage, so it is played only to confirm a failure.
   const { calmMs, ...hurried } = scenario
   if (calmMs !== undefined) {
@@ -21,7 +25,9 @@ export async function examine<S, M>(scenario: Scenario, options: RunOptions<S, M
     return run.report.outcome.ok ? run : runScenario(scenario, options, { lingerMs })
   }
   const testsUserCode = (options.service ?? options.invariants ?? options.finally) !== undefined
-  const run = await (testsUserCode && isShortSeed(scenario.seed) ? runBriefly : runScenario)(scenario, options, { lingerMs })
+  const run = await (testsUserCode && isShortSeed(scenario.seed) ? runBriefly : runScenario)(scenario, options, {
+    lingerMs,
+  })
   return (await retryWithLongCalm(run)) ?? run
 }
 
@@ -29,7 +35,11 @@ export async function examine<S, M>(scenario: Scenario, options: RunOptions<S, M
  * Ends soon after the members agree, unless a `sometimes` condition has yet to hold. A slow service may still be
  * recovering then, so a run that was cut short and failed is repeated in full.
  */
-async function runBriefly<S, M>(scenario: Scenario, options: RunOptions<S, M>, ending: Ending<S, M>): Promise<Run<S, M>> {
+async function runBriefly<S, M>(
+  scenario: Scenario,
+  options: RunOptions<S, M>,
+  ending: Ending<S, M>,
+): Promise<Run<S, M>> {
   let wasCutShort = false
   const calmLength: CalmLength<S, M> = (fullMs, { occurred }) => {
     wasCutShort = Object.keys(options.sometimes ?? {}).every((name) => occurred.has(name))

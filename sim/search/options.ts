@@ -103,7 +103,9 @@ export const DEFAULTS = {
 type Defaulted = 'seed' | 'membersAtLeast' | 'membersAtMost' | 'profiles' | 'runs' | 'shrinkRuns'
 
 /** Valid options, with their defaults. */
-export type Property<S, M> = PropertyOptions<S, M, readonly SearchFault[]> & { readonly faults: readonly SearchFault[] } & {
+export type Property<S, M> = PropertyOptions<S, M, readonly SearchFault[]> & {
+  readonly faults: readonly SearchFault[]
+} & {
   readonly [Name in Defaulted]: NonNullable<PropertyOptions[Name]>
 } & { readonly memberNames?: readonly string[] | undefined }
 
@@ -126,7 +128,9 @@ function countOf(members: PropertyOptions['members']): number | undefined {
 export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   ...PLAY_FIELDS,
   ...CONSTRAINT_FIELDS,
-  faults: optional(arrayOf(oneOf([...SEARCH_FAULTS, ...FAULT_SETS.keys()]), 'kinds of faults, or "thorough" or "harsh"')),
+  faults: optional(
+    arrayOf(oneOf([...SEARCH_FAULTS, ...FAULT_SETS.keys()]), 'kinds of faults, or "thorough" or "harsh"'),
+  ),
   members: optional(membersCheck),
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
@@ -161,7 +165,8 @@ export function resolveProperty<S, M>(
     ...options,
     memberNames: typeof options.members === 'object' ? options.members : undefined,
     membersAtMost,
-    membersAtLeast: countOf(options.members) ?? options.membersAtLeast ?? Math.min(DEFAULTS.membersAtLeast, membersAtMost),
+    membersAtLeast:
+      countOf(options.members) ?? options.membersAtLeast ?? Math.min(DEFAULTS.membersAtLeast, membersAtMost),
     seed: options.seed ?? DEFAULTS.seed,
     faults: kindsOf(options.faults ?? DEFAULTS.faults, membersAtMost),
     profiles: options.profiles ?? DEFAULTS.profiles,

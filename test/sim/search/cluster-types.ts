@@ -41,7 +41,10 @@ void checkProperty({
 })
 void checkProperty({ service: ({ cluster }: Host<Meta, Job>) => serve(cluster) })
 void play({ seed, members: 1, steps: [] }, { options, service: ({ cluster }) => serve(cluster) })
-void playTwice(() => sim, async (own) => void serve(own.cluster('m0')))
+void playTwice(
+  () => sim,
+  async (own) => void serve(own.cluster('m0')),
+)
 // @ts-expect-error Nothing says that messages are jobs.
 new Simulation({ seed, service: ({ cluster }) => serve(cluster) })
 // @ts-expect-error The other options are checked too.
@@ -56,7 +59,7 @@ void sim.cluster('m0').send('m1', 'invalid')
 void sim.cluster('m0').ask('m1', 'invalid')
 void sim.cluster('m0').broadcast('invalid')
 void sim.cluster('m0').setMetadata('invalid')
-void new Simulation({ seed, options: () => ({ readPresence: Number }) }).cluster('m0').presence.set('key', 'invalid')
+new Simulation({ seed, options: () => ({ readPresence: Number }) }).cluster('m0').presence.set('key', 'invalid')
 new Simulation({ seed, options, service: ({ cluster }) => serveAny(cluster) })
 new Simulation({ seed, options, service: ({ cluster }: Host) => serveAny(cluster) })
 new Simulation({ seed, options, service: ({ cluster }: Host<Meta>) => serveMeta(cluster) })

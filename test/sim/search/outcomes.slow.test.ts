@@ -60,7 +60,10 @@ describe('Coverage', () => {
   it('says what a backend was spared, and warns if that is a power loss', async () => {
     const entry = entryOf("import fs from 'node:fs'; fs.writeFileSync('/data/a', 'a'); setInterval(() => {}, 1e6)")
     const coverage = await check({ faults: ['vanish'], backends: { db: { entry, crashes: true }, cache: { entry } } })
-    expect(coverage.spared).toEqual({ db: expect.arrayContaining(['vanish']), cache: expect.arrayContaining(['vanish']) })
+    expect(coverage.spared).toEqual({
+      db: expect.arrayContaining(['vanish']),
+      cache: expect.arrayContaining(['vanish']),
+    })
     expect(String(coverage)).toMatch(/backend db was spared: .*vanish/)
     expect(warnings).toEqual([expect.stringMatching(/backend db .* never lost power/)])
   })
@@ -71,7 +74,11 @@ describe('Coverage', () => {
 })
 
 describe('Calls', () => {
-  const calling = { service() {}, faults: ['pause'], call: (_, ms) => new Promise((resolve) => ms === null || setTimeout(resolve, ms)) }
+  const calling = {
+    service() {},
+    faults: ['pause'],
+    call: (_, ms) => new Promise((resolve) => ms === null || setTimeout(resolve, ms)),
+  }
 
   it('that hang are counted, with one warning', async () => {
     const { calls } = await check({ ...calling, calls: [1, null] })
@@ -90,7 +97,10 @@ describe('Calls', () => {
   })
 
   it('have the time at which they returned or failed', async () => {
-    const steps = [...['m0', 'm1'].map((host) => ({ atMs: 137, do: 'call', host, with: 250 })), { atMs: 211, do: 'crash', host: 'm1' }]
+    const steps = [
+      ...['m0', 'm1'].map((host) => ({ atMs: 137, do: 'call', host, with: 250 })),
+      { atMs: 211, do: 'crash', host: 'm1' },
+    ]
     const times = (_, calls) => expect(calls.map(({ settledAtMs }) => settledAtMs)).toEqual([387, 211])
     await replay(steps, { ...calling, finally: { times } })
   })
@@ -100,10 +110,17 @@ describe('Named members', () => {
   const members = ['gateway', 'm3', 'm0']
 
   it('keep their names in a shrunk scenario and its replay', async () => {
-    const options = { members, runs: 10, faults: ['crash'], invariants: { up: (sim) => sim.running.includes('gateway') } }
+    const options = {
+      members,
+      runs: 10,
+      faults: ['crash'],
+      invariants: { up: (sim) => sim.running.includes('gateway') },
+    }
     const { counterexample } = await check(options).catch((error) => error)
     expect(counterexample.scenario).toMatchObject({ names: members, steps: [{ host: 'gateway' }] })
-    await expect(check({ ...options, replay: counterexample.scenarioFile })).rejects.toMatchObject({ counterexample: { traceHash: counterexample.traceHash } })
+    await expect(check({ ...options, replay: counterexample.scenarioFile })).rejects.toMatchObject({
+      counterexample: { traceHash: counterexample.traceHash },
+    })
   })
 
   it('work with every fault, and in a swarm', () => {
@@ -118,7 +135,10 @@ describe('Named members', () => {
 
   it('are removed by shrink() without renaming the others', async () => {
     const steps = [{ atMs: 0, do: 'restart', host: 'm3' }]
-    const { scenario } = await shrink({ seed: 1, members: 3, names: members, steps }, (one) => one.steps[0]?.do === 'restart')
+    const { scenario } = await shrink(
+      { seed: 1, members: 3, names: members, steps },
+      (one) => one.steps[0]?.do === 'restart',
+    )
     expect(scenario).toMatchObject({ members: 1, names: ['m3'], steps })
   })
 
@@ -129,7 +149,12 @@ describe('Named members', () => {
 })
 
 describe('A program that cannot load', () => {
-  it.each(["import './missing.js'", 'let = = 1', "throw new Error('PORT is not set')", "setTimeout(() => import('./missing.js'), 9)"])('is no counterexample: %s', async (source) => {
+  it.each([
+    "import './missing.js'",
+    'let = = 1',
+    "throw new Error('PORT is not set')",
+    "setTimeout(() => import('./missing.js'), 9)",
+  ])('is no counterexample: %s', async (source) => {
     const entry = entryOf(source)
     for (const options of [{ program: () => ({ entry }) }, { backends: { db: { entry } } }])
       await expect(check(options)).rejects.toMatchObject({ code: 'SIMULATION_START', cause: expect.any(Error) })
@@ -137,6 +162,8 @@ describe('A program that cannot load', () => {
 
   it('is one if a fault is the cause', async () => {
     const entry = entryOf("import fs from 'node:fs'; fs.mkdirSync('/data/lock'); setInterval(() => {}, 1e6)")
-    await expect(check({ program: () => ({ entry }), faults: ['restart'] })).rejects.toMatchObject({ code: 'PROPERTY_FAILED' })
+    await expect(check({ program: () => ({ entry }), faults: ['restart'] })).rejects.toMatchObject({
+      code: 'PROPERTY_FAILED',
+    })
   })
 })

@@ -4,7 +4,9 @@ import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
 
 it('always() takes assertions, and refuses a promise', async () => {
   await using sim = new Simulation({ seed: 1, members: 1 })
-  sim.always('block', () => { expect(sim.hosts).toHaveLength(1) })
+  sim.always('block', () => {
+    expect(sim.hosts).toHaveLength(1)
+  })
   sim.always('early', () => expect(sim.now).toBeLessThan(700))
   await sim.run(699)
   await expect(sim.run(2)).rejects.toMatchObject({ code: 'SIMULATION_ALWAYS', checker: 'early' })

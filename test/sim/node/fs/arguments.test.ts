@@ -6,9 +6,16 @@ answersNode()
 
 const NO_PATHS = [undefined, null, {}, true, 1.5, '/data/a\0', Buffer.from('a\0'), new URL('http://localhost/a')]
 const CALLS = [
-  ...['unlink', 'mkdir', 'mkdtemp', 'rm', 'stat', 'readdir', 'readFile'].flatMap((name) => NO_PATHS.map((path) => [name, path])),
+  ...['unlink', 'mkdir', 'mkdtemp', 'rm', 'stat', 'readdir', 'readFile'].flatMap((name) =>
+    NO_PATHS.map((path) => [name, path]),
+  ),
   ...['writeFile', 'appendFile', 'open'].flatMap((name) => NO_PATHS.map((path) => [name, path, 'w'])),
-  ...['rename', 'copyFile'].flatMap((name) => NO_PATHS.flatMap((path) => [[name, '/data/a', path], [name, path, '/data/a']])),
+  ...['rename', 'copyFile'].flatMap((name) =>
+    NO_PATHS.flatMap((path) => [
+      [name, '/data/a', path],
+      [name, path, '/data/a'],
+    ]),
+  ),
   ...['close', 'fsync'].flatMap((name) => [undefined, -1, '/data/a'].map((descriptor) => [name, descriptor])),
   ['unlink', 1],
   ['unlink', ''],
