@@ -12,3 +12,6 @@ export interface Host<M = unknown, D = unknown, P = unknown> {
   /** Aborted when the process ends: by a crash, or after its member has left. A restart calls the factory with a new `Host`. */
   readonly signal: AbortSignal
 }
+
+/** A `Cluster` through which a test may also send what the validators reject. */
+export type TestedCluster<M, D, P> = Pick<Cluster, 'setMetadata'> & Cluster<M, D, P> & Pick<Cluster<M>, 'send' | 'broadcast' | 'ask' | 'askAll' | 'presence'>

@@ -13,7 +13,7 @@ import { aliasSeed, dnsName } from '../network/host-names.ts'
 import { linkCheck, type LinkOptions } from '../network/link-options.ts'
 import { firstHosts, SEEDS } from '../scenario/scenario.ts'
 import type { DeprecatedHostCalls } from '../service/deprecated/host-types.ts'
-import type { Host } from '../service/host.ts'
+import type { Host, TestedCluster } from '../service/host.ts'
 import type { Backends, ProgramFactory } from '../service/program.ts'
 import { backendsCheck } from './programs.ts'
 
@@ -53,7 +53,7 @@ export interface SimulationOptions<M = unknown, S = undefined, D = unknown, P = 
    * Makes the service of a host, each time a process starts there. Its member starts when that is done: if a promise is returned, once it is
    * fulfilled, or at once when the service calls `cluster.start()` itself. If it rejects, the run fails.
    */
-  readonly service?: ((host: Host<M, D, P> & DeprecatedHostCalls) => S | Promise<S>) | undefined
+  readonly service?: ((host: { readonly cluster: TestedCluster<M, D, P> } & Host<M, D, P> & DeprecatedHostCalls) => S | Promise<S>) | undefined
   /**
    * The entry file that a host runs, with fresh modules in each process. The `Cluster` that it creates is the host's member, with the
    * program's own options. A host without a program runs `service`, or a plain member. Needs `rollcall/sim/node`.

@@ -15,6 +15,7 @@ import { isObject, isThenable } from '../../src/checks.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { FormerMember } from '../../src/protocol/members/former.ts'
 import type { Surroundings } from '../../src/surroundings.ts'
+import type { TestedCluster } from '../service/host.ts'
 import { Agreement, agreesPerSide } from './agreement.ts'
 import { checkArguments, refuseLoop } from './arguments.ts'
 import { Checkers } from '../checks/checkers.ts'
@@ -806,9 +807,6 @@ const DISTURBING: ReadonlySet<string> = new Set([
   'partition', 'cut', 'disconnect', 'crash', 'exit', 'vanish', 'leave', 'pause', 'suspend', 'block', 'busy', 'fill the disk of', 'slow down the disk of',
   'block the service of', 'signal', 'reset the connections of',
 ])
-
-/** A `Cluster` through which a test may also send what the validators reject. */
-type TestedCluster<M, D, P> = Pick<Cluster, 'setMetadata'> & Cluster<M, D, P> & Pick<Cluster<M>, 'send' | 'broadcast' | 'ask' | 'askAll' | 'presence'>
 
 /** A step that is carried out now. */
 type Done = Step extends infer One ? (One extends Step ? Omit<One, 'atMs'> : never) : never

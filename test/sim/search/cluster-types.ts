@@ -20,6 +20,7 @@ const sim = new Simulation({ seed, options, service: ({ cluster }) => serve(clus
 serve(sim.cluster('m0'))
 expectTypeOf(sim.cluster('m0').ask('m1', { id: 'a' })).toEqualTypeOf<Promise<Job>>()
 expectTypeOf(metadataOf(sim.cluster('m0'))).toEqualTypeOf<Meta>()
+new Simulation({ seed, options, service: ({ cluster }) => expectTypeOf(metadataOf(cluster)).toEqualTypeOf<Meta>() })
 sim.always('no jobs', (own) => expect(own.service('m0').jobs).toEqual([]))
 new Simulation({ seed, options: (name) => ({ ...declared, name }), service: ({ cluster }) => serve(cluster) })
 new Simulation({ seed, service: ({ cluster }) => serve(cluster), options: () => declared })
@@ -27,7 +28,7 @@ new Simulation({ seed, service: ({ cluster }: Host<Meta, Job>) => serve(cluster)
 new Simulation({
   seed,
   options: () => ({ readMetadata: (raw) => raw as Meta, readPresence: (raw) => Number(raw) }),
-  service: ({ cluster }) => expectTypeOf(cluster).toEqualTypeOf<Cluster<Meta, unknown, number>>(),
+  service: ({ cluster }) => expectTypeOf(cluster).toExtend<Cluster<Meta, unknown, number>>(),
 })
 void checkProperty({
   members: ['gateway', 'worker'],
@@ -54,6 +55,11 @@ new Simulation({ seed, options: () => ({ readMetadata, admit: ({ name }) => name
 
 // Code that takes no notice of the types compiles too.
 inspect(sim)
+new Simulation({
+  seed,
+  options,
+  service: ({ cluster }) => [cluster.send('m1', 1), cluster.broadcast(1), cluster.setMetadata(1)],
+})
 serveAny(sim.cluster('m0'))
 void sim.cluster('m0').send('m1', 'invalid')
 void sim.cluster('m0').ask('m1', 'invalid')
