@@ -81,6 +81,8 @@ export class Routes implements Task {
   /** The names of possible relays by address. Built on demand, since most members never need it. */
   #byAddress: Map<string, string> | undefined
   #latestRelay: string | undefined
+  /** The stalls that have tried a relay which had worked before. */
+  readonly #triedKnown = new WeakSet<Stall>()
   #rotation: number | undefined
 
   constructor(context: LayerContext<RouteEvent>, onChange: (name: string, now: Instant) => void, now: Instant) {
@@ -164,8 +166,8 @@ export class Routes implements Task {
     }
   }
 
-  /** A relay that has worked comes first. After that, all take turns. */
-  #chooseRelays(name: string, { searches }: Stall): readonly string[] {
+  /** A relay that has worked comes first, as soon as there is one. Otherwise all take turns. */
+  #chooseRelays(name: string, stall: Stall): readonly string[] {
     const { members, sequences } = this.#context
     const current = this.relayOf(name)
     const candidates = members.peers
@@ -173,8 +175,11 @@ export class Routes implements Task {
       .map(({ claim }) => claim.name)
       .filter((other) => other !== name && other !== current && !this.#detours.has(other))
     const known = this.#returnRelays.get(name) ?? this.#latestRelay
-    if (searches === 0 && known !== undefined && candidates.includes(known)) return [known]
-    const isWide = searches >= NARROW_SEARCHES && members.get(name)?.verdict !== 'suspect'
+    if (!this.#triedKnown.has(stall) && known !== undefined && candidates.includes(known)) {
+      this.#triedKnown.add(stall)
+      return [known]
+    }
+    const isWide = stall.searches >= NARROW_SEARCHES && members.get(name)?.verdict !== 'suspect'
     const count = Math.min(candidates.length, isWide ? WIDE_SEARCH_RELAYS : 1)
     const first = this.#rotation ?? sequences.next()
     this.#rotation = first + count

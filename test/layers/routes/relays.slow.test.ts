@@ -342,3 +342,13 @@ describe('Where no path works', () => {
     expect(sim.warnings).toEqual([])
   })
 })
+
+it.each([1, 2, 3])('The only working relay is tried for all peers once one has found it (seed %i)', async (seed) => {
+  await using sim = await started(20, { suspicionFactor: 20 }, { seed })
+  const hidden = sim.hosts.slice(2)
+  const inboxes = hidden.map((name) => inboxOf(sim.cluster(name)))
+  for (const name of hidden) breakLink(sim, 'm0', name)
+  for (const name of hidden) sim.cluster('m0').send(name, 'hi')
+  await sim.run(6000)
+  expect(inboxes).toEqual(hidden.map(() => ['hi']))
+})
