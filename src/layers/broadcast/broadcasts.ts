@@ -17,7 +17,7 @@ import { GossipRing } from '../../protocol/gossip/gossip.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
-import { type Address, type Instance, type Instant, later, type Life } from '../../protocol/types.ts'
+import { type Address, type Claim, type Instance, type Instant, later, type Life } from '../../protocol/types.ts'
 import type { MessageOf } from '../../wire/body.ts'
 import type { Broadcast, Heard } from './codec.ts'
 import { Authors } from './authors.ts'
@@ -134,6 +134,12 @@ export class Broadcasts implements Task {
   onPeer(event: PeerEvent, now: Instant): void {
     this.#authors.onPeer(event, now)
     this.#handover.onPeer(event)
+  }
+
+  /** That author has ended before its `join`. */
+  onNeverListed(claim: Claim, now: Instant): void {
+    this.#authors.remember(claim, now, true)
+    this.#authors.identify({ claim, hasDeparted: true }, now)
   }
 
   onLeave(now: Instant): void {

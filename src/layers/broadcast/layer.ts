@@ -2,9 +2,10 @@
 import type { Origin } from '../../protocol/layer.ts'
 import type { Entry } from '../../protocol/members/table.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
-import type { Address, Instant, Life } from '../../protocol/types.ts'
+import type { Task } from '../../protocol/schedule.ts'
+import type { Address, Claim, Instant, Life } from '../../protocol/types.ts'
 import type { MessageOf } from '../../wire/body.ts'
-import { UnlistedDatagrams } from '../streams/unlisted.ts'
+import { UnlistedDatagrams, UnlistedSenders } from '../streams/unlisted.ts'
 import { Broadcasts } from './broadcasts.ts'
 import type { Author, BroadcastCommand } from './commands.ts'
 import { Losses } from './losses.ts'
@@ -17,14 +18,21 @@ export interface BroadcastLayerParts extends BroadcastParts {
 
 export class BroadcastLayer {
   readonly protocol: Broadcasts
+  readonly tasks: readonly Task[]
   readonly #parts: BroadcastLayerParts
   readonly #losses: Losses
   readonly #unlisted = new UnlistedDatagrams<MessageOf<'broadcast'>>()
+  readonly #senders: UnlistedSenders
 
   constructor(parts: BroadcastLayerParts, now: Instant) {
     this.#parts = parts
     this.#losses = new Losses(parts.emit)
     this.protocol = new Broadcasts(parts, this.#losses, now)
+    this.#senders = new UnlistedSenders(parts, (claim, at) => {
+      this.protocol.onNeverListed(claim, at)
+      this.#takeHeld(claim, at)
+    })
+    this.tasks = [this.protocol, this.#senders]
   }
 
   command(command: BroadcastCommand, now: Instant): void {
@@ -45,24 +53,23 @@ export class BroadcastLayer {
     }
   }
 
-  receive(message: MessageOf<'heard' | 'broadcast'>, { sender, from, home, replyBytes }: Origin, now: Instant): void {
+  receive(message: MessageOf<'heard' | 'broadcast'>, origin: Origin, now: Instant): void {
+    const { sender, from, home, replyBytes } = origin
     // Anti-entropy stays within the amplification limit, so observers may use it although they are no members.
     if (message.kind === 'heard')
       return this.protocol.compared(message, { ...sender, from, bytes: replyBytes, home }, now)
     if (home !== undefined) return this.#take(message, sender, home, now)
     this.#parts.counters.ignored.stranger++
     this.#unlisted.add(sender.instance, message, now)
+    this.#senders.add(origin, now)
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
     this.protocol.onPeer(event, now)
+    this.#senders.onPeer(event)
     if (event.type !== 'join') return
-    const { claim } = event
     this.#unlisted.expire(now)
-    for (const { datagram: message, at } of this.#unlisted.take(claim.instance)) {
-      const items = message.items.map((item) => ({ ...item, ageMs: item.ageMs + now - at }))
-      this.#take({ ...message, items }, claim, claim.address, now)
-    }
+    this.#takeHeld(event.claim, now)
   }
 
   /** So many were dropped on their way to a blocked service. */
@@ -73,6 +80,14 @@ export class BroadcastLayer {
   onReply(number: number, from: Author, data: Uint8Array): void {
     const id = this.protocol.own.idOf(number)
     if (id !== undefined) this.#parts.emit({ type: 'reply', id, from, data })
+  }
+
+  /** No pull follows, because the sender's address may never have been validated. */
+  #takeHeld(claim: Claim, now: Instant): void {
+    for (const { datagram: message, at } of this.#unlisted.take(claim.instance)) {
+      const items = message.items.map((item) => ({ ...item, ageMs: item.ageMs + now - at }))
+      this.#take({ ...message, items, hasMore: false }, claim, claim.address, now)
+    }
   }
 
   #take(message: MessageOf<'broadcast'>, sender: Life, home: Address, now: Instant): void {

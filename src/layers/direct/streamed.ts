@@ -6,6 +6,7 @@ import { type Claim, hasFeature, type Instant, later } from '../../protocol/type
 import { type Channel, type ChannelHandlers, CHANNELS, costOf } from '../streams/channel.ts'
 import { STREAMS, type Streams } from '../streams/layer.ts'
 import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
+import { AwaitedReplies } from './awaited-replies.ts'
 import type { DirectEvent, Outbound, Sender } from './commands.ts'
 import { decodeFrame, encodeFrame, frameType } from './frames.ts'
 import { OwedReplies, REPLIES_FOLLOW } from './owed-replies.ts'
@@ -24,6 +25,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
   /** `send()` has no promise to await, so a program may end right after a burst. */
   readonly lastBurst: number = LAST_BURST_LIMIT
   readonly owed: OwedReplies
+  readonly awaited: AwaitedReplies = new AwaitedReplies()
   readonly #parts: StreamedParts
   readonly #streams: Streams
   readonly #channel: Channel
@@ -47,6 +49,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
   write(message: Outbound, now: Instant): void {
     const frame = this.#frameFor(message)
     if (message.type === 'send') this.#unacknowledgedSends++
+    if (message.type === 'ask') this.awaited.add(message.name, message.id)
     if (message.type === 'reply') this.owed.add(message.name)
     if (!this.#channel.write(message.name, frame, now)) this.onLost(message, [frame], now)
   }
@@ -56,10 +59,11 @@ export class StreamedMessages implements ChannelHandlers, Task {
     if (request === undefined) return
     this.#requests.delete(id)
     this.#ids.delete(request.number)
+    this.awaited.settle(request.name, id)
     this.#abandoned.set(request.name, (this.#abandoned.get(request.name) ?? new Set<Uint8Array>()).add(request.frame))
   }
 
-  onMessage({ name, instance }: Claim, bytes: Uint8Array): void {
+  onMessage({ name, instance }: Claim, bytes: Uint8Array, now: Instant): void {
     const { counters, memberRules, emit, onReplyToAll } = this.#parts
     const frame = decodeFrame(bytes)
     const from = { name, instance }
@@ -70,11 +74,12 @@ export class StreamedMessages implements ChannelHandlers, Task {
       emit({ type: 'message', from, how: frame.type, number, toAll: false, streamed: true, data: frame.data })
     } else if (!memberRules.isOwn(frame.asker)) counters.ignored.misdirected++
     else if (frame.type === 'reply-all') onReplyToAll(frame.number, from, frame.data)
-    else this.#onReply(frame.number, from, frame.data)
+    else this.#onReply(frame.number, from, frame.data, now)
   }
 
   onDelivered({ name }: Claim, frames: readonly Uint8Array[], now: Instant): void {
     this.#release(name, frames, now)
+    if (this.#streams.isBehind(name, now)) this.#onQueued(name, frames, now)
     // The acknowledgement has opened the window, and more is about to be transmitted.
     this.duties(now)
   }
@@ -128,7 +133,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
     return frame
   }
 
-  #onReply(number: number, from: Sender, data: Uint8Array): void {
+  #onReply(number: number, from: Sender, data: Uint8Array, now: Instant): void {
     const id = this.#ids.get(number)
     if (id === undefined || this.#requests.get(id)?.name !== from.name) {
       this.#parts.counters.ignored.unexpected++
@@ -136,7 +141,17 @@ export class StreamedMessages implements ChannelHandlers, Task {
     }
     this.#requests.delete(id)
     this.#ids.delete(number)
+    this.awaited.settle(from.name, id)
+    this.awaited.onProgress(from.name, id, now)
     this.#parts.emit({ type: 'reply', id, from, data })
+  }
+
+  /** These wait for the peer's handlers. A protocol thread acknowledges a whole burst before the first reply. */
+  #onQueued(name: string, frames: readonly Uint8Array[], now: Instant): void {
+    const bytes = frames.find((frame) => frameType(frame) === 'ask')
+    const request = bytes && decodeFrame(bytes)
+    const id = request?.type === 'ask' ? this.#ids.get(request.number) : undefined
+    if (id !== undefined) this.awaited.onProgress(name, id, now)
   }
 
   #sweep(now: Instant): void {

@@ -58,11 +58,11 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
       now,
     )
     this.#router = new Router(context, this.#streamed, this.#direct)
-    this.tasks = [this.#broadcasts.protocol, this.#direct, this.#streamed, this.#router]
+    this.tasks = [...this.#broadcasts.tasks, this.#direct, this.#streamed, this.#streamed.awaited, this.#router]
   }
 
   get hasUnsent(): boolean {
-    return this.#broadcasts.protocol.hasUnsent || this.#direct.hasUnsent
+    return this.#broadcasts.protocol.hasUnsent || this.#direct.hasUnsent || this.#streamed.awaited.isPending
   }
 
   get leaveBits(): number {
@@ -106,6 +106,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
 
   onWakeUp(lateMs: number, now: Instant): void {
     this.#broadcasts.protocol.stalled(lateMs, now)
+    this.#streamed.awaited.onWakeUp(lateMs)
   }
 
   onBackpressure({ isShedding }: Backpressure): void {
@@ -123,6 +124,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
 
   onLeave(now: Instant): void {
     this.#broadcasts.protocol.onLeave(now)
+    this.#streamed.awaited.onLeave(now)
   }
 
   onDepart(now: Instant): void {

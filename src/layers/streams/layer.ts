@@ -271,6 +271,6 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     this.#unlisted.add(origin.sender.instance, first, now)
     for (const [channel, { handlers }] of this.#endpoint.channels)
       if ([segment.payload, ...(segment.more ?? [])].some((payload) => hasChunkOf(channel, payload)))
-        this.#senders.add(origin, handlers, now)
+        this.#senders.add(origin, now, handlers)
   }
 }

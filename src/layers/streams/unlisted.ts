@@ -62,14 +62,14 @@ export class UnlistedSenders {
     this.#context = context
   }
 
-  add(origin: Origin, channel: ChannelHandlers, now: Instant): void {
+  add(origin: Origin, now: Instant, channel?: ChannelHandlers): void {
     const { name, instance } = origin.sender
     const entry = this.#context.members.get(name)
     if (this.#ended.has(instance) || this.#context.members.member(origin.sender) !== undefined) return
     if (entry?.shown !== undefined && entry.listings > 0 && isFormerInstance(origin.sender, entry.shown)) return
     if (!this.#pending.has(instance) && this.#pending.size >= UNLISTED_LIMIT) return
     const pending = this.#pending.get(instance) ?? { ...origin, since: now, channels: new Set<ChannelHandlers>() }
-    pending.channels.add(channel)
+    if (channel !== undefined) pending.channels.add(channel)
     this.#pending.set(instance, { ...pending, heardAt: now })
   }
 

@@ -66,7 +66,7 @@ export class Departure {
   #over = false
 
   constructor(parts: DepartureParts, timeoutMs: number, now: Instant, lingersUntil: (patienceMs: number) => Instant | undefined = () => undefined) {
-    this.#lingersUntil = () => lingersUntil(lingerMs(parts, this.#acknowledged.size))
+    this.#lingersUntil = () => lingersUntil(this.#patienceMs)
     this.#parts = parts
     this.#deadline = later(now, timeoutMs)
     this.#nextAt = now
@@ -98,6 +98,12 @@ export class Departure {
   earliest(): Instant | undefined {
     if (this.#over) return undefined
     return this.#hasSpread() ? this.#lingersUntil() ?? this.#nextAt : (Math.min(this.#nextAt, this.#deadline) as Instant)
+  }
+
+  /** For a silent peer that is owed messages. A pair's suspicion is short, but a busy peer extends it, so it counts as an unconfirmed one. */
+  get #patienceMs(): number {
+    const { settings, members } = this.#parts
+    return lingerMs({ settings, members: { size: Math.max(3, members.size) } }, this.#acknowledged.size)
   }
 
   #tell(peer: Entry, now: Instant): void {

@@ -52,6 +52,21 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('Closing, %s:', (_t
       expect(logs).toEqual(range(5).map(() => [...ALL, ...ALL]))
     })
 
+    it.each([1, 2, 3])('has all its broadcasts reach all peers (seed %i)', async (seed) => {
+      async function announce({ name, cluster }) {
+        if (name !== 'job') return
+        await cluster.start()
+        for (const number of range(16)) await cluster.broadcast(number)
+        await cluster.close()
+      }
+      const world = { seed, service: (host) => void announce(host), network: { latencyMs: [35, 36] } }
+      await using sim = await started(20, {}, world)
+      const logs = recordAll(sim)
+      sim.add('job')
+      await sim.run(25_000)
+      expect(logs.map((log) => log.filter(Number.isInteger).toSorted((a, b) => a - b))).toEqual(range(20).map(() => range(16)))
+    })
+
     it('reaches no handler unless it is admitted', async () => {
       await using sim = await started(5, { admit: ({ name }) => name !== 'job' }, { service })
       const logs = recordAll(sim)
@@ -105,6 +120,42 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('Closing, %s:', (_t
     expect(sim.now - leftAt).toBeLessThan(withinMs)
     await sim.run(10)
     expect(log).toEqual(['gap m0'])
+  })
+
+  it('a leave outlasts an outage of its only peer, which is too busy to remove it', async () => {
+    await using sim = await started(2)
+    const log = record(sim.cluster('m1'))
+    sim.work('m1', 15_000, 500)
+    sim.partition(['m1'])
+    sim.at(sim.now + 7123, () => sim.heal())
+    for (const number of range(250)) void sim.cluster('m0').topic('t').publish(number)
+    await sim.settle(sim.cluster('m0').leave({ timeoutMs: 25_000 }))
+    await sim.run(2345)
+    expect(log.filter(Number.isInteger)).toEqual(range(250))
+  })
+
+  it.each([
+    { members: 2, requests: 500, answered: 500, withinMs: 9500 },
+    { members: 6, requests: 150, answered: 150, withinMs: 3500 },
+    { members: 3, requests: 150, answered: 70, withinMs: 3000 },
+    { members: 2, requests: 300, answered: 300, withinMs: 6500, pauseMs: 2345 },
+    { members: 3, requests: 5, answered: 0, withinMs: 200 },
+  ])('a leave waits while its replies arrive: %j', async ({ members, requests, answered, withinMs, pauseMs }) => {
+    await using sim = await started(members)
+    const [caller, beganAt] = [sim.cluster('m0'), sim.now]
+    const calls = caller.peers().flatMap(({ name }) => {
+      sim.cluster(name).on('message', ({ data, reply }) => {
+        if (data >= answered) return
+        sim.surroundingsOf(name).compute(17)
+        reply(data)
+      })
+      return range(requests).map((number) => caller.ask(name, number, { timeoutMs: 30_000 }))
+    })
+    if (pauseMs) sim.at(sim.now + 1234, () => sim.pause('m0', pauseMs))
+    const outcomes = Promise.allSettled(calls)
+    await sim.settle(caller.leave({ timeoutMs: 25_000 }))
+    expect((await outcomes).filter(({ status }) => status === 'fulfilled')).toHaveLength((members - 1) * answered)
+    expect(sim.now - beganAt).toBeLessThan(withinMs)
   })
 
   it('a first publish before close() does not flood the peers that do not subscribe', async () => {
