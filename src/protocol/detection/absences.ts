@@ -142,14 +142,14 @@ export class Absences implements Task {
   }
 
   #noticeJump(now: Instant): void {
-    const { settings, detector, wantsQuietCheck, report } = this.#parts
+    const { settings, wantsQuietCheck, report } = this.#parts
     const previous = this.#latest
     this.#latest = this.#read(now)
     const forMs = jumpMs(previous, this.#latest)
     if (forMs === 0) return
     const until = later(now, MISSED_WITHIN * settings.probeIntervalMs)
     if (forMs < 0) {
-      if (this.#latest.wallMs <= this.#started.wallMs - SUSPEND_MS && !detector.isCutOff) this.#setBackUntil = until
+      if (this.#latest.wallMs <= this.#started.wallMs - SUSPEND_MS && !this.#hasBadLinks(now)) this.#setBackUntil = until
       return
     }
     this.#jump = { forMs, until }
@@ -158,6 +158,14 @@ export class Absences implements Task {
     const { since = previous.now as Instant, jumpMs: earlierMs = 0 } = this.#check ?? {}
     this.#check = new QuietCheck(this.#parts, since, earlierMs + forMs, now)
     this.duties(now)
+  }
+
+  /** Whether the network already explains an accusation. */
+  #hasBadLinks(now: Instant): boolean {
+    const { settings, detector, members } = this.#parts
+    const sinceAccusedMs = this.#accused === this.#started ? Infinity : now - this.#accused.now
+    if (detector.isCutOff || sinceAccusedMs < REMOVAL_KNOWN_WITHIN * settings.probeIntervalMs) return true
+    return 2 * members.peers.filter(({ verdict }) => verdict === 'suspect').length > members.peers.length
   }
 
   /** A partition can delay the accusation, so even a late one counts for the age. */
