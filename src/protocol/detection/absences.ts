@@ -149,7 +149,8 @@ export class Absences implements Task {
     if (forMs === 0) return
     const until = later(now, MISSED_WITHIN * settings.probeIntervalMs)
     if (forMs < 0) {
-      if (this.#latest.wallMs <= this.#started.wallMs - SUSPEND_MS && !this.#hasBadLinks(now)) this.#setBackUntil = until
+      if (this.#latest.wallMs <= this.#started.wallMs - SUSPEND_MS && !this.#hasBadLinks(now))
+        this.#setBackUntil = until
       return
     }
     this.#jump = { forMs, until }

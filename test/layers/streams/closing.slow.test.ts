@@ -64,7 +64,9 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('Closing, %s:', (_t
       const logs = recordAll(sim)
       sim.add('job')
       await sim.run(25_000)
-      expect(logs.map((log) => log.filter(Number.isInteger).toSorted((a, b) => a - b))).toEqual(range(20).map(() => range(16)))
+      expect(logs.map((log) => log.filter(Number.isInteger).toSorted((a, b) => a - b))).toEqual(
+        range(20).map(() => range(16)),
+      )
     })
 
     it('reaches no handler unless it is admitted', async () => {
