@@ -9,7 +9,7 @@ import type { Survey } from '../survey/survey.ts'
 import { counted, duration, namesText, paragraphs } from '../text.ts'
 import { type Explained, isBystander, stallTotals } from './causes.ts'
 import { type Explanation, EXPLANATIONS } from './explanations.ts'
-import { isAbout, type Subject } from './subject.ts'
+import { isAbout, narrowed, type Subject } from './subject.ts'
 import { type Finding, isIncident, type Verdict } from './verdict.ts'
 
 /** A member that flaps has hundreds. */
@@ -19,7 +19,8 @@ const MOST_FINDINGS = 5
 const FULL_SHARE = 0.6
 
 /** Paragraphs, separated by empty lines. */
-export function reportLines(subject: Subject, survey: Survey, verdict: Verdict): readonly string[] {
+export function reportLines(asked: Subject, survey: Survey, verdict: Verdict): readonly string[] {
+  const subject = narrowed(asked, [...survey.listed, ...survey.failed, ...verdict.findings])
   const { findings } = verdict
   const omitted = findings.length - MOST_FINDINGS
   const hasRemoval = findings.some(({ kind, rank }) => kind === 'removal' && rank !== 'aside')
@@ -36,11 +37,13 @@ export function reportLines(subject: Subject, survey: Survey, verdict: Verdict):
 
 /** Each member's entries, newest first. `atMs` is by the clock that `nowMs` was read from. */
 export function reportedIncidents(
-  { findings }: Verdict,
+  { subject, findings }: Verdict,
   nowMs: number,
 ): readonly (Incident & { readonly ageMs: number; readonly seenBy: string })[] {
   const observations = findings
     .filter(isIncident)
+    // The text also shows unrelated members that had its address. Scripts would count those against it.
+    .filter(({ rank, removal }) => rank !== 'aside' || removal === undefined || isAbout(subject, removal))
     .flatMap(({ byPeers, byItself, repeats = [] }) => [...byPeers, ...byItself, ...repeats])
   return [...new Set(observations)]
     .sort((one, other) => one.ageMs - other.ageMs)

@@ -10,6 +10,8 @@ export interface Subject {
   readonly host?: string
   /** As `host:port`, if a port was given. */
   readonly address?: string
+  /** A member has this very name, so it is not taken for a host name. */
+  readonly isExact?: boolean
 }
 
 /** Undefined if the text can be neither. */
@@ -24,11 +26,16 @@ export function parseSubject(text: string): Subject | undefined {
   return port === undefined ? { name, host } : { name, host, address: addressText({ host, port: Number(port) }) }
 }
 
+/** A chosen name such as `web-000001` looks like a default name, but says nothing about the member `web`. */
+export function narrowed(subject: Subject, members: readonly { readonly name: string }[]): Subject {
+  return { ...subject, isExact: members.some(({ name }) => name === subject.name) }
+}
+
 export function isAbout(
   subject: Subject,
   { name, address }: { readonly name: string; readonly address?: string | undefined },
 ): boolean {
-  if (name === subject.name || hostNameOf(name) === subject.name) return true
+  if (name === subject.name || (subject.isExact !== true && hostNameOf(name) === subject.name)) return true
   if (address === undefined) return false
   return subject.address === undefined ? hostOf(address) === subject.host : address === subject.address
 }

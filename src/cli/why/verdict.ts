@@ -15,7 +15,7 @@ import { MOST_SUBJECTS, type Survey } from '../survey/survey.ts'
 import { type Explained, explainRemovals, isBystander, stallFits } from './causes.ts'
 import { endOf, isDuring } from './departures.ts'
 import type { Explanation } from './explanations.ts'
-import { hostNameOf, isAbout, type Subject } from './subject.ts'
+import { hostNameOf, isAbout, narrowed, type Subject } from './subject.ts'
 
 /** What a finding says about the subject, the most telling first. An `aside` is shown, but is never the verdict. */
 const RANKS = { removal: 0, predecessor: 1, join: 2, network: 3, stall: 4, suspicions: 5, aside: 6 } as const
@@ -45,6 +45,7 @@ export interface SickAccuser {
 }
 
 export interface Verdict {
+  readonly subject: Subject
   /** Of the first finding that is an incident. */
   readonly cause: IncidentCause | null
   /** What fits the first finding, or the lack of any trace of the subject. */
@@ -62,9 +63,11 @@ const LEAST_ACCUSATIONS = 3
 /** Systems assign ports from here up to a socket that asks for none, as a command's does. */
 const FIRST_EPHEMERAL_PORT = 32_768
 
-export function verdict(subject: Subject, survey: Survey): Verdict {
+export function verdict(asked: Subject, survey: Survey): Verdict {
   const all = explainRemovals(survey)
-  const places = [...survey.listed, ...survey.failed, ...all].filter((each) => isAbout(subject, each))
+  const members = [...survey.listed, ...survey.failed, ...all]
+  const subject = narrowed(asked, members)
+  const places = members.filter((each) => isAbout(subject, each))
   const addresses = new Set(places.flatMap(({ address }) => address ?? []))
   const removals = all.filter((each) => isAbout(subject, each) || addresses.has(each.address ?? ''))
   const findings = [
@@ -77,6 +80,7 @@ export function verdict(subject: Subject, survey: Survey): Verdict {
   const telling = findings.filter(({ rank }) => rank !== 'aside')
   const isUnknown = findings.length === 0 && places.length === 0
   return {
+    subject,
     cause: telling.find(isIncident)?.cause ?? null,
     fits: telling[0]?.fits ?? (isUnknown ? unknownFits(survey) : []),
     findings,

@@ -68,6 +68,17 @@ describe('A removal', () => {
     expect(why('api-3', accounts)).toMatchObject({ cause: 'no-reply', fits: ['dropped', 'rejected'] })
   })
 
+  it('counts for a host name only if no member has that name', () => {
+    const witness = account('api-1', removal(9000, { name: 'web2-000001' }))
+    expect(why('web2', [witness]).cause).toBe('no-reply')
+    expect(why('web2', [witness, account('web2')])).toMatchObject({ cause: null, incidents: [] })
+  })
+
+  it('is no incident of an unrelated member that has its address now', () => {
+    const found = why('db-3', [account('api-1', removal(9000)), account('db-3')])
+    expect(found).toMatchObject({ cause: null, incidents: [], text: expect.stringContaining('api-3 was removed') })
+  })
+
   it('says when several causes fit', () => {
     expect(why('api-3', [account('api-1', removal(9000))]).text).toMatch(/has not returned\.\n.*fits several causes/)
   })
