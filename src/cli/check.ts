@@ -14,6 +14,7 @@ import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import { type Address, addressText, type Life, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
 import type { Transport } from '../surroundings.ts'
+import type { Seed } from '../runtime/seeds.ts'
 import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
 import { type Command, command } from './command.ts'
@@ -255,20 +256,28 @@ export const check: Command = command({
     else targets.push(...observer.members().slice(0, DISCOVERED_CHECKS).map(({ address }) => seedOf(address)))
     await observer?.close()
   }
-  const sides = await fetchSides(targets, shared, patienceMs)
-  printWrapped(values.json ? console.errors : output, splitLines(sides))
+  // A split is printed first, but surveyed meanwhile, so that a silent seed is waited for only once.
+  const surveyed = fetchSides(targets, shared, patienceMs).then((sides) => {
+    printWrapped(values.json ? console.errors : output, splitLines(sides))
+    return sides
+  })
+  const examineSeed = async (seed: Seed) => {
+    const addresses = await addressesOf(seed)
+    return typeof addresses === 'string' ? addresses : examineName(addresses, shared, patienceMs)
+  }
   const responders: Responder[] = []
   for (const seed of targets) {
     const { text } = seed
-    const addresses = await addressesOf(seed)
-    if (typeof addresses === 'string') tell(text, [{ about: 'port', state: 'wrong', says: addresses, todo: seed.mistake?.remedy ?? 'correct the name, or use an IP address' }])
+    const [examined] = await Promise.all([examineSeed(seed), surveyed])
+    if (typeof examined === 'string') tell(text, [{ about: 'port', state: 'wrong', says: examined, todo: seed.mistake?.remedy ?? 'correct the name, or use an IP address' }])
     else {
-      for (const [address, { findings, responder }] of await examineName(addresses, shared, patienceMs)) {
+      for (const [address, { findings, responder }] of examined) {
         tell(addressText(address) === text ? text : `${text}, ${addressText(address)}`, findings)
         if (responder !== undefined) responders.push(responder)
       }
     }
   }
+  const sides = await surveyed
   const isReached = all.some(({ findings }) => findings[0]?.state === 'good' && findings.every(({ state }) => state !== 'wrong'))
   if (isReached) {
     const { cluster, keys } = resolveOptions(shared)
