@@ -15,7 +15,7 @@ import { PropertyError } from './error.ts'
 import { loadScenario, propertyFiles, saveFailure } from './files.ts'
 import { type Failed, investigate, type Investigation, unshrunk } from './investigate.ts'
 import { failureMessage, loadFailureMessage, notCoveredMessage } from './messages.ts'
-import { type Property, type PropertyOptions, resolveProperty } from './options.ts'
+import { type MemberChoice, type Property, type PropertyOptions, resolveProperty } from './options.ts'
 import { type LocalReplay, localReplayer, replayOf } from './replayer.ts'
 import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
 
@@ -42,7 +42,15 @@ export async function checkProperty<
   D = unknown,
   P = unknown,
 >(
-  options: PropertyOptions<S, M, CallOrStub<Use, SearchFaults, readonly PropertyFault[]>, C, D, P> = {},
+  options: PropertyOptions<
+    S,
+    M,
+    CallOrStub<Use, SearchFaults, readonly PropertyFault[]>,
+    C,
+    D,
+    P,
+    CallOrStub<Use, MemberChoice, number>
+  > = {},
 ): Promise<PropertyCoverage> {
   const resolved = resolveProperty(options as PropertyOptions<S, M, SearchFaults>)
   const onSimulation: typeof resolved.onSimulation = (sim) => {

@@ -37,7 +37,7 @@ import { PLAY_FIELDS, type RunOptions } from '../play/options.ts'
 /**
  * The options of `play`, the constraints of `drawScenario`, and those of the search. A swarm's module may export the same object.
  * `S` is the type of the service, `M` of the metadata, and `Faults` of `faults`, as in `PropertyOptions<Store, unknown, 'thorough'>`.
- * `C` is the type of a payload in `calls`, `D` of messages and `P` of presence values.
+ * `C` is the type of a payload in `calls`, `D` of messages, `P` of presence values and `Members` of `members`.
  */
 export interface PropertyOptions<
   S = undefined,
@@ -46,6 +46,7 @@ export interface PropertyOptions<
   C = JsonData,
   D = unknown,
   P = unknown,
+  Members extends MemberChoice = number,
 >
   extends Omit<RunOptions<S, M, D, P>, 'call'>, Pick<DrawConstraints, 'clients'> {
   /** Moments of a host right after which its process may also end or stall. Default: `send`, `answer` and `write`, for some crashes. */
@@ -61,7 +62,7 @@ export interface PropertyOptions<
    */
   readonly faults?: Faults | undefined
   /** The exact number of hosts at the start, or their names, instead of a range. */
-  readonly members?: number | readonly string[] | undefined
+  readonly members?: Members | undefined
   /** The fewest hosts at the start, also when shrinking. Default: 3, or `membersAtMost` if that is less. */
   readonly membersAtLeast?: number | undefined
   /** The most hosts at the start. Default: 5, or `membersAtLeast` if that is more. */
@@ -100,10 +101,23 @@ export const DEFAULTS = {
   shrinkRuns: 60,
 } as const
 
+/** A number of hosts, or their names. */
+export type MemberChoice = number | readonly string[]
+
+type GivenOptions<S, M, Faults extends SearchFaults = SearchFaults> = PropertyOptions<
+  S,
+  M,
+  Faults,
+  JsonData,
+  unknown,
+  unknown,
+  MemberChoice
+>
+
 type Defaulted = 'seed' | 'membersAtLeast' | 'membersAtMost' | 'profiles' | 'runs' | 'shrinkRuns'
 
 /** Valid options, with their defaults. */
-export type Property<S, M> = PropertyOptions<S, M, readonly SearchFault[]> & {
+export type Property<S, M> = GivenOptions<S, M, readonly SearchFault[]> & {
   readonly faults: readonly SearchFault[]
 } & {
   readonly [Name in Defaulted]: NonNullable<PropertyOptions[Name]>
@@ -121,7 +135,7 @@ const membersCheck: Check = (value, path, problems) => {
   if (new Set(value).size < value.length) problems.push(problem(path, 'must not have a name twice', value))
 }
 
-function countOf(members: PropertyOptions['members']): number | undefined {
+function countOf(members: MemberChoice | undefined): number | undefined {
   return typeof members === 'object' ? members.length : members
 }
 
@@ -152,7 +166,7 @@ const MISTAKEN_NAMES = {
 
 /** Throws `SIMULATION_OPTIONS` with the problems, if there are any. `subject` introduces them. */
 export function resolveProperty<S, M>(
-  given: PropertyOptions<S, M, SearchFaults>,
+  given: GivenOptions<S, M>,
   subject: string = 'the options of checkProperty have',
 ): Property<S, M> {
   const options = isObject(given) ? normalized<S, M>(given) : given
@@ -181,7 +195,7 @@ function defaultRuns(faults: readonly unknown[]): number {
 }
 
 /** Accepts durations and any letter case, as `drawScenario` does. */
-function normalized<S, M>(options: PropertyOptions<S, M, SearchFaults>): PropertyOptions<S, M, SearchFaults> {
+function normalized<S, M>(options: GivenOptions<S, M>): GivenOptions<S, M> {
   const { lengthAtMostMs, moments, profiles } = options
   const listed = typeof options.faults === 'string' && faultSet(options.faults) ? [options.faults] : options.faults
   const faults = Array.isArray(listed) ? listed.map((fault) => fixedWord(fault, [...FAULT_SETS.keys()])) : listed
@@ -198,7 +212,7 @@ function mistakenNames(options: unknown): readonly string[] {
   return used.map(([name, meant]) => `${name} is not an option, did you mean ${meant}?`)
 }
 
-function conflicts<S, M>(options: PropertyOptions<S, M, SearchFaults>): readonly string[] {
+function conflicts<S, M>(options: GivenOptions<S, M>): readonly string[] {
   const { members, membersAtLeast, membersAtMost, call, calls = [], replay } = options
   const faults = [options.faults].flat()
   const problems: string[] = []

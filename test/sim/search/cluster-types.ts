@@ -80,3 +80,4 @@ void checkProperty({ ...untyped, options })
 let current = sim.cluster('m0')
 current = {} as Cluster<Meta, Job>
 serve(current)
+expectTypeOf(untyped.members).toEqualTypeOf<number | undefined>()
