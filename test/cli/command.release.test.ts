@@ -209,7 +209,7 @@ describe('The command rollcall', () => {
     for (const command of [['why', 'api-4'], ['history'], ['check'], ['keys']]) expect(await ask(command)).toMatchObject({ status: 0, output: split })
     expect(await ask(['members'])).toMatchObject({ status: 0, errors: split })
     const { output, errors } = await ask(['keys', '--json'])
-    expect([errors, JSON.parse(output)]).toMatchObject([split, { ready: false, sides: [['api-1', 'api-2'], ['api-3', 'api-4']] }])
+    expect([errors, JSON.parse(output)]).toMatchObject([split, { ready: true, sides: [['api-1', 'api-2'], ['api-3', 'api-4']] }])
   })
 
   it('escapes hidden characters in JSON, and keeps the value', async () => {

@@ -29,7 +29,7 @@ export interface Advice {
 }
 
 export function advise(
-  { members, silentSeeds, sides = [] }: Survey,
+  { members, silentSeeds, sides = [], hasRemovals }: Survey,
   { fingerprints, ignored, leastMembers }: Expectation,
 ): Advice {
   const counted = members.filter(({ name, address }) => !ignored.includes(name) && !ignored.includes(address))
@@ -40,7 +40,7 @@ export function advise(
     .slice(1)
     .flat()
   const blockers = counted.flatMap((member): Blocker[] => {
-    if (apart.includes(member.name)) return [{ reason: 'failed', name: member.name }]
+    if (hasRemovals && apart.includes(member.name)) return [{ reason: 'failed', name: member.name }]
     const reason = doubtAbout(member, fingerprints) ?? (member.sealing === strictest ? undefined : 'sealing')
     return reason === undefined ? [] : [{ reason, name: member.name }]
   })

@@ -28,6 +28,8 @@ export interface Survey {
   readonly silentSeeds: readonly string[]
   /** Present while the cluster is split. */
   readonly sides?: Sides
+  /** Whether one of them holds a member of another as failed. If not, they may never have met. */
+  readonly hasRemovals?: boolean
 }
 
 export async function survey(seeds: readonly Seed[], options: ListOptions): Promise<Survey> {
@@ -43,8 +45,13 @@ export async function survey(seeds: readonly Seed[], options: ListOptions): Prom
     silentSeeds: resolved.flatMap(({ seed, addresses }) =>
       typeof addresses === 'string' ? seed.text : silentAmong(addresses, lists),
     ),
-    ...(sides.length > 0 && { sides }),
+    ...(sides.length > 0 && { sides, hasRemovals: holdsAsFailed(lists, sides.flat()) }),
   }
+}
+
+function holdsAsFailed({ outcomes }: ListSurvey, names: readonly string[]): boolean {
+  const claims = [...outcomes.values()].flatMap((outcome) => (typeof outcome === 'object' ? outcome.claims : []))
+  return claims.some(({ name, state }) => state === 'failed' && names.includes(name))
 }
 
 /** A dual-stack name also has addresses in a family that the cluster does not use. */
