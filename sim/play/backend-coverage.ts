@@ -39,10 +39,8 @@ const HOST_FAULTS: readonly PropertyFault[] = [
 ]
 
 /** By name. */
-export function backendCoverage<S, M>({
-  options,
-  sim: { history },
-}: Run<S, M>): Readonly<Record<string, BackendCoverage>> {
+export function backendCoverage<S, M>({ options, sim }: Run<S, M>): Readonly<Record<string, BackendCoverage>> {
+  const { history } = sim
   return Object.fromEntries(
     (applicationOf(options).backends ?? []).map(({ name, crashes }) => {
       const steps = history.steps.filter((step) => namedIn(step).some(({ host }) => host === name))
