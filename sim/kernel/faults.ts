@@ -163,9 +163,12 @@ export class Faults {
   }
 
   /** How often each kind has happened. */
-  get counts(): Readonly<Record<FaultKind, number> & { reset?: number }> {
-    const counts = Object.fromEntries(FAULT_KINDS.map((kind) => [kind, this.count(kind)])) as Record<FaultKind, number>
-    return this.#resets === 0 ? counts : { ...counts, reset: this.#resets }
+  get counts(): Readonly<Record<FaultKind, number>> {
+    return Object.fromEntries(FAULT_KINDS.map((kind) => [kind, this.count(kind)])) as Record<FaultKind, number>
+  }
+
+  get resets(): number {
+    return this.#resets
   }
 
   /** How often it has happened. */

@@ -32,7 +32,7 @@ export type Call<S, C = JsonData> = (service: S, what: Payload<C>) => unknown
 type Payload<C> = [C] extends [never] ? JsonData : C extends JsonData ? C : C & JsonData
 
 /** Must be true in the end. */
-export type Final<S, M, D = unknown, P = unknown> = (sim: Simulation<S, M, D, P>, calls: readonly Called[]) => boolean | Promise<boolean>
+export type Final<S, M, D = unknown, P = unknown, V = unknown> = (sim: Simulation<S, M, D, P, V>, calls: readonly Called[]) => boolean | Promise<boolean>
 
 /** How long calls may take once all faults are over, and services that start: connections find that out late. */
 export const PATIENCE_MS = 600_000

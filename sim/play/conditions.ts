@@ -4,21 +4,21 @@ import { causeText } from '../../src/errors.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Called, Final } from './calls.ts'
 
-/** `S` is the type of the service, and the others are those of `Cluster`. */
-export interface ConditionOptions<S = undefined, M = unknown, D = unknown, P = unknown> {
+/** The type parameters are those of `Simulation`. */
+export interface ConditionOptions<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown> {
   /** Named conditions that must hold after every event. Each is synchronous, and returns a boolean or uses assertions. */
-  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M, D, P>) => boolean | void>> | undefined
+  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M, D, P, V>) => boolean | void>> | undefined
   /** Named conditions that must hold once the cluster has recovered. Each returns a boolean or uses assertions, and may be async. */
   readonly finally?:
     | Readonly<
         Record<
           string,
-          (sim: Simulation<S, M, D, P>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>
+          (sim: Simulation<S, M, D, P, V>, calls: readonly Called[]) => boolean | void | Promise<boolean | void>
         >
       >
     | undefined
   /** Named conditions that must return true after some event of at least one run. Each is synchronous; throwing counts as false. */
-  readonly sometimes?: Readonly<Record<string, (sim: Simulation<S, M, D, P>) => boolean>> | undefined
+  readonly sometimes?: Readonly<Record<string, (sim: Simulation<S, M, D, P, V>) => boolean>> | undefined
 }
 
 /** Every collection has at most one entry per condition. */

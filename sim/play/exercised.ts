@@ -60,7 +60,8 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
 export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
   if (fault === 'long-outage') return longestOutageMs(run) >= LONG_OUTAGE_MS
   if (fault === 'partition' || fault === 'leave' || fault === 'add') return reachedStep(fault, run)
-  return (run.report.stats.faults[fault] ?? 0) > 0
+  const { faults, resets = 0 } = run.report.stats
+  return (fault === 'reset' ? resets : faults[fault]) > 0
 }
 
 function reachedStep<S, M>(kind: Step['do'], { scenario, report, sim }: Run<S, M>): boolean {

@@ -7,10 +7,10 @@ import type { Simulation } from '../simulation/simulation.ts'
 import type { Call, Final } from './calls.ts'
 import type { ConditionOptions } from './conditions.ts'
 
-/** What a scenario cannot hold: the user's own code. `S` is the type of the service, and the others are those of `Cluster`. */
-export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknown> {
+/** What a scenario cannot hold: the user's own code. The type parameters are those of `Simulation`. */
+export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown> {
   /** Runs on each host, as in {@link SimulationOptions.service}. */
-  readonly service?: SimulationOptions<M, S, D, P>['service']
+  readonly service?: SimulationOptions<M, S, D, P, V>['service']
   /**
    * The entry file of each host, as in {@link SimulationOptions.program}. The scenario's settings, member options, metadata and messages
    * are then ignored, a `leave` step sends SIGTERM, and a nonzero exit code fails the run unless a signal preceded it.
@@ -19,11 +19,11 @@ export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknow
   /** Named hosts beside the members, such as a database, as in {@link SimulationOptions.backends}. They get no calls. */
   readonly backends?: SimulationOptions<M, S>['backends']
   /** The options of each member, which override the scenario's settings, as in {@link SimulationOptions.options}. */
-  readonly options?: SimulationOptions<M, S, D, P>['options']
+  readonly options?: SimulationOptions<M, S, D, P, V>['options']
   /** As {@link SimulationOptions.checks}. Default: true. */
   readonly checks?: boolean | undefined
   /** Each must hold after every event: it returns a boolean or uses assertions. Key: its name. */
-  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M, D, P>) => boolean>> | undefined
+  readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M, D, P, V>) => boolean>> | undefined
   /**
    * Carries out the steps `call`: runs on their host as its service's own code, with what the step says. What it returns is for
    * `finally`.
@@ -33,17 +33,17 @@ export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknow
    * Each must be true when all faults are over and all calls have settled. It may be async and let time pass, as with
    * {@link Simulation.call}. Key: its name.
    */
-  readonly finally?: Readonly<Record<string, Final<S, M, D, P>>> | undefined
+  readonly finally?: Readonly<Record<string, Final<S, M, D, P, V>>> | undefined
   /** Called with the simulation before anything runs: to listen, or to do what a scenario cannot express. */
-  readonly onSimulation?: ((sim: Simulation<S, M, D, P>) => void) | undefined
+  readonly onSimulation?: ((sim: Simulation<S, M, D, P, V>) => void) | undefined
 }
 
 /** {@link PlayOptions} whose conditions may use assertions. */
-export type RunOptions<S = undefined, M = unknown, D = unknown, P = unknown> = Omit<
-  PlayOptions<S, M, D, P>,
+export type RunOptions<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown> = Omit<
+  PlayOptions<S, M, D, P, V>,
   keyof ConditionOptions
 > &
-  ConditionOptions<S, M, D, P>
+  ConditionOptions<S, M, D, P, V>
 
 /** Key: name. Of `invariants` and `finally`. */
 const invariants: Check = (value, path, problems) => {

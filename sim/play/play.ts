@@ -47,7 +47,7 @@ import { WaitingSteps } from './waiting.ts'
  *
  * @throws SimulationError `SIMULATION_OPTIONS` if the scenario (see {@link parseScenario}) or an option is not valid.
  */
-export async function play<S = undefined, M = unknown, D = unknown, P = unknown>(written: Scenario, options: RunOptions<S, M, D, P> = {}): Promise<PlayReport> {
+export async function play<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown>(written: Scenario, options: RunOptions<S, M, D, P, V> = {}): Promise<PlayReport> {
   return (await replayScenario(written, options as RunOptions<S, M>)).report
 }
 

@@ -120,8 +120,8 @@ function isNew(tried: Set<string>, candidate: Scenario): boolean {
  * A test for {@link shrink}: plays a candidate and says whether it fails like `failure`. That is with the same kind and the same
  * checker, and, for a crash, with the same first line of the message except for the numbers in it.
  */
-export function failsLike<S = undefined, M = unknown, D = unknown, P = unknown>(
-  failure: PlayFailure, options: RunOptions<S, M, D, P> = {},
+export function failsLike<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown>(
+  failure: PlayFailure, options: RunOptions<S, M, D, P, V> = {},
 ): (candidate: Scenario) => Promise<boolean> {
   return async (candidate) => {
     const { outcome } = await play(candidate, options)

@@ -41,6 +41,7 @@ export async function checkProperty<
   C = JsonData,
   D = unknown,
   P = unknown,
+  V = unknown,
 >(
   options: PropertyOptions<
     S,
@@ -49,6 +50,7 @@ export async function checkProperty<
     C,
     D,
     P,
+    V,
     CallOrStub<Use, MemberChoice, number>
   > = {},
 ): Promise<PropertyCoverage> {

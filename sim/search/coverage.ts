@@ -1,6 +1,6 @@
 /** Counts what the runs of a property exercised. */
 import { counted } from '../scenario/sentences.ts'
-import { type PropertyFault, SEARCH_FAULTS, type SearchFault } from '../scenario/constraints.ts'
+import { PROPERTY_FAULTS, type PropertyFault, type SearchFault } from '../scenario/constraints.ts'
 import {
   combined,
   type Exercised,
@@ -21,8 +21,11 @@ import type { Property } from './options.ts'
 export interface PropertyCoverage {
   /** The number of scenarios that were run. */
   readonly runs: number
-  /** For each requested fault, the runs in which it occurred. For a replay, every fault that occurred. */
-  readonly faults: Readonly<Partial<Record<SearchFault, number>>>
+  /**
+   * For each requested fault, the runs in which it occurred. For a replay, every fault that occurred. The kinds that `'harsh'` adds
+   * are counted only if requested. To read them, assign this to a `Partial<Record<SearchFault, number>>`.
+   */
+  readonly faults: Readonly<Partial<Record<PropertyFault, number>>>
   /** The runs in which a member removed another as failed. */
   readonly runsWithRemoval: number
   /** How often `call` was invoked, and how often it returned or resolved, over all runs. `unsettled` counts the calls that were still open when their run ended, and is absent if there are none. */
@@ -67,7 +70,7 @@ export class Coverage<S, M> implements PropertyCoverage {
   constructor(property: Property<S, M>) {
     const isReplay = property.replay !== undefined
     this.#isReplay = isReplay
-    this.#countedFaults = new Set(isReplay ? SEARCH_FAULTS : property.faults)
+    this.#countedFaults = new Set(isReplay ? [...PROPERTY_FAULTS, ...property.faults] : property.faults)
     this.faults = zeros(isReplay ? [] : property.faults)
     this.invariants = zeros(Object.keys(property.invariants ?? {}))
     this.finally = zeros(Object.keys(property.finally ?? {}))

@@ -37,7 +37,7 @@ import { PLAY_FIELDS, type RunOptions } from '../play/options.ts'
 /**
  * The options of `play`, the constraints of `drawScenario`, and those of the search. A swarm's module may export the same object.
  * `S` is the type of the service, `M` of the metadata, and `Faults` of `faults`, as in `PropertyOptions<Store, unknown, 'thorough'>`.
- * `C` is the type of a payload in `calls`, `D` of messages, `P` of presence values and `Members` of `members`.
+ * `C` is the type of a payload in `calls`, and `Members` of `members`. `D`, `P` and `V` are those of `Simulation`.
  */
 export interface PropertyOptions<
   S = undefined,
@@ -46,9 +46,10 @@ export interface PropertyOptions<
   C = JsonData,
   D = unknown,
   P = unknown,
+  V = unknown,
   Members extends MemberChoice = number,
 >
-  extends Omit<RunOptions<S, M, D, P>, 'call'>, Pick<DrawConstraints, 'clients'> {
+  extends Omit<RunOptions<S, M, D, P, V>, 'call'>, Pick<DrawConstraints, 'clients'> {
   /** Moments of a host right after which its process may also end or stall. Default: `send`, `answer` and `write`, for some crashes. */
   readonly moments?: readonly Moment[] | undefined
   /** The payloads that clients may send, as JSON data. Default: none. */
@@ -109,6 +110,7 @@ type GivenOptions<S, M, Faults extends SearchFaults = SearchFaults> = PropertyOp
   M,
   Faults,
   JsonData,
+  unknown,
   unknown,
   unknown,
   MemberChoice

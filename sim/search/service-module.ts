@@ -12,7 +12,13 @@ import { PROPERTY_FIELDS } from './options.ts'
  * export default { service: () => new Ledger(), invariants: { ... }, worlds: { membersAtMost: 5 } } satisfies ServiceModule<Ledger>
  * ```
  */
-export interface ServiceModule<S = unknown, M = unknown, D = unknown, P = unknown> extends PlayOptions<S, M, D, P> {
+export interface ServiceModule<S = unknown, M = unknown, D = unknown, P = unknown, V = unknown> extends PlayOptions<
+  S,
+  M,
+  D,
+  P,
+  V
+> {
   /** What a swarm draws from. With `call` it needs `calls`. Default: the limits of {@link drawScenario}. */
   readonly worlds?: DrawConstraints | undefined
 }

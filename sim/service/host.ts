@@ -13,5 +13,8 @@ export interface Host<M = unknown, D = unknown, P = unknown> {
   readonly signal: AbortSignal
 }
 
-/** A `Cluster` through which a test may also send what the validators reject. */
-export type TestedCluster<M, D, P> = Pick<Cluster, 'setMetadata'> & Cluster<M, D, P> & Pick<Cluster<M>, 'send' | 'broadcast' | 'ask' | 'askAll' | 'presence'>
+/**
+ * A `Cluster` that also fits where the types of its validators are required. Methods take their signatures from the first part,
+ * so a test may send anything, and cast what it receives to anything.
+ */
+export type TestedCluster<M, D, P, V> = Cluster<M> & Cluster<M & V, D, P>

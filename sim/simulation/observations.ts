@@ -54,8 +54,10 @@ export interface SimulationStats {
   readonly network: NetworkCounters
   /** Events that the members emitted. */
   readonly membership: MembershipCounters
-  /** How often each kind of fault has happened. `reset` counts the resets that broke a connection, and is absent until one has. */
-  readonly faults: Readonly<Record<FaultKind, number> & { reset?: number }>
+  /** How often each kind of fault has happened. */
+  readonly faults: Readonly<Record<FaultKind, number>>
+  /** How many resets broke a connection. Absent until one has. */
+  readonly resets?: number
   /** Events of any kind: arrivals, timers, callbacks at a set time. */
   readonly events: number
 }

@@ -13,23 +13,22 @@ import { aliasSeed, dnsName } from '../network/host-names.ts'
 import { linkCheck, type LinkOptions } from '../network/link-options.ts'
 import { firstHosts, SEEDS } from '../scenario/scenario.ts'
 import type { DeprecatedHostCalls } from '../service/deprecated/host-types.ts'
-import type { Host, TestedCluster } from '../service/host.ts'
+import type { Host } from '../service/host.ts'
 import type { Backends, ProgramFactory } from '../service/program.ts'
 import { backendsCheck } from './programs.ts'
 
 /** `T` is inferred from it, but other hosts may validate differently, as in a test of two versions. */
 type Validator<Arguments extends unknown[], T> = ((...given: Arguments) => T) | ((...given: Arguments) => unknown) | undefined
 
-/** A member's options, from whose validators a simulation takes its types. A test may give metadata that they reject. */
-interface MemberOptions<M, D, P> extends Omit<OptionsWithKeySource<unknown>, 'admit'> {
-  readonly readMetadata?: Validator<[raw: unknown], M>
+/** A member's options. `V` is inferred apart from `M`, so that a test may give metadata that its validator rejects. */
+type MemberOptions<M, D, P, V> = Partial<OptionsWithKeySource<M>> & {
+  readonly readMetadata?: Validator<[raw: unknown], V>
   readonly readMessage?: Validator<[raw: unknown], D>
   readonly readPresence?: Validator<[raw: unknown, key: string], P>
-  readonly admit?: ClusterOptions<M>['admit']
 }
 
 /** Which members there are, the options of each, and how they start. */
-export interface MemberChoices<M, D = unknown, P = unknown> {
+export interface MemberChoices<M, D = unknown, P = unknown, V = unknown> {
   /** How many members there are, named `m0`, `m1` and so on; or their names. Default: 3. */
   readonly members?: number | readonly string[] | undefined
   /**
@@ -38,13 +37,13 @@ export interface MemberChoices<M, D = unknown, P = unknown> {
    */
   readonly warm?: boolean | undefined
   /** A function from the name of a host to the options of its member, on top of the defaults: its name, the default port, and the first three members as seeds unless it has `discover`. */
-  readonly options?: ((name: string) => MemberOptions<M, D, P>) | undefined
+  readonly options?: ((name: string) => MemberOptions<M, D, P, V>) | undefined
   /** How the clocks of a host differ from virtual time. Default: not at all. */
   readonly clocks?: ((name: string) => ClockOptions | undefined) | undefined
 }
 
-/** `M` is the members' metadata, `S` the user's service, `D` a message and `P` a presence value. */
-export interface SimulationOptions<M = unknown, S = undefined, D = unknown, P = unknown> extends MemberChoices<M, D, P> {
+/** `M` is the members' metadata, `S` the user's service. `D`, `P` and `V` are inferred, as in {@link Simulation}. */
+export interface SimulationOptions<M = unknown, S = undefined, D = unknown, P = unknown, V = unknown> extends MemberChoices<M, D, P, V> {
   /** A whole number, from which everything random in the run is derived. */
   readonly seed: number
   /** How links behave unless {@link Simulation.link} says otherwise. Default: 0.2 to 1 ms one way, no loss. */
@@ -53,7 +52,7 @@ export interface SimulationOptions<M = unknown, S = undefined, D = unknown, P = 
    * Makes the service of a host, each time a process starts there. Its member starts when that is done: if a promise is returned, once it is
    * fulfilled, or at once when the service calls `cluster.start()` itself. If it rejects, the run fails.
    */
-  readonly service?: ((host: { readonly cluster: TestedCluster<M, D, P> } & Host<M, D, P> & DeprecatedHostCalls) => S | Promise<S>) | undefined
+  readonly service?: ((host: Host<M> & Host<M & V, D, P> & DeprecatedHostCalls) => S | Promise<S>) | undefined
   /**
    * The entry file that a host runs, with fresh modules in each process. The `Cluster` that it creates is the host's member, with the
    * program's own options. A host without a program runs `service`, or a plain member. Needs `rollcall/sim/node`.
@@ -142,7 +141,7 @@ export function memberOptions<M>(
 ): ClusterOptions<M> {
   const first = names.filter((host) => !Object.hasOwn(backends, host)).slice(0, SEEDS)
   const seeds = first.flatMap((seed) => (seed === name ? [] : [dnsName(seed, names.indexOf(seed))]))
-  const chosen = given?.(name) as Partial<OptionsWithKeySource<M>> | undefined
+  const chosen = given?.(name)
   // Default seeds would hide whether discovery works.
   const discovers = (normalizeOptions({ discover: chosen?.discover }) as ClusterOptions).discover !== undefined
   const options = { name, port: DEFAULT_PORT, seeds: discovers ? [] : seeds, ...chosen }

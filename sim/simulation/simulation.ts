@@ -11,13 +11,14 @@
  * - `observations.ts` tells what happened, `agreement.ts` whether all members see the same, `checks` whether a rule was broken.
  */
 import { isIPv6 } from 'node:net'
-import { isObject, isThenable } from '../../src/checks.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
+import type { CallOrStub } from '../../src/input/normalize.ts'
 import type { FormerMember } from '../../src/protocol/members/former.ts'
 import type { Surroundings } from '../../src/surroundings.ts'
 import type { TestedCluster } from '../service/host.ts'
 import { Agreement, agreesPerSide } from './agreement.ts'
 import { checkArguments, refuseLoop } from './arguments.ts'
+import { asPredicate } from './invariant.ts'
 import { Checkers } from '../checks/checkers.ts'
 import { SimulationError, type SimulationErrorCode, type SimulationErrorOptions } from '../kernel/errors.ts'
 import { Faults } from '../kernel/faults.ts'
@@ -64,13 +65,13 @@ import { Stranger } from './stranger.ts'
  * sim.heal()
  * ```
  *
- * `S` is what {@link SimulationOptions.service} makes on each host. `M`, `D` and `P` are those of `Cluster`, and are inferred from
- * `readMetadata`, `readMessage` and `readPresence` in the members' options.
+ * `S` is what {@link SimulationOptions.service} makes on each host, `M` the members' metadata. `D`, `P` and `V` are inferred
+ * from the results of `readMessage`, `readPresence` and `readMetadata` in the members' options.
  *
  * Commands can be given between runs, in handlers, and at a set time with {@link Simulation.at}. A command throws a
  * {@link SimulationError} for a host that does not exist or an argument that is not valid.
  */
-export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown> implements AsyncDisposable {
+export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown> implements AsyncDisposable {
   /** Everything random in the run is derived from it. */
   readonly seed: number
   /** @internal Undefined if the checks are off. */
@@ -93,8 +94,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown> im
   #begun = false
   #disposed = false
 
-  constructor(given: SimulationOptions<M, S, D, P>) {
-    // Only the user's code depends on the types of messages and presence values.
+  constructor(given: SimulationOptions<M, S, D, P, V>) {
+    // Only the user's code depends on the inferred types.
     const options = given as SimulationOptions<M, S>
     checkOptions(options)
     this.seed = options.seed
@@ -175,12 +176,13 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown> im
   /** How many datagrams, member events, faults and events of the simulator there were so far. */
   stats(): SimulationStats {
     const [network, membership] = [this.#network.counters, this.#observations.counters]
-    return { network, membership, faults: this.#faults.counts, events: this.#loop.events }
+    const { counts: faults, resets } = this.#faults
+    return { network, membership, faults, ...(resets > 0 && { resets }), events: this.#loop.events }
   }
 
   /** The cluster of a host's present process, or of its last one. Handlers added to it hear that life only. Throws if a program has created none. */
-  cluster(name: string): TestedCluster<M, D, P> {
-    return this.#hosts.named(name).cluster as TestedCluster<M, D, P>
+  cluster(name: string): TestedCluster<M, D, P, V> {
+    return this.#hosts.named(name).cluster as TestedCluster<M, D, P, V>
   }
 
   /** @internal The member of a host's current or last process. Undefined if its program has started none. */
@@ -242,6 +244,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown> im
    * Runs until the test is true. It is called at once and after every event. If it is not true in time, rejects with
    * `SIMULATION_NOT_REACHED` or `SIMULATION_IDLE`, whose message contains {@link Simulation.why}. `withinMs` defaults to a minute.
    */
+  runUntil<Use extends string = 'call'>(test: () => boolean, ...options: TimeLimit<Use>): Promise<void>
   async runUntil(test: () => boolean, options: { readonly withinMs?: number | undefined } = {}): Promise<void> {
     checkArguments('runUntil', { test, options })
     const { withinMs = DEFAULT_WITHIN_MS } = options
@@ -312,14 +315,10 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown> im
     return this.#journal.error(code, headline, options)
   }
 
-  /** Tests an invariant after every event from now on, and when a run begins and ends. It returns a boolean or uses assertions. */
-  always(name: string, test: (sim: Simulation<S, M, D, P>) => boolean | void): void {
+  /** Tests an invariant after every event from now on, and when a run begins and ends. It returns a boolean every time, or only uses assertions. */
+  always<Use extends string = 'call'>(name: string, test: (sim: Simulation<S, M, D, P, V>) => CallOrStub<Use, boolean | void, boolean>): void {
     checkArguments('always', { name, test })
-    this.#loop.always(name, () => {
-      const result: unknown = test(this)
-      // An assertion that holds returns nothing or, in some libraries, an object for chaining.
-      return result === undefined || (isObject(result) && !isThenable(result)) || result
-    })
+    this.#loop.always(name, asPredicate(() => test(this)))
   }
 
   /** Calls back at a virtual time. May be called before or during a run. If the callback throws, the run fails. */
@@ -813,6 +812,9 @@ type Done = Step extends infer One ? (One extends Step ? Omit<One, 'atMs'> : nev
 
 /** How long `runUntil`, `settle` and `call` wait by default. */
 const DEFAULT_WITHIN_MS = 60_000
+
+/** The last argument of {@link Simulation.runUntil}. A call may omit it, while a typed stub may rely on it. */
+type TimeLimit<Use extends string> = CallOrStub<Use, [options?: { readonly withinMs?: number | undefined }], [options: { readonly withinMs: number }]>
 
 /** The arguments of {@link Simulation.on}. */
 type Listened<M> =

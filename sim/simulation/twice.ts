@@ -19,7 +19,7 @@ import type { Simulation } from './simulation.ts'
  * @param make Makes the simulation: with the same options each time, and not yet run.
  * @param play Gives it commands and lets time pass.
  */
-export async function playTwice<S, M, D = unknown, P = unknown>(make: () => Simulation<S, M, D, P>, play: (sim: Simulation<S, M, D, P>) => Promise<void>): Promise<string> {
+export async function playTwice<S, M, D = unknown, P = unknown, V = unknown>(make: () => Simulation<S, M, D, P, V>, play: (sim: Simulation<S, M, D, P, V>) => Promise<void>): Promise<string> {
   const traces = new TwoTraces()
   const first = await played(make, play, (line) => traces.first(line))
   const again = await played(make, play, (line) => traces.second(line))
@@ -33,7 +33,7 @@ interface Played {
   readonly draws: readonly string[]
 }
 
-async function played<S, M, D, P>(make: () => Simulation<S, M, D, P>, play: (sim: Simulation<S, M, D, P>) => Promise<void>, line: (line: string) => void): Promise<Played> {
+async function played<S, M, D, P, V>(make: () => Simulation<S, M, D, P, V>, play: (sim: Simulation<S, M, D, P, V>) => Promise<void>, line: (line: string) => void): Promise<Played> {
   const sim = make()
   await using _ended = sim
   sim.on('trace', line)

@@ -79,6 +79,51 @@ it.each(since('0.3'))('Test doubles for %s compile against it and against this b
   expect(await errorsIn(DOUBLES[release])).toBe('')
 })
 
+it('Simulations for 0.5 compile against it and against this build', LIMIT, async () => {
+  const program = `
+    import { checkProperty, Simulation } from 'rollcall/sim'
+    import type { FaultKind, PlayOptions, PropertyFault, PropertyOptions, SimulationOptions } from 'rollcall/sim'
+    type Meta = { http: number }
+    const read = (raw: unknown) => raw as Meta
+    const options = () => ({ readMetadata: read, readMessage: read, readPresence: read })
+    const sim = new Simulation({
+      seed: 1,
+      options,
+      service: ({ cluster }) => void cluster.on('message', (message) => message.data as string),
+    })
+    const cluster = sim.cluster('m0')
+    cluster.on('message', ({ data }) => data as string).once('message', ({ data }) => data === 'ping')
+    cluster.on('message', (message) => message.reply('pong'))
+    const reply = (await cluster.ask('m1', { http: 1 })) as string
+    cluster.members().map(({ metadata }) => metadata as string)
+    cluster.presence.get('key').map(({ value }) => value as string)
+    sim.on('join', (_, { metadata }) => metadata as string)
+
+    declare const given: SimulationOptions<Meta> | PlayOptions<undefined, Meta> | PropertyOptions<undefined, Meta>
+    const metadata: Meta | undefined = given.options?.('m0').metadata
+    const validated: Meta | undefined = given.options?.('m0').readMetadata?.(1)
+    const wrap = <M,>(all: SimulationOptions<M>): Simulation<undefined, M> =>
+      new Simulation({ ...all, options: (name) => ({ ...all.options!(name), port: 1 }) })
+    declare const typed: SimulationOptions<Meta>
+    new Simulation(typed).cluster('m0').members().map(({ metadata }) => metadata.http)
+    new Simulation({ seed: 1, options: typed.options }).cluster('m0').members().map(({ metadata }) => metadata.http)
+
+    const stub: Pick<Simulation, 'runUntil'> = { runUntil: (_, { withinMs }) => sim.run(withinMs) }
+    const limit = (...given: Parameters<Simulation['runUntil']>): number => given[1].withinMs
+    const holds = (test: Parameters<Simulation['always']>[1]): boolean => test(sim)
+
+    const coverage = await checkProperty({
+      options,
+      service: ({ cluster }) => void cluster.on('message', ({ data }) => data as string),
+    })
+    const requested = (fault: keyof typeof coverage.faults): PropertyFault => fault
+    const stats = sim.stats()
+    const counted = (fault: keyof typeof stats.faults): FaultKind => fault`
+  const declarations = join(rootOf('0.5'), 'dist/sim/index.js')
+  expect(await errorsIn(program.replaceAll("'rollcall/sim'", JSON.stringify(declarations)))).toBe('')
+  expect(await errorsIn(program)).toBe('')
+})
+
 it('Programs of 0.3 compile that rule out restoring the types of 0.2', LIMIT, async () => {
   const program = `
     import { Cluster, type Profile } from 'rollcall'

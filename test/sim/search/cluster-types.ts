@@ -1,7 +1,15 @@
 /** The types of simulated clusters. This file is only compiled, against the built declarations. */
 import { expect, expectTypeOf } from 'vitest'
-import type { Cluster, ClusterOptions } from 'rollcall'
-import { checkProperty, type Host, play, playTwice, type PropertyOptions, Simulation } from 'rollcall/sim'
+import type { Cluster, ClusterOptions, Message } from 'rollcall'
+import {
+  checkProperty,
+  type Host,
+  play,
+  playTwice,
+  type PropertyOptions,
+  type SearchFault,
+  Simulation,
+} from 'rollcall/sim'
 
 type Meta = { http: number }
 type Job = { id: string }
@@ -18,9 +26,10 @@ const seed = 1
 // They are inferred from the validators, or from an annotation.
 const sim = new Simulation({ seed, options, service: ({ cluster }) => serve(cluster) })
 serve(sim.cluster('m0'))
-expectTypeOf(sim.cluster('m0').ask('m1', { id: 'a' })).toEqualTypeOf<Promise<Job>>()
+sim.cluster('m0').on('message', ({ data }: Message<Meta, Job>) => data.id)
 expectTypeOf(metadataOf(sim.cluster('m0'))).toEqualTypeOf<Meta>()
 new Simulation({ seed, options, service: ({ cluster }) => expectTypeOf(metadataOf(cluster)).toEqualTypeOf<Meta>() })
+void sim.runUntil(() => true)
 sim.always('no jobs', (own) => expect(own.service('m0').jobs).toEqual([]))
 new Simulation({ seed, options: (name) => ({ ...declared, name }), service: ({ cluster }) => serve(cluster) })
 new Simulation({ seed, service: ({ cluster }) => serve(cluster), options: () => declared })
@@ -81,3 +90,6 @@ let current = sim.cluster('m0')
 current = {} as Cluster<Meta, Job>
 serve(current)
 expectTypeOf(untyped.members).toEqualTypeOf<number | undefined>()
+
+// The counts of the harsh faults need no cast.
+void checkProperty({ faults: 'harsh' }).then(({ faults }): Partial<Record<SearchFault, number>> => faults)

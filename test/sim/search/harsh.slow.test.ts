@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
 import { worldOf } from '../../../sim/cli/worlds.ts'
-import { scenarioText } from '../../../sim/index.ts'
+import { checkProperty, scenarioText } from '../../../sim/index.ts'
 import { namedIn, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { generateScenario } from '../../../sim/search/scenarios.ts'
@@ -94,4 +94,10 @@ describe("faults: 'harsh'", () => {
 it('A harsh kind that is listed alone is in every scenario', () => {
   for (const { steps } of generate({ faults: ['reset'], backends: {} })) expect(kindsOf(steps)).toBe('call reset')
   for (const { calmMs } of generate({ faults: ['long-outage'] })) expect(calmMs).toBeGreaterThan(60_000)
+})
+
+it('A replay counts the harsh kinds only if they are requested', async () => {
+  const replay = { seed: 1, members: 2, steps: [{ atMs: 700, do: 'disconnect', host: 'm1', forMs: 93_000 }] }
+  expect((await checkProperty({ replay })).faults).not.toHaveProperty('long-outage')
+  expect((await checkProperty({ replay, faults: 'harsh' })).faults).toHaveProperty('long-outage', 1)
 })

@@ -15,6 +15,20 @@ it('always() takes assertions, and refuses a promise', async () => {
   await expect(other.run(1)).rejects.toMatchObject({ code: 'SIMULATION_OPTIONS' })
 })
 
+it.each([
+  [true, undefined, 'undefined'],
+  [undefined, true, 'undefined'],
+  [undefined, false, 'undefined'],
+  [undefined, null, 'null'],
+  [{ ok: false }, { ok: false }, ''],
+  [new Set(), new Set(), ''],
+])('always() rejects a test that returns %o and then %o', async (first, later, got) => {
+  await using sim = new Simulation({ seed: 1, members: 1 })
+  sim.always('ok', () => (sim.now < 317 ? first : later))
+  const message = expect.stringContaining(`must return true or false synchronously; got ${got}`)
+  await expect(sim.run(700)).rejects.toMatchObject({ code: 'SIMULATION_OPTIONS', message })
+})
+
 it('runUntil() gives up after a minute', async () => {
   await using sim = new Simulation({ seed: 1, members: 1 })
   await expect(sim.runUntil(() => false)).rejects.toThrow('not reached within 60000 ms')

@@ -50,7 +50,7 @@ it.each([
   sim.reset(host)
   await sim.run(isPartitioned ? 1001 : 10)
   expect(logs).toEqual({ client: real, server: real })
-  expect([sim.running, sim.stats().faults.reset]).toEqual([['m0', 'm1'], 1])
+  expect([sim.running, sim.stats().resets]).toEqual([['m0', 'm1'], 1])
 })
 
 it.each([
@@ -65,7 +65,7 @@ it.each([
   await sim.call('m1', ({ send }) => send('hello'))
   await sim.run(10)
   expect(logs.client).toEqual(['hello'])
-  expect(sim.stats().faults).not.toHaveProperty('reset')
+  expect(sim.stats()).not.toHaveProperty('resets')
 })
 
 it.each([1, 2, 3, 4, 5])('A reset after a send delivers the request and loses the reply, seed %i', async (seed) => {
