@@ -1,5 +1,5 @@
 import fs from 'node:fs'
-import { expect, it } from 'vitest'
+import { expect, it, vi } from 'vitest'
 import { answersNode, hosts } from '../hosts.ts'
 
 answersNode()
@@ -40,9 +40,12 @@ it.each(Object.entries(FORMS))("An invalid path or descriptor gets Node's error 
     }
     return [all, NO_PATHS.map((path) => fs.existsSync(path))]
   }
+  // From Node 24 on, existsSync() warns of such paths.
+  const warnings = vi.spyOn(process, 'emitWarning').mockReturnValue()
+  const real = await outcomes().finally(() => warnings.mockRestore())
   await using sim = hosts({ a() {} })
   await sim.run(10)
-  expect(await sim.call('a', outcomes)).toEqual(await outcomes())
+  expect(await sim.call('a', outcomes)).toEqual(real)
 })
 
 it('The refusal of a real file names the call and the path', async () => {
