@@ -1,5 +1,5 @@
 /** The receiving half of a stream: puts segments in order, drops duplicates, and decides when to acknowledge. */
-import { type Instant, later } from '../../protocol/types.ts'
+import type { Instant } from '../../protocol/types.ts'
 import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { type ChannelMessage, Reassembler } from './chunks.ts'
 import { type Ack, isNewer, type Segment, successor } from './codec.ts'
@@ -8,6 +8,8 @@ import { LAST_BURST_LIMIT, MAX_ACK_DELAY_MS, WINDOW_SEGMENTS } from './limits.ts
 
 const NONE_RECEIVED = new Uint8Array(0)
 const LONGEST_WAIT_MS = 1000
+/** Disorder is reported this often. An acknowledgement for each segment of a flight would fill a busy sender's socket. */
+const DISORDER_ACK_MS = 0.25
 const NEVER = Infinity as Instant
 
 export class Receiver {
@@ -19,6 +21,7 @@ export class Receiver {
   #largestPacket = 0
   #largestPacketAt = 0
   #ackAt = NEVER
+  #lastAckAt = -Infinity
   readonly #admit: () => boolean
 
   /** `admit` is asked once for each new segment. */
@@ -45,7 +48,8 @@ export class Receiver {
   onSegment({ stream, sequence, packet, urgent, payload, more }: Segment, now: Instant): readonly ChannelMessage[] {
     if (isNewer(stream, this.#stream)) this.#follow(stream)
     const isExpected = stream === this.#stream && sequence === this.#next && this.#outOfOrder.size === 0
-    this.#ackAt = urgent || !isExpected ? now : (Math.min(this.#ackAt, later(now, MAX_ACK_DELAY_MS)) as Instant)
+    const dueAt = isExpected ? now + MAX_ACK_DELAY_MS : Math.max(now, this.#lastAckAt + DISORDER_ACK_MS)
+    this.#ackAt = urgent ? now : (Math.min(this.#ackAt, dueAt) as Instant)
     const messages: ChannelMessage[] = []
     if (stream !== this.#stream) return messages
     if (packet > this.#largestPacket) {
@@ -65,6 +69,7 @@ export class Receiver {
   /** `socketMs` is how long datagrams may wait before they are read. The sender must not take that for its own queue. */
   takeAck({ credit, creditBytes, leaveCredit }: Credit, now: Instant, socketMs: number = 0): Ack {
     this.#ackAt = NEVER
+    this.#lastAckAt = now
     const heldMs = Math.min(MAX_ACK_DELAY_MS, now - this.#largestPacketAt)
     return {
       stream: this.#stream,

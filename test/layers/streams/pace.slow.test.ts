@@ -6,8 +6,8 @@ import { range, WITH_KEYS } from '../topics/support.ts'
 const THREAD = { thread: true }
 
 /** m0 publishes, and all others subscribe and reply. `sliceMs` is the subscribers' other work. */
-async function started({ peers = 1, roundTripMs = 2, options = {}, handlerMs = 0, sliceMs = 0 }) {
-  const network = { latencyMs: roundTripMs / 2 }
+async function started({ peers = 1, roundTripMs = 2, jitterMs = 0, options = {}, handlerMs = 0, sliceMs = 0 }) {
+  const network = { latencyMs: [roundTripMs / 2, roundTripMs / 2 + jitterMs] }
   const sim = new Simulation({
     seed: 3,
     members: 1 + peers,
@@ -68,11 +68,15 @@ describe('Time in a socket is not taken for a queue', () => {
     expect(sim.seen).toMatchObject({ gaps: 0, suspicions: 0 })
   })
 
-  it('with a publisher that works in slices', async () => {
-    await using sim = await started({ peers: 3, roundTripMs: 80 })
-    sim.work('m0', 60_000, 97)
+  it.each([
+    { peers: 3, roundTripMs: 80, ownSliceMs: 97, rate: 100 },
+    { peers: 1, roundTripMs: 80, ownSliceMs: 31, rate: 80, options: { profile: 'fast' } },
+    { peers: 8, roundTripMs: 10, ownSliceMs: 31, rate: 60, jitterMs: 0.2 },
+  ])('with a publisher that works in slices: %j', async (row) => {
+    await using sim = await started(row)
+    sim.work('m0', 60_000, row.ownSliceMs)
     sim.load.keepPublishing()
-    expect(await sim.load.rateAfter(1000)).toBeGreaterThan(100)
+    expect(await sim.load.rateAfter(1000)).toBeGreaterThan(row.rate)
   })
 
   it.each([100, 250])('and slices of %i ms do not hide a slow uplink', async (sliceMs) => {
@@ -187,4 +191,11 @@ it.each([1, 3])('A pipeline with concurrency %i names its slow last stage as the
   sim.load.keepPublishing()
   await sim.runUntil(() => warnings.length > 0, { withinMs: 20_000 })
   expect(warnings[0]).toMatch(/handler of "m2": that handler has finished no call for 5 s; find what it waits for/)
+})
+
+it('A distant subscriber with a handler of 5 ms is kept busy', async () => {
+  await using sim = await started({ roundTripMs: 83, handlerMs: 5 })
+  sim.load.keepPublishing('sixteen bytes...')
+  expect(await sim.load.rateAfter(3000)).toBeGreaterThan(150)
+  expect(await sim.settle(sim.cluster('m0').ask('m1', 'ping'))).toBe('pong')
 })
