@@ -29,6 +29,9 @@ export interface TransportHandlers {
 /** How many connected sockets one transport has open at a time. A member to which none is free is probed all the same. */
 export const CONNECTED_SENDS_LIMIT = 16
 
+/** How long each waits for a refusal: a round trip between continents, or less if another needs its place. */
+export const CONNECTED_SEND_MS = { most: 500, least: 150 } as const
+
 /** A bound datagram socket. */
 export interface Transport {
   /**
@@ -51,7 +54,7 @@ export interface Transport {
   /**
    * Sends from a socket of its own that is connected to that address: only a connected socket is told that nothing listens there.
    * If so, `refused` is called, at most once and soon. An answer arrives like any other datagram. If {@link CONNECTED_SENDS_LIMIT}
-   * are open already, or the system reports nothing, nothing happens.
+   * have just been opened, or the system reports nothing, nothing happens.
    */
   sendConnected(to: Address, bytes: Uint8Array, refused: () => void): void
   /**

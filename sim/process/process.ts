@@ -13,7 +13,7 @@ import type { Random, Randomness, RandomPurpose } from '../../src/protocol/tools
 import { type Address, addressText, type Message } from '../../src/protocol/types.ts'
 import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
 import {
-  type BindOptions, type ClusterWatch, CONNECTED_SENDS_LIMIT, type Multicast, type MulticastHandlers, type MulticastOptions,
+  type BindOptions, type ClusterWatch, CONNECTED_SEND_MS, CONNECTED_SENDS_LIMIT, type Multicast, type MulticastHandlers, type MulticastOptions,
   type StoredFile, type Surroundings, type Timer, type Transport, type TransportHandlers,
 } from '../../src/surroundings.ts'
 import type { ServiceHandlers, ThreadSetup } from '../../src/thread/link.ts'
@@ -244,8 +244,9 @@ export class VirtualProcess implements Surroundings, TcpUser {
     return this.cpu.usedMs
   }
 
+  /** A process that works in slices has a CPU. */
   cpuWait(lateMs: number): number {
-    return this.machine.load?.lasts === true ? lateMs : 0
+    return this.machine.load?.lasts === true && !this.standstill.isWorking ? lateMs : 0
   }
 
   /** Both clocks of the machine run at another speed from now on, and the waiting timers are moved accordingly. */
@@ -534,6 +535,7 @@ export class VirtualSocket implements Transport, PortListener {
   }
 
   sendConnected(to: Address, bytes: Uint8Array, refused: () => void): void {
+    if (this.#connected.size >= CONNECTED_SENDS_LIMIT) this.#connected.values().next().value?.endIfOld()
     if (this.#closed || this.#connected.size >= CONNECTED_SENDS_LIMIT || bytes.length > LARGEST_PAYLOAD_BYTES) return
     const socket: ConnectedSocket = new ConnectedSocket(this.#process, to, bytes, {
       answered: (from, answer) => this.receive(from, answer),
@@ -605,9 +607,6 @@ class CallBack extends Task {
   }
 }
 
-/** How long a connected socket waits for a refusal or an answer. */
-const OPEN_MS = 150
-
 const NOTHING = new Uint8Array(0)
 
 /**
@@ -620,6 +619,7 @@ class ConnectedSocket extends Task implements PortListener {
   readonly #handlers: ConnectedHandlers
   readonly #port: number
   readonly #to: Address
+  readonly #openedAtMs: number
   /** The refusal has come and is not read yet. */
   #isRefused = false
 
@@ -632,7 +632,8 @@ class ConnectedSocket extends Task implements PortListener {
     this.#to = to
     const host = isIPv6(to.host) ? '::' : '0.0.0.0'
     this.#port = machine.listen(host, 0, this)
-    scheduler.schedule(this, scheduler.nowMs + OPEN_MS)
+    this.#openedAtMs = scheduler.nowMs
+    scheduler.schedule(this, scheduler.nowMs + CONNECTED_SEND_MS.most)
     network.send(machine, { host, port: this.#port }, to, bytes, () => this.#refused())
   }
 
@@ -644,6 +645,10 @@ class ConnectedSocket extends Task implements PortListener {
   /** Its time is over. */
   override run(): void {
     if (!this.#isRefused) this.end()
+  }
+
+  endIfOld(): void {
+    if (this.#process.scheduler.nowMs - this.#openedAtMs >= CONNECTED_SEND_MS.least) this.end()
   }
 
   end(): void {

@@ -90,7 +90,7 @@ export class Standstill {
     this.#beginSlice()
   }
 
-  get #isWorking(): boolean {
+  get isWorking(): boolean {
     return this.#scheduler.nowMs < this.#work.untilMs
   }
 
@@ -121,7 +121,7 @@ export class Standstill {
       // A fault of this host alone: to the sender it looks like any process that stands still, which does not answer.
       dropped: () => {
         // Work alone is no fault: a buffer of the usual size overflows then only if the member invites more than it reads.
-        if (this.#isWorking && this.#bufferBytes >= GRANTED_BUFFER_BYTES) return
+        if (this.isWorking && this.#bufferBytes >= GRANTED_BUFFER_BYTES) return
         this.#faults.noteDatagram('buffer', this.#scheduler.nowMs, this.#machine.name, this.#machine.name)
       },
       closed: () => void this.#queues.delete(queue),
@@ -179,7 +179,7 @@ export class Standstill {
     }
     if (!this.#active) return // it ended meanwhile
     if (this.#wakeUp.place !== -1) return // what it did has made it stand still again
-    if (this.#isWorking) return this.#beginSlice()
+    if (this.isWorking) return this.#beginSlice()
     const isFull = read.some(({ queue, isEmpty }) => !isEmpty && this.#queues.has(queue))
     const { load } = this.#machine
     const tookMs = (load?.lasts === true ? load.datagramMs : 0) * read.reduce((sum, { count }) => sum + count, 0)

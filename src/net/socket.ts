@@ -8,7 +8,7 @@
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import { isIPv6 } from 'node:net'
 import type { Address, Message } from '../protocol/types.ts'
-import { type BindOptions, CONNECTED_SENDS_LIMIT, type Transport, type TransportHandlers } from '../surroundings.ts'
+import { type BindOptions, CONNECTED_SEND_MS, CONNECTED_SENDS_LIMIT, type Transport, type TransportHandlers } from '../surroundings.ts'
 import { defaultsToIpv6Only } from './dual-stack.ts'
 import { canonicalIp, mapped, takeAsIs, unmapped } from './ip.ts'
 import { Paths } from './paths.ts'
@@ -151,6 +151,7 @@ class UdpTransport implements Transport {
   }
 
   sendConnected(to: Address, bytes: Uint8Array, refused: () => void): void {
+    if (this.#connectedSends.size >= CONNECTED_SENDS_LIMIT) this.#connectedSends.values().next().value?.endIfOld()
     if (this.#closed !== undefined || this.#connectedSends.size >= CONNECTED_SENDS_LIMIT) return
     const target = this.#overIpv6 ? { host: mapped(to.host), port: to.port } : to
     const sending: ConnectedSend = new ConnectedSend(this.#boundHost, target, bytes, this.#unref, {
@@ -307,9 +308,6 @@ function isAnswered(question: Question, readEmpty: boolean): boolean {
   return (readEmpty && question.turnsEnded > 1) || question.turnsEnded > WHOLE_TURNS_AT_MOST
 }
 
-/** How long it stays open. Within a data centre a refusal takes a few milliseconds; the next connected ping finds what was late. */
-const OPEN_MS = 150
-
 interface ConnectedSendHandlers {
   answered(bytes: Uint8Array): void
   refused(): void
@@ -324,6 +322,7 @@ export class ConnectedSend {
   readonly #handlers: ConnectedSendHandlers
   readonly #timer: NodeJS.Timeout
   readonly #open: () => void
+  readonly #openedAt = performance.now()
   #socket: Socket | undefined
   #ended = false
 
@@ -331,7 +330,7 @@ export class ConnectedSend {
   constructor(from: string, to: Address, bytes: Uint8Array, unref: boolean, handlers: ConnectedSendHandlers) {
     this.#handlers = handlers
     // If the process stood still until then, the refusal lies unread, and timers come before sockets: so they are read once more.
-    this.#timer = setTimeout(() => setImmediate(() => this.end()), OPEN_MS)
+    this.#timer = setTimeout(() => setImmediate(() => this.end()), CONNECTED_SEND_MS.most)
     if (unref) this.#timer.unref()
     this.#open = () => {
       const socket = (this.#socket = createSocket({ type: isIPv6(from) ? 'udp6' : 'udp4', lookup: takeAsIs }))
@@ -349,6 +348,10 @@ export class ConnectedSend {
   /** Never throws: a failure ends it silently, which may be within this very call. */
   begin(): void {
     this.#step(this.#open)
+  }
+
+  endIfOld(): void {
+    if (performance.now() - this.#openedAt >= CONNECTED_SEND_MS.least) this.end()
   }
 
   end(): void {

@@ -101,11 +101,12 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('Closing, %s:', (_t
   })
 
   it.each([
-    [4, {}, false, 200],
-    [20, { suspicionFactor: 20 }, false, 200],
-    [4, { suspicionFactor: 20 }, true, 5100],
-  ])('a caller that missed a leave gives up: %i, %j, silent ports %s', async (members, more, silentPorts, withinMs) => {
-    await using sim = await started(members, more, { silentPorts })
+    [4, {}, {}, 200],
+    [20, { suspicionFactor: 20 }, {}, 200],
+    [4, { profile: 'wan' }, { network: { latencyMs: 113 } }, 1000],
+    [4, { suspicionFactor: 20 }, { silentPorts: true }, 5100],
+  ])('a caller that missed a leave gives up: %i, %j, %j', async (members, more, world, withinMs) => {
+    await using sim = await started(members, more, world)
     const [worker, caller] = [sim.cluster('m0'), sim.cluster('m1')]
     const log = record(caller)
     let leftAt

@@ -217,13 +217,13 @@ describe('A process that sends from a connected socket', () => {
     expect(refusals).toEqual([])
   })
 
-  it('hears an answer as if it had come to its socket, for 150 ms', async () => {
+  it('hears an answer as if it had come to its socket, for 500 ms', async () => {
     const { world, a, b, send } = await pair()
     const answer = (text: string): void => b.transport.send(b.inbox.at(-1)?.from ?? addressOf(a), new TextEncoder().encode(text))
     send()
     world.runTo(10)
     answer('yes')
-    world.runTo(149.5)
+    world.runTo(499.5)
     answer('too late')
     world.runTo(1000)
     expect(a.inbox.map(({ text }) => text)).toEqual(['yes'])
@@ -236,6 +236,16 @@ describe('A process that sends from a connected socket', () => {
     a.process.standstill.begin(500)
     world.runTo(1000)
     expect(refusals).toEqual([500])
+  })
+
+  it('gives the place of such a socket to another after 150 ms', async () => {
+    const { world, send } = await pair()
+    const sent = [0, 149, 151].map((atMs) => {
+      world.runTo(atMs)
+      for (let count = 0; count < 2 * CONNECTED_SENDS_LIMIT; count++) send()
+      return world.network.counters.sent / CONNECTED_SENDS_LIMIT
+    })
+    expect(sent).toEqual([1, 1, 2])
   })
 
   it('has a limited number of such sockets at once, and none after its end', async () => {
