@@ -4,8 +4,8 @@ import { IS_FULL, sample } from '../full.ts'
 
 const KEYS = [new Uint8Array(32).fill(7)]
 
-function cluster(members: number, options: object) {
-  const sim = new Simulation({ seed: 1, members, warm: true, options: () => options })
+function cluster(members: number, options: object, seed = 1) {
+  const sim = new Simulation({ seed, members, warm: true, options: () => options })
   const warned = new Set<string>()
   for (const host of sim.hosts)
     sim.cluster(host).on('warning', ({ code }) => code === 'ROLLCALL_REMOVED' && warned.add(host))
@@ -84,3 +84,13 @@ it.runIf(IS_FULL)(
     expect(sum(sim, ({ queues }) => queues.updates)).toBeLessThan(200)
   },
 )
+
+it.each(sample([6, 7]))('A large minority warns even if peers return before it is told (seed %i)', async (seed) => {
+  const { sim, warned, converge } = cluster(48, {}, seed)
+  const minority = sim.hosts.slice(0, 22)
+  sim.partition(minority)
+  await sim.run(12_000 + 137 * seed)
+  sim.heal()
+  await converge()
+  expect([...warned].sort()).toEqual(minority.toSorted())
+})

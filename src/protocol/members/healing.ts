@@ -22,6 +22,7 @@ export class Healing {
   readonly #settings: Settings
   #beganAt = -Infinity
   #until = -Infinity
+  #beganOutnumbered = false
 
   constructor(members: MemberTable, settings: Settings) {
     this.#members = members
@@ -32,10 +33,18 @@ export class Healing {
     return now < this.#until
   }
 
+  /** Whether this member is on the smaller side. During a heal, peers may return before any tells it of its removal. */
+  isOutnumbered(now: Instant): boolean {
+    return (this.isActive(now) && this.#beganOutnumbered) || this.#members.failed.size >= this.#members.size
+  }
+
   /** A peer that was removed at `lostAt` is listed again. Returns whether that is a sign of a heal. */
   onReturn(lostAt: Instant, now: Instant): boolean {
     if (!this.#wasOneOfMany(lostAt)) return false
-    if (!this.isActive(now)) this.#beganAt = now
+    if (!this.isActive(now)) {
+      this.#beganAt = now
+      this.#beganOutnumbered = this.isOutnumbered(now)
+    }
     this.#until = now + HEAL_LASTS * this.#settings.requestTimeoutMs
     return true
   }

@@ -392,11 +392,10 @@ export class MemberRules {
 
   /** Whether a removal of this member is worth a warning. */
   #mayHaveMissedMuch(now: Instant): boolean {
-    const { members, reach } = this.#parts
+    const { members, reach, healing } = this.#parts
     const [longestGone]: Iterable<Entry> = members.failed.values()
     const isApartForLong = longestGone !== undefined && now - longestGone.heldSince >= LONG_PARTITION_MS
-    const isOutnumbered = members.failed.size >= members.size
-    return reach.silentMs(now) > 0 || isApartForLong || isOutnumbered || !reach.wasAskedLately(now)
+    return reach.silentMs(now) > 0 || isApartForLong || healing.isOutnumbered(now) || !reach.wasAskedLately(now)
   }
 
   /**
