@@ -10,7 +10,8 @@ vi.setConfig({ testTimeout: 60_000 })
 
 describe.each([
   { lateMs: 50, withinMs: 4000 },
-  { lateMs: 200, withinMs: 8000 },
+  // Overload lets the first and the last probe wait up to 2 s longer each (O3).
+  { lateMs: 200, withinMs: 8000 + 2 * 2000 },
 ])('L1 Of 30 members on machines where processes wake $lateMs ms late on the average', ({ lateMs, withinMs }) => {
   it.each(seeds(SEED_COUNT))(`each killed one is gone within ${withinMs / 1000} s, and no living one is removed (seed %i)`, async (seed) => {
     await using sim = new Simulation({ seed, members: 30, warm: true })
