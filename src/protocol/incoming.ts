@@ -387,7 +387,7 @@ export class Incoming {
     if (!standing.isProven) return this.#parts.writer.limited(entry.shown.address, ping)
     this.#parts.writer.withGossip(entry.shown.address, ping, now, entry)
     // The witnesses of a suspect try its port themselves.
-    if (entry.verdict === 'suspect' && !this.#parts.replyTimes.isLossy) return
+    if (entry.verdict === 'suspect' && this.#parts.replyTimes.mayBurySuspect) return
     if (this.#parts.settings.rules.refusals && this.#parts.budget.take('retry', now)) this.#parts.writer.sendConnected(entry.shown.address, ping, sequence, accusedOf(entry))
   }
 

@@ -48,3 +48,33 @@ it.each([
   expect(others.filter((name) => !sim.cluster(name).member('x'))).toEqual([])
   await sim.runUntil(() => sim.converged(), { withinMs: bounds({ members }).convergenceMs })
 })
+
+it.each([{ members: 4 }, { members: 8, keys: KEYS }])(
+  'S8 A crash among $members is mostly found by its closed port, even if messages used up its ICMP errors',
+  async ({ members, keys }) => {
+    const runs = 30
+    let slowRuns = 0
+    for (let seed = 1; seed <= runs; seed++) {
+      await using sim = new Simulation({ seed, members, warm: true, options: () => ({ keys, suspicionFactor: 20 }) })
+      await sim.run(2137 + seed * 31)
+      sim.crash('m0')
+      for (const host of sim.running) sim.cluster(host).send('m0', new Uint8Array(16_000))
+      await sim.run(9000)
+      if (!sim.converged()) slowRuns++
+    }
+    expect(slowRuns).toBeLessThan(runs / 3)
+  },
+)
+
+it.each([undefined, KEYS])('R6 A member that reaches one peer lists a newcomer with its help (%#)', async (keys) => {
+  for (const seed of [1, 2, 3, 4, 5, 6]) {
+    await using sim = new Simulation({ seed, members: 16, warm: true, options: () => ({ keys, suspicionFactor: 20 }) })
+    await sim.run(2137)
+    sim.add('new')
+    const hidden = sim.hosts.filter((host) => host !== 'm0' && host !== 'm15')
+    sim.cut(['m15'], hidden)
+    sim.cut(hidden, ['m15'])
+    await sim.run(7000)
+    expect(sim.cluster('m15').member('new'), `seed ${seed}`).toBeDefined()
+  }
+})

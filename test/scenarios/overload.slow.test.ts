@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { Simulation } from '../../sim/index.ts'
+import { play, Simulation } from '../../sim/index.ts'
 import { bounds, prometheusText } from '../../src/index.ts'
 import { packetRate, recordPackets } from './traffic.ts'
 
@@ -290,4 +290,42 @@ it('P5 A stall of a newcomer is not taken for its round trip', async () => {
   await sim.run(3000)
   expect(listing(sim, 'new')).toHaveLength(16)
   for (const host of sim.hosts) expect(sim.cluster(host).rtt('new')?.smoothedMs ?? 0).toBeLessThan(50)
+})
+
+it('Work in slices is no wait for a CPU, also where datagrams have a cost', async () => {
+  await using sim = await started(3)
+  slowDown(sim, { lateMs: 0.001, datagramMs: 0.1 })
+  sim.work('m0', HOUR_MS, 103)
+  keepGossiping(sim, 'm0')
+  await sim.run(7000)
+  expect(overloadOf(sim, 'm0').cpuWaitMs).toBe(0)
+})
+
+it('With CPU to spare, a member that reaches only one of 19 peers mostly stays listed', async () => {
+  const runs = 95
+  let removals = 0
+  for (let seed = 1; seed <= runs; seed++) {
+    await using sim = await started(20, {}, { seed, checks: false })
+    const hidden = sim.hosts.slice(0, -1).toSpliced(seed % 19, 1)
+    sim.cut(['m19'], hidden)
+    sim.cut(hidden, ['m19'])
+    await sim.run(10_000)
+    if (sim.stats().membership.leaves.failed > 0) removals++
+  }
+  expect(removals).toBeLessThan(runs / 4)
+})
+
+it('A repair that began under overload retries at the usual pace afterwards', async () => {
+  const load = { atMs: 8786, do: 'busy', lateMs: 180, datagramMs: 2.8 }
+  const steps = [
+    { atMs: 4805, do: 'pause', host: 'm0', forMs: 7000, suspend: true },
+    { atMs: 5712, do: 'restart', host: 'm7' },
+    { atMs: 5873, do: 'add', host: 'm8' },
+    { atMs: 5873, do: 'publish', host: 'm7', count: 1, bytes: 0 },
+    { ...load, host: 'm4', forMs: 600 },
+    { ...load, host: 'm7', forMs: 1400 },
+    { atMs: 11_805, do: 'restart', host: 'm0' },
+  ]
+  const { outcome } = await play({ seed: 41_670, members: 8, settings: {}, network: {}, clocks: {}, steps })
+  expect(outcome).toEqual({ ok: true })
 })

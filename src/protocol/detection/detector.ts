@@ -559,7 +559,7 @@ export class Detector {
     const { sequence, target, targetInstance, address } = probe
     const entry = members.get(target)
     // Its witnesses together could bury a suspect that is only slow.
-    const isSpared = entry?.verdict === 'suspect' && !replyTimes.isLossy
+    const isSpared = entry?.verdict === 'suspect' && replyTimes.mayBurySuspect
     if (!isSpared || probe.pingedAt < now) this.#ping(probe, entry, now)
     const mayHelp = (peer: Entry): boolean => peer.name !== target && peer.verdict === 'alive'
     // Its first accuser has used all helpers, and each witness adds other paths.
@@ -623,6 +623,8 @@ export class Detector {
     if (entry?.claim.state === 'alive' && entry.heldSince > probe.askedAt) return
     if (entry?.shown?.instance !== probe.targetInstance) return
     onNoDirectAck(entry, probe.address)
+    // The helper of a peer that has never acked was only a guess.
+    if (entry.listings === 0) this.#reachedVia.delete(entry.name)
     const begins = this.#accuse(entry, isRefused(probe), now, { isTold: !this.#isCutOff(probe) })
     this.#keepRefusal(probe)
     if (!begins) return

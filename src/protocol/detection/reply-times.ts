@@ -48,14 +48,24 @@ export class ReplyTimes {
     return Math.max(this.peerMs, Math.min(settings.probeIntervalMs, expectedMs))
   }
 
+  /** When a handshake or a request for a list is retried. */
+  get requestTimeoutMs(): number {
+    return Math.max(this.#parts.settings.requestTimeoutMs, this.peerMs)
+  }
+
   /** Whether retries have lately helped. If not, a silent peer is dead or behind, and more packets would only bury it. */
-  get isLossy(): boolean {
+  get #isLossy(): boolean {
     return this.#acksSinceLoss < LOSSLESS_AFTER
+  }
+
+  /** Whether a suspect is more likely behind than unreachable: CPU is short, and no acks are lost. */
+  get mayBurySuspect(): boolean {
+    return this.#parts.budget.graceMs > 0 && !this.#isLossy
   }
 
   /** Whether a silent newcomer is more likely behind than unlucky: many validate it, acks take time, and none are lost. */
   get mayBuryNewcomer(): boolean {
-    return this.#parts.members.size >= CROWD && this.newcomerMs >= CROWD * COLD_ACK_MS && !this.isLossy
+    return this.#parts.members.size >= CROWD && this.newcomerMs >= CROWD * COLD_ACK_MS && !this.#isLossy
   }
 
   /** A retry or a helper has got the ack that the first ping did not. */

@@ -14,10 +14,9 @@
  * prints would be 80,000 bytes, and the whole list a million.
  */
 import { bucketCount, bucketOf, type Entry, type MemberTable } from '../members/table.ts'
-import type { Settings } from '../settings/settings.ts'
 import { hashText } from '../tools/hash.ts'
 import { type Fingerprint, type Given, type Instant, MOST_BUCKET_BITS, type Update, type Wanted } from '../types.ts'
-import { type Compare, type Compared, type Findings, Pace, type Page, type Partner, RECORD_LIMIT, type Session } from './session.ts'
+import { type Compare, type Compared, type Findings, Pace, type Page, type Partner, RECORD_LIMIT, type Session, type Timeouts } from './session.ts'
 
 /** A bucket has this many records on average, or up to twice as many: fewer would cost more sums, more would cost more prints. */
 const RECORDS_PER_BUCKET = 8
@@ -27,7 +26,7 @@ export const ASKED_AT_ONCE = 250
 
 export interface ComparisonParts {
   readonly partner: Partner
-  readonly settings: Settings
+  readonly settings: Timeouts
   readonly members: MemberTable
   /** How many records the longer of the two lists has. */
   readonly records: number

@@ -264,10 +264,6 @@ export class Greetings {
     return this.#session === undefined && this.#parts.budget.allows('handshake', now)
   }
 
-  get #requestTimeoutMs(): number {
-    return Math.max(this.#parts.settings.requestTimeoutMs, this.#parts.replyTimes.peerMs)
-  }
-
   #repairBacklog(now: Instant): void {
     const partner = this.repairs.choosePartner(now)?.shown
     if (partner === undefined || this.#greetings.has(addressText(partner.address))) return
@@ -299,7 +295,7 @@ export class Greetings {
   }
 
   #askAgain(greeting: Greeting, now: Instant): void {
-    const { writer, budget } = this.#parts
+    const { writer, budget, replyTimes } = this.#parts
     if ((this.joined || !greeting.ofSeed) && greeting.attempts >= ATTEMPTS_ONCE_JOINED) {
       this.#forget(greeting.address)
       return
@@ -308,7 +304,7 @@ export class Greetings {
       greeting.askAgainAt = budget.readyAt('handshake', now)
       return
     }
-    const waitMs = Math.max(this.#requestTimeoutMs, this.#parts.settings.requestTimeoutMs * Math.min(PATIENCE, 1 << Math.min(greeting.attempts, 8)))
+    const waitMs = Math.max(replyTimes.requestTimeoutMs, this.#parts.settings.requestTimeoutMs * Math.min(PATIENCE, 1 << Math.min(greeting.attempts, 8)))
     greeting.attempts++
     greeting.askAgainAt = later(now, waitMs)
     const { address, nonce, purpose } = greeting
@@ -333,8 +329,7 @@ export class Greetings {
   #converse({ address, purpose, nonce, reply, begunAt }: Greeting, now: Instant): void {
     if (reply === undefined) return
     this.#partner = reply
-    const { members } = this.#parts
-    const settings = { ...this.#parts.settings, requestTimeoutMs: this.#requestTimeoutMs }
+    const { members, replyTimes: settings } = this.#parts
     const partner = { address, nonce, cookie: reply.cookie, answeredWithinMs: now - begunAt }
     if (purpose === 'join') this.#session = new ListClient({ partner, settings, now })
     else this.#session = new ComparisonClient({ partner, settings, members, records: Math.max(reply.digest.count, members.digest(now).count), now })

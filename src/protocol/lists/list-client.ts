@@ -8,9 +8,8 @@
  * ```
  */
 import { compareNames } from '../members/table.ts'
-import type { Settings } from '../settings/settings.ts'
 import { CREDIT_LIMIT, type Instant, type Update } from '../types.ts'
-import { type Compared, type Findings, Pace, type Page, type Partner, RECORD_LIMIT, type Session, type Want } from './session.ts'
+import { type Compared, type Findings, Pace, type Page, type Partner, RECORD_LIMIT, type Session, type Timeouts, type Want } from './session.ts'
 
 interface HeldPage {
   readonly page: Page
@@ -29,7 +28,7 @@ export class ListClient implements Session {
   #after = ''
   #done = false
 
-  constructor(options: { readonly partner: Partner; readonly settings: Settings; readonly now: Instant }) {
+  constructor(options: { readonly partner: Partner; readonly settings: Timeouts; readonly now: Instant }) {
     this.partner = options.partner
     this.startedAt = options.now
     this.#pace = new Pace(options.settings, this.partner, options.now)

@@ -54,6 +54,9 @@ export interface Session {
   take(message: Page | Compared, updates: readonly Update[], now: Instant): boolean
 }
 
+/** Read for each retry, since overload stretches the timeout only while it lasts. */
+export type Timeouts = Pick<Settings, 'requestTimeoutMs'>
+
 /** Requests without any progress before another source is tried. */
 export const REQUEST_ATTEMPTS = 5
 
@@ -73,7 +76,7 @@ const SOONEST_MISSED = 0.2
  * ```
  */
 export class Pace {
-  readonly #requestTimeoutMs: number
+  readonly #timeouts: Timeouts
   /** For what is asked for the first time. */
   readonly #firstWaitMs: number
   #credit = CREDIT_LIMIT
@@ -82,8 +85,9 @@ export class Pace {
   #failures = 0
   #asksAt: Instant
 
-  constructor({ requestTimeoutMs }: Settings, { answeredWithinMs = Infinity }: Partner, now: Instant) {
-    this.#requestTimeoutMs = requestTimeoutMs
+  constructor(timeouts: Timeouts, { answeredWithinMs = Infinity }: Partner, now: Instant) {
+    const { requestTimeoutMs } = timeouts
+    this.#timeouts = timeouts
     this.#firstWaitMs = Math.min(requestTimeoutMs, Math.max(SOONEST_MISSED * requestTimeoutMs, MISSED_AFTER_GREETINGS * answeredWithinMs))
     this.#asksAt = now
   }
@@ -114,7 +118,7 @@ export class Pace {
       this.#credit = Math.max(1, this.#credit >> 1)
     }
     this.#expected = this.#credit
-    this.#asksAt = later(now, this.#failures === 0 ? this.#firstWaitMs : this.#requestTimeoutMs)
+    this.#asksAt = later(now, this.#failures === 0 ? this.#firstWaitMs : this.#timeouts.requestTimeoutMs)
     return this.#credit
   }
 }

@@ -68,15 +68,16 @@ export class Admission {
   /** `sender` is defined if the claim came from a member at its listed address. */
   decide(claim: Claim, sender: Entry | undefined, now: Instant, list?: ListOrigin): Decision {
     if (!this.#accepts(claim, now)) return 'reject'
-    const { proofs } = this.#parts
+    const { proofs, detector } = this.#parts
     const held = this.#heldFor(claim, now)
     const isSourceElsewhere = claim.name === list?.name && !sameAddress(claim.address, list.address)
     if (isSourceElsewhere && proofs.isWanted(claim, held)) return 'validate-source'
     if (this.#isAhead(claim, now)) return proofs.isWanted(claim, held, true) ? 'validate-ahead' : 'accept'
     if (list?.isTrusted || !proofs.isWanted(claim, held) || this.#takesWord(claim, held, sender, now)) return 'accept'
     if (sender !== undefined && isRenewal(claim, held)) return 'accept'
-    const isUnreached = list !== undefined && proofs.isSilent(claim, now) && this.#unreached.take(now)
-    return isUnreached ? 'accept-unreached' : 'validate'
+    if (list === undefined || !proofs.isSilent(claim, now) || !this.#unreached.take(now)) return 'validate'
+    detector.noteHelper(claim.name, list.name)
+    return 'accept-unreached'
   }
 
   /**
