@@ -36,7 +36,7 @@ const TROUBLES: Readonly<Record<string, (sim: Simulation) => void>> = {
     for (let number = 0; number < MEMBERS; number++) sim.cut([`m${number}`], [`m${(number + 7) % MEMBERS}`])
   },
   'the machines of all are busy': (sim) => {
-    for (const host of sim.running) sim.busy(host, LENGTH_MS, { lateMs: 150 })
+    for (const host of sim.running) sim.busy(host, LENGTH_MS, { lateMs: 200 })
   },
 }
 
