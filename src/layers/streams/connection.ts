@@ -73,10 +73,9 @@ export class Connection {
     return this.#window.isWaiting(this) ? this.#window.progressAt : this.#sender.progressAt
   }
 
-  /** How much keeps the path full at that rate, or is in flight if that is more. */
-  pipeBytes(bytesPerMs: number): number {
-    if (this.#sender === undefined) return 0
-    return Math.max(this.#sender.flight.segments * DATAGRAM_LIMIT, 2 * bytesPerMs * this.#window.pathOf(this).baseMs)
+  /** An upper bound. */
+  get inFlightBytes(): number {
+    return (this.#sender?.flight.segments ?? 0) * DATAGRAM_LIMIT
   }
 
   /** Whether a probe has gone unanswered. */

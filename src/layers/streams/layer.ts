@@ -127,8 +127,8 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     return this.#connections.get(name)?.progressAt
   }
 
-  pipeBytes(name: string, bytesPerMs: number): number {
-    return this.#connections.get(name)?.pipeBytes(bytesPerMs) ?? 0
+  inFlightBytes(name: string): number {
+    return this.#connections.get(name)?.inFlightBytes ?? 0
   }
 
   isSilent(name: string): boolean {

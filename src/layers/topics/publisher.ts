@@ -21,7 +21,7 @@ const BEHIND_SHARE = 1 / 4
 /** A message takes at least this much of a burst, which bounds the handler calls that a request waits behind. */
 const LEAST_BURST_BYTES = 64
 
-type StreamStates = Pick<Streams, 'progressAt' | 'isSilent' | 'isBehind' | 'pipeBytes'>
+type StreamStates = Pick<Streams, 'progressAt' | 'isSilent' | 'isBehind' | 'inFlightBytes'>
 
 interface Publication {
   readonly topic: string
@@ -268,11 +268,10 @@ export class Publisher {
   #markOf({ name, drainRate }: Recipient, now: Instant): number {
     // No request to a silent peer can be answered, and a short backlog for it would only hold back the others.
     if (this.#streams.isSilent(name)) return HIGH_WATER_MARK
-    const drained = drainRate.bytes(now)
-    const pipe = this.#streams.pipeBytes(name, drained / BACKLOG_MS)
+    const [drained, inFlight] = [drainRate.bytes(now), this.#streams.inFlightBytes(name)]
     const mark = this.#streams.isBehind(name, now)
-      ? BEHIND_SHARE * drained + pipe
-      : Math.max(LOW_WATER_MARK, drained + pipe)
+      ? BEHIND_SHARE * drained + inFlight
+      : Math.max(LOW_WATER_MARK, drained + inFlight)
     return Math.min(HIGH_WATER_MARK, mark)
   }
 

@@ -193,9 +193,14 @@ it.each([1, 3])('A pipeline with concurrency %i names its slow last stage as the
   expect(warnings[0]).toMatch(/handler of "m2": that handler has finished no call for 5 s; find what it waits for/)
 })
 
-it('A distant subscriber with a handler of 5 ms is kept busy', async () => {
-  await using sim = await started({ roundTripMs: 83, handlerMs: 5 })
-  sim.load.keepPublishing('sixteen bytes...')
-  expect(await sim.load.rateAfter(3000)).toBeGreaterThan(150)
-  expect(await sim.settle(sim.cluster('m0').ask('m1', 'ping'))).toBe('pong')
+it.each([
+  { roundTripMs: 203, handlerMs: 5, bytes: 16 },
+  { roundTripMs: 307, handlerMs: 20, bytes: 1000 },
+])('Requests meet their default timeout behind messages for a distant, slow handler: %j', async (row) => {
+  await using sim = await started(row)
+  sim.load.keepPublishing(new Uint8Array(row.bytes))
+  for (let count = 0; count < 6; count++) {
+    expect(await sim.load.rateAfter(1000)).toBeGreaterThan(0)
+    expect(await sim.settle(sim.cluster('m0').ask('m1', 'ping'))).toBe('pong')
+  }
 })
