@@ -98,6 +98,24 @@ describe('The history', () => {
     expect(findings.filter(({ removal }) => removal?.returned?.isSameProcess === false)).toHaveLength(4)
   })
 
+  it.each([
+    [['crash', 'crash', 'vanish'], { outage: 2, 'crash-loop': 3 }],
+    [['crash', 'vanish', 'vanish'], { outage: 4, removal: 1 }],
+  ])('tells %j from an outage that follows at once', async (stops, sizes) => {
+    await using sim = await started(6, { name: undefined })
+    for (const stop of stops) {
+      sim[stop]('m2')
+      await sim.runUntil(() => sim.cluster('m0').size === 5)
+      await sim.run(313)
+      sim.restart('m2')
+      await sim.run(1130)
+    }
+    for (const host of hosts(4, 6)) sim.vanish(host)
+    await sim.run(11_000)
+    const { entries } = await askHistory(sim, ['m0'])
+    expect(Object.fromEntries(entries.map(({ kind, removals }) => [kind, removals.length]))).toEqual(sizes)
+  })
+
   it('dates a removal alike at a witness that was suspended since', async () => {
     await using sim = await started(4)
     sim.pause('m3', 9100)

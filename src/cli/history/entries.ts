@@ -34,6 +34,7 @@ const RULES: readonly Rule[] = [
   ['crash-loop', (all) => repeats(all.filter(isCrash), ({ address }) => address)],
   ['deploy', (all) => series(all.filter(isRestart), DEPLOY_GAP_MS).filter(isRolling)],
   ['crash-loop', (all) => repeats(all.filter(isCrash), ({ name }) => hostNameOf(name)).filter(isOneByOne)],
+  ['crash-loop', (all) => repeats(all.filter(mayBeCrash), ({ address }) => address).filter(isMostlyCrashes)],
   ['deploy', (all, survey) => leaves(all).filter((group) => wasReplaced(group, survey))],
   ['shutdown', leaves],
   ['outage', outages],
@@ -73,6 +74,15 @@ export function isFailure({ seen }: Explained): boolean {
 
 function isCrash(removal: Explained): boolean {
   return ['port-closed', 'exited', 'replaced'].includes(removal.seen) && !hasSurvived(removal)
+}
+
+/** Hosts limit their ICMP errors, so a crash soon after another can look like silence. */
+function mayBeCrash(removal: Explained): boolean {
+  return isCrash(removal) || (isFailure(removal) && removal.process === 'ended')
+}
+
+function isMostlyCrashes(group: NonEmpty<Explained>): boolean {
+  return 2 * group.filter(isCrash).length > group.length
 }
 
 function isRestart(removal: Explained): boolean {
