@@ -126,7 +126,8 @@ export class SharedWindow<Stream> {
       path.onRoundTrip(sample, ownLoopMs, longestBaseMs)
       if (path.baseMs >= longestBaseMs) this.#farthest = path
       this.#onDelay(path.queueingMs, sample.tookMs - path.baseMs, now)
-      if (flight.bytes < path.flight.bytes)
+      // In a loop this slow, probes would wait too long behind the acknowledgements of a larger flight.
+      if (ownLoopMs <= this.#targetMs && flight.bytes < path.flight.bytes)
         path.onDelivered(path.flight.bytes - flight.bytes, this.#size < this.#sizes.normal, now)
       if (ownLoopMs + sample.peerMs < this.#targetMs / 2 && this.#shouldDrain(path, now)) {
         this.#drainUntil = now + 2 * sample.tookMs

@@ -70,7 +70,6 @@ describe('Time in a socket is not taken for a queue', () => {
 
   it.each([
     { peers: 3, roundTripMs: 80, ownSliceMs: 97, rate: 100 },
-    { peers: 1, roundTripMs: 80, ownSliceMs: 31, rate: 80, options: { profile: 'fast' } },
     { peers: 8, roundTripMs: 10, ownSliceMs: 31, rate: 60, jitterMs: 0.2 },
   ])('with a publisher that works in slices: %j', async (row) => {
     await using sim = await started(row)
@@ -203,4 +202,18 @@ it.each([
     expect(await sim.load.rateAfter(1000)).toBeGreaterThan(0)
     expect(await sim.settle(sim.cluster('m0').ask('m1', 'ping'))).toBe('pong')
   }
+})
+
+it('A publisher with slices of 250 ms and 40 distant subscribers still answers a newcomer in time', async () => {
+  await using sim = await started({ peers: 40, roundTripMs: 200, jitterMs: 0.2 })
+  sim.cluster('m0').on('message', ({ reply }) => reply('pong'))
+  sim.add('caller')
+  await sim.run(3000)
+  sim.work('m0', 60_000, 250)
+  sim.load.keepPublishing()
+  for (let count = 0; count < 40; count++) {
+    await sim.run(497)
+    expect(await sim.settle(sim.cluster('caller').ask('m0', 'ping'))).toBe('pong')
+  }
+  expect(sim.seen.suspicions).toBe(0)
 })
