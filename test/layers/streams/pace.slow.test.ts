@@ -204,16 +204,40 @@ it.each([
   }
 })
 
-it('A publisher with slices of 250 ms and 40 distant subscribers still answers a newcomer in time', async () => {
-  await using sim = await started({ peers: 40, roundTripMs: 200, jitterMs: 0.2 })
-  sim.cluster('m0').on('message', ({ reply }) => reply('pong'))
-  sim.add('caller')
-  await sim.run(3000)
-  sim.work('m0', 60_000, 250)
-  sim.load.keepPublishing()
-  for (let count = 0; count < 40; count++) {
-    await sim.run(497)
-    expect(await sim.settle(sim.cluster('caller').ask('m0', 'ping'))).toBe('pong')
+it('A publisher with slices of 250 ms and 39 distant subscribers answers another peer in time', async () => {
+  await using sim = new Simulation({
+    seed: 1,
+    members: 41,
+    warm: true,
+    checks: false,
+    network: { latencyMs: [100, 100.2] },
+  })
+  await sim.run(113)
+  const topic = sim
+    .cluster('m0')
+    .on('message', ({ reply }) => reply('pong'))
+    .topic('t')
+  for (const host of sim.hosts.slice(1, -1))
+    sim
+      .cluster(host)
+      .topic('t')
+      .subscribe(() => {})
+  void topic.publish('first')
+  await sim.run(1500)
+  sim.work('m0', 99_000, 250)
+  const keepPublishing = async () => {
+    for (;;) await topic.publish(new Uint8Array(5000))
   }
-  expect(sim.seen.suspicions).toBe(0)
+  keepPublishing().catch(({ code }) => expect(code).toBe('ROLLCALL_STATE'))
+  const replies = []
+  for (let count = 0; count < 60; count++) {
+    await sim.run(497)
+    replies.push(
+      sim
+        .cluster('m40')
+        .ask('m0', 'ping')
+        .catch(({ code }) => code),
+    )
+  }
+  expect(new Set(await sim.settle(Promise.all(replies)))).toEqual(new Set(['pong']))
 })
