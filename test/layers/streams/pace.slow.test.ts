@@ -229,7 +229,7 @@ it('A publisher with slices of 250 ms and 39 distant subscribers answers another
     for (;;) await topic.publish(new Uint8Array(5000))
   }
   keepPublishing().catch(({ code }) => expect(code).toBe('ROLLCALL_STATE'))
-  const replies = []
+  const replies: Promise<unknown>[] = []
   for (let count = 0; count < 60; count++) {
     await sim.run(497)
     replies.push(
