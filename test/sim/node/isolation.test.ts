@@ -9,8 +9,9 @@ import { join } from 'node:path'
 import tls from 'node:tls'
 import v8 from 'node:v8'
 import workerThreads from 'node:worker_threads'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { answerNode } from '../../../sim/service/node.ts'
 import { answersNode, hosts } from './hosts.ts'
 
 const folder = fs.mkdtempSync(join(os.tmpdir(), 'rollcall-isolation-'))
@@ -52,6 +53,9 @@ async function expectRefused(_: string, use: () => unknown) {
 }
 
 describe('Without rollcall/sim/node', () => {
+  // Test files share a process, and a command that loads a service leaves it installed.
+  beforeAll(() => answerNode(undefined))
+
   it.each<Case>([...SPAWNS, ['Web Crypto', () => crypto.subtle.digest('SHA-1', new Uint8Array(1))]])(
     '%s is refused',
     expectRefused,

@@ -1,8 +1,10 @@
-import '../../../../sim/node/index.ts'
 import { once } from 'node:events'
 import net from 'node:net'
 import { expect, it } from 'vitest'
 import { describeScenario, parseScenario, play, scenarioText, Simulation } from '../../../../sim/index.ts'
+import { answersNode } from '../hosts.ts'
+
+answersNode()
 
 function record(socket, log) {
   return socket
