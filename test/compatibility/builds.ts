@@ -12,6 +12,7 @@ const COMMITS = {
   '0.3': 'd3608e23ef4cb06febbb0072a6b857d43393beae',
   '0.4': '12052acee72e7c59dbb1a4c6fcafdf52e7b1ef13',
   '0.5': 'cc9e92b2f9af711e538361124d5eb915afb4a995',
+  '0.6': 'bec366436ec21216fc454aedc9e03267e1f272e1',
 } as const
 
 export type Release = keyof typeof COMMITS
