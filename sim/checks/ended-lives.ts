@@ -5,6 +5,8 @@
  * Both may take longer where local health stretches intervals and refutations of other lives interfere, so only twice that counts as
  * broken, and as often as local health allows where something else went wrong. The observer's stalls extend the limit by
  * twice their length.
+ *
+ * A leaving observer no longer probes, so the rule bounds its leave instead: it must stop waiting for the dead member.
  */
 import type { CheckedWorld, Checker, WatchedEntry, WatchedLife } from './checker.ts'
 import { isDisturbed, stalledMs } from './excuses.ts'
@@ -63,6 +65,8 @@ export function extendedLimitMs(observer: WatchedLife, world: CheckedWorld, sinc
   return limitMs(observer, stretch) + SLACK * stalledMs(world, observer, sinceMs)
 }
 
-function limitMs({ settings, peak }: WatchedLife, stretch: number): number {
-  return SLACK * ((2 * peak - 1) * settings.probeIntervalMs * stretch + longestSuspicionMs(settings, peak))
+function limitMs({ settings, peak, cluster }: WatchedLife, stretch: number): number {
+  // A leave waits for a silent peer as long as an unconfirmed suspicion lasts, even in a pair.
+  const members = cluster.state === 'leaving' ? Math.max(3, peak) : peak
+  return SLACK * ((2 * members - 1) * settings.probeIntervalMs * stretch + longestSuspicionMs(settings, members))
 }
