@@ -1,4 +1,4 @@
-/** Runs the tutorial's service, unchanged, through a partition. */
+/** Runs counter.mjs, unchanged, through a partition. */
 // #region counter-test
 import 'rollcall/sim/node' // before anything else
 import assert from 'node:assert/strict'

@@ -1,4 +1,4 @@
-/** The tutorial's second service. It counts requests per path on the owner of that path, and runs one job. */
+/** A service that counts requests per path on the owner of that path, and runs one job. */
 // #region counter
 import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -15,8 +15,8 @@ function countHere(key) {
   return `${NAME} counted ${counts.get(key)}`
 }
 export async function count(key) {
-  const [owner] = ownersOf(cluster.members(), key)
-  return owner.name === NAME ? countHere(key) : cluster.ask(owner.name, key)
+  const [owner = cluster.self] = ownersOf(cluster.members(), key)
+  return owner.name === cluster.self.name ? countHere(key) : cluster.ask(owner.name, key)
 }
 cluster.on('message', ({ data, reply }) => reply(countHere(data)))
 

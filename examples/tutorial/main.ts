@@ -1,4 +1,4 @@
-/** The tutorial's first service. It responds with its pool. */
+/** The tutorial's service. It responds with its pool. */
 // #region main
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
