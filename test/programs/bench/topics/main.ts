@@ -4,12 +4,13 @@
  *     node dist/test/programs/bench/topics/main.js [--quick] [--vs FOLDER | --previous | --thread]
  *       [--path 1500|machine] [--warm-up SECONDS] [--rounds 5]
  *
- * `--vs` compares with the build in another checkout instead, `--previous` with release 0.4, and `--thread` the protocol thread
- * with inline. `--quick` is for tuning: only rollcall's throughput, in short rounds.
+ * `--vs` compares with the build in another checkout instead, `--previous` with the latest release, and `--thread` the
+ * protocol thread with inline. `--quick` is for tuning: only rollcall's throughput, in short rounds.
  */
 import { cpus } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import type { Release } from '../../../compatibility/builds.ts'
 import { median } from '../figures.ts'
 import { idleLatency, type Measure, requestLatency, throughput } from './measures.ts'
 import { besideBrokers, builds, PATHS, type System } from './systems.ts'
@@ -44,8 +45,9 @@ async function chooseSystems(): Promise<readonly System[]> {
   if (values.thread) return builds(paths, { title: 'Thread', thread: true }, { title: 'Inline' })
   if (values.vs !== undefined) return builds(paths, current, { title: values.vs, root: resolve(values.vs) })
   if (values.previous) {
-    const { rootOf } = await import('../../../compatibility/builds.ts') // builds the releases
-    return builds(paths, current, { title: '0.4', root: rootOf('0.4') })
+    const { RELEASES, rootOf } = await import('../../../compatibility/builds.ts') // builds the releases
+    const latest = RELEASES.at(-1) as Release
+    return builds(paths, current, { title: latest, root: rootOf(latest) })
   }
   return values.quick ? builds(paths, current) : besideBrokers(paths)
 }

@@ -1,4 +1,4 @@
-/** The result of a phase, and how it is printed. src/docs/benchmarks.md defines the columns. */
+/** The result of a phase, and how it is printed. The usage text in settings.ts defines the columns. */
 import type { Load } from '../figures.ts'
 
 /** The load is per member. A time is null if the phase was given up first. */

@@ -17,7 +17,30 @@ A system is rollcall (this build), serf, or the folder of a built or installed r
   --options JSON    further options for rollcall's Cluster
   --profile FOLDER  write CPU profiles of rollcall: one old member in each phase, and one restarted member
   --progress        print the traffic every 5 s, to stderr
-  --json            print each phase as a line of JSON`
+  --json            print each phase as a line of JSON
+
+Phases:
+
+  start    members start one after another, at least 150 ms apart
+  idle     nothing, for 10 s
+  kill     one member gets SIGKILL
+  vanish   one host goes silent
+  restart  an eighth of the members leave, one every 500 ms; each is replaced at its address under a new name
+  split    the link between two halves goes down, and comes back in the phase heal; each half has a seed
+  zone     a third of the hosts go silent
+
+A phase ends once all lists have been right and traffic has been idle for 4 s. Times count from its beginning.
+A ">" marks a phase that was given up. If its lists are still wrong, the run ends there.
+
+Columns:
+
+  Right             the time from which every member lists exactly the members that it can reach
+  Quiet             the time from which traffic, averaged over 4 s, is also within --idle-rate; that limit is
+                    fixed, because a cluster that never calms down would inflate a measured one
+  False             leave events about a running, reachable member
+  CPU, Packets, kB  per member over the whole phase, including processes that start or exit in it
+  Rate              packets per member and second in the last 4 s
+  Harness           the share of one core that the benchmark itself used`
 
 export interface Settings {
   readonly systems: readonly string[]
