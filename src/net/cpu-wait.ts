@@ -1,8 +1,10 @@
 /** Tells a timer that was late for lack of CPU from one that the service's own code, or a pause, held up. */
 import { readFileSync } from 'node:fs'
+import { performance } from 'node:perf_hooks'
 
 /** Totals since the thread began. */
 export interface SchedulerTimes {
+  /** Without `waitedMs`, all the time spent in callbacks. */
   readonly ranMs: number
   /** Runnable without a CPU, which includes throttling by a CPU limit. Only Linux reports it. */
   readonly waitedMs: number | undefined
@@ -34,5 +36,6 @@ function schedulerTimes(): SchedulerTimes {
   } catch {
     // Not on this system.
   }
-  return { ranMs: cpuTime(), waitedMs: undefined }
+  // A blocking call uses no CPU, but is no wait for one either. Some runtimes do not measure their event loop.
+  return { ranMs: performance.eventLoopUtilization?.().active || cpuTime(), waitedMs: undefined }
 }

@@ -1,4 +1,4 @@
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { cpuWaitMeter } from '../../src/net/cpu-wait.ts'
 
 describe('O1 The wait for a CPU in a delay of 130 ms', () => {
@@ -17,6 +17,16 @@ describe('O1 The wait for a CPU in a delay of 130 ms', () => {
     ]
     const meter = cpuWaitMeter(() => readings.shift())
     expect([meter(130), meter(130)]).toEqual([0, expected])
+  })
+
+  it('is none of a blocking call, where the system reports no waits', async () => {
+    vi.resetModules()
+    vi.doMock('node:fs', () => ({ readFileSync: undefined }))
+    const meter = (await import('../../src/net/cpu-wait.ts')).cpuWaitMeter()
+    vi.doUnmock('node:fs')
+    meter(130)
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 130)
+    expect(meter(130)).toSatisfy((ms) => ms < 20)
   })
 
   it('is at most that delay on this system', () => {
