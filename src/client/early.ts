@@ -18,10 +18,16 @@ export class Early<Item> {
   readonly #kept: { readonly item: Item; readonly bytes: number; readonly cameAt: number }[] = []
   readonly #clock: Pick<Surroundings, 'now' | 'timer'>
   readonly #onDrop: (item: Item) => void
+  readonly #keptMs: number
   #bytes = 0
   #expiry: Timer | undefined
 
-  constructor(clock: Pick<Surroundings, 'now' | 'timer'>, onDrop: (item: Item) => void = () => {}) {
+  constructor(
+    clock: Pick<Surroundings, 'now' | 'timer'>,
+    onDrop: (item: Item) => void = () => {},
+    keptMs: number = EARLY_MS,
+  ) {
+    this.#keptMs = keptMs
     this.#onDrop = onDrop
     this.#clock = clock
   }
@@ -61,7 +67,7 @@ export class Early<Item> {
     const [oldest] = this.#kept
     if (oldest === undefined) return
     this.#expiry ??= this.#clock.timer(
-      Math.max(0, oldest.cameAt + EARLY_MS - this.#clock.now()) + 1,
+      Math.max(0, oldest.cameAt + this.#keptMs - this.#clock.now()) + 1,
       () => {
         this.#expiry = undefined
         this.#dropOutdated()
@@ -73,7 +79,7 @@ export class Early<Item> {
 
   #dropOutdated(): void {
     const now = this.#clock.now()
-    while (this.#kept[0] !== undefined && now - this.#kept[0].cameAt > EARLY_MS) this.#dropOldest()
+    while (this.#kept[0] !== undefined && now - this.#kept[0].cameAt > this.#keptMs) this.#dropOldest()
   }
 
   #dropOldest(): void {

@@ -57,6 +57,11 @@ export class Inbox {
     this.#context.post({ type: 'pause', name })
   }
 
+  /** Whether deliveries from that peer are waiting. */
+  hasBacklog(name: string): boolean {
+    return this.#backlogs.has(name)
+  }
+
   /** Reports, after that peer's earlier deliveries, the handlers' time since the current slice began. Other work does not count. */
   measure(name: string, report: (spentMs: number) => void): void {
     const before = this.#spentMs - Math.max(0, SLICE_MS - this.#leftMs)

@@ -9,6 +9,13 @@ interface Wait {
   /** The total of all stalls when its timer was armed. */
   stalledMs: number
   extensionLeftMs: number
+  /** It does not expire before this time. */
+  postponedTo: number
+}
+
+export interface ReplyTimeout extends Timer {
+  /** Makes the whole timeout begin again, `afterMs` from now. */
+  restart(afterMs: number): void
 }
 
 /**
@@ -37,21 +44,27 @@ export class ReplyTimeouts {
   }
 
   /** The timer keeps the process alive, because a caller is waiting. */
-  start(timeoutMs: number, expire: () => void): Timer {
+  start(timeoutMs: number, expire: () => void): ReplyTimeout {
     if (this.#open.size === 0) this.#tick()
-    const wait: Wait = { expire, timer: undefined, stalledMs: 0, extensionLeftMs: timeoutMs }
+    const wait: Wait = { expire, timer: undefined, stalledMs: 0, extensionLeftMs: timeoutMs, postponedTo: 0 }
     this.#open.add(wait)
     this.#arm(wait, timeoutMs)
-    return { cancel: () => this.#close(wait) }
+    return {
+      cancel: () => this.#close(wait),
+      restart: (afterMs) => {
+        wait.postponedTo = Math.max(wait.postponedTo, this.#surroundings.now() + afterMs + timeoutMs)
+      },
+    }
   }
 
   onDrained(): void {
     const stalledMs = this.#observe()
     for (const wait of this.#draining) {
       if (!this.#open.has(wait)) continue
+      const postponedMs = wait.postponedTo - this.#observedAt
       const extensionMs = Math.min(stalledMs - wait.stalledMs, wait.extensionLeftMs)
-      wait.extensionLeftMs -= extensionMs
-      if (extensionMs > 0) this.#arm(wait, extensionMs)
+      if (extensionMs > postponedMs) wait.extensionLeftMs -= extensionMs
+      if (extensionMs > 0 || postponedMs > 0) this.#arm(wait, Math.max(extensionMs, postponedMs))
       else {
         this.#close(wait)
         wait.expire()

@@ -130,6 +130,18 @@ export class View<M> {
     return this.#admission.admits(member) ? member : undefined
   }
 
+  /** Like {@link View.admitted}, for a sender that has had no `join`. It gets no `leave` either, so it is shown as gone. */
+  unlisted(claim: Claim): Member<M> | undefined {
+    const member = this.admitted(claim, 'alive')
+    return member && changed(member, { state: 'left' })
+  }
+
+  /** The sender of a message that has waited for its handler. It may have been removed in the meantime. */
+  sender(member: Member<M>): Member<M> {
+    const isStale = (member.state === 'alive' || member.state === 'suspect') && this.get(member.name) === undefined
+    return isStale ? changed(member, { state: 'left' }) : member
+  }
+
   #join({ claim, returns }: Extract<PeerEvent, { returns: number }>, state: MemberState): MemberEvent<M> | undefined {
     const member = this.admitted(claim, state, returns)
     return member && { type: 'join', member: this.#put(member) }

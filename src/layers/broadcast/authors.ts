@@ -41,9 +41,7 @@ export class Authors {
   claimOf(instance: Instance): AuthorClaim | undefined {
     const known = this.#known.get(instance)
     if (known?.claim.metadata === undefined) return undefined
-    const { members, memberRules } = this.#parts
-    const hasDeparted = !memberRules.isOwn(instance) && members.member(known.claim) === undefined
-    return { claim: { ...known.claim, state: 'alive' }, hasDeparted }
+    return { claim: { ...known.claim, state: 'alive' }, hasDeparted: this.#hasDeparted(known) }
   }
 
   /** The next unknown authors to ask for; they take turns. */
@@ -67,9 +65,9 @@ export class Authors {
     const entry = members.get(name)
     const isListed = members.member(item) !== undefined
     const author =
-      entry?.shown?.instance === instance ? { claim: entry.shown, hasDeparted: !isListed } : this.#known.get(instance)
+      entry?.shown?.instance === instance ? { claim: entry.shown, hasDeparted: false } : this.#known.get(instance)
     if (author?.claim.name !== name) return this.#hold(item, now)
-    const { claim, hasDeparted } = author
+    const [{ claim }, hasDeparted] = [author, this.#hasDeparted(author)]
     this.remember(claim, now, hasDeparted)
     if (!isListed && accepts?.(claim) === false) return
     watch?.told(instance, number)
@@ -104,6 +102,12 @@ export class Authors {
     for (const [instance, { since }] of this.#held) {
       if (now - since >= KEPT_MS) this.#parts.losses.add('unidentified', this.#release(instance).length)
     }
+  }
+
+  /** An author that is not listed may also be about to join. */
+  #hasDeparted({ claim: { name, instance }, hasDeparted }: AuthorClaim): boolean {
+    const entry = this.#parts.members.get(name)
+    return entry?.claim.instance === instance ? entry.verdict === 'gone' : hasDeparted
   }
 
   #hold(item: Broadcast, now: Instant): void {

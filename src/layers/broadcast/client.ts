@@ -7,6 +7,8 @@ import { ItemStream } from '../../client/stream.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import { isGracefulLeave, type PeerEvent } from '../../protocol/outbox.ts'
 import type { ReplyTimeouts } from '../../client/reply-timeouts.ts'
+import type { Timer } from '../../surroundings.ts'
+import type { AskOptions } from '../direct/client.ts'
 import type { BroadcastEvent, Loss } from './commands.ts'
 import { Deliveries, type DeliveryParts } from './deliveries.ts'
 import type { AskAllOptions } from './options.ts'
@@ -42,7 +44,7 @@ export interface BroadcastClientParts<M, D> extends DeliveryParts<M> {
     from: Member<M>,
   ) => { readonly data: D } | { readonly cause: unknown } | undefined
   /** A direct request. */
-  readonly ask: (name: string, data: Uint8Array, options: { timeoutMs: number; signal: AbortSignal }) => Promise<D>
+  readonly ask: (name: string, data: Uint8Array, options: AskOptions) => Promise<D>
 }
 
 export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
@@ -80,10 +82,7 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
     return sent.promise
   }
 
-  askAll(
-    value: D,
-    { timeoutMs = this.#parts.defaultTimeoutMs, signal, to }: AskAllOptions<M>,
-  ): ItemStream<Answer<M, D>> {
+  askAll(value: D, { timeoutMs, signal, to }: AskAllOptions<M>): ItemStream<Answer<M, D>> {
     const { surroundings, lifecycle, view, post, encode } = this.#parts
     const data = encode(value)
     lifecycle.checkCanSend('askAll')
@@ -96,18 +95,17 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
       mostUnread: Infinity,
       settled: () => surroundings.handedOver(),
       onEnd: () => {
-        cancelTimer()
+        cancelTimer?.()
         signal?.removeEventListener('abort', onAbort)
         for (const controller of request.direct) controller.abort()
         if (this.#requests.delete(id)) post({ type: 'cancel', id })
       },
     })
     const request: Request<M, D> = { answers, silent, left: new Set(), direct: [] }
-    const cancelTimer = this.#time(
-      timeoutMs,
-      () => post({ type: 'remind', id, names: [...silent] }),
-      () => answers.end(),
-    )
+    const remind = (): void => post({ type: 'remind', id, names: [...silent] })
+    // Direct requests have timeouts of their own.
+    const cancelTimer =
+      to === undefined ? this.#time(timeoutMs ?? this.#parts.defaultTimeoutMs, remind, () => answers.end()) : undefined
     signal?.addEventListener('abort', onAbort, { once: true })
     if (signal?.aborted) onAbort()
     if (silent.size === 0) answers.end()
@@ -165,7 +163,7 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
   /** Calls `remind` between the parts of the timeout, then `end`. Returns how to cancel that. */
   #time(timeoutMs: number, remind: () => void, end: () => void): () => void {
     const { surroundings, timeouts } = this.#parts
-    const timers = [timeouts.start(timeoutMs, end)]
+    const timers: Timer[] = [timeouts.start(timeoutMs, end)]
     const wait = (partsLeft: number): void => {
       timers.push(
         surroundings.timer(
@@ -184,12 +182,12 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
     }
   }
 
-  #askDirectly(request: Request<M, D>, peer: Member<M>, bytes: Uint8Array, timeoutMs: number): void {
+  #askDirectly(request: Request<M, D>, peer: Member<M>, bytes: Uint8Array, timeoutMs: number | undefined): void {
     const { ask, view } = this.#parts
     const controller = new AbortController()
     request.direct.push(controller)
     ask(peer.name, bytes, { timeoutMs, signal: controller.signal }).then(
-      (data) => settle(request, peer.name, { from: view.peer(peer.name) ?? peer, data }),
+      (data) => settle(request, peer.name, { from: view.peer(peer.name) ?? view.sender(peer), data }),
       () => settle(request, peer.name),
     )
   }

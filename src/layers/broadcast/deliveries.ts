@@ -1,12 +1,12 @@
 /** Runs the service's handlers for the broadcasts of admitted senders, in the inbox's time slices. */
 import type { ClientContext } from '../../client/client.ts'
 import { Early } from '../../client/early.ts'
-import { changed, type Member } from '../../client/member.ts'
+import type { Member } from '../../client/member.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { Queue } from '../../protocol/tools/queue.ts'
-import type { AuthorClaim } from './codec.ts'
+import type { Claim } from '../../protocol/types.ts'
 import { costOf } from './kept.ts'
 import type { Author, Delivery, BroadcastCommand } from './commands.ts'
 
@@ -15,6 +15,9 @@ export const UNHANDLED_BYTES: number = 32 * 1024 * 1024
 
 /** Unlisted senders whose admission is remembered. Beyond that, `admit` is asked again. */
 const ADMISSIONS_LIMIT = 1024
+
+/** A newcomer's broadcast can overtake its `join`, and waits so long for that. Then its sender is shown as gone. */
+const JOIN_WAIT_MS = 500
 
 /** All broadcasts share one turn in the inbox. No member has this name, so no stream is paused for them. */
 const INBOX_NAME = ''
@@ -35,17 +38,21 @@ export class Deliveries<M> {
   readonly #onOverflow: () => void
   /** From hidden members, which an update of their metadata may yet admit. */
   readonly #hidden: Early<Delivery>
+  /** From senders that are not listed, but that a peer has reported as running. */
+  readonly #joining: Early<Queued<M>>
   /** Key: instance, oldest first; undefined if refused. */
   readonly #admissions = new BoundedMap<string, Member<M> | undefined>(ADMISSIONS_LIMIT)
   /** Requests go first, because their callers wait. Bound of both: {@link UNHANDLED_BYTES}. */
   readonly #requests = new Queue<Queued<M>>()
   readonly #broadcasts = new Queue<Queued<M>>()
   #bytes = 0
+  #hasEnded = false
 
   constructor(parts: DeliveryParts<M>, onOverflow: () => void) {
     this.#onOverflow = onOverflow
     this.#parts = parts
     this.#hidden = new Early(parts.surroundings, ({ from }) => parts.onHidden(from.name))
+    this.#joining = new Early(parts.surroundings, (queued) => this.#enqueue(queued), JOIN_WAIT_MS)
   }
 
   get size(): number {
@@ -53,39 +60,48 @@ export class Deliveries<M> {
   }
 
   add(delivery: Delivery): void {
-    const { inbox, memberOf } = this.#parts
-    const from = memberOf(delivery.from) ?? (delivery.unlisted && this.#admitted(delivery.unlisted))
-    if (from === undefined) return this.#hidden.add(delivery, delivery.data.length)
-    if (this.#bytes + costOf(delivery) > UNHANDLED_BYTES) return this.#onOverflow()
-    const queue = delivery.how === 'ask' ? this.#requests : this.#broadcasts
-    queue.push([delivery, from])
-    this.#bytes += costOf(delivery)
-    inbox.push(INBOX_NAME, this.#deliverNext)
+    const { unlisted, data } = delivery
+    const known = this.#parts.memberOf(delivery.from)
+    const from = known ?? (unlisted && this.#admitted(unlisted.claim))
+    if (from === undefined) this.#hidden.add(delivery, data.length)
+    else if (known === undefined && unlisted?.hasDeparted === false) this.#joining.add([delivery, from], data.length)
+    else this.#enqueue([delivery, from])
   }
 
   onPeer({ type, claim: { instance } }: PeerEvent, shown: MemberEvent<M> | undefined): void {
     if (type === 'leave' && shown === undefined) this.#admissions.set(instance, undefined)
     if (shown?.type !== 'join') return
     this.#admissions.delete(instance)
+    for (const queued of this.#joining.all(([{ from }]) => from.instance === instance)) this.#enqueue(queued)
     for (const delivery of this.#hidden.all(({ from }) => from.instance === instance)) this.add(delivery)
   }
 
   /** Returns how many deliveries it has dropped. */
   end(): number {
+    this.#hasEnded = true
     this.#hidden.end()
+    this.#joining.end()
     return this.#requests.drain().length + this.#broadcasts.drain().length
   }
 
   readonly #deliverNext = (): void => {
     const [delivery, from] = (this.#requests.size > 0 ? this.#requests : this.#broadcasts).shift() as Queued<M>
     this.#bytes -= costOf(delivery)
-    this.#parts.deliver(delivery, this.#parts.memberOf(delivery.from) ?? from)
+    this.#parts.deliver(delivery, this.#parts.memberOf(delivery.from) ?? this.#parts.view.sender(from))
   }
 
-  #admitted({ claim, hasDeparted }: AuthorClaim): Member<M> | undefined {
+  #enqueue(queued: Queued<M>): void {
+    const [delivery] = queued
+    if (this.#bytes + costOf(delivery) > UNHANDLED_BYTES) return this.#onOverflow()
+    const queue = delivery.how === 'ask' ? this.#requests : this.#broadcasts
+    queue.push(queued)
+    this.#bytes += costOf(delivery)
+    if (!this.#hasEnded) this.#parts.inbox.push(INBOX_NAME, this.#deliverNext)
+  }
+
+  #admitted(claim: Claim): Member<M> | undefined {
     const { instance } = claim
-    if (!this.#admissions.has(instance)) this.#admissions.set(instance, this.#parts.view.admitted(claim, 'alive'))
-    const member = this.#admissions.get(instance)
-    return member !== undefined && hasDeparted ? changed(member, { state: 'left' }) : member
+    if (!this.#admissions.has(instance)) this.#admissions.set(instance, this.#parts.view.unlisted(claim))
+    return this.#admissions.get(instance)
   }
 }

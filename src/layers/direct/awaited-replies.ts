@@ -2,13 +2,18 @@
  * Keeps a leaving member while a peer works through its requests, which are acknowledged long before they are handled.
  *
  * Handlers start in order, so only the latest request to each peer is awaited. Without a sign of progress it is not
- * awaited at all, because a handler need never reply.
+ * awaited at all, because a handler need never reply. A quick reply says little about a request that is still open,
+ * which may be a long poll, so the patience follows the peer's pace.
  */
 import type { Task } from '../../protocol/schedule.ts'
 import { type Instant, later } from '../../protocol/types.ts'
 
 /** The longest pause between two signs of progress: the default timeout of a request. */
-const PATIENCE_MS = 1000
+const MOST_PATIENCE_MS = 1000
+
+/** After a reply, the next is awaited for so many times its latency, and at least for a busy loop iteration. */
+const LATENCIES = 4
+const LEAST_PATIENCE_MS = 25
 
 export class AwaitedReplies implements Task {
   /** The id of the latest request before the leave, while it is open. Key: name. Bound: the requests, as below. */
@@ -31,9 +36,13 @@ export class AwaitedReplies implements Task {
     this.#deadlines.delete(name)
   }
 
-  /** The peer has answered that request, or has queued it for its handlers. */
-  onProgress(name: string, id: number, now: Instant): void {
-    if (id <= (this.#latest.get(name) ?? -1)) this.#deadlines.set(name, later(now, PATIENCE_MS))
+  /** The peer's handlers are behind, and have reached that request or hold it in their queue. */
+  onBacklog(name: string, id: number, now: Instant): void {
+    this.#wait(name, id, later(now, MOST_PATIENCE_MS))
+  }
+
+  onReply(name: string, id: number, latencyMs: number, now: Instant): void {
+    this.#wait(name, id, later(now, Math.min(MOST_PATIENCE_MS, Math.max(LEAST_PATIENCE_MS, LATENCIES * latencyMs))))
   }
 
   /** Replies lie unread while this member stalls, as it may over the earlier ones. */
@@ -53,5 +62,10 @@ export class AwaitedReplies implements Task {
   duties(now: Instant): void {
     if (!this.isPending) return
     for (const [name, deadline] of this.#deadlines) if (now >= deadline) this.#deadlines.delete(name)
+  }
+
+  #wait(name: string, id: number, until: Instant): void {
+    const isAwaited = id <= (this.#latest.get(name) ?? -1)
+    if (isAwaited && until > (this.#deadlines.get(name) ?? -Infinity)) this.#deadlines.set(name, until)
   }
 }

@@ -17,14 +17,18 @@ import type { DirectCommand, DirectEvent, Outbound, Payload } from './commands.t
 import { SENT_PER_SECOND } from './legacy/datagram-queue.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
 import { encodedDirect, NO_REPLY, notPlainError, oversizeError, readsOnlyPlainData } from './payload.ts'
-import { ReplyTimeouts } from '../../client/reply-timeouts.ts'
+import { QueuedRequests } from './queued-requests.ts'
+import { type ReplyTimeout, ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
 import { STALL_ADVICE, type StallCause } from '../streams/stall-cause.ts'
 
 /** Options of `Cluster.ask`. */
 export interface AskOptions {
-  /** How long to wait for answers, 0 to 2^31 - 1 ms. Default: 1000. */
+  /**
+   * How long to wait for the reply, 0 to 2^31 - 1 ms. Default: 1000, not counting the time for which the peer works
+   * through this member's earlier messages.
+   */
   readonly timeoutMs?: number | undefined
   /** When aborted, the wait ends with the signal's reason. */
   readonly signal?: AbortSignal | undefined
@@ -49,6 +53,8 @@ type AnswerEvent = Extract<DirectEvent, { type: 'reply' }>
 interface Asked<D> {
   readonly name: string
   readonly answer: Pending<D>
+  /** Undefined if the caller has set a deadline. */
+  readonly defaultTimeout: ReplyTimeout | undefined
   /** The member has left, and its reply may still be in transit. */
   hasLeft: boolean
 }
@@ -61,6 +67,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   readonly #asked = new Map<number, Asked<D>>()
   #nextId = 0
   readonly #queue: SendQueue
+  readonly #queuedRequests: QueuedRequests
   /** Key: the name of a 0.2 peer. Bound: the members. */
   readonly #sendTokens = new Map<string, TokenBucket>()
   /** The names of 0.2 and 0.3 peers, so that `send()` can throw. The router has the last word. Bound: the members. */
@@ -81,6 +88,9 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       this.losses.stats[message.type === 'reply' ? 'repliesSent' : 'sent']++
       parts.post(message)
     })
+    this.#queuedRequests = new QueuedRequests(parts.surroundings, (name, number) =>
+      parts.post({ type: 'queued', name, number }),
+    )
     this.timeouts = new ReplyTimeouts(parts.surroundings, () => parts.post({ type: 'drained' }, true))
     this.#early = new Early(parts.surroundings, ({ from }) => this.losses.onUnhandled(from.name, 'hidden'))
   }
@@ -116,7 +126,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   async request(
     name: string,
     payload: Payload,
-    { timeoutMs = ASK_TIMEOUT_MS, signal }: AskOptions,
+    { timeoutMs: deadlineMs, signal }: AskOptions,
     onRejected?: (error: unknown) => void,
   ): Promise<D> {
     const { surroundings, unref, view, post } = this.#parts
@@ -128,12 +138,14 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       )
     if (answer.isSettled) return answer.promise
     const id = this.#nextId++
-    const asked: Asked<D> = { name, answer, hasLeft: false }
-    this.#asked.set(id, asked)
+    const timeoutMs = deadlineMs ?? ASK_TIMEOUT_MS
     const request: Outbound = { type: 'ask', id, name, ...payload }
     const timeout = this.timeouts.start(timeoutMs, () =>
       answer.reject(asked.hasLeft ? goneWithoutReply(name, 'left') : timedOut(name, timeoutMs, this.#stalls.get(name))),
     )
+    const defaultTimeout = deadlineMs === undefined ? timeout : undefined
+    const asked: Asked<D> = { name, answer, defaultTimeout, hasLeft: false }
+    this.#asked.set(id, asked)
     answer.onSettled = () => {
       this.#asked.delete(id)
       timeout.cancel()
@@ -151,8 +163,10 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       case 'reply':
         this.losses.stats.repliesReceived++
         return this.#onReply(event)
+      case 'progress':
+        return this.#onProgress(event)
       case 'sender':
-        return void this.#departed.set(event.claim.instance, this.#parts.view.admitted(event.claim, 'alive'))
+        return void this.#departed.set(event.claim.instance, this.#parts.view.unlisted(event.claim))
       case 'replies-ended':
         return this.#onRepliesEnded(event.name)
       case 'drained':
@@ -227,11 +241,14 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const backlog = this.#backlogs.get(name) ?? 0
     if (!event.streamed && backlog >= DATAGRAM_BACKLOG_LIMIT) return this.losses.onUnhandled(name, 'backlog')
     this.#backlogs.set(name, backlog + 1)
+    const isQueuedRequest = event.how === 'ask' && event.streamed === true && this.#parts.inbox.hasBacklog(name)
+    if (isQueuedRequest) this.#queuedRequests.add(name, event.number)
     this.#parts.inbox.push(name, () => {
+      if (isQueuedRequest) this.#queuedRequests.shift(name)
       const left = (this.#backlogs.get(name) ?? 0) - 1
       if (left > 0) this.#backlogs.set(name, left)
       else this.#backlogs.delete(name)
-      this.deliver(event, this.memberOf(event.from) ?? from)
+      this.deliver(event, this.memberOf(event.from) ?? this.#parts.view.sender(from))
     })
   }
 
@@ -275,6 +292,10 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     else asked.answer.resolve(read.data)
   }
 
+  #onProgress({ name, fromId, forMs }: Extract<DirectEvent, { type: 'progress' }>): void {
+    for (const [id, asked] of this.#asked) if (id >= fromId && asked.name === name) asked.defaultTimeout?.restart(forMs)
+  }
+
   #onLeave(member: Member<M>, reason: LeaveReason, mayStillReply: boolean): void {
     this.#departed.set(member.instance, member)
     this.#sendTokens.delete(member.name)
@@ -298,6 +319,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   end(failure: RollcallError): void {
     for (const { answer } of [...this.#asked.values()]) answer.reject(failure)
     this.#early.end()
+    this.#queuedRequests.end()
     for (const [name, count] of this.#backlogs) this.losses.onUnhandled(name, 'closed', count)
   }
 

@@ -23,6 +23,8 @@ export type DirectCommand =
   | Outbound
   /** The caller no longer waits for replies. */
   | { readonly type: 'cancel'; readonly id: number }
+  /** That request still waits for the handlers, behind its caller's earlier messages. */
+  | { readonly type: 'queued'; readonly name: string; readonly number: number }
   /** Comes back as an event, behind the replies that were read before it. */
   | { readonly type: 'drained' }
 
@@ -38,6 +40,8 @@ export type DirectEvent =
       readonly data: Uint8Array
     }
   | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
+  /** The peer is working through messages that precede the requests from `fromId` on, perhaps for `forMs` more. */
+  | { readonly type: 'progress'; readonly name: string; readonly fromId: number; readonly forMs: number }
   /** Messages follow from a member that has had no `join`. */
   | { readonly type: 'sender'; readonly claim: Claim }
   /** Follows each graceful leave of a peer, once no further reply can come from it. */

@@ -40,12 +40,16 @@ export function frameType(bytes: Uint8Array): Frame['type'] | undefined {
   return TYPES[bytes[0] ?? TYPES.length]
 }
 
+export function requestNumber(frame: Uint8Array): number {
+  return uint48At(frame, NUMBER_AT)
+}
+
 /** Undefined if the frame is truncated or of an unknown type. */
 export function decodeFrame(bytes: Uint8Array): Frame | undefined {
   const type = frameType(bytes)
   if (type === undefined || bytes.length < HEADER_BYTES[type]) return undefined
   const data = bytes.subarray(HEADER_BYTES[type])
   if (type === 'send' || type === 'end') return { type, data }
-  const number = uint48At(bytes, NUMBER_AT)
+  const number = requestNumber(bytes)
   return type === 'ask' ? { type, number, data } : { type, number, asker: readId(bytes, ASKER_AT) as Instance, data }
 }

@@ -8,14 +8,26 @@ import { STREAMS, type Streams } from '../streams/layer.ts'
 import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import { AwaitedReplies } from './awaited-replies.ts'
 import type { DirectEvent, Outbound, Sender } from './commands.ts'
-import { decodeFrame, encodeFrame, frameType } from './frames.ts'
+import { decodeFrame, encodeFrame, frameType, requestNumber } from './frames.ts'
 import { OwedReplies, REPLIES_FOLLOW } from './owed-replies.ts'
+import { NOTICE_INTERVAL_MS } from './queued-requests.ts'
 
 /** Withdrawing requests scans the queues, so the pause between two sweeps grows with them. */
 const SWEPT_BYTES_PER_MS = 2000 * MESSAGE_OVERHEAD
 
 /** A request's number is a counter, which keeps it unique, and a random part, so that other members cannot guess it. */
 const NUMBER_HALF = 0x100_0000
+
+/** A peer that is behind may deny credit with every acknowledgement, but is reported at most this often. */
+const PROGRESS_PAUSE_MS = 100
+
+interface OpenRequest {
+  readonly name: string
+  readonly number: number
+  readonly frame: Uint8Array
+  readonly sentAt: Instant
+  isAcknowledged: boolean
+}
 
 export interface StreamedParts extends LayerContext<DirectEvent> {
   readonly onReplyToAll: (number: number, from: Sender, data: Uint8Array) => void
@@ -30,11 +42,14 @@ export class StreamedMessages implements ChannelHandlers, Task {
   readonly #streams: Streams
   readonly #channel: Channel
   /** Key: the client's id. Bound: the service's own calls. */
-  readonly #requests = new Map<number, Readonly<{ name: string; number: number; frame: Uint8Array }>>()
+  readonly #requests = new Map<number, OpenRequest>()
   /** The same requests, by their number on the wire. */
   readonly #ids = new Map<number, number>()
   /** Requests whose callers have given up since the last sweep, by peer. Bound: the same. */
   readonly #abandoned = new Map<string, Set<Uint8Array>>()
+  /** The peers whose progress has been reported since `#reportedAt`. Bound: the members. */
+  readonly #reported = new Set<string>()
+  #reportedAt = -Infinity
   #nextSweepAt: Instant
   #unacknowledgedSends = 0
 
@@ -47,7 +62,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
   }
 
   write(message: Outbound, now: Instant): void {
-    const frame = this.#frameFor(message)
+    const frame = this.#frameFor(message, now)
     if (message.type === 'send') this.#unacknowledgedSends++
     if (message.type === 'ask') this.awaited.add(message.name, message.id)
     if (message.type === 'reply') this.owed.add(message.name)
@@ -61,6 +76,10 @@ export class StreamedMessages implements ChannelHandlers, Task {
     this.#ids.delete(request.number)
     this.awaited.settle(request.name, id)
     this.#abandoned.set(request.name, (this.#abandoned.get(request.name) ?? new Set<Uint8Array>()).add(request.frame))
+  }
+
+  notifyQueued(name: string, number: number): void {
+    this.#streams.notifyQueued(name, number % NUMBER_HALF)
   }
 
   onMessage({ name, instance }: Claim, bytes: Uint8Array, now: Instant): void {
@@ -79,9 +98,31 @@ export class StreamedMessages implements ChannelHandlers, Task {
 
   onDelivered({ name }: Claim, frames: readonly Uint8Array[], now: Instant): void {
     this.#release(name, frames, now)
-    if (this.#streams.isBehind(name, now)) this.#onQueued(name, frames, now)
+    for (const frame of frames) if (frameType(frame) === 'ask') this.#onAcknowledged(frame, now)
     // The acknowledgement has opened the window, and more is about to be transmitted.
     this.duties(now)
+  }
+
+  /** All that the peer has so far precedes the requests that it has not acknowledged. */
+  onBehind({ name }: Claim, now: Instant): void {
+    if (now - this.#reportedAt >= PROGRESS_PAUSE_MS) {
+      this.#reportedAt = now
+      this.#reported.clear()
+    }
+    if (this.#reported.has(name)) return
+    this.#reported.add(name)
+    let fromId = 0
+    for (const [id, request] of this.#requests) if (request.name === name && request.isAcknowledged) fromId = id + 1
+    this.#parts.emit({ type: 'progress', name, fromId, forMs: 0 })
+  }
+
+  /** The caller may have given up the request that the notice names, while later ones are still open. */
+  onQueued({ name }: Claim, counter: number): void {
+    for (const [id, request] of this.#requests) {
+      const isLater = (request.number - counter + NUMBER_HALF) % NUMBER_HALF < NUMBER_HALF / 2
+      if (request.name === name && isLater)
+        return this.#parts.emit({ type: 'progress', name, fromId: id, forMs: NOTICE_INTERVAL_MS })
+    }
   }
 
   /** A lost request or reply needs no report: the call fails. */
@@ -119,7 +160,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
     if (this.#abandoned.size > 0 && now >= this.#nextSweepAt) this.#sweep(now)
   }
 
-  #frameFor(message: Outbound): Uint8Array {
+  #frameFor(message: Outbound, now: Instant): Uint8Array {
     if (message.type === 'send') return encodeFrame(message)
     const { name, data } = message
     if (message.type === 'reply') {
@@ -129,29 +170,32 @@ export class StreamedMessages implements ChannelHandlers, Task {
     const number = (this.#parts.sequences.next() % NUMBER_HALF) * NUMBER_HALF + (message.id % NUMBER_HALF)
     const frame = encodeFrame({ type: 'ask', number, data })
     this.#ids.set(number, message.id)
-    this.#requests.set(message.id, { name, number, frame })
+    this.#requests.set(message.id, { name, number, frame, sentAt: now, isAcknowledged: false })
     return frame
   }
 
   #onReply(number: number, from: Sender, data: Uint8Array, now: Instant): void {
     const id = this.#ids.get(number)
-    if (id === undefined || this.#requests.get(id)?.name !== from.name) {
+    const request = id === undefined ? undefined : this.#requests.get(id)
+    if (id === undefined || request?.name !== from.name) {
       this.#parts.counters.ignored.unexpected++
       return
     }
     this.#requests.delete(id)
     this.#ids.delete(number)
     this.awaited.settle(from.name, id)
-    this.awaited.onProgress(from.name, id, now)
+    if (this.#streams.isBehind(from.name, now)) this.awaited.onBacklog(from.name, id, now)
+    else this.awaited.onReply(from.name, id, now - request.sentAt, now)
     this.#parts.emit({ type: 'reply', id, from, data })
   }
 
-  /** These wait for the peer's handlers. A protocol thread acknowledges a whole burst before the first reply. */
-  #onQueued(name: string, frames: readonly Uint8Array[], now: Instant): void {
-    const bytes = frames.find((frame) => frameType(frame) === 'ask')
-    const request = bytes && decodeFrame(bytes)
-    const id = request?.type === 'ask' ? this.#ids.get(request.number) : undefined
-    if (id !== undefined) this.awaited.onProgress(name, id, now)
+  #onAcknowledged(frame: Uint8Array, now: Instant): void {
+    const id = this.#ids.get(requestNumber(frame))
+    if (id === undefined) return
+    const request = this.#requests.get(id) as OpenRequest
+    request.isAcknowledged = true
+    // A protocol thread acknowledges a whole burst before the first reply.
+    if (this.#streams.isBehind(request.name, now)) this.awaited.onBacklog(request.name, id, now)
   }
 
   #sweep(now: Instant): void {

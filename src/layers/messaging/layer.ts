@@ -84,6 +84,8 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
       case 'cancel':
         this.#direct.giveUp(command.id)
         return this.#streamed.cancel(command.id)
+      case 'queued':
+        return this.#streamed.notifyQueued(command.name, command.number)
       case 'drained':
         return this.#context.emit({ ...command, stalls: this.#context.layer(STREAMS).stalls })
       default:

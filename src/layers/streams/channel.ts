@@ -32,6 +32,10 @@ export interface ChannelHandlers {
   onNoPath?(to: Claim): void
   /** The peer reports the same of its messages for this member. */
   onStuck?(from: Claim, now: Instant): void
+  /** The peer has granted no credit, because its handlers are behind. Precedes the deliveries of that acknowledgement. */
+  onBehind?(peer: Claim, now: Instant): void
+  /** The peer reports that a request still waits for its handlers. */
+  onQueued?(from: Claim, counter: number): void
   /** For how much silence the `end` frame of this peer, which has just left, is awaited; 0 if none is due. */
   patienceMs?(from: Claim): number
   /** Follows each graceful leave, once nothing more is awaited. `frame` is the peer's `end`, if that has come. */

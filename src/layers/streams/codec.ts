@@ -1,6 +1,6 @@
 /** The `stream` datagram: a segment of the sender's stream, an acknowledgement of the receiver's, both, or a signal. */
 import { isBytes } from '../../input/realm.ts'
-import type { Instance, Sequence } from '../../protocol/types.ts'
+import type { Instance, Life, Sequence } from '../../protocol/types.ts'
 import {
   ARRAY_WIDTH,
   type Bodies,
@@ -56,10 +56,17 @@ export interface StuckNotice {
   readonly channels: number
 }
 
-export type PathSignal = PathProbe | StuckNotice
+/** Tells a peer that one of its requests still waits behind its earlier messages. */
+export interface QueuedNotice {
+  readonly type: 'queued'
+  /** The counter in the number of the oldest such request. */
+  readonly counter: number
+}
+
+export type Signal = PathProbe | StuckNotice | QueuedNotice
 
 /** Sent as their index. */
-const SIGNALS = ['probe', 'answer', 'stuck'] as const
+const SIGNALS = ['probe', 'answer', 'stuck', 'queued'] as const
 
 export interface StreamMessage {
   readonly kind: 'stream'
@@ -67,7 +74,11 @@ export interface StreamMessage {
   readonly segment: Segment | undefined
   readonly ack: Ack | undefined
   /** Only for members with the feature `relay`, and never beside a segment or an acknowledgement. */
-  readonly signal?: PathSignal
+  readonly signal?: Signal
+}
+
+export function signalTo({ instance }: Life, signal: Signal): StreamMessage {
+  return { kind: 'stream', targetInstance: instance, segment: undefined, ack: undefined, signal }
 }
 
 /** Serial number arithmetic (RFC 1982): no id is the last, so a forged one cannot block a stream for good. */
@@ -158,20 +169,25 @@ function fieldsOfAck({ stream, next, received, packet, delayMs, credit, creditBy
   return creditBytes === undefined ? fields : [...fields, creditBytes]
 }
 
-function paddingOf(signal: PathSignal): number {
+function paddingOf(signal: Signal): number {
   return signal.type === 'probe' ? signal.padding + PROBE_FILL : 0
 }
 
-function signalFields(signal: PathSignal): Fields {
-  const value = signal.type === 'stuck' ? signal.channels : signal.nonce
-  return [SIGNALS.indexOf(signal.type), value, ZEROS.subarray(0, paddingOf(signal))]
+function valueOf(signal: Signal): number {
+  if (signal.type === 'stuck') return signal.channels
+  return signal.type === 'queued' ? signal.counter : signal.nonce
+}
+
+function signalFields(signal: Signal): Fields {
+  return [SIGNALS.indexOf(signal.type), valueOf(signal), ZEROS.subarray(0, paddingOf(signal))]
 }
 
 /** Undefined also for a signal of a later release, which is ignored. */
-function readSignal([index, value, zeros]: Fields): PathSignal | undefined {
+function readSignal([index, value, zeros]: Fields): Signal | undefined {
   const type = isUint32(index) ? SIGNALS[index] : undefined
   if (type === undefined || !isUint32(value) || !isBytes(zeros)) return undefined
   if (type === 'stuck') return { type, channels: value }
+  if (type === 'queued') return { type, counter: value }
   return { type, nonce: value as Sequence, padding: Math.max(0, zeros.length - PROBE_FILL) }
 }
 

@@ -260,7 +260,7 @@ export class Connection {
     if (sender === undefined) return
     const { context, counts } = this.#endpoint
     const outcome = sender.onAck(ack, now)
-    if (ack.credit === 0) this.#deniedAt = now
+    if (ack.credit === 0) this.#onDenied(now)
     const mtu = context.paths?.mtu
     if (mtu !== undefined && sender.runLength.takeAlarm()) context.emit({ type: 'narrow', name: this.#peer.name, mtu })
     this.#window.onAcknowledged(this, sender.flight, sender.takeSample(), now)
@@ -268,6 +268,12 @@ export class Connection {
     counts.resets++
     this.#stream = ack.stream
     this.abort(now)
+  }
+
+  #onDenied(now: Instant): void {
+    this.#deniedAt = now
+    if (!this.isBehind(now)) return
+    for (const { handlers } of this.#endpoint.channels.values()) handlers.onBehind?.(this.#peer, now)
   }
 
   #settle(messages: readonly Outgoing[], outcome: 'onDelivered' | 'onLost', now: Instant): void {

@@ -21,7 +21,7 @@ import { Forwarder } from '../routes/forwarder.ts'
 import { Routes } from '../routes/routes.ts'
 import { type Carrier, Channel, type ChannelHandlers, type Outgoing } from './channel.ts'
 import { hasChunkOf } from './chunks.ts'
-import { type Segment, STREAM_BODIES, type StreamMessage } from './codec.ts'
+import { type Segment, type Signal, signalTo, STREAM_BODIES, type StreamMessage } from './codec.ts'
 import type { Connection } from './connection.ts'
 import { Connections } from './connections.ts'
 import { Draining } from './draining.ts'
@@ -139,6 +139,13 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     return this.#connections.get(name)?.isBehind(now) === true
   }
 
+  /** Unreliable, so that it does not wait behind the stream. It takes the path of acknowledgements. */
+  notifyQueued(name: string, counter: number): void {
+    const peer = this.#connections.get(name)?.peer
+    if (peer !== undefined && hasFeature(peer, FEATURES.relay))
+      this.#context.writer.bare(this.routes.returnHop(peer), signalTo(peer, { type: 'queued', counter }))
+  }
+
   enqueue(name: string, message: Outgoing, now: Instant): boolean {
     const entry = this.#context.members.get(name)
     if (entry?.shown === undefined || !entry.isListed || !hasFeature(entry.shown, FEATURES.streams)) return false
@@ -184,8 +191,7 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
       return
     }
     const peer = members.get(sender.name)?.shown as Claim
-    if (signal?.type === 'stuck') return this.#endpoint.stalls.onNotice(peer, signal, now)
-    if (signal !== undefined) return this.routes.onProbe(signal, origin, peer, now)
+    if (signal !== undefined) return this.#onSignal(signal, origin, peer, now)
     const connection = this.#connections.to(peer)
     this.draining.onDatagram(peer.name, now)
     if (ack !== undefined) connection.onAck(ack, now)
@@ -262,6 +268,12 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
       due.onTimeout(now)
       due.flush(now)
     }
+  }
+
+  #onSignal(signal: Signal, origin: Origin, peer: Claim, now: Instant): void {
+    if (signal.type === 'stuck') return this.#endpoint.stalls.onNotice(peer, signal, now)
+    if (signal.type !== 'queued') return this.routes.onProbe(signal, origin, peer, now)
+    for (const { handlers } of this.#endpoint.channels.values()) handlers.onQueued?.(peer, signal.counter)
   }
 
   #onUnlisted(origin: Origin, segment: Segment, now: Instant): void {

@@ -5,7 +5,7 @@ import { FEATURES } from '../features.ts'
 import type { Routes } from '../routes/routes.ts'
 import type { Stall } from '../routes/stall.ts'
 import type { Channel, Outgoing } from './channel.ts'
-import type { StreamMessage, StuckNotice } from './codec.ts'
+import { signalTo, type StuckNotice } from './codec.ts'
 import type { StreamsEvent } from './events.ts'
 import { NO_PATH_MS } from './limits.ts'
 import type { Sender } from './sender.ts'
@@ -45,16 +45,9 @@ export class StallWatch {
     if (saysBusy(peer)) return
     const waiting = [...this.#channels].filter(([, channel]) => channel.queuedBytes(peer.name) > 0)
     for (const [, { handlers }] of waiting) handlers.onNoPath?.(peer)
-    if (!hasFeature(peer, FEATURES.relay)) return
     const channels = waiting.reduce((bits, [number]) => bits | (1 << number), 0)
-    const notice: StreamMessage = {
-      kind: 'stream',
-      targetInstance: peer.instance,
-      segment: undefined,
-      ack: undefined,
-      signal: { type: 'stuck', channels },
-    }
-    this.#context.writer.bare(this.#routes.nextHop(peer), notice)
+    if (hasFeature(peer, FEATURES.relay))
+      this.#context.writer.bare(this.#routes.nextHop(peer), signalTo(peer, { type: 'stuck', channels }))
   }
 
   onNotice(peer: Claim, { channels }: StuckNotice, now: Instant): void {

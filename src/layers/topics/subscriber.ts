@@ -17,6 +17,8 @@ export type Handler<M> = (data: unknown, from: Member<M>) => unknown
 
 export interface SubscriberContext<M> extends MailboxContext, TopicOptions, Pick<ClientContext<M, unknown>, 'warn'> {
   readonly topic: string
+  /** The publisher as it is by now, since it may have left while its message waited. */
+  readonly sender: (from: Member<M>) => Member<M>
   readonly emitGap: (from: Member<M>) => void
   readonly onUnreadable: (payload: Uint8Array, from: Member<M>, cause: unknown) => void
 }
@@ -71,7 +73,7 @@ export class Subscriber<M> {
     } catch (cause) {
       return this.#context.onUnreadable(payload, from, cause)
     }
-    const result = this.#call(data, from)
+    const result = this.#call(data, this.#context.sender(from))
     if (this.#isLimited || result === undefined) return result
     void result.then(this.#onSettled)
     if (++this.#pending >= PILE_UP && !this.#isWatchingPile) this.#watchPile()

@@ -1,0 +1,113 @@
+/** Requests that share their stream with a burst of other messages, and requests that are open at a leave. */
+import { afterEach, describe, expect, it } from 'vitest'
+import { Simulation } from '../../../sim/index.ts'
+import { KEYS, range } from '../topics/support.ts'
+
+let sim
+
+/** `m0` calls `m1`, whose handlers take `handlerMs`. It replies to "count", and to nothing else. */
+async function start({ handlerMs = 20, members = 2, options = {} }) {
+  sim = new Simulation({ seed: 1, members, warm: true, options: () => options })
+  await sim.run(1234)
+  const [caller, worker] = [sim.cluster('m0'), sim.cluster('m1')]
+  let handled = 0
+  const work = () => (handled++, void sim.surroundingsOf('m1').compute(handlerMs))
+  worker.topic('rows').subscribe(work)
+  worker.on('message', ({ data, how, reply }) => (how === 'send' ? work() : data === 'count' && reply(handled)))
+  // A first publish fetches the subscriptions, and requests may overtake it.
+  void caller.topic('other').publish(0)
+  await sim.run(777)
+  const publish = async (count, data = 'row') => {
+    for (let index = 0; index < count; index++) await caller.topic('rows').publish(data)
+  }
+  return { caller, worker, publish }
+}
+
+/** The reply or the error's code, and the time until then. */
+async function outcomeOf(call) {
+  const began = sim.now
+  const outcome = await sim.settle(call.catch(({ code }) => code))
+  return { outcome, ms: sim.now - began }
+}
+
+afterEach(() => sim[Symbol.asyncDispose]())
+
+describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeout of a request, %s,', (_, options) => {
+  it.each([
+    [250, 20, 2],
+    [250, 20, 51],
+    [40, 93, 2],
+    [9, 433, 2],
+  ])('does not run behind %i publishes of %i ms, among %i members', async (count, handlerMs, members) => {
+    const { caller, publish } = await start({ handlerMs, members, options })
+    await sim.settle(publish(count))
+    expect((await outcomeOf(caller.ask('m1', 'count'))).outcome).toBe(count)
+  })
+
+  it('does not run behind messages that have yet to be transmitted', async () => {
+    const { caller } = await start({ handlerMs: 7, options })
+    for (const index of range(900)) caller.send('m1', `${index}`.repeat(200))
+    expect((await outcomeOf(caller.ask('m1', 'count'))).outcome).toBe(900)
+  })
+
+  it('does not run for askAll() with a filter', async () => {
+    const { caller, publish } = await start({ options })
+    await sim.settle(publish(250))
+    const { outcome } = await outcomeOf(caller.askAll('count', { to: () => true }).next())
+    expect(outcome.value.data).toBe(250)
+  })
+
+  it('is whole once the backlog is gone', async () => {
+    const { caller, worker, publish } = await start({ options })
+    worker.on('message', ({ reply }) => sim.surroundingsOf('m1').timer(977, () => reply('late'), { unref: true }))
+    await sim.settle(publish(133))
+    expect((await outcomeOf(caller.ask('m1', 'slow'))).outcome).toBe('late')
+  })
+
+  it('runs behind later messages', async () => {
+    const { caller, publish } = await start({ options })
+    await sim.settle(publish(10))
+    const call = caller.ask('m1', 'ignored')
+    void publish(240)
+    expect(await outcomeOf(call)).toEqual({ outcome: 'ROLLCALL_TIMEOUT', ms: expect.toSatisfy((ms) => ms < 1500) })
+  })
+
+  it('runs once the peer is silent', async () => {
+    const { caller, publish } = await start({ options })
+    await sim.settle(publish(250))
+    const call = caller.ask('m1', 'count')
+    await sim.run(1777)
+    sim.pause('m1', 2500)
+    expect(await outcomeOf(call)).toEqual({ outcome: 'ROLLCALL_TIMEOUT', ms: expect.toSatisfy((ms) => ms < 1300) })
+  })
+
+  it('survives the timeout of an earlier request, whose own is a deadline', async () => {
+    const { caller, publish } = await start({ options })
+    await sim.settle(publish(250))
+    const [first, second] = [caller.ask('m1', 'count', { timeoutMs: 1000 }), caller.ask('m1', 'count')]
+    expect(await outcomeOf(first)).toEqual({ outcome: 'ROLLCALL_TIMEOUT', ms: expect.closeTo(1000, -1) })
+    expect((await outcomeOf(second)).outcome).toBe(250)
+  })
+})
+
+describe.each(KEYS)('A leave, %s,', (_, options) => {
+  it('is announced at once beside a long poll', async () => {
+    const { caller } = await start({ members: 3, options })
+    void caller.ask('m1', 'count')
+    caller.ask('m1', 'poll', { timeoutMs: 30_000 }).catch(() => {})
+    await sim.run(53)
+    void caller.leave()
+    await sim.run(10)
+    expect(sim.cluster('m2').member('m0')).toBeUndefined()
+  })
+
+  it('waits for a peer that replies at a steady pace without a backlog', async () => {
+    const { caller, worker } = await start({ options })
+    const clock = sim.surroundingsOf('m1')
+    worker.on('message', ({ data, reply }) => clock.timer(113 * (data + 1), () => reply(data), { unref: true }))
+    const calls = range(6).map((index) => caller.ask('m1', index))
+    await sim.run(150)
+    void caller.leave()
+    expect(await sim.settle(Promise.all(calls))).toEqual(range(6))
+  })
+})

@@ -1,0 +1,59 @@
+/** What a handler is told about a sender that is not listed. */
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../../sim/index.ts'
+import { KEYS, range } from '../topics/support.ts'
+
+const CALLS = {
+  send: (cluster) => cluster.peers().forEach(({ name }) => cluster.send(name, 'reload')),
+  publish: (cluster) => void cluster.topic('jobs').publish('reload'),
+  broadcast: (cluster) => void cluster.broadcast('reload'),
+}
+
+/** Returns the state of each message's sender, and whether that was listed at the time. */
+async function run(job, { seed = 1, members = 8, options = {}, subscribe, work = () => {} }) {
+  const told = []
+  function service({ name, cluster }) {
+    if (name === 'job') return void cluster.start().then(() => job(cluster, sim))
+    const note = (from) => {
+      told.push(`${from.state}, ${cluster.member(from.name) === undefined ? 'unlisted' : 'listed'}`)
+      return work(sim.surroundingsOf(name))
+    }
+    cluster.on('message', ({ from }) => note(from))
+    cluster.topic('jobs').subscribe((_data, from) => note(from), subscribe)
+  }
+  const sim = new Simulation({ seed, members, service, options: () => options })
+  await sim.run(4321)
+  sim.add('job')
+  await sim.run(20_000)
+  await sim[Symbol.asyncDispose]()
+  return told
+}
+
+describe.each(KEYS)('A sender that is not listed is never alive, %s:', (_, options) => {
+  it.each(Object.keys(CALLS).flatMap((call) => [8, 50].map((members) => [call, members])))(
+    'a job that calls %s and closes, among %i',
+    async (call, members) => {
+      const told = await run((cluster) => (CALLS[call](cluster), cluster.close()), { members, options })
+      expect(told).toContain('left, unlisted')
+      expect(told).not.toContain('alive, unlisted')
+    },
+  )
+
+  it.each([
+    ['the inbox', undefined, (surroundings) => void surroundings.compute(23)],
+    ['a mailbox', { concurrency: 1 }, (surroundings) => new Promise((done) => surroundings.timer(23, done, {}))],
+  ])('a publisher that leaves while its messages wait in %s', async (_title, subscribe, work) => {
+    async function job(cluster) {
+      for (const index of range(100)) await cluster.topic('jobs').publish(index)
+      await cluster.leave()
+    }
+    const told = await run(job, { members: 2, options, subscribe, work })
+    expect(told).toHaveLength(200)
+    expect(told).toContain('left, unlisted')
+    expect(told).not.toContain('alive, unlisted')
+  })
+})
+
+it.each([1, 2, 3])('A newcomer that broadcasts at once and stays is listed first, with seed %i', async (seed) => {
+  expect(await run(CALLS.broadcast, { seed, members: 20 })).toEqual(range(20).map(() => 'alive, listed'))
+})
