@@ -4,10 +4,12 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { join } from 'node:path'
 import type { Measures } from './observations.ts'
 
-const MEASURING_MODULES = ['measure.js', 'observations.js', 'service.js', 'simulator.js']
+const MEASURING_MODULES = ['measure.js', 'observations.js', 'senders.js', 'service.js', 'simulator.js']
 
 export class Cache {
   readonly #folder: string
+  /** The measures that are being taken. Key: file. */
+  readonly #pending = new Map<string, Promise<Measures>>()
 
   /** `root` is the folder of the built version. */
   constructor(folder: string, root: string) {
@@ -22,9 +24,15 @@ export class Cache {
   async get(key: unknown, measure: () => Promise<Measures>): Promise<Measures> {
     const file = join(this.#folder, `${digest(key)}.json`)
     if (existsSync(file)) return JSON.parse(readFileSync(file, 'utf8'))
-    const measures = await measure()
+    const pending = this.#pending.get(file) ?? measure().then((measures) => this.#store(file, measures))
+    this.#pending.set(file, pending)
+    return pending
+  }
+
+  #store(file: string, measures: Measures): Measures {
     writeFileSync(`${file}.${process.pid}`, JSON.stringify(measures))
     renameSync(`${file}.${process.pid}`, file)
+    this.#pending.delete(file)
     return measures
   }
 }

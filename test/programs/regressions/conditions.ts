@@ -22,7 +22,9 @@ export const CHOICES = {
 
   /** A newcomer begins its load as soon as it has started. */
   sender: ['member', 'member', 'newcomer'],
-  call: ['publish', 'publish', 'publish', 'send', 'send', 'ask', 'broadcast'],
+  /** A mixed load takes turns to publish, send and ask. */
+  call: ['publish', 'publish', 'publish', 'send', 'send', 'ask', 'broadcast', 'mixed', 'mixed'],
+  askTimeoutMs: [30_000, 'default'],
   receivers: ['one', 'all'],
   load: ['one-off', 'one-off', 'periodic', 'steady'],
   /** For each receiver, unless that exceeds `megabytes`. */
@@ -39,6 +41,11 @@ export const CHOICES = {
   handlerWaitMs: [0, 0, 0, 300, 8000],
   senderSliceMs: [0, 0, 0, 0, 30, 100],
   receiverSliceMs: [0, 0, 0, 30, 100, 100, 500],
+  /** A further call to the first receiver, after the load. The sender awaits its reply. */
+  followUp: ['none', 'none', 'ask', 'ask', 'send'],
+  followUpAfterMs: [0, 0, 0, 500],
+  /** When the sender opens a long request: a second before the load, or right behind the follow-up. */
+  poll: ['none', 'before', 'before', 'after'],
   /** What the sender does after its last call. */
   ending: ['stay', 'stay', 'leave', 'leave', 'close'],
   leaveTimeoutMs: ['default', 25_000],
@@ -64,8 +71,64 @@ export type Conditions = { readonly [Name in Condition]: (typeof CHOICES)[Name][
 
 export const CONDITIONS = Object.keys(CHOICES) as Condition[]
 
+export const MILDEST = Object.fromEntries(CONDITIONS.map((name) => [name, CHOICES[name][0]])) as Conditions
+
+type Theme = { readonly [Name in Condition]?: readonly Conditions[Name][] }
+
+/** Ordinary programs that need so many conditions at once that independent draws would rarely produce them. */
+const THEMES: readonly Theme[] = [
+  // A request follows a burst to a slow handler.
+  {
+    call: ['publish', 'publish', 'publish', 'send', 'mixed'],
+    messages: [250],
+    bytes: [16, 100],
+    awaited: [true, true, true, false],
+    handlerMs: [5, 20, 20],
+    followUp: ['ask'],
+    askTimeoutMs: ['default', 'default', 30_000],
+  },
+  // A job starts, tells everybody, and ends.
+  {
+    members: [4, 6, 12],
+    seeds: CHOICES.seeds,
+    sender: ['newcomer'],
+    call: ['publish', 'send', 'broadcast', 'mixed'],
+    receivers: ['all'],
+    followUp: ['none'],
+    followUpAfterMs: [0],
+    ending: ['close', 'close', 'leave'],
+  },
+  // A worker leaves while it polls.
+  {
+    members: [3, 4, 6],
+    call: CHOICES.call,
+    followUp: ['none', 'ask', 'ask'],
+    poll: ['before', 'after', 'after'],
+    ending: ['leave'],
+    leaveTimeoutMs: CHOICES.leaveTimeoutMs,
+  },
+  // A member leaves just after its peer has ended.
+  {
+    members: [2, 2, 3, 6],
+    second: ['vanish', 'vanish', 'vanish', 'crash', 'leave'],
+    secondAfterMs: [-1400],
+    followUp: ['none', 'send', 'send'],
+    followUpAfterMs: [500],
+    ending: ['leave'],
+    leaveTimeoutMs: ['default', 25_000, 25_000],
+  },
+]
+
+/** In a scenario with a theme, the chance that another condition is drawn at all. Otherwise it is at its mildest. */
+const VARIED = 0.1
+
+/** Every second seed has a theme. */
 export function draw(seed: number, fixed: Partial<Conditions> = {}): Conditions {
-  const drawn = CONDITIONS.map((name) => [name, new Dice(seed, 'regressions', name).one<unknown>(CHOICES[name])])
+  const theme = seed % 2 === 0 ? THEMES[(seed / 2) % THEMES.length] : CHOICES
+  const drawn = CONDITIONS.map((name) => {
+    const dice = new Dice(seed, 'regressions', name)
+    return [name, dice.one<unknown>(theme[name] ?? (dice.chance(VARIED) ? CHOICES[name] : [MILDEST[name]]))]
+  })
   return { ...Object.fromEntries(drawn), ...fixed }
 }
 

@@ -1,8 +1,12 @@
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { RELEASES } from '../../compatibility/builds.ts'
 import { temporaryFolder } from '../../compatibility/releases.ts'
 import { run } from '../../package/packed.ts'
 import { ROOT } from '../../repository.ts'
 import { CHOICES } from './conditions.ts'
+import { readTrades } from './trades.ts'
 
 /** Flags that fix every condition: as given, or at its first and mildest value. */
 function only(conditions) {
@@ -40,8 +44,49 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
     expect(out).toMatch(/^Conditions: sender=newcomer clockStepMs=-8000$/m)
   })
 
-  it('finds nothing worse in this build than in the last release', async () => {
-    expect(await compare('--scenarios 24')).toMatchObject({
+  it('finds what 0.6 made worse', { timeout: 900_000 }, async () => {
+    const { code, out } = await compare('--base 0.5 --build 0.6 --scenarios 40')
+    expect(code).toBe(1)
+    expect(out.split('\n')).toEqual(
+      expect.arrayContaining([
+        'rejected follow-ups',
+        'senders alive without a leave',
+        'time to notice: leave',
+        'failed check: ended-lives',
+      ]),
+    )
+  })
+
+  it('passes with a trade that covers the loss, and fails once the trade no longer applies', async () => {
+    const witness = { members: 6, sender: 'newcomer', call: 'send', receivers: 'all', ending: 'close' }
+    const trade = {
+      base: '0.5',
+      measure: 'senders alive without a leave',
+      when: ['ending=close'],
+      reason: 'A reason.',
+      witness,
+    }
+    const file = join(cache, 'trades.json')
+    writeFileSync(file, JSON.stringify([trade]))
+    const flags = `--base 0.5 --scenarios 2 ${only(witness)}`
+    expect(await compare(`${flags} --build 0.6`)).toMatchObject({ code: 1 })
+    expect(await compare(`${flags} --build 0.6 --trades`, file)).toMatchObject({
+      code: 0,
+      out: expect.stringContaining('Accepted: senders alive without a leave, with ending=close. A reason.'),
+    })
+    expect(await compare(`${flags} --build 0.5 --trades`, file)).toMatchObject({
+      code: 1,
+      out: expect.stringContaining('No longer applies: senders alive without a leave'),
+    })
+  })
+
+  it('keeps no trade against an earlier release than the last', () => {
+    const trades = readTrades(join(import.meta.dirname, 'trades.json'))
+    expect(trades.filter(({ base }) => base !== RELEASES.at(-1))).toEqual([])
+  })
+
+  it.each([0, 1000])('finds nothing between 0.6 and itself, with seeds %d apart', async (reseed) => {
+    expect(await compare(`--base 0.6 --build 0.6 --scenarios 24 --reseed ${reseed}`)).toMatchObject({
       code: 0,
       out: expect.stringContaining('nothing got worse'),
     })

@@ -3,10 +3,10 @@
  *
  *     node dist/test/programs/regressions/main.js [--base VERSION] [--build VERSION] [--from SEED] [--scenarios N]
  *       [--seconds N] [--set NAME=VALUE]... [--replay SEED [--repeat N] [--shrink MEASURE]] [--reseed N]
- *       [--workers N] [--cache FOLDER]
+ *       [--trades FILE] [--workers N] [--cache FOLDER]
  *
  * src/docs/internals/release-checks.md explains the flags.
- * The exit status is 1 if something got worse, and 2 if the versions could not be compared.
+ * The exit status is 1 if something got worse or a trade no longer applies, and 2 if the versions could not be compared.
  */
 import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
@@ -15,11 +15,13 @@ import { parseArgs } from 'node:util'
 import { ROOT } from '../../repository.ts'
 import { CHOICES, CONDITIONS } from './conditions.ts'
 import { type Job, type Pair, Players } from './pairs.ts'
-import { findingsText, pairText } from './report.ts'
+import { findingsText, pairText, tradesText } from './report.ts'
 import { shrink } from './shrink.ts'
-import { judge } from './verdict.ts'
+import { readTrades, stillApplies, type Trade } from './trades.ts'
+import { judge, type Replay } from './verdict.ts'
 
-const DEFAULT_SCENARIOS = 800
+const TRADES = join(ROOT, 'test/programs/regressions/trades.json')
+const DEFAULT_SCENARIOS = 600
 /** Each worker has to compile both versions before it is fast. */
 const MOST_WORKERS = 4
 /** The part of `--seconds` that goes to new scenarios. The rest is for replays. */
@@ -38,6 +40,7 @@ async function main(): Promise<number> {
       repeat: { type: 'string' },
       shrink: { type: 'string' },
       reseed: { type: 'string' },
+      trades: { type: 'string' },
       workers: { type: 'string' },
       cache: { type: 'string', default: join(ROOT, 'node_modules/.cache/rollcall-regressions') },
     },
@@ -50,16 +53,21 @@ async function main(): Promise<number> {
   }
   const [seed, seconds] = [whole('replay', 0), whole('seconds', 1)]
   const scenarios = whole('scenarios', 1) ?? (seconds === undefined ? DEFAULT_SCENARIOS : Infinity)
+  const base = values.base ?? (await releases()).RELEASES.at(-1) ?? ''
+  const build = await folderOf('build', values.build)
+  // The checked-in trades are those of this checkout.
+  const file = values.trades ?? (build === resolve(ROOT) ? TRADES : undefined)
+  const trades = file === undefined ? [] : readTrades(file).filter((trade) => trade.base === base)
   const players = new Players({
-    base: await folderOf('base', values.base),
-    build: await folderOf('build', values.build),
+    base: await folderOf('base', base),
+    build,
     reseed: whole('reseed', 0) ?? 0,
     fixed: Object.fromEntries(values.set.map(parseCondition)),
     workers: whole('workers', 1) ?? Math.min(MOST_WORKERS, availableParallelism()),
     cache: values.cache,
   })
   try {
-    if (seed === undefined) return await compare(players, whole('from', 0) ?? 1, scenarios, seconds ?? Infinity)
+    if (seed === undefined) return await compare(players, trades, whole('from', 0) ?? 1, scenarios, seconds ?? Infinity)
     await replay(players, { seed, repeat: whole('repeat', 0) ?? 0 }, values.shrink)
     return 0
   } finally {
@@ -74,29 +82,41 @@ async function replay(players: Players, job: Job, measure: string | undefined): 
   console.log(pairText(shown))
 }
 
-async function compare(players: Players, from: number, scenarios: number, seconds: number): Promise<number> {
+async function compare(
+  players: Players,
+  trades: readonly Trade[],
+  from: number,
+  scenarios: number,
+  seconds: number,
+): Promise<number> {
   const beganMs = performance.now()
   const hasTime = (share = 1): boolean => performance.now() - beganMs < share * seconds * 1000
   function* jobs(): Generator<Job> {
     for (let seed = from; seed < from + scenarios && hasTime(SCREENING_SHARE); seed++) yield { seed, repeat: 0 }
   }
   const pairs = await players.play(jobs())
-  const { findings, unexamined } = await judge(pairs, (replays) => players.play(replays.values()), hasTime)
+  const again: Replay = (replays) => players.play(replays.values())
+  const { findings, unexamined } = await judge(pairs, trades, again, hasTime)
+  const applies = await Promise.all(trades.map((trade) => stillApplies(trade, again)))
   const verdict = findings.length === 0 ? 'nothing got worse.' : 'these measures got worse:'
   console.log(`In ${pairs.length} scenarios from seed ${from}, ${verdict}`)
   if (findings.length > 0)
     console.log(`${findingsText(findings)}\n\nTo see one scenario, add --replay SEED [--shrink MEASURE].`)
   if (unexamined > 0) console.log(`The time was up before ${unexamined} of the suspects were examined.`)
-  return findings.length > 0 ? 1 : 0
+  if (trades.length > 0) console.log(tradesText(trades, applies))
+  return findings.length > 0 || applies.includes(false) ? 1 : 0
 }
 
-/** Without a version, the last release. */
-async function folderOf(flag: string, version: string | undefined): Promise<string> {
-  if (version === 'current') return ROOT
-  if (version !== undefined && existsSync(join(version, 'dist/sim'))) return resolve(version)
-  // Importing it builds every release.
-  const { RELEASES, rootOf } = await import('../../compatibility/builds.ts')
-  const release = RELEASES.findLast((one) => version === undefined || one === version)
+/** Importing the module builds every release. */
+function releases(): Promise<typeof import('../../compatibility/builds.ts')> {
+  return import('../../compatibility/builds.ts')
+}
+
+async function folderOf(flag: string, version: string): Promise<string> {
+  if (version === 'current') return resolve(ROOT)
+  if (existsSync(join(version, 'dist/sim'))) return resolve(version)
+  const { RELEASES, rootOf } = await releases()
+  const release = RELEASES.find((one) => one === version)
   if (release !== undefined) return rootOf(release)
   throw new Error(`--${flag} must be a built folder, current, or one of ${RELEASES.join(', ')}; got ${version}`)
 }

@@ -1,9 +1,9 @@
 /** Plays a scenario on one version. */
-import type { LinkOptions, Simulation } from '../../../sim/index.ts'
+import type { LinkOptions, Simulation, SimulationError } from '../../../sim/index.ts'
 import { Dice } from '../../../sim/scenario/dice.ts'
 import { firstHosts } from '../../../sim/scenario/scenario.ts'
 import type { Conditions } from './conditions.ts'
-import { type Measures, Observations, STORM } from './observations.ts'
+import { FAILED_CHECK, type Measures, Observations, STORM } from './observations.ts'
 import { type Roles, Service } from './service.ts'
 import { loadSimulation, startProcess } from './simulator.ts'
 
@@ -20,13 +20,24 @@ const MOST_PACKETS = 20_000
 
 /** `root` is the folder of a built version. Throws if the run ends with an exception. */
 export async function measure(root: string, conditions: Conditions, seed: number): Promise<Measures> {
+  try {
+    return await simulate(root, conditions, seed, true)
+  } catch (error) {
+    const { code, checker } = error as SimulationError
+    if (code !== 'SIMULATION_CHECK') throw error
+    // The checker has cut the run short. Without checkers, the same run goes on to its end.
+    return { ...(await simulate(root, conditions, seed, false)), [`${FAILED_CHECK}${checker}`]: 1 }
+  }
+}
+
+async function simulate(root: string, conditions: Conditions, seed: number, checks: boolean): Promise<Measures> {
   const { members, keys, thread, profile, suspicionFactor } = conditions
   const seeds = firstHosts({ members }).slice(0, { one: 1, three: 3, all: members }[conditions.seeds])
   const sim = new (loadSimulation(root))({
     seed,
     members,
     warm: true,
-    checks: false,
+    checks,
     network: route(conditions, 'faster'),
     options: () => ({
       seeds,
@@ -118,7 +129,7 @@ class Run {
     const { senderSliceMs, receiverSliceMs, clockStepMs } = this.#conditions
     sim.at(500, () => this.#services.get(receivers[0])?.announce())
     sim.at(atMs - 1000, () => {
-      if (!this.#services.has(sender)) return
+      if (this.#conditions.poll !== 'before' || !this.#services.has(sender)) return
       this.#services.get(sender)?.poll(receivers[0])
       this.#services.get(receivers[0])?.poll(sender)
     })

@@ -1,12 +1,18 @@
 /** Turns what the services of one run see into measures. Less is better in each, so a rate is given as a time. */
 import type { Simulation } from '../../../sim/index.ts'
 import type { Cluster, Member } from '../../../src/index.ts'
+import { Senders } from './senders.ts'
 
 /** Key: the measure. A count that is missing is zero, and a time that is missing does not apply to the run. */
 export type Measures = Record<string, number>
 
 /** The only measure of a run that was stopped because it sent too many packets. */
 export const STORM = 'packet storms'
+
+/** Begins the measure of a checker that has failed the run. The checker's name follows. */
+export const FAILED_CHECK = 'failed check: '
+
+export type RequestKind = 'request' | 'follow-up' | 'poll'
 
 export function isTime(measure: string): boolean {
   return measure.startsWith('time ')
@@ -33,7 +39,10 @@ export class Observations {
   readonly #endings = new Map<Member['instance'], Ending>()
   /** The members that have not yet been listed by all, and when they started. */
   readonly #newcomers = new Map<Cluster, number>()
+  /** The members whose leave is in progress, and when it began. */
+  readonly #leaving = new Map<Cluster, number>()
   readonly #requests = new Set<{ readonly caller: Cluster; readonly kind: string }>()
+  readonly #senders = new Map<Cluster, Senders>()
   readonly #candidates = new Set<Cluster>()
   readonly #holders = new Set<Cluster>()
   readonly #load = { sent: 0, received: 0, firstMs: Infinity, lastMs: 0 }
@@ -60,7 +69,13 @@ export class Observations {
     cluster.on('warning', ({ code }) => this.add(`warning ${code}`))
     cluster.on('join', () => this.#checkLists())
     cluster.on('leave', (member, reason) => this.#removed(member, reason))
+    this.#senders.set(cluster, new Senders(cluster))
     if (now > 0) this.#newcomers.set(cluster, now)
+  }
+
+  /** A handler of this member has got a message. */
+  heard(cluster: Cluster, from: Member): void {
+    this.#senders.get(cluster)?.note(from)
   }
 
   sent(count: number): void {
@@ -75,7 +90,7 @@ export class Observations {
     this.took('time to deliver', offeredMs)
   }
 
-  asked(caller: Cluster, to: string, reply: Promise<unknown>, kind: 'request' | 'poll'): void {
+  asked(caller: Cluster, to: string, reply: Promise<unknown>, kind: RequestKind): void {
     const request = { caller, kind }
     const askedMs = this.#sim.now
     this.#requests.add(request)
@@ -95,12 +110,14 @@ export class Observations {
     const { self } = cluster
     this.#endings.set(self.instance, { self, how, atMs: this.#sim.now })
     this.#newcomers.delete(cluster)
+    if (how === 'leave') this.#leaving.set(cluster, this.#sim.now)
   }
 
   /** Its process has ended. Its open requests count as rejected. */
   ended(cluster: Cluster): void {
-    const ending = this.#endings.get(cluster.self.instance)
-    if (ending?.how === 'leave') this.took('time to leave', ending.atMs)
+    const leftMs = this.#leaving.get(cluster)
+    if (leftMs !== undefined) this.took('time to leave', leftMs)
+    this.#leaving.delete(cluster)
     for (const request of this.#requests) {
       if (request.caller === cluster && this.#requests.delete(request)) this.add(`rejected ${request.kind}s`)
     }
@@ -126,11 +143,12 @@ export class Observations {
     else this.#holders.delete(cluster)
   }
 
-  /** Whether every running member lists exactly the running members, and no request or message is under way. */
+  /** Whether every running member lists exactly the running members, and no leave, request or message is under way. */
   get isSettled(): boolean {
     const running = this.#running()
     const { sent, received, lastMs } = this.#load
-    if (this.#requests.size > 0 || (received < sent && this.#sim.now - lastMs < SILENCE_MS)) return false
+    if (this.#leaving.size > 0 || this.#requests.size > 0) return false
+    if (received < sent && this.#sim.now - lastMs < SILENCE_MS) return false
     return running.every((cluster) => cluster.size === running.length && allList(running, cluster))
   }
 
@@ -138,10 +156,15 @@ export class Observations {
   measures(): Measures {
     const { sent, received, firstMs, lastMs } = this.#load
     if (this.#candidates.size > 0 && this.#holders.size === 0) this.add('leases left vacant')
+    for (const [cluster, { aliveWithoutLeave, goneButListed }] of this.#senders) {
+      if (this.#running().includes(cluster)) this.add('senders alive without a leave', aliveWithoutLeave)
+      this.add('listed senders described as gone', goneButListed)
+    }
     this.add('unsettled requests', this.#requests.size)
     this.add('lost messages', Math.max(0, sent - received))
     if (received >= LEAST_MESSAGES_FOR_RATE) this.add('time per 1,000 messages', (1000 * (lastMs - firstMs)) / received)
     if (this.#repairedMs !== undefined) this.took('time to heal', this.#repairedMs)
+    for (const leftMs of this.#leaving.values()) this.took('time to leave', leftMs)
     for (const startedMs of this.#newcomers.values()) this.took('time to join', startedMs)
     for (const { self, how, atMs, removedMs = atMs } of this.#endings.values()) {
       const isListed = this.#running().some((cluster) => lists(cluster, self))

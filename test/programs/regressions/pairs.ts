@@ -41,21 +41,26 @@ export class Players {
   readonly #setup: Setup
   readonly #workers: readonly Worker[]
   readonly #caches: Readonly<Record<'base' | 'build', Cache>>
+  readonly #idle: Worker[]
+  /** The runs that wait for a worker. */
+  readonly #waiting: ((worker: Worker) => void)[] = []
 
   constructor(setup: Setup) {
     this.#setup = setup
-    this.#caches = { base: new Cache(setup.cache, setup.base), build: new Cache(setup.cache, setup.build) }
+    const base = new Cache(setup.cache, setup.base)
+    this.#caches = { base, build: setup.build === setup.base ? base : new Cache(setup.cache, setup.build) }
     this.#workers = Array.from(
       { length: setup.workers },
       () => new Worker(new URL(import.meta.url), { resourceLimits }),
     )
+    this.#idle = [...this.#workers]
   }
 
-  /** Takes each job when a worker is free. Rejects at the first run that ends with an exception. */
+  /** Takes each job when a worker is free. Calls may overlap. Rejects at the first run that ends with an exception. */
   async play(jobs: IterableIterator<Job>): Promise<Pair[]> {
     const pairs: Pair[] = []
-    const work = async (worker: Worker): Promise<void> => {
-      for (const job of jobs) pairs.push(await this.#playBoth(worker, job))
+    const work = async (): Promise<void> => {
+      for (const job of jobs) pairs.push(await this.#playBoth(job))
     }
     await Promise.all(this.#workers.map(work))
     return pairs.toSorted((one, other) => one.seed - other.seed || one.repeat - other.repeat)
@@ -65,22 +70,30 @@ export class Players {
     await Promise.all(this.#workers.map((worker) => worker.terminate()))
   }
 
-  async #playBoth(worker: Worker, job: Job): Promise<Pair> {
+  async #playBoth(job: Job): Promise<Pair> {
     const { seed, repeat, conditions = draw(seed, this.#setup.fixed) } = job
     const play = (side: 'base' | 'build', offset: number): Promise<Measures> =>
-      this.#caches[side].get([conditions, seed + offset], () => {
-        worker.postMessage([this.#setup[side], conditions, seed + offset], [])
-        return once(worker, 'message').then(
-          ([measures]) => measures,
-          (cause: Error) => {
-            throw new Error(`The ${side} cannot play --replay ${seed} --repeat ${repeat}: ${cause.message}`, { cause })
-          },
-        )
-      })
+      this.#caches[side]
+        .get([conditions, seed + offset], () => this.#measure(this.#setup[side], conditions, seed + offset))
+        .catch((cause: Error) => {
+          throw new Error(`The ${side} cannot play --replay ${seed} --repeat ${repeat}: ${cause.message}`, { cause })
+        })
     // Equal seeds take noise out of the first run. The replays are tested as independent samples.
-    const base = await play('base', repeat * SEEDS_APART)
-    const build = await play('build', this.#setup.reseed - repeat * SEEDS_APART)
+    const [base, build] = await Promise.all([
+      play('base', repeat * SEEDS_APART),
+      play('build', this.#setup.reseed - repeat * SEEDS_APART),
+    ])
     return { seed, repeat, conditions, base, build }
+  }
+
+  async #measure(...run: Parameters<typeof measure>): Promise<Measures> {
+    const worker = this.#idle.pop() ?? (await new Promise<Worker>((resolve) => this.#waiting.push(resolve)))
+    worker.postMessage(run, [])
+    const [measures] = await once(worker, 'message')
+    const next = this.#waiting.shift()
+    if (next === undefined) this.#idle.push(worker)
+    else next(worker)
+    return measures
   }
 }
 

@@ -4,6 +4,7 @@ import { isTime, type Measures } from './observations.ts'
 import type { Pair } from './pairs.ts'
 import { unusual } from './shrink.ts'
 import { lossOf } from './suspects.ts'
+import type { Trade } from './trades.ts'
 import type { Finding } from './verdict.ts'
 
 export function findingsText(findings: readonly Finding[]): string {
@@ -21,6 +22,15 @@ function findingText({ measure, traits, changes, worst }: Finding): string {
   if (traits === undefined) return `  ${seeds[0]}`
   const shared = traits.map(({ text }) => text).join(' ') || 'any conditions'
   return `  ${shared}: ${count(1)} worse, ${count(-1)} better of ${changes.length}\n    ${seeds.join('; ')}`
+}
+
+export function tradesText(trades: readonly Trade[], applies: readonly boolean[]): string {
+  const lines = trades.map(({ measure, when, reason }, index) => {
+    const title = `${measure}, with ${when.join(' ') || 'any conditions'}`
+    if (applies[index]) return `Accepted: ${title}. ${reason}`
+    return `No longer applies: ${title}. Its witness is not worse, so remove the trade.`
+  })
+  return ['', ...lines].join('\n')
 }
 
 export function pairText({ conditions, base, build }: Pair): string {

@@ -1,9 +1,9 @@
 /** The service on every simulated host: an ordinary user of the public API, which notes what it sees. */
 import type { Simulation } from '../../../sim/index.ts'
 import type { VirtualProcess } from '../../../sim/process/process.ts'
-import type { Cluster } from '../../../src/index.ts'
+import type { Cluster, Member } from '../../../src/index.ts'
 import type { Conditions } from './conditions.ts'
-import type { Observations } from './observations.ts'
+import type { Observations, RequestKind } from './observations.ts'
 
 export interface Roles {
   readonly sender: string
@@ -12,7 +12,10 @@ export interface Roles {
   readonly voters: readonly string[]
 }
 
-type Payload = readonly [kind: Conditions['call'] | 'poll' | 'announcement', offeredMs: number, padding?: string]
+type Call = Exclude<Conditions['call'], 'mixed'>
+type Payload = readonly [kind: Call | 'follow-up' | 'poll' | 'announcement', offeredMs: number, padding?: string]
+
+const MIX: readonly Call[] = ['publish', 'send', 'ask']
 
 /** Over all receivers. It bounds the cost of a scenario. */
 const MOST_DELIVERIES = 1000
@@ -26,7 +29,7 @@ const RHYTHMS = {
   steady: { rounds: 60, everyMs: 50 },
 }
 
-const ASK_TIMEOUT_MS = 30_000
+const POLL_TIMEOUT_MS = 30_000
 const POLL_MS = 9000
 const POLL_REPLY = '.'.repeat(20_000)
 
@@ -52,8 +55,8 @@ export class Service {
     this.#startedMs = sim.now
     seen.watch(cluster)
     this.#process.whenEnded(() => seen.ended(cluster))
-    cluster.on('message', ({ data, reply }) => this.#receive(data as Payload, reply))
-    if (conditions.call === 'publish') this.#subscribe(host)
+    cluster.on('message', ({ from, data, reply }) => this.#receive(from, data as Payload, reply))
+    if (conditions.call === 'publish' || conditions.call === 'mixed') this.#subscribe(host)
     if (conditions.lease && roles.voters.includes(host)) this.#compete()
   }
 
@@ -64,7 +67,7 @@ export class Service {
 
   /** Makes a long request, so that one is open during most incidents. */
   poll(to: string): void {
-    void this.#ask(to, ['poll', this.#sim.now])
+    void this.#ask(to, ['poll', this.#sim.now], 'poll')
   }
 
   /** Sends the scenario's load, and then ends as the scenario says. */
@@ -79,10 +82,24 @@ export class Service {
     for (let index = 0; index < count && !this.#process.ended; index++) {
       const dueMs = beganMs + everyMs * Math.floor((index * rounds) / count)
       if (dueMs > this.#sim.now) await this.#sleep(dueMs - this.#sim.now)
-      const done = this.#send([call, dueMs, padding]).catch(() => this.#seen.add('rejected calls'))
+      const kind = call === 'mixed' ? MIX[index % MIX.length] : call
+      const done = this.#send([kind, dueMs, padding]).catch(() => this.#seen.add('rejected calls'))
       if (awaited) await done
     }
+    await this.#followUp()
     if (ending !== 'stay') this.end(ending)
+  }
+
+  async #followUp(): Promise<void> {
+    const { followUp, followUpAfterMs, poll } = this.#conditions
+    const [to] = this.#roles.receivers
+    if (followUpAfterMs > 0) await this.#sleep(followUpAfterMs)
+    if (this.#process.ended) return
+    const payload: Payload = ['follow-up', this.#sim.now]
+    const reply = followUp === 'ask' ? this.#ask(to, payload, 'follow-up') : undefined
+    if (followUp === 'send') this.#cluster.send(to, payload)
+    if (poll === 'after') this.poll(to)
+    await reply
   }
 
   /** Replies to the open polls first, as a worker does. */
@@ -101,7 +118,7 @@ export class Service {
     this.#seen.sent(kind === 'broadcast' ? this.#sim.hosts.length - 1 : receivers.length)
     switch (kind) {
       case 'ask':
-        return Promise.all(receivers.map((to) => this.#ask(to, payload)))
+        return Promise.all(receivers.map((to) => this.#ask(to, payload, 'request')))
       case 'send':
         return receivers.map((to) => this.#cluster.send(to, payload))
       case 'broadcast':
@@ -112,13 +129,16 @@ export class Service {
     }
   }
 
-  #ask(to: string, payload: Payload): Promise<void> {
-    const reply = this.#cluster.ask(to, payload, { timeoutMs: ASK_TIMEOUT_MS })
-    this.#seen.asked(this.#cluster, to, reply, payload[0] === 'poll' ? 'poll' : 'request')
+  #ask(to: string, payload: Payload, kind: RequestKind): Promise<void> {
+    const timeoutMs = kind === 'poll' ? POLL_TIMEOUT_MS : this.#conditions.askTimeoutMs
+    const reply = this.#cluster.ask(to, payload, timeoutMs === 'default' ? {} : { timeoutMs })
+    this.#seen.asked(this.#cluster, to, reply, kind)
     return reply.then(() => this.#work(), ignore)
   }
 
-  #receive([kind, offeredMs]: Payload, reply: (data: unknown) => unknown): void {
+  #receive(from: Member, [kind, offeredMs]: Payload, reply: (data: unknown) => unknown): void {
+    this.#seen.heard(this.#cluster, from)
+    if (kind === 'follow-up') return this.#conditions.followUp === 'ask' ? void reply('done') : undefined
     if (kind === 'announcement') return this.#seen.add('stale broadcasts', offeredMs < this.#startedMs ? 1 : 0)
     if (kind === 'poll') {
       const finish = (): void => {
@@ -145,7 +165,8 @@ export class Service {
     const { handlerWaitMs } = this.#conditions
     const topic = this.#cluster.topic(name)
     let wait: Promise<void> | undefined
-    const handler = (data: unknown): Promise<void> | undefined => {
+    const handler = (data: unknown, from: Member): Promise<void> | undefined => {
+      this.#seen.heard(this.#cluster, from)
       this.#handle((data as Payload)[1])
       return handlerWaitMs > 0 ? (wait ??= this.#sleep(handlerWaitMs)) : undefined
     }

@@ -1,11 +1,11 @@
 /** Finds out which conditions of a scenario a loss needs. */
-import { CHOICES, type Condition, CONDITIONS, type Conditions } from './conditions.ts'
+import { type Condition, CONDITIONS, type Conditions, MILDEST } from './conditions.ts'
 import type { Pair } from './pairs.ts'
 import { lossOf } from './suspects.ts'
 
 /** The conditions that differ from their mildest value. */
 export function unusual(conditions: Conditions): Condition[] {
-  return CONDITIONS.filter((name) => conditions[name] !== CHOICES[name][0])
+  return CONDITIONS.filter((name) => conditions[name] !== MILDEST[name])
 }
 
 /** Sets one condition after the other to its mildest value, as long as half of the loss remains. */
@@ -20,7 +20,7 @@ export async function shrink(
   for (let before: Pair | undefined; before !== smallest;) {
     before = smallest
     for (const name of unusual(smallest.conditions)) {
-      const milder = await play({ ...smallest.conditions, [name]: CHOICES[name][0] })
+      const milder = await play({ ...smallest.conditions, [name]: MILDEST[name] })
       if (loss(milder) >= loss(pair) / 2) smallest = milder
     }
   }

@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest'
 import { Dice } from '../../../sim/scenario/dice.ts'
 import { draw } from './conditions.ts'
-import { STORM } from './observations.ts'
+import { FAILED_CHECK, STORM } from './observations.ts'
 import { judge } from './verdict.ts'
 
-const SCENARIOS = Array.from({ length: 200 }, (_, seed) => draw(seed))
+const SCENARIOS = Array.from({ length: 200 }, (_, index) => draw(2 * index + 1))
 
 /** `measures(run)` stands for a simulation. */
-function verdictOn(measures, hasTime = true) {
+function verdictOn(measures, hasTime = true, trades = []) {
   const pairOf = ({ seed, repeat }) => {
     const conditions = SCENARIOS[seed]
     const run = (isBuild) => measures({ ...conditions, seed, repeat, isBuild, dice: new Dice(seed, repeat, +isBuild) })
@@ -16,14 +16,15 @@ function verdictOn(measures, hasTime = true) {
   const pairs = SCENARIOS.map((_, seed) => pairOf({ seed, repeat: 0 }))
   return judge(
     pairs,
+    trades,
     async (jobs) => jobs.map(pairOf),
     () => hasTime,
   )
 }
 
 /** Returns each finding as its traits, or its only seed. */
-async function compare(measures) {
-  const { findings } = await verdictOn(measures)
+async function compare(measures, trades = []) {
+  const { findings } = await verdictOn(measures, true, trades)
   return findings.map(({ traits, worst }) => traits?.map(({ text }) => text).toSorted() ?? worst[0].pair.seed)
 }
 
@@ -59,6 +60,22 @@ describe('A comparison', { timeout: 60_000 }, () => {
     expect(await compare(({ seed, repeat, isBuild }) => ({ gaps: seed < 5 && repeat < 2 && isBuild ? 5 : 0 }))).toEqual(
       [],
     )
+  })
+
+  it('reports a checker that fails once, and only on the build', async () => {
+    const fails = (test) => compare((run) => (test(run) ? { [`${FAILED_CHECK}story`]: 1 } : {}))
+    const once = ({ seed, repeat, isBuild }) => isBuild && seed === 7 && repeat === 0
+    expect(await fails(once)).toEqual([7])
+    expect(await fails((run) => once(run) || (!run.isBuild && run.seed === 7 && run.repeat === 5))).toEqual([])
+    expect(await fails(({ seed, isBuild }) => seed === 8 || (seed === 7 && isBuild))).toEqual([7])
+  })
+
+  it('accepts a trade only for its measure and under its conditions', async () => {
+    const trades = [{ measure: 'gaps', when: ['thread=true', 'ending=leave'] }]
+    const worse = (measure, test) => compare((run) => ({ [measure]: run.isBuild && test(run) ? 5 : 0 }), trades)
+    expect(await worse('gaps', ({ thread, ending }) => thread && ending === 'leave')).toEqual([])
+    expect(await worse('gaps', ({ thread }) => thread)).toEqual([['thread=true']])
+    expect(await worse('lost messages', ({ thread, ending }) => thread && ending === 'leave')).toHaveLength(1)
   })
 
   it('counts the suspects for which it had no time', async () => {
