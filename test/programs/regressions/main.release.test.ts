@@ -67,7 +67,7 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
       witness,
     }
     const file = join(cache, 'trades.json')
-    writeFileSync(file, JSON.stringify([trade]))
+    writeFileSync(file, JSON.stringify([trade, { ...trade, measure: 'time to deliver' }]))
     const flags = `--base 0.5 --scenarios 2 ${only(witness)}`
     expect(await compare(`${flags} --build 0.6`)).toMatchObject({ code: 1 })
     expect(await compare(`${flags} --build 0.6 --trades`, file)).toMatchObject({
