@@ -1,14 +1,14 @@
 /** Node can neither read nor clear `IPV6_V6ONLY`, so a socket bound to `::` keeps the system's default. */
 import { createSocket } from 'node:dgram'
-import { readFileSync } from 'node:fs'
 import { mapped, takeAsIs } from './ip.ts'
+import { readSystemFile } from './permissions.ts'
 import { closeSocket } from './spare-sockets.ts'
 
 /** Whether such a socket is known to have no IPv4. Never rejects. */
 export async function defaultsToIpv6Only(): Promise<boolean> {
   try {
     if (process.platform.endsWith('bsd')) return await refusesMappedAddress()
-    return readFileSync('/proc/sys/net/ipv6/bindv6only', 'ascii').trim() === '1'
+    return readSystemFile('/proc/sys/net/ipv6/bindv6only').trim() === '1'
   } catch {
     return false
   }

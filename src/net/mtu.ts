@@ -1,6 +1,6 @@
 /** What the operating system says about the size of datagrams. */
-import { readFileSync } from 'node:fs'
 import type { NetworkInterfaceInfo } from 'node:os'
+import { readSystemFile } from './permissions.ts'
 
 /** Linux's default for loopback. macOS refuses datagrams above 9,216 bytes by default. */
 export const LOOPBACK_MTU: number = process.platform === 'linux' ? 65_536 : 9000
@@ -14,7 +14,7 @@ export function interfaceMtu(
   if (name === undefined) return undefined
   for (const file of [`/proc/sys/net/ipv6/conf/${name}/mtu`, `/sys/class/net/${name}/mtu`]) {
     try {
-      return Number(readFileSync(file, 'ascii')) || undefined
+      return Number(readSystemFile(file)) || undefined
     } catch {
       // Not on this system.
     }

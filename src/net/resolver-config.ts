@@ -1,6 +1,6 @@
 /** The hosts file and the search domains, as hosts(5) and resolv.conf(5) describe them. `dns.Resolver` ignores both. */
-import { readFileSync } from 'node:fs'
 import { isIP } from 'node:net'
+import { readSystemFile, readVariable } from './permissions.ts'
 
 export interface SearchRules {
   readonly domains: readonly string[]
@@ -16,7 +16,7 @@ export function candidates(name: string, { domains, ndots }: SearchRules): reado
 }
 
 export function readSearchRules(): SearchRules {
-  const { LOCALDOMAIN, RES_OPTIONS = '' } = process.env
+  const [LOCALDOMAIN, RES_OPTIONS = ''] = ['LOCALDOMAIN', 'RES_OPTIONS'].map(readVariable)
   const rows = readTable('/etc/resolv.conf')
   const listed = rows.findLast(([keyword]) => keyword === 'search' || keyword === 'domain')?.slice(1) ?? []
   const options = [...rows.filter(([keyword]) => keyword === 'options').flat(), ...words(RES_OPTIONS)]
@@ -37,13 +37,13 @@ export function readHosts(): (name: string) => readonly string[] {
 }
 
 function hostsPath(): string {
-  return process.platform === 'win32' ? `${process.env['SystemRoot']}\\System32\\drivers\\etc\\hosts` : '/etc/hosts'
+  return process.platform === 'win32' ? `${readVariable('SystemRoot')}\\System32\\drivers\\etc\\hosts` : '/etc/hosts'
 }
 
 /** The words of each line, in lower case and without comments. Synchronous, because the thread pool may be what is stuck. */
 function readTable(path: string): readonly (readonly string[])[] {
   try {
-    return readFileSync(path, 'utf8')
+    return readSystemFile(path)
       .toLowerCase()
       .replaceAll(/[#;].*/g, '')
       .split('\n')

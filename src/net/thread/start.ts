@@ -2,6 +2,7 @@
 import type { MessagePort, WorkerOptions } from 'node:worker_threads'
 import type { Batch, Query, ServiceHandlers, ServiceLink, ThreadSetup, ToHost } from '../../thread/link.ts'
 import { type LookupSlot, releaseSlot, shareSlot } from '../lookup-slot.ts'
+import { isGranted } from '../permissions.ts'
 import { THREAD_ENTRY } from './entry.ts'
 import { type PipeMemory, pipeMemory, PipeReader, PipeWriter } from './pipe.ts'
 
@@ -90,6 +91,8 @@ export function startThread(
 
 /** By default a worker reruns the service's preloads, and fails on flags such as `--input-type`. */
 function inheritance(): WorkerOptions {
+  // Deno would prompt before it copies the environment.
+  if (!isGranted({ name: 'env' })) return { env: {} }
   // The permission model must hold in the thread too.
   if (process.permission !== undefined || ['deno', 'bun'].some((name) => name in process.versions)) return {}
   const flags = [...(process.env['NODE_OPTIONS']?.split(' ') ?? []), ...process.execArgv]
