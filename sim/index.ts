@@ -36,3 +36,19 @@ export { type Counterexample, PropertyError, type PropertyErrorCode } from './se
 export type { PropertyOptions } from './search/options.ts'
 export type { PropertyCoverage } from './search/coverage.ts'
 export type { Backend, Backends, ProcessStatus, Program, ProgramFactory } from './service/program.ts'
+
+// The parts of the types above.
+export type { AddressOptions, OptionsWithKeySource } from '../src/cluster/options.ts'
+export type { SimulationErrorOptions } from './kernel/errors.ts'
+export type { LineHandler } from './kernel/trace.ts'
+export type { Call, Final } from './play/calls.ts'
+export type { RunOptions } from './play/options.ts'
+export type { Constraints } from './scenario/constraints.ts'
+export type { MemberChoice } from './search/options.ts'
+export type { TestedCluster } from './service/host.ts'
+export type { DatagramHandler, JoinHandler, LeaveHandler, MomentHandler, SuspectHandler } from './simulation/observations.ts'
+
+// The parts of the messages that `DatagramCodec` reads and writes.
+export type { HolderReport } from '../src/layers/lease/codec.ts'
+export type { Ack as StreamAck, Segment as StreamSegment } from '../src/layers/streams/codec.ts'
+export type { Address, ClaimState, Fingerprint, Given as CompareResult, Purpose as HelloPurpose, Wanted as CompareQuery } from '../src/protocol/types.ts'

@@ -37,6 +37,7 @@ export type SimulationErrorCode =
   | 'SIMULATION_STUCK'
   | 'SIMULATION_DIFFERS'
 
+/** The cause of a {@link SimulationError}, and the checker that failed. */
 export interface SimulationErrorOptions extends ErrorOptions {
   readonly checker?: string | undefined
 }

@@ -6,9 +6,8 @@
  */
 import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
 import { below, fraction, type Random } from '../../src/protocol/tools/random.ts'
-import type { Life } from '../../src/protocol/types.ts'
 import { checkStrangers } from './checks/strangers.ts'
-import { DatagramCodec, type Plain } from '../simulation/datagrams.ts'
+import { DatagramCodec, type ForgedDatagram } from '../simulation/datagrams.ts'
 import { fork } from '../kernel/random.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Stranger, Tape, TapedDatagram } from '../simulation/stranger.ts'
@@ -83,7 +82,7 @@ export class Replays<S, M> {
     const [sender, friend] = [0, 1].map(() => {
       const number = below(this.#random, MOST_MADE_UP)
       return { name: `x${number}`, instance: number.toString(16).padStart(16, '0'), incarnation: number }
-    }) as [Plain<Life>, Plain<Life>]
+    }) as [ForgedDatagram['sender'], ForgedDatagram['sender']]
     const updates = [sender, friend].map((life) => {
       const host = (this.#strangers as readonly Stranger[])[below(this.#random, 2)]?.address as string
       return { claim: { ...life, state: 'alive', address: { host, port: DEFAULT_PORT } } as const }

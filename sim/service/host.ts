@@ -1,5 +1,6 @@
 /** What a user's service is given that an ordinary one does not have. All else, such as timers and clocks, it has from Node. */
-import type { Cluster } from '../../src/cluster/cluster.ts'
+// From the entry point, so that users' declarations can name its types even if they import only `rollcall/sim`.
+import type { Cluster } from '../../src/index.ts'
 
 /** `M`, `D` and `P` are the types of metadata, messages and presence values, as in `Cluster`. */
 export interface Host<M = unknown, D = unknown, P = unknown> {

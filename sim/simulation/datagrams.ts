@@ -19,8 +19,11 @@ import { newName } from './arguments.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
 import { fork } from '../kernel/random.ts'
 
-/** The same data, with plain texts and numbers in place of those that the protocol tells apart. */
-export type Plain<Value> = Value extends Instance | Nonce ? string
+/**
+ * The same data, with plain texts and numbers in place of those that the protocol tells apart. Not exported, so that
+ * declarations of users spell it out.
+ */
+type Plain<Value> = Value extends Instance | Nonce ? string
   : Value extends Incarnation | Sequence ? number
   : Value extends string | number | boolean | undefined | Uint8Array ? Value
   : { readonly [Key in keyof Value]: Plain<Value[Key]> }
@@ -29,7 +32,7 @@ export type Plain<Value> = Value extends Instance | Nonce ? string
 type MemberMessage = Extract<Message, { readonly kind: MessageKind }>
 
 type Decoded =
-  | { readonly ok: true; readonly packet: Omit<Packet, 'message'> & { readonly message: MemberMessage } }
+  | { readonly ok: true; readonly packet: Plain<Omit<Packet, 'message'> & { readonly message: MemberMessage }> }
   | { readonly ok: false; readonly reason: DropReason }
 
 /** What is said of one life of a member. */

@@ -24,8 +24,11 @@ import { runHandler } from '../service/outside.ts'
 import { Activities } from './activities.ts'
 import { plainText } from './plain-text.ts'
 
+/** `observer` is the host whose member emitted the event. */
 export type JoinHandler<M> = (observer: string, member: Member<M>) => void
+/** Called when the member on the host `observer` removes a peer. */
 export type LeaveHandler<M> = (observer: string, member: Member<M>, reason: LeaveReason) => void
+/** Called when the member on the host `observer` suspects a peer. */
 export type SuspectHandler<M> = (observer: string, member: Member<M>, accuser: string) => void
 /** With the reason of a `leave`, the accuser of a `suspect`, and nothing otherwise. */
 type AnyHandler<M> = (observer: string, member: Member<M>, detail: never) => void

@@ -10,6 +10,7 @@
  * - `report`: what is kept of a run, and how it is drawn.
  * - `observations.ts` tells what happened, `agreement.ts` whether all members see the same, `checks` whether a rule was broken.
  */
+import { isPlainObject } from '../../src/input/realm.ts'
 import { isIPv6 } from 'node:net'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { CallOrStub } from '../../src/input/normalize.ts'
@@ -718,6 +719,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     if (this.#begun) host.start()
   }
 
+  /** Bound, it may serve as any callback, and then ignores its argument. `this: never` keeps calls from using this signature. */
+  converged(this: never, ignored?: any): boolean
   /**
    * Whether every running host sees exactly the running hosts: all alive, in their present lives, with their present addresses
    * and metadata. Hosts that only observe must see the others so too, and nobody sees them. False before the first run.
@@ -725,8 +728,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    *
    * With `perSide`, each host must see exactly its own side of the present partition: the members that it reaches, also through others.
    */
+  converged(options?: { readonly perSide?: boolean | undefined }): boolean
   converged(options?: { readonly perSide?: boolean | undefined }): boolean {
-    if (options !== undefined) checkArguments('converged', { options })
+    if (isPlainObject(options)) checkArguments('converged', { options })
     if (!this.#begun) return false
     const agrees = options?.perSide === true
       ? agreesPerSide(this.#hosts.members, (one, other) => this.#network.linked(one.machine, other.machine))

@@ -29,6 +29,18 @@ it.each([
   await expect(sim.run(700)).rejects.toMatchObject({ code: 'SIMULATION_OPTIONS', message })
 })
 
+it('converged serves as a callback, and still rejects a misspelt option', async () => {
+  await using sim = new Simulation({ seed: 1, members: 3, warm: true })
+  const converged = sim.converged.bind(sim)
+  expect(await sim.run(1000).then(converged)).toBe(true)
+  expect(sim.hosts.map(converged)).toEqual([true, true, true])
+  expect(() => converged({ perside: true })).toThrow('perSide')
+  sim.always('converged', converged)
+  await sim.run(5000)
+  sim.crash('m1')
+  await expect(sim.run(5000)).rejects.toMatchObject({ code: 'SIMULATION_ALWAYS', checker: 'converged' })
+})
+
 it('runUntil() gives up after a minute', async () => {
   await using sim = new Simulation({ seed: 1, members: 1 })
   await expect(sim.runUntil(() => false)).rejects.toThrow('not reached within 60000 ms')
