@@ -4,11 +4,16 @@ import { performance } from 'node:perf_hooks'
 
 /** Totals since the thread began. */
 export interface SchedulerTimes {
-  /** Without `waitedMs`, all the time spent in callbacks. */
   readonly ranMs: number
   /** Runnable without a CPU, which includes throttling by a CPU limit. Only Linux reports it. */
   readonly waitedMs: number | undefined
+  /** In its place: the time spent in callbacks, and how often the process has lost its CPU. Zero where not reported. */
+  readonly activeMs?: number
+  readonly preemptions?: number
 }
+
+/** The most that one preemption explains: the period of a CPU limit. */
+const PREEMPTION_MS = 100
 
 /** Returns `Surroundings.cpuWait`. Each call judges the time since the previous one. */
 export function cpuWaitMeter(read: () => SchedulerTimes = schedulerTimes): (lateMs: number) => number {
@@ -16,9 +21,11 @@ export function cpuWaitMeter(read: () => SchedulerTimes = schedulerTimes): (late
   return (lateMs) => {
     const [from, to] = [before, (before = read())]
     if (from === undefined) return 0
-    const ranMs = Math.max(0, to.ranMs - from.ranMs)
-    const waitedMs =
-      to.waitedMs === undefined || from.waitedMs === undefined ? lateMs - ranMs : to.waitedMs - from.waitedMs
+    const grown = (key: keyof SchedulerTimes): number => Math.max(0, (to[key] ?? 0) - (from[key] ?? 0))
+    const isReported = to.waitedMs !== undefined && from.waitedMs !== undefined
+    // A callback that neither ran nor was preempted has made a blocking call, which is the service's own time.
+    const ranMs = Math.max(grown('ranMs'), isReported ? 0 : grown('activeMs') - PREEMPTION_MS * grown('preemptions'))
+    const waitedMs = isReported ? grown('waitedMs') : lateMs - ranMs
     // A thread that gets half of the time that it wants can afford its packets.
     return waitedMs > ranMs ? Math.min(lateMs, waitedMs) : 0
   }
@@ -36,6 +43,10 @@ function schedulerTimes(): SchedulerTimes {
   } catch {
     // Not on this system.
   }
-  // A blocking call uses no CPU, but is no wait for one either. Some runtimes do not measure their event loop.
-  return { ranMs: performance.eventLoopUtilization?.().active || cpuTime(), waitedMs: undefined }
+  return {
+    ranMs: cpuTime(),
+    waitedMs: undefined,
+    activeMs: performance.eventLoopUtilization?.().active ?? 0,
+    preemptions: process.resourceUsage?.().involuntaryContextSwitches ?? 0,
+  }
 }

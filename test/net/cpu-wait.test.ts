@@ -19,14 +19,31 @@ describe('O1 The wait for a CPU in a delay of 130 ms', () => {
     expect([meter(130), meter(130)]).toEqual([0, expected])
   })
 
-  it('is none of a blocking call, where the system reports no waits', async () => {
+  it.each([
+    ['a blocking call', 1, 200, 0, 0],
+    ['a blocking call that is preempted once', 1, 200, 1, 0],
+    ['a callback that is often preempted', 9, 195, 7, 121],
+    ['a late wake-up', 2, 2, 0, 128],
+  ])('of %s, judged by the event loop', (_title, ranMs, activeMs, preemptions, expected) => {
+    const readings = [
+      { ranMs: 500, waitedMs: undefined, activeMs: 900, preemptions: 40 },
+      { ranMs: 500 + ranMs, waitedMs: undefined, activeMs: 900 + activeMs, preemptions: 40 + preemptions },
+    ]
+    const meter = cpuWaitMeter(() => readings.shift())
+    expect([meter(130), meter(130)]).toEqual([0, expected])
+  })
+
+  it('is none of a real blocking call, if schedstat cannot be read', async () => {
     vi.resetModules()
     vi.doMock('node:fs', () => ({ readFileSync: undefined }))
     const meter = (await import('../../src/net/cpu-wait.ts')).cpuWaitMeter()
     vi.doUnmock('node:fs')
+    const usage = vi.spyOn(process, 'resourceUsage').mockReturnValue(process.resourceUsage())
     meter(130)
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 130)
-    expect(meter(130)).toSatisfy((ms) => ms < 20)
+    const waitedMs = meter(130)
+    usage.mockRestore()
+    expect(waitedMs).toBe(0)
   })
 
   it('is at most that delay on this system', () => {
