@@ -16,6 +16,8 @@ interface Wait {
 export interface ReplyTimeout extends Timer {
   /** Makes the whole timeout begin again, `afterMs` from now. */
   restart(afterMs: number): void
+  /** Takes back all restarts. */
+  revert(): void
 }
 
 /**
@@ -47,12 +49,19 @@ export class ReplyTimeouts {
   start(timeoutMs: number, expire: () => void): ReplyTimeout {
     if (this.#open.size === 0) this.#tick()
     const wait: Wait = { expire, timer: undefined, stalledMs: 0, extensionLeftMs: timeoutMs, postponedTo: 0 }
+    const dueAt = this.#surroundings.now() + timeoutMs
     this.#open.add(wait)
     this.#arm(wait, timeoutMs)
     return {
       cancel: () => this.#close(wait),
       restart: (afterMs) => {
         wait.postponedTo = Math.max(wait.postponedTo, this.#surroundings.now() + afterMs + timeoutMs)
+      },
+      revert: () => {
+        if (wait.postponedTo === 0) return
+        wait.postponedTo = 0
+        wait.timer?.cancel()
+        this.#arm(wait, Math.max(0, dueAt - this.#surroundings.now()))
       },
     }
   }

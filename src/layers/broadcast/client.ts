@@ -153,6 +153,10 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
     for (const request of this.#requests.values()) if (request.left.delete(name)) settle(request, name)
   }
 
+  beforeEnd(): void {
+    this.#deliveries.onLeave()
+  }
+
   end(): void {
     this.#warn('unconfirmed', this.#broadcasts.size)
     this.#onUnhandled(this.#deliveries.end())

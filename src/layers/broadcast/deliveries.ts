@@ -17,7 +17,7 @@ export const UNHANDLED_BYTES: number = 32 * 1024 * 1024
 const ADMISSIONS_LIMIT = 1024
 
 /** A newcomer's broadcast can overtake its `join`, and waits so long for that. Then its sender is shown as gone. */
-const JOIN_WAIT_MS = 500
+const JOIN_WAIT_MS = 250
 
 /** All broadcasts share one turn in the inbox. No member has this name, so no stream is paused for them. */
 const INBOX_NAME = ''
@@ -64,7 +64,8 @@ export class Deliveries<M> {
     const known = this.#parts.memberOf(delivery.from)
     const from = known ?? (unlisted && this.#admitted(unlisted.claim))
     if (from === undefined) this.#hidden.add(delivery, data.length)
-    else if (known === undefined && unlisted?.hasDeparted === false) this.#joining.add([delivery, from], data.length)
+    else if (known === undefined && unlisted?.hasDeparted === false && !this.#parts.lifecycle.isLeaveCalled)
+      this.#joining.add([delivery, from], data.length)
     else this.#enqueue([delivery, from])
   }
 
@@ -74,6 +75,13 @@ export class Deliveries<M> {
     this.#admissions.delete(instance)
     for (const queued of this.#joining.all(([{ from }]) => from.instance === instance)) this.#enqueue(queued)
     for (const delivery of this.#hidden.all(({ from }) => from.instance === instance)) this.add(delivery)
+  }
+
+  /** This member will not stay for any join. Handlers must not run within leave(). */
+  onLeave(): void {
+    if (this.#joining.isEmpty) return
+    this.#parts.surroundings.handedOver()
+    void Promise.resolve().then(() => this.#joining.end())
   }
 
   /** Returns how many deliveries it has dropped. */

@@ -2,8 +2,8 @@
  * Keeps a leaving member while a peer works through its requests, which are acknowledged long before they are handled.
  *
  * Handlers start in order, so only the latest request to each peer is awaited. Without a sign of progress it is not
- * awaited at all, because a handler need never reply. A quick reply says little about a request that is still open,
- * which may be a long poll, so the patience follows the peer's pace.
+ * awaited at all, because a handler need never reply. A request with a long timeout may be a long poll, about which
+ * a quick reply to another says nothing. The patience for it follows the peer's pace.
  */
 import type { Task } from '../../protocol/schedule.ts'
 import { type Instant, later } from '../../protocol/types.ts'
@@ -11,13 +11,13 @@ import { type Instant, later } from '../../protocol/types.ts'
 /** The longest pause between two signs of progress: the default timeout of a request. */
 const MOST_PATIENCE_MS = 1000
 
-/** After a reply, the next is awaited for so many times its latency, and at least for a busy loop iteration. */
+/** What may be a long poll is awaited for so many times the latency of a reply, and at least for a busy loop iteration. */
 const LATENCIES = 4
 const LEAST_PATIENCE_MS = 25
 
 export class AwaitedReplies implements Task {
-  /** The id of the latest request before the leave, while it is open. Key: name. Bound: the requests, as below. */
-  readonly #latest = new Map<string, number>()
+  /** The latest request before the leave, while it is open. Key: name. Bound: the requests, as below. */
+  readonly #latest = new Map<string, { readonly id: number; readonly mayBePoll: boolean }>()
   readonly #deadlines = new Map<string, Instant>()
   #isLeaving = false
 
@@ -25,13 +25,13 @@ export class AwaitedReplies implements Task {
     return this.#isLeaving && this.#deadlines.size > 0
   }
 
-  add(name: string, id: number): void {
-    if (!this.#isLeaving) this.#latest.set(name, id)
+  add(name: string, id: number, timeoutMs: number = MOST_PATIENCE_MS): void {
+    if (!this.#isLeaving) this.#latest.set(name, { id, mayBePoll: timeoutMs > MOST_PATIENCE_MS })
   }
 
   /** That request was answered or given up. */
   settle(name: string, id: number): void {
-    if (this.#latest.get(name) !== id) return
+    if (this.#latest.get(name)?.id !== id) return
     this.#latest.delete(name)
     this.#deadlines.delete(name)
   }
@@ -42,7 +42,8 @@ export class AwaitedReplies implements Task {
   }
 
   onReply(name: string, id: number, latencyMs: number, now: Instant): void {
-    this.#wait(name, id, later(now, Math.min(MOST_PATIENCE_MS, Math.max(LEAST_PATIENCE_MS, LATENCIES * latencyMs))))
+    const paceMs = this.#latest.get(name)?.mayBePoll ? Math.max(LEAST_PATIENCE_MS, LATENCIES * latencyMs) : Infinity
+    this.#wait(name, id, later(now, Math.min(MOST_PATIENCE_MS, paceMs)))
   }
 
   /** Replies lie unread while this member stalls, as it may over the earlier ones. */
@@ -65,7 +66,7 @@ export class AwaitedReplies implements Task {
   }
 
   #wait(name: string, id: number, until: Instant): void {
-    const isAwaited = id <= (this.#latest.get(name) ?? -1)
+    const isAwaited = id <= (this.#latest.get(name)?.id ?? -1)
     if (isAwaited && until > (this.#deadlines.get(name) ?? -Infinity)) this.#deadlines.set(name, until)
   }
 }

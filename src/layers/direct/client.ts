@@ -10,14 +10,14 @@ import { messageOf, RollcallError } from '../../errors.ts'
 import { isGracefulLeave, type LeaveReason, type PeerEvent } from '../../protocol/outbox.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
-import type { Instant } from '../../protocol/types.ts'
+import { type Instant, saysBusy } from '../../protocol/types.ts'
 import type { Decoded } from '../payload/format.ts'
 import { decodeDirectPayload, decodePlainPayload } from '../payload/message.ts'
 import type { DirectCommand, DirectEvent, Outbound, Payload } from './commands.ts'
 import { SENT_PER_SECOND } from './legacy/datagram-queue.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
 import { encodedDirect, NO_REPLY, notPlainError, oversizeError, readsOnlyPlainData } from './payload.ts'
-import { QueuedRequests } from './queued-requests.ts'
+import { NOTICE_INTERVAL_MS, QueuedRequests } from './queued-requests.ts'
 import { type ReplyTimeout, ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
@@ -27,7 +27,7 @@ import { STALL_ADVICE, type StallCause } from '../streams/stall-cause.ts'
 export interface AskOptions {
   /**
    * How long to wait for the reply, 0 to 2^31 - 1 ms. Default: 1000, not counting the time for which the peer works
-   * through this member's earlier messages.
+   * through messages that this member has sent or published before.
    */
   readonly timeoutMs?: number | undefined
   /** When aborted, the wait ends with the signal's reason. */
@@ -53,8 +53,7 @@ type AnswerEvent = Extract<DirectEvent, { type: 'reply' }>
 interface Asked<D> {
   readonly name: string
   readonly answer: Pending<D>
-  /** Undefined if the caller has set a deadline. */
-  readonly defaultTimeout: ReplyTimeout | undefined
+  readonly timeout: ReplyTimeout
   /** The member has left, and its reply may still be in transit. */
   hasLeft: boolean
 }
@@ -139,12 +138,11 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     if (answer.isSettled) return answer.promise
     const id = this.#nextId++
     const timeoutMs = deadlineMs ?? ASK_TIMEOUT_MS
-    const request: Outbound = { type: 'ask', id, name, ...payload }
+    const request: Outbound = { type: 'ask', id, name, timeoutMs: deadlineMs, ...payload }
     const timeout = this.timeouts.start(timeoutMs, () =>
       answer.reject(asked.hasLeft ? goneWithoutReply(name, 'left') : timedOut(name, timeoutMs, this.#stalls.get(name))),
     )
-    const defaultTimeout = deadlineMs === undefined ? timeout : undefined
-    const asked: Asked<D> = { name, answer, defaultTimeout, hasLeft: false }
+    const asked: Asked<D> = { name, answer, timeout, hasLeft: false }
     this.#asked.set(id, asked)
     answer.onSettled = () => {
       this.#asked.delete(id)
@@ -164,7 +162,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
         this.losses.stats.repliesReceived++
         return this.#onReply(event)
       case 'progress':
-        return this.#onProgress(event)
+        for (const id of event.ids) this.#asked.get(id)?.timeout.restart(NOTICE_INTERVAL_MS)
+        return
       case 'sender':
         return void this.#departed.set(event.claim.instance, this.#parts.view.unlisted(event.claim))
       case 'replies-ended':
@@ -198,6 +197,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const { type, claim } = change
     if (type === 'leave' || !readsOnlyPlainData(claim)) this.#plainOnly.delete(claim.name)
     else this.#plainOnly.add(claim.name)
+    // Its protocol thread has denied credit for a service that was blocked, not working.
+    if (type === 'update' && saysBusy(claim)) for (const { timeout } of this.#askedOf(claim.name)) timeout.revert()
     // It is back, perhaps hidden this time, so its messages no longer count as those of a departed member.
     if (type === 'join') this.#departed.delete(claim.instance)
     if (shown?.type === 'leave') this.#onLeave(shown.member, shown.reason, isGracefulLeave(change))
@@ -290,10 +291,6 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     if (read === undefined) refused('sent; see the ROLLCALL_MESSAGE warning on that member')
     else if ('cause' in read) refused(`read (${messageOf(read.cause)})`, read)
     else asked.answer.resolve(read.data)
-  }
-
-  #onProgress({ name, fromId, forMs }: Extract<DirectEvent, { type: 'progress' }>): void {
-    for (const [id, asked] of this.#asked) if (id >= fromId && asked.name === name) asked.defaultTimeout?.restart(forMs)
   }
 
   #onLeave(member: Member<M>, reason: LeaveReason, mayStillReply: boolean): void {

@@ -15,7 +15,7 @@ export interface Payload {
 /** The client charges each against its byte limits, until the layer has `released` it. */
 export type Outbound = Payload & { readonly name: string } & (
     | { readonly type: 'send' }
-    | { readonly type: 'ask'; readonly id: number }
+    | { readonly type: 'ask'; readonly id: number; readonly timeoutMs?: number | undefined }
     | { readonly type: 'reply'; readonly request: Question; readonly streamed: boolean }
   )
 
@@ -40,8 +40,8 @@ export type DirectEvent =
       readonly data: Uint8Array
     }
   | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
-  /** The peer is working through messages that precede the requests from `fromId` on, perhaps for `forMs` more. */
-  | { readonly type: 'progress'; readonly name: string; readonly fromId: number; readonly forMs: number }
+  /** The peer is working through messages that precede these requests, which have the default timeout. */
+  | { readonly type: 'progress'; readonly ids: readonly number[] }
   /** Messages follow from a member that has had no `join`. */
   | { readonly type: 'sender'; readonly claim: Claim }
   /** Follows each graceful leave of a peer, once no further reply can come from it. */

@@ -7,10 +7,10 @@ import { type Channel, type ChannelHandlers, CHANNELS, costOf } from '../streams
 import { STREAMS, type Streams } from '../streams/layer.ts'
 import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import { AwaitedReplies } from './awaited-replies.ts'
+import { Backlogs } from './backlogs.ts'
 import type { DirectEvent, Outbound, Sender } from './commands.ts'
 import { decodeFrame, encodeFrame, frameType, requestNumber } from './frames.ts'
 import { OwedReplies, REPLIES_FOLLOW } from './owed-replies.ts'
-import { NOTICE_INTERVAL_MS } from './queued-requests.ts'
 
 /** Withdrawing requests scans the queues, so the pause between two sweeps grows with them. */
 const SWEPT_BYTES_PER_MS = 2000 * MESSAGE_OVERHEAD
@@ -26,6 +26,10 @@ interface OpenRequest {
   readonly number: number
   readonly frame: Uint8Array
   readonly sentAt: Instant
+  /** Among the messages on its stream. */
+  readonly position: number
+  /** Whether its timeout starts again while the peer works through earlier messages. */
+  readonly mayWait: boolean
   isAcknowledged: boolean
 }
 
@@ -38,6 +42,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
   readonly lastBurst: number = LAST_BURST_LIMIT
   readonly owed: OwedReplies
   readonly awaited: AwaitedReplies = new AwaitedReplies()
+  readonly backlogs: Backlogs = new Backlogs()
   readonly #parts: StreamedParts
   readonly #streams: Streams
   readonly #channel: Channel
@@ -64,7 +69,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
   write(message: Outbound, now: Instant): void {
     const frame = this.#frameFor(message, now)
     if (message.type === 'send') this.#unacknowledgedSends++
-    if (message.type === 'ask') this.awaited.add(message.name, message.id)
+    if (message.type === 'ask') this.awaited.add(message.name, message.id, message.timeoutMs)
     if (message.type === 'reply') this.owed.add(message.name)
     if (!this.#channel.write(message.name, frame, now)) this.onLost(message, [frame], now)
   }
@@ -111,18 +116,12 @@ export class StreamedMessages implements ChannelHandlers, Task {
     }
     if (this.#reported.has(name)) return
     this.#reported.add(name)
-    let fromId = 0
-    for (const [id, request] of this.#requests) if (request.name === name && request.isAcknowledged) fromId = id + 1
-    this.#parts.emit({ type: 'progress', name, fromId, forMs: 0 })
+    this.#reportProgress(name, ({ isAcknowledged }) => !isAcknowledged)
   }
 
-  /** The caller may have given up the request that the notice names, while later ones are still open. */
+  /** The notice covers the request with that counter and all later ones. Counters wrap around. */
   onQueued({ name }: Claim, counter: number): void {
-    for (const [id, request] of this.#requests) {
-      const isLater = (request.number - counter + NUMBER_HALF) % NUMBER_HALF < NUMBER_HALF / 2
-      if (request.name === name && isLater)
-        return this.#parts.emit({ type: 'progress', name, fromId: id, forMs: NOTICE_INTERVAL_MS })
-    }
+    this.#reportProgress(name, ({ number }) => (number - counter + NUMBER_HALF) % NUMBER_HALF < NUMBER_HALF / 2)
   }
 
   /** A lost request or reply needs no report: the call fails. */
@@ -170,7 +169,9 @@ export class StreamedMessages implements ChannelHandlers, Task {
     const number = (this.#parts.sequences.next() % NUMBER_HALF) * NUMBER_HALF + (message.id % NUMBER_HALF)
     const frame = encodeFrame({ type: 'ask', number, data })
     this.#ids.set(number, message.id)
-    this.#requests.set(message.id, { name, number, frame, sentAt: now, isAcknowledged: false })
+    const position = this.#streams.written(name)
+    const mayWait = this.backlogs.onRequest(name, position) && message.timeoutMs === undefined
+    this.#requests.set(message.id, { name, number, frame, sentAt: now, position, mayWait, isAcknowledged: false })
     return frame
   }
 
@@ -183,10 +184,18 @@ export class StreamedMessages implements ChannelHandlers, Task {
     }
     this.#requests.delete(id)
     this.#ids.delete(number)
+    this.backlogs.onReply(from.name, request.position)
     this.awaited.settle(from.name, id)
     if (this.#streams.isBehind(from.name, now)) this.awaited.onBacklog(from.name, id, now)
     else this.awaited.onReply(from.name, id, now - request.sentAt, now)
     this.#parts.emit({ type: 'reply', id, from, data })
+  }
+
+  #reportProgress(name: string, isWaiting: (request: OpenRequest) => boolean): void {
+    const ids: number[] = []
+    for (const [id, request] of this.#requests)
+      if (request.mayWait && request.name === name && isWaiting(request)) ids.push(id)
+    if (ids.length > 0) this.#parts.emit({ type: 'progress', ids })
   }
 
   #onAcknowledged(frame: Uint8Array, now: Instant): void {

@@ -59,6 +59,10 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
     this.broadcasts.onPeer(change, shown)
   }
 
+  beforeEnd(): void {
+    this.broadcasts.beforeEnd()
+  }
+
   end(failure: RollcallError): void {
     this.broadcasts.end()
     this.direct.end(failure)

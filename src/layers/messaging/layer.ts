@@ -118,6 +118,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
 
   onPeer(event: PeerEvent, now: Instant): void {
     this.#broadcasts.onPeer(event, now)
+    if (event.type === 'leave') this.#streamed.backlogs.onLeave(event.claim.name)
   }
 
   afterJoin(peer: Claim, now: Instant): void {

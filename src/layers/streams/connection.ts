@@ -47,6 +47,7 @@ export class Connection {
   #window: SharedWindow<Connection>
   /** The id of the latest outgoing stream. */
   #stream: number
+  #written = 0
   /** Its entry in the deadlines, which may be early. */
   #wakeAt = NEVER
   /** For a departed peer: when its incomplete messages are dropped. */
@@ -71,6 +72,11 @@ export class Connection {
     if (this.#sender?.isIdle !== false) return undefined
     // Waiting for its turn is not the peer's fault.
     return this.#window.isWaiting(this) ? this.#window.progressAt : this.#sender.progressAt
+  }
+
+  /** How many messages have been queued for the peer, on all channels. */
+  get written(): number {
+    return this.#written
   }
 
   /** An upper bound. */
@@ -111,6 +117,7 @@ export class Connection {
   /** Returns whether a flush is due. `roundTrip` is the failure detector's estimate, from which a new stream starts. */
   write(message: Outgoing, roundTrip: RoundTrip | undefined, now: Instant): boolean {
     const sender = this.#sender ?? this.#openStream(roundTrip, now)
+    this.#written++
     return sender.write(message, now)
   }
 

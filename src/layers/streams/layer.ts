@@ -127,6 +127,10 @@ export class Streams implements Layer<StreamsCommand, StreamMessage>, Task, Carr
     return this.#connections.get(name)?.progressAt
   }
 
+  written(name: string): number {
+    return this.#connections.get(name)?.written ?? 0
+  }
+
   inFlightBytes(name: string): number {
     return this.#connections.get(name)?.inFlightBytes ?? 0
   }

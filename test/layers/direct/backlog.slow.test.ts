@@ -72,6 +72,28 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
     expect(await outcomeOf(call)).toEqual({ outcome: 'ROLLCALL_TIMEOUT', ms: expect.toSatisfy((ms) => ms < 1500) })
   })
 
+  it('runs behind other requests, so that a peer that cannot keep up sheds load', async () => {
+    const { caller, worker, publish } = await start({ handlerMs: 0, options })
+    worker.on('message', ({ reply }) => reply(void sim.surroundingsOf('m1').compute(53)))
+    await sim.settle(publish(500).then(() => caller.ask('m1', 'count')))
+    const durations = []
+    for (const sentAt of range(300).map((index) => sim.now + 19 * index)) {
+      const note = () => durations.push(sim.now - sentAt)
+      caller.ask('m1', 'work').then(note, note)
+      await sim.run(19)
+    }
+    await sim.run(1100)
+    expect(durations).toHaveLength(300)
+    expect(Math.max(...durations)).toBeLessThan(1010)
+  })
+
+  it('does not run for requests that alternate with publishes', async () => {
+    const { caller, publish } = await start({ options })
+    const calls = []
+    for (const _ of range(100)) calls.push(await sim.settle(publish(1).then(() => [caller.ask('m1', 'count')])))
+    expect(await sim.settle(Promise.all(calls.flat()))).toEqual(range(100).map((index) => index + 1))
+  })
+
   it('runs once the peer is silent', async () => {
     const { caller, publish } = await start({ options })
     await sim.settle(publish(250))
@@ -90,6 +112,14 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
   })
 })
 
+it('The default timeout runs while a service with a thread is blocked', async () => {
+  const { caller } = await start({ options: { thread: true } })
+  sim.blockService('m1', 9000)
+  for (const index of range(2000)) caller.send('m1', `${index}`.repeat(50))
+  const late = expect.toSatisfy((ms) => ms < 1300)
+  expect(await outcomeOf(caller.ask('m1', 'count'))).toEqual({ outcome: 'ROLLCALL_TIMEOUT', ms: late })
+})
+
 describe.each(KEYS)('A leave, %s,', (_, options) => {
   it('is announced at once beside a long poll', async () => {
     const { caller } = await start({ members: 3, options })
@@ -101,11 +131,20 @@ describe.each(KEYS)('A leave, %s,', (_, options) => {
     expect(sim.cluster('m2').member('m0')).toBeUndefined()
   })
 
+  it('waits for a slower request that is no long poll', async () => {
+    const { caller, worker } = await start({ options })
+    worker.on('message', ({ reply }) => sim.surroundingsOf('m1').timer(313, () => reply('slow'), { unref: true }))
+    const calls = [caller.ask('m1', 'count'), caller.ask('m1', 'report')]
+    await sim.run(53)
+    void caller.leave()
+    expect(await sim.settle(Promise.all(calls))).toEqual([0, 'slow'])
+  })
+
   it('waits for a peer that replies at a steady pace without a backlog', async () => {
     const { caller, worker } = await start({ options })
     const clock = sim.surroundingsOf('m1')
     worker.on('message', ({ data, reply }) => clock.timer(113 * (data + 1), () => reply(data), { unref: true }))
-    const calls = range(6).map((index) => caller.ask('m1', index))
+    const calls = range(6).map((index) => caller.ask('m1', index, { timeoutMs: 30_000 }))
     await sim.run(150)
     void caller.leave()
     expect(await sim.settle(Promise.all(calls))).toEqual(range(6))

@@ -57,3 +57,19 @@ describe.each(KEYS)('A sender that is not listed is never alive, %s:', (_, optio
 it.each([1, 2, 3])('A newcomer that broadcasts at once and stays is listed first, with seed %i', async (seed) => {
   expect(await run(CALLS.broadcast, { seed, members: 20 })).toEqual(range(20).map(() => 'alive, listed'))
 })
+
+it('A broadcast that waits for the join of its sender is delivered if this member leaves', async () => {
+  await using sim = new Simulation({ seed: 1, members: 6, warm: true })
+  const received = []
+  sim.cluster('m5').on('message', ({ data, from }) => received.push([data, from.state]))
+  await sim.run(1234)
+  sim.add('job')
+  sim.cut(['job'], ['m5'])
+  await sim.runUntil(() => sim.cluster('job').size === 7)
+  await sim.run(100)
+  void sim.cluster('job').broadcast('hello')
+  await sim.run(137)
+  expect(received).toEqual([])
+  await sim.settle(sim.cluster('m5').leave())
+  expect(received).toEqual([['hello', 'left']])
+})

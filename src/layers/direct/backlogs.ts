@@ -1,0 +1,35 @@
+/**
+ * Tells whether a request follows mostly one-way messages, whose handlers it may wait for beyond its default timeout.
+ *
+ * It must not wait like that for other requests. Their timeouts are what sheds load when a peer cannot keep up.
+ */
+
+interface Backlog {
+  /** The messages on the stream, up to and including the latest request. */
+  written: number
+  /** One-way messages that may be unhandled. Each covers one later request. */
+  unmatched: number
+}
+
+export class Backlogs {
+  /** Key: name. Bound: the members. */
+  readonly #backlogs = new Map<string, Backlog>()
+
+  /** `position` is the number of messages on all channels that precede the request. */
+  onRequest(name: string, position: number): boolean {
+    const { written, unmatched } = this.#backlogs.get(name) ?? { written: 0, unmatched: 0 }
+    const ahead = unmatched + Math.max(0, position - written)
+    this.#backlogs.set(name, { written: position + 1, unmatched: Math.max(0, ahead - 1) })
+    return ahead > 0
+  }
+
+  /** Handlers start in order, so all that preceded the request at that position has been handled. */
+  onReply(name: string, position: number): void {
+    const backlog = this.#backlogs.get(name)
+    if (backlog !== undefined) backlog.unmatched = Math.min(backlog.unmatched, backlog.written - position - 1)
+  }
+
+  onLeave(name: string): void {
+    this.#backlogs.delete(name)
+  }
+}
