@@ -7,6 +7,7 @@ import { reasonOf } from '../../src/errors.ts'
 import { keyList } from '../../src/input/keys.ts'
 import { fieldsOf } from '../../src/input/normalize.ts'
 import { KINDS } from '../../src/layers/index.ts'
+import type { Signal, StreamMessage } from '../../src/layers/streams/codec.ts'
 import {
   type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Life, type Message, type MessageKind, type Nonce,
   type Packet, type Sequence, type Update,
@@ -28,8 +29,12 @@ type Plain<Value> = Value extends Instance | Nonce ? string
   : Value extends string | number | boolean | undefined | Uint8Array ? Value
   : { readonly [Key in keyof Value]: Plain<Value[Key]> }
 
-/** What members send each other. Users may switch over it, so the messages of `rollcall why` are left out. */
-type MemberMessage = Extract<Message, { readonly kind: MessageKind }>
+/** What members send each other. Users may switch over it, so the messages of `rollcall why` and later signals are left out. */
+type MemberMessage =
+  | Extract<Message, { readonly kind: Exclude<MessageKind, 'stream'> }>
+  | (Omit<StreamMessage, 'signal'> & { readonly signal?: ReleasedSignal })
+
+type ReleasedSignal = Extract<Signal, { readonly type: 'probe' | 'answer' | 'stuck' }>
 
 type Decoded =
   | { readonly ok: true; readonly packet: Plain<Omit<Packet, 'message'> & { readonly message: MemberMessage }> }
