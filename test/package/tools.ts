@@ -86,7 +86,14 @@ const jest = (folder: string, ...packages: readonly string[]): readonly string[]
 const here = (...words: readonly string[]): readonly string[] => [process.execPath, ...words]
 
 const threaded = (text: string): string => text.replace('port: 0,', 'port: 0, thread: true,')
+/** A late event loop and a slow lookup make a member read the system's settings. */
+const delayed = (text: string): string => `import dns from 'node:dns'
+const { lookup } = dns.promises
+dns.promises.lookup = (...words) => new Promise((resolve) => setTimeout(resolve, 1000)).then(() => lookup(...words))
+setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150), 200).unref()
+${text.replace('[one.self.address]', "['localhost:' + one.self.port]").replace('await one.broadcast', 'await new Promise((resolve) => setTimeout(resolve, 3000)); $&')}`
 const THREAD_FILES = {
+  'delayed-thread.mjs': delayed(threaded(IMPORTED)),
   'thread.mjs': threaded(IMPORTED),
   'refused.mjs': threaded(IMPORTED).replace(/main\(\)\n$/, 'main().catch((error) => console.log(error.code, error.message))'),
   'forked.mjs': `import cluster from 'node:cluster'\n${threaded(IMPORTED)}`
@@ -103,13 +110,20 @@ const webpack = (source: string, folder: string): Tool['steps'] => [
   ['npx', '--yes', '--package', 'webpack@5.114.1', '--package', 'webpack-cli@6.0.1', 'webpack', 'build', source, '--target', 'node', '--mode', 'production', '--output-path', folder],
   here(join(folder, 'main.js')),
 ]
-const deno = (...words: readonly string[]): readonly string[] => npx('deno@2.9.6', 'run', '--no-prompt', '--allow-net', '--allow-sys', ...words)
+/** Deno prompts for a permission only in a terminal, which `script` provides. Each prompt is answered with no. */
+const deno = (...words: readonly string[]): readonly string[] => {
+  const command = npx('deno@2.9.6', 'run', '--allow-net', '--allow-sys', ...words).join(' ')
+  const script = process.platform === 'linux' ? `script -qec '${command}' /dev/null` : `script -q /dev/null ${command}`
+  return ['sh', '-c', `while sleep 1 && echo n; do :; done | env -u DENO_NO_PROMPT ${script}`]
+}
+const DONE_WITHOUT_PROMPT = new RegExp(`^(?![^]*Deno requests)[^]*${DONE}`)
 const restricted = (...words: readonly string[]): readonly string[] => node('24', '--permission', '--allow-fs-read=*', ...words)
 
 const WITH_THREAD: readonly Omit<Tool, 'files'>[] = [
   { title: 'node:cluster', steps: [here('forked.mjs')] },
   { title: 'Bun', steps: [npx('bun@1.5.0', 'thread.mjs')] },
-  { title: 'Deno', steps: [deno('thread.mjs')] },
+  { title: 'Deno', steps: [deno('thread.mjs')], prints: DONE_WITHOUT_PROMPT },
+  { title: 'Deno, with delays', steps: [deno('delayed-thread.mjs')], prints: DONE_WITHOUT_PROMPT },
   { title: 'Jest', steps: [jest('jest-thread')], prints: /1 passed/ },
   { title: 'esbuild, external', steps: bundled('thread.mjs', 'external.mjs', '--format=esm', '--external:rollcall') },
   { title: 'esbuild', steps: bundled('thread.mjs', deployed('esbuild.mjs'), '--format=esm') },
@@ -189,7 +203,9 @@ const TOOLS: readonly Tool[] = [
     steps: webpack('./main.mjs', 'webpack'),
   },
   { title: 'Bun', files: { 'main.mjs': IMPORTED }, steps: [npx('bun@1.5.0', 'main.mjs')] },
-  { title: 'Deno', files: { 'main.mjs': IMPORTED }, steps: [deno('main.mjs')] },
+  { title: 'Deno', files: { 'main.mjs': IMPORTED }, steps: [deno('main.mjs')], prints: DONE_WITHOUT_PROMPT },
+  { title: 'Deno, with delays', files: { 'delayed.mjs': delayed(IMPORTED) }, steps: [deno('delayed.mjs')], prints: DONE_WITHOUT_PROMPT },
+  { title: 'Deno, a prompt is noticed', files: { 'prompt.mjs': 'try { Deno.env.toObject() } catch {}' }, steps: [deno('prompt.mjs')], prints: /Deno requests/ },
   // These install something, and npm then links what is installed already: Deno does not follow such links.
   ...Object.entries({ 'fastify@5.6.2': FASTIFY, 'express@5.2.1': EXPRESS }).map(([name, text]) => ({
     title: `rollcall/sim/node with ${name}`, files: { 'service.mjs': text },
