@@ -59,6 +59,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.3': [BROADCAST_REMEDY, UNSENT_REPLY],
   '0.4': [],
   '0.5': [],
+  '0.6': [],
 }
 
 /** The suites import nothing else of the package. */

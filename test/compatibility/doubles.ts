@@ -17,6 +17,21 @@ const COMMON = `
     override ask(name: string, data: unknown, options?: AskOptions) { return super.ask(name, data, options) }
   }`
 
+const SINCE_0_5 = `${COMMON}
+  const asText: LeaseStore = { load: async () => text, save() {} }
+  class BigStore implements LeaseStore { load() { return 1n } save() {} }
+  cluster.lease('job', { voters: text, store: { load: () => text, save() {} } })
+  // @ts-expect-error
+  const asRow: LeaseStore = { load: async () => ({ token: 1 }), save() {} }
+  // @ts-expect-error
+  await cluster.ask('a', 1, { timeoutMs: true })
+  // @ts-expect-error
+  await cluster.leave({ timeout: 1 })
+  // @ts-expect-error
+  lease.on('loss', () => {})
+  // @ts-expect-error
+  lease.on('holder', (term: LeaseTerm) => use(term))`
+
 export const DOUBLES = {
   '0.3': `${COMMON}
     type Count = number | undefined
@@ -68,18 +83,6 @@ export const DOUBLES = {
       on: (_event: string, _handler: (value: never) => void) => fake,
     }`,
 
-  '0.5': `${COMMON}
-    const asText: LeaseStore = { load: async () => text, save() {} }
-    class BigStore implements LeaseStore { load() { return 1n } save() {} }
-    cluster.lease('job', { voters: text, store: { load: () => text, save() {} } })
-    // @ts-expect-error
-    const asRow: LeaseStore = { load: async () => ({ token: 1 }), save() {} }
-    // @ts-expect-error
-    await cluster.ask('a', 1, { timeoutMs: true })
-    // @ts-expect-error
-    await cluster.leave({ timeout: 1 })
-    // @ts-expect-error
-    lease.on('loss', () => {})
-    // @ts-expect-error
-    lease.on('holder', (term: LeaseTerm) => use(term))`,
+  '0.5': SINCE_0_5,
+  '0.6': SINCE_0_5,
 } as const

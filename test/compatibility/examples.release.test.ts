@@ -5,7 +5,7 @@
  */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { copyFileSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
@@ -63,6 +63,28 @@ const CHANGED_IN_0_4 = {
   'orders/simulate.js 2': /keepOnce passes 2 runs/,
 }
 
+const SINCE_0_5 = {
+  ...SINCE_0_3,
+  ...CHANGED_IN_0_4,
+  'history.js': /m3 port-closed/,
+  'guide/backend.js': /m1 reads the price \d/,
+  'guide/bounds.js': /(?:detects a failed host in \d[^]*){3}/,
+  'guide/counter-test.mjs': /before: [^]*apart: [^]*healed: .*the job is on m\d\n/,
+  'guide/errors.js': /hungAfterMs[^]*ROLLCALL_NO_MEMBER/,
+  'guide/faults.js': /^m0 removes m2 \(failed\)\nm0 removes m3 \(left\)\n$/,
+  'guide/http.js': /hello from m1\nTimeoutError/,
+  'guide/keys.js': /2 members, encryption mode: require/,
+  'guide/link.js': /m1 replies pong[^]*m0 lists 3 members/,
+  'guide/members.js': /join worker \{ http: 8080 \}\n2 members\nleave worker left/,
+  'guide/options.js': /api-1 will use port 7001\nROLLCALL_OPTIONS/,
+  'guide/play.js': /ok: true[^]*m1 was detected/,
+  'guide/prometheus.js': /alive: 1\nrollcall_members\{.*cluster="shop"/,
+  'guide/request.js': /api sent \{ drain: true \}[^]*the reply is \{ jobs: 3 \}/,
+  'guide/seeds.js': /c lists [abc], [abc], [abc]/,
+  'guide/service.js': /owners of one key: 1\nduring a partition: 2/,
+  'guide/thread.js': /threaded is busy/,
+}
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -76,29 +98,9 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.3': SINCE_0_3,
   // The others are those of 0.3, byte for byte and with all that they import.
   '0.4': CHANGED_IN_0_4,
+  '0.5': { ...SINCE_0_5, 'guide/counter-property.mjs': /passed 5 runs/ },
   // The last release lists all of its programs, because the default tier of CI runs no other's.
-  '0.5': {
-    ...SINCE_0_3,
-    ...CHANGED_IN_0_4,
-    'history.js': /m3 port-closed/,
-    'guide/backend.js': /m1 reads the price \d/,
-    'guide/bounds.js': /(?:detects a failed host in \d[^]*){3}/,
-    'guide/counter-property.mjs': /passed 5 runs/,
-    'guide/counter-test.mjs': /before: [^]*apart: [^]*healed: .*the job is on m\d\n/,
-    'guide/errors.js': /hungAfterMs[^]*ROLLCALL_NO_MEMBER/,
-    'guide/faults.js': /^m0 removes m2 \(failed\)\nm0 removes m3 \(left\)\n$/,
-    'guide/http.js': /hello from m1\nTimeoutError/,
-    'guide/keys.js': /2 members, encryption mode: require/,
-    'guide/link.js': /m1 replies pong[^]*m0 lists 3 members/,
-    'guide/members.js': /join worker \{ http: 8080 \}\n2 members\nleave worker left/,
-    'guide/options.js': /api-1 will use port 7001\nROLLCALL_OPTIONS/,
-    'guide/play.js': /ok: true[^]*m1 was detected/,
-    'guide/prometheus.js': /alive: 1\nrollcall_members\{.*cluster="shop"/,
-    'guide/request.js': /api sent \{ drain: true \}[^]*the reply is \{ jobs: 3 \}/,
-    'guide/seeds.js': /c lists [abc], [abc], [abc]/,
-    'guide/service.js': /owners of one key: 1\nduring a partition: 2/,
-    'guide/thread.js': /threaded is busy/,
-  },
+  '0.6': { ...SINCE_0_5, 'call-history.js': /^$/, 'guide/bounds.js': /(?:detects in \d[^]*){3}/ },
 }
 
 const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<
@@ -125,6 +127,10 @@ for (const release of since('0.3')) {
   for (const example of ['lease', 'ledger', 'orders']) {
     rewrite(join(examples, example, 'simulate.js'), /runs:/, 'shrinkRuns: 3, runs:')
   }
+}
+
+for (const release of since('0.6')) {
+  rewrite(join(projects[release], 'dist/examples/call-history.js'), /faults:/, 'runs: 10, faults:')
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {
@@ -221,6 +227,15 @@ it.each(since('0.5'))('The singleton job of %s runs against this build', LIMIT, 
   const { SEEDS } = await seeded()
   const voters = ['a', 'b', 'c'].map((name) => startExample(projects[release], `guide/singleton.js ${name} 0 ${SEEDS}`))
   await expect(Promise.race(voters.map((voter) => voter.prints('runs a batch')))).resolves.toBeUndefined()
+})
+
+it.each(since('0.6'))('The tutorial of %s runs against this build', LIMIT, async (release) => {
+  const env = { ...(await seeded()), NAME: 'api', HTTP_PORT: await freeTcpPort() }
+  await startExample(projects[release], 'tutorial/main.js', env).prints('api is running')
+  const tests = join(projects[release], 'tutorial')
+  cpSync(join(projects[release], 'examples/tutorial'), tests, { recursive: true })
+  copyFileSync(join(tests, 'pool-test.ts'), join(tests, 'pool.test.ts'))
+  expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('1 passed')
 })
 
 it.each(since('0.2'))('The examples of %s type-check against this build', LIMIT, async (release) => {

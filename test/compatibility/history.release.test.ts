@@ -35,24 +35,25 @@ it.concurrent.each(['0.2', '0.4'] as const)('why skips a seed of %s, and asks it
   expect(older.stats().received.dropped.kind).toBe(0)
 })
 
-it.concurrent.each([
-  ['current', '0.5'],
-  ['0.5', 'current'],
-] as const)('why of %s reads the history of members of %s', LIMIT, async (command, members) => {
-  const Member = members === 'current' ? Cluster : load(members).Cluster
-  await using witness = new Member({ host: '127.0.0.1', port: 0, name: 'witness' })
-  await witness.start()
-  const seeds = [witness.self.address]
-  await using leaving = new Member({ host: '127.0.0.1', port: 0, name: 'leaving', seeds })
-  await leaving.start()
-  await witness.waitFor('leaving')
-  await leaving.leave()
-  await witness.waitFor(({ length }) => length === 1)
-  const why = async (name: string) => JSON.parse(await cli(command, 'rollcall', 'why', name, ...seeds, '--json'))
-  expect([await why('leaving'), await why('witness')]).toMatchObject([
-    { cause: 'left' },
-    { cause: null, incidents: [] },
-  ])
-  const { entries } = JSON.parse(await cli('current', 'rollcall', 'history', ...seeds, '--json'))
-  expect(entries).toMatchObject([{ kind: 'removal', names: ['leaving'] }])
-})
+it.concurrent.each(since('0.5').flatMap((release) => [['current', release] as const, [release, 'current'] as const]))(
+  'why of %s reads the history of members of %s',
+  LIMIT,
+  async (command, members) => {
+    const Member = members === 'current' ? Cluster : load(members).Cluster
+    await using witness = new Member({ host: '127.0.0.1', port: 0, name: 'witness' })
+    await witness.start()
+    const seeds = [witness.self.address]
+    await using leaving = new Member({ host: '127.0.0.1', port: 0, name: 'leaving', seeds })
+    await leaving.start()
+    await witness.waitFor('leaving')
+    await leaving.leave()
+    await witness.waitFor(({ length }) => length === 1)
+    const why = async (name: string) => JSON.parse(await cli(command, 'rollcall', 'why', name, ...seeds, '--json'))
+    expect([await why('leaving'), await why('witness')]).toMatchObject([
+      { cause: 'left' },
+      { cause: null, incidents: [] },
+    ])
+    const { entries } = JSON.parse(await cli('current', 'rollcall', 'history', ...seeds, '--json'))
+    expect(entries).toMatchObject([{ kind: 'removal', names: ['leaving'] }])
+  },
+)

@@ -153,6 +153,32 @@ describe.each(since('0.3'))('What %s stored in newer forms opens in this build:'
   })
 })
 
+describe.each(since('0.6'))('A scenario of %s', LIMIT, (release) => {
+  it('with host names, a triggered step and connection resets opens whole and replays', async () => {
+    const text = load(release, 'rollcall/sim').scenarioText({
+      seed: 1,
+      members: 3,
+      names: ['gateway', 'worker', 'store'],
+      steps: [
+        { atMs: 1000, do: 'disconnect', host: 'store', forMs: 300, reset: true },
+        { atMs: 2000, do: 'crash', host: 'worker' },
+        { atMs: 2000, do: 'restart', host: 'store', upon: { event: 'leave', delayMs: 10, withinMs: 20_000 } },
+      ],
+    })
+    expectOpensWhole(text, text)
+    const file = join(folder, `triggered-${release}.json`)
+    writeFileSync(file, text)
+    const [before, now] = await Promise.all([
+      simulate(release, 'run --scenario', file),
+      simulate('current', 'run --scenario', file),
+    ])
+    expect(now).toMatchObject({
+      scenario: JSON.parse(text),
+      report: { outcome: { ok: true }, faults: before.report.faults },
+    })
+  })
+})
+
 describe.each(since('0.5'))('The scenarios of a swarm of %s', LIMIT, (release) => {
   const old = load(release, 'rollcall/sim')
   const { worldOf } = load(release, './dist/sim/cli/worlds.js')

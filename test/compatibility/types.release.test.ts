@@ -1,47 +1,34 @@
 /** TypeScript that was written for a release still compiles. */
-import { readFileSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+import { readFileSync } from 'node:fs'
+import { join, posix } from 'node:path'
 import { expect, it } from 'vitest'
-import { run } from '../package/packed.ts'
+import { ROOT } from '../repository.ts'
+import { errorsIn, structuralCopy } from './compiler.ts'
 import { DOUBLES } from './doubles.ts'
-import { upgradedProject } from './project.ts'
-import { LIMIT, load, rootOf, since, TSC } from './releases.ts'
+import { LIMIT, load, rootOf, since, type Version } from './releases.ts'
+import { RESTORED, SIMULATIONS, SUPERSEDED } from './simulations.ts'
 
-const project = upgradedProject('0.3')
-
-/** What the compiler reports about a program that imports this build. */
-async function errorsIn(program: string): Promise<string> {
-  writeFileSync(join(project, 'program.ts'), program)
-  const compilerOptions = { noEmit: true, isolatedDeclarations: false, noUnusedLocals: false, skipLibCheck: true }
-  const config = { extends: './tsconfig.json', compilerOptions, include: ['program.ts'] }
-  writeFileSync(join(project, 'program.json'), JSON.stringify(config))
-  const { code, out, errors } = await run(project, process.execPath, TSC, '--project', 'program.json')
-  return code === 0 ? '' : `${out}${errors}exit code ${code}`
-}
-
-/** They contain a class with private fields, of which two builds are never compatible. */
-const NOMINAL = new Set([
-  'Keys',
-  'Host',
-  'PlayOptions',
-  'PropertyOptions',
-  'ServiceModule',
-  'SimulationOptions',
-  'Stranger',
-  'Tape',
-])
+/** Users only receive these, or they contain a class. They may gain members. */
+const RECEIVED = new Set(['Host', 'Keys', 'Stranger', 'Tape'])
 
 /** For the generic types that have no defaults. */
 const TYPE_ARGUMENTS = {
   Admit: '<unknown>',
+  Call: '<unknown>',
   CallOrStub: '<"call", 1, 2>',
   ClusterEvents: '<unknown>',
   DataOptions: '<unknown, unknown, unknown>',
+  Final: '<unknown, unknown>',
+  JoinHandler: '<unknown>',
+  LeaveHandler: '<unknown>',
   MemberFilter: '<unknown>',
   MembersTest: '<unknown>',
   MethodOptions: '<{ count: number }, "call">',
+  OptionsWithKeySource: '<unknown>',
   OwnersOptions: '<unknown>',
   Reply: '<unknown>',
+  SuspectHandler: '<unknown>',
+  TestedCluster: '<unknown, 1, 2, 3>',
   TextFor: '<number>',
   UncheckedOptions: '<unknown, unknown, unknown>',
   WithText: '<{ count: number }>',
@@ -52,76 +39,99 @@ function typeIn(prefix: string, name: string): string {
   return `${isConstant ? 'typeof ' : ''}${prefix}${name}${TYPE_ARGUMENTS[name] ?? ''}`
 }
 
+/** The names that an entry point exports only as types, and the path of its declarations. */
+function typesOf(version: Version, entry: string) {
+  const path: string = load(version, './package.json').exports[entry].types
+  const text = readFileSync(join(rootOf(version), path), 'utf8')
+  const listed = [...text.matchAll(/^export (type )?\{(.*?)\}/gm)]
+    .flatMap(([, onlyTypes, list = '']) => list.split(',').filter((item) => onlyTypes ?? item.includes('type ')))
+    .map((item) => item.trim().split(' ').at(-1)!)
+  const declared = [...text.matchAll(/^export (?:interface|type) (\w+)/gm)].map(([, name]) => name!)
+  return { path: path.replace('.d.ts', '.js'), names: [...listed, ...declared] }
+}
+
 const ENTRIES = since('0.3').flatMap((release) => ['.', './sim'].map((entry) => [release, entry] as const))
 
 it.each(ENTRIES)('The types of %s in %s gain no required field and lose none', LIMIT, async (release, entry) => {
-  const declarations = join(rootOf(release), load(release, './package.json').exports[entry].types)
-  const names = [...readFileSync(declarations, 'utf8').matchAll(/export (type )?\{(.*?)\}/g)]
-    .flatMap(([, onlyTypes, list = '']) => list.split(',').filter((item) => onlyTypes ?? item.includes('type ')))
-    .map((item) => item.replace('type ', '').trim())
-    .filter((name) => !NOMINAL.has(name))
+  const { path, names } = typesOf(release, entry)
   expect(names.length).toBeGreaterThan(30)
   const lines = names.flatMap((name) => {
-    const [before, now] = [typeIn('Before', name), typeIn('Now', name)]
+    const [before, now] = [typeIn('Before.', name), typeIn('Now.', name)]
     const written = `const write${name} = (value: ${before}): ${now} => value`
     const read = `const read${name} = (value: ${now}): ${before} => value`
-    return /(?:Options|Input|Constraints)$/.test(name) ? [written] : [written, read]
+    if (RECEIVED.has(name)) return [read]
+    return /(?:Options|Input|Constraints|Module)$/.test(name) ? [written] : [written, read]
   })
   const imports = `
-    import type { ${names.map((name) => `${name} as Before${name}`).join()} } from ${JSON.stringify(declarations.replace('.d.ts', '.js'))}
-    import type { ${names.map((name) => `${name} as Now${name}`).join()} } from '${join('rollcall', entry)}'`
+    import type * as Before from '${await structuralCopy(release)}/${path}'
+    import type * as Now from '${await structuralCopy('current')}/${path}'`
   expect(await errorsIn([imports, ...lines].join('\n'))).toBe('')
 })
 
+it.each(since('0.3'))('Methods without parameters in %s still serve as any callback', LIMIT, async (release) => {
+  const lines = Object.entries({ Cluster: 'src', Simulation: 'sim', Stranger: 'sim', Tape: 'sim' }).map(
+    ([name, folder]) => `const as${name} = (value: import('NOW/dist/${folder}/index.js').${name}):
+      Callbacks<import('BEFORE/dist/${folder}/index.js').${name}> => value`,
+  )
+  const program = `
+    type Bare<Method> = Method extends (...given: infer Given) => unknown ? (Given extends [] ? true : false) : false
+    type Callbacks<T> = { [Key in keyof T as Bare<T[Key]> extends true ? Key : never]: (given: unknown) => unknown }
+    ${lines.join('\n')}`
+  const [before, now] = [await structuralCopy(release), await structuralCopy('current')]
+  expect(await errorsIn(program.replaceAll('BEFORE', before).replaceAll('NOW', now))).toBe('')
+})
+
+/** Makes the compiler write out the parts of each export. Every part is in turn exported, or written out in full. */
+function partsOf(version: Version, entry: string): string {
+  const specifier = posix.join('rollcall', entry)
+  const values = Object.entries(load(version, specifier)).map(([name, value]) => {
+    if (typeof value !== 'function') return `export const of${name} = parts<typeof Entry.${name}>()`
+    if (/^[a-z]/.test(name)) return `export const of${name} = signature(Entry.${name})`
+    return `export const of${name} = parts<Entry.${name}>(), new${name} = construction(Entry.${name})`
+  })
+  return `
+    import * as Entry from '${specifier}'
+    declare function parts<T>(): { [Key in keyof T]: T[Key] }
+    declare function spelled<T>(): T extends (...given: infer A) => infer R ? (...given: A) => R : ReturnType<typeof parts<T>>
+    declare function signature<A extends unknown[], R>(call: (...given: A) => R): (...given: A) => R
+    declare function construction<A extends unknown[], R>(call: new (...given: A) => R): (...given: A) => R
+    ${values.join('\n')}
+    ${typesOf(version, entry)
+      .names.map((name) => `export const of${name} = spelled<${typeIn('Entry.', name)}>()`)
+      .join('\n')}`
+}
+
+it.each(['.', './sim', './sim/arbitraries', './socket.io'])(
+  'After 0.6, declarations can name every type that %s uses',
+  LIMIT,
+  async (entry) => {
+    expect(await errorsIn(partsOf('current', entry))).toBe('')
+    if (entry === './sim') expect(await errorsIn(partsOf('0.6', entry), '0.6')).toContain('cannot be named')
+  },
+)
+
 it.each(since('0.3'))('Test doubles for %s compile against it and against this build', LIMIT, async (release) => {
-  const declarations = join(rootOf(release), 'dist/src/index.js')
-  expect(await errorsIn(DOUBLES[release].replace("'rollcall'", JSON.stringify(declarations)))).toBe('')
+  expect(await errorsIn(DOUBLES[release], release)).toBe('')
   expect(await errorsIn(DOUBLES[release])).toBe('')
 })
 
-it('Simulations for 0.5 compile against it and against this build', LIMIT, async () => {
-  const program = `
-    import { checkProperty, Simulation } from 'rollcall/sim'
-    import type { FaultKind, PlayOptions, PropertyFault, PropertyOptions, SimulationOptions } from 'rollcall/sim'
-    type Meta = { http: number }
-    const read = (raw: unknown) => raw as Meta
-    const options = () => ({ readMetadata: read, readMessage: read, readPresence: read })
-    const sim = new Simulation({
-      seed: 1,
-      options,
-      service: ({ cluster }) => void cluster.on('message', (message) => message.data as string),
-    })
-    const cluster = sim.cluster('m0')
-    cluster.on('message', ({ data }) => data as string).once('message', ({ data }) => data === 'ping')
-    cluster.on('message', (message) => message.reply('pong'))
-    const reply = (await cluster.ask('m1', { http: 1 })) as string
-    cluster.members().map(({ metadata }) => metadata as string)
-    cluster.presence.get('key').map(({ value }) => value as string)
-    sim.on('join', (_, { metadata }) => metadata as string)
+it.each(since('0.5'))('Simulations for %s compile against it and against this build', LIMIT, async (release) => {
+  expect(await errorsIn(SIMULATIONS[release], release)).toBe('')
+  expect(await errorsIn(SIMULATIONS[release])).toBe('')
+})
 
-    declare const given: SimulationOptions<Meta> | PlayOptions<undefined, Meta> | PropertyOptions<undefined, Meta>
-    const metadata: Meta | undefined = given.options?.('m0').metadata
-    const validated: Meta | undefined = given.options?.('m0').readMetadata?.(1)
-    const wrap = <M,>(all: SimulationOptions<M>): Simulation<undefined, M> =>
-      new Simulation({ ...all, options: (name) => ({ ...all.options!(name), port: 1 }) })
-    declare const typed: SimulationOptions<Meta>
-    new Simulation(typed).cluster('m0').members().map(({ metadata }) => metadata.http)
-    new Simulation({ seed: 1, options: typed.options }).cluster('m0').members().map(({ metadata }) => metadata.http)
-
-    const stub: Pick<Simulation, 'runUntil'> = { runUntil: (_, { withinMs }) => sim.run(withinMs) }
-    const limit = (...given: Parameters<Simulation['runUntil']>): number => given[1].withinMs
-    const holds = (test: Parameters<Simulation['always']>[1]): boolean => test(sim)
-
-    const coverage = await checkProperty({
-      options,
-      service: ({ cluster }) => void cluster.on('message', ({ data }) => data as string),
-    })
-    const requested = (fault: keyof typeof coverage.faults): PropertyFault => fault
-    const stats = sim.stats()
-    const counted = (fault: keyof typeof stats.faults): FaultKind => fault`
-  const declarations = join(rootOf('0.5'), 'dist/sim/index.js')
-  expect(await errorsIn(program.replaceAll("'rollcall/sim'", JSON.stringify(declarations)))).toBe('')
+it.each(RESTORED)('What 0.6 broke compiles again: $title', LIMIT, async ({ program, error }) => {
+  expect(await errorsIn(program, '0.5')).toBe('')
+  expect(await errorsIn(program, '0.6')).toMatch(error)
   expect(await errorsIn(program)).toBe('')
+})
+
+it.each(SUPERSEDED)('The upgrade page replaces a line that 0.6 rejects: $before', LIMIT, async (line) => {
+  const page = readFileSync(join(ROOT, 'src/docs/upgrading.md'), 'utf8')
+  for (const text of [line.before, line.now]) expect(page).toContain(`| \`${text}\``)
+  expect(await errorsIn(line.program(line.before), '0.5')).toBe('')
+  expect(await errorsIn(line.program(line.before), '0.6')).not.toBe('')
+  expect(await errorsIn(line.program(line.now))).toBe('')
 })
 
 it('Programs of 0.3 compile that rule out restoring the types of 0.2', LIMIT, async () => {

@@ -54,9 +54,9 @@ export interface Tarball {
 }
 
 /** Packs what the last build left in `dist`. */
-export async function pack(into: string): Promise<Tarball> {
-  if (!existsSync(join(ROOT, 'dist/src/index.js'))) throw new Error('There is nothing to pack: `npm run build` comes first')
-  const printed = await output(ROOT, 'npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', into)
+export async function pack(into: string, root: string = ROOT): Promise<Tarball> {
+  if (!existsSync(join(root, 'dist/src/index.js'))) throw new Error('There is nothing to pack: `npm run build` comes first')
+  const printed = await output(root, 'npm', 'pack', '--json', '--ignore-scripts', '--pack-destination', into)
   const [packed] = JSON.parse(printed) as readonly Packed[]
   if (packed === undefined) throw new Error(`npm packed nothing: ${printed}`)
   return { file: join(into, packed.filename), paths: packed.files.map(({ path }) => path), size: packed.size }
