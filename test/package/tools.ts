@@ -86,12 +86,13 @@ const jest = (folder: string, ...packages: readonly string[]): readonly string[]
 const here = (...words: readonly string[]): readonly string[] => [process.execPath, ...words]
 
 const threaded = (text: string): string => text.replace('port: 0,', 'port: 0, thread: true,')
-/** A late event loop and a slow lookup make a member read the system's settings. */
-const delayed = (text: string): string => `import dns from 'node:dns'
-const { lookup } = dns.promises
-dns.promises.lookup = (...words) => new Promise((resolve) => setTimeout(resolve, 1000)).then(() => lookup(...words))
+/** A late event loop, and a lookup that has to wait for its turn, make a member read the system's settings. */
+const delayed = (text: string): string => `const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 setInterval(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 150), 200).unref()
-${text.replace('[one.self.address]', "['localhost:' + one.self.port]").replace('await one.broadcast', 'await new Promise((resolve) => setTimeout(resolve, 3000)); $&')}`
+${text}`
+  .replace('[one.self.address]', "['localhost:' + one.self.port]")
+  .replace('const two', "globalThis[Symbol.for('rollcall.dns.lastTurn')] = sleep(1000); $&")
+  .replace('await one.broadcast', 'await sleep(3000); $&')
 const THREAD_FILES = {
   'delayed-thread.mjs': delayed(threaded(IMPORTED)),
   'thread.mjs': threaded(IMPORTED),
