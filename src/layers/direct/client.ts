@@ -2,6 +2,7 @@
 import { atOnce, printed } from '../../checks.ts'
 import type { Client, ClientContext } from '../../client/client.ts'
 import { Early } from '../../client/early.ts'
+import { WANTS_NOTICES } from './frames.ts'
 import { Losses } from './losses.ts'
 import type { Member } from '../../client/member.ts'
 import { Pending } from '../../client/pending.ts'
@@ -242,7 +243,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const backlog = this.#backlogs.get(name) ?? 0
     if (!event.streamed && backlog >= DATAGRAM_BACKLOG_LIMIT) return this.losses.onUnhandled(name, 'backlog')
     this.#backlogs.set(name, backlog + 1)
-    const isQueuedRequest = event.how === 'ask' && event.streamed === true && this.#parts.inbox.hasBacklog(name)
+    const isQueuedRequest =
+      event.streamed === true && event.number >= WANTS_NOTICES && this.#parts.inbox.hasBacklog(name)
     if (isQueuedRequest) this.#queuedRequests.add(name, event.number)
     this.#parts.inbox.push(name, () => {
       if (isQueuedRequest) this.#queuedRequests.shift(name)

@@ -40,6 +40,9 @@ export function frameType(bytes: Uint8Array): Frame['type'] | undefined {
   return TYPES[bytes[0] ?? TYPES.length]
 }
 
+/** The highest bit of a request's number asks for queued notices. In requests of older releases it is random. */
+export const WANTS_NOTICES = 0x8000_0000_0000
+
 export function requestNumber(frame: Uint8Array): number {
   return uint48At(frame, NUMBER_AT)
 }

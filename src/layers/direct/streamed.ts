@@ -9,7 +9,7 @@ import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import { AwaitedReplies } from './awaited-replies.ts'
 import { Backlogs } from './backlogs.ts'
 import type { DirectEvent, Outbound, Sender } from './commands.ts'
-import { decodeFrame, encodeFrame, frameType, requestNumber } from './frames.ts'
+import { decodeFrame, encodeFrame, frameType, requestNumber, WANTS_NOTICES } from './frames.ts'
 import { OwedReplies, REPLIES_FOLLOW } from './owed-replies.ts'
 
 /** Withdrawing requests scans the queues, so the pause between two sweeps grows with them. */
@@ -166,11 +166,13 @@ export class StreamedMessages implements ChannelHandlers, Task {
       const { toAll, number, asker } = message.request
       return encodeFrame({ type: toAll ? 'reply-all' : 'reply', number, asker: asker.instance, data })
     }
-    const number = (this.#parts.sequences.next() % NUMBER_HALF) * NUMBER_HALF + (message.id % NUMBER_HALF)
-    const frame = encodeFrame({ type: 'ask', number, data })
-    this.#ids.set(number, message.id)
     const position = this.#streams.written(name)
     const mayWait = this.backlogs.onRequest(name, position) && message.timeoutMs === undefined
+    const unique =
+      ((this.#parts.sequences.next() % NUMBER_HALF) * NUMBER_HALF + (message.id % NUMBER_HALF)) % WANTS_NOTICES
+    const number = mayWait ? unique + WANTS_NOTICES : unique
+    const frame = encodeFrame({ type: 'ask', number, data })
+    this.#ids.set(number, message.id)
     this.#requests.set(message.id, { name, number, frame, sentAt: now, position, mayWait, isAcknowledged: false })
     return frame
   }
