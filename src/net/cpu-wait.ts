@@ -1,6 +1,6 @@
 /** Tells a timer that was late for lack of CPU from one that the service's own code, or a pause, held up. */
-import { readFileSync } from 'node:fs'
 import { performance } from 'node:perf_hooks'
+import { readSystemFile } from './permissions.ts'
 
 /** Totals since the thread began. */
 export interface SchedulerTimes {
@@ -38,7 +38,7 @@ export function cpuTime(): number {
 
 function schedulerTimes(): SchedulerTimes {
   try {
-    const [ranNs = 0, waitedNs = 0] = readFileSync('/proc/thread-self/schedstat', 'ascii').split(' ').map(Number)
+    const [ranNs = 0, waitedNs = 0] = readSystemFile('/proc/thread-self/schedstat').split(' ').map(Number)
     if (ranNs > 0) return { ranMs: ranNs / 1e6, waitedMs: waitedNs / 1e6 }
   } catch {
     // Not on this system.

@@ -90,8 +90,8 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
   it('does not run for requests that alternate with publishes', async () => {
     const { caller, publish } = await start({ options })
     const calls = []
-    for (const _ of range(100)) calls.push(await sim.settle(publish(1).then(() => [caller.ask('m1', 'count')])))
-    expect(await sim.settle(Promise.all(calls.flat()))).toEqual(range(100).map((index) => index + 1))
+    for (const _ of range(100)) await sim.settle(publish(1).then(() => calls.push(caller.ask('m1', 'count'))))
+    expect(await sim.settle(Promise.all(calls))).toEqual(range(100).map((index) => index + 1))
   })
 
   it('runs once the peer is silent', async () => {
