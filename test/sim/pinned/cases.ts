@@ -59,6 +59,7 @@ const OPTIONS: Readonly<Record<string, PlayOptions<unknown>>> = {
   'features-endings-thread': FEATURES,
   'features-faults': FEATURES,
   'features-faults-thread': FEATURES,
+  requests: { service: (host) => host, call: (host, name) => (host as Host).cluster.probe(name as string) },
   sealed: { options: () => ({ keys: KEYS }) },
   service: { service: talkative },
 }
