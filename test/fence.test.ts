@@ -203,6 +203,12 @@ describe('Imports', () => {
     expect(others.filter((path) => importsOf(path).some((to) => to.startsWith(ANSWERS)))).toEqual([])
   })
 
+  it('keep the prober free of the member table, and the parts of the detector free of the detector', () => {
+    const folder = 'src/protocol/detection/'
+    expect(importsOf(`${folder}prober.ts`)).toEqual(['src/protocol/types.ts', `${folder}probe-policy.ts`, `${folder}sequences.ts`])
+    expect(sources.filter((path) => path.startsWith(folder) && importsOf(path).includes(`${folder}detector.ts`))).toEqual([])
+  })
+
   it('never go in a ring, not even for types', () => {
     const finished = new Set<string>()
     const found: string[] = []

@@ -18,12 +18,12 @@ import { type Condition, type Counters, LATELY_FAILED_MS, newCounters } from './
 import { Absences } from './detection/absences.ts'
 import { Detector, type DetectorParts } from './detection/detector.ts'
 import { LocalHealth } from './detection/local-health.ts'
-import { Sequences } from './detection/probe.ts'
 import { ProofOfLife } from './detection/proof-of-life.ts'
 import { Reach } from './detection/reach.ts'
 import { Relays } from './detection/relays.ts'
 import { ReplyTimes } from './detection/reply-times.ts'
 import type { RoundTrip } from './detection/round-trip.ts'
+import { Sequences } from './detection/sequences.ts'
 import { ABSENCE_MS, ASKED_AFTER_STALL, isStall, Lateness, LONGEST_SLEEP_MS, stallConsequences } from './detection/stall.ts'
 import { Rotation } from './detection/targets.ts'
 import { WakeUp } from './detection/wake-up.ts'
@@ -142,7 +142,6 @@ export class Engine {
       healing: new Healing(members, settings),
       health: new LocalHealth(settings.rules, watch),
       budget: new Budget(settings, now),
-      relays: new Relays(settings),
       reach: new Reach(settings),
       rotation: new Rotation<Entry>(randomness('rotation')),
       sequences: new Sequences(randomness('nonce')),
@@ -160,17 +159,19 @@ export class Engine {
     parts.writer = new PacketWriter(parts)
     parts.proofs = new ProofOfLife(parts)
     parts.gossip = new Gossip(parts, now)
+    parts.relays = new Relays(parts)
     parts.detector = new Detector(parts, randomness('timing'), now)
     parts.listServer = new ListServer(parts, now)
     parts.greetings = new Greetings(parts, now)
     const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.ping(peer, at) : undefined)
+    const { isolation } = parts.detector
     const listed = new ListedMembers(members, parts.roster)
     this.#absences = new Absences({
-      settings, wallClock, ping, members: listed, counters: parts.counters, memberRules: parts.memberRules, detector: parts.detector,
+      settings, wallClock, ping, members: listed, counters: parts.counters, memberRules: parts.memberRules, isolation,
       wantsQuietCheck: () => parts.layers.wantsQuietCheck,
       report: (absence, at) => parts.layers.onAbsence(absence, at),
     }, now)
-    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, randomness, wallClock, cpuTime, absences: this.#absences, onActivity: options.onActivity, paths: options.paths }, now)
+    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, isolation, randomness, wallClock, cpuTime, absences: this.#absences, onActivity: options.onActivity, paths: options.paths }, now)
     watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#incoming = new Incoming(parts, now)
@@ -193,7 +194,7 @@ export class Engine {
       },
       earliest: (now) => Math.min(detector.earliest(now), suspicions.earliest() ?? NEVER, roster.earliest(now) ?? NEVER) as Instant,
     }
-    this.#schedule.add({ duties: (now) => this.#sendNacks(now), earliest: () => relays.earliest() })
+    this.#schedule.add(relays)
     this.#schedule.add(service)
     for (const task of [gossip, this.#absences, ...layers.tasks]) this.#schedule.addSender(task)
     this.#schedule.add(proofs)
@@ -517,7 +518,7 @@ export class Engine {
       this.#parts.queue.keepOnly(this.self.name)
       this.#parts.greetings.repairs.markStale(now)
     }
-    if (stall.asksSome) this.#parts.detector.askSome(ASKED_AFTER_STALL, now)
+    if (stall.asksSome) this.#parts.detector.probeSome(ASKED_AFTER_STALL, now)
     if (lateMs >= ABSENCE_MS) this.#joinAnew(now)
   }
 
@@ -567,7 +568,7 @@ export class Engine {
     this.#noticeStall(now)
     this.#parts.layers.onRefused(probe)
     if (!this.#isActive) return
-    this.#parts.detector.refused(probe, now)
+    if (!this.#parts.relays.onRefusal(probe, now)) this.#parts.detector.results.onRefusal(probe, now)
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)
   }
@@ -582,13 +583,6 @@ export class Engine {
     if (this.hasPeers) this.#tellJoined(now)
   }
 
-  #sendNacks(now: Instant): void {
-    this.#parts.relays.duties(now)
-    for (let relay = this.#parts.relays.takeNack(now); relay !== undefined; relay = this.#parts.relays.takeNack(now)) {
-      this.#parts.writer.bare(relay.asker, { kind: 'nack', sequence: relay.askerSequence })
-    }
-  }
-
   /**
    * Gives the verdicts that were due at `due`, when the driver began to read its socket empty. A verdict that became due during
    * the read waits for the next call: the answer may have arrived after the read.
@@ -598,9 +592,12 @@ export class Engine {
     if (!this.#isActive || this.#detecting.holds) return
     const before = this.#parts.outbox.size
     const { failedProbes } = this.#parts.counters
-    this.#parts.detector.judgeProbes(due, now)
+    this.#parts.detector.results.onDeadlines(due, now)
     if (this.#parts.counters.failedProbes > failedProbes) this.#parts.greetings.seeds.onProbeFailed()
-    for (const { entry, cause } of this.#parts.memberRules.judgeSuspects(due, now, this.#parts.budget.graceMs)) this.#parts.detector.question(entry, cause, now)
+    for (const { entry, cause } of this.#parts.memberRules.judgeSuspects(due, now, this.#parts.budget.graceMs)) {
+      if (cause === 'last') this.#parts.detector.probeLast(entry, now)
+      else this.#parts.detector.probeAsWitness(entry, now)
+    }
     this.#detecting.worked(before)
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)

@@ -14,11 +14,9 @@
 import { areCopies, claimOfCopy } from './copies.ts'
 import type { Counters } from './counters.ts'
 import type { Detector } from './detection/detector.ts'
-import type { Sequences } from './detection/probe.ts'
 import type { Allowance, Proof, ProofOfLife } from './detection/proof-of-life.ts'
 import type { Reach } from './detection/reach.ts'
 import type { Relays } from './detection/relays.ts'
-import type { ReplyTimes } from './detection/reply-times.ts'
 import { withSample } from './detection/round-trip.ts'
 import { isWitness } from './detection/targets.ts'
 import type { Departure } from './gossip/departure.ts'
@@ -34,8 +32,7 @@ import { asksForPlainAck, type Roster } from './members/roster.ts'
 import { lacksOnlyAnswer, type MemberRules, type Reception } from './members/rules.ts'
 import type { Entry, MemberTable, StateWatch } from './members/table.ts'
 import type { Outbox } from './outbox.ts'
-import type { Budget } from './overload/budget.ts'
-import { accusedOf, type PacketWriter } from './packet-writer.ts'
+import type { PacketWriter } from './packet-writer.ts'
 import { lingerMs } from './settings/formulas.ts'
 import type { Settings } from './settings/settings.ts'
 import { fraction, type Random } from './tools/random.ts'
@@ -62,11 +59,8 @@ export interface IncomingParts {
   readonly proofs: ProofOfLife
   readonly reach: Reach
   readonly relays: Relays
-  readonly sequences: Sequences
   readonly gossip: Gossip
   readonly writer: PacketWriter
-  readonly budget: Budget
-  readonly replyTimes: ReplyTimes
   readonly listServer: ListServer
   readonly greetings: Greetings
   readonly layers: Layers
@@ -190,11 +184,11 @@ export class Incoming {
       case 'ack':
         return this.#acknowledged(packet, message, from, standing, now)
       case 'nack':
-        return this.#expected(this.#parts.detector.nacked(message.sequence, now))
+        return this.#expected(this.#parts.detector.results.onNack(message.sequence, now))
       case 'ping-req':
-        return this.#probeFor(message, from, standing, now)
+        return this.#parts.relays.onPingReq(message, from, standing.allowance.bytes, now)
       case 'not-me':
-        if (this.#parts.detector.answeredByAnother(message.sequence, sender, from, now)) return
+        if (this.#parts.detector.results.onNotMe(message.sequence, sender, from, now)) return
         if (sender.name !== this.#parts.members.self || packet.isLate === true) return this.#expected(false)
         return this.#parts.outbox.tell({ type: 'duplicate', address: from })
       case 'gossip':
@@ -292,7 +286,7 @@ export class Incoming {
     }
     this.#parts.reach.asked(now)
     const ack: Message = { kind: 'ack', sequence: message.sequence, relayed: undefined, digest: this.#parts.members.digest(now) }
-    this.#parts.detector.askedBy(sender.name, now)
+    this.#parts.detector.onPing(sender.name, now)
     const held = this.#parts.members.member(sender)
     // A suspect that asks is told so: where its port refuses, the answer may be all that reaches it.
     const accused = held?.verdict === 'suspect' && held.claim.state === 'suspect' ? held : undefined
@@ -318,11 +312,7 @@ export class Incoming {
 
   #acknowledged(packet: Packet, message: Extract<Message, { kind: 'ack' }>, from: Address, standing: Standing, now: Instant): void {
     const answerer = message.relayed ?? packet.sender
-    const relay = this.#parts.relays.answered(message.sequence, answerer)
-    if (relay !== undefined) {
-      this.#parts.writer.bare(relay.asker, { kind: 'ack', sequence: relay.askerSequence, relayed: answerer, digest: this.#parts.members.digest(now) })
-      return
-    }
+    if (this.#parts.relays.onAck(message.sequence, answerer, now)) return
     const { departure } = this
     if (departure?.answered(message.sequence, answerer)) return departure.duties(now)
     const { members, memberRules, detector, greetings, proofs, roster } = this.#parts
@@ -333,7 +323,7 @@ export class Incoming {
     }
     const proof = message.relayed === undefined ? proofs.answered(message.sequence, answerer, now) : undefined
     if (proof !== undefined) this.#proven(answerer, proof, from, standing.allowance, now)
-    const isAnswer = proof !== undefined || detector.answered(message.sequence, answerer, message.relayed === undefined ? undefined : packet.sender.name, now)
+    const isAnswer = proof !== undefined || detector.results.onAck(message.sequence, answerer, message.relayed === undefined ? undefined : packet.sender.name, now)
     this.#expected(isAnswer)
     if (!memberRules.announced || departure !== undefined) return
     if (isAnswer && message.relayed === undefined) {
@@ -364,33 +354,6 @@ export class Incoming {
     for (const update of others) this.#hear(update, from, allowance, now, !isKnownToOthers)
   }
 
-  /**
-   * Anybody is helped, but only for a life that is held, and at the address held for it. A member behind address translation must
-   * be able to ask, and so must a newcomer that wants to know whether its namesake lives. Nobody can have another address pinged.
-   */
-  #probeFor(message: Extract<Message, { kind: 'ping-req' }>, from: Address, standing: Standing, now: Instant): void {
-    const { target, targetInstance } = message
-    const entry = this.#parts.members.get(target)
-    const digest = this.#parts.members.digest(now)
-    const ack: Message = { kind: 'ack', sequence: message.sequence, relayed: entry?.shown, digest }
-    // `shown` is undefined for this member itself, so a life that matches is another's.
-    if (entry?.shown?.instance !== targetInstance || (!standing.isProven && this.#parts.writer.weigh(ack) > standing.allowance.bytes)) {
-      this.#parts.counters.ignored.stranger++
-      return
-    }
-    const sequence = this.#parts.sequences.next()
-    const relay = { asker: from, askerSequence: message.sequence, target: { name: target, instance: targetInstance } }
-    // The ack may come after the nack: a stranger gets both only if it has paid for both.
-    const nacks = standing.isProven || this.#parts.writer.weigh(ack) + this.#parts.writer.weigh({ kind: 'nack', sequence }) <= standing.allowance.bytes
-    if (!this.#parts.relays.open(sequence, relay, now, nacks)) return
-    const ping: Message = { kind: 'ping', sequence, target, targetInstance, digest }
-    if (!standing.isProven) return this.#parts.writer.limited(entry.shown.address, ping)
-    this.#parts.writer.withGossip(entry.shown.address, ping, now, entry)
-    // The witnesses of a suspect try its port themselves.
-    if (entry.verdict === 'suspect' && this.#parts.replyTimes.mayBurySuspect) return
-    if (this.#parts.settings.rules.refusals && this.#parts.budget.take('retry', now)) this.#parts.writer.sendConnected(entry.shown.address, ping, sequence, accusedOf(entry))
-  }
-
   #hear(update: Update, from: Address, allowance: Allowance, now: Instant, passOn = true): void {
     const { claim } = update
     this.#parts.watch?.heard(claim, allowance.bytes === Infinity)
@@ -405,7 +368,7 @@ export class Incoming {
       if (self !== undefined) this.#answer(self, from, allowance, now)
     } else if (reception === 'moved') this.#tellItself(claim, this.#parts.members.get(claim.name)?.wasAt, now)
     else this.#follow(reception, claim, now)
-    if (update.refused && claim.state === 'suspect') this.#parts.detector.refusedElsewhere(claim.name, now)
+    if (update.refused && claim.state === 'suspect') this.#parts.detector.results.onReportedRefusal(claim.name, now)
   }
 
   /** Whom this member asks because of a claim. */
@@ -418,10 +381,10 @@ export class Incoming {
       const entry = members.get(claim.name)
       if (entry === undefined) return
       // After a partition there may be too many to ask them all at once. Then the others are believed, and the roster paces the probes.
-      if (reception === 'unanswered') return detector.question(entry, 'witness', now) ? undefined : memberRules.answered(entry, now)
+      if (reception === 'unanswered') return detector.probeAsWitness(entry, now) ? undefined : memberRules.answered(entry, now)
       detector.search.onSuspicion(now)
       if (memberRules.observes || !isWitness(members, claim, settings.rules.witnesses)) return
-      detector.question(entry, 'witness', now)
+      detector.probeAsWitness(entry, now)
     }
   }
 

@@ -7,7 +7,7 @@
 import type { ActivityListener } from './activity.ts'
 import type { Counters } from './counters.ts'
 import type { Absence, Absences } from './detection/absences.ts'
-import type { Sequences } from './detection/probe.ts'
+import type { Sequences } from './detection/sequences.ts'
 import type { ProofOfLife } from './detection/proof-of-life.ts'
 import type { ListedMembers, Removal } from './members/roster.ts'
 import type { MemberRules } from './members/rules.ts'
@@ -63,7 +63,7 @@ export interface LayerContext<Event = unknown> {
   /** As in `Surroundings`. */
   readonly cpuTime: () => number
   /** When a probe last got any reply, and whether so many have failed since that this member seems to be cut off. */
-  readonly detector: { readonly answeredAt: Instant; readonly isCutOff: boolean }
+  readonly isolation: { readonly repliedAt: Instant; readonly isCutOff: boolean }
   readonly absences: Pick<Absences, 'ageMs'>
   readonly observes: boolean
   /** False for a claim at an address that `allow` excludes. */

@@ -2,9 +2,8 @@
 import { KINDS } from '../../src/layers/index.ts'
 import { type Counters, newCounters } from '../../src/protocol/counters.ts'
 import { LocalHealth } from '../../src/protocol/detection/local-health.ts'
-import { Sequences } from '../../src/protocol/detection/probe.ts'
+import { Sequences } from '../../src/protocol/detection/sequences.ts'
 import { Reach } from '../../src/protocol/detection/reach.ts'
-import { Relays } from '../../src/protocol/detection/relays.ts'
 import { Rotation } from '../../src/protocol/detection/targets.ts'
 import { Gossip } from '../../src/protocol/gossip/gossip.ts'
 import { GossipQueue } from '../../src/protocol/gossip/queue.ts'
@@ -217,7 +216,6 @@ export interface Tables {
   readonly budget: Budget
   readonly replyTimes: ReplyTimes
   readonly health: LocalHealth
-  readonly relays: Relays
   readonly sequences: Sequences
   /** Names whose updates were told often enough. */
   readonly enough: string[]
@@ -255,7 +253,7 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   queue.remove(self.name)
   outbox.takeEvents()
   return {
-    settings, health, relays: new Relays(settings), members, rotation, suspicions, healing, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
+    settings, health, members, rotation, suspicions, healing, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
     budget, replyTimes: new ReplyTimes({ settings, members, budget }),
     told: () => outbox.takeEvents().map(eventWords),
     sent: () => outbox.takeTransmits(),

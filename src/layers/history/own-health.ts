@@ -20,7 +20,7 @@ export interface Episode {
   cpuMs?: number
 }
 
-type Context = Pick<LayerContext, 'settings' | 'detector' | 'cpuTime'>
+type Context = Pick<LayerContext, 'settings' | 'isolation' | 'cpuTime'>
 
 export class OwnHealth {
   readonly #context: Context
@@ -77,12 +77,12 @@ export class OwnHealth {
 
   /** It lasts from one reply to the next, even if no peer is left to probe in between. */
   #noticeIsolation(now: Instant): void {
-    const { isCutOff, answeredAt } = this.#context.detector
-    if (isCutOff) this.#isolation ??= { episode: { cause: 'cut-off', forMs: 0 }, since: answeredAt }
+    const { isCutOff, repliedAt } = this.#context.isolation
+    if (isCutOff) this.#isolation ??= { episode: { cause: 'cut-off', forMs: 0 }, since: repliedAt }
     if (this.#isolation === undefined) return
     const { episode, since } = this.#isolation
-    const isOver = answeredAt > since
-    episode.forMs = (isOver ? answeredAt : now) - since
+    const isOver = repliedAt > since
+    episode.forMs = (isOver ? repliedAt : now) - since
     this.#report(episode, now)
     if (isOver) this.#isolation = undefined
   }

@@ -29,7 +29,7 @@ export type Absence =
 export interface AbsencesParts extends QuietCheckParts {
   readonly counters: Pick<Counters, 'refutations'>
   readonly memberRules: { readonly removedAs: number }
-  readonly detector: { readonly isCutOff: boolean }
+  readonly isolation: { readonly isCutOff: boolean }
   readonly wallClock: () => number
   readonly wantsQuietCheck: () => boolean
   readonly report: (absence: Absence, now: Instant) => void
@@ -163,9 +163,9 @@ export class Absences implements Task {
 
   /** Whether the network already explains an accusation. */
   #hasBadLinks(now: Instant): boolean {
-    const { settings, detector, members } = this.#parts
+    const { settings, isolation, members } = this.#parts
     const sinceAccusedMs = this.#accused === this.#started ? Infinity : now - this.#accused.now
-    if (detector.isCutOff || sinceAccusedMs < REMOVAL_KNOWN_WITHIN * settings.probeIntervalMs) return true
+    if (isolation.isCutOff || sinceAccusedMs < REMOVAL_KNOWN_WITHIN * settings.probeIntervalMs) return true
     return 2 * members.peers.filter(({ verdict }) => verdict === 'suspect').length > members.peers.length
   }
 

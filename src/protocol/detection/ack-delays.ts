@@ -7,7 +7,8 @@
 import type { Settings } from '../settings/settings.ts'
 import { BoundedMap } from '../tools/bounded-map.ts'
 import type { Instant, Life, Sequence } from '../types.ts'
-import { answers, type Probe, retryOf } from './probe.ts'
+import { isTarget, type Probe } from './prober.ts'
+import { retryOf } from './sequences.ts'
 
 /** An ack is late from this share of the probe interval on. */
 const LATE_SHARE = 0.75
@@ -61,7 +62,7 @@ export class AckDelays {
   }
 
   onEnded(probe: Probe): void {
-    if (probe.phase === 'indirect' && probe.cause !== 'gone') this.#ended.set(probe.sequence, probe)
+    if (probe.phase === 'indirect' && probe.policy.subject !== 'tombstone') this.#ended.set(probe.sequence, probe)
   }
 
   /** Acks that waited in the socket during a stall say nothing about the network. */
@@ -72,11 +73,13 @@ export class AckDelays {
   /** The probe that has ended before this ack came. */
   endedProbe(sequence: Sequence, answerer: Life): Probe | undefined {
     const probe = this.#ended.get(sequence) ?? this.#ended.get(retryOf(sequence))
-    return probe !== undefined && answers(probe, answerer) ? probe : undefined
+    return probe !== undefined && isTarget(probe, answerer) ? probe : undefined
   }
 
   /** A direct ack. One to a repetition is timed from the probe's last ping, or a lost ping would look like a delay. */
-  onAck({ target, sequence, askedAt, pingedAt, isRepeat }: Probe, acked: Sequence, now: Instant): void {
+  onAck(probe: Probe, acked: Sequence, now: Instant): void {
+    const { sequence, startedAt: askedAt, pingedAt, isRepeat } = probe
+    const target = probe.target.name
     const delayMs = now - (acked === sequence ? askedAt : pingedAt)
     if (isRepeat || delayMs > this.#maxMs) return
     if (now - askedAt < this.#settings.probeTimeoutMs) this.#promptAt = now

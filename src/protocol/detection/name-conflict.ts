@@ -6,7 +6,7 @@ import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { type Claim, type Instance, type Instant, later, type Life } from '../types.ts'
 import { PredecessorWait } from './predecessor.ts'
-import type { Probe } from './probe.ts'
+import type { Probe } from './prober.ts'
 
 /** Probe intervals between two conflicts. For the same rival this doubles each time. */
 export const CONFLICT_BACKOFF_INTERVALS = 10
@@ -104,7 +104,7 @@ export class NameConflict {
    * A newcomer closes; of two that start together, only the younger one. An established member keeps running, or anybody could close
    * it by acking under its name. It takes the name back from a younger process, and leaves it to an older one.
    */
-  onAck({ target, address, sequence }: Probe, now: Instant): void {
+  onAck({ target: { name, address }, sequence }: Probe, now: Instant): void {
     this.#silentRival = undefined
     if (this.#probeAgain(this.#predecessor?.onAck(now))) return
     const { memberRules, outbox, settings, writer } = this.#parts
@@ -114,7 +114,7 @@ export class NameConflict {
     else {
       // Lets the holder warn its operator. A ping under its own name is no proof, as an observer may share that name.
       writer.bare(address, { kind: 'not-me', sequence })
-      outbox.tell({ type: 'conflict', holder: { name: target, address } })
+      outbox.tell({ type: 'conflict', holder: { name, address } })
     }
   }
 
@@ -123,8 +123,8 @@ export class NameConflict {
   }
 
   /** The rival is not at its address, so the name is free. */
-  onGone({ targetInstance }: Probe, now: Instant): void {
-    this.#silentRival = targetInstance
+  onGone({ target }: Probe, now: Instant): void {
+    this.#silentRival = target.instance
     this.#settle(true, now)
   }
 

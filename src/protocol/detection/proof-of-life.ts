@@ -20,7 +20,7 @@ import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
 import { type Claim, type Digest, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
-import { isReplyTo, retryOf, type Sequences } from './probe.ts'
+import { isReplyTo, retryOf, type Sequences } from './sequences.ts'
 import type { ReplyTimes } from './reply-times.ts'
 
 /**

@@ -32,7 +32,7 @@ export interface SearchParts {
 }
 
 /** Each returns false if the probe has to wait. */
-export interface Prober {
+export interface SearchProbes {
   probePeer(entry: Entry, now: Instant): boolean
   probeSuspect(entry: Entry, now: Instant): boolean
 }
@@ -47,16 +47,16 @@ interface Walk {
 
 export class Search {
   readonly #parts: SearchParts
-  readonly #prober: Prober
+  readonly #probes: SearchProbes
   readonly #witnessed = new WeakSet<Suspicion>()
   #walk: Walk | undefined
   #nextWalkAt = -Infinity
   #witnessAt = Infinity
   #heardAt = -Infinity
 
-  constructor(parts: SearchParts, prober: Prober) {
+  constructor(parts: SearchParts, probes: SearchProbes) {
     this.#parts = parts
-    this.#prober = prober
+    this.#probes = probes
   }
 
   get nextAt(): number {
@@ -105,7 +105,7 @@ export class Search {
     walk.stepAt = now + this.#gapMs(walk, now)
     for (const entry of members.list.around(hashText(members.self))) {
       if (entry.name === members.self || entry.verdict !== 'alive' || walk.probed.has(entry.name)) continue
-      if (left-- === 0 || !this.#prober.probePeer(entry, now)) return
+      if (left-- === 0 || !this.#probes.probePeer(entry, now)) return
       walk.probed.add(entry.name)
     }
     this.#walk = undefined
@@ -118,7 +118,7 @@ export class Search {
       const { suspicion, claim } = entry
       if (suspicion?.ownProbeFailed !== false || claim.state !== 'suspect' || this.#witnessed.has(suspicion)) continue
       if (!isWitness(members, claim, settings.rules.witnesses)) continue
-      if (!this.#prober.probeSuspect(entry, now)) return false
+      if (!this.#probes.probeSuspect(entry, now)) return false
       this.#witnessed.add(suspicion)
     }
     return true

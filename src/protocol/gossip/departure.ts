@@ -6,7 +6,7 @@
  * of reach, which this member no longer detects. So after two probe intervals one ack is enough. Without any, it gives up
  * once no peer would list it any more ({@link lingerMs}).
  */
-import type { Sequences } from '../detection/probe.ts'
+import type { Sequences } from '../detection/sequences.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'

@@ -47,7 +47,7 @@ export interface AdmissionParts {
   readonly members: MemberTable
   readonly memberRules: Pick<MemberRules, 'self'>
   readonly proofs: Pick<ProofOfLife, 'isWanted' | 'isSilent' | 'isBelieved'>
-  readonly detector: Pick<Detector, 'noteHelper'>
+  readonly detector: Pick<Detector, 'sender'>
   readonly greetings: Pick<Greetings, 'repairs'>
   readonly counters: Counters
   readonly accepts?: ((claim: Claim) => boolean) | undefined
@@ -76,7 +76,7 @@ export class Admission {
     if (list?.isTrusted || !proofs.isWanted(claim, held) || this.#takesWord(claim, held, sender, now)) return 'accept'
     if (sender !== undefined && isRenewal(claim, held)) return 'accept'
     if (list === undefined || !proofs.isSilent(claim, now) || !this.#unreached.take(now)) return 'validate'
-    detector.noteHelper(claim.name, list.name)
+    detector.sender.rememberHelper(claim.name, list.name)
     return 'accept-unreached'
   }
 
@@ -138,7 +138,7 @@ export class Admission {
   #takesWord(claim: Claim, held: Entry | undefined, teller: Entry | undefined, now: Instant): boolean {
     const { proofs, detector, greetings } = this.#parts
     if (teller === undefined || !proofs.isBelieved(claim, held, teller)) return false
-    detector.noteHelper(claim.name, teller.name)
+    detector.sender.rememberHelper(claim.name, teller.name)
     greetings.repairs.expectMerge(now)
     return true
   }

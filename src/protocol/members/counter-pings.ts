@@ -7,7 +7,7 @@
  *   A ── ack ──────────────────► B    B lists A when its claim arrives
  * ```
  */
-import type { Sequences } from '../detection/probe.ts'
+import type { Sequences } from '../detection/sequences.ts'
 import type { Settings } from '../settings/settings.ts'
 import { type Address, type Instance, type Instant, type Life, sameAddress, type Sequence } from '../types.ts'
 import type { Ack } from './reachability.ts'

@@ -13,7 +13,7 @@
  * ```
  */
 import type { Detector } from '../detection/detector.ts'
-import { isReplyTo, retryOf, type Sequences } from '../detection/probe.ts'
+import { isReplyTo, retryOf, type Sequences } from '../detection/sequences.ts'
 import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { LeaveReason, Outbox, PeerEvent } from '../outbox.ts'
 import type { Budget } from '../overload/budget.ts'

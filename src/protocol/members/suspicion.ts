@@ -196,3 +196,8 @@ export class Suspicions {
     this.#deadlines.set(entry.name, later(deadline, -early))
   }
 }
+
+/** Whether some member reports that this suspect's port has refused it. */
+export function hasRefused(entry: Entry | undefined): boolean {
+  return entry?.suspicion !== undefined && entry.suspicion.refusedBy.size > 0
+}

@@ -10,7 +10,7 @@ function connected() {
   const client = new HistoryClient({ view: { peer: () => ({}) } })
   const context = {
     settings: { probeIntervalMs: 1000, probeTimeoutMs: 500 },
-    detector: { answeredAt: 0, isCutOff: false },
+    isolation: { repliedAt: 0, isCutOff: false },
     memberRules: { self: claim('self') },
     wallClock: () => 0,
     cpuTime: () => counts.cpuReadings++,

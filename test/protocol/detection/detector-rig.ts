@@ -35,5 +35,5 @@ export function askOne(table: Rig): Ping {
 }
 
 export function answer({ detector }: Rig, ping: { readonly sequence: Sequence; readonly target: string }, life = 1): boolean {
-  return detector.answered(ping.sequence, claim(ping.target, { life }), undefined, at(0))
+  return detector.results.onAck(ping.sequence, claim(ping.target, { life }), undefined, at(0))
 }

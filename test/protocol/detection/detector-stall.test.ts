@@ -14,18 +14,18 @@ describe('A stall', () => {
     table.detector.stalled(400, at(900))
     expect(table.sent()).toEqual([])
     expect([1699.9, 1700].map((nowMs) => table.detector.hasVerdictsDue(at(nowMs)))).toEqual([false, true])
-    table.detector.judgeProbes(at(1700), at(1700))
+    table.detector.results.onDeadlines(at(1700), at(1700))
     expect(table.members.get(first.target)?.verdict).toBe('suspect')
   })
 
   it('W2 leaves a last question to the suspicion that it ends, and puts it off', () => {
     const table = rig({ peers: ['b'], timing: drawing(0xffff_ffff) })
     const [b] = table.know('b') as [Entry]
-    table.detector.question(b, 'last', at(0))
+    table.detector.probeLast(b, at(0))
     expect(ofKind(table.sent(), 'ping')).toHaveLength(1)
     table.detector.stalled(300, at(300))
     expect([table.sent(), table.detector.openProbes]).toEqual([[], 1])
-    table.detector.question(b, 'last', at(400))
+    table.detector.probeLast(b, at(400))
     expect([ofKind(table.sent(), 'ping').length, table.detector.openProbes]).toEqual([1, 1])
   })
 
@@ -34,7 +34,7 @@ describe('A stall', () => {
     for (let nowMs = 300; nowMs < 9000; nowMs += 1300) {
       table.pings(nowMs)
       table.detector.stalled(1000, at(nowMs))
-      table.detector.askSome(3, at(nowMs))
+      table.detector.probeSome(3, at(nowMs))
       expect(table.detector.openProbes).toBeLessThanOrEqual(4)
     }
   })

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest'
-import { retryOf } from '../../../src/protocol/detection/probe.ts'
+import { retryOf } from '../../../src/protocol/detection/sequences.ts'
 import { KNOWN_AFTER } from '../../../src/protocol/members/rules.ts'
 import type { Entry } from '../../../src/protocol/members/table.ts'
 import type { Transmit } from '../../../src/protocol/outbox.ts'
@@ -59,7 +59,7 @@ describe('A probe that is not answered', () => {
     const { target } = askOne(table)
     table.detector.duties(at(500))
     expect(table.sent().map(({ packet: { message } }) => message.kind)).toEqual(['ping'])
-    table.detector.judgeProbes(at(1000), at(1000))
+    table.detector.results.onDeadlines(at(1000), at(1000))
     expect(table.told()).toEqual([`suspect ${target}`])
     expect(table.counters).toMatchObject({ indirectProbes: 0, failedProbes: 1 })
   })
@@ -112,7 +112,7 @@ describe('A probe that is not answered', () => {
     expect(table.detector.hasVerdictsDue(at(999.9))).toBe(false)
     table.detector.duties(at(1000))
     expect([table.detector.hasVerdictsDue(at(1000)), table.told()]).toEqual([true, []])
-    table.detector.judgeProbes(at(1000), at(1002))
+    table.detector.results.onDeadlines(at(1000), at(1002))
     expect(table.told()).toEqual(['suspect b'])
     expect(table.counters.failedProbes).toBe(1)
     // The round of 1000 is open still.
@@ -122,9 +122,9 @@ describe('A probe that is not answered', () => {
   it('W1 is not judged by what the clock says after the socket was read, but by when the driver set out to read it', () => {
     const table = rig({ peers: ['b'] })
     askOne(table)
-    table.detector.judgeProbes(at(999), at(1200))
+    table.detector.results.onDeadlines(at(999), at(1200))
     expect(table.told()).toEqual([])
-    table.detector.judgeProbes(at(1200), at(1201))
+    table.detector.results.onDeadlines(at(1200), at(1201))
     expect(table.told()).toEqual(['suspect b'])
   })
 
@@ -133,9 +133,9 @@ describe('A probe that is not answered', () => {
     const { target, sequence } = askOne(table)
     table.detector.duties(at(500))
     table.sent()
-    table.detector.nacked(sequence, at(800))
+    table.detector.results.onNack(sequence, at(800))
     table.memberRules.take(update('x'), at(900), true)
-    table.detector.judgeProbes(at(1000), at(1000))
+    table.detector.results.onDeadlines(at(1000), at(1000))
     const [ping, ...others] = ofKind(table.sent(), 'ping')
     expect([ping?.message.target, others]).toEqual([target, []])
     expect(said(ping as Transmit)).toEqual([`${target} suspect 1`, 'x alive 1'])
@@ -145,7 +145,7 @@ describe('A probe that is not answered', () => {
   it('S1 makes a suspect of whom others are not told where nobody has answered this member for three intervals: it may be cut off', () => {
     const table = rig({ peers: ['b', 'c'] })
     const [ping] = table.pings(5000)
-    table.detector.judgeProbes(at(6000), at(6000))
+    table.detector.results.onDeadlines(at(6000), at(6000))
     expect([table.told(), table.queued()]).toEqual([[`suspect ${ping?.message.target}`], []])
   })
 
@@ -155,7 +155,7 @@ describe('A probe that is not answered', () => {
       askOne(table)
       table.memberRules.take(meanwhile, at(700), false)
       table.told()
-      table.detector.judgeProbes(at(1000), at(1000))
+      table.detector.results.onDeadlines(at(1000), at(1000))
       expect([table.told(), table.sent()]).toEqual([[], []])
     }
   })
@@ -175,7 +175,7 @@ describe('An answer', () => {
     const asked = askOne(table)
     table.detector.duties(at(500))
     expect(answer(table, asked)).toBe(true)
-    table.detector.judgeProbes(at(1000), at(1000))
+    table.detector.results.onDeadlines(at(1000), at(1000))
     expect(table.told()).toEqual([])
   })
 
@@ -184,7 +184,7 @@ describe('An answer', () => {
     const asked = askOne(table)
     table.detector.duties(at(1300))
     expect(answer(table, asked)).toBe(true)
-    table.detector.judgeProbes(at(1300), at(1301))
+    table.detector.results.onDeadlines(at(1300), at(1301))
     expect(table.told()).toEqual([])
   })
 
@@ -194,7 +194,7 @@ describe('An answer', () => {
     expect(answer(table, asked, 2)).toBe(false)
     expect(answer(table, { ...asked, target: 'c' })).toBe(false)
     expect(answer(table, { ...asked, sequence: (asked.sequence + 1) as Sequence })).toBe(false)
-    table.detector.judgeProbes(at(1000), at(1000))
+    table.detector.results.onDeadlines(at(1000), at(1000))
     expect(table.told()).toEqual(['suspect b'])
     expect(answer(table, asked)).toBe(false)
   })
@@ -235,7 +235,7 @@ describe('C6 A doubt that others raise', () => {
       for (const { message: { target } } of table.pings(nowMs)) {
         if (!asked.some(({ name }) => name === target)) asked.push({ name: target, atMs: nowMs })
       }
-      table.detector.judgeProbes(at(nowMs - 1), at(nowMs))
+      table.detector.results.onDeadlines(at(nowMs - 1), at(nowMs))
       table.sent()
     }
     expect(asked.map(({ name }) => name).sort()).toEqual([...names].sort())
@@ -271,7 +271,7 @@ describe('C6 A doubt that others raise', () => {
     const [b, c] = table.pings(0)
     expect([b?.message.target, c?.message.target]).toEqual(['b', 'c'])
     answer(table, (b as { message: Ping }).message)
-    table.detector.judgeProbes(at(1000), at(1000))
+    table.detector.results.onDeadlines(at(1000), at(1000))
     expect(table.told()).toEqual(['suspect c'])
   })
 })
@@ -298,12 +298,12 @@ describe('N3 A process with this member’s name', () => {
   it('has the name if it answers', () => {
     const table = rig()
     const asked = meet(table)
-    expect(table.detector.answered(asked.sequence, claim('a', { life: 0xa }), undefined, at(0))).toBe(false)
-    expect(table.detector.answered(asked.sequence, holder, undefined, at(0))).toBe(true)
+    expect(table.detector.results.onAck(asked.sequence, claim('a', { life: 0xa }), undefined, at(0))).toBe(false)
+    expect(table.detector.results.onAck(asked.sequence, holder, undefined, at(0))).toBe(true)
     expect(table.outbox.takeEvents()).toEqual([{ type: 'namesake', claim: holder }, { type: 'conflict', holder: { name: 'a', address: STRANGE } }])
     // Nothing settles the name for this member any more.
     expect(table.detector.conflict.isOpen).toBe(true)
-    table.detector.judgeProbes(at(5000), at(5000))
+    table.detector.results.onDeadlines(at(5000), at(5000))
     expect(table.told()).toEqual([])
   })
 
@@ -316,7 +316,7 @@ describe('N3 A process with this member’s name', () => {
     const known = at(KNOWN_AFTER * LAN.probeIntervalMs)
     table.detector.conflict.onClaim(namesake, known)
     const [ping] = ofKind(table.sent(), 'ping')
-    expect(table.detector.answered((ping as { message: Ping }).message.sequence, namesake, undefined, known)).toBe(true)
+    expect(table.detector.results.onAck((ping as { message: Ping }).message.sequence, namesake, undefined, known)).toBe(true)
     expect([table.told(), table.detector.conflict.isOpen]).toEqual([['namesake a', ...said], false])
   })
 
@@ -332,7 +332,7 @@ describe('N3 A process with this member’s name', () => {
   it('is overruled if it is silent: that is no failed probe of a member', () => {
     const table = rig({ timing: drawing(0xffff_ffff) })
     meet(table)
-    table.detector.judgeProbes(at(1000), at(1000))
+    table.detector.results.onDeadlines(at(1000), at(1000))
     expect([table.told(), table.counters.failedProbes]).toEqual([['namesake a', 'self alive 1009'], 0])
     expect(table.detector.conflict.isOpen).toBe(false)
   })

@@ -1,10 +1,11 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
 import { LocalHealth } from '../../../src/protocol/detection/local-health.ts'
-import { beginProbe } from '../../../src/protocol/detection/probe.ts'
+import { PROBE_POLICIES } from '../../../src/protocol/detection/probe-policy.ts'
+import { ProbeTiming } from '../../../src/protocol/detection/probe-timing.ts'
 import type { StateWatch } from '../../../src/protocol/members/table.ts'
 import { type Rules, ALL_RULES } from '../../../src/protocol/settings/settings.ts'
-import { addressOf, at, claim, FULL, instance, sequence, tables, update } from '../support.ts'
+import { at, claim, FULL, tables, update } from '../support.ts'
 
 function health(points = 0, changes: Partial<Rules> = {}): LocalHealth {
   const made = new LocalHealth({ ...ALL_RULES, ...changes })
@@ -96,8 +97,8 @@ describe('Local health', () => {
   })
 
   it('L2 of 2 makes the timeout and the interval of a probe three times as long', () => {
-    const asked = { cause: 'round', sequence: sequence(1), target: 'b', targetInstance: instance(1), address: addressOf('b'), roundTrip: undefined } as const
-    expect(beginProbe(asked, FULL, health(2), at(100))).toMatchObject({ indirectAt: 100 + 3 * 500, deadline: 100 + 3 * 1000 })
+    const timing = new ProbeTiming({ ...tables({ settings: FULL }), health: health(2) })
+    expect(timing.of(PROBE_POLICIES.round, undefined, at(100))).toMatchObject({ overdueMs: 3 * 500, lengthMs: 3 * 1000 })
   })
 })
 

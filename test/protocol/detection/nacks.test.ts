@@ -1,43 +1,11 @@
 import { describe, expect, it } from 'vitest'
 import { Detector } from '../../../src/protocol/detection/detector.ts'
-import { type Relay, Relays } from '../../../src/protocol/detection/relays.ts'
 import type { Rules, Settings } from '../../../src/protocol/settings/settings.ts'
 import type { Sequence } from '../../../src/protocol/types.ts'
 import { Member } from '../member.ts'
 import { addressOf, at, claim, drawing, FULL, instance, ofKind, packet, seeded, sequence, type Tables, tables } from '../support.ts'
 
 const SILENT: Settings = { ...FULL, rules: { ...FULL.rules, nacks: false } }
-
-const RELAY: Relay = { asker: addressOf('b'), askerSequence: sequence(70), target: { name: 'c', instance: instance(1) } }
-
-describe('P6 A relay without an answer', () => {
-  it('is said so at 80 % of the 500 ms that its asker waits, once', () => {
-    const relays = new Relays(FULL)
-    relays.open(sequence(1), RELAY, at(1000))
-    expect(relays.earliest()).toBe(1400)
-    expect([relays.takeNack(at(1399.9)), relays.takeNack(at(1400)), relays.takeNack(at(1400)), relays.earliest()]).toEqual([undefined, RELAY, undefined, undefined])
-  })
-
-  it('still hands on an answer that comes after that', () => {
-    const relays = new Relays(FULL)
-    relays.open(sequence(1), RELAY, at(0))
-    relays.takeNack(at(400))
-    expect(relays.answered(sequence(1), claim('c'))).toBe(RELAY)
-  })
-
-  it('says nothing where the answer came', () => {
-    const relays = new Relays(FULL)
-    relays.open(sequence(1), RELAY, at(0))
-    relays.answered(sequence(1), claim('c'))
-    expect([relays.earliest(), relays.takeNack(at(400))]).toEqual([undefined, undefined])
-  })
-
-  it('says nothing where nacks are switched off', () => {
-    const relays = new Relays(SILENT)
-    relays.open(sequence(1), RELAY, at(0))
-    expect([relays.earliest(), relays.takeNack(at(400))]).toEqual([undefined, undefined])
-  })
-})
 
 describe('P6 A helper', () => {
   function helping(settings: Settings, answers: boolean): Member {
@@ -87,39 +55,39 @@ function asking(changes: Partial<Rules> = {}): Asking {
 describe('L1 The asker', () => {
   it.each([[0, 1], [1, 0], [3, 0]])('with %i nacks of three finds itself %i points worse', (nacks, score) => {
     const { detector, asked, health } = asking()
-    for (let count = 0; count < nacks; count++) expect(detector.nacked(asked, at(600))).toBe(true)
-    detector.judgeProbes(at(1000), at(1000))
+    for (let count = 0; count < nacks; count++) expect(detector.results.onNack(asked, at(600))).toBe(true)
+    detector.results.onDeadlines(at(1000), at(1000))
     expect(health.score).toBe(score)
   })
 
   it('takes no more nacks than it asked helpers', () => {
     const { detector, asked } = asking()
-    expect([1, 2, 3, 4].map(() => detector.nacked(asked, at(600)))).toEqual([true, true, true, false])
+    expect([1, 2, 3, 4].map(() => detector.results.onNack(asked, at(600)))).toEqual([true, true, true, false])
   })
 
   it('takes none before helpers were asked, none that nobody waits for, and none after the verdict', () => {
     const { detector, asked } = asking()
-    expect(detector.nacked(sequence(asked + 999), at(600))).toBe(false)
-    detector.judgeProbes(at(1000), at(1000))
-    expect(detector.nacked(asked, at(600))).toBe(false)
+    expect(detector.results.onNack(sequence(asked + 999), at(600))).toBe(false)
+    detector.results.onDeadlines(at(1000), at(1000))
+    expect(detector.results.onNack(asked, at(600))).toBe(false)
     const table = tables({ settings: FULL })
     table.know('b', 'c')
     const early = new Detector({ ...table, helperRandom: seeded(6) }, drawing(0), at(0))
     early.duties(at(0))
-    expect(early.nacked(ofKind(table.sent(), 'ping')[0]?.message.sequence as Sequence, at(0))).toBe(false)
+    expect(early.results.onNack(ofKind(table.sent(), 'ping')[0]?.message.sequence as Sequence, at(0))).toBe(false)
   })
 
   it('is healthy where an answer came after the nacks', () => {
     const { detector, asked, health, members } = asking()
-    for (let count = 0; count < 3; count++) detector.nacked(asked, at(600))
-    const target = members.peers.find(({ name }) => detector.answered(asked, claim(name), undefined, at(0)))
-    detector.judgeProbes(at(1000), at(1000))
+    for (let count = 0; count < 3; count++) detector.results.onNack(asked, at(600))
+    const target = members.peers.find(({ name }) => detector.results.onAck(asked, claim(name), undefined, at(0)))
+    detector.results.onDeadlines(at(1000), at(1000))
     expect([target?.verdict, health.score]).toEqual(['alive', 0])
   })
 
   it('misses none where nacks are switched off', () => {
     const { detector, health } = asking({ nacks: false })
-    detector.judgeProbes(at(1000), at(1000))
+    detector.results.onDeadlines(at(1000), at(1000))
     expect(health.score).toBe(1)
   })
 

@@ -1,48 +1,67 @@
 import { describe, expect, it } from 'vitest'
-import { type Relay, RELAY_LIMIT, Relays } from '../../../src/protocol/detection/relays.ts'
-import { addressOf, at, claim, instance, LAN, sequence } from '../support.ts'
+import { RELAY_LIMIT, Relays } from '../../../src/protocol/detection/relays.ts'
+import { addressOf, claim, FULL, instance, ofKind, tables } from '../support.ts'
 
-function relay(asker: string, target = 'c'): Relay {
-  return { asker: addressOf(asker), askerSequence: sequence(70), target: { name: target, instance: instance(1) } }
+/** A helper that knows the target `c`. `help` returns the number of its own ping, if it has sent one. */
+function helper(settings = FULL) {
+  const table = tables({ settings })
+  table.know('b', 'c', 'd')
+  const relays = new Relays(table)
+  const request = { kind: 'ping-req', sequence: 70, target: 'c', targetInstance: instance(1), address: addressOf('c') }
+  const help = (now, prober = 'b') => {
+    relays.onPingReq(request, addressOf(prober), Infinity, now)
+    return ofKind(table.sent(), 'ping')[0]?.message.sequence
+  }
+  const replies = () => table.sent().map(({ to, packet: { message } }) => [to, message.kind, message.sequence])
+  const repliesAt = (now) => (relays.duties(now), replies())
+  return { relays, help, replies, repliesAt }
 }
 
-describe('Relays', () => {
-  it('P6 hand an answer on to the asker, once', () => {
-    const relays = new Relays(LAN)
-    const [forA, forB] = [relay('a'), relay('b')]
-    relays.open(sequence(1), forA, at(0))
-    relays.open(sequence(2), forB, at(0))
-    expect(relays.answered(sequence(2), claim('c'))).toBe(forB)
-    expect(relays.answered(sequence(2), claim('c'))).toBeUndefined()
-    expect(relays.answered(sequence(1), claim('c'))).toBe(forA)
+describe('A helper', () => {
+  it('P6 passes an ack on to the prober, once, and then sends no nack', () => {
+    const { relays, help, replies } = helper()
+    const [forB, forD] = [help(0), help(0, 'd')]
+    expect([forD, forD, forB].map((sequence) => relays.onAck(sequence, claim('c'), 1))).toEqual([true, false, true])
+    expect(replies()).toEqual(['d', 'b'].map((prober) => [addressOf(prober), 'ack', 70]))
+    expect(relays.earliest()).toBeUndefined()
   })
 
-  it('P6 hand on nothing from another life or another name, and go on waiting', () => {
-    const relays = new Relays(LAN)
-    relays.open(sequence(1), relay('a'), at(0))
-    expect(relays.answered(sequence(1), claim('c', { life: 2 }))).toBeUndefined()
-    expect(relays.answered(sequence(1), claim('d'))).toBeUndefined()
-    expect(relays.answered(sequence(1), claim('c'))).toBeDefined()
+  it('P6 passes on nothing from another instance or name, and goes on waiting', () => {
+    const { relays, help } = helper()
+    const sequence = help(0)
+    const senders = [claim('c', { life: 2 }), claim('d'), claim('c')]
+    expect(senders.map((sender) => relays.onAck(sequence, sender, 1))).toEqual([false, false, true])
   })
 
-  it('P6 are forgotten when nobody waits for them any more', () => {
-    const relays = new Relays(LAN)
-    relays.open(sequence(1), relay('a'), at(0))
-    relays.open(sequence(2), relay('a'), at(1))
-    relays.duties(at(1000))
-    expect(relays.answered(sequence(1), claim('c'))).toBeUndefined()
-    expect(relays.answered(sequence(2), claim('c'))).toBeDefined()
+  it('P6 sends one nack at 80 % of the 500 ms that the prober waits, and still passes on a later ack', () => {
+    const { relays, help, repliesAt } = helper()
+    const sequence = help(1000)
+    expect(relays.earliest()).toBe(1400)
+    expect([1399.9, 1400, 1400].map(repliesAt)).toEqual([[], [[addressOf('b'), 'nack', 70]], []])
+    expect([relays.earliest(), relays.onAck(sequence, claim('c'), 1500)]).toEqual([undefined, true])
   })
 
-  it('A6 are at most 1024 at one time: there is room again when some are answered or forgotten', () => {
-    const relays = new Relays(LAN)
-    const open = (number: number): boolean => relays.open(sequence(number), relay('a'), at(number))
-    expect(Array.from({ length: RELAY_LIMIT }, (_, number) => open(number)).every(Boolean)).toBe(true)
-    expect(open(RELAY_LIMIT)).toBe(false)
-    expect(relays.answered(sequence(RELAY_LIMIT), claim('c'))).toBeUndefined()
-    relays.answered(sequence(500), claim('c'))
-    expect([open(RELAY_LIMIT), open(RELAY_LIMIT + 1)]).toEqual([true, false])
-    relays.duties(at(1001))
-    expect([open(1025), open(1026), open(1027)]).toEqual([true, true, false])
+  it('P6 sends no nack if those are switched off', () => {
+    const { relays, help, repliesAt } = helper({ ...FULL, rules: { ...FULL.rules, nacks: false } })
+    help(0)
+    expect([relays.earliest(), repliesAt(400)]).toEqual([undefined, []])
+  })
+
+  it('P6 forgets a relay when nobody waits for it any more', () => {
+    const { relays, help } = helper()
+    const sequences = [help(0), help(1)]
+    relays.duties(1000)
+    expect(sequences.map((sequence) => relays.onAck(sequence, claim('c'), 1000))).toEqual([false, true])
+  })
+
+  it('A6 has at most 1024 relays, and room again when some are acked or forgotten', () => {
+    const { relays, help } = helper()
+    const sequences = Array.from({ length: RELAY_LIMIT }, (_, index) => help(Math.min(index, 2)))
+    const opened = (count) => Array.from({ length: count }, () => help(1001) !== undefined)
+    expect([sequences.includes(undefined), ...opened(1)]).toEqual([false, false])
+    relays.onAck(sequences[500], claim('c'), 1001)
+    expect(opened(2)).toEqual([true, false])
+    relays.duties(1001)
+    expect(opened(3)).toEqual([true, true, false])
   })
 })

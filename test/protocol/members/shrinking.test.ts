@@ -237,7 +237,7 @@ describe('The last question', () => {
     const detector = new Detector({ ...rig, helperRandom: seeded(6) }, drawing(0xffff_ffff), at(0))
     rig.memberRules.suspect(rig.b, false, at(0))
     rig.sent()
-    detector.question(rig.b, 'last', at(100))
+    detector.probeLast(rig.b, at(100))
     expect(ofKind(rig.sent(), 'ping').map(({ message }) => message.target)).toEqual(['b'])
     expect(detector.earliest(at(100))).toBe(500)
     detector.duties(at(500))
@@ -253,11 +253,11 @@ describe('The last question', () => {
     const detector = new Detector({ ...rig, helperRandom: seeded(6) }, drawing(0xffff_ffff), at(0))
     rig.memberRules.suspect(rig.b, false, at(0))
     rig.sent()
-    detector.question(rig.b, 'last', at(100))
+    detector.probeLast(rig.b, at(100))
     const number = ofKind(rig.sent(), 'ping')[0]?.message.sequence
     if (number === undefined) throw new Error('nobody was asked')
-    expect([detector.answered(number, claim('b', { life: 2 }), undefined, at(0)), rig.b.suspicion?.ownProbeFailed]).toEqual([false, true])
-    expect([detector.answered(number, claim('b'), undefined, at(0)), rig.b.suspicion?.ownProbeFailed]).toEqual([true, false])
+    expect([detector.results.onAck(number, claim('b', { life: 2 }), undefined, at(0)), rig.b.suspicion?.ownProbeFailed]).toEqual([false, true])
+    expect([detector.results.onAck(number, claim('b'), undefined, at(0)), rig.b.suspicion?.ownProbeFailed]).toEqual([true, false])
   })
 })
 

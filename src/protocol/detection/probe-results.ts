@@ -1,0 +1,230 @@
+/**
+ * What the replies to a probe, or their absence, do to the member table. A failed probe makes a suspect, never more.
+ * members/suspicion.ts takes it from there.
+ */
+import type { Counters } from '../counters.ts'
+import type { Gossip } from '../gossip/gossip.ts'
+import { type Ack, onDirectAck, onNoDirectAck } from '../members/reachability.ts'
+import type { MemberRules } from '../members/rules.ts'
+import { hasRefused, type Suspicions } from '../members/suspicion.ts'
+import type { Entry, MemberTable } from '../members/table.ts'
+import type { Outbox } from '../outbox.ts'
+import type { Settings } from '../settings/settings.ts'
+import { type Address, type Instant, type Life, sameAddress, type Sequence } from '../types.ts'
+import type { Isolation } from './isolation.ts'
+import type { LocalHealth } from './local-health.ts'
+import type { NameConflict } from './name-conflict.ts'
+import type { ProbeSender } from './probe-sender.ts'
+import type { ProbeTiming } from './probe-timing.ts'
+import { isProvenGone, isTarget, type Probe, type Prober } from './prober.ts'
+import type { Search } from './search.ts'
+import { witnessesOf } from './targets.ts'
+
+export interface AccusationParts {
+  readonly settings: Settings
+  readonly members: MemberTable
+  readonly memberRules: MemberRules
+  readonly suspicions: Suspicions
+  readonly gossip: Pick<Gossip, 'answer'>
+}
+
+export interface ProbeResultsParts extends AccusationParts {
+  readonly roster: { onAck(entry: Entry, ack: Ack, now: Instant): void }
+  readonly health: LocalHealth
+  readonly counters: Counters
+  readonly outbox: Outbox
+}
+
+/** The other parts of the detector. */
+export interface Probing {
+  readonly prober: Prober
+  readonly timing: ProbeTiming
+  readonly sender: ProbeSender
+  readonly isolation: Isolation
+  readonly conflict: NameConflict
+  readonly search: Search
+  /** That probe has begun a suspicion. */
+  readonly onSuspected: (entry: Entry, probe: Probe, now: Instant) => void
+  /** A suspect has acked without refuting. */
+  readonly onUnrefuted: (entry: Entry) => void
+}
+
+export class ProbeResults {
+  readonly #parts: ProbeResultsParts
+  readonly #probing: Probing
+
+  constructor(parts: ProbeResultsParts, probing: Probing) {
+    this.#parts = parts
+    this.#probing = probing
+  }
+
+  /** An ack of `target`, sent directly or relayed by `helper`. False if no probe waits for it. */
+  onAck(sequence: Sequence, target: Life, helper: string | undefined, now: Instant): boolean {
+    const { prober, timing, sender, isolation, search, conflict } = this.#probing
+    const probe = prober.find(sequence)
+    if (probe === undefined && helper === undefined) timing.onLateAck(sequence, target, now)
+    if (probe === undefined || !isTarget(probe, target)) return false
+    const entry = this.#entryOf(probe)
+    if (helper === undefined) {
+      timing.onDirectAck(probe, sequence, entry, now)
+      sender.forgetHelper(target.name)
+    } else {
+      timing.onRelayedAck()
+      sender.rememberHelper(target.name, helper)
+    }
+    this.#end(probe)
+    isolation.onReply(now)
+    search.onAck(target.name)
+    this.#parts.health.probeAnswered()
+    if (entry !== undefined) this.#confirmRunning(entry, probe, helper === undefined, now)
+    if (probe.isRequested) this.#parts.outbox.tell({ type: 'answered', name: target.name })
+    if (probe.policy.subject === 'rival') conflict.onAck(probe, now)
+    return true
+  }
+
+  /** A helper got no ack either. False if no probe waits for it. */
+  onNack(sequence: Sequence, now: Instant): boolean {
+    const isExpected = this.#probing.prober.onNack(sequence)
+    if (isExpected) this.#probing.isolation.onReply(now)
+    return isExpected
+  }
+
+  /** Fails the probes whose deadline had passed at `due`. The socket must have been drained since then (W1). */
+  onDeadlines(due: Instant, now: Instant): void {
+    const { prober, conflict, isolation, search } = this.#probing
+    const expired = prober.expired(due)
+    for (const probe of expired) {
+      this.#end(probe)
+      if (probe.policy.subject === 'peer') this.#suspect(probe, now)
+      else if (probe.policy.subject === 'rival') conflict.onTimeout(probe, now)
+    }
+    const silent = expired.filter(({ policy, refusals, nacks }) => policy.subject === 'peer' && refusals + nacks === 0)
+    if (silent.length === 0) return
+    isolation.onSilence(Math.min(...silent.map(({ startedAt }) => startedAt)) as Instant, now)
+    search.onSilence(now)
+  }
+
+  /** The target's port has refused a connected ping (S8). */
+  onRefusal(sequence: Sequence, now: Instant): void {
+    const { prober, sender, isolation } = this.#probing
+    const probe = prober.find(sequence)
+    if (probe === undefined || isProvenGone(probe)) return
+    isolation.onReply(now)
+    const next = prober.onRefusal(probe, hasRefused(this.#entryOf(probe)), now)
+    this.#recordRefusal(probe)
+    if (next === 'proven') this.onProvenGone(probe, now)
+    else if (next === 'ask-helpers') sender.pingIndirectly(probe, now)
+  }
+
+  /** Another member reports a refusal by that peer, which confirms a single one here. */
+  onReportedRefusal(name: string, now: Instant): void {
+    for (const probe of this.#probing.prober.to(name))
+      if (probe.refusals > 0 && hasRefused(this.#entryOf(probe))) this.#prove(probe, now)
+  }
+
+  /**
+   * Another instance has replied in the target's place. False if no probe went to that address, or if that instance is
+   * known to be elsewhere, in which case somebody has redirected the ping.
+   */
+  onNotMe(sequence: Sequence, { name, instance }: Life, from: Address, now: Instant): boolean {
+    const { members, settings } = this.#parts
+    const probe = this.#probing.prober.find(sequence)
+    if (probe === undefined || !sameAddress(probe.target.address, from)) return false
+    const other = members.get(name)?.shown
+    const isKnown = other?.instance === instance
+    if (isKnown && !sameAddress(other.address, from)) return false
+    // The address now belongs to that member. An unknown sender, such as an observer, could be anywhere.
+    if (probe.policy.subject === 'tombstone' && isKnown && name !== probe.target.name)
+      members.forgetFailed(probe.target.name)
+    if (settings.rules.refusals) this.#prove(probe, now)
+    return true
+  }
+
+  /** The target is not at its address. That starts a suspicion before the deadline only where no more evidence can be expected. */
+  onProvenGone(probe: Probe, now: Instant): void {
+    const entry = this.#entryOf(probe)
+    if (probe.policy.subject === 'rival') {
+      this.#end(probe)
+      this.#probing.conflict.onGone(probe, now)
+    } else if (entry?.verdict === 'suspect') accuse(this.#parts, entry, { isRefused: true, isGossiped: true }, now)
+    else if (probe.isRequested || this.#parts.members.size === 2) {
+      this.#end(probe)
+      this.#suspect(probe, now)
+    }
+  }
+
+  /** SWIM's suspicion: the result of a failed probe of a peer (S1). */
+  #suspect(probe: Probe, now: Instant): void {
+    const { sender, isolation, search, onSuspected } = this.#probing
+    const entry = this.#entryOf(probe)
+    this.#parts.counters.failedProbes++
+    if (entry?.shown === undefined || !sameAddress(entry.shown.address, probe.target.address)) return
+    // A newer claim counts as an ack (P4).
+    if (entry.claim.state === 'alive' && entry.heldSince > probe.startedAt) return
+    onNoDirectAck(entry, probe.target.address)
+    // The helper of a peer that has never acked was only a guess.
+    if (entry.listings === 0) sender.forgetHelper(entry.name)
+    const evidence = { isRefused: isProvenGone(probe), isGossiped: !isolation.hasBeenSilent(probe.startedAt) }
+    const isFirst = accuse(this.#parts, entry, evidence, now)
+    this.#recordRefusal(probe)
+    if (!isFirst) return
+    if (isolation.repliedAt > probe.startedAt) search.onSuspicion(now)
+    onSuspected(entry, probe, now)
+  }
+
+  #confirmRunning(entry: Entry, { target, startedAt }: Probe, isDirect: boolean, now: Instant): void {
+    const { memberRules, roster } = this.#parts
+    if (isDirect) onDirectAck(entry)
+    else onNoDirectAck(entry, target.address)
+    memberRules.answered(entry, now)
+    roster.onAck(entry, { address: isDirect ? target.address : undefined, askedAt: startedAt }, now)
+    if (entry.verdict === 'suspect') this.#probing.onUnrefuted(entry)
+  }
+
+  #prove(probe: Probe, now: Instant): void {
+    if (isProvenGone(probe)) return
+    this.#probing.prober.prove(probe)
+    this.onProvenGone(probe, now)
+  }
+
+  /** A single refusal is no proof, but it explains a removal. Hosts limit their ICMP errors, so there may be no second. */
+  #recordRefusal({ target, refusals }: Probe): void {
+    const suspicion = this.#parts.members.member(target)?.suspicion
+    if (refusals > 0 && suspicion !== undefined) suspicion.wasRefused = true
+  }
+
+  #end(probe: Probe): void {
+    this.#probing.prober.end(probe)
+    this.#probing.timing.onEnded(probe)
+  }
+
+  /** Undefined if the table shows another instance under that name. */
+  #entryOf({ target }: Probe): Entry | undefined {
+    const entry = this.#parts.members.get(target.name)
+    return entry?.shown?.instance === target.instance ? entry : undefined
+  }
+}
+
+/**
+ * Suspects a peer on this member's own evidence. Returns whether that begins the suspicion.
+ *
+ * A confirmation goes directly to those who may declare the failure (S3, S7). As gossip, it would be most of the
+ * traffic in a partition.
+ */
+export function accuse(
+  { memberRules, members, suspicions, settings, gossip }: AccusationParts,
+  entry: Entry,
+  { isRefused, isGossiped }: { readonly isRefused: boolean; readonly isGossiped: boolean },
+  now: Instant,
+): boolean {
+  const outcome = memberRules.suspect(entry, isRefused, now, { isTold: isGossiped })
+  if (outcome !== 'confirmed') return outcome === 'began'
+  const witnesses = witnessesOf(members, entry.claim, settings.rules.witnesses)
+  for (const name of new Set([...(entry.suspicion?.accusers ?? []), ...witnesses])) {
+    const peer = members.get(name)
+    // In a partition half of them are on the other side, and each packet takes a token from gossip.
+    if (peer?.shown !== undefined && (peer.verdict === 'alive' || !suspicions.areMany))
+      gossip.answer(peer.shown.address, entry.name, name)
+  }
+  return false
+}
