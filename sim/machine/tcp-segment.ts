@@ -1,6 +1,6 @@
 /** The format of simulated TCP segments. */
+import { crc32 } from 'node:zlib'
 import type { Address } from '../../src/protocol/types.ts'
-import { crc32 } from '../../src/wire/crc32.ts'
 
 /** Ports of TCP are other ports than those of UDP with the same numbers. On the virtual network they are counted from here. */
 export const TCP_PORTS = 65_536
@@ -40,7 +40,7 @@ export function packetOf({ flags, id, number, confirmed }: Header, bytes: Uint8A
   view.setUint32(5, number)
   view.setUint32(9, confirmed)
   packet.set(bytes, HEADER_BYTES)
-  view.setUint32(packet.length - CHECKSUM_BYTES, crc32(packet, packet.length - CHECKSUM_BYTES))
+  view.setUint32(packet.length - CHECKSUM_BYTES, crc32(packet.subarray(0, -CHECKSUM_BYTES)))
   return packet
 }
 
@@ -48,7 +48,7 @@ export function packetOf({ flags, id, number, confirmed }: Header, bytes: Uint8A
 export function headerOf(packet: Uint8Array): Header | undefined {
   if (packet.length < HEADER_BYTES + CHECKSUM_BYTES) return undefined
   const view = new DataView(packet.buffer, packet.byteOffset, packet.length)
-  if (view.getUint32(packet.length - CHECKSUM_BYTES) !== crc32(packet, packet.length - CHECKSUM_BYTES)) return undefined
+  if (view.getUint32(packet.length - CHECKSUM_BYTES) !== crc32(packet.subarray(0, -CHECKSUM_BYTES))) return undefined
   return { flags: packet[0] as number, id: view.getUint32(1), number: view.getUint32(5), confirmed: view.getUint32(9) }
 }
 

@@ -15,10 +15,10 @@
  *
  * The checksum finds accidents that UDP's own 16 bits miss. It keeps no attacker out: anyone can compute it.
  */
+import { crc32 } from 'node:zlib'
 import { createHash } from 'node:crypto'
 import type { Life } from '../protocol/types.ts'
 import { putUint16, putUint32, putUint48, uint16At, uint32At, writeId } from './bytes.ts'
-import { crc32 } from './crc32.ts'
 import { lifeAt } from './interned.ts'
 import { HEADER_BYTES, ID_BYTES } from './limits.ts'
 
@@ -57,7 +57,7 @@ export function writeHeader(datagram: Uint8Array, kind: number, tag: number, sen
 }
 
 export function writeChecksum(datagram: Uint8Array): void {
-  putUint32(datagram, CHECKSUM_AT, crc32(datagram, datagram.length))
+  putUint32(datagram, CHECKSUM_AT, crc32(datagram))
 }
 
 /** Why the first `length` bytes are no datagram for this cluster, if that shows before its seal or checksum is checked. */
@@ -85,7 +85,7 @@ export function markSealed(datagram: Uint8Array): void {
 export function hasChecksum(bytes: Uint8Array, length: number): boolean {
   const checksum = uint32At(bytes, CHECKSUM_AT)
   putUint32(bytes, CHECKSUM_AT, 0)
-  return crc32(bytes, length) === checksum
+  return crc32(bytes.subarray(0, length)) === checksum
 }
 
 /** The sender's instance: a view of the datagram's memory. */

@@ -6,7 +6,6 @@ import { saysLiving } from '../members/precedence.ts'
 import { onRetried } from '../members/reachability.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import { hashText } from '../tools/hash.ts'
-import { BatchedList } from '../tools/lists.ts'
 import { below, fraction, type Random, shuffle } from '../tools/random.ts'
 import type { Instant, Life } from '../types.ts'
 
@@ -42,7 +41,7 @@ export class Rotation<Item extends Turn> {
    * This round, those already probed first; an item removed before its turn leaves a gap. Bound: twice the most members of the
    * round.
    */
-  #round = new BatchedList<Item | undefined>()
+  #round: (Item | undefined)[] = []
   #next = 0
   /** Probes of this round so far. */
   #done = 0
@@ -65,7 +64,7 @@ export class Rotation<Item extends Turn> {
     const slot = below(this.#random, this.#done + this.#waiting + 1)
     if (slot < this.#done) return
     if (this.#round.length >= 2 * this.#size) this.#tidy()
-    this.#round.insert(this.#next + below(this.#random, this.#round.length - this.#next + 1), item)
+    this.#round.splice(this.#next + below(this.#random, this.#round.length - this.#next + 1), 0, item)
     this.#waiting++
   }
 
@@ -81,10 +80,9 @@ export class Rotation<Item extends Turn> {
     item.rotationIndex = -1
     this.#size--
     if (this.#all.length > 2 * this.#size + SPARE) this.#closeGaps()
-    const round = this.#round.items
-    const waiting = round.indexOf(item, this.#next)
+    const waiting = this.#round.indexOf(item, this.#next)
     if (waiting === -1) return
-    round[waiting] = undefined
+    this.#round[waiting] = undefined
     this.#waiting--
   }
 
@@ -93,7 +91,7 @@ export class Rotation<Item extends Turn> {
     if (this.#size === 0) return undefined
     for (;;) {
       if (this.#next >= this.#round.length) this.#beginRound()
-      const item = this.#round.items[this.#next++]
+      const item = this.#round[this.#next++]
       if (item === undefined) continue
       this.#waiting--
       this.#done++
@@ -105,13 +103,13 @@ export class Rotation<Item extends Turn> {
    * Drops those already probed, and gaps: otherwise the round would grow for as long as members come and go between two probes.
    */
   #tidy(): void {
-    this.#round = new BatchedList(this.#round.items.slice(this.#next).filter((item) => item !== undefined))
+    this.#round = this.#round.slice(this.#next).filter((item) => item !== undefined)
     this.#next = 0
   }
 
   #beginRound(): void {
     this.#closeGaps()
-    this.#round = new BatchedList(shuffle(this.#random, [...this.#all]))
+    this.#round = shuffle(this.#random, [...this.#all])
     this.#next = 0
     this.#done = 0
     this.#waiting = this.#round.length

@@ -12,7 +12,6 @@ import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
-import { BatchedList } from '../tools/lists.ts'
 import { below, fraction, type Random, shuffle } from '../tools/random.ts'
 import { type Address, addressText, type Claim, type Instant, later } from '../types.ts'
 import type { GossipQueue } from './queue.ts'
@@ -233,7 +232,7 @@ export class GossipRing {
   readonly #members: Pick<MemberTable, 'peers'>
   readonly #random: Random
   /** The members of this round; one that is gone since is skipped. Bound: the members that there were during the round. */
-  #ring = new BatchedList<Entry>()
+  #ring: Entry[] = []
   #next = 0
   /** How many peers there were at the last look. */
   #known = 0
@@ -264,11 +263,11 @@ export class GossipRing {
   #following(): Entry {
     for (;;) {
       if (this.#next >= this.#ring.length) {
-        this.#ring = new BatchedList(shuffle(this.#random, [...this.#members.peers]))
+        this.#ring = shuffle(this.#random, [...this.#members.peers])
         this.#next = 0
         this.#known = this.#members.peers.length
       }
-      const entry = this.#ring.items[this.#next++] as Entry
+      const entry = this.#ring[this.#next++] as Entry
       if (entry.verdict !== 'gone') return entry
     }
   }
@@ -281,7 +280,7 @@ export class GossipRing {
     const { peers } = this.#members
     for (let index = this.#known; index < peers.length; index++) {
       const place = this.#next + below(this.#random, this.#ring.length - this.#next + 1)
-      this.#ring.insert(place, peers[index] as Entry)
+      this.#ring.splice(place, 0, peers[index] as Entry)
     }
     this.#known = peers.length
   }
