@@ -163,7 +163,7 @@ export class Engine {
     parts.detector = new Detector(parts, randomness('timing'), now)
     parts.listServer = new ListServer(parts, now)
     parts.greetings = new Greetings(parts, now)
-    const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.ping(peer, at) : undefined)
+    const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.probeNow(peer, at) : undefined)
     const { isolation } = parts.detector
     const listed = new ListedMembers(members, parts.roster)
     this.#absences = new Absences({

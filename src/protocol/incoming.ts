@@ -180,9 +180,9 @@ export class Incoming {
     const { message, sender } = packet
     switch (message.kind) {
       case 'ping':
-        return this.#acknowledge(sender, message, from, standing, now)
+        return this.#onPing(sender, message, from, standing, now)
       case 'ack':
-        return this.#acknowledged(packet, message, from, standing, now)
+        return this.#onAck(packet, message, from, standing, now)
       case 'nack':
         return this.#expected(this.#parts.detector.results.onNack(message.sequence, now))
       case 'ping-req':
@@ -274,7 +274,7 @@ export class Incoming {
     if (service !== 'given') this.#parts.counters.ignored[service]++
   }
 
-  #acknowledge(sender: Life, message: Extract<Message, { kind: 'ping' }>, from: Address, standing: Standing, now: Instant): void {
+  #onPing(sender: Life, message: Extract<Message, { kind: 'ping' }>, from: Address, standing: Standing, now: Instant): void {
     if (message.target !== this.#self.name || message.targetInstance !== this.#self.instance) {
       this.#parts.counters.ignored.misdirected++
       // After a renewal the same process is still here, and `not-me` would count as evidence of its end.
@@ -310,7 +310,7 @@ export class Incoming {
     if (isProven || this.#parts.writer.weigh(notMe) <= allowance.bytes) this.#parts.writer.bare(from, notMe)
   }
 
-  #acknowledged(packet: Packet, message: Extract<Message, { kind: 'ack' }>, from: Address, standing: Standing, now: Instant): void {
+  #onAck(packet: Packet, message: Extract<Message, { kind: 'ack' }>, from: Address, standing: Standing, now: Instant): void {
     const answerer = message.relayed ?? packet.sender
     if (this.#parts.relays.onAck(message.sequence, answerer, now)) return
     const { departure } = this

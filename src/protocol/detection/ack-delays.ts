@@ -62,7 +62,7 @@ export class AckDelays {
   }
 
   onEnded(probe: Probe): void {
-    if (probe.phase === 'indirect' && probe.policy.subject !== 'tombstone') this.#ended.set(probe.sequence, probe)
+    if (!probe.mayEscalate && probe.policy.subject !== 'tombstone') this.#ended.set(probe.sequence, probe)
   }
 
   /** Acks that waited in the socket during a stall say nothing about the network. */

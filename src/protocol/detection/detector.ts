@@ -129,7 +129,7 @@ export class Detector {
   }
 
   /** Probes a member out of turn, even beside an open probe. Returns the number that its ack will carry. */
-  ping(entry: Entry, now: Instant): Sequence {
+  probeNow(entry: Entry, now: Instant): Sequence {
     return this.#probe('round', entry, now).sequence
   }
 
@@ -186,7 +186,7 @@ export class Detector {
     for (const probe of this.#prober.onStall(lateMs)) this.#restart(probe, now)
   }
 
-  /** SWIM's protocol period: one member is probed in turn (P1). */
+  /** SWIM's protocol period: probes the next member of the rotation (P1), or every second time the successor on the ring (P8). */
   #round(now: Instant): void {
     const { settings, rotation, members, health } = this.#parts
     members.forgetOutdated(now)
@@ -246,7 +246,7 @@ export class Detector {
     if (policy.subject === 'rival') return rival && void this.#begin(cause, rival, undefined, now, true)
     const entry = this.#parts.members.member(target)
     if (entry === undefined || this.#prober.isProbing(target.name)) return
-    if (policy.afterStall === 'requeue') this.#doubted.set(target.name, true)
+    if (policy.afterStall === 'doubt-again') this.#doubted.set(target.name, true)
     else this.#probeAfter(probe, cause, entry, now, true)
   }
 

@@ -1,16 +1,14 @@
 /**
- * What the replies to a probe, or their absence, do to the member table. A failed probe makes a suspect, never more.
- * members/suspicion.ts takes it from there.
+ * What the replies to a probe, or their absence, do to the member table. A failed probe of a peer begins or confirms a
+ * suspicion. Only `MemberRules.judgeSuspects` declares a failure.
  */
 import type { Counters } from '../counters.ts'
-import type { Gossip } from '../gossip/gossip.ts'
 import { type Ack, onDirectAck, onNoDirectAck } from '../members/reachability.ts'
-import type { MemberRules } from '../members/rules.ts'
-import { hasRefused, type Suspicions } from '../members/suspicion.ts'
-import type { Entry, MemberTable } from '../members/table.ts'
+import { hasRefused } from '../members/suspicion.ts'
+import type { Entry } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
-import type { Settings } from '../settings/settings.ts'
 import { type Address, type Instant, type Life, sameAddress, type Sequence } from '../types.ts'
+import { type AccusationParts, suspectAndTell } from './accusation.ts'
 import type { Isolation } from './isolation.ts'
 import type { LocalHealth } from './local-health.ts'
 import type { NameConflict } from './name-conflict.ts'
@@ -18,15 +16,6 @@ import type { ProbeSender } from './probe-sender.ts'
 import type { ProbeTiming } from './probe-timing.ts'
 import { isProvenGone, isTarget, type Probe, type Prober } from './prober.ts'
 import type { Search } from './search.ts'
-import { witnessesOf } from './targets.ts'
-
-export interface AccusationParts {
-  readonly settings: Settings
-  readonly members: MemberTable
-  readonly memberRules: MemberRules
-  readonly suspicions: Suspicions
-  readonly gossip: Pick<Gossip, 'answer'>
-}
 
 export interface ProbeResultsParts extends AccusationParts {
   readonly roster: { onAck(entry: Entry, ack: Ack, now: Instant): void }
@@ -146,7 +135,7 @@ export class ProbeResults {
     if (probe.policy.subject === 'rival') {
       this.#end(probe)
       this.#probing.conflict.onGone(probe, now)
-    } else if (entry?.verdict === 'suspect') accuse(this.#parts, entry, { isRefused: true, isGossiped: true }, now)
+    } else if (entry?.verdict === 'suspect') suspectAndTell(this.#parts, entry, { isRefused: true, isTold: true }, now)
     else if (probe.isRequested || this.#parts.members.size === 2) {
       this.#end(probe)
       this.#suspect(probe, now)
@@ -164,8 +153,8 @@ export class ProbeResults {
     onNoDirectAck(entry, probe.target.address)
     // The helper of a peer that has never acked was only a guess.
     if (entry.listings === 0) sender.forgetHelper(entry.name)
-    const evidence = { isRefused: isProvenGone(probe), isGossiped: !isolation.hasBeenSilent(probe.startedAt) }
-    const isFirst = accuse(this.#parts, entry, evidence, now)
+    const evidence = { isRefused: isProvenGone(probe), isTold: !isolation.hasBeenSilent(probe.startedAt) }
+    const isFirst = suspectAndTell(this.#parts, entry, evidence, now)
     this.#recordRefusal(probe)
     if (!isFirst) return
     if (isolation.repliedAt > probe.startedAt) search.onSuspicion(now)
@@ -203,28 +192,4 @@ export class ProbeResults {
     const entry = this.#parts.members.get(target.name)
     return entry?.shown?.instance === target.instance ? entry : undefined
   }
-}
-
-/**
- * Suspects a peer on this member's own evidence. Returns whether that begins the suspicion.
- *
- * A confirmation goes directly to those who may declare the failure (S3, S7). As gossip, it would be most of the
- * traffic in a partition.
- */
-export function accuse(
-  { memberRules, members, suspicions, settings, gossip }: AccusationParts,
-  entry: Entry,
-  { isRefused, isGossiped }: { readonly isRefused: boolean; readonly isGossiped: boolean },
-  now: Instant,
-): boolean {
-  const outcome = memberRules.suspect(entry, isRefused, now, { isTold: isGossiped })
-  if (outcome !== 'confirmed') return outcome === 'began'
-  const witnesses = witnessesOf(members, entry.claim, settings.rules.witnesses)
-  for (const name of new Set([...(entry.suspicion?.accusers ?? []), ...witnesses])) {
-    const peer = members.get(name)
-    // In a partition half of them are on the other side, and each packet takes a token from gossip.
-    if (peer?.shown !== undefined && (peer.verdict === 'alive' || !suspicions.areMany))
-      gossip.answer(peer.shown.address, entry.name, name)
-  }
-  return false
 }

@@ -83,7 +83,7 @@ export class ProbeSender {
     const { name: target, instance: targetInstance, address } = probe.target
     const isSuspect = members.get(target)?.verdict === 'suspect'
     // Its witnesses together could overwhelm a suspect that is only slow.
-    const isSpared = isSuspect && replyTimes.mayBurySuspect
+    const isSpared = isSuspect && replyTimes.suspectMayBeBehind
     if (!isSpared || probe.pingedAt < now) this.ping(probe, now)
     // Its first accuser has used all helpers, and each witness adds other paths.
     const isOneEnough = isSpared || (isSuspect && suspicions.areMany)

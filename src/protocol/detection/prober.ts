@@ -49,8 +49,8 @@ interface OpenProbe {
   readonly isRepeat: boolean
   /** The service waits for the result. It has seen a failure too, so proof by refusals counts before the deadline. */
   isRequested: boolean
-  /** A probe that does not escalate starts as `indirect`, with no step left to take. */
-  phase: 'direct' | 'indirect'
+  /** It is `direct`, and its policy lets it turn `indirect`. */
+  mayEscalate: boolean
   readonly startedAt: Instant
   /** When the latest ping left, from any socket. */
   pingedAt: Instant
@@ -93,7 +93,7 @@ export class Prober {
       sequence,
       isRepeat,
       isRequested: policy.isRequested,
-      phase: policy.escalates ? 'direct' : 'indirect',
+      mayEscalate: policy.escalates,
       startedAt: now,
       pingedAt: now,
       overdueAt: later(now, timing.overdueMs),
@@ -131,8 +131,8 @@ export class Prober {
   /** The next step or deadline of any probe; infinite if there is none. */
   earliest(): Instant {
     let earliest = Infinity
-    for (const { phase, overdueAt, lastPingAt, deadline, connectedPingAt = Infinity } of this.#open)
-      earliest = Math.min(earliest, connectedPingAt, phase === 'direct' ? overdueAt : (lastPingAt ?? deadline))
+    for (const { mayEscalate, overdueAt, lastPingAt, deadline, connectedPingAt = Infinity } of this.#open)
+      earliest = Math.min(earliest, connectedPingAt, mayEscalate ? overdueAt : (lastPingAt ?? deadline))
     return earliest as Instant
   }
 
@@ -141,8 +141,8 @@ export class Prober {
     if (this.earliest() > now) return NONE
     const steps: Step[] = []
     for (const probe of this.#open) {
-      if (probe.phase === 'direct' && now >= probe.overdueAt) {
-        probe.phase = 'indirect'
+      if (probe.mayEscalate && now >= probe.overdueAt) {
+        probe.mayEscalate = false
         steps.push({ kind: 'escalate', probe })
       }
       if (now >= (probe.lastPingAt ?? Infinity)) {
@@ -199,8 +199,8 @@ export class Prober {
     if (++probe.refusals < REFUSALS_FOR_PROOF) probe.connectedPingAt = later(now, REFUSAL_PAUSE_MS)
     if (isConfirmed) this.prove(probe)
     if (isProvenGone(probe)) return 'proven'
-    if (probe.phase === 'indirect' || probe.policy.subject === 'rival') return 'wait'
-    probe.phase = 'indirect'
+    if (!probe.mayEscalate || probe.policy.subject === 'rival') return 'wait'
+    probe.mayEscalate = false
     return 'ask-helpers'
   }
 

@@ -265,7 +265,7 @@ export class ProofOfLife {
       unproven.credit -= price
       const isFirst = unproven.asked++ === 0
       if (isFirst) unproven.askedAt = now
-      else unproven.waitMs *= replyTimes.mayBuryNewcomer ? BURIED_LONGER_BY : LONGER_BY
+      else unproven.waitMs *= replyTimes.newcomerMayBeBehind ? BURIED_LONGER_BY : LONGER_BY
       unproven.waitMs = Math.max(replyTimes.newcomerMs, Math.min(unproven.waitMs, PATIENCE * settings.requestTimeoutMs))
       unproven.askAt = later(now, unproven.waitMs)
       writer.limited(claim.address, questionTo(claim, isFirst ? sequence : retryOf(sequence), members.digest(now)))

@@ -16,7 +16,7 @@ import { accusedOf, type PacketWriter } from '../packet-writer.ts'
 import type { Task } from '../schedule.ts'
 import { Deadlines } from '../tools/deadlines.ts'
 import { type Address, type Claim, type Instant, later, type Life, type Message, type Sequence } from '../types.ts'
-import { type AccusationParts, accuse } from './probe-results.ts'
+import { type AccusationParts, suspectAndTell } from './accusation.ts'
 import type { ReplyTimes } from './reply-times.ts'
 import type { Sequences } from './sequences.ts'
 
@@ -98,7 +98,7 @@ export class Relays implements Task {
     this.#end(sequence)
     this.#nack(relay)
     const entry = this.#parts.members.member(relay.target)
-    if (entry !== undefined) accuse(this.#parts, entry, { isRefused: true, isGossiped: true }, now)
+    if (entry !== undefined) suspectAndTell(this.#parts, entry, { isRefused: true, isTold: true }, now)
     return true
   }
 
@@ -119,7 +119,7 @@ export class Relays implements Task {
     if (!isVerified) return writer.limited(address, ping)
     writer.withGossip(address, ping, now, entry)
     // The witnesses of a suspect try its port themselves.
-    if (entry.verdict === 'suspect' && replyTimes.mayBurySuspect) return
+    if (entry.verdict === 'suspect' && replyTimes.suspectMayBeBehind) return
     if (settings.rules.refusals && budget.take('retry', now)) writer.sendConnected(address, ping, sequence, accusedOf(entry))
   }
 

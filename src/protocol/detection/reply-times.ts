@@ -59,12 +59,12 @@ export class ReplyTimes {
   }
 
   /** Whether a suspect is more likely behind than unreachable: CPU is short, and no acks are lost. */
-  get mayBurySuspect(): boolean {
+  get suspectMayBeBehind(): boolean {
     return this.#parts.budget.graceMs > 0 && !this.#isLossy
   }
 
   /** Whether a silent newcomer is more likely behind than unlucky: many validate it, acks take time, and none are lost. */
-  get mayBuryNewcomer(): boolean {
+  get newcomerMayBeBehind(): boolean {
     return this.#parts.members.size >= CROWD && this.newcomerMs >= CROWD * COLD_ACK_MS && !this.#isLossy
   }
 

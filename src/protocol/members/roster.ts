@@ -85,7 +85,7 @@ export interface RosterParts {
   readonly settings: Settings
   readonly members: MemberTable
   readonly memberRules: Pick<MemberRules, 'self' | 'observes'>
-  readonly detector: Pick<Detector, 'ping'>
+  readonly detector: Pick<Detector, 'probeNow'>
   readonly sequences: Sequences
   readonly writer: PacketWriter
   readonly budget: Budget
@@ -238,7 +238,7 @@ export class Roster {
       budget.charge('validation', now)
       // The peer may have moved, and an ack must be recent to displace another.
       if (withheld.attempts > PLAIN_PINGS) withheld.ping = undefined
-      if (isProbe(withheld.attempts)) detector.ping(entry, now)
+      if (isProbe(withheld.attempts)) detector.probeNow(entry, now)
       else if (withheld.attempts < PLAIN_PINGS || withheld.ackedAt === undefined) this.#ping(entry, withheld, now)
       // Plain pings that would follow before an ack can be expected are skipped.
       const { newcomerMs } = replyTimes

@@ -29,7 +29,7 @@ const ROWS = [
 it('Every cause has a row below', () => expect(ROWS.map(([cause]) => cause)).toEqual(Object.keys(PROBE_POLICIES)))
 
 describe.each(ROWS)('A probe with the cause %s', (cause, steps, afterRefusal, afterStall, isProbing, isRequested) => {
-  it(`P3 takes the steps [${steps}] when its ack is overdue, once`, () => {
+  it('P3 takes its steps when the ack is overdue, once', () => {
     const { prober, stepsAt } = begun(cause)
     expect(prober.earliest()).toBe(steps.length > 0 ? 600 : 1100)
     expect([599.9, 600, 601].map(stepsAt)).toEqual([[], steps, []])
@@ -41,21 +41,21 @@ describe.each(ROWS)('A probe with the cause %s', (cause, steps, afterRefusal, af
     expect([prober.expired(1099.9), prober.expired(1100)]).toEqual([[], [probe]])
   })
 
-  it(`S8 says "${afterRefusal}" at a first refusal, and is proven by a second`, () => {
+  it('S8 reacts to a first refusal, and is proven by a second', () => {
     const { prober, probe, stepsAt } = begun(cause)
     expect([prober.onRefusal(probe, false, 150), isProvenGone(probe)]).toEqual([afterRefusal, false])
     expect([stepsAt(349.9), stepsAt(350)]).toEqual([[], ['connected-ping']])
     expect([prober.onRefusal(probe, false, 351), isProvenGone(probe)]).toEqual(['proven', true])
   })
 
-  it(`W2 is ${afterStall} by a stall, and extended as a repeat`, () => {
+  it('W2 is ended or extended by a stall, and always extended as a repeat', () => {
     const [first, repeat] = [begun(cause), begun(cause, { isRepeat: true })]
     const expected = afterStall === 'ended' ? [[first.probe], 0, 1100] : [[], 1, 1400]
     expect([first.prober.onStall(300), first.prober.size, first.probe.deadline]).toEqual(expected)
     expect([repeat.prober.onStall(300), repeat.probe.deadline]).toEqual([[], 1400])
   })
 
-  it(`counts as a probe of that name: ${isProbing}; is requested: ${isRequested}`, () => {
+  it('counts as a probe of that name unless it is of a rival, and is requested only by the service', () => {
     const { prober, probe } = begun(cause)
     expect([prober.isProbing('b'), prober.isProbing('c'), probe.isRequested]).toEqual([isProbing, false, isRequested])
   })
