@@ -45,13 +45,13 @@ interface Part {
   readonly text: string
 }
 
-/** What an interface or a class has, in its order, each with its comment; without the constructor and what is internal or deprecated. */
+/** What an interface or a class has, in its order, each with its comment; without the constructor, overloads that only type a bound method, and what is internal or deprecated. */
 function partsOf(type: string): readonly Part[] {
   const body = declaration(type, new RegExp(String.raw`^export (?:interface|class) ${type}\b[^]*?\n\}`, 'm'))
   const parts = body.matchAll(/^ {2}\/\*\*((?:(?!\*\/)[^])*)\*\/\s+(?:readonly |async )?(get )?(\w+\b(?! #)|\[[\w.]+\])(.*)/gm)
   return [...parts].filter(([, comment = '']) => !/@internal|@deprecated/.test(comment))
     .map(([, comment = '', getter, name = '', rest = '']) => ({ name, parameters: getter === undefined ? parametersIn(rest) : '', text: plain(comment, type) }))
-    .filter(({ name }) => name !== 'constructor')
+    .filter(({ name, parameters }) => name !== 'constructor' && !parameters.startsWith('(this,'))
 }
 
 /** Brackets with no others in them. */
