@@ -161,7 +161,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** The simulator from top to bottom. Each part may import only the parts after it. */
 const SIM_ORDER = [
-  'index.ts', 'arbitraries.ts', 'cli', 'node', 'search', 'play', 'simulation', 'report', 'scenario', 'service', 'process',
+  'arbitraries.ts', 'index.ts', 'cli', 'node', 'search', 'play', 'simulation', 'report', 'scenario', 'service', 'process',
   'checks', 'network', 'machine', 'kernel',
 ]
 

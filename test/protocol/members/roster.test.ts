@@ -10,7 +10,7 @@ function setUp() {
   const parts = tables()
   const { members, memberRules, outbox } = parts
   const [probedAt, removals] = [[], []]
-  const detector = { ping: (_entry, now) => probedAt.push(now) }
+  const detector = { probeNow: (_entry, now) => probedAt.push(now) }
   const layers = { beforeRemoval: ({ reason }) => removals.push(reason) }
   const roster = new Roster({ ...parts, detector, layers })
   parts.roster.tell = (...event) => roster.tell(...event)
