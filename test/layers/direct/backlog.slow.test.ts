@@ -89,7 +89,7 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
 
   it('does not run for requests that alternate with publishes', async () => {
     const { caller, publish } = await start({ options })
-    const calls = []
+    const calls: Promise<unknown>[] = []
     for (const _ of range(100)) await sim.settle(publish(1).then(() => calls.push(caller.ask('m1', 'count'))))
     expect(await sim.settle(Promise.all(calls))).toEqual(range(100).map((index) => index + 1))
   })
