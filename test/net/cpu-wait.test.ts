@@ -38,6 +38,8 @@ describe('O1 The wait for a CPU in a delay of 130 ms', () => {
     vi.doMock('node:fs', () => ({ readFileSync: undefined }))
     const meter = (await import('../../src/net/cpu-wait.ts')).cpuWaitMeter()
     vi.doUnmock('node:fs')
+    // Test files share a module cache, which now holds modules that are bound to the mock.
+    vi.resetModules()
     const usage = vi.spyOn(process, 'resourceUsage').mockReturnValue(process.resourceUsage())
     meter(130)
     Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 130)
