@@ -720,7 +720,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   }
 
   /** Bound, it may serve as any callback, and then ignores its argument. `this: never` keeps calls from using this signature. */
-  converged(this: never, ignored?: unknown): boolean
+  converged(this: never, ignored?: any): boolean
   /**
    * Whether every running host sees exactly the running hosts: all alive, in their present lives, with their present addresses
    * and metadata. Hosts that only observe must see the others so too, and nobody sees them. False before the first run.
