@@ -13,7 +13,7 @@
 import { isPlainObject } from '../../src/input/realm.ts'
 import { isIPv6 } from 'node:net'
 import type { Cluster } from '../../src/cluster/cluster.ts'
-import type { CallOrStub } from '../../src/input/normalize.ts'
+import type { CallOrStub, StubArgument } from '../../src/input/normalize.ts'
 import type { FormerMember } from '../../src/protocol/members/former.ts'
 import type { Surroundings } from '../../src/surroundings.ts'
 import type { TestedCluster } from '../service/host.ts'
@@ -720,7 +720,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   }
 
   /** Bound, it may serve as any callback, and then ignores its argument. `this: never` keeps calls from using this signature. */
-  converged(this: never, ignored?: any): boolean
+  converged(this: never, ignored?: StubArgument): boolean
   /**
    * Whether every running host sees exactly the running hosts: all alive, in their present lives, with their present addresses
    * and metadata. Hosts that only observe must see the others so too, and nobody sees them. False before the first run.

@@ -30,6 +30,10 @@ export type CallOrStub<Use extends string, Call, Stub> = Use extends unknown
     : Call
   : never
 
+/** An argument that a callback may get as anything, and that a typed stub still reads as the method's options. */
+// oxlint-disable-next-line typescript/no-explicit-any -- with `unknown`, such a stub does not compile
+export type StubArgument = any
+
 /**
  * The options of a method. A call may give {@link WithText}. A stub may treat each number, boolean or word as such or as
  * text, and sees a list as a list unless it tests for text.
