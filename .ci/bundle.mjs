@@ -3,6 +3,7 @@
 // simulator, the commands and the adapter share the library's one copy of each class, whichever path they import.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
+import { brotliCompressSync, constants } from 'node:zlib'
 import { rolldown } from 'rolldown'
 
 const BUILT = resolve('dist/src')
@@ -30,14 +31,23 @@ async function embedThread() {
   rmSync(`${THREAD_ENTRY}.map`)
 }
 
-/** @param {string} script */
+/**
+ * Compressed, because every import parses this module and few start a thread.
+ * @param {string} script
+ */
 function entryModule(script) {
-  // One wide character would make V8 store the whole file with two bytes for each.
-  const literal = JSON.stringify(script).replace(
-    /[^ -~]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  )
-  return `export const THREAD_ENTRY = ${literal}\n`
+  const packed = brotliCompressSync(script, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } }).toString('base64')
+  return `import { brotliDecompressSync } from 'node:zlib'
+export const threadEntry = () => brotliDecompressSync(Buffer.from('${packed}', 'base64')).toString()
+`
+}
+
+/**
+ * One wide character would make V8 store the whole source with two bytes for each. They occur only in strings and comments.
+ * @param {string} code
+ */
+function ascii(code) {
+  return code.replace(/[^\0-~]/g, (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`)
 }
 
 /** @param {string[]} paths */
@@ -76,7 +86,8 @@ async function mergeLibrary() {
   await build.close()
 
   for (const path of paths) rmSync(`${path}.map`)
-  for (const { fileName, code, source } of output) writeFileSync(join(BUILT, fileName), code ?? source)
+  for (const { fileName, code, source } of output)
+    writeFileSync(join(BUILT, fileName), code === undefined ? source : ascii(code))
 }
 
 /** @param {string} path */

@@ -1,5 +1,4 @@
 /** Tells a timer that was late for lack of CPU from one that the service's own code, or a pause, held up. */
-import { performance } from 'node:perf_hooks'
 import { readSystemFile } from './permissions.ts'
 
 /** Totals since the thread began. */

@@ -21,6 +21,11 @@ export function canonicalIp(text: string): string | undefined {
   return zone !== undefined && isLinkLocal(canonical) ? `${canonical}%${zone}` : unmapped(canonical)
 }
 
+/** For an IP address. `isIPv6` would compile a regular expression, which takes milliseconds of every start. */
+export function socketType(address: string): 'udp4' | 'udp6' {
+  return address.includes(':') ? 'udp6' : 'udp4'
+}
+
 /** The IPv4 address inside an IPv4-mapped one; any other address as it is. Expects the spelling that the system uses. */
 export function unmapped(address: string): string {
   if (!address.startsWith(MAPPED_PREFIX)) return address

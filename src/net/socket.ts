@@ -6,11 +6,10 @@
  * told if nothing listens at its destination.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
-import { isIPv6 } from 'node:net'
 import type { Address, Message } from '../protocol/types.ts'
 import { type BindOptions, CONNECTED_SEND_MS, CONNECTED_SENDS_LIMIT, type Transport, type TransportHandlers } from '../surroundings.ts'
 import { defaultsToIpv6Only } from './dual-stack.ts'
-import { canonicalIp, mapped, takeAsIs, unmapped } from './ip.ts'
+import { canonicalIp, mapped, socketType, takeAsIs, unmapped } from './ip.ts'
 import { Paths } from './paths.ts'
 import { closeSocket, isBlocked, SpareSockets } from './spare-sockets.ts'
 
@@ -38,7 +37,7 @@ export async function bindSocket(options: BindOptions, handlers: TransportHandle
   const host = canonicalIp(options.host) ?? options.host
   const ipv6Only = host === '::' && (await defaultsToIpv6Only())
   return new Promise((resolve, reject) => {
-    const socket = createSocket({ type: isIPv6(host) ? 'udp6' : 'udp4', lookup: takeAsIs })
+    const socket = createSocket({ type: socketType(host), lookup: takeAsIs })
     // Only the error event reports a taken port: the callback of `bind` is called on success only.
     const refused = (cause: unknown): void => {
       closeSocket(socket)
@@ -333,7 +332,7 @@ export class ConnectedSend {
     this.#timer = setTimeout(() => setImmediate(() => this.end()), CONNECTED_SEND_MS.most)
     if (unref) this.#timer.unref()
     this.#open = () => {
-      const socket = (this.#socket = createSocket({ type: isIPv6(from) ? 'udp6' : 'udp4', lookup: takeAsIs }))
+      const socket = (this.#socket = createSocket({ type: socketType(from), lookup: takeAsIs }))
       const sent = (cause: Error | null): void => {
         if (cause !== null) this.#failed(cause)
       }

@@ -3,8 +3,7 @@
  * buffer and starts its own NAT flows. Peers accept them as they accept a member behind address translation.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
-import { isIPv6 } from 'node:net'
-import { takeAsIs } from './ip.ts'
+import { socketType, takeAsIs } from './ip.ts'
 
 /** With Linux's default `wmem_max`, this many send buffers hold about 4,400 full datagrams. */
 export const SPARE_SOCKETS_LIMIT = 24
@@ -91,7 +90,7 @@ export class SpareSockets {
   #bind(): Socket | undefined {
     let socket: Socket
     try {
-      socket = createSocket({ type: isIPv6(this.#host) ? 'udp6' : 'udp4', lookup: takeAsIs })
+      socket = createSocket({ type: socketType(this.#host), lookup: takeAsIs })
     } catch {
       return undefined
     }

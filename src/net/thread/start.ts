@@ -3,7 +3,7 @@ import type { MessagePort, WorkerOptions } from 'node:worker_threads'
 import type { Batch, Query, ServiceHandlers, ServiceLink, ThreadSetup, ToHost } from '../../thread/link.ts'
 import { type LookupSlot, releaseSlot, shareSlot } from '../lookup-slot.ts'
 import { isGranted } from '../permissions.ts'
-import { THREAD_ENTRY } from './entry.ts'
+import { threadEntry } from './entry.ts'
 import { type PipeMemory, pipeMemory, PipeReader, PipeWriter } from './pipe.ts'
 
 export type ToWorker = ToHost | { readonly type: 'query'; readonly query: Query }
@@ -29,7 +29,7 @@ const INHERITED_FLAGS = /^--(?:preserve-symlinks$|dns-result-order=|no-addons$|e
 export function startThread(
   setup: ThreadSetup,
   handlers: ServiceHandlers,
-  entry: URL | string = THREAD_ENTRY,
+  entry: URL | string = threadEntry(),
 ): ServiceLink {
   const { MessageChannel, receiveMessageOnPort, Worker } = process.getBuiltinModule('node:worker_threads')
   const { port1: port, port2: farPort } = new MessageChannel()
