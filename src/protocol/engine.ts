@@ -29,15 +29,15 @@ import { Rotation } from './detection/targets.ts'
 import { WakeUp } from './detection/wake-up.ts'
 import { Departure, tellEnd } from './gossip/departure.ts'
 import { Gossip, type GossipParts } from './gossip/gossip.ts'
+import { Introductions, type NewList } from './gossip/introductions.ts'
 import { GossipQueue } from './gossip/queue.ts'
 import { Incoming, type IncomingParts } from './incoming.ts'
 import type { Backpressure, JoinRefusal, LayerDefinition, PathLimits } from './layer.ts'
 import { Layers } from './layers.ts'
 import { Greetings, type GreetingParts } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
-import type { Findings, Occasion, Source } from './lists/session.ts'
+import { bytesOf, type Findings, type Occasion, type Source } from './lists/session.ts'
 import { type FormerMember, rememberFormer } from './members/former.ts'
-import { Healing } from './members/healing.ts'
 import { saysLiving } from './members/precedence.ts'
 import { ListedMembers, returnsOf, Roster } from './members/roster.ts'
 import { MemberRules, type MemberRulesParts } from './members/rules.ts'
@@ -52,7 +52,7 @@ import { type ServiceState, ServiceStatus } from './service-state.ts'
 import type { Settings } from './settings/settings.ts'
 import { hexDigits, type Randomness, sample } from './tools/random.ts'
 import {
-  type Address, type Claim, type Codec, type Cookies, type Instance, type Instant, later, type Packet, saysBusy, saysEnded, saysHung,
+  type Address, AMPLIFICATION, type Claim, type Codec, type Cookies, type Instance, type Instant, later, type Packet, saysBusy, saysEnded, saysHung,
   type Sequence, type Update,
 } from './types.ts'
 
@@ -98,6 +98,7 @@ interface Parts extends MemberRulesParts, PacketWriterParts, GossipParts, Detect
   readonly memberRules: MemberRules
   readonly roster: Roster
   readonly gossip: Gossip
+  readonly introductions: Introductions
   readonly service: ServiceStatus
 }
 
@@ -122,6 +123,8 @@ export class Engine {
   #settlesForNow = false
   #allSeedsKnown = false
   #toldJoined = false
+  /** Until this member has introduced itself to the peers on it. */
+  #firstList: NewList | undefined
   /** Who sent the first list, and until when `joined` waits for it to be listed. Undefined once that is told. */
   #firstSource: { readonly claim: Claim; readonly awaitedUntil: Instant } | undefined
 
@@ -139,7 +142,6 @@ export class Engine {
       settings, codec, cookies, observes, accepts, watch, waitsForNameUntil, outbox, queue, members,
       counters: newCounters(),
       suspicions: new Suspicions(settings, members),
-      healing: new Healing(members, settings),
       health: new LocalHealth(settings.rules, watch),
       budget: new Budget(settings, now),
       reach: new Reach(settings),
@@ -153,6 +155,7 @@ export class Engine {
       announce: this.#announceTo.bind(this),
     } as { -readonly [Name in keyof Parts]: Parts[Name] }
     parts.replyTimes = new ReplyTimes(parts)
+    parts.introductions = new Introductions(parts)
     parts.roster = new Roster(parts)
     parts.memberRules = new MemberRules(parts, options.self, now)
     parts.service = new ServiceStatus(parts, now)
@@ -185,7 +188,7 @@ export class Engine {
 
   /** Registers everything that has deadlines. Returns the tasks that stop when this member leaves. */
   #scheduleTasks(): readonly Task[] {
-    const { relays, gossip, layers, proofs, roster, greetings, detector, suspicions, service } = this.#parts
+    const { relays, gossip, layers, proofs, roster, greetings, detector, suspicions, service, introductions } = this.#parts
     const blockage: Task = { duties: (now) => this.#noticeBlockage(now), earliest: () => undefined }
     const detection: Task = {
       duties: (now) => {
@@ -198,10 +201,11 @@ export class Engine {
     this.#schedule.add(service)
     for (const task of [gossip, this.#absences, ...layers.tasks]) this.#schedule.addSender(task)
     this.#schedule.add(proofs)
+    this.#schedule.addSender(introductions)
     this.#schedule.add(blockage)
     this.#schedule.addSender(greetings)
     this.#schedule.addSender(detection, this.#detecting)
-    return [service, proofs, blockage, greetings, detection]
+    return [service, proofs, introductions, blockage, greetings, detection]
   }
 
   get self(): Claim {
@@ -550,6 +554,8 @@ export class Engine {
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)
     this.#settleAlone(now)
+    // Introductions need not wait for a timer, which is late where CPU is scarce.
+    this.#parts.introductions.duties(now)
     this.#tellJoined(now)
   }
 
@@ -598,6 +604,7 @@ export class Engine {
       if (cause === 'last') this.#parts.detector.probeLast(entry, now)
       else this.#parts.detector.probeAsWitness(entry, now)
     }
+    this.#parts.introductions.judge(due, now)
     this.#detecting.worked(before)
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)
@@ -607,7 +614,7 @@ export class Engine {
   /** Whether {@link Engine.judge} would have anything to judge: only then must the driver read its socket empty. */
   hasVerdictsDue(now: Instant): boolean {
     if (!this.#isActive || this.#detecting.holds) return false
-    return this.#parts.detector.hasVerdictsDue(now) || this.#parts.suspicions.hasDue(now)
+    return this.#parts.detector.hasVerdictsDue(now) || this.#parts.suspicions.hasDue(now) || this.#parts.introductions.hasVerdictsDue(now)
   }
 
   /** When to be woken next; an input that comes later than this counts as late. */
@@ -633,12 +640,16 @@ export class Engine {
    */
   #listed(findings: Findings, source: Source, occasion: Occasion, now: Instant): void {
     const mends = occasion === 'repair'
-    this.#incoming.list(findings, source, { passOn: mends, teaches: mends && !this.#parts.greetings.isBack(now) }, now)
+    this.#incoming.list(findings, source, { passOn: mends, teaches: mends && !this.#parts.greetings.isBack(now) && !this.#parts.introductions.isActive }, now)
     const living = findings.updates.filter(({ claim }) => saysLiving(claim))
     if (occasion === 'return') this.#parts.memberRules.suspectAllBut(new Set(living.map(({ claim }) => claim.name)), now)
     if (occasion !== 'join') return
     const claim = living.find((update) => update.claim.name === source.name)?.claim
     if (claim !== undefined && !this.#toldJoined) this.#firstSource = { claim, awaitedUntil: later(now, this.#parts.settings.requestTimeoutMs) }
+    // A source that advertises another address is being validated there, which takes one share of the list's bytes.
+    const unvalidated = living.filter((update) => update.claim === claim && this.#parts.members.get(source.name) === undefined)
+    const credit = (AMPLIFICATION - unvalidated.length) * bytesOf(living, this.#parts.codec)
+    this.#firstList = { source: source.address, roundTripMs: source.roundTripMs, unvalidated, credit }
     if (!this.joined) this.#parts.roster.trust(living.map(({ claim }) => claim), now)
     this.#settleName(now)
   }
@@ -666,14 +677,18 @@ export class Engine {
   #settleName(now: Instant): void {
     this.#settlesName = this.#parts.detector.conflict.isOpen
     if (this.#settlesName || this.joined) return
-    this.#announceSelf(now)
-    this.#parts.greetings.markJoined(now)
+    const { introductions, greetings } = this.#parts
+    const list = introductions.isPossible ? this.#firstList : undefined
+    this.#announceSelf(now, list !== undefined)
+    greetings.markJoined(now)
+    if (list !== undefined) introductions.onJoin(list, now)
+    this.#firstList = undefined
     this.#tellJoined(now)
   }
 
-  #announceSelf(now: Instant): void {
+  #announceSelf(now: Instant, isIntroduced = false): void {
     if (this.#parts.memberRules.announced) return
-    this.#parts.memberRules.announceSelf(now)
+    this.#parts.memberRules.announceSelf(now, isIntroduced)
     this.#parts.reach.told(now)
     this.#tellAnnounced()
   }
@@ -688,7 +703,7 @@ export class Engine {
    * peer that has just restarted, until it has shown that the address is no longer its predecessor's.
    */
   #tellJoined(now: Instant): void {
-    if (this.#toldJoined || !this.joined || !this.isReached) return
+    if (this.#toldJoined || !this.joined || !this.isReached || this.#parts.introductions.delaysStart(now)) return
     const isIncomplete = this.#unvalidatedSeed !== undefined || this.#parts.roster.awaitsAck
     if (isIncomplete && now < (this.#firstSource?.awaitedUntil ?? now)) return
     this.#firstSource = undefined

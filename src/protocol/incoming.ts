@@ -12,32 +12,29 @@
  * from a partition on a member's word: members/admission.ts decides.
  */
 import { areCopies, claimOfCopy } from './copies.ts'
-import type { Counters } from './counters.ts'
-import type { Detector } from './detection/detector.ts'
-import type { Allowance, Proof, ProofOfLife } from './detection/proof-of-life.ts'
-import type { Reach } from './detection/reach.ts'
+import { type Allowance, promptMs, type Proof } from './detection/proof-of-life.ts'
 import type { Relays } from './detection/relays.ts'
 import { withSample } from './detection/round-trip.ts'
 import { isWitness } from './detection/targets.ts'
 import type { Departure } from './gossip/departure.ts'
-import type { Gossip } from './gossip/gossip.ts'
+import type { Recipient } from './gossip/introduction-run.ts'
+import { isIntroduction, missesPeers } from './gossip/introduction.ts'
 import type { Layers } from './layers.ts'
-import type { Greetings } from './lists/greetings.ts'
 import type { ListServer, Service } from './lists/list-server.ts'
-import type { Findings, Source } from './lists/session.ts'
+import { bytesOf, type Findings, type Source } from './lists/session.ts'
 import { Admission, type ListOrigin } from './members/admission.ts'
 import { saysLiving } from './members/precedence.ts'
 import { type Ack, onDirectAck } from './members/reachability.ts'
-import { asksForPlainAck, type Roster } from './members/roster.ts'
-import { lacksOnlyAnswer, type MemberRules, type Reception } from './members/rules.ts'
-import type { Entry, MemberTable, StateWatch } from './members/table.ts'
+import type { Roster } from './members/roster.ts'
+import { type Forwarding, isRoutine, lacksOnlyAnswer, type Reception } from './members/rules.ts'
+import type { Entry, StateWatch } from './members/table.ts'
 import type { Outbox } from './outbox.ts'
-import type { PacketWriter } from './packet-writer.ts'
+import { type AckMessage, Responder, type ResponderParts, type Standing } from './responder.ts'
 import { lingerMs } from './settings/formulas.ts'
 import type { Settings } from './settings/settings.ts'
 import { fraction, type Random } from './tools/random.ts'
 import {
-  type Address, type Claim, type Codec, type Instant, type Life, type Message, type Nonce, type Packet, sameAddress, saysEnded, type Sequence, type Update,
+  type Address, AMPLIFICATION, type Claim, type Instant, type Life, type Message, type Nonce, type Packet, sameAddress, saysEnded, type Update,
 } from './types.ts'
 
 /** If one list brings more records than this, they are not gossiped on: the others have lists too. */
@@ -46,25 +43,12 @@ export const PASSED_ON_LIMIT = 32
 /** Milliseconds for which a member that has exited is still heard, from its notice or its latest datagram. One that leaves may linger. */
 export const LAST_WORDS_MS = 1000
 
-/** A stranger is sent at most this many times the bytes that it sent. */
-export const AMPLIFICATION = 3
-
-export interface IncomingParts {
+export interface IncomingParts extends ResponderParts {
   readonly settings: Settings
-  readonly codec: Codec
-  readonly members: MemberTable
-  readonly memberRules: MemberRules
   readonly roster: Roster
-  readonly detector: Detector
-  readonly proofs: ProofOfLife
-  readonly reach: Reach
   readonly relays: Relays
-  readonly gossip: Gossip
-  readonly writer: PacketWriter
   readonly listServer: ListServer
-  readonly greetings: Greetings
   readonly layers: Layers
-  readonly counters: Counters
   readonly outbox: Outbox
   readonly random: Random
   /** See `EngineOptions`. */
@@ -79,11 +63,13 @@ export class Incoming {
   /** The latest hello that was sent to another address than the advertised one. */
   #helloElsewhere: Nonce | undefined
   readonly #admission: Admission
+  readonly #responder: Responder
   /** Of members that have left: when their latest datagram for a layer arrived. */
   readonly #lastWordsAt = new WeakMap<Claim, Instant>()
 
   constructor(parts: IncomingParts, now: Instant) {
     this.#parts = parts
+    this.#responder = new Responder(parts)
     this.#admission = new Admission(parts, now)
   }
 
@@ -93,7 +79,7 @@ export class Incoming {
 
   /** Takes a packet of `size` bytes that came from an address, which its sender may have made up. */
   packet(packet: Packet, from: Address, size: number, now: Instant): void {
-    const { members, memberRules, proofs } = this.#parts
+    const { members, memberRules, proofs, introductions } = this.#parts
     const { sender, message } = packet
     if (sender.instance === this.#self.instance) return this.#withOwnInstance(packet, from, now)
     const entry = members.get(sender.name)
@@ -102,36 +88,70 @@ export class Incoming {
     // The ack to a stranger's ping, or the challenge to its hello, comes on top: at most as many bytes as the packet has.
     const answered = message.kind === 'ping' || message.kind === 'hello' ? 1 : 0
     const allowance: Allowance = { bytes: isProven ? Infinity : (AMPLIFICATION - answered) * size, questions: size }
+    const isAccused = packet.updates.some(({ claim }) => this.#isOwnRemoval(claim))
+    const standing: Standing = { isProven, allowance, size, isIntroduction: isIntroduction(packet), isAccused }
+    const introduced = message.kind === 'ack' && packet.isLate !== true ? introductions.find(message.sequence, message.relayed ?? sender) : undefined
+    // What the sender says of itself in an introduction, or in the ack to one, it tells the others too.
+    const isFirstHand = (standing.isIntroduction && !missesPeers(packet, members.peers.length)) || introduced !== undefined
+    const isAtHome = packet.isLate !== true && entry?.shown?.instance === sender.instance && sameAddress(entry.shown.address, from)
     const gone = entry !== undefined && holdsAsGone(entry, sender) ? entry : undefined
     if (gone !== undefined && lacksOnlyAnswer(gone)) this.#askBack(gone, message, allowance, now)
-    else if (gone !== undefined) this.#answer(gone, from, allowance, now)
+    else if (gone !== undefined && !(isFirstHand && packet.updates[0]?.claim.state === 'left')) this.#responder.correct(gone, from, allowance, now)
     // The claims of a page wait until the list is whole. Those of a sender held as gone count only about itself and about this
     // member: otherwise two that hold each other as gone would accuse each other for ever, and neither would refute.
     const heard = message.kind === 'page' || message.kind === 'compared' || this.#isMeantForAnother(message, isProven) ? [] : packet.updates
     const unproven: Update[] = []
     for (const update of heard) {
       // A copy of a listed member renews its instance ID once it sees the listed claim (N6).
-      if (!isProven && member !== undefined && areCopies(update.claim, member.claim)) this.#answer(member, from, allowance, now)
+      if (!isProven && member !== undefined && areCopies(update.claim, member.claim)) this.#responder.correct(member, from, allowance, now)
       if (memberRules.isRepeated(update)) continue
       const { name } = update.claim
       if (gone !== undefined && name !== sender.name && name !== this.#self.name) continue
       const decision = this.#admission.decide(update.claim, isProven ? member : undefined, now)
       if (decision === 'reject') continue
       const isAhead = decision === 'validate-ahead'
-      if (decision === 'accept') this.#hear(update, from, allowance, now)
-      else if (name === sender.name) {
+      const isOwnWord = name === sender.name
+      if (isAtHome && this.#isOwnRemoval(update.claim) && introductions.mayRefuteTo(entry, now)) this.#refuteRemoval(update, entry, standing, now)
+      else if (decision === 'accept') this.#hear(update, from, allowance, now, isFirstHand && isOwnWord ? 'piggyback' : this.#forwardingOf(update, message))
+      else if (isOwnWord) {
         // Before it is asked again where it has not answered: what it has sent pays for only one of the two.
         this.#greetWhereSeen(update.claim, from, allowance, now)
-        proofs.ask(update, allowance, now, { isAhead, isItsWord: true })
+        const isPingedOtherwise = isFirstHand && sameAddress(update.claim.address, from)
+        // Pings that go back to the packet's source count as replies (A1).
+        if (isPingedOtherwise) allowance.questions = allowance.bytes
+        proofs.ask(update, allowance, now, { isAhead, isItsWord: true, isIntroduced: isFirstHand, isPingedOtherwise })
       } else if (isProven) proofs.ask(update, this.#worthOf(update), now, { isAhead, isPaidAlone: true })
       else if (!isAhead) unproven.push(update)
     }
+    // The ack to an introduction is paid for first.
+    if (standing.isIntroduction) this.#act(packet, from, standing, now)
     // Whom a stranger speaks of need not be asked if the stranger itself is: once it has answered, it is a member.
     if (!isProven && !proofs.heardFrom(sender, unproven, allowance, now)) for (const update of unproven) proofs.ask(update, allowance, now)
-    this.#act(packet, from, { isProven, allowance, size }, now)
+    if (introduced !== undefined) this.#onIntroductionAck(introduced, packet, from, standing, now)
+    else if (!standing.isIntroduction) this.#act(packet, from, standing, now)
     if (member === undefined || packet.isLate === true) return
     if (!member.isWithheld) this.#parts.layers.onPacket(sender.name, now, packet.message)
     if (packet.message.kind === 'stream') this.#parts.detector.onData(sender, now)
+  }
+
+  #isOwnRemoval({ state, name, instance }: Claim): boolean {
+    return state === 'failed' && instance === this.#self.instance && name === this.#self.name
+  }
+
+  /** By introductions, since a member that has returned must be validated again (G7). */
+  #refuteRemoval(update: Update, accuser: Entry, { allowance, isIntroduction: isAckedWithClaim }: Standing, now: Instant): void {
+    const { members, memberRules, introductions } = this.#parts
+    this.#parts.watch?.heard(update.claim, allowance.bytes === Infinity)
+    const isRefuted = memberRules.take(update, now, 'piggyback') === 'refuted'
+    if (isRefuted && accuser.verdict !== 'gone') introductions.onRefutedRemoval(accuser, now)
+    if (isAckedWithClaim || (accuser.verdict === 'gone' && introductions.onMutualRemoval(accuser, allowance, now))) return
+    this.#responder.correct(members.get(members.self) as Entry, (accuser.shown as Claim).address, allowance, now)
+  }
+
+  /** A new incarnation alone is gossiped on only if it came by gossip. After a partition, every member has one. */
+  #forwardingOf({ claim }: Update, message: Message): Forwarding {
+    const isGossipRound = message.kind === 'gossip' && message.target !== undefined
+    return isGossipRound || !isRoutine(claim, this.#parts.members.get(claim.name)) || 'piggyback'
   }
 
   /** A copy makes this member renew its instance ID, after which the two meet as in any other name conflict. */
@@ -180,13 +200,13 @@ export class Incoming {
     const { message, sender } = packet
     switch (message.kind) {
       case 'ping':
-        return this.#onPing(sender, message, from, standing, now)
+        return this.#responder.onPing(sender, message, from, standing, now)
       case 'ack':
         return this.#onAck(packet, message, from, standing, now)
       case 'nack':
         return this.#expected(this.#parts.detector.results.onNack(message.sequence, now))
       case 'ping-req':
-        return this.#parts.relays.onPingReq(message, from, standing.allowance.bytes, now)
+        return this.#parts.relays.onPingReq(sender.name, message, from, standing.allowance.bytes, now)
       case 'not-me':
         if (this.#parts.detector.results.onNotMe(message.sequence, sender, from, now)) return
         if (sender.name !== this.#parts.members.self || packet.isLate === true) return this.#expected(false)
@@ -274,98 +294,89 @@ export class Incoming {
     if (service !== 'given') this.#parts.counters.ignored[service]++
   }
 
-  #onPing(sender: Life, message: Extract<Message, { kind: 'ping' }>, from: Address, standing: Standing, now: Instant): void {
-    if (message.target !== this.#self.name || message.targetInstance !== this.#self.instance) {
-      this.#parts.counters.ignored.misdirected++
-      // After a renewal the same process is still here, and `not-me` would count as evidence of its end.
-      if (!this.#parts.memberRules.isOwn(message.targetInstance) || message.target !== this.#self.name) this.#deny(message.sequence, from, standing)
-      // A member that asks for a former life of this name has not heard of this one.
-      const self = message.target === this.#self.name ? this.#parts.members.get(this.#self.name) : undefined
-      if (self !== undefined) this.#answer(self, from, standing.allowance, now)
-      return
-    }
-    this.#parts.reach.asked(now)
-    const ack: Message = { kind: 'ack', sequence: message.sequence, relayed: undefined, digest: this.#parts.members.digest(now) }
-    this.#parts.detector.onPing(sender.name, now)
-    const held = this.#parts.members.member(sender)
-    // A suspect that asks is told so: where its port refuses, the answer may be all that reaches it.
-    const accused = held?.verdict === 'suspect' && held.claim.state === 'suspect' ? held : undefined
-    const isSilent = this.#parts.proofs.isSilent(sender, now)
-    const counterPing = asksForPlainAck(message.digest) ? this.#parts.roster.counterPings.begin(sender, from, now) : undefined
-    if (counterPing !== undefined) return this.#parts.writer.bare(from, { ...ack, counterPing })
-    if (standing.isProven && asksForPlainAck(message.digest)) return this.#parts.writer.bare(from, ack)
-    if (standing.isProven && !isSilent) return this.#parts.writer.withGossip(from, ack, now, accused)
-    // Its address has changed, or was never right: this is how it learns where others see it.
-    const unreached = isSilent || this.#parts.detector.conflict.isSilentRival(sender) || hasNeverAnswered(this.#parts.members.get(sender.name), sender)
-    const longer = { ...ack, seen: from, ...(unreached && { unreached }) }
-    const bytes = this.#parts.writer.weigh(longer) - this.#parts.writer.weigh(ack)
-    const answer = spend(standing.allowance, bytes) ? longer : ack
-    if (accused === undefined || !spend(standing.allowance, this.#parts.codec.encodeUpdate(accused).length)) return this.#parts.writer.bare(from, answer)
-    this.#parts.writer.entries(from, answer, [accused], 1)
-  }
-
-  /** A `not-me` is small, but so is a ping between short names: a stranger gets it only within its allowance. */
-  #deny(sequence: Sequence, from: Address, { isProven, allowance }: Standing): void {
-    const notMe: Message = { kind: 'not-me', sequence }
-    if (isProven || this.#parts.writer.weigh(notMe) <= allowance.bytes) this.#parts.writer.bare(from, notMe)
-  }
-
-  #onAck(packet: Packet, message: Extract<Message, { kind: 'ack' }>, from: Address, standing: Standing, now: Instant): void {
+  #onAck(packet: Packet, message: AckMessage, from: Address, standing: Standing, now: Instant): void {
     const answerer = message.relayed ?? packet.sender
     if (this.#parts.relays.onAck(message.sequence, answerer, now)) return
     const { departure } = this
-    if (departure?.answered(message.sequence, answerer)) return departure.duties(now)
+    if (departure?.answered(message.sequence, answerer, now)) return departure.duties(now)
     const { members, memberRules, detector, greetings, proofs, roster } = this.#parts
-    if (message.relayed === undefined && roster.counterPings.onAck(message.sequence, answerer)) return
-    if (message.relayed === undefined && roster.answered(message.sequence, answerer, now)) {
-      if (message.counterPing !== undefined) this.#parts.writer.bare(from, { kind: 'ack', sequence: message.counterPing, relayed: undefined, digest: members.digest(now) })
-      return
-    }
+    if (message.relayed === undefined && roster.answered(message.sequence, answerer, now)) return this.#responder.ackCounterPing(message, from, now)
     const proof = message.relayed === undefined ? proofs.answered(message.sequence, answerer, now) : undefined
     if (proof !== undefined) this.#proven(answerer, proof, from, standing.allowance, now)
     const isAnswer = proof !== undefined || detector.results.onAck(message.sequence, answerer, message.relayed === undefined ? undefined : packet.sender.name, now)
     this.#expected(isAnswer)
     if (!memberRules.announced || departure !== undefined) return
-    if (isAnswer && message.relayed === undefined) {
-      this.#parts.reach.acknowledged(message.unreached === true, now)
-      this.#seenAt(message.seen, now, message.unreached ? members.member(packet.sender)?.shown?.address ?? from : undefined)
-      this.#heard(message.seen, now)
-    }
+    if (isAnswer && message.relayed === undefined) this.#learnReach(message, packet.sender, from, now)
     // Behind address translation, or with several addresses, a member sends from another than its own. Its ack proves who it is.
     const member = isAnswer && message.relayed === undefined ? members.member(packet.sender) : undefined
     // One that nobody waits for can be made up, its digest too.
-    if (isAnswer && (standing.isProven || member !== undefined)) greetings.compare(message.digest, member?.shown?.address ?? from, now)
+    // All members validate a newcomer, and must not all repair with it. It compares its list by itself.
+    const isNewcomer = proof !== undefined && (proof.isIntroduced || (!proof.isItsWord && message.digest.count <= members.size))
+    if (isAnswer && !isNewcomer && (standing.isProven || member !== undefined)) greetings.compare(message.digest, member?.shown?.address ?? from, now)
   }
 
-  #proven(life: Life, { updates: [own, ...others], askedAt, isKnownToOthers, tookMs }: Proof, from: Address, allowance: Allowance, now: Instant): void {
+  /** A direct ack shows how its sender sees this member. */
+  #learnReach({ seen, unreached }: AckMessage, sender: Life, from: Address, now: Instant): void {
+    this.#parts.reach.acknowledged(unreached === true, now)
+    this.#seenAt(seen, now, unreached ? this.#parts.members.member(sender)?.shown?.address ?? from : undefined)
+    this.#heard(seen, now)
+  }
+
+  /** It validates the address that was pinged. A counter-ping shows that the peer reaches this member's, as a ping would. */
+  #onIntroductionAck(recipient: Recipient, { sender, message }: Packet, from: Address, { allowance, size }: Standing, now: Instant): void {
+    const { introductions, proofs, reach, members, settings } = this.#parts
+    const ack = message as AckMessage
+    if (ack.relayed !== undefined) return introductions.onAck(recipient, ack.sequence, undefined, now)
+    const { claim: { address }, unvalidated, firstSentAt: askedAt } = recipient
+    const listed = unvalidated && { updates: [unvalidated] as const, askedAt, isKnownToOthers: true, isIntroduced: false, isItsWord: false, tookMs: undefined }
+    const proof = proofs.confirm(sender, address, askedAt) ?? listed
+    if (proof !== undefined) this.#proven(sender, proof, from, allowance, now)
+    const entry = proof === undefined ? this.#confirmRunning(sender, { address, askedAt }, now) : members.member(sender)
+    // A late ack shows a busy peer or socket rather than the path.
+    const isPrompt = ack.sequence === recipient.sequence && now - askedAt <= promptMs(settings)
+    if (entry !== undefined && isPrompt) entry.roundTrip ??= withSample(undefined, now - askedAt)
+    this.#responder.ackCounterPing(ack, from, now)
+    if (ack.counterPing !== undefined) reach.asked(now)
+    if (this.departure === undefined) this.#learnReach(ack, sender, from, now)
+    introductions.onAck(recipient, ack.sequence, size, now)
+  }
+
+  /** Returns the entry, if it shows that instance. */
+  #confirmRunning(life: Life, ack: Ack, now: Instant): Entry | undefined {
     const { members, memberRules, roster } = this.#parts
+    const entry = members.get(life.name)
+    if (entry?.shown?.instance !== life.instance) return undefined
+    onDirectAck(entry)
+    memberRules.answered(entry, now)
+    roster.onAck(entry, ack, now)
+    return entry
+  }
+
+  #proven(life: Life, { updates: [own, ...others], askedAt, isKnownToOthers, isIntroduced, tookMs }: Proof, from: Address, allowance: Allowance, now: Instant): void {
+    const { members, roster } = this.#parts
     const known = members.get(life.name)
     if (known !== undefined) onDirectAck(known)
     const ack: Ack = { address: own.claim.address, askedAt }
     roster.makeRoom(life, ack, now)
-    this.#hear(own, from, allowance, now, !isKnownToOthers)
-    const entry = members.get(life.name)
-    if (entry?.shown?.instance === life.instance) {
-      // Others may have said as much meanwhile, and then only its answer was missing.
-      memberRules.answered(entry, now)
-      roster.onAck(entry, ack, now)
-      if (tookMs !== undefined) entry.roundTrip ??= withSample(undefined, tookMs)
-    }
+    this.#hear(own, from, allowance, now, isIntroduced ? 'piggyback' : !isKnownToOthers)
+    // Others may have said as much meanwhile, and then only its answer was missing.
+    const entry = this.#confirmRunning(life, ack, now)
+    if (entry !== undefined && tookMs !== undefined) entry.roundTrip ??= withSample(undefined, tookMs)
     for (const update of others) this.#hear(update, from, allowance, now, !isKnownToOthers)
   }
 
-  #hear(update: Update, from: Address, allowance: Allowance, now: Instant, passOn = true): void {
+  #hear(update: Update, from: Address, allowance: Allowance, now: Instant, passOn: Forwarding = true): void {
     const { claim } = update
     this.#parts.watch?.heard(claim, allowance.bytes === Infinity)
     // What lay in the buffer during an absence is not passed on.
-    const reception = this.#parts.memberRules.take(update, now, passOn && !this.#parts.greetings.isBack(now))
+    const reception = this.#parts.memberRules.take(update, now, !this.#parts.greetings.isBack(now) && passOn)
     if (reception === 'stale') {
       const held = this.#parts.members.get(claim.name)
-      if (held !== undefined && isWorthAnswering(claim, held.claim)) this.#answer(held, from, allowance, now)
+      if (held !== undefined && isWorthAnswering(claim, held.claim)) this.#responder.correct(held, from, allowance, now)
     } else if (reception === 'refuted') {
       this.#parts.gossip.onRefuted()
       const self = this.#parts.members.get(claim.name)
-      if (self !== undefined) this.#answer(self, from, allowance, now)
+      if (self !== undefined) this.#responder.correct(self, from, allowance, now)
     } else if (reception === 'moved') this.#tellItself(claim, this.#parts.members.get(claim.name)?.wasAt, now)
     else this.#follow(reception, claim, now)
     if (update.refused && claim.state === 'suspect') this.#parts.detector.results.onReportedRefusal(claim.name, now)
@@ -400,22 +411,14 @@ export class Incoming {
     gossip.tellItself(claim.name, address, now)
   }
 
-  #answer(entry: Entry, to: Address, allowance: Allowance, now: Instant): void {
-    const isSelf = entry.name === this.#self.name
-    if (isSelf ? !this.#parts.memberRules.announced : this.#parts.greetings.isBack(now)) return
-    if (allowance.bytes < Infinity) {
-      const bytes = this.#parts.writer.weigh({ kind: 'gossip' }) + this.#parts.codec.encodeUpdate(entry).length
-      if (!spend(allowance, bytes)) return
-    }
-    this.#parts.gossip.answer(to, entry.name)
-  }
-
   /** Takes what an exchange about lists brought, as one batch. With `teaches`, its source is told what it lacks. */
   list({ updates, lacking }: Findings, source: Source, options: { readonly passOn: boolean; readonly teaches: boolean }, now: Instant): void {
-    const { memberRules, gossip, proofs, codec } = this.#parts
+    const { memberRules, gossip, proofs, codec, introductions, greetings } = this.#parts
     const from = source.address
     const named = this.#parts.members.get(source.name)
     const teller = named?.shown !== undefined && named.verdict !== 'gone' && sameAddress(named.shown.address, from) ? named : undefined
+    const isNewcomer = teller !== undefined && greetings.repairs.isNewcomer(now) && introductions.takesDiscoveriesFrom(from)
+    const discovered: Update[] = []
     const origin: ListOrigin = { name: source.name, address: from, isTrusted: !options.passOn }
     for (const update of updates) {
       const { claim } = update
@@ -423,7 +426,7 @@ export class Incoming {
       if (decision === 'reject') continue
       if (decision === 'validate-source') {
         // The whole list counts towards the amplification limit.
-        const bytes = updates.reduce((sum, each) => sum + codec.encodeUpdate(each).length, 0)
+        const bytes = bytesOf(updates, codec)
         const allowance = { bytes, questions: bytes }
         proofs.ask(update, allowance, now)
         proofs.heardFrom(claim, [], allowance, now)
@@ -431,39 +434,23 @@ export class Incoming {
       }
       const isAhead = decision === 'validate-ahead'
       const isKnownToOthers = decision === 'accept-unreached' || !options.passOn || updates.length > PASSED_ON_LIMIT
+      if (decision === 'validate' && isNewcomer) {
+        discovered.push(update)
+        continue
+      }
       if (decision === 'validate' || isAhead) {
         proofs.ask(update, this.#worthOf(update), now, { isAhead, isKnownToOthers, isPaidAlone: true })
         continue
       }
-      const reception = memberRules.take(update, now, !isKnownToOthers)
+      const reception = memberRules.take(update, now, !isKnownToOthers && !isRoutine(claim, this.#parts.members.get(claim.name)))
       if (reception !== 'stale') this.#follow(reception, claim, now)
       else if (options.teaches) gossip.answer(from, claim.name)
     }
+    const credit = AMPLIFICATION * bytesOf(discovered, codec)
+    if (credit > 0) introductions.onDiscovered({ source: from, roundTripMs: source.roundTripMs, unvalidated: discovered, credit }, now)
     // A member does not tell of members that it suspects. An observer does: the source's answer shows it how they ended.
     if (options.teaches) for (const { name, verdict } of lacking) if (verdict === 'alive' || memberRules.observes) gossip.answer(from, name)
   }
-}
-
-/** What is known of a packet's sender. */
-interface Standing {
-  /** The sender claims to be a life that is a member here, and sends from that member's address. */
-  readonly isProven: boolean
-  readonly allowance: Allowance
-  /** The bytes of its packet. */
-  readonly size: number
-}
-
-/** Takes so many bytes from what may still be sent in answer; false if there are not that many left. */
-function spend(allowance: Allowance, bytes: number): boolean {
-  if (bytes > allowance.bytes) return false
-  allowance.bytes -= bytes
-  return true
-}
-
-/** Whether that life was asked in vain where it says it is, though it is not said to have failed: that would explain it. */
-function hasNeverAnswered(entry: Entry | undefined, { instance }: Life): boolean {
-  if (entry?.silentAt === undefined || entry.shown?.instance !== instance) return false
-  return (entry.verdict !== 'gone' || lacksOnlyAnswer(entry)) && sameAddress(entry.silentAt, entry.shown.address)
 }
 
 function holdsAsGone(entry: Entry, life: Life): boolean {

@@ -40,9 +40,12 @@ export class PacketWriter {
     this.#parts.outbox.send(to, { sender: this.#parts.memberRules.self, message, updates: NO_UPDATES })
   }
 
-  /** Like `bare`, for a request that an unverified sender may have caused. It is never copied (A1). */
-  limited(to: Address, message: Message): void {
-    this.#parts.outbox.send(to, { sender: this.#parts.memberRules.self, message, updates: NO_UPDATES, isLimited: true })
+  /** For a request that an unverified sender may have caused, with as much of `entries` as fits. It is never copied (A1). */
+  limited(to: Address, message: Message, entries: readonly Entry[] = []): void {
+    const { codec, outbox, memberRules: { self: sender } } = this.#parts
+    let room = entries.length === 0 ? 0 : codec.roomFor(sender, message)
+    const updates = entries.map((entry) => codec.encodeUpdate(entry)).filter(({ length }) => (room -= length) >= 0)
+    outbox.send(to, { sender, message, updates, isLimited: true })
   }
 
   /** Sends a message from a socket of its own, with what is held of `entries`: it may be the only packet that arrives. */
@@ -61,16 +64,12 @@ export class PacketWriter {
     const sender = this.#parts.memberRules.self
     const accuses = isAccused(about)
     // Most packets of a cluster at rest take this way: without updates, the room need not be computed.
-    if (queue.size === 0 && !accuses) return outbox.send(to, { sender, message, updates: NO_UPDATES })
-    const room = codec.roomFor(sender, message)
-    const sends = updateSends(members.size)
-    if (!accuses) {
-      outbox.send(to, { sender, message, updates: queue.take(room, sends, now) })
-      return
-    }
-    const accusation = codec.encodeUpdate(about)
-    const gossip = queue.take(room - accusation.length, sends, now, about.name)
-    outbox.send(to, { sender, message, updates: [accusation, ...gossip] })
+    if (queue.size + queue.piggyback.size === 0 && !accuses) return outbox.send(to, { sender, message, updates: NO_UPDATES })
+    const updates = accuses ? [codec.encodeUpdate(about)] : []
+    const room = (): number => updates.reduce((left, { length }) => left - length, codec.roomFor(sender, message))
+    updates.push(...queue.take(room(), updateSends(members.size), now, accuses ? about.name : undefined))
+    if (message.kind !== 'gossip' && queue.piggyback.size > 0) updates.push(...queue.piggyback.take(room(), now))
+    outbox.send(to, { sender, message, updates })
   }
 
   /**

@@ -149,6 +149,9 @@ export interface Digest {
   readonly quietMs: number
 }
 
+/** An unverified sender is sent at most this many times the bytes that it sent. */
+export const AMPLIFICATION = 3
+
 /** The longest quiet age that is sent; longer ones mean the same. Fits 16 bits. */
 export const QUIET_LIMIT_MS = 60_000
 

@@ -7,7 +7,6 @@ import { Reach } from '../../src/protocol/detection/reach.ts'
 import { Rotation } from '../../src/protocol/detection/targets.ts'
 import { Gossip } from '../../src/protocol/gossip/gossip.ts'
 import { GossipQueue } from '../../src/protocol/gossip/queue.ts'
-import { Healing } from '../../src/protocol/members/healing.ts'
 import { saysLiving } from '../../src/protocol/members/precedence.ts'
 import { MemberRules } from '../../src/protocol/members/rules.ts'
 import { Suspicions } from '../../src/protocol/members/suspicion.ts'
@@ -206,7 +205,6 @@ export interface Tables {
   readonly members: MemberTable
   readonly rotation: Rotation<Entry>
   readonly suspicions: Suspicions
-  readonly healing: Healing
   readonly queue: GossipQueue
   readonly outbox: Outbox
   readonly counters: Counters
@@ -235,7 +233,6 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   const members = new MemberTable(self.name, now, (name) => queue.remove(name))
   const rotation = new Rotation<Entry>(seeded(1))
   const suspicions = new Suspicions(settings, members)
-  const healing = new Healing(members, settings)
   const health = new LocalHealth(settings.rules)
   const enough: string[] = []
   const toldEnough = (each: Update): void => void enough.push(each.claim.name)
@@ -244,16 +241,17 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   const counters = newCounters()
   /** Lists every peer at once, so that the other rules can be seen alone. */
   const roster = { tell: (event) => outbox.tell(event), fill() {}, onAck() {} }
-  const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, healing, queue, outbox, counters, observes, reach: new Reach(settings), newInstance: () => instance(0xfeed) }, self, now)
-  const writer = new PacketWriter({ settings, codec: CODEC, members, queue, outbox, memberRules })
   const budget = new Budget(settings, now)
+  const introductions = { isActive: false, onReturn() {} }
+  const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, introductions, budget, queue, outbox, counters, observes, reach: new Reach(settings), newInstance: () => instance(0xfeed) }, self, now)
+  const writer = new PacketWriter({ settings, codec: CODEC, members, queue, outbox, memberRules })
   const gossip = new Gossip({ budget, settings, members, queue, writer, random: seeded(3) }, now)
   const sequences = new Sequences(seeded(2))
   if (announced) memberRules.announceSelf(now)
   queue.remove(self.name)
   outbox.takeEvents()
   return {
-    settings, health, members, rotation, suspicions, healing, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
+    settings, health, members, rotation, suspicions, introductions, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
     budget, replyTimes: new ReplyTimes({ settings, members, budget }),
     told: () => outbox.takeEvents().map(eventWords),
     sent: () => outbox.takeTransmits(),

@@ -1,6 +1,6 @@
 /** Answers `rollcall why` from the history and the trail. It keeps no state about the asker, and sets no timer. */
 import type { Absence } from '../../protocol/detection/absences.ts'
-import { AMPLIFICATION } from '../../protocol/incoming.ts'
+import { AMPLIFICATION } from '../../protocol/types.ts'
 import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { Removal } from '../../protocol/members/roster.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'

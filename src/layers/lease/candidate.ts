@@ -119,6 +119,10 @@ export class Candidate {
       this.#open(this.#term === undefined ? 'poll' : 'renew', this.#term?.token ?? 0, now)
   }
 
+  get isReleasing(): boolean {
+    return this.#release !== undefined
+  }
+
   onReply(voter: string, reply: LeaseReply, now: number): void {
     this.#checkExpiry(now)
     const ballot = this.#ballot

@@ -66,6 +66,11 @@ class Leases implements Layer<LeaseCommand, LeaseMessage>, Task {
     return [...this.#leases.values()].some(({ candidate }) => candidate.isDraining)
   }
 
+  /** A release is not acknowledged, so all of its copies must leave. */
+  lingers(): boolean {
+    return [...this.#leases.values()].some(({ candidate }) => candidate.isReleasing)
+  }
+
   command(command: LeaseCommand, now: Instant): void {
     if (command.type === 'clock') this.#clockOffset = Math.max(this.#clockOffset, command.now - now)
     else if (command.type === 'open') this.#open(command, now)

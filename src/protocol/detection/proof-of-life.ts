@@ -12,14 +12,15 @@
  * A question costs the bytes that it has, and only packets that speak of that life, or that it sends, pay for it. So nobody can
  * make members send more than they were sent, wherever made-up lives are said to be.
  */
-import { areLostTogether } from '../members/healing.ts'
 import { compareClaims, saysLiving } from '../members/precedence.ts'
-import { type Entry, MANY_CHANGES, type MemberTable } from '../members/table.ts'
-import type { Budget } from '../overload/budget.ts'
+import { areLostTogether } from '../members/reachability.ts'
+import type { Entry, MemberTable } from '../members/table.ts'
+import { type Budget, WAITS_PER_PROBE } from '../overload/budget.ts'
+import { LEAST_WAIT_MS, MOST_WAIT_MS } from '../overload/cpu-wait.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
-import { type Claim, type Digest, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
+import { type Address, type Claim, type Digest, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
 import { isReplyTo, retryOf, type Sequences } from './sequences.ts'
 import type { ReplyTimes } from './reply-times.ts'
 
@@ -44,12 +45,6 @@ const BURIED_LONGER_BY = 4
 /** But it is no more than this many times `requestTimeoutMs`. */
 const PATIENCE = 10
 
-/** While many are failed, so many returning members are validated at once. Each can then vouch for the others (V6). */
-const FIRST_RETURNS = 2
-
-/** The others wait for that until a multiple of this share of `requestTimeoutMs`, which lets one wake-up serve many. */
-const DEFERRAL = 0.6
-
 /** What one packet pays for. */
 export interface Allowance {
   /** Bytes that may still be sent to its source address in answer. */
@@ -66,6 +61,10 @@ export interface Terms {
   readonly isKnownToOthers?: boolean
   /** The life itself says so. Default: false, others do. */
   readonly isItsWord?: boolean
+  /** It says so in an introduction (G7). Default: false. */
+  readonly isIntroduced?: boolean
+  /** A counter-ping, or this member's own introduction, takes the place of a ping. Default: false. */
+  readonly isPingedOtherwise?: boolean
   /** The allowance is for this claim alone, and pays for a second question in case the first is lost. Default: false, a packet's claims share it. */
   readonly isPaidAlone?: boolean
 }
@@ -76,6 +75,8 @@ interface Unproven {
   /** The highest claim heard about it. */
   update: Update
   terms: Terms
+  /** That holds whatever others say of it later. */
+  isIntroduced: boolean
   /** The latest claim that came from a member or a list, rather than from an unverified sender. */
   reported?: Claim
   /** What its latest packet says of others: that counts too once it has answered. Bound: what fits a packet. */
@@ -102,6 +103,8 @@ export interface Proof {
   readonly askedAt: Instant
   /** See {@link Terms}. */
   readonly isKnownToOthers: boolean
+  readonly isIntroduced: boolean
+  readonly isItsWord: boolean
   /** How long it took to answer; undefined if the ack is late, which may show a busy newcomer rather than the path. */
   readonly tookMs: number | undefined
 }
@@ -167,6 +170,11 @@ export class ProofOfLife {
     const unproven = isSame ? held : this.#begin(key, update, terms, now)
     unproven.update = update
     unproven.terms = terms
+    unproven.isIntroduced ||= terms.isIntroduced === true
+    if (terms.isPingedOtherwise) {
+      if (unproven.asked++ === 0) unproven.askedAt = now
+      unproven.askAt = later(now, Math.max(unproven.waitMs, this.#parts.replyTimes.introducedMs))
+    }
     if (terms.isPaidAlone) unproven.reported = update.claim
     this.#unproven.set(key, unproven)
     if (terms.isItsWord) this.#rumoured.delete(key)
@@ -193,15 +201,30 @@ export class ProofOfLife {
   answered(sequence: Sequence, answerer: Life, now: Instant): Proof | undefined {
     const unproven = this.#find(answerer)
     if (unproven === undefined || !isReplyTo(unproven.sequence, sequence)) return undefined
-    this.#forget(unproven.key)
-    const { update, terms: { isAhead, isKnownToOthers = false }, others, askedAt } = unproven
+    const { askedAt } = unproven
     const tookMs = sequence === unproven.sequence ? now - askedAt : undefined
     if (tookMs !== undefined) this.#parts.replyTimes.onValidation(tookMs)
     else this.#parts.replyTimes.onLoss()
     this.#parts.budget.refund('validation', now)
-    if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
-    const isPrompt = now - askedAt <= FIRST_WAIT * this.#parts.settings.requestTimeoutMs
-    return { updates: [update, ...others], askedAt, isKnownToOthers, tookMs: isPrompt ? tookMs : undefined }
+    const isPrompt = now - askedAt <= promptMs(this.#parts.settings)
+    return this.#prove(unproven, answerer, askedAt, isPrompt ? tookMs : undefined)
+  }
+
+  /** The same for the ack to an introduction that was sent to that address. */
+  confirm(answerer: Life, address: Address, askedAt: Instant): Proof | undefined {
+    const unproven = this.#find(answerer)
+    return unproven && sameAddress(unproven.update.claim.address, address) ? this.#prove(unproven, answerer, askedAt, undefined) : undefined
+  }
+
+  /** The number for that instance to ack, if it has just introduced itself from the address that it claims. */
+  counterPing(life: Life): Sequence | undefined {
+    const unproven = this.#find(life)
+    if (unproven?.terms.isPingedOtherwise !== true) return undefined
+    return unproven.asked === 1 ? unproven.sequence : retryOf(unproven.sequence)
+  }
+
+  isIntroduced(life: Life): boolean {
+    return this.#find(life)?.isIntroduced === true
   }
 
   /** Whether this life was asked where it says it is, and has not answered in time. */
@@ -222,7 +245,7 @@ export class ProofOfLife {
       const unproven = this.#unproven.get(key) as Unproven
       // Members may have told of it meanwhile.
       const { update: { claim }, terms, until } = unproven
-      if (now < until && this.isWanted(claim, this.#parts.members.get(claim.name), terms.isAhead)) this.#goOn(unproven, now)
+      if (now < until && this.isWanted(claim, this.#parts.members.get(claim.name), terms.isAhead)) this.#onDue(unproven, now)
       else this.#forget(key)
     }
   }
@@ -237,22 +260,30 @@ export class ProofOfLife {
     return this.#unproven.size === 0 ? undefined : this.#unproven.get(keyOf(life))
   }
 
+  #prove(unproven: Unproven, answerer: Life, askedAt: Instant, tookMs: number | undefined): Proof | undefined {
+    const { key, update, terms: { isAhead, isKnownToOthers = false, isItsWord = false }, others, isIntroduced } = unproven
+    this.#forget(key)
+    if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
+    return { updates: [update, ...others], askedAt, isKnownToOthers, isIntroduced, isItsWord, tookMs }
+  }
+
   #begin(key: string, update: Update, terms: Terms, now: Instant): Unproven {
     const { sequences, settings, writer, members } = this.#parts
     const sequence = sequences.next()
     const price = writer.weigh(questionTo(update.claim, sequence, members.digest(now)))
     const until = later(now, settings.updateLifetimeMs)
     const waitMs = FIRST_WAIT * settings.requestTimeoutMs
-    return { key, update, terms, others: [], sequence, price, credit: 0, asked: 0, askedAt: now, askAt: this.#firstAskAt(update.claim, terms, now), waitMs, until }
+    return { key, update, terms, others: [], sequence, price, credit: 0, asked: 0, askedAt: now, isIntroduced: false, askAt: now, waitMs, until }
   }
 
-  /** When a partition heals, every member hears of every returning one, and validating them all would be quadratic. */
-  #firstAskAt({ name, instance }: Claim, { isItsWord }: Terms, now: Instant): Instant {
-    const { members, settings } = this.#parts
-    if (isItsWord || this.#unproven.size < FIRST_RETURNS || members.failed.size <= MANY_CHANGES) return now
-    if (members.failed.get(name)?.claim.instance !== instance) return now
-    const stepMs = DEFERRAL * settings.requestTimeoutMs
-    return Math.ceil(now / stepMs + 0.5) * stepMs as Instant
+  /** CPU may have become scarce since the counter-ping left. A late wake-up shows that before the estimate of O1 does. */
+  #onDue(unproven: Unproven, now: Instant): void {
+    if (unproven.asked === 1 && unproven.isIntroduced && unproven.credit >= unproven.price) {
+      const lateMs = Math.min(MOST_WAIT_MS, now - unproven.askAt)
+      const waitMs = this.#parts.replyTimes.introducedMs + (lateMs < LEAST_WAIT_MS ? 0 : WAITS_PER_PROBE * lateMs)
+      unproven.askAt = Math.max(unproven.askAt, unproven.askedAt + waitMs) as Instant
+    }
+    this.#goOn(unproven, now)
   }
 
   /** Asks if it is time and paid for. */
@@ -278,6 +309,11 @@ export class ProofOfLife {
     this.#rumoured.delete(key)
     this.#wakes.delete(key)
   }
+}
+
+/** An ack within this time is a sample of the path's round trip. */
+export function promptMs({ requestTimeoutMs }: Settings): number {
+  return FIRST_WAIT * requestTimeoutMs
 }
 
 function questionTo({ name, instance }: Life, sequence: Sequence, digest: Digest): Message {

@@ -10,6 +10,7 @@
  * A nack shows the prober that its own network works (Lifeguard, section IV-A).
  */
 import type { Counters } from '../counters.ts'
+import type { GossipQueue } from '../gossip/queue.ts'
 import type { Entry } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
 import { accusedOf, type PacketWriter } from '../packet-writer.ts'
@@ -37,6 +38,7 @@ interface Relay {
 }
 
 export interface RelayParts extends AccusationParts {
+  readonly queue: GossipQueue
   readonly sequences: Sequences
   readonly writer: PacketWriter
   readonly budget: Budget
@@ -65,8 +67,8 @@ export class Relays implements Task {
    *
    * `replyBytes` is what may be sent back (A1): infinite if the sender is a member at its listed address.
    */
-  onPingReq(request: Extract<Message, { kind: 'ping-req' }>, from: Address, replyBytes: number, now: Instant): void {
-    const { members, writer, counters, sequences, settings } = this.#parts
+  onPingReq(prober: string, request: Extract<Message, { kind: 'ping-req' }>, from: Address, replyBytes: number, now: Instant): void {
+    const { members, writer, counters, sequences, settings, queue, gossip } = this.#parts
     const entry = members.get(request.target)
     const isVerified = replyBytes === Infinity
     const ackBytes = isVerified ? 0 : writer.weigh(this.#ack(request.sequence, entry?.shown, now))
@@ -80,6 +82,8 @@ export class Relays implements Task {
     if (settings.rules.nacks && ackBytes + writer.weigh({ kind: 'nack', sequence }) <= replyBytes)
       this.#nacks.set(sequence, later(now, NACK_AT * (settings.probeIntervalMs - settings.probeTimeoutMs)))
     this.#ping(entry, sequence, isVerified, now)
+    // Its introduction may not have reached the target either (G7).
+    if (queue.piggyback.has(prober)) gossip.answer(entry.shown.address, prober, entry.name)
   }
 
   /** Passes the target's ack on to the prober. False if it belongs to no relay. */

@@ -48,6 +48,16 @@ export class ReplyTimes {
     return Math.max(this.peerMs, Math.min(settings.probeIntervalMs, expectedMs))
   }
 
+  /**
+   * The same for a counter-ping. The peer repeats its introduction first, once it has been round all members. In a crowd
+   * without loss, it is almost certainly just behind.
+   */
+  get introducedMs(): number {
+    const { settings, members } = this.#parts
+    const isBehind = members.size >= CROWD && !this.#isLossy
+    return this.newcomerMs + (isBehind ? 2 * settings.requestTimeoutMs : members.size * COLD_ACK_MS)
+  }
+
   /** When a handshake or a request for a list is retried. */
   get requestTimeoutMs(): number {
     return Math.max(this.#parts.settings.requestTimeoutMs, this.peerMs)

@@ -1,23 +1,38 @@
 /**
- * Leaving well: this member tells others in pings, and counts their acks. And {@link tellEnd}, for a process that ends without.
+ * A graceful leave (D1): this member tells each peer in an introduction, and counts their acks. And {@link tellEnd}, for a process
+ * that ends without one.
  *
- * A leave has spread once it was sent as often as gossip sends an update, and min(3, others) members have acknowledged it:
- * three that know it can spread it without this member. Members that have not answered are pinged again, but they may be down or out
- * of reach, which this member no longer detects. So after two probe intervals one ack is enough. Without any, it gives up
- * once no peer would list it any more ({@link lingerMs}).
+ * | Phase    | Sends                                              | Until                                                       |
+ * |----------|----------------------------------------------------|-------------------------------------------------------------|
+ * | telling  | a ping to each peer, in growing groups             | all are told                                                |
+ * | retrying | two more to the silent, the last through a helper  | those are sent: the silent may be down                      |
+ * | waiting  | ordinary pings, whose recipients gossip the leave  | three remaining members have acked, or later one            |
+ *
+ * If many leave at once, it skips to the last phase. Without any ack, it gives up once no peer would list it any more ({@link lingerMs}).
  */
+import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { Sequences } from '../detection/sequences.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { drainMs, lingerMs, updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
-import { type Random, sample } from '../tools/random.ts'
+import { type Random, sample, shuffle } from '../tools/random.ts'
 import {
   BLOCKED_BIT, type Claim, type Codec, exitTail, HUNG_TAIL, type Instant, later, LEAVE_BITS_VALID, type Life, type Sequence,
 } from '../types.ts'
+import { leaveDigest, pingRequest } from './introduction.ts'
+import type { GossipQueue } from './queue.ts'
 
-/** Members told at once. */
+/** Each group is four times the last. The acks to the largest fit a socket. */
+export const FIRST_GROUP = 4
+const LARGEST_GROUP = 128
+/** Up to so many peers are told at once. Beyond that, the first group shows whether many are leaving too. */
+const FEW_PEERS = 16
+const RETRIES = 2
+/** Once acks arrive, a retry waits this long for each silent peer. A needless retry of a few costs little, and waiting delays the leave. */
+const RETRY_MS_PER_PEER = 3
+/** Members pinged at once while acks are missing. */
 export const AT_ONCE = 4
 /** Milliseconds between two groups: about two round-trip times of a local network. */
 export const SPACING_MS = 20
@@ -44,6 +59,8 @@ export interface DepartureParts {
   readonly writer: PacketWriter
   readonly outbox: Outbox
   readonly random: Random
+  readonly replyTimes: ReplyTimes
+  readonly queue: GossipQueue
 }
 
 export interface EndParts extends Pick<DepartureParts, 'members' | 'outbox' | 'random'> {
@@ -59,7 +76,13 @@ export class Departure {
   readonly #asked = new Map<Sequence, string>()
   /** Key: name. Bound: the members. */
   readonly #acknowledged = new Set<string>()
-  #sends = 0
+  /** The peers that have yet to be told for the first time. Bound: the members. */
+  readonly #untold: Entry[]
+  readonly #peersAtFirst: number
+  #groupSize: number
+  /** Ordinary pings that must leave in any case. */
+  #sendsLeft = 0
+  #retriesLeft = RETRIES
   /** For how long groups have been told. Stalls of this member do not count. */
   #triedMs = 0
   #nextAt: Instant
@@ -70,21 +93,36 @@ export class Departure {
     this.#parts = parts
     this.#deadline = later(now, timeoutMs)
     this.#nextAt = now
+    this.#untold = shuffle(parts.random, [...parts.members.peers])
+    this.#peersAtFirst = this.#untold.length
+    this.#groupSize = this.#untold.length <= FEW_PEERS ? FEW_PEERS : FIRST_GROUP
   }
 
-  answered(sequence: Sequence, answerer: Life): boolean {
+  answered(sequence: Sequence, answerer: Life, now: Instant): boolean {
     if (this.#asked.get(sequence) !== answerer.name) return false
     this.#asked.delete(sequence)
     this.#acknowledged.add(answerer.name)
+    // The next group need not wait once all have acked, and the retries wait while acks keep arriving.
+    if (this.#untold.length > 0 && this.#asked.size === 0) this.#nextAt = now
+    else if (this.#untold.length === 0 && this.#retriesLeft === RETRIES) this.#nextAt = later(now, this.#retryMs(this.#asked.size))
     return true
   }
 
   duties(now: Instant): void {
     if (this.#over) return
     if (this.#hasSpread()) return now < (this.#lingersUntil() ?? now) ? undefined : this.#end(true)
-    // At least one group is told, however short the time.
-    if (now >= this.#deadline && this.#sends > 0) return this.#end(false)
+    // Peers are told however short the time, and gossip it to the rest.
+    if (now >= this.#deadline) {
+      for (const peer of this.#untold.splice(-TOLD_OF_THE_END)) this.#tell(peer, false, now)
+      return this.#end(this.#hasEnoughAcks())
+    }
     if (now < this.#nextAt) return
+    if (this.#areManyLeaving) this.#switchToGossip(now)
+    if (this.#untold.length > 0) return this.#tellGroup(now)
+    if (this.#retriesLeft > 0) {
+      this.#retry(now)
+      return this.duties(now)
+    }
     if (this.#triedMs >= lingerMs(this.#parts) && this.#lingersUntil() === undefined) return this.#end(false)
     const spacingMs = this.#triedMs < drainMs(this.#parts.settings) ? SPACING_MS : OUTAGE_SPACING_MS
     this.#triedMs += spacingMs
@@ -92,7 +130,8 @@ export class Departure {
     const { members, random } = this.#parts
     const silent = sample(random, members.peers, AT_ONCE, (peer) => !this.#acknowledged.has(peer.name))
     const told = silent.length > 0 ? silent : sample(random, members.peers, AT_ONCE, () => true)
-    for (const peer of told) this.#tell(peer, now)
+    for (const peer of told) this.#tell(peer, false, now)
+    this.#sendsLeft -= told.length
   }
 
   earliest(): Instant | undefined {
@@ -106,22 +145,66 @@ export class Departure {
     return lingerMs({ settings, members: { size: Math.max(3, members.size) } }, this.#acknowledged.size)
   }
 
-  #tell(peer: Entry, now: Instant): void {
-    const { members, sequences, writer } = this.#parts
-    const { name: target, instance: targetInstance, address } = peer.shown as Claim
-    const sequence = sequences.next()
+  /** After the first group. A leave that has reached more peers than that would spread poorly by gossip. */
+  get #areManyLeaving(): boolean {
+    const isAfterFirstGroup = this.#untold.length > 0 && this.#peersAtFirst - this.#untold.length === FIRST_GROUP
+    return isAfterFirstGroup && this.#peersAtFirst - this.#parts.members.peers.length >= FIRST_GROUP / 2
+  }
+
+  /** One packet of gossip carries many leaves, where each would take a ping to every peer. */
+  #switchToGossip(now: Instant): void {
+    this.#untold.length = this.#retriesLeft = 0
+    this.#sendsLeft = updateSends(this.#peersAtFirst + 1) - FIRST_GROUP
+    this.#parts.queue.gossipAll(now)
+  }
+
+  #tellGroup(now: Instant): void {
+    for (const peer of this.#untold.splice(-this.#groupSize)) if (peer.verdict !== 'gone') this.#tell(peer, true, now)
+    this.#groupSize = Math.min(LARGEST_GROUP, 4 * this.#groupSize)
+    this.#nextAt = later(now, this.#untold.length > 0 ? SPACING_MS : this.#retryMs(Infinity))
+  }
+
+  #retryMs(silent: number): number {
+    const { replyTimes, settings } = this.#parts
+    return Math.min(RETRY_MS_PER_PEER * silent, Math.max(SPACING_MS, Math.min(replyTimes.peerMs, settings.requestTimeoutMs)))
+  }
+
+  #retry(now: Instant): void {
+    const { members, replyTimes, writer, random } = this.#parts
+    const silent = replyTimes.suspectMayBeBehind ? [] : members.peers.filter(({ name }) => !this.#acknowledged.has(name))
+    this.#retriesLeft--
+    this.#nextAt = later(now, this.#retriesLeft > 0 ? Math.min(SPACING_MS, this.#retryMs(Math.max(1, silent.length))) : SPACING_MS)
+    for (const peer of silent.slice(0, LARGEST_GROUP)) this.#tell(peer, true, now)
+    if (this.#retriesLeft > 0) return
+    for (const peer of silent.slice(0, LARGEST_GROUP)) {
+      const [helper] = sample(random, members.peers, 1, ({ name }) => this.#acknowledged.has(name))
+      if (helper !== undefined) writer.bare((helper.shown as Claim).address, pingRequest(peer.shown as Claim, this.#number(peer)))
+    }
+  }
+
+  #number({ name }: Entry): Sequence {
+    const sequence = this.#parts.sequences.next()
     if (this.#asked.size >= GOOD_BYES_LIMIT) this.#asked.delete(this.#asked.keys().next().value as Sequence)
-    this.#asked.set(sequence, target)
-    this.#sends++
-    const message = { kind: 'ping', sequence, target, targetInstance, digest: members.digest(now) } as const
+    this.#asked.set(sequence, name)
+    return sequence
+  }
+
+  #tell(peer: Entry, isIntroduction: boolean, now: Instant): void {
+    const { members, writer } = this.#parts
+    const { name: target, instance: targetInstance, address } = peer.shown as Claim
+    const digest = isIntroduction ? leaveDigest(this.#peersAtFirst) : members.digest(now)
+    const message = { kind: 'ping', sequence: this.#number(peer), target, targetInstance, digest } as const
     writer.withGossip(address, message, now, members.get(members.self))
   }
 
   #hasSpread(): boolean {
+    const isAllTried = this.#untold.length === 0 && (this.#retriesLeft === 0 || this.#parts.members.peers.every(({ name }) => this.#acknowledged.has(name)))
+    return this.#parts.members.peers.length === 0 || (isAllTried && this.#sendsLeft <= 0 && this.#hasEnoughAcks())
+  }
+
+  #hasEnoughAcks(): boolean {
     const { members, settings } = this.#parts
     const others = members.peers.length
-    if (others === 0) return true
-    if (this.#sends < updateSends(others + 1)) return false
     // A member that has acknowledged and left since tells nobody: where many leave at once, members that stay must know.
     let staying = 0
     for (const name of this.#acknowledged) if (members.get(name)?.verdict !== 'gone') staying++

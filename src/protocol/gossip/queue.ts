@@ -8,6 +8,7 @@
  */
 import { compareClaims } from '../members/precedence.ts'
 import type { Codec, Instant, Update } from '../types.ts'
+import { PiggybackQueue } from './piggyback.ts'
 
 interface Item extends Link<Item> {
   readonly name: string
@@ -44,6 +45,8 @@ const MISFITS = 8
 export const BACKLOG = 48
 
 export class GossipQueue {
+  /** A name has updates there or here, never both. */
+  readonly piggyback: PiggybackQueue
   readonly #codec: Codec
   readonly #lifetimeMs: number
   /** Key: name. Bound: the members table; per name one update, or the accusations that count. */
@@ -57,6 +60,7 @@ export class GossipQueue {
 
   /** `toldEnough` is called for each update that has had all its sends or outlived its lifetime, not for one that was replaced. */
   constructor(options: { readonly codec: Codec; readonly lifetimeMs: number; readonly toldEnough: (update: Update) => void }) {
+    this.piggyback = new PiggybackQueue(options.codec, options.lifetimeMs)
     this.#codec = options.codec
     this.#lifetimeMs = options.lifetimeMs
     this.#toldEnough = options.toldEnough
@@ -83,6 +87,7 @@ export class GossipQueue {
 
   add(update: Update, now: Instant, { isPatient = false, isRoutine = false, skippedSends = 0 }: Handling = {}): void {
     const { name } = update.claim
+    this.piggyback.remove(name)
     const item: Item = { name, update, bytes: undefined, sends: skippedSends, since: now, isPatient, isRoutine, beside: undefined, before: undefined, behind: undefined }
     for (const other of this.#allOf(name)) {
       if (standBesides(other.update, update)) {
@@ -95,6 +100,15 @@ export class GossipQueue {
     this.#level(skippedSends).add(item)
   }
 
+  has(name: string): boolean {
+    return this.#items.has(name)
+  }
+
+  /** The updates that were only to be piggybacked are gossiped after all. */
+  gossipAll(now: Instant): void {
+    for (const update of this.piggyback.drain()) this.add(update, now)
+  }
+
   /** For when a random peer has the same list: most others then have these updates too, and anti-entropy reaches the rest. */
   dropRoutine(): void {
     for (const { name, isRoutine } of this.#items.values()) if (isRoutine) this.remove(name)
@@ -103,6 +117,7 @@ export class GossipQueue {
   remove(name: string): void {
     for (const item of this.#allOf(name)) this.#drop(item)
     this.#items.delete(name)
+    this.piggyback.remove(name)
   }
 
   /**
@@ -134,6 +149,7 @@ export class GossipQueue {
   /** Drops the updates about all other names: they are no longer news. */
   keepOnly(name: string): void {
     for (const other of [...this.#items.keys()]) if (other !== name) this.remove(other)
+    this.piggyback.drain()
   }
 
   /** There is nobody to tell: all updates count as told often enough. */

@@ -63,6 +63,7 @@ interface Reply extends Pick<Challenge, 'cookie' | 'digest'> {
 
 export interface GreetingParts extends SeedRoundsParts, RepairScheduleParts {
   readonly writer: PacketWriter
+  readonly introductions: { readonly isActive: boolean }
   readonly budget: Budget
   readonly replyTimes: ReplyTimes
   readonly outbox: Outbox
@@ -226,7 +227,7 @@ export class Greetings {
     const occasion = purpose === 'join' && this.isBack(now) ? 'return' : purpose
     if (purpose === 'join') this.#backUntil = undefined
     this.repairs.restartGap(now)
-    this.#parts.listed(findings, { name: sender, address: partner.address }, occasion, now)
+    this.#parts.listed(findings, { name: sender, address: partner.address, roundTripMs: partner.answeredWithinMs ?? 0 }, occasion, now)
     if (purpose === 'repair') this.repairs.onRepaired(this.#partner.digest, now)
     return true
   }
@@ -236,6 +237,11 @@ export class Greetings {
     if (!this.repairs.isDue(digest, now) || !this.#mayRepair(now)) return
     this.repairs.restartGap(now)
     this.#begin(from, 'repair', now, { wanted: true, ofSeed: false })
+  }
+
+  /** Repairs with that member if its list differs, without waiting for anything to settle. */
+  check(address: Address, now: Instant): void {
+    this.#begin(address, 'repair', now, { wanted: true, ofSeed: false })
   }
 
   duties(now: Instant): void {
@@ -261,11 +267,12 @@ export class Greetings {
   }
 
   #mayRepair(now: Instant): boolean {
-    return this.#session === undefined && this.#parts.budget.allows('handshake', now)
+    // The lists differ until then, and the introductions make them equal at less cost.
+    return this.#session === undefined && !this.#parts.introductions.isActive && this.#parts.budget.allows('handshake', now)
   }
 
   #repairBacklog(now: Instant): void {
-    const partner = this.repairs.choosePartner(now)?.shown
+    const partner = this.repairs.choosePartner()?.shown
     if (partner === undefined || this.#greetings.has(addressText(partner.address))) return
     this.#begin(partner.address, 'repair', now, { wanted: true, ofSeed: false, member: partner.name, attempts: ATTEMPTS_ONCE_JOINED - 1 })
   }

@@ -1,10 +1,9 @@
 /** When anti-entropy runs (R4, R8). The exchange itself is in greetings.ts and comparison-client.ts. */
 import type { GossipQueue } from '../gossip/queue.ts'
-import type { Healing } from '../members/healing.ts'
 import { type Entry, MANY_CHANGES, type MemberTable } from '../members/table.ts'
 import { quietBeforeRepairMs } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
-import { fraction, type Random, sample } from '../tools/random.ts'
+import { type Random, sample } from '../tools/random.ts'
 import { type Digest, type Instant, later } from '../types.ts'
 import { SEEDS_MEET_MS } from './seed-rounds.ts'
 
@@ -16,9 +15,6 @@ const REPAIR_GAP_MS = 1000
 const EAGER_REPAIR_GAP_MS = SEEDS_MEET_MS
 export const BACKLOG_REPAIR_GAP_MS = 300
 
-/** Repairs are this many times as frequent while a partition heals, since they replace most address validations then. */
-const HEALING_SPEEDUP = 3
-
 /** So many more follow when the backlog is over, for what gossip has missed. */
 const REPAIRS_AFTER_BACKLOG = 3
 
@@ -29,13 +25,13 @@ export interface RepairScheduleParts {
   readonly settings: Settings
   readonly members: MemberTable
   readonly queue: GossipQueue
-  readonly healing: Healing
   readonly nonces: Random
 }
 
 export class RepairSchedule {
   readonly #parts: RepairScheduleParts
   #eagerSince: Instant | undefined
+  #joinedAt = -Infinity
   #repairedAt: Instant
   /** The sums of both lists after the latest repair. For the rest see {@link RepairState}. */
   #outcome = { own: 0, other: 0, fruitless: 0, apart: 0 }
@@ -56,7 +52,13 @@ export class RepairSchedule {
     return this.#backlog?.at ?? Infinity
   }
 
+  /** Whether this member may lack peers that joined at the same time, and they it. */
+  isNewcomer(now: Instant): boolean {
+    return now - this.#joinedAt < EAGER_MS
+  }
+
   onJoined(now: Instant): void {
+    this.#joinedAt = now
     this.#eagerSince = now
     this.#repairedAt = now
   }
@@ -108,17 +110,11 @@ export class RepairSchedule {
 
   /** Whether a backlog calls for a repair now. One repair carries what gossip needs dozens of packets for. */
   takeDue(now: Instant): boolean {
-    const { queue, settings, healing, nonces } = this.#parts
-    const hasBacklog = (queue.hasBacklog || healing.isActive(now)) && this.#eagerSince !== undefined
+    const { queue, settings } = this.#parts
+    const hasBacklog = queue.hasBacklog && this.#eagerSince !== undefined
     if (!hasBacklog && this.#backlog === undefined) return false
-    const awaitsReturns = this.#awaitsReturns(now)
-    const gapMs = Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs)
-    const nextAt = later(now, gapMs / (awaitsReturns ? HEALING_SPEEDUP : 1))
-    // A heal begins everywhere at once. With jitter, fewer pings cross and more counter-pings are of use.
-    const backlog = (this.#backlog ??= {
-      at: awaitsReturns ? later(now, (nextAt - now) * fraction(nonces)) : nextAt,
-      left: 0,
-    })
+    const nextAt = later(now, Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs))
+    const backlog = (this.#backlog ??= { at: nextAt, left: 0 })
     if (hasBacklog) backlog.left = REPAIRS_AFTER_BACKLOG
     if (now < backlog.at) return false
     backlog.at = nextAt
@@ -126,17 +122,10 @@ export class RepairSchedule {
     return true
   }
 
-  /** The partner for such a repair. Only a peer that has returned can vouch for the others behind a partition (V6). */
-  choosePartner(now: Instant): Entry | undefined {
+  /** The partner for such a repair. */
+  choosePartner(): Entry | undefined {
     const { members, nonces } = this.#parts
-    const partners = this.#awaitsReturns(now)
-      ? members.peers.filter(({ reachability }) => reachability.lostAt !== undefined)
-      : members.peers
-    return sample(nonces, partners, 1, ({ verdict }) => verdict === 'alive')[0]
-  }
-
-  #awaitsReturns(now: Instant): boolean {
-    return this.#parts.healing.isActive(now) && this.#parts.members.failed.size > 0
+    return sample(nonces, members.peers, 1, ({ verdict }) => verdict === 'alive')[0]
   }
 
   #isUnchanged(own: Digest, other: Digest): boolean {

@@ -5,7 +5,7 @@
 import { MOST_MEMBERS } from '../members/rules.ts'
 import type { Entry } from '../members/table.ts'
 import type { Settings } from '../settings/settings.ts'
-import { type Address, CREDIT_LIMIT, type Instant, later, type Message, type Nonce, type Purpose, type Update } from '../types.ts'
+import { type Address, type Codec, CREDIT_LIMIT, type Instant, later, type Message, type Nonce, type Purpose, type Update } from '../types.ts'
 
 export type Want = Extract<Message, { kind: 'want' }>
 export type Page = Extract<Message, { kind: 'page' }>
@@ -31,6 +31,8 @@ export type Occasion = Purpose | 'return'
 export interface Source {
   readonly name: string
   readonly address: Address
+  /** Of the handshake, at most. */
+  readonly roundTripMs: number
 }
 
 /** What a session has found. */
@@ -39,6 +41,10 @@ export interface Findings {
   readonly updates: readonly Update[]
   /** Living members that the other list lacks. */
   readonly lacking: readonly Entry[]
+}
+
+export function bytesOf(updates: readonly Update[], codec: Codec): number {
+  return updates.reduce((sum, update) => sum + codec.encodeUpdate(update).length, 0)
 }
 
 export interface Session {

@@ -12,6 +12,7 @@
  *
  * States are immutable, so all healthy peers share one. Only this module replaces a peer's state.
  */
+import type { Settings } from '../settings/settings.ts'
 import { type Address, type Claim, type Instant, sameAddress } from '../types.ts'
 
 export interface Reachability {
@@ -70,6 +71,14 @@ export function onLivingClaim(peer: Peer, { instance, address }: Claim, startsOv
 
 export function onRemoved(peer: Peer, now: Instant): void {
   set(peer, 'lostAt', peer.claim.state === 'left' ? undefined : now)
+}
+
+/** Probe intervals within which all members behind a partition are removed, from the first to the last. */
+const LOST_TOGETHER_WITHIN = 30
+
+/** Whether one partition can explain both removals. */
+export function areLostTogether(oneAt: Instant, otherAt: Instant, { probeIntervalMs }: Settings): boolean {
+  return Math.abs(oneAt - otherAt) <= LOST_TOGETHER_WITHIN * probeIntervalMs
 }
 
 export function onRetried(peer: Peer, now: Instant): void {

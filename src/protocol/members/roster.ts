@@ -15,6 +15,7 @@
 import type { Detector } from '../detection/detector.ts'
 import { isReplyTo, retryOf, type Sequences } from '../detection/sequences.ts'
 import type { ReplyTimes } from '../detection/reply-times.ts'
+import { plainPing } from '../gossip/introduction.ts'
 import type { LeaveReason, Outbox, PeerEvent } from '../outbox.ts'
 import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
@@ -31,7 +32,6 @@ import {
   sameAddress,
   type Sequence,
 } from '../types.ts'
-import { CounterPings } from './counter-pings.ts'
 import type { Ack } from './reachability.ts'
 import { KNOWN_AFTER, type MemberRules } from './rules.ts'
 import type { Entry, MemberTable, Suspicion } from './table.ts'
@@ -47,16 +47,6 @@ const FIRST_WAIT_SHARE = 1 / (1 << PLAIN_PINGS)
 
 /** Then there is one attempt per interval. The share of probes among them halves until it is one in so many. */
 const MOST_ATTEMPTS_PER_PROBE = 256
-
-/**
- * No list has this digest. In a ping it asks for an ack without gossip, because in a cold start so many acks would use up the
- * transmissions of updates before these have spread.
- */
-const PLAIN_DIGEST: Digest = { sum: 1, count: 0, quietMs: 0 }
-
-export function asksForPlainAck({ sum, count }: Digest): boolean {
-  return sum === PLAIN_DIGEST.sum && count === PLAIN_DIGEST.count
-}
 
 interface Withheld {
   /** How often it was pinged or probed. */
@@ -94,7 +84,6 @@ export interface RosterParts {
 }
 
 export class Roster {
-  readonly counterPings: CounterPings
   readonly #parts: RosterParts
   /** Key: {@link keyOf} the address. Bound: the listed peers. */
   readonly #byAddress = new Map<string, Entry>()
@@ -109,7 +98,6 @@ export class Roster {
 
   constructor(parts: RosterParts) {
     this.#parts = parts
-    this.counterPings = new CounterPings(parts)
   }
 
   /** The listed peers. */
@@ -232,9 +220,6 @@ export class Roster {
       if (name === undefined) return
       const entry = this.#parts.members.get(name) as Entry
       const withheld = this.#withheld.get(entry) as Withheld
-      const ack = this.counterPings.takeAck(entry, now)
-      if (ack !== undefined) this.onAck(entry, ack, now)
-      if (!entry.isWithheld) continue
       budget.charge('validation', now)
       // The peer may have moved, and an ack must be recent to displace another.
       if (withheld.attempts > PLAIN_PINGS) withheld.ping = undefined
@@ -255,15 +240,9 @@ export class Roster {
 
   #ping(entry: Entry, withheld: Withheld, now: Instant): void {
     const { sequences, writer } = this.#parts
-    const { name: target, instance: targetInstance, address } = entry.shown as Claim
-    const ping = (withheld.ping ??= { sequence: sequences.next(), address, askedAt: now })
-    writer.limited(ping.address, {
-      kind: 'ping',
-      sequence: now === ping.askedAt ? ping.sequence : retryOf(ping.sequence),
-      target,
-      targetInstance,
-      digest: PLAIN_DIGEST,
-    })
+    const claim = entry.shown as Claim
+    const ping = (withheld.ping ??= { sequence: sequences.next(), address: claim.address, askedAt: now })
+    writer.limited(ping.address, plainPing(claim, now === ping.askedAt ? ping.sequence : retryOf(ping.sequence)))
   }
 
   #onAdded(entry: Entry, now: Instant): void {

@@ -25,13 +25,13 @@ import type { Reach } from '../detection/reach.ts'
 import type { Rotation } from '../detection/targets.ts'
 import type { GossipQueue } from '../gossip/queue.ts'
 import type { LeaveReason, Outbox, PeerEvent } from '../outbox.ts'
+import type { Budget } from '../overload/budget.ts'
 import { updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import {
   type Address, type Claim, type ClaimState, type Incarnation, INCARNATION_LIMIT, type Instance, type Instant, later, type Life, sameAddress, saysBusy, saysEnded, startOf, type Update,
 } from '../types.ts'
-import type { Healing } from './healing.ts'
 import { compareClaims, namesakeRule, sameContents, saysLiving } from './precedence.ts'
 import { onAck, onLivingClaim, onProbeFailed, onRemoved, resetBackoff } from './reachability.ts'
 import type { Accusation, Suspicions } from './suspicion.ts'
@@ -59,6 +59,9 @@ export type Reception =
   | 'namesake'
   /** News, and a member is said to have left: tell that member, in case it runs. */
   | 'ended'
+
+/** Whether news is gossiped, kept to this member, or only piggybacked because its subject delivers it (G7). */
+export type Forwarding = boolean | 'piggyback'
 
 /** A suspected member to ask before anybody declares it failed. */
 export interface Question {
@@ -105,7 +108,8 @@ export interface MemberRulesParts {
   readonly members: MemberTable
   readonly rotation: Rotation<Entry>
   readonly suspicions: Suspicions
-  readonly healing: Healing
+  readonly introductions: { onReturn(entry: Entry, now: Instant): void }
+  readonly budget: Budget
   readonly queue: GossipQueue
   readonly outbox: Outbox
   readonly roster: { tell(event: PeerEvent, now: Instant, suspicion?: Suspicion): void; fill(now: Instant): void }
@@ -177,9 +181,9 @@ export class MemberRules {
   }
 
   /** Takes in a claim. With `passOn` false news is kept but not gossiped: it came from a list that others have too. */
-  take(update: Update, now: Instant, passOn: boolean): Reception {
+  take(update: Update, now: Instant, passOn: Forwarding): Reception {
     const { claim } = update
-    if (claim.name === this.#parts.members.self) return this.#takeAboutSelf(claim, now)
+    if (claim.name === this.#parts.members.self) return this.#takeAboutSelf(claim, now, passOn === 'piggyback')
     const held = this.#parts.members.get(claim.name)
     if (update.refused && held?.suspicion !== undefined && isSameIncarnation(claim, held.claim)) held.suspicion.wasRefused = true
     const order = held === undefined ? 1 : compareClaims(claim, held.claim)
@@ -193,8 +197,9 @@ export class MemberRules {
     const refutes = held?.claim.state === 'suspect' && held.claim.instance === claim.instance
     const entry = this.#parts.members.hold(update, now)
     // The end of a member never shown here is kept but not passed on: otherwise made-up names would crowd out real news.
-    if (passOn && (held?.shown !== undefined || saysLiving(claim))) this.#pass(update, now, refutes)
-    else this.#parts.queue.remove(claim.name)
+    if (!passOn || (held?.shown === undefined && !saysLiving(claim))) this.#parts.queue.remove(claim.name)
+    else if (passOn === 'piggyback') this.#piggyback(update, now)
+    else this.#pass(update, now, refutes)
     switch (claim.state) {
       case 'alive':
       case 'suspect':
@@ -320,10 +325,11 @@ export class MemberRules {
   }
 
   /** The name is settled: from now on others are told of this member. */
-  announceSelf(now: Instant): void {
+  announceSelf(now: Instant, isIntroduced = false): void {
     if (this.announced) return
     this.#announcedAt = now
-    this.#pass(firstHand(this.#self), now)
+    if (isIntroduced) this.#piggyback(firstHand(this.#self), now)
+    else this.#pass(firstHand(this.#self), now)
   }
 
   /**
@@ -352,6 +358,7 @@ export class MemberRules {
   /** Claims that this member has left. No claim heard afterwards is refuted. */
   depart(now: Instant, leaveBits?: number): void {
     this.#speak({ ...inState(this.#self, 'left'), features: leaveBits }, now)
+    if (this.announced) this.#piggyback(firstHand(this.#self), now)
   }
 
   #speak(claim: Claim, now: Instant): void {
@@ -362,7 +369,7 @@ export class MemberRules {
     this.#parts.outbox.tell({ type: 'self', claim })
   }
 
-  #takeAboutSelf(claim: Claim, now: Instant): Reception {
+  #takeAboutSelf(claim: Claim, now: Instant, isIntroduced: boolean): Reception {
     const order = compareClaims(claim, this.#self)
     if (this.#self.state === 'left') return 'known'
     this.#noticeRemoval(claim, now)
@@ -373,7 +380,10 @@ export class MemberRules {
     // first.
     if ((order > 0 || !this.announced) && namesakeRule(this.#self, claim) === 'ask') return 'namesake'
     if (order < 0) return 'stale'
+    // An earlier change that is still being gossiped concerns all members.
+    const isOnlyRefutation = !this.#parts.queue.has(claim.name)
     if (!this.overrule(claim, now)) return 'known'
+    if (isIntroduced && isOnlyRefutation) this.#piggyback(firstHand(this.#self), now)
     this.#parts.counters.refutations++
     // A member that has to defend itself may well be too slow. A claim about another life does not suggest that.
     if (claim.instance === this.#self.instance && claim.state !== 'alive') this.#parts.health.refuted()
@@ -392,22 +402,10 @@ export class MemberRules {
 
   /** Whether a removal of this member is worth a warning. */
   #mayHaveMissedMuch(now: Instant): boolean {
-    const { members, reach, healing } = this.#parts
+    const { members, reach } = this.#parts
     const [longestGone]: Iterable<Entry> = members.failed.values()
     const isApartForLong = longestGone !== undefined && now - longestGone.heldSince >= LONG_PARTITION_MS
-    return reach.silentMs(now) > 0 || isApartForLong || healing.isOutnumbered(now) || !reach.wasAskedLately(now)
-  }
-
-  /**
-   * When a partition heals, the other side holds this member as failed. Refuting that unprompted spares both sides from sending each
-   * other all their old verdicts. But it is a guess, so a member that would have to warn of its removal waits until it is told.
-   */
-  #onReturn(lostAt: Instant, now: Instant): void {
-    const { healing, members } = this.#parts
-    if (!healing.onReturn(lostAt, now)) return
-    const own = members.get(members.self)
-    const hasRisenSince = own === undefined || own.heldSince > lostAt
-    if (!hasRisenSince && this.#self.state !== 'left' && !this.#mayHaveMissedMuch(now)) this.raise({}, this.#self.incarnation, now)
+    return reach.silentMs(now) > 0 || isApartForLong || members.failed.size > members.size || !reach.wasAskedLately(now)
   }
 
   /** Two processes speak as one life: from now on a question reaches only the one it is for. */
@@ -463,8 +461,7 @@ export class MemberRules {
     } else if (isRenewed || showsChange(previous, claim)) {
       roster.tell({ type: 'update', claim, returns: entry.returns }, now)
     }
-    const { lostAt } = entry.reachability
-    if (previous === undefined && lostAt !== undefined) this.#onReturn(lostAt, now)
+    if (previous === undefined) this.#parts.introductions.onReturn(entry, now)
     const sameLifeSuspect = wasSuspect && !replaces
     if (sameLifeSuspect) suspicions.refutedAt = now
     if (claim.state === 'suspect') {
@@ -511,6 +508,13 @@ export class MemberRules {
     const { claim } = update
     const isPatient = refutes || claim.state === 'suspect' || claim.state === 'failed'
     queue.add(update, now, { isPatient, isRoutine: !isPatient && isRoutine(claim, members.get(claim.name)) })
+  }
+
+  /** By the time that it is first sent, the subject has delivered it itself (G7). */
+  #piggyback(update: Update, now: Instant): void {
+    const { observes, queue, settings, budget, members } = this.#parts
+    queue.remove(update.claim.name)
+    if (!observes) queue.piggyback.add(update, later(now, settings.requestTimeoutMs + budget.graceMs + members.size))
   }
 
   /** In a mass failure a second accusation only has to reach the few that missed the first, and half the sends do that. */
@@ -570,7 +574,7 @@ function showsChange(previous: Claim, claim: Claim): boolean {
 }
 
 /** Whether the claim only raises the incarnation of a peer that nobody here suspects. */
-function isRoutine(claim: Claim, held: Entry | undefined): boolean {
+export function isRoutine(claim: Claim, held: Entry | undefined): boolean {
   return claim.state === 'alive' && held?.shown?.instance === claim.instance && held.verdict !== 'suspect' && !showsChange(held.shown, claim)
 }
 

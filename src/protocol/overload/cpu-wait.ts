@@ -6,7 +6,7 @@
 import type { Instant } from '../types.ts'
 
 /** Shorter waits are noise: timers on Windows have a resolution of 16 ms. */
-const LEAST_WAIT_MS = 20
+export const LEAST_WAIT_MS = 20
 
 /** Bounds all that follows from the estimate. Longer waits are stalls, which extend deadlines by themselves (W2). */
 export const MOST_WAIT_MS = 250

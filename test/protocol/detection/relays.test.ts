@@ -9,7 +9,7 @@ function helper(settings = FULL) {
   const relays = new Relays(table)
   const request = { kind: 'ping-req', sequence: 70, target: 'c', targetInstance: instance(1), address: addressOf('c') }
   const help = (now, prober = 'b') => {
-    relays.onPingReq(request, addressOf(prober), Infinity, now)
+    relays.onPingReq(prober, request, addressOf(prober), Infinity, now)
     return ofKind(table.sent(), 'ping')[0]?.message.sequence
   }
   const replies = () => table.sent().map(({ to, packet: { message } }) => [to, message.kind, message.sequence])

@@ -1,0 +1,231 @@
+/**
+ * Delivers this member's claim to a set of peers, in pings that are repeated until they are acked (G7).
+ *
+ * The pings are paid for in bytes (V3): first by the packets that caused them, and then by their acks. So they speed up
+ * while peers reply, and stop where most are dead or forged.
+ */
+import type { ReplyTimes } from '../detection/reply-times.ts'
+import { isReplyTo, retryOf, type Sequences } from '../detection/sequences.ts'
+import type { Entry, MemberTable } from '../members/table.ts'
+import type { Budget } from '../overload/budget.ts'
+import type { PacketWriter } from '../packet-writer.ts'
+import type { Settings } from '../settings/settings.ts'
+import { hashText } from '../tools/hash.ts'
+import { Queue } from '../tools/queue.ts'
+import {
+  type Address,
+  AMPLIFICATION,
+  type Claim,
+  type Codec,
+  type Instant,
+  later,
+  type Life,
+  sameAddress,
+  type Sequence,
+  type Update,
+} from '../types.ts'
+import { MOST_HELPED, pingRequest, plainPing } from './introduction.ts'
+
+/** How often a silent peer is pinged, and the attempt at which a helper is asked to reach it too. */
+export const ATTEMPTS = 8
+const HELPED_ATTEMPT = 4
+
+/** The first wait for acks is at least this share of `requestTimeoutMs`. Each further one is so many times as long. */
+const FIRST_WAIT = 0.1
+const BACKOFF = 1.3
+
+export interface Peer {
+  readonly claim: Claim
+  /** Defined if the peer is not in the member table. Its ack validates this update. */
+  readonly unvalidated: Update | undefined
+}
+
+/** A peer that has yet to ack. */
+export interface Recipient extends Peer {
+  readonly sequence: Sequence
+  attempts: number
+  firstSentAt: Instant
+  /** What its pings have taken from the credit. */
+  paidBytes: number
+}
+
+export interface IntroductionRunParts {
+  readonly settings: Settings
+  readonly codec: Codec
+  readonly members: MemberTable
+  readonly sequences: Sequences
+  readonly writer: PacketWriter
+  readonly budget: Budget
+  readonly replyTimes: ReplyTimes
+}
+
+export class IntroductionRun {
+  readonly #parts: IntroductionRunParts
+  /** Key: name. Bound: the member table, and the records of the repairs during the run. */
+  readonly #recipients = new Map<string, Recipient>()
+  /** Those whose ping is due, and some that have been settled since. Bound: the same. */
+  readonly #due = new Queue<Recipient>()
+  /** Bytes that may still be sent to addresses that have not replied. */
+  #credit = 0
+  /** This address has replied to a handshake, so pings to it are free. */
+  #validated: Address | undefined
+  /** The latest peer to ack. */
+  #helper: Address | undefined
+  #helped = 0
+  #retries = 0
+  #slowestReplyMs = 0
+  /** When a ping last left or an ack arrived. */
+  #activeAt: Instant
+  #hasGivenUp = false
+
+  constructor(parts: IntroductionRunParts, now: Instant) {
+    this.#parts = parts
+    this.#activeAt = now
+  }
+
+  static pingBytes({ members, writer, codec }: IntroductionRunParts, peer: Claim): number {
+    const bare = writer.weigh(plainPing(peer, 0 as Sequence))
+    return entriesFor(peer, members).reduce((sum, entry) => sum + codec.encodeUpdate(entry).length, bare)
+  }
+
+  get isOver(): boolean {
+    return this.#recipients.size === 0 || this.#hasGivenUp
+  }
+
+  get silent(): readonly Recipient[] {
+    return [...this.#recipients.values()]
+  }
+
+  /** Whether the credit ran out before all were pinged, or nobody has acked. */
+  get hasFailed(): boolean {
+    return this.silent.some(({ attempts }) => attempts === 0 || this.#helper === undefined)
+  }
+
+  /** Whether the helper's turn has come, and more peers are silent than it is asked to reach. */
+  get missesMany(): boolean {
+    return this.#retries === HELPED_ATTEMPT - 1 && this.#recipients.size > MOST_HELPED
+  }
+
+  recipient({ name, instance }: Life): Recipient | undefined {
+    const recipient = this.#recipients.get(name)
+    return recipient?.claim.instance === instance ? recipient : undefined
+  }
+
+  find(sequence: Sequence, sender: Life): Recipient | undefined {
+    const recipient = this.recipient(sender)
+    return recipient !== undefined && recipient.attempts > 0 && isReplyTo(recipient.sequence, sequence)
+      ? recipient
+      : undefined
+  }
+
+  /**
+   * Each member goes round the ring of name hashes from its own place. Of two that introduce themselves at the same time,
+   * one thus reaches the other early, and that one's ping is no longer needed.
+   */
+  add(peers: readonly Peer[], credit: number, now: Instant): void {
+    const { members, sequences } = this.#parts
+    const ownPlace = hashText(members.self)
+    const added = peers
+      .filter(({ claim }) => !this.#recipients.has(claim.name))
+      .map((peer) => ({ peer, distance: (hashText(peer.claim.name) - ownPlace) >>> 0 }))
+    for (const { peer } of added.toSorted((one, other) => one.distance - other.distance)) {
+      const recipient: Recipient = { ...peer, sequence: sequences.next(), attempts: 0, firstSentAt: now, paidBytes: 0 }
+      this.#recipients.set(peer.claim.name, recipient)
+      this.#due.push(recipient)
+      this.#retries = 0
+    }
+    this.#credit += credit
+    this.#activeAt = now
+  }
+
+  onHandshake(address: Address, roundTripMs: number): void {
+    this.#validated = address
+    this.#slowestReplyMs = Math.max(this.#slowestReplyMs, roundTripMs)
+  }
+
+  /** Its address is now validated, so its pings no longer count. */
+  onAck(recipient: Recipient, sequence: Sequence, bytes: number, now: Instant): void {
+    if (sequence === recipient.sequence)
+      this.#slowestReplyMs = Math.max(this.#slowestReplyMs, now - recipient.firstSentAt)
+    this.#credit += recipient.paidBytes + AMPLIFICATION * bytes
+    this.#helper = recipient.claim.address
+    this.#activeAt = now
+    this.#parts.budget.refund('validation', now)
+    this.settle(recipient)
+  }
+
+  /** That peer needs no further ping. */
+  settle({ claim }: Recipient): void {
+    this.#recipients.delete(claim.name)
+  }
+
+  /** Sends the pings that are due, as far as credit and budget allow. */
+  send(now: Instant): void {
+    while (this.#parts.budget.allows('validation', now) && this.#isNextPaid())
+      this.#ping(this.#due.shift() as Recipient, now)
+  }
+
+  earliest(now: Instant): Instant {
+    return this.isOver || this.#isNextPaid() ? this.#parts.budget.readyAt('validation', now) : this.#quietAt
+  }
+
+  /** Whether nothing can be sent, and acks have stopped arriving. */
+  isQuiet(now: Instant): boolean {
+    return now >= this.#quietAt && !this.#isNextPaid()
+  }
+
+  onQuiet(now: Instant): void {
+    this.#hasGivenUp = this.#due.size > 0 || ++this.#retries >= ATTEMPTS
+    if (this.#hasGivenUp) return
+    for (const recipient of this.#recipients.values()) this.#due.push(recipient)
+    this.#activeAt = now
+  }
+
+  /** It counts from the latest ack, since acks keep arriving for long where CPU is scarce. */
+  get #quietAt(): Instant {
+    const { settings, replyTimes, budget } = this.#parts
+    let waitMs = Math.max(FIRST_WAIT * settings.requestTimeoutMs, replyTimes.peerMs, 2 * this.#slowestReplyMs)
+    for (let retry = 0; retry < this.#retries; retry++) waitMs *= BACKOFF
+    return later(this.#activeAt, Math.min(waitMs, settings.probeIntervalMs + budget.graceMs))
+  }
+
+  /** Whether a ping is due that the credit covers. Drops those at the front that are no longer needed. */
+  #isNextPaid(): boolean {
+    for (let next = this.#due.first; next !== undefined; next = this.#due.first) {
+      const held = this.#parts.members.get(next.claim.name)?.claim
+      const isCurrent = this.#recipients.get(next.claim.name) === next
+      const hasLeft = held?.state === 'left' && held.instance === next.claim.instance
+      if (isCurrent && !hasLeft) return this.#priceOf(next) <= this.#credit
+      if (isCurrent) this.settle(next)
+      this.#due.shift()
+    }
+    return false
+  }
+
+  #priceOf({ claim }: Recipient): number {
+    const isFree = this.#validated !== undefined && sameAddress(claim.address, this.#validated)
+    return isFree ? 0 : IntroductionRun.pingBytes(this.#parts, claim)
+  }
+
+  #ping(recipient: Recipient, now: Instant): void {
+    const { members, writer, budget } = this.#parts
+    const { claim } = recipient
+    const price = this.#priceOf(recipient)
+    const sequence = recipient.attempts === 0 ? recipient.sequence : retryOf(recipient.sequence)
+    if (recipient.attempts++ === 0) recipient.firstSentAt = now
+    recipient.paidBytes += price
+    this.#credit -= price
+    this.#activeAt = now
+    budget.charge('validation', now)
+    writer.limited(claim.address, plainPing(claim, sequence), entriesFor(claim, members))
+    if (recipient.attempts !== HELPED_ATTEMPT || this.#helper === undefined || members.member(claim) === undefined)
+      return
+    if (this.#helped++ < MOST_HELPED) writer.bare(this.#helper, pingRequest(claim, sequence))
+  }
+}
+
+/** This member's claim, and the peer's tombstone if there is one, so that it can refute. */
+function entriesFor({ name, instance }: Claim, members: MemberTable): readonly Entry[] {
+  const [self, peer] = [members.get(members.self) as Entry, members.get(name)]
+  return peer?.claim.state === 'failed' && peer.claim.instance === instance ? [self, peer] : [self]
+}

@@ -1,0 +1,237 @@
+/**
+ * A member that joins or returns tells each peer so itself (G7), since the two must exchange a ping anyway (V1).
+ *
+ * ```
+ *   A ── ping, A is alive ────────► B    after a partition also: B has failed
+ *   A ◄── ack, counter-ping ─────── B    after a partition also: B is alive, and A lists B
+ *   A ── ack ─────────────────────► B    B lists A
+ * ```
+ *
+ * This file decides whom to tell, and when. introduction-run.ts sends the pings, and ../responder.ts the acks.
+ */
+import type { Allowance } from '../detection/proof-of-life.ts'
+import { areLostTogether } from '../members/reachability.ts'
+import type { Entry } from '../members/table.ts'
+import type { Outbox } from '../outbox.ts'
+import type { Task } from '../schedule.ts'
+import { updateSends } from '../settings/formulas.ts'
+import {
+  type Address,
+  AMPLIFICATION,
+  type Claim,
+  type Instant,
+  later,
+  type Life,
+  sameAddress,
+  type Sequence,
+  type Update,
+} from '../types.ts'
+import { IntroductionRun, type IntroductionRunParts, type Peer, type Recipient } from './introduction-run.ts'
+import { plainPing } from './introduction.ts'
+import type { GossipQueue } from './queue.ts'
+
+/** A longer claim is gossiped, since this member's uplink would have to carry it once for each peer. */
+export const LONGEST_CLAIM = 128
+
+/** After the first ack, `start()` waits so long for the others. A job that ends at once is then listed by its peers. */
+const START_WAIT_MS = 10
+
+export interface IntroductionsParts extends IntroductionRunParts {
+  readonly memberRules: { readonly self: Claim; readonly announced: boolean }
+  readonly queue: GossipQueue
+  readonly proofs: { isIntroduced(life: Life): boolean }
+  readonly greetings: { check(address: Address, now: Instant): void }
+  readonly outbox: Outbox
+}
+
+/** A list that a newcomer has downloaded, or what a repair has added to it. */
+export interface NewList {
+  readonly source: Address
+  readonly roundTripMs: number
+  /** The members on it that are not in the member table. */
+  readonly unvalidated: readonly Update[]
+  /** What it pays for (V3), in bytes. */
+  readonly credit: number
+}
+
+export class Introductions implements Task {
+  readonly #parts: IntroductionsParts
+  #run: IntroductionRun | undefined
+  /** Where the newcomer's list came from. It is compared again once all have been pinged. */
+  #source: Address | undefined
+  /** When the peers of this run were removed, if a partition is healing. */
+  #lostAt: Instant | undefined
+  #nextToAllAt = -Infinity
+  #startWaitsUntil: Instant | undefined
+  /** Until a peer from its lists stays silent. */
+  #firstSource: Address | undefined
+
+  constructor(parts: IntroductionsParts) {
+    this.#parts = parts
+  }
+
+  get isActive(): boolean {
+    return this.#run !== undefined
+  }
+
+  /** Whether this member's claim is fit for introductions. If not, it is gossiped. */
+  get isPossible(): boolean {
+    const { members, codec } = this.#parts
+    const self = members.get(members.self)
+    return self !== undefined && self.claim.state !== 'left' && codec.encodeUpdate(self).length <= LONGEST_CLAIM
+  }
+
+  /**
+   * Whether a newcomer introduces itself to the members that a repair with that peer brings. Those of its first source have
+   * joined at the same time. Others may be another group, which must be gossiped, or unreachable, which takes validation (R6).
+   */
+  takesDiscoveriesFrom(source: Address): boolean {
+    return this.#firstSource !== undefined && sameAddress(source, this.#firstSource) && this.isPossible
+  }
+
+  /** Whether a ping to that instance waits for its ack. */
+  awaits(life: Life): boolean {
+    return (this.#run?.recipient(life)?.attempts ?? 0) > 0
+  }
+
+  /** The recipient of the ping that this ack is for. */
+  find(sequence: Sequence, sender: Life): Recipient | undefined {
+    return this.#run?.find(sequence, sender)
+  }
+
+  delaysStart(now: Instant): boolean {
+    return this.isActive && now < (this.#startWaitsUntil ?? now)
+  }
+
+  /** This member has announced itself. */
+  onJoin(list: NewList, now: Instant): void {
+    this.#firstSource = list.source
+    this.#onList(this.#parts.members.peers.map(peerOf), list, now)
+    if (!this.isActive) this.#parts.queue.gossipAll(now)
+  }
+
+  /** A newcomer has learnt of members that joined at the same time, and so may not know of it. */
+  onDiscovered(list: NewList, now: Instant): void {
+    this.#onList([], list, now)
+  }
+
+  /** Whether this member refutes by introductions if that peer reports its removal. Forged reports must not cause a flood. */
+  mayRefuteTo(peer: Entry, now: Instant): boolean {
+    const isDue = peer.verdict === 'gone' || now >= this.#nextToAllAt
+    return isDue && peer.claim.state !== 'left' && this.#parts.memberRules.announced && this.isPossible
+  }
+
+  /** A failed peer holds this member as failed too. Returns false if its packet does not pay for the introduction. */
+  onMutualRemoval(peer: Entry, allowance: Allowance, now: Instant): boolean {
+    const bytes = IntroductionRun.pingBytes(this.#parts, peer.shown as Claim)
+    if (bytes > allowance.bytes) return false
+    allowance.bytes -= bytes
+    this.#add([peerOf(peer)], bytes, now)
+    return true
+  }
+
+  /** This member has refuted a removal by the peers that it lists. The first pings take the place of its gossip. */
+  onRefutedRemoval(accuser: Entry, now: Instant): void {
+    const { members, settings } = this.#parts
+    // While a partition heals, the peers on this side have never removed this member.
+    if (this.#lostAt !== undefined) return
+    this.#nextToAllAt = now + settings.probeIntervalMs
+    const credit = updateSends(members.size) * IntroductionRun.pingBytes(this.#parts, accuser.shown as Claim)
+    this.#add(members.peers.map(peerOf), credit, now)
+  }
+
+  /** A failed peer is back, so those that were removed at about the same time may be too. */
+  onReturn(peer: Entry, now: Instant): void {
+    const { settings, writer, codec } = this.#parts
+    const { lostAt } = peer.reachability
+    if (lostAt === undefined || !this.isPossible) return
+    const isHealing = this.#lostAt !== undefined && areLostTogether(this.#lostAt, lostAt, settings)
+    const others = isHealing ? [] : this.#lostWith(lostAt)
+    if (!isHealing && others.length === 0) return
+    this.#lostAt = lostAt
+    // At least a ping or an ack, and its claim, have arrived.
+    const bytes = writer.weigh(plainPing(peer.claim, 0 as Sequence)) + codec.encodeUpdate(peer).length
+    this.#add(others.map(peerOf), AMPLIFICATION * bytes, now)
+  }
+
+  /** That peer has introduced itself first. It knows of this member, or learns from the ack that it is back. */
+  onIntroduction(sender: Life, now: Instant): void {
+    const recipient = this.#run?.recipient(sender)
+    if (recipient?.attempts === 0) this.#run?.settle(recipient)
+    this.duties(now)
+  }
+
+  /** `bytes` is the size of the ack, or undefined if a helper has relayed it. */
+  onAck(recipient: Recipient, sequence: Sequence, bytes: number | undefined, now: Instant): void {
+    this.#startWaitsUntil ??= later(now, START_WAIT_MS)
+    if (bytes === undefined) this.#run?.settle(recipient)
+    else this.#run?.onAck(recipient, sequence, bytes, now)
+    this.duties(now)
+  }
+
+  duties(now: Instant): void {
+    if (this.#run === undefined || this.#parts.memberRules.self.state === 'left') return
+    this.#run.send(now)
+    if (this.#run.isOver) this.#end(this.#run, now)
+  }
+
+  earliest(now: Instant): Instant | undefined {
+    const nextAt = this.#run?.earliest(now)
+    return this.delaysStart(now) ? (Math.min(nextAt as Instant, this.#startWaitsUntil as Instant) as Instant) : nextAt
+  }
+
+  hasVerdictsDue(now: Instant): boolean {
+    return this.#run?.isQuiet(now) === true
+  }
+
+  /** Retries the peers that were silent at `due`, or gives up. The socket must have been drained since then (W1). */
+  judge(due: Instant, now: Instant): void {
+    if (this.#run?.isQuiet(due) !== true) return
+    this.#run.onQuiet(now)
+    if (this.#run.missesMany && this.#lostAt === undefined) this.#parts.queue.gossipAll(now)
+    this.#checkList(now)
+    this.duties(now)
+  }
+
+  #onList(peers: readonly Peer[], { source, roundTripMs, unvalidated, credit }: NewList, now: Instant): void {
+    const unknown = unvalidated.filter(({ claim }) => !this.#parts.proofs.isIntroduced(claim))
+    this.#add([...peers, ...unknown.map((update) => ({ claim: update.claim, unvalidated: update }))], credit, now)
+    if (this.#run === undefined) return
+    this.#source = source
+    this.#run.onHandshake(source, roundTripMs)
+  }
+
+  /** Includes the suspects, which may be behind the same partition and have removed this member already. */
+  #lostWith(lostAt: Instant): readonly Entry[] {
+    const { members, settings, proofs } = this.#parts
+    const failed = [...members.failed.values()].filter(({ reachability, shown }) => {
+      const isTogether = reachability.lostAt !== undefined && areLostTogether(lostAt, reachability.lostAt, settings)
+      return isTogether && !proofs.isIntroduced(shown as Claim)
+    })
+    return [...failed, ...members.peers.filter(({ verdict }) => verdict === 'suspect')]
+  }
+
+  #add(peers: readonly Peer[], credit: number, now: Instant): void {
+    if (peers.length > 0) this.#run ??= new IntroductionRun(this.#parts, now)
+    this.#run?.add(peers, credit, now)
+  }
+
+  #end({ silent, hasFailed }: IntroductionRun, now: Instant): void {
+    const { queue, members, memberRules, outbox } = this.#parts
+    this.#run = this.#lostAt = undefined
+    if (silent.some(({ unvalidated }) => unvalidated !== undefined)) this.#firstSource = undefined
+    if (hasFailed) queue.gossipAll(now)
+    if (!queue.has(members.self)) outbox.tell({ type: 'told', incarnation: memberRules.self.incarnation })
+    this.#checkList(now)
+  }
+
+  /** Others may have joined at the same time. */
+  #checkList(now: Instant): void {
+    if (this.#source !== undefined) this.#parts.greetings.check(this.#source, now)
+    this.#source = undefined
+  }
+}
+
+function peerOf({ shown }: Entry): Peer {
+  return { claim: shown as Claim, unvalidated: undefined }
+}

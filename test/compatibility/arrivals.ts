@@ -1,0 +1,138 @@
+/** Scenarios in which members arrive or depart. They use only the public API, so they run in any version's simulator. */
+const LIMIT_MS = 120_000
+/** Packets are counted for so long after the lists are right, since gossip goes on. */
+const TAIL_MS = 4000
+const MEGABIT = { bytesPerSecond: 125_000 }
+
+const range = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => `m${from + index}`)
+const isWhole = (sim) => sim.running.every((name) => sim.cluster(name).size === sim.running.length) && sim.converged()
+
+async function until(sim, test: () => boolean) {
+  for (const end = sim.now + LIMIT_MS; !test(); await sim.run(5)) {
+    if (sim.now > end) throw new Error(`The lists are still wrong: ${sim.why()}`)
+  }
+}
+
+/** A settled cluster, at a time that is not round. `create` makes a simulation with the run's seed and keys. */
+async function settled(create, members: number, options = (_name: string) => ({})) {
+  const sim = create({ members, warm: true }, options)
+  await sim.run(2113 + ((sim.seed * 377) % 1000))
+  return sim
+}
+
+/** Measures from `act` until `isDone`. `reasons` holds the expected reason of each member that may be removed. */
+async function measure(sim, act: () => unknown, { reasons = {}, isDone = () => isWhole(sim) } = {}) {
+  let wrongLeaves = 0
+  sim.on('leave', (_, { name }, reason) => void (wrongLeaves += Number(reasons[name] !== reason)))
+  const [began, sent] = [sim.now, sim.stats().network.sent]
+  await act()
+  await sim.run(1)
+  await until(sim, isDone)
+  const ms = sim.now - began
+  await sim.run(TAIL_MS)
+  return { ms, packets: sim.stats().network.sent - sent, wrongLeaves }
+}
+
+const all = (names: readonly string[], reason: string) => Object.fromEntries(names.map((name) => [name, reason]))
+
+export async function massLeave(create) {
+  const sim = await settled(create, 96)
+  const leavers = range(24, 96)
+  return measure(sim, () => leavers.forEach((name) => sim.leave(name)), { reasons: all(leavers, 'left') })
+}
+
+/** Splits 32 members in half. Once the sides have removed each other, so many of each side vanish. */
+export async function healWithDead(create, deadOfFirst: number, deadOfSecond: number) {
+  const sim = await settled(create, 32)
+  const isSplit = () => sim.converged({ perSide: true })
+  sim.partition(range(0, 16))
+  await until(sim, isSplit)
+  for (const name of [...range(16 - deadOfFirst, 16), ...range(32 - deadOfSecond, 32)]) sim.vanish(name)
+  await until(sim, isSplit)
+  await sim.run(3271)
+  return measure(sim, () => sim.heal())
+}
+
+/** Its time ends when `start()` has resolved, and the newcomer and the running members list each other. */
+export async function startBesideVanished(create, members: number, vanishedCount: number) {
+  const sim = await settled(create, members)
+  const vanished = range(members - vanishedCount, members)
+  for (const name of vanished) sim.vanish(name)
+  await sim.run(37)
+  const listsBoth = (name) => sim.cluster(name).member('new') && sim.cluster('new').member(name)
+  const isDone = () => sim.cluster('new').state === 'running' && sim.running.every(listsBoth)
+  return measure(sim, () => sim.add('new'), { reasons: all(vanished, 'failed'), isDone })
+}
+
+export async function slowUplinks(create, metadataBytes: number, change: 'join' | 'leave') {
+  const sim = await settled(create, 64, () => ({ metadata: 'x'.repeat(metadataBytes) }))
+  for (const name of sim.hosts) sim.uplink(name, MEGABIT)
+  if (change === 'leave') return measure(sim, () => sim.leave('m7'), { reasons: { m7: 'left' } })
+  return measure(sim, () => {
+    sim.add('new')
+    sim.uplink('new', MEGABIT)
+  })
+}
+
+/** Two groups of 16 with a seed each. A newcomer that has both seeds connects them. */
+export async function twoGroups(create, ageMs: number) {
+  const seedsOf = (name) => (name === 'new' ? ['m0', 'm1'] : [`m${Number(name.slice(1)) % 2}`])
+  const sim = create({ members: 32 }, (name) => ({ seeds: seedsOf(name).filter((seed) => seed !== name) }))
+  await sim.run(1)
+  await until(sim, () => sim.running.every((name) => sim.cluster(name).size === 16))
+  await sim.run(ageMs + ((sim.seed * 377) % 1000))
+  return measure(sim, () => sim.add('new'))
+}
+
+function separate(sim, name: string, peers: readonly string[]) {
+  sim.cut([name], peers)
+  sim.cut(peers, [name])
+}
+
+export async function partialJoin(create, unreachable: number) {
+  const sim = await settled(create, 32)
+  const isDone = () => sim.running.every((name) => sim.cluster(name).size === 33)
+  const join = () => {
+    sim.add('new')
+    separate(sim, 'new', range(32 - unreachable, 32))
+  }
+  return measure(sim, join, { isDone })
+}
+
+export async function partialLeave(create, unreachable: number) {
+  const sim = await settled(create, 48)
+  separate(sim, 'm1', range(48 - unreachable, 48))
+  return measure(sim, () => sim.leave('m1'), { reasons: { m1: 'left' } })
+}
+
+export const SCENARIOS = {
+  '72 of 96 leave at once': massLeave,
+  'a partition heals with most of one side dead': (create) => healWithDead(create, 0, 13),
+  'a partition heals with most of both sides dead': (create) => healWithDead(create, 12, 13),
+  'start() finds 1 of 3 peers vanished': (create) => startBesideVanished(create, 3, 1),
+  'start() finds 1 of 32 peers vanished': (create) => startBesideVanished(create, 32, 1),
+  'start() finds 24 of 32 peers vanished': (create) => startBesideVanished(create, 32, 24),
+  'a member with 500 B of metadata joins at 1 Mbit/s': (create) => slowUplinks(create, 500, 'join'),
+  'a member with 190 B of metadata joins at 1 Mbit/s': (create) => slowUplinks(create, 190, 'join'),
+  'a member with 500 B of metadata leaves at 1 Mbit/s': (create) => slowUplinks(create, 500, 'leave'),
+  'two old groups meet': (create) => twoGroups(create, 41_300),
+  'two new groups meet': (create) => twoGroups(create, 1300),
+  'a newcomer cannot reach 3 of 32 peers': (create) => partialJoin(create, 3),
+  'a newcomer cannot reach 20 of 32 peers': (create) => partialJoin(create, 20),
+  'a leaver cannot reach 3 of 47 peers': (create) => partialLeave(create, 3),
+  'a leaver cannot reach 24 of 47 peers': (create) => partialLeave(create, 24),
+}
+
+/** Runs a scenario once. Even seeds have keys. */
+export async function play(Simulation, scenario, seed: number) {
+  const keys = seed % 2 === 0 && { keys: [Buffer.alloc(32, 7).toString('base64')] }
+  let sim
+  try {
+    return await scenario((given, options) => {
+      sim = new Simulation({ seed, checks: false, ...given, options: (name) => ({ ...keys, ...options(name) }) })
+      return sim
+    })
+  } finally {
+    await sim?.[Symbol.asyncDispose]()
+  }
+}

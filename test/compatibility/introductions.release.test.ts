@@ -1,0 +1,52 @@
+/** Where introductions (G7) could do worse than the gossip of 0.6, and how they work beside it. */
+import { describe, expect, it } from 'vitest'
+import { KEYS } from '../layers/topics/support.ts'
+import { play, SCENARIOS } from './arrivals.ts'
+import { Fleet } from './fleet.ts'
+import { LIMIT, load, type Version } from './releases.ts'
+
+const SEEDS = [1, 2, 3, 4]
+
+/** What chance may add to a mean. The 20 ms are four steps of the measurement, and cover the 10 ms that `start()` waits for acks. */
+const MARGIN = { timeFactor: 1.15, timeMs: 20, packetFactor: 1.05 }
+
+async function means(version: Version, scenario) {
+  const mean = { ms: 0, packets: 0, wrongLeaves: 0 }
+  for (const seed of SEEDS) {
+    const figures = await play(load(version, 'rollcall/sim').Simulation, scenario, seed)
+    for (const key of Object.keys(mean)) mean[key] += figures[key] / SEEDS.length
+  }
+  return mean
+}
+
+describe('G7 This build is no worse than 0.6', LIMIT, () => {
+  it.each(Object.entries(SCENARIOS))('when %s', async (_title, scenario) => {
+    const [old, current] = [await means('0.6', scenario), await means('current', scenario)]
+    expect.soft(current.ms, `time, against ${old.ms}`).toBeLessThanOrEqual(MARGIN.timeFactor * old.ms + MARGIN.timeMs)
+    expect
+      .soft(current.packets, `packets, against ${old.packets}`)
+      .toBeLessThanOrEqual(MARGIN.packetFactor * old.packets)
+    expect.soft(current.wrongLeaves, 'wrong leave events').toBeLessThanOrEqual(old.wrongLeaves)
+  })
+})
+
+describe('G7 Processes of 0.6 and this build', LIMIT, () => {
+  it.each(KEYS)('see each restart of an upgrade and a rollback as one `left`, %s', async (_title, options) => {
+    const fleet = new Fleet(options)
+    const expected: Record<string, object[]> = {}
+    async function start(name: string, version: Version, port = 0) {
+      expected[name] = []
+      await fleet.start(name, version, { port, metadata: version })
+    }
+    for (const name of ['a', 'b', 'c']) await start(name, '0.6')
+    // In each pass, the second leave is seen by one member of each version.
+    for (const version of ['current', '0.6'] as const) {
+      for (const member of fleet.members) {
+        await fleet.stop(member)
+        for (const { name } of fleet.members) expected[name].push({ name: member.name, reason: 'left' })
+        await start(member.name, version, member.port)
+        expect(await fleet.runAll(({ leaves }) => leaves)).toEqual(fleet.members.map(({ name }) => expected[name]))
+      }
+    }
+  })
+})
