@@ -1,6 +1,7 @@
 /** Starts the child processes of tests and programs. Those that still run, or are stopped, are killed when this process exits. */
 import { type ChildProcess, spawn, type SpawnOptions } from 'node:child_process'
 import { once } from 'node:events'
+import { childEnvironment } from './environment.ts'
 
 const running = new Set<ChildProcess>()
 
@@ -9,7 +10,7 @@ process.once('exit', () => {
 })
 
 export function launch(command: string, args: readonly string[], options: SpawnOptions): ChildProcess {
-  const child = spawn(command, args, options)
+  const child = spawn(command, args, { ...options, env: childEnvironment(options.env) })
   // Without a pid the command could not be started, and 'error' follows in place of 'exit'.
   if (child.pid !== undefined) running.add(child)
   return child.once('exit', () => running.delete(child))

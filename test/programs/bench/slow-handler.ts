@@ -6,6 +6,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from '../../../src/index.ts'
+import { childEnvironment } from '../../processes/environment.ts'
 
 const FIRST = 2000
 const ALL = 10 * FIRST
@@ -30,7 +31,7 @@ async function subscribe(): Promise<void> {
   }
   cluster.topic('load').subscribe(handler, { concurrency: 16 })
   await cluster.start()
-  await once(fork(import.meta.filename, [cluster.self.address]), 'exit')
+  await once(fork(import.meta.filename, [cluster.self.address], { env: childEnvironment() }), 'exit')
 }
 
 async function publish(seed: string): Promise<void> {

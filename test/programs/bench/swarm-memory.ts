@@ -7,6 +7,7 @@ import { once } from 'node:events'
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { childEnvironment } from '../../processes/environment.ts'
 import { ROOT } from '../../repository.ts'
 
 const PACKAGES = ['express@5.1.0', 'compression@1.8.1']
@@ -64,7 +65,7 @@ try {
     `1..${runs}`,
     ...flags,
   ]
-  const swarm = spawn(process.execPath, words, { cwd: folder, stdio: 'inherit' })
+  const swarm = spawn(process.execPath, words, { cwd: folder, stdio: 'inherit', env: childEnvironment() })
   let peakMiB = 0
   const sampler = setInterval(() => (peakMiB = Math.max(peakMiB, residentMiB(swarm.pid))), SAMPLE_MS)
   const [status] = await once(swarm, 'exit').finally(() => clearInterval(sampler))

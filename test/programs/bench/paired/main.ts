@@ -5,6 +5,7 @@
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
 import { load, type Version } from '../../../compatibility/builds.ts'
+import { childEnvironment } from '../../../processes/environment.ts'
 import { CHANGES, LOSSES, measureAgreement } from '../agreement.ts'
 import { measureIdle, measureImport } from './member-process.ts'
 import { measurePartition } from './partition.ts'
@@ -37,13 +38,11 @@ const REAL: Record<string, (size?: number) => Promise<readonly [Row, Row]>> = {
 }
 
 async function inProcess(measure: string, size: string, version: Version): Promise<Row> {
-  const { stdout } = await promisify(execFile)(process.execPath, [
-    '--max-old-space-size=8192',
-    import.meta.filename,
-    measure,
-    size,
-    version,
-  ])
+  const { stdout } = await promisify(execFile)(
+    process.execPath,
+    ['--max-old-space-size=8192', import.meta.filename, measure, size, version],
+    { env: childEnvironment() },
+  )
   return JSON.parse(stdout)
 }
 

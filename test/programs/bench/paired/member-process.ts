@@ -3,6 +3,7 @@ import { execFileSync, fork } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
 import { rootOf } from '../../../compatibility/builds.ts'
+import { childEnvironment } from '../../../processes/environment.ts'
 import { median } from '../figures.ts'
 
 type Row = Record<string, number>
@@ -21,7 +22,9 @@ export async function measureIdle(seconds = 25) {
   try {
     for (let index = 0; index < PROCESSES; index++) {
       for (const [kind, results] of Object.entries(fleets)) {
-        const child = fork(join(import.meta.dirname, 'idle-process.js'), [kind, previous[kind] ?? '', `${seconds}`])
+        const child = fork(join(import.meta.dirname, 'idle-process.js'), [kind, previous[kind] ?? '', `${seconds}`], {
+          env: childEnvironment(),
+        })
         children.push(child)
         const signal = AbortSignal.timeout(2000 * seconds + 60_000)
         previous[kind] = (await once(child, 'message', { signal }))[0]
@@ -42,7 +45,13 @@ const IMPORTER = `
 
 export async function measureImport(samples = 31) {
   const sample = (cwd: string): Row =>
-    JSON.parse(execFileSync(process.execPath, ['--input-type=module', '--eval', IMPORTER], { cwd, encoding: 'utf8' }))
+    JSON.parse(
+      execFileSync(process.execPath, ['--input-type=module', '--eval', IMPORTER], {
+        cwd,
+        env: childEnvironment(),
+        encoding: 'utf8',
+      }),
+    )
   const pairs = Array.from({ length: samples }, () => [sample(rootOf('current')), sample(rootOf('0.2'))])
   return [medians(pairs.map(([own]) => own)), medians(pairs.map(([, old]) => old))] as const
 }

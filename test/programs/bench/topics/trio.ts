@@ -3,6 +3,7 @@ import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { childEnvironment } from '../../../processes/environment.ts'
 import type { BusOptions } from './bus.ts'
 import type { Participant, Report } from './participant.ts'
 
@@ -12,7 +13,10 @@ const SETTLE_MS = 300
 type Result<Method extends keyof Participant> = Awaited<ReturnType<Participant[Method]>>
 
 export class Remote {
-  readonly #child = fork(new URL('participant.js', import.meta.url), { execArgv: [...process.execArgv, '--expose-gc'] })
+  readonly #child = fork(new URL('participant.js', import.meta.url), {
+    execArgv: [...process.execArgv, '--expose-gc'],
+    env: childEnvironment(),
+  })
   readonly #exited = once(this.#child, 'exit')
   readonly #replies: ((value: never) => void)[] = []
 
