@@ -63,7 +63,7 @@ describe('R1 Engines that join', () => {
     trio(world)
     const d = world.start('d', { seeds: [addressOf('a')] })
     while (!d.engine.joined) world.run(1)
-    expect(d.engine.queueDepth).toBe(1)
+    expect(d.engine.queueDepth).toBe(0)
   })
 
   it('go on trying where the seed is not there yet', () => {

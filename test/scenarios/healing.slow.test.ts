@@ -40,7 +40,7 @@ describe.each(sample([{}, { keys: KEYS }]))('When many members return (%#)', (op
     expect([...warned].filter((host) => !paused.includes(host))).toEqual([])
   })
 
-  it('one flapping member of a mass failure makes the others refute at most once', async () => {
+  it('one flapping member of a mass failure does not make the others refute', async () => {
     const { sim, warned } = cluster(40, options)
     const raised = () => sim.cluster('m0').stats().incarnation
     await sim.run(2000)
@@ -53,7 +53,7 @@ describe.each(sample([{}, { keys: KEYS }]))('When many members return (%#)', (op
       await sim.run(1100)
       expect(sim.cluster('m0').member('m21')).toBeDefined()
     }
-    expect(raised() - before).toBe(1)
+    expect(raised()).toBe(before)
     expect([...warned]).toEqual(['m21'])
   })
 

@@ -35,7 +35,7 @@ describe('Timeouts follow the path', () => {
     expect(packets.filter(({ to, kind }) => to === 'new' && kind === 'ping').length).toBeLessThan(1.5 * 30)
   })
 
-  it('V7 a healing pair needs fewer than four packets, and each has an ack before its join', async () => {
+  it('V7 a healing pair needs little more than three packets, and each has an ack before its join', async () => {
     await using sim = new Simulation({ seed: 1, members: 40, warm: true })
     const side = hostsOf(20)
     sim.partition(side, hostsOf(40).slice(20))
@@ -51,7 +51,7 @@ describe('Timeouts follow the path', () => {
     const across = packets.filter(
       ({ from, to, kind }) => side.includes(from) !== side.includes(to) && ['ping', 'ack'].includes(kind),
     )
-    expect(across.length / (20 * 20)).toBeLessThan(4)
+    expect(across.length / (20 * 20)).toBeLessThan(3.7)
   })
 })
 

@@ -38,8 +38,9 @@ describe('The count of packets', () => {
       sim.restart('m1')
       await sim.run(50)
     }
-    expect(traffic.total('m1', 'hello') - before).toBeGreaterThanOrEqual(10)
-    expect(traffic.worst('hello')).toBeLessThanOrEqual(2)
+    expect(traffic.total('m1', 'hello') - before).toBeGreaterThanOrEqual(20)
+    // Each life joins and compares its list (G7). The first also lives until its next round of seeds.
+    expect(traffic.worst('hello')).toBeLessThanOrEqual(3)
   })
 
   it('finds a bucket that lets too much through', async () => {
