@@ -7,6 +7,10 @@ import { CpuWait } from '../../../src/protocol/overload/cpu-wait.ts'
 const drawn = (limits = {}) => Array.from({ length: 1000 }, (_, seed) => drawOverloaded(seed, limits) ?? []).flat()
 const OVERLOADED = drawn()
 const has = (kind) => (scenario) => scenario.steps.some((step) => step.do === kind)
+const slowed = (factor) => (scenario) => ({
+  ...scenario,
+  steps: scenario.steps.map((step) => (step.do === 'busy' ? { ...step, datagramMs: step.datagramMs * factor } : step)),
+})
 
 afterEach(() => void vi.restoreAllMocks())
 
@@ -37,9 +41,10 @@ describe('Overloaded scenarios', () => {
     )
   })
 
-  it.each(['add', 'restart', 'heal'])('catch a mutant without feedback, after the step %s', async (kind) => {
+  // At the generated load, arrivals cost so few packets that members survive them even without feedback.
+  it.each(['add', 'restart', 'heal'])('catch a mutant without feedback if slowed, after the step %s', async (kind) => {
     const mutant = vi.spyOn(CpuWait.prototype, 'onWakeUp').mockReturnValue(0)
-    const scenarios = OVERLOADED.filter(has(kind))
+    const scenarios = [1.25, 1.5].flatMap((factor) => OVERLOADED.filter(has(kind)).map(slowed(factor)))
     while (scenarios.length > 0 && (await play(scenarios[0])).outcome.checker !== 'overload') scenarios.shift()
     expect(scenarios).not.toEqual([])
     mutant.mockRestore()
