@@ -18,7 +18,7 @@ import { withSample } from './detection/round-trip.ts'
 import { isWitness } from './detection/targets.ts'
 import type { Departure } from './gossip/departure.ts'
 import type { Recipient } from './gossip/introduction-run.ts'
-import { isIntroduction, missesPeers } from './gossip/introduction.ts'
+import { isIntroduction, peersMissed } from './gossip/introduction.ts'
 import type { Layers } from './layers.ts'
 import type { ListServer, Service } from './lists/list-server.ts'
 import { bytesOf, type Findings, type Source } from './lists/session.ts'
@@ -92,7 +92,8 @@ export class Incoming {
     const standing: Standing = { isProven, allowance, size, isIntroduction: isIntroduction(packet), isAccused }
     const introduced = message.kind === 'ack' && packet.isLate !== true ? introductions.find(message.sequence, message.relayed ?? sender) : undefined
     // What the sender says of itself in an introduction, or in the ack to one, it tells the others too.
-    const isFirstHand = (standing.isIntroduction && !missesPeers(packet, members.peers.length)) || introduced !== undefined
+    const missed = standing.isIntroduction && member !== undefined ? peersMissed(packet, members.peers.length) : 0
+    const isFirstHand = introduced !== undefined || (standing.isIntroduction && (missed === 0 || introductions.passLeaveOn(sender, missed, now)))
     const isAtHome = packet.isLate !== true && entry?.shown?.instance === sender.instance && sameAddress(entry.shown.address, from)
     const gone = entry !== undefined && holdsAsGone(entry, sender) ? entry : undefined
     if (gone !== undefined && lacksOnlyAnswer(gone)) this.#askBack(gone, message, allowance, now)
@@ -311,8 +312,7 @@ export class Incoming {
     const member = isAnswer && message.relayed === undefined ? members.member(packet.sender) : undefined
     // One that nobody waits for can be made up, its digest too.
     // All members validate a newcomer, and must not all repair with it. It compares its list by itself.
-    const isNewcomer = proof !== undefined && (proof.isIntroduced || (!proof.isItsWord && message.digest.count <= members.size))
-    if (isAnswer && !isNewcomer && (standing.isProven || member !== undefined)) greetings.compare(message.digest, member?.shown?.address ?? from, now)
+    if (isAnswer && !proof?.isIntroduced && (standing.isProven || member !== undefined)) greetings.compare(message.digest, member?.shown?.address ?? from, now)
   }
 
   /** A direct ack shows how its sender sees this member. */
@@ -328,7 +328,7 @@ export class Incoming {
     const ack = message as AckMessage
     if (ack.relayed !== undefined) return introductions.onAck(recipient, ack.sequence, undefined, now)
     const { claim: { address }, unvalidated, firstSentAt: askedAt } = recipient
-    const listed = unvalidated && { updates: [unvalidated] as const, askedAt, isKnownToOthers: true, isIntroduced: false, isItsWord: false, tookMs: undefined }
+    const listed = unvalidated && { updates: [unvalidated] as const, askedAt, isKnownToOthers: true, isIntroduced: false, tookMs: undefined }
     const proof = proofs.confirm(sender, address, askedAt) ?? listed
     if (proof !== undefined) this.#proven(sender, proof, from, allowance, now)
     const entry = proof === undefined ? this.#confirmRunning(sender, { address, askedAt }, now) : members.member(sender)

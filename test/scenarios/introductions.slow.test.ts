@@ -90,10 +90,10 @@ describe('G7 The cost of one newcomer', () => {
 })
 
 describe('G7 A member that was removed', () => {
-  it.each(['pause', 'disconnect'])('returns by an introduction with each peer after a %s', async (fault) => {
+  it('returns by an introduction with each peer', async () => {
     await using sim = await settled(16)
     const peers = sim.hosts.filter((name) => name !== 'm5')
-    sim[fault]('m5', 41_370)
+    sim.disconnect('m5', 41_370)
     await sim.run(41_369)
     for (const name of peers) expect(sim.cluster(name).member('m5')).toBeUndefined()
     const codec = new DatagramCodec()

@@ -104,7 +104,6 @@ export interface Proof {
   /** See {@link Terms}. */
   readonly isKnownToOthers: boolean
   readonly isIntroduced: boolean
-  readonly isItsWord: boolean
   /** How long it took to answer; undefined if the ack is late, which may show a busy newcomer rather than the path. */
   readonly tookMs: number | undefined
 }
@@ -261,10 +260,10 @@ export class ProofOfLife {
   }
 
   #prove(unproven: Unproven, answerer: Life, askedAt: Instant, tookMs: number | undefined): Proof | undefined {
-    const { key, update, terms: { isAhead, isKnownToOthers = false, isItsWord = false }, others, isIntroduced } = unproven
+    const { key, update, terms: { isAhead, isKnownToOthers = false }, others, isIntroduced } = unproven
     this.#forget(key)
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
-    return { updates: [update, ...others], askedAt, isKnownToOthers, isIntroduced, isItsWord, tookMs }
+    return { updates: [update, ...others], askedAt, isKnownToOthers, isIntroduced, tookMs }
   }
 
   #begin(key: string, update: Update, terms: Terms, now: Instant): Unproven {

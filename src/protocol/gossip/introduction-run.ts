@@ -24,11 +24,20 @@ import {
   type Sequence,
   type Update,
 } from '../types.ts'
-import { MOST_HELPED, pingRequest, plainPing } from './introduction.ts'
+import { pingRequest, plainPing } from './introduction.ts'
 
 /** How often a silent peer is pinged, and the attempt at which a helper is asked to reach it too. */
 export const ATTEMPTS = 8
 const HELPED_ATTEMPT = 4
+
+/** The same for a failed peer, unless a retry has been acked. It may be dead, and otherwise it introduces itself too. */
+const ATTEMPTS_IF_FAILED = 3
+
+/** If more peers than this are silent, and twice as many as have acked, loss is not the cause. Retries would be wasted. */
+const FEW_SILENT = 8
+
+/** At most so many silent peers are pinged through a helper. For more, gossip costs less. */
+export const MOST_HELPED = 32
 
 /** The first wait for acks is at least this share of `requestTimeoutMs`. Each further one is so many times as long. */
 const FIRST_WAIT = 0.1
@@ -71,11 +80,13 @@ export class IntroductionRun {
   #validated: Address | undefined
   /** The latest peer to ack. */
   #helper: Address | undefined
+  #acks = 0
   #helped = 0
   #retries = 0
   #slowestReplyMs = 0
   /** When a ping last left or an ack arrived. */
   #activeAt: Instant
+  #isLossy = false
   #hasGivenUp = false
 
   constructor(parts: IntroductionRunParts, now: Instant) {
@@ -97,13 +108,14 @@ export class IntroductionRun {
   }
 
   /** Whether the credit ran out before all were pinged, or nobody has acked. */
-  get hasFailed(): boolean {
-    return this.silent.some(({ attempts }) => attempts === 0 || this.#helper === undefined)
+  get isUndelivered(): boolean {
+    return this.silent.some(({ attempts }) => attempts === 0 || this.#acks === 0)
   }
 
-  /** Whether the helper's turn has come, and more peers are silent than it is asked to reach. */
-  get missesMany(): boolean {
-    return this.#retries === HELPED_ATTEMPT - 1 && this.#recipients.size > MOST_HELPED
+  /** Whether no helper has been asked to reach some silent peer in the member table. */
+  get isUnhelped(): boolean {
+    const listed = this.silent.filter(({ unvalidated }) => unvalidated === undefined)
+    return listed.some(({ attempts }) => attempts < HELPED_ATTEMPT || this.#helped > MOST_HELPED)
   }
 
   recipient({ name, instance }: Life): Recipient | undefined {
@@ -147,8 +159,10 @@ export class IntroductionRun {
   onAck(recipient: Recipient, sequence: Sequence, bytes: number, now: Instant): void {
     if (sequence === recipient.sequence)
       this.#slowestReplyMs = Math.max(this.#slowestReplyMs, now - recipient.firstSentAt)
+    else this.#isLossy = true
     this.#credit += recipient.paidBytes + AMPLIFICATION * bytes
     this.#helper = recipient.claim.address
+    this.#acks++
     this.#activeAt = now
     this.#parts.budget.refund('validation', now)
     this.settle(recipient)
@@ -175,15 +189,22 @@ export class IntroductionRun {
   }
 
   onQuiet(now: Instant): void {
-    this.#hasGivenUp = this.#due.size > 0 || ++this.#retries >= ATTEMPTS
+    this.#hasGivenUp =
+      this.#due.size > 0 || this.#areMostSilent || this.#helped > MOST_HELPED || ++this.#retries >= ATTEMPTS
     if (this.#hasGivenUp) return
     for (const recipient of this.#recipients.values()) this.#due.push(recipient)
     this.#activeAt = now
   }
 
+  get #areMostSilent(): boolean {
+    return this.#recipients.size > Math.max(FEW_SILENT, 2 * this.#acks)
+  }
+
   /** It counts from the latest ack, since acks keep arriving for long where CPU is scarce. */
   get #quietAt(): Instant {
     const { settings, replyTimes, budget } = this.#parts
+    if (this.#due.size === 0 && this.#areMostSilent)
+      return later(this.#activeAt, replyTimes.requestTimeoutMs + budget.graceMs)
     let waitMs = Math.max(FIRST_WAIT * settings.requestTimeoutMs, replyTimes.peerMs, 2 * this.#slowestReplyMs)
     for (let retry = 0; retry < this.#retries; retry++) waitMs *= BACKOFF
     return later(this.#activeAt, Math.min(waitMs, settings.probeIntervalMs + budget.graceMs))
@@ -194,8 +215,10 @@ export class IntroductionRun {
     for (let next = this.#due.first; next !== undefined; next = this.#due.first) {
       const held = this.#parts.members.get(next.claim.name)?.claim
       const isCurrent = this.#recipients.get(next.claim.name) === next
-      const hasLeft = held?.state === 'left' && held.instance === next.claim.instance
-      if (isCurrent && !hasLeft) return this.#priceOf(next) <= this.#credit
+      const state = held?.instance === next.claim.instance ? held.state : undefined
+      const isGivenUp =
+        state === 'left' || (state === 'failed' && !this.#isLossy && next.attempts >= ATTEMPTS_IF_FAILED)
+      if (isCurrent && !isGivenUp) return this.#priceOf(next) <= this.#credit
       if (isCurrent) this.settle(next)
       this.#due.shift()
     }

@@ -15,9 +15,6 @@ import {
 /** No list has this digest. In a ping it asks for an ack without gossip, of which many acks at once would use up the sends. */
 export const PLAIN_DIGEST: Digest = { sum: 1, count: 0, quietMs: 0 }
 
-/** At most so many silent peers are pinged through a helper. Gossip and piggybacking reach any others. */
-export const MOST_HELPED = 32
-
 export function asksForPlainAck({ sum, count }: Digest): boolean {
   return sum === PLAIN_DIGEST.sum && count === PLAIN_DIGEST.count
 }
@@ -31,14 +28,15 @@ export function pingRequest({ name, instance, address }: Claim, sequence: Sequen
   return { kind: 'ping-req', sequence, target: name, targetInstance: instance, address }
 }
 
-/** For a leave: its age field says how many peers are being told. A recipient that has more peers gossips the leave. */
+/** For a leave: its age field says how many peers are being told. See {@link peersMissed}. */
 export function leaveDigest(peers: number): Digest {
   return { ...PLAIN_DIGEST, quietMs: Math.min(QUIET_LIMIT_MS, peers) }
 }
 
-/** Whether the sender leaves without telling some of the recipient's peers, of which it does not know. */
-export function missesPeers({ message, updates }: Packet, peers: number): boolean {
-  return message.kind === 'ping' && updates[0]?.claim.state === 'left' && message.digest.quietMs < peers
+/** How many of the recipient's peers a leaving sender does not know of, and so will not tell. */
+export function peersMissed({ message, updates }: Packet, peers: number): number {
+  const isLeave = message.kind === 'ping' && updates[0]?.claim.state === 'left'
+  return isLeave ? Math.max(0, peers - message.digest.quietMs) : 0
 }
 
 export function isIntroduction({ sender, message, updates, isLate }: Packet): boolean {

@@ -11,10 +11,12 @@
  */
 import type { Allowance } from '../detection/proof-of-life.ts'
 import { areLostTogether } from '../members/reachability.ts'
+import type { MemberRules } from '../members/rules.ts'
 import type { Entry } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { Task } from '../schedule.ts'
 import { updateSends } from '../settings/formulas.ts'
+import { fraction, type Random } from '../tools/random.ts'
 import {
   type Address,
   AMPLIFICATION,
@@ -26,6 +28,7 @@ import {
   type Sequence,
   type Update,
 } from '../types.ts'
+import type { Gossip } from './gossip.ts'
 import { IntroductionRun, type IntroductionRunParts, type Peer, type Recipient } from './introduction-run.ts'
 import { plainPing } from './introduction.ts'
 import type { GossipQueue } from './queue.ts'
@@ -37,7 +40,9 @@ export const LONGEST_CLAIM = 128
 const START_WAIT_MS = 10
 
 export interface IntroductionsParts extends IntroductionRunParts {
-  readonly memberRules: { readonly self: Claim; readonly announced: boolean }
+  readonly memberRules: Pick<MemberRules, 'self' | 'announced' | 'raise'>
+  readonly gossip: Pick<Gossip, 'answer'>
+  readonly random: Random
   readonly queue: GossipQueue
   readonly proofs: { isIntroduced(life: Life): boolean }
   readonly greetings: { check(address: Address, now: Instant): void }
@@ -154,6 +159,19 @@ export class Introductions implements Task {
     this.#add(others.map(peerOf), AMPLIFICATION * bytes, now)
   }
 
+  /**
+   * A leaver does not know of so many peers. If they can be those that are still introducing themselves, a few members
+   * tell them. Returns false otherwise, and the leave must be gossiped.
+   */
+  passLeaveOn(leaver: Life, missed: number, now: Instant): boolean {
+    const { queue, members, gossip, random } = this.#parts
+    const newcomers = queue.piggyback.arriving(now)
+    if (newcomers.length < missed) return false
+    const isChosen = fraction(random) * members.size < updateSends(members.size)
+    if (isChosen) for (const { name, address } of newcomers) gossip.answer(address, leaver.name, name)
+    return true
+  }
+
   /** That peer has introduced itself first. It knows of this member, or learns from the ack that it is back. */
   onIntroduction(sender: Life, now: Instant): void {
     const recipient = this.#run?.recipient(sender)
@@ -188,7 +206,6 @@ export class Introductions implements Task {
   judge(due: Instant, now: Instant): void {
     if (this.#run?.isQuiet(due) !== true) return
     this.#run.onQuiet(now)
-    if (this.#run.missesMany && this.#lostAt === undefined) this.#parts.queue.gossipAll(now)
     this.#checkList(now)
     this.duties(now)
   }
@@ -216,11 +233,13 @@ export class Introductions implements Task {
     this.#run?.add(peers, credit, now)
   }
 
-  #end({ silent, hasFailed }: IntroductionRun, now: Instant): void {
+  #end({ silent, isUndelivered, isUnhelped }: IntroductionRun, now: Instant): void {
     const { queue, members, memberRules, outbox } = this.#parts
+    // Those that have acked hold this incarnation already, and would not gossip it. After a partition the silent introduce themselves.
+    if (isUnhelped && this.#lostAt === undefined) memberRules.raise({}, memberRules.self.incarnation, now)
     this.#run = this.#lostAt = undefined
     if (silent.some(({ unvalidated }) => unvalidated !== undefined)) this.#firstSource = undefined
-    if (hasFailed) queue.gossipAll(now)
+    if (isUndelivered) queue.gossipAll(now)
     if (!queue.has(members.self)) outbox.tell({ type: 'told', incarnation: memberRules.self.incarnation })
     this.#checkList(now)
   }

@@ -4,7 +4,7 @@
  *
  * That begins after a delay. An update that overtook the introduction would be validated and gossiped after all.
  */
-import type { Codec, Instant, Update } from '../types.ts'
+import type { Claim, Codec, Instant, Update } from '../types.ts'
 
 /** Nearly all members hold the update, so a few sends by each reach the rest. */
 export const PIGGYBACK_SENDS = 6
@@ -42,6 +42,12 @@ export class PiggybackQueue {
 
   remove(name: string): void {
     this.#items.delete(name)
+  }
+
+  /** The joins and returns that their subjects may still be delivering. */
+  arriving(now: Instant): readonly Claim[] {
+    const undelivered = [...this.#items.values()].filter(({ readyAt }) => now < readyAt)
+    return undelivered.map(({ update }) => update.claim).filter(({ state }) => state === 'alive')
   }
 
   /** The updates for one packet, in at most `room` bytes. */
