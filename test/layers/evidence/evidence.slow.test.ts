@@ -11,8 +11,8 @@ const KEY = Buffer.alloc(32, 'why').toString('base64')
 const OTHER_KEY = Buffer.alloc(32, 'not').toString('base64')
 const SENDER = { name: 'why', instance: '0123456789abcdef', incarnation: 1 }
 
-async function started(members, options = {}) {
-  const sim = new Simulation({ seed: 7, members, options: (name) => (name === OPERATOR ? OPERATOR_OPTIONS : options) })
+async function started(members, options = {}, seed = 7) {
+  const sim = new Simulation({ seed, members, options: (name) => (name === OPERATOR ? OPERATOR_OPTIONS : options) })
   await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
   sim.add(OPERATOR)
   return sim
@@ -110,10 +110,16 @@ describe('A survey', () => {
     expect(tookMs).toBeLessThan(2000)
   })
 
-  it('finds the member that accuses healthy peers', async () => {
-    await using sim = await started(6)
-    for (const name of ['m0', 'm1', 'm2', 'm3', 'm4']) sim.link(name, 'm5', { loss: 0.6 })
-    await sim.run(120_000)
-    expect((await askWhy(sim, 'm1', ['m0'])).sickAccuser?.name).toBe('m5')
+  it('usually finds the member that accuses healthy peers, and never names another', async () => {
+    const named = []
+    for (let seed = 1; seed <= 10; seed++) {
+      await using sim = await started(6, {}, seed)
+      for (const name of ['m0', 'm1', 'm2', 'm3', 'm4']) sim.link(name, 'm5', { loss: 0.6 })
+      await sim.run(120_000)
+      const { sickAccuser } = await askWhy(sim, 'm1', ['m0'])
+      if (sickAccuser !== undefined) named.push(sickAccuser.name)
+    }
+    expect(new Set(named)).toEqual(new Set(['m5']))
+    expect(named.length).toBeGreaterThanOrEqual(7)
   })
 })
