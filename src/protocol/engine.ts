@@ -594,6 +594,7 @@ export class Engine {
    * the read waits for the next call: the answer may have arrived after the read.
    */
   judge(due: Instant, now: Instant): void {
+    this.#departure?.judge(due, now)
     this.#noticeStall(now, true)
     if (!this.#isActive || this.#detecting.holds) return
     const before = this.#parts.outbox.size
@@ -613,6 +614,7 @@ export class Engine {
 
   /** Whether {@link Engine.judge} would have anything to judge: only then must the driver read its socket empty. */
   hasVerdictsDue(now: Instant): boolean {
+    if (this.#departure !== undefined) return this.#departure.hasVerdictsDue(now)
     if (!this.#isActive || this.#detecting.holds) return false
     return this.#parts.detector.hasVerdictsDue(now) || this.#parts.suspicions.hasDue(now) || this.#parts.introductions.hasVerdictsDue(now)
   }

@@ -54,7 +54,7 @@ export class ReplyTimes {
    */
   get introducedMs(): number {
     const { settings, members } = this.#parts
-    const isBehind = members.size >= CROWD && !this.#isLossy
+    const isBehind = members.size >= CROWD && !this.isLossy
     return this.newcomerMs + (isBehind ? 2 * settings.requestTimeoutMs : members.size * COLD_ACK_MS)
   }
 
@@ -64,18 +64,18 @@ export class ReplyTimes {
   }
 
   /** Whether retries have lately helped. If not, a silent peer is dead or behind, and more packets would only bury it. */
-  get #isLossy(): boolean {
+  get isLossy(): boolean {
     return this.#acksSinceLoss < LOSSLESS_AFTER
   }
 
   /** Whether a suspect is more likely behind than unreachable: CPU is short, and no acks are lost. */
   get suspectMayBeBehind(): boolean {
-    return this.#parts.budget.graceMs > 0 && !this.#isLossy
+    return this.#parts.budget.graceMs > 0 && !this.isLossy
   }
 
   /** Whether a silent newcomer is more likely behind than unlucky: many validate it, acks take time, and none are lost. */
   get newcomerMayBeBehind(): boolean {
-    return this.#parts.members.size >= CROWD && this.newcomerMs >= CROWD * COLD_ACK_MS && !this.#isLossy
+    return this.#parts.members.size >= CROWD && this.newcomerMs >= CROWD * COLD_ACK_MS && !this.isLossy
   }
 
   /** A retry or a helper has got the ack that the first ping did not. */

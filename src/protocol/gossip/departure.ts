@@ -2,11 +2,11 @@
  * A graceful leave (D1): this member tells each peer in an introduction, and counts their acks. And {@link tellEnd}, for a process
  * that ends without one.
  *
- * | Phase    | Sends                                              | Until                                                       |
- * |----------|----------------------------------------------------|-------------------------------------------------------------|
- * | telling  | a ping to each peer, in growing groups             | all are told                                                |
- * | retrying | two more to the silent, the last through a helper  | those are sent: the silent may be down                      |
- * | waiting  | ordinary pings, whose recipients gossip the leave  | three remaining members have acked, or later one            |
+ * | Phase       | Sends                                             | Until                                            |
+ * |-------------|---------------------------------------------------|--------------------------------------------------|
+ * | introducing | a ping to each peer, in groups                    | all are told                                     |
+ * | retrying    | more to the silent, the last through a helper too | those are sent: the silent may be down           |
+ * | gossiping   | ordinary pings, whose recipients gossip the leave | three remaining members have acked, or later one |
  *
  * If many leave at once, it skips to the last phase. Without any ack, it gives up once no peer would list it any more ({@link lingerMs}).
  */
@@ -24,14 +24,15 @@ import {
 import { leaveDigest, pingRequest } from './introduction.ts'
 import type { GossipQueue } from './queue.ts'
 
-/** Each group is four times the last. The acks to the largest fit a socket. */
+/** Up to so many peers are told at once. Beyond that, a small first group shows whether many are leaving too. */
+export const FEW_PEERS = 16
 export const FIRST_GROUP = 4
-const LARGEST_GROUP = 128
-/** Up to so many peers are told at once. Beyond that, the first group shows whether many are leaving too. */
-const FEW_PEERS = 16
-const RETRIES = 2
-/** Once acks arrive, a retry waits this long for each silent peer. A needless retry of a few costs little, and waiting delays the leave. */
-const RETRY_MS_PER_PEER = 3
+/** The acks to so many pings fit a socket. */
+export const LARGEST_GROUP = 128
+/** Once acks arrive, the next step waits this long for each missing one. A needless retry of a few costs little, and waiting delays the leave. */
+export const WAIT_MS_PER_ACK = 3
+/** Only the last retry uses helpers, which cost several packets each. Without loss it is the only one: a silent peer is out of reach. */
+export const RETRIES_UNDER_LOSS = 3
 /** Members pinged at once while acks are missing. */
 export const AT_ONCE = 4
 /** Milliseconds between two groups: about two round-trip times of a local network. */
@@ -51,6 +52,8 @@ export const GOOD_BYES_LIMIT = 1024
  * Two rounds of gossip later, a thousand know.
  */
 export const TOLD_OF_THE_END = 64
+
+type Phase = 'introducing' | 'retrying' | 'gossiping'
 
 export interface DepartureParts {
   readonly settings: Settings
@@ -79,11 +82,11 @@ export class Departure {
   /** The peers that have yet to be told for the first time. Bound: the members. */
   readonly #untold: Entry[]
   readonly #peersAtFirst: number
-  #groupSize: number
+  #phase: Phase = 'introducing'
+  #retriesLeft: number
   /** Ordinary pings that must leave in any case. */
   #sendsLeft = 0
-  #retriesLeft = RETRIES
-  /** For how long groups have been told. Stalls of this member do not count. */
+  /** For how long the last phase has lasted. Stalls of this member do not count. */
   #triedMs = 0
   #nextAt: Instant
   #over = false
@@ -95,43 +98,35 @@ export class Departure {
     this.#nextAt = now
     this.#untold = shuffle(parts.random, [...parts.members.peers])
     this.#peersAtFirst = this.#untold.length
-    this.#groupSize = this.#untold.length <= FEW_PEERS ? FEW_PEERS : FIRST_GROUP
+    this.#retriesLeft = parts.replyTimes.isLossy ? RETRIES_UNDER_LOSS : 1
   }
 
   answered(sequence: Sequence, answerer: Life, now: Instant): boolean {
     if (this.#asked.get(sequence) !== answerer.name) return false
     this.#asked.delete(sequence)
     this.#acknowledged.add(answerer.name)
-    // The next group need not wait once all have acked, and the retries wait while acks keep arriving.
-    if (this.#untold.length > 0 && this.#asked.size === 0) this.#nextAt = now
-    else if (this.#untold.length === 0 && this.#retriesLeft === RETRIES) this.#nextAt = later(now, this.#retryMs(this.#asked.size))
+    if (this.#phase !== 'gossiping') this.#nextAt = later(now, this.#waitMs(this.#asked.size))
     return true
   }
 
   duties(now: Instant): void {
     if (this.#over) return
     if (this.#hasSpread()) return now < (this.#lingersUntil() ?? now) ? undefined : this.#end(true)
-    // Peers are told however short the time, and gossip it to the rest.
-    if (now >= this.#deadline) {
-      for (const peer of this.#untold.splice(-TOLD_OF_THE_END)) this.#tell(peer, false, now)
-      return this.#end(this.#hasEnoughAcks())
-    }
+    if (now >= this.#deadline) return this.#onTimeout(now)
     if (now < this.#nextAt) return
-    if (this.#areManyLeaving) this.#switchToGossip(now)
-    if (this.#untold.length > 0) return this.#tellGroup(now)
-    if (this.#retriesLeft > 0) {
-      this.#retry(now)
-      return this.duties(now)
-    }
-    if (this.#triedMs >= lingerMs(this.#parts) && this.#lingersUntil() === undefined) return this.#end(false)
-    const spacingMs = this.#triedMs < drainMs(this.#parts.settings) ? SPACING_MS : OUTAGE_SPACING_MS
-    this.#triedMs += spacingMs
-    this.#nextAt = later(now, spacingMs)
-    const { members, random } = this.#parts
-    const silent = sample(random, members.peers, AT_ONCE, (peer) => !this.#acknowledged.has(peer.name))
-    const told = silent.length > 0 ? silent : sample(random, members.peers, AT_ONCE, () => true)
-    for (const peer of told) this.#tell(peer, false, now)
-    this.#sendsLeft -= told.length
+    if (this.#phase === 'introducing') this.#introduce(now)
+    else if (this.#phase === 'gossiping') this.#gossip(now)
+  }
+
+  hasVerdictsDue(now: Instant): boolean {
+    return !this.#over && this.#phase === 'retrying' && now >= this.#nextAt
+  }
+
+  /** Retries the peers that were silent at `due`. The socket must have been drained since then (W1). */
+  judge(due: Instant, now: Instant): void {
+    if (!this.hasVerdictsDue(due)) return
+    this.#retry(now)
+    this.duties(now)
   }
 
   earliest(): Instant | undefined {
@@ -145,41 +140,66 @@ export class Departure {
     return lingerMs({ settings, members: { size: Math.max(3, members.size) } }, this.#acknowledged.size)
   }
 
-  /** After the first group. A leave that has reached more peers than that would spread poorly by gossip. */
-  get #areManyLeaving(): boolean {
-    const isAfterFirstGroup = this.#untold.length > 0 && this.#peersAtFirst - this.#untold.length === FIRST_GROUP
-    return isAfterFirstGroup && this.#peersAtFirst - this.#parts.members.peers.length >= FIRST_GROUP / 2
+  get #silent(): readonly Entry[] {
+    return this.#parts.members.peers.filter(({ name }) => !this.#acknowledged.has(name))
+  }
+
+  #introduce(now: Instant): void {
+    const told = this.#peersAtFirst - this.#untold.length
+    // Only after the first group: a leave that more peers know already would spread poorly by gossip.
+    const areManyLeaving = told === FIRST_GROUP && this.#peersAtFirst - this.#parts.members.peers.length >= FIRST_GROUP / 2
+    if (areManyLeaving) return this.#switchToGossip(now)
+    const size = told === 0 && this.#peersAtFirst > FEW_PEERS ? FIRST_GROUP : LARGEST_GROUP
+    for (const peer of this.#untold.splice(-size)) if (peer.verdict !== 'gone') this.#tell(peer, now)
+    if (this.#untold.length === 0) this.#phase = 'retrying'
+    this.#nextAt = later(now, this.#phase === 'retrying' ? this.#waitMs(Infinity) : SPACING_MS)
   }
 
   /** One packet of gossip carries many leaves, where each would take a ping to every peer. */
   #switchToGossip(now: Instant): void {
-    this.#untold.length = this.#retriesLeft = 0
+    this.#phase = 'gossiping'
+    this.#untold.length = 0
     this.#sendsLeft = updateSends(this.#peersAtFirst + 1) - FIRST_GROUP
     this.#parts.queue.gossipAll(now)
-  }
-
-  #tellGroup(now: Instant): void {
-    for (const peer of this.#untold.splice(-this.#groupSize)) if (peer.verdict !== 'gone') this.#tell(peer, true, now)
-    this.#groupSize = Math.min(LARGEST_GROUP, 4 * this.#groupSize)
-    this.#nextAt = later(now, this.#untold.length > 0 ? SPACING_MS : this.#retryMs(Infinity))
-  }
-
-  #retryMs(silent: number): number {
-    const { replyTimes, settings } = this.#parts
-    return Math.min(RETRY_MS_PER_PEER * silent, Math.max(SPACING_MS, Math.min(replyTimes.peerMs, settings.requestTimeoutMs)))
+    this.#gossip(now)
   }
 
   #retry(now: Instant): void {
     const { members, replyTimes, writer, random } = this.#parts
-    const silent = replyTimes.suspectMayBeBehind ? [] : members.peers.filter(({ name }) => !this.#acknowledged.has(name))
-    this.#retriesLeft--
-    this.#nextAt = later(now, this.#retriesLeft > 0 ? Math.min(SPACING_MS, this.#retryMs(Math.max(1, silent.length))) : SPACING_MS)
-    for (const peer of silent.slice(0, LARGEST_GROUP)) this.#tell(peer, true, now)
-    if (this.#retriesLeft > 0) return
-    for (const peer of silent.slice(0, LARGEST_GROUP)) {
+    const silent = replyTimes.suspectMayBeBehind ? [] : this.#silent.slice(0, LARGEST_GROUP)
+    for (const peer of silent) this.#tell(peer, now)
+    this.#nextAt = later(now, SPACING_MS)
+    if (--this.#retriesLeft > 0) return
+    this.#phase = 'gossiping'
+    for (const peer of silent) {
       const [helper] = sample(random, members.peers, 1, ({ name }) => this.#acknowledged.has(name))
       if (helper !== undefined) writer.bare((helper.shown as Claim).address, pingRequest(peer.shown as Claim, this.#number(peer)))
     }
+  }
+
+  #gossip(now: Instant): void {
+    const { members, random, settings } = this.#parts
+    if (this.#triedMs >= lingerMs(this.#parts) && this.#lingersUntil() === undefined) return this.#end(false)
+    const spacingMs = this.#triedMs < drainMs(settings) ? SPACING_MS : OUTAGE_SPACING_MS
+    this.#triedMs += spacingMs
+    this.#nextAt = later(now, spacingMs)
+    const silent = this.#silent
+    const told = sample(random, silent.length > 0 ? silent : members.peers, AT_ONCE, () => true)
+    for (const peer of told) this.#tell(peer, now)
+    this.#sendsLeft -= told.length
+  }
+
+  /** Peers are told however short the time, and gossip the leave to the rest. */
+  #onTimeout(now: Instant): void {
+    this.#phase = 'gossiping'
+    for (const peer of this.#untold.splice(-TOLD_OF_THE_END)) this.#tell(peer, now)
+    this.#end(this.#hasEnoughAcks())
+  }
+
+  /** How long to wait for so many missing acks. */
+  #waitMs(missing: number): number {
+    const { replyTimes, settings } = this.#parts
+    return Math.min(WAIT_MS_PER_ACK * missing, Math.max(SPACING_MS, Math.min(replyTimes.peerMs, settings.requestTimeoutMs)))
   }
 
   #number({ name }: Entry): Sequence {
@@ -189,17 +209,18 @@ export class Departure {
     return sequence
   }
 
-  #tell(peer: Entry, isIntroduction: boolean, now: Instant): void {
+  #tell(peer: Entry, now: Instant): void {
     const { members, writer } = this.#parts
     const { name: target, instance: targetInstance, address } = peer.shown as Claim
-    const digest = isIntroduction ? leaveDigest(this.#peersAtFirst) : members.digest(now)
+    const digest = this.#phase === 'gossiping' ? members.digest(now) : leaveDigest(this.#peersAtFirst)
     const message = { kind: 'ping', sequence: this.#number(peer), target, targetInstance, digest } as const
     writer.withGossip(address, message, now, members.get(members.self))
   }
 
   #hasSpread(): boolean {
-    const isAllTried = this.#untold.length === 0 && (this.#retriesLeft === 0 || this.#parts.members.peers.every(({ name }) => this.#acknowledged.has(name)))
-    return this.#parts.members.peers.length === 0 || (isAllTried && this.#sendsLeft <= 0 && this.#hasEnoughAcks())
+    const { peers } = this.#parts.members
+    const isAllTried = this.#phase === 'gossiping' ? this.#sendsLeft <= 0 : peers.every(({ name }) => this.#acknowledged.has(name))
+    return peers.length === 0 || (isAllTried && this.#hasEnoughAcks())
   }
 
   #hasEnoughAcks(): boolean {

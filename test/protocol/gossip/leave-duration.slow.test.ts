@@ -32,10 +32,13 @@ async function leaveAfter(members: number, options: object, fault: () => void, l
 }
 
 describe.each(KEYS)('A leave %s', (_title, options) => {
-  describe.each(Object.entries(FAULTS))('just after %s', (_fault, fault) => {
-    it.each([3, 4])('takes two probe intervals among %i members', async (members) => {
+  describe.each(Object.entries(FAULTS))('just after %s', (title, fault) => {
+    // A helper relays the ack across a broken link.
+    const intervals = title === 'a broken link' ? 0 : 2
+
+    it.each([3, 4])(`takes ${intervals} probe intervals among %i members`, async (members) => {
       const { spread, tookMs } = await leaveAfter(members, options, fault)
-      expect([spread, Math.round(tookMs / 1000)]).toEqual([true, 2])
+      expect([spread, Math.round(tookMs / 1000)]).toEqual([true, intervals])
     })
 
     it('gives up on its only peer after five', async () => {

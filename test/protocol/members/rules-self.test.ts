@@ -167,7 +167,9 @@ describe('A member that claims itself anew', () => {
   it('D2 says that it leaves at the incarnation that it has, without metadata', () => {
     const table = rig()
     table.memberRules.depart(NOW)
-    expect(table.queued()).toEqual([{ claim: self({ state: 'left' }), accuser: undefined, refused: false }])
+    // It delivers the leave itself (D1), so that is only piggybacked.
+    expect(table.queued()).toEqual([])
+    expect(table.queue.piggyback.drain()).toEqual([{ claim: self({ state: 'left' }), accuser: undefined, refused: false }])
     expect(table.told()).toEqual(['self left 5'])
   })
 
