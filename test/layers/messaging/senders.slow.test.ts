@@ -10,7 +10,7 @@ const CALLS = {
 }
 
 /** Returns the state of each message's sender, and whether that was listed at the time. */
-async function run(job, { seed = 1, members = 8, options = {}, subscribe, work = () => {} }) {
+async function run(job, { seed = 1, members = 8, options = {}, subscribe, work = () => {}, onPacket = () => {} }) {
   const told = []
   function service({ name, cluster }) {
     if (name === 'job') return void cluster.start().then(() => job(cluster, sim))
@@ -23,6 +23,7 @@ async function run(job, { seed = 1, members = 8, options = {}, subscribe, work =
   }
   const sim = new Simulation({ seed, members, service, options: () => options })
   await sim.run(4321)
+  sim.on('packet', onPacket)
   sim.add('job')
   await sim.run(20_000)
   await sim[Symbol.asyncDispose]()
@@ -33,7 +34,9 @@ describe.each(KEYS)('A sender that is not listed is never alive, %s:', (_, optio
   it.each(Object.keys(CALLS).flatMap((call) => [8, 50].map((members) => [call, members])))(
     'a job that calls %s and closes, among %i',
     async (call, members) => {
-      const told = await run((cluster) => (CALLS[call](cluster), cluster.close()), { members, options })
+      // Without its ack, this peer cannot validate the job before it closes.
+      const onPacket = ({ from, to, kind }) => (from === 'job' && to === 'm7' && kind === 'ack' ? 'drop' : undefined)
+      const told = await run((cluster) => (CALLS[call](cluster), cluster.close()), { members, options, onPacket })
       expect(told).toContain('left, unlisted')
       expect(told).not.toContain('alive, unlisted')
     },
