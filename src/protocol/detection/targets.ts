@@ -61,6 +61,8 @@ export class Rotation<Item extends Turn> {
     item.rotationIndex = this.#all.push(item) - 1
     this.#size++
     if (this.#done + this.#waiting + 1 > this.#size) return
+    // It would be the whole first round, and all members that have just joined would probe it at once.
+    if (this.#round.length === 0 && this.#size > 1) return
     const slot = below(this.#random, this.#done + this.#waiting + 1)
     if (slot < this.#done) return
     if (this.#round.length >= 2 * this.#size) this.#tidy()

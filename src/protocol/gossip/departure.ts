@@ -24,7 +24,7 @@ import {
 import { leaveDigest, pingRequest } from './introduction.ts'
 import type { GossipQueue } from './queue.ts'
 
-/** Up to so many peers are told at once. Beyond that, a small first group shows whether many are leaving too. */
+/** Up to so many peers are told at once, and gossip the leave too, which costs little and needs no retry. Beyond that, a small first group shows whether many are leaving too. */
 export const FEW_PEERS = 16
 export const FIRST_GROUP = 4
 /** The acks to so many pings fit a socket. */
@@ -212,7 +212,7 @@ export class Departure {
   #tell(peer: Entry, now: Instant): void {
     const { members, writer } = this.#parts
     const { name: target, instance: targetInstance, address } = peer.shown as Claim
-    const digest = this.#phase === 'gossiping' ? members.digest(now) : leaveDigest(this.#peersAtFirst)
+    const digest = this.#phase === 'gossiping' || this.#peersAtFirst <= FEW_PEERS ? members.digest(now) : leaveDigest(this.#peersAtFirst)
     const message = { kind: 'ping', sequence: this.#number(peer), target, targetInstance, digest } as const
     writer.withGossip(address, message, now, members.get(members.self))
   }
