@@ -428,8 +428,8 @@ describe('Addresses that are not allowed', () => {
 describe('D3 A member that has said it leaves', () => {
   it('judges nobody, greets nobody and refutes nothing, but answers', () => {
     const { engine, hear, told, sent } = rig(B, update('c', { incarnation: 3, state: 'suspect' }))
-    engine.leave(1000, at(500))
-    engine.leave(1000, at(500))
+    engine.leave(10_000, at(500))
+    engine.leave(10_000, at(500))
     expect(told()).toEqual(['self left 5'])
     expect([...said(sent())].sort()).toEqual(['ping to b, a left 5', 'ping to c, a left 5'])
     engine.greet([STRANGE], true, at(501))

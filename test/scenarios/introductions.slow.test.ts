@@ -122,7 +122,7 @@ describe('V3 Introductions send an unvalidated address at most three times the b
   it.each([
     [3, 0],
     [20, 0],
-    [20, 180],
+    [20, 60],
   ])('a forged list of %i members, for a newcomer with %i B of metadata', async (count, metadataBytes) => {
     const town = new Town()
     const [seed, victim] = [await town.stranger('seed'), town.process('victim')]

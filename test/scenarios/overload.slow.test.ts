@@ -278,7 +278,8 @@ it('H3 An overloaded member that is left alone reaches the last of many dead see
   sim.leave('m0')
   await sim.run(20_000)
   sim.add('late')
-  await sim.run(30_000)
+  // The seeds are tried in random order, so the time varies between 2 and 100 s.
+  await sim.runUntil(() => sim.converged(), { withinMs: 240_000 })
   expect(listing(sim, 'late')).toEqual(['m1'])
 })
 

@@ -55,12 +55,15 @@ const ways = (asked: readonly Asked[]) => asked.map(({ how }) => how)
 const times = (count: number, how: Asked['how']) => Array(count).fill(how)
 
 describe('D1 A member that leaves', () => {
-  it('tells few peers at once, in introductions that say how many there are', () => {
-    const rig = leaving(FEW_PEERS)
+  it('tells few peers at once, and has them gossip it', () => {
+    const asked = ask(leaving(FEW_PEERS), 0)
+    expect([new Set(asked.map(({ name }) => name)).size, ways(asked)]).toEqual([FEW_PEERS, times(FEW_PEERS, 'ordinary')])
+  })
+
+  it('tells more peers in introductions that say how many there are', () => {
+    const rig = leaving(FEW_PEERS + 1)
     rig.departure.duties(at(0))
-    const sent = ofKind(rig.sent(), 'ping')
-    expect(new Set(sent.map(({ message }) => message.target)).size).toBe(FEW_PEERS)
-    for (const { message } of sent) expect(message.digest).toEqual(leaveDigest(FEW_PEERS))
+    expect(ofKind(rig.sent(), 'ping').map(({ message }) => message.digest)).toEqual(Array(FIRST_GROUP).fill(leaveDigest(FEW_PEERS + 1)))
   })
 
   it('puts its leave first in every ping, also when it has other news', () => {
@@ -130,7 +133,7 @@ describe('D1 A member that leaves', () => {
     const rig = leaving(10, { isLossy: true })
     acknowledge(rig, ask(rig, 0).slice(1), 1)
     const retries = [1, 2, 3, 4].flatMap((round) => ask(rig, round * SPACING_MS))
-    expect([ways(retries), rig.told()]).toEqual([[...times(RETRIES_UNDER_LOSS, 'introduction'), 'helper'], ['departed']])
+    expect([ways(retries), rig.told()]).toEqual([[...times(RETRIES_UNDER_LOSS, 'ordinary'), 'helper'], ['departed']])
   })
 
   it('retries no more peers than one group has', () => {

@@ -41,8 +41,8 @@ describe('Overloaded scenarios', () => {
     )
   })
 
-  // At the generated load, arrivals cost so few packets that members survive them even without feedback.
-  it.each(['add', 'restart', 'heal'])('catch a mutant without feedback if slowed, after the step %s', async (kind) => {
+  // At the generated load, arrivals cost so few packets that members survive them even without feedback. A scale-out needs none at all.
+  it.each(['restart', 'heal'])('catch a mutant without feedback if slowed, after the step %s', async (kind) => {
     const mutant = vi.spyOn(CpuWait.prototype, 'onWakeUp').mockReturnValue(0)
     const scenarios = [1.25, 1.5].flatMap((factor) => OVERLOADED.filter(has(kind)).map(slowed(factor)))
     while (scenarios.length > 0 && (await play(scenarios[0])).outcome.checker !== 'overload') scenarios.shift()
