@@ -301,7 +301,10 @@ export class Incoming {
     const { departure } = this
     if (departure?.answered(message.sequence, answerer, now)) return departure.duties(now)
     const { members, memberRules, detector, greetings, proofs, roster } = this.#parts
-    if (message.relayed === undefined && roster.answered(message.sequence, answerer, now)) return this.#responder.ackCounterPing(message, from, now)
+    const isListed = message.relayed === undefined && roster.answered(message.sequence, answerer, now)
+    // A distant or busy member acks an introduction after its run has ended.
+    if (isListed || standing.isProven) this.#responder.ackCounterPing(message, from, now)
+    if (isListed) return
     const proof = message.relayed === undefined ? proofs.answered(message.sequence, answerer, now) : undefined
     if (proof !== undefined) this.#proven(answerer, proof, from, standing.allowance, now)
     const isAnswer = proof !== undefined || detector.results.onAck(message.sequence, answerer, message.relayed === undefined ? undefined : packet.sender.name, now)
@@ -335,6 +338,7 @@ export class Incoming {
     // A late ack shows a busy peer or socket rather than the path.
     const isPrompt = ack.sequence === recipient.sequence && now - askedAt <= promptMs(settings)
     if (entry !== undefined && isPrompt) entry.roundTrip ??= withSample(undefined, now - askedAt)
+    this.#parts.detector.onIntroductionAck(sender.name)
     this.#responder.ackCounterPing(ack, from, now)
     if (ack.counterPing !== undefined) reach.asked(now)
     if (this.departure === undefined) this.#learnReach(ack, sender, from, now)
@@ -449,7 +453,9 @@ export class Incoming {
     const credit = AMPLIFICATION * bytesOf(discovered, codec)
     if (credit > 0) introductions.onDiscovered({ source: from, roundTripMs: source.roundTripMs, unvalidated: discovered, credit }, now)
     // A member does not tell of members that it suspects. An observer does: the source's answer shows it how they ended.
-    if (options.teaches) for (const { name, verdict } of lacking) if (verdict === 'alive' || memberRules.observes) gossip.answer(from, name)
+    // One that has not acked an introduction may have just left.
+    const told = options.teaches ? lacking : lacking.filter(({ claim }) => introductions.awaits(claim))
+    for (const { name, verdict } of told) if (verdict === 'alive' || memberRules.observes) gossip.answer(from, name)
   }
 }
 

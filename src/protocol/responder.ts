@@ -56,7 +56,9 @@ export class Responder {
     detector.onPing(sender.name, now)
     const ack: AckMessage = { kind: 'ack', sequence: ping.sequence, relayed: undefined, digest: members.digest(now) }
     if (standing.isIntroduction && this.#ackIntroduction(sender, ack, from, standing, now)) return
-    if (standing.isProven && asksForPlainAck(ping.digest)) return writer.bare(from, ack)
+    // A suspect must hear of the suspicion, since its introduction does not refute it.
+    const isSuspect = standing.isIntroduction && members.member(sender)?.verdict === 'suspect'
+    if (standing.isProven && asksForPlainAck(ping.digest) && !isSuspect) return writer.bare(from, ack)
     this.#ack(sender, ack, from, standing, now)
   }
 

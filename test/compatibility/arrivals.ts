@@ -105,6 +105,59 @@ export async function partialLeave(create, unreachable: number) {
   return measure(sim, () => sim.leave('m1'), { reasons: { m1: 'left' } })
 }
 
+const isComplete = (sim) => sim.running.every((name) => sim.cluster(name).size === sim.running.length)
+
+async function split(create, metadataBytes = 0) {
+  const sim = await settled(create, 24, () => ({ metadata: 'x'.repeat(metadataBytes) }))
+  sim.partition(range(0, 12))
+  await until(sim, () => sim.converged({ perSide: true }))
+  await sim.run(3271)
+  return sim
+}
+
+export async function healWithMetadata(create) {
+  const sim = await split(create, 300)
+  return measure(sim, () => sim.heal())
+}
+
+export async function healWithBrokenLinks(create) {
+  const sim = await split(create)
+  const heal = () => {
+    sim.heal()
+    separate(sim, 'm5', range(18, 22))
+  }
+  return measure(sim, heal, { isDone: () => isComplete(sim) })
+}
+
+export async function healAmidRemovals(create) {
+  const sim = await settled(create, 24)
+  sim.partition(range(0, 12))
+  await until(sim, () => sim.cluster('m0').size < 21)
+  return measure(sim, () => sim.heal(), { reasons: all(sim.hosts, 'failed') })
+}
+
+export async function returnOfMuted(create) {
+  const sim = await settled(create, 24)
+  sim.cut(['m23'], range(0, 23))
+  await sim.run(9013)
+  return measure(sim, () => sim.heal(), { reasons: all(sim.hosts, 'failed') })
+}
+
+export async function joinUnderLoss(create) {
+  const sim = create({ members: 32, warm: true, network: { loss: 0.05 } }, () => ({}))
+  await sim.run(2113)
+  return measure(sim, () => sim.add('new'), { isDone: () => isComplete(sim) && sim.running.length === 33 })
+}
+
+export async function joinBesideLeave(create) {
+  const sim = await settled(create, 32)
+  const change = () => {
+    sim.add('new')
+    sim.leave('m7')
+  }
+  return measure(sim, change, { reasons: { m7: 'left' } })
+}
+
 export const SCENARIOS = {
   '72 of 96 leave at once': massLeave,
   'a partition heals with most of one side dead': (create) => healWithDead(create, 0, 13),
@@ -115,6 +168,12 @@ export const SCENARIOS = {
   'a member with 500 B of metadata joins at 1 Mbit/s': (create) => slowUplinks(create, 500, 'join'),
   'a member with 190 B of metadata joins at 1 Mbit/s': (create) => slowUplinks(create, 190, 'join'),
   'a member with 500 B of metadata leaves at 1 Mbit/s': (create) => slowUplinks(create, 500, 'leave'),
+  'a partition heals with 300 B of metadata': healWithMetadata,
+  'a partition heals but for four links': healWithBrokenLinks,
+  'a partition heals amid the removals': healAmidRemovals,
+  'a member that could not send returns': returnOfMuted,
+  'a member joins at 5 % loss': joinUnderLoss,
+  'a member joins while another leaves': joinBesideLeave,
   'two old groups meet': (create) => twoGroups(create, 41_300),
   'two new groups meet': (create) => twoGroups(create, 1300),
   'a newcomer cannot reach 3 of 32 peers': (create) => partialJoin(create, 3),

@@ -108,6 +108,31 @@ describe('G7 A member that was removed', () => {
   })
 })
 
+it.each([1, 2, 3, 4, 5])(
+  'G7 A member that is back from an outage accuses no peer that has acked since, seed %i',
+  async (seed) => {
+    await using sim = new Simulation({ seed, members: 24, warm: true })
+    await sim.run(2113 + ((seed * 377) % 1000))
+    const suspicions: string[] = []
+    sim.on('suspect', (observer, { name }) => void (observer !== 'm9' && name !== 'm9' && suspicions.push(name)))
+    sim.disconnect('m9', 8000)
+    await sim.run(15_000)
+    expect([suspicions, sim.converged()]).toEqual([[], true])
+  },
+)
+
+it.each([4, 24])('H6 Both halves of %i members warn of their removal', async (members) => {
+  await using sim = await settled(members)
+  const warned = new Set<string>()
+  for (const host of sim.hosts)
+    sim.cluster(host).on('warning', ({ code }) => code === 'ROLLCALL_REMOVED' && warned.add(host))
+  sim.partition(sim.hosts.slice(0, members / 2))
+  await sim.run(20_371)
+  sim.heal()
+  await sim.run(5000)
+  expect(warned.size).toBeGreaterThanOrEqual(0.75 * members)
+})
+
 describe('V3 Introductions send an unvalidated address at most three times the bytes of', () => {
   const plain = (of) => ({ claim: of, accuser: undefined, refused: false })
   const introduction = ({ self }) => ({

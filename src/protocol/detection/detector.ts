@@ -175,6 +175,11 @@ export class Detector {
     this.#ring.askedBy(name, now)
   }
 
+  /** That member has acked an introduction, so earlier probes that fail are no reason to suspect it. */
+  onIntroductionAck(name: string): void {
+    this.#prober.overtake(name)
+  }
+
   /** A member whose stream data arrives is running, so a missing ack is probably packet loss, and worth another ping (P10). */
   onData(sender: Life, now: Instant): void {
     for (const probe of this.#prober.takeRetries(sender, now)) if (this.#parts.budget.take('retry', now)) this.sender.ping(probe, now)

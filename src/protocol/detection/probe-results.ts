@@ -149,7 +149,7 @@ export class ProbeResults {
     this.#parts.counters.failedProbes++
     if (entry?.shown === undefined || !sameAddress(entry.shown.address, probe.target.address)) return
     // A newer claim counts as an ack (P4).
-    if (entry.claim.state === 'alive' && entry.heldSince > probe.startedAt) return
+    if (probe.isOvertaken || (entry.claim.state === 'alive' && entry.heldSince > probe.startedAt)) return
     onNoDirectAck(entry, probe.target.address)
     // The helper of a peer that has never acked was only a guess.
     if (entry.listings === 0) sender.forgetHelper(entry.name)

@@ -52,6 +52,8 @@ interface OpenProbe {
   /** It is `direct`, and its policy lets it turn `indirect`. */
   mayEscalate: boolean
   readonly startedAt: Instant
+  /** The target has acked an introduction since. */
+  isOvertaken: boolean
   /** When the latest ping left, from any socket. */
   pingedAt: Instant
   overdueAt: Instant
@@ -83,6 +85,10 @@ export class Prober {
     return this.#open.length
   }
 
+  overtake(name: string): void {
+    for (const probe of this.#open) if (probe.target.name === name) probe.isOvertaken = true
+  }
+
   begin(cause: ProbeCause, target: Target, sequence: Sequence, timing: Timing, isRepeat: boolean, now: Instant): Probe {
     const policy = PROBE_POLICIES[cause]
     const deadline = later(now, timing.lengthMs)
@@ -95,6 +101,7 @@ export class Prober {
       isRequested: policy.isRequested,
       mayEscalate: policy.escalates,
       startedAt: now,
+      isOvertaken: false,
       pingedAt: now,
       overdueAt: later(now, timing.overdueMs),
       deadline,

@@ -50,11 +50,11 @@ export class ReplyTimes {
 
   /**
    * The same for a counter-ping. The peer repeats its introduction first, once it has been round all members. In a crowd
-   * without loss, it is almost certainly just behind.
+   * that lacks CPU, it is almost certainly just behind.
    */
   get introducedMs(): number {
     const { settings, members } = this.#parts
-    const isBehind = members.size >= CROWD && !this.isLossy
+    const isBehind = members.size >= CROWD && this.suspectMayBeBehind
     return this.newcomerMs + (isBehind ? 2 * settings.requestTimeoutMs : members.size * COLD_ACK_MS)
   }
 

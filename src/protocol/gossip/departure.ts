@@ -104,6 +104,11 @@ export class Departure {
   answered(sequence: Sequence, answerer: Life, now: Instant): boolean {
     if (this.#asked.get(sequence) !== answerer.name) return false
     this.#asked.delete(sequence)
+    // The retries have ended before there was any helper.
+    if (this.#acknowledged.size === 0 && this.#retriesLeft === 0) {
+      this.#phase = 'retrying'
+      this.#retriesLeft = 1
+    }
     this.#acknowledged.add(answerer.name)
     if (this.#phase !== 'gossiping') this.#nextAt = later(now, this.#waitMs(this.#asked.size))
     return true

@@ -34,7 +34,7 @@ const HELPED_ATTEMPT = 4
 const ATTEMPTS_IF_FAILED = 3
 
 /** If more peers than this are silent, and twice as many as have acked, loss is not the cause. Retries would be wasted. */
-const FEW_SILENT = 8
+export const FEW_SILENT = 8
 
 /** At most so many silent peers are pinged through a helper. For more, gossip costs less. */
 export const MOST_HELPED = 32
@@ -74,11 +74,12 @@ export class IntroductionRun {
   readonly #recipients = new Map<string, Recipient>()
   /** Those whose ping is due, and some that have been settled since. Bound: the same. */
   readonly #due = new Queue<Recipient>()
+  /** Bound: the same. */
+  readonly #abandoned: Recipient[] = []
   /** Bytes that may still be sent to addresses that have not replied. */
   #credit = 0
   /** This address has replied to a handshake, so pings to it are free. */
   #validated: Address | undefined
-  /** The latest peer to ack. */
   #helper: Address | undefined
   #acks = 0
   #helped = 0
@@ -101,6 +102,16 @@ export class IntroductionRun {
 
   get isOver(): boolean {
     return this.#recipients.size === 0 || this.#hasGivenUp
+  }
+
+  /** The latest peer to ack. */
+  get helper(): Address | undefined {
+    return this.#helper
+  }
+
+  /** The peers that have not been reached directly. */
+  get missed(): readonly Recipient[] {
+    return [...this.#abandoned, ...this.#recipients.values()]
   }
 
   get silent(): readonly Recipient[] {
@@ -173,6 +184,12 @@ export class IntroductionRun {
     this.#recipients.delete(claim.name)
   }
 
+  /** The same, although it has not been reached directly. */
+  abandon(recipient: Recipient): void {
+    this.#abandoned.push(recipient)
+    this.settle(recipient)
+  }
+
   /** Sends the pings that are due, as far as credit and budget allow. */
   send(now: Instant): void {
     while (this.#parts.budget.allows('validation', now) && this.#isNextPaid())
@@ -219,7 +236,8 @@ export class IntroductionRun {
       const isGivenUp =
         state === 'left' || (state === 'failed' && !this.#isLossy && next.attempts >= ATTEMPTS_IF_FAILED)
       if (isCurrent && !isGivenUp) return this.#priceOf(next) <= this.#credit
-      if (isCurrent) this.settle(next)
+      if (isCurrent && state === 'failed') this.abandon(next)
+      else if (isCurrent) this.settle(next)
       this.#due.shift()
     }
     return false
@@ -247,8 +265,8 @@ export class IntroductionRun {
   }
 }
 
-/** This member's claim, and the peer's tombstone if there is one, so that it can refute. */
+/** This member's claim, and the accusation against the peer if there is one, so that it can refute. */
 function entriesFor({ name, instance }: Claim, members: MemberTable): readonly Entry[] {
   const [self, peer] = [members.get(members.self) as Entry, members.get(name)]
-  return peer?.claim.state === 'failed' && peer.claim.instance === instance ? [self, peer] : [self]
+  return peer?.claim.instance === instance && ['suspect', 'failed'].includes(peer.claim.state) ? [self, peer] : [self]
 }

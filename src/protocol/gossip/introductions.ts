@@ -16,7 +16,7 @@ import type { Entry } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { Task } from '../schedule.ts'
 import { updateSends } from '../settings/formulas.ts'
-import { fraction, type Random } from '../tools/random.ts'
+import { fraction, type Random, sample } from '../tools/random.ts'
 import {
   type Address,
   AMPLIFICATION,
@@ -29,8 +29,14 @@ import {
   type Update,
 } from '../types.ts'
 import type { Gossip } from './gossip.ts'
-import { IntroductionRun, type IntroductionRunParts, type Peer, type Recipient } from './introduction-run.ts'
-import { plainPing } from './introduction.ts'
+import {
+  FEW_SILENT,
+  IntroductionRun,
+  type IntroductionRunParts,
+  type Peer,
+  type Recipient,
+} from './introduction-run.ts'
+import { pingRequest, plainPing } from './introduction.ts'
 import type { GossipQueue } from './queue.ts'
 
 /** A longer claim is gossiped, since this member's uplink would have to carry it once for each peer. */
@@ -40,7 +46,7 @@ export const LONGEST_CLAIM = 128
 const START_WAIT_MS = 10
 
 export interface IntroductionsParts extends IntroductionRunParts {
-  readonly memberRules: Pick<MemberRules, 'self' | 'announced' | 'raise'>
+  readonly memberRules: Pick<MemberRules, 'self' | 'announced' | 'observes' | 'raise'>
   readonly gossip: Pick<Gossip, 'answer'>
   readonly random: Random
   readonly queue: GossipQueue
@@ -122,8 +128,10 @@ export class Introductions implements Task {
 
   /** Whether this member refutes by introductions if that peer reports its removal. Forged reports must not cause a flood. */
   mayRefuteTo(peer: Entry, now: Instant): boolean {
-    const isDue = peer.verdict === 'gone' || now >= this.#nextToAllAt
-    return isDue && peer.claim.state !== 'left' && this.#parts.memberRules.announced && this.isPossible
+    const { self, announced } = this.#parts.memberRules
+    // After a partition all members send as much, so a long claim burdens no single uplink.
+    const isFit = peer.verdict === 'gone' || (now >= this.#nextToAllAt && this.isPossible && this.#lostAt === undefined)
+    return isFit && announced && peer.claim.state !== 'left' && self.state !== 'left'
   }
 
   /** A failed peer holds this member as failed too. Returns false if its packet does not pay for the introduction. */
@@ -138,8 +146,6 @@ export class Introductions implements Task {
   /** This member has refuted a removal by the peers that it lists. The first pings take the place of its gossip. */
   onRefutedRemoval(accuser: Entry, now: Instant): void {
     const { members, settings } = this.#parts
-    // While a partition heals, the peers on this side have never removed this member.
-    if (this.#lostAt !== undefined) return
     this.#nextToAllAt = now + settings.probeIntervalMs
     const credit = updateSends(members.size) * IntroductionRun.pingBytes(this.#parts, accuser.shown as Claim)
     this.#add(members.peers.map(peerOf), credit, now)
@@ -147,9 +153,10 @@ export class Introductions implements Task {
 
   /** A failed peer is back, so those that were removed at about the same time may be too. */
   onReturn(peer: Entry, now: Instant): void {
-    const { settings, writer, codec } = this.#parts
+    const { settings, writer, codec, memberRules } = this.#parts
     const { lostAt } = peer.reachability
-    if (lostAt === undefined || !this.isPossible) return
+    if (lostAt === undefined || !memberRules.announced || memberRules.observes || memberRules.self.state === 'left')
+      return
     const isHealing = this.#lostAt !== undefined && areLostTogether(this.#lostAt, lostAt, settings)
     const others = isHealing ? [] : this.#lostWith(lostAt)
     if (!isHealing && others.length === 0) return
@@ -182,7 +189,7 @@ export class Introductions implements Task {
   /** `bytes` is the size of the ack, or undefined if a helper has relayed it. */
   onAck(recipient: Recipient, sequence: Sequence, bytes: number | undefined, now: Instant): void {
     this.#startWaitsUntil ??= later(now, START_WAIT_MS)
-    if (bytes === undefined) this.#run?.settle(recipient)
+    if (bytes === undefined) this.#run?.abandon(recipient)
     else this.#run?.onAck(recipient, sequence, bytes, now)
     this.duties(now)
   }
@@ -233,15 +240,26 @@ export class Introductions implements Task {
     this.#run?.add(peers, credit, now)
   }
 
-  #end({ silent, isUndelivered, isUnhelped }: IntroductionRun, now: Instant): void {
+  #end({ silent, isUndelivered, isUnhelped, missed, helper }: IntroductionRun, now: Instant): void {
     const { queue, members, memberRules, outbox } = this.#parts
     // Those that have acked hold this incarnation already, and would not gossip it. After a partition the silent introduce themselves.
     if (isUnhelped && this.#lostAt === undefined) memberRules.raise({}, memberRules.self.incarnation, now)
+    if (this.#lostAt !== undefined && missed.length > FEW_SILENT) this.#source ??= helper
+    else if (this.#lostAt !== undefined) for (const recipient of missed) this.#askToVouch(recipient)
     this.#run = this.#lostAt = undefined
     if (silent.some(({ unvalidated }) => unvalidated !== undefined)) this.#firstSource = undefined
     if (isUndelivered) queue.gossipAll(now)
     if (!queue.has(members.self)) outbox.tell({ type: 'told', incarnation: memberRules.self.incarnation })
     this.#checkList(now)
+  }
+
+  /** Only a peer on this side of the partition can vouch for this member to one that it cannot reach (V6). */
+  #askToVouch({ claim, sequence }: Recipient): void {
+    const { members, random, writer, settings } = this.#parts
+    const isOnThisSide = ({ verdict, reachability }: Entry): boolean =>
+      verdict === 'alive' && reachability.lostAt === undefined
+    for (const { shown } of sample(random, members.peers, settings.indirectProbes, isOnThisSide))
+      writer.limited((shown as Claim).address, pingRequest(claim, sequence), [members.get(members.self) as Entry])
   }
 
   /** Others may have joined at the same time. */

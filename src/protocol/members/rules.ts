@@ -198,7 +198,7 @@ export class MemberRules {
     const entry = this.#parts.members.hold(update, now)
     // The end of a member never shown here is kept but not passed on: otherwise made-up names would crowd out real news.
     if (!passOn || (held?.shown === undefined && !saysLiving(claim))) this.#parts.queue.remove(claim.name)
-    else if (passOn === 'piggyback') this.#piggyback(update, now)
+    else if (passOn === 'piggyback' && !(refutes && claim.state === 'alive')) this.#piggyback(update, now)
     else this.#pass(update, now, refutes)
     switch (claim.state) {
       case 'alive':
@@ -405,7 +405,7 @@ export class MemberRules {
     const { members, reach } = this.#parts
     const [longestGone]: Iterable<Entry> = members.failed.values()
     const isApartForLong = longestGone !== undefined && now - longestGone.heldSince >= LONG_PARTITION_MS
-    return reach.silentMs(now) > 0 || isApartForLong || members.failed.size > members.size || !reach.wasAskedLately(now)
+    return reach.silentMs(now) > 0 || isApartForLong || members.failed.size >= members.size || !reach.wasAskedLately(now)
   }
 
   /** Two processes speak as one life: from now on a question reaches only the one it is for. */

@@ -119,6 +119,14 @@ describe('D1 A member that leaves', () => {
     expect(rig.told()).toEqual(['departed'])
   })
 
+  it('still uses a helper if the first ack comes after the retry', () => {
+    const rig = leaving(10)
+    const asked = ask(rig, 0)
+    expect(ways(ask(rig, SPACING_MS))).toEqual(times(10, 'ordinary'))
+    acknowledge(rig, asked.slice(1), 130)
+    expect(ways(ask(rig, 130 + SPACING_MS))).toEqual(['ordinary', 'helper'])
+  })
+
   it('W1 retries only once the socket is drained', () => {
     const rig = leaving(10)
     const asked = ask(rig, 0)
