@@ -10,6 +10,7 @@
  * This file decides whom to tell, and when. introduction-run.ts sends the pings, and ../responder.ts the acks.
  */
 import type { Allowance } from '../detection/proof-of-life.ts'
+import type { Reach } from '../detection/reach.ts'
 import { areLostTogether } from '../members/reachability.ts'
 import type { MemberRules } from '../members/rules.ts'
 import type { Entry } from '../members/table.ts'
@@ -49,6 +50,7 @@ export interface IntroductionsParts extends IntroductionRunParts {
   readonly memberRules: Pick<MemberRules, 'self' | 'announced' | 'observes' | 'raise'>
   readonly gossip: Pick<Gossip, 'answer'>
   readonly random: Random
+  readonly reach: Pick<Reach, 'silentMs'>
   readonly queue: GossipQueue
   readonly proofs: { isIntroduced(life: Life): boolean }
   readonly greetings: { check(address: Address, now: Instant): void }
@@ -153,17 +155,19 @@ export class Introductions implements Task {
 
   /** A failed peer is back, so those that were removed at about the same time may be too. */
   onReturn(peer: Entry, now: Instant): void {
-    const { settings, writer, codec, memberRules } = this.#parts
+    const { settings, writer, codec, memberRules, queue } = this.#parts
     const { lostAt } = peer.reachability
     if (lostAt === undefined || !memberRules.announced || memberRules.observes || memberRules.self.state === 'left')
       return
     const isHealing = this.#lostAt !== undefined && areLostTogether(this.#lostAt, lostAt, settings)
-    const others = isHealing ? [] : this.#lostWith(lostAt)
+    const others = isHealing ? [] : this.#lostWith(lostAt, now)
     if (!isHealing && others.length === 0) return
     this.#lostAt = lostAt
     // At least a ping or an ack, and its claim, have arrived.
     const bytes = writer.weigh(plainPing(peer.claim, 0 as Sequence)) + codec.encodeUpdate(peer).length
-    this.#add(others.map(peerOf), AMPLIFICATION * bytes, now)
+    // If it was validated on another member's word, it has not heard from this one.
+    const isUntold = !isHealing && !queue.piggyback.has(peer.name)
+    this.#add([...(isUntold ? [peer] : []), ...others].map(peerOf), AMPLIFICATION * bytes, now)
   }
 
   /**
@@ -225,14 +229,14 @@ export class Introductions implements Task {
     this.#run.onHandshake(source, roundTripMs)
   }
 
-  /** Includes the suspects, which may be behind the same partition and have removed this member already. */
-  #lostWith(lostAt: Instant): readonly Entry[] {
-    const { members, settings, proofs } = this.#parts
+  /** If nobody has answered this member for a while, the peers that it still lists may have removed it too. */
+  #lostWith(lostAt: Instant, now: Instant): readonly Entry[] {
+    const { members, settings, proofs, reach } = this.#parts
     const failed = [...members.failed.values()].filter(({ reachability, shown }) => {
       const isTogether = reachability.lostAt !== undefined && areLostTogether(lostAt, reachability.lostAt, settings)
       return isTogether && !proofs.isIntroduced(shown as Claim)
     })
-    return [...failed, ...members.peers.filter(({ verdict }) => verdict === 'suspect')]
+    return [...failed, ...(reach.silentMs(now) > 0 ? members.peers : [])]
   }
 
   #add(peers: readonly Peer[], credit: number, now: Instant): void {
@@ -240,17 +244,22 @@ export class Introductions implements Task {
     this.#run?.add(peers, credit, now)
   }
 
-  #end({ silent, isUndelivered, isUnhelped, missed, helper }: IntroductionRun, now: Instant): void {
+  #end(run: IntroductionRun, now: Instant): void {
     const { queue, members, memberRules, outbox } = this.#parts
-    // Those that have acked hold this incarnation already, and would not gossip it. After a partition the silent introduce themselves.
-    if (isUnhelped && this.#lostAt === undefined) memberRules.raise({}, memberRules.self.incarnation, now)
-    if (this.#lostAt !== undefined && missed.length > FEW_SILENT) this.#source ??= helper
-    else if (this.#lostAt !== undefined) for (const recipient of missed) this.#askToVouch(recipient)
+    if (this.#lostAt === undefined || run.helper === undefined) this.#leaveRestToGossip(run, now)
+    else if (run.missed.length > FEW_SILENT || run.isUndelivered) this.#source ??= run.helper
+    else for (const recipient of run.missed) this.#askToVouch(recipient)
     this.#run = this.#lostAt = undefined
-    if (silent.some(({ unvalidated }) => unvalidated !== undefined)) this.#firstSource = undefined
-    if (isUndelivered) queue.gossipAll(now)
+    if (run.silent.some(({ unvalidated }) => unvalidated !== undefined)) this.#firstSource = undefined
     if (!queue.has(members.self)) outbox.tell({ type: 'told', incarnation: memberRules.self.incarnation })
     this.#checkList(now)
+  }
+
+  #leaveRestToGossip({ isUnhelped, isUndelivered }: IntroductionRun, now: Instant): void {
+    const { queue, memberRules } = this.#parts
+    // Those that have acked hold this incarnation already, and would not gossip it.
+    if (isUnhelped && this.#lostAt === undefined) memberRules.raise({}, memberRules.self.incarnation, now)
+    if (isUndelivered) queue.gossipAll(now)
   }
 
   /** Only a peer on this side of the partition can vouch for this member to one that it cannot reach (V6). */
