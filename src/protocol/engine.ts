@@ -107,6 +107,7 @@ export class Engine {
   readonly #randomness: Randomness
   readonly #incoming: Incoming
   readonly #detecting: Waiting
+  readonly #introducing: Waiting
   readonly #schedule: Schedule
   /** The tasks that stop when this member leaves. */
   readonly #memberTasks: readonly Task[]
@@ -182,6 +183,7 @@ export class Engine {
     this.#overload = new Overload(parts, options.cpuWait ?? (() => 0))
     this.#wakeUp = new WakeUp(later(now, LONGEST_SLEEP_MS))
     this.#detecting = new Waiting(outbox)
+    this.#introducing = new Waiting(outbox)
     this.#schedule = new Schedule(outbox)
     this.#memberTasks = this.#scheduleTasks()
   }
@@ -201,7 +203,7 @@ export class Engine {
     this.#schedule.add(service)
     for (const task of [gossip, this.#absences, ...layers.tasks]) this.#schedule.addSender(task)
     this.#schedule.add(proofs)
-    this.#schedule.addSender(introductions)
+    this.#schedule.addSender(introductions, this.#introducing)
     this.#schedule.add(blockage)
     this.#schedule.addSender(greetings)
     this.#schedule.addSender(detection, this.#detecting)
@@ -596,7 +598,9 @@ export class Engine {
   judge(due: Instant, now: Instant): void {
     this.#departure?.judge(due, now)
     this.#noticeStall(now, true)
-    if (!this.#isActive || this.#detecting.holds) return
+    if (!this.#isActive) return
+    this.#retryIntroductions(due, now)
+    if (this.#detecting.holds) return
     const before = this.#parts.outbox.size
     const { failedProbes } = this.#parts.counters
     this.#parts.detector.results.onDeadlines(due, now)
@@ -605,18 +609,26 @@ export class Engine {
       if (cause === 'last') this.#parts.detector.probeLast(entry, now)
       else this.#parts.detector.probeAsWitness(entry, now)
     }
-    this.#parts.introductions.judge(due, now)
     this.#detecting.worked(before)
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)
     this.#tellJoined(now)
   }
 
+  #retryIntroductions(due: Instant, now: Instant): void {
+    if (this.#introducing.holds) return
+    const before = this.#parts.outbox.size
+    this.#parts.introductions.judge(due, now)
+    this.#introducing.worked(before)
+  }
+
   /** Whether {@link Engine.judge} would have anything to judge: only then must the driver read its socket empty. */
   hasVerdictsDue(now: Instant): boolean {
     if (this.#departure !== undefined) return this.#departure.hasVerdictsDue(now)
-    if (!this.#isActive || this.#detecting.holds) return false
-    return this.#parts.detector.hasVerdictsDue(now) || this.#parts.suspicions.hasDue(now) || this.#parts.introductions.hasVerdictsDue(now)
+    if (!this.#isActive) return false
+    if (!this.#introducing.holds && this.#parts.introductions.hasVerdictsDue(now)) return true
+    if (this.#detecting.holds) return false
+    return this.#parts.detector.hasVerdictsDue(now) || this.#parts.suspicions.hasDue(now)
   }
 
   /** When to be woken next; an input that comes later than this counts as late. */

@@ -121,6 +121,16 @@ it.each([1, 2, 3, 4, 5])(
   },
 )
 
+it('G8 A newcomer whose socket is blocked sleeps until it can send', async () => {
+  await using sim = new Simulation({ seed: 50_036, members: 2, network: { bytesPerSecond: 1500 } })
+  sim.addresses('m0', [{ address: '192.168.0.1', network: 'storage' }, '10.0.0.1'])
+  sim.addresses('m1', [{ address: '192.168.0.3', network: 'storage' }, '10.0.0.3'])
+  await sim.run(1500)
+  sim.block('m1', 800)
+  // A timer that fires without pause stops virtual time, and the run rejects.
+  await expect(sim.run(2000)).resolves.toBeUndefined()
+})
+
 it.each([4, 24])('H6 Both halves of %i members warn of their removal', async (members) => {
   await using sim = await settled(members)
   const warned = new Set<string>()
