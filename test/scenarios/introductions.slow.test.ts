@@ -114,7 +114,9 @@ it.each([1, 2, 3, 4, 5])(
     await using sim = new Simulation({ seed, members: 24, warm: true })
     await sim.run(2113 + ((seed * 377) % 1000))
     const suspicions: string[] = []
-    sim.on('suspect', (observer, { name }) => void (observer !== 'm9' && name !== 'm9' && suspicions.push(name)))
+    sim.on('suspect', (observer, { name }) => {
+      if (observer !== 'm9' && name !== 'm9') suspicions.push(name)
+    })
     sim.disconnect('m9', 8000)
     await sim.run(15_000)
     expect([suspicions, sim.converged()]).toEqual([[], true])

@@ -70,7 +70,7 @@ export interface NewList {
 export class Introductions implements Task {
   readonly #parts: IntroductionsParts
   #run: IntroductionRun | undefined
-  /** Where the newcomer's list came from. It is compared again once all have been pinged. */
+  /** Whose list is compared once all have been pinged: the source of a newcomer's list, or a peer that is back. */
   #source: Address | undefined
   /** When the peers of this run were removed, if a partition is healing. */
   #lostAt: Instant | undefined

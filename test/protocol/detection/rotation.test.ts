@@ -37,6 +37,17 @@ describe('P1 The rotation', () => {
     expect(take(rotation(1, 1).rotation, 3)).toEqual(['n0', 'n0', 'n0'])
   })
 
+  it('does not favour a newcomer that arrives before the first round', () => {
+    const isFirst = Array.from({ length: 100 }, (_, seed) => {
+      const made = new Rotation(seeded(seed))
+      const newcomer = { rotationIndex: -1 }
+      made.addAll(Array.from({ length: 19 }, () => ({ rotationIndex: -1 })))
+      made.add(newcomer)
+      return made.next() === newcomer
+    })
+    expect(isFirst.filter(Boolean).length).toBeLessThan(15)
+  })
+
   it('asks those added all at once with the next round, in an order of its own', () => {
     const made = new Rotation<{ readonly name: number; rotationIndex: number }>(seeded(1))
     const items = Array.from({ length: 20 }, (_, name) => ({ name, rotationIndex: -1 }))
