@@ -7,12 +7,12 @@ import { Cluster } from 'rollcall'
 
 // The rollcall commands read these three too, so they work wherever the service runs.
 const { ROLLCALL_CLUSTER = 'hello', ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env
-const { CLUSTER = ROLLCALL_CLUSTER, SEEDS = ROLLCALL_SEEDS, NAME, HOST, PORT, ADVERTISE, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
+const { CLUSTER = ROLLCALL_CLUSTER, SEEDS = ROLLCALL_SEEDS, NAME, HOST, UDP_PORT, ADVERTISE, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
 const cluster = new Cluster({
   cluster: CLUSTER, // one per service and environment, since a stale DNS answer may lead to another
   name: NAME, // undefined: the host name and a random suffix
   host: HOST, // undefined: 0.0.0.0
-  port: PORT, // undefined: 7390
+  port: UDP_PORT, // undefined: 7390
   advertise: { host: ADVERTISE }, // the machine's address, where a container has published ports; undefined: found out
   seeds: SEEDS,
   keys: ROLLCALL_KEY, // without one the service does not start; two while the key is changed

@@ -2,12 +2,12 @@
 // #region production
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, PORT, SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
+const { NAME, HOST, UDP_PORT, SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
 const cluster = new Cluster({
   cluster: 'shop-production',
   name: NAME,
   host: HOST,
-  port: PORT,
+  port: UDP_PORT,
   seeds: SEEDS,
   keys: ROLLCALL_KEY,
   leaveOn: ['SIGTERM', 'SIGINT'],

@@ -63,7 +63,8 @@ describe.skipIf(process.platform === 'win32')('The services in the READMEs', () 
     await using service = new Terminal(join(ROOT, 'dist/examples/guide/production.js'), [], {
       NAME: 'one',
       HOST: '127.0.0.1',
-      PORT: '0',
+      UDP_PORT: '0',
+      PORT: 'for HTTP',
       SEEDS: '',
       ROLLCALL_KEY: randomBytes(32).toString('base64'),
     })
