@@ -1,6 +1,9 @@
 /** One namespace's pending requests. Each waits for the servers that it began with, until they answer or are gone. */
 import { randomBytes } from 'node:crypto'
 
+/** A timer that is this late shows a stall of this process. */
+const STALL_MS = 100
+
 export interface Response {
   readonly requestId: string
   readonly sockets: readonly unknown[]
@@ -19,7 +22,7 @@ export interface Request {
 interface Pending {
   readonly request: Request
   readonly waiting: Set<string>
-  readonly timer: NodeJS.Timeout
+  timer: NodeJS.Timeout
 }
 
 export class Requests {
@@ -38,7 +41,15 @@ export class Requests {
   /** Returns the request's ID. */
   add(request: Request, servers: readonly string[]): string {
     const id = randomBytes(8).toString('hex')
-    const timer = setTimeout(() => this.#end(id, pending), request.timeoutMs)
+    const { timeoutMs = 0 } = request
+    const dueAt = performance.now() + timeoutMs
+    const end = (): void => this.#end(id, pending)
+    const timer = setTimeout(() => {
+      const lateMs = performance.now() - dueAt
+      // After a stall the responses are still unread.
+      if (lateMs >= STALL_MS) pending.timer = setTimeout(end, Math.min(lateMs, timeoutMs))
+      else end()
+    }, timeoutMs)
     const pending: Pending = { request, waiting: new Set(servers), timer }
     this.#pending.set(id, pending)
     return id

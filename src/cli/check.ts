@@ -10,6 +10,7 @@ import { resolveOptions } from '../cluster/options.ts'
 import { familyOf } from '../runtime/own-address.ts'
 import { sharedText } from '../runtime/seed-report.ts'
 import { sendAdvice } from '../runtime/send-warnings.ts'
+import { stallTimer } from '../runtime/stall-timer.ts'
 import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import { type Address, addressText, type Life, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
@@ -109,10 +110,10 @@ class Greeter implements AsyncDisposable {
       if (++round >= 2 && !padded) this.#transport?.sendConnected(this.#to, this.#hello(0, false), () => this.#settle(CLOSED_PORT))
     }
     return new Promise((resolve) => {
-      const [again, over] = [setInterval(ask, ASKED_AGAIN_MS), setTimeout(() => this.#settle(undefined), forMs)]
+      const [again, over] = [setInterval(ask, ASKED_AGAIN_MS), stallTimer(realSurroundings(), forMs, () => this.#settle(undefined), { unref: false })]
       this.#settle = (outcome) => {
         clearInterval(again)
-        clearTimeout(over)
+        over.cancel()
         resolve(outcome)
       }
       ask()

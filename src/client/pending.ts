@@ -1,9 +1,10 @@
 /** A promise that settles by whatever comes first: its outcome, the end of its time, or a signal. */
+import { stallTimer } from '../runtime/stall-timer.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 
 export interface PendingOptions {
   readonly signal?: AbortSignal | undefined
-  /** Default: no limit. */
+  /** Stalls of this process do not count. Default: no limit. */
   readonly timeoutMs?: number | undefined
   readonly unref: boolean
   /** Unlike a handler on the promise, it leaves the rejection unhandled. */
@@ -24,7 +25,7 @@ export class Pending<Value> {
   #reject!: (reason: unknown) => void
 
   /** `late` makes the error for when the time is up. */
-  constructor(surroundings: Pick<Surroundings, 'timer' | 'handedOver'>, { signal, timeoutMs, unref, onRejected }: PendingOptions, late?: () => unknown) {
+  constructor(surroundings: Pick<Surroundings, 'now' | 'timer' | 'handedOver'>, { signal, timeoutMs, unref, onRejected }: PendingOptions, late?: () => unknown) {
     this.#surroundings = surroundings
     this.#signal = signal
     this.#onRejected = onRejected
@@ -32,7 +33,7 @@ export class Pending<Value> {
       this.#resolve = resolve
       this.#reject = reject
     })
-    if (timeoutMs !== undefined) this.#timer = surroundings.timer(timeoutMs, () => this.reject(late?.()), { unref })
+    if (timeoutMs !== undefined) this.#timer = stallTimer(surroundings, timeoutMs, () => this.reject(late?.()), { unref })
     signal?.addEventListener('abort', this.#aborted, { once: true })
     if (signal?.aborted) this.#aborted()
   }

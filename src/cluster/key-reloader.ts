@@ -1,5 +1,6 @@
 /** Calls the `keys` function before the member starts and periodically after that. */
 import { RollcallError } from '../errors.ts'
+import { stallTimer } from '../runtime/stall-timer.ts'
 import type { Warnings } from '../runtime/warnings.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 import type { KeyRing, RingKey } from '../wire/key-ring.ts'
@@ -15,7 +16,7 @@ const CONFIRM_MS = 250
 interface KeyReloaderParts {
   readonly source: KeySource
   readonly ring: KeyRing
-  readonly surroundings: Pick<Surroundings, 'timer' | 'handedOver'>
+  readonly surroundings: Pick<Surroundings, 'now' | 'timer' | 'handedOver'>
   readonly warnings: Pick<Warnings, 'warn'>
   readonly unref: boolean
   readonly onChange: () => void
@@ -53,13 +54,15 @@ export class KeyReloader {
   #read(unconfirmed?: readonly RingKey[]): void {
     if (this.#pending !== undefined) this.#onFailure({ problem: `did not return within ${KEY_RELOAD_MS} ms` })
     if (this.#isStopped) return
-    const { source, ring, surroundings } = this.#parts
+    const { source, ring, surroundings, unref } = this.#parts
     const read = (this.#pending = Symbol())
-    this.#schedule(KEY_RELOAD_MS)
+    const nextAt = surroundings.now() + KEY_RELOAD_MS
+    this.#timer = stallTimer(surroundings, KEY_RELOAD_MS, () => this.#read(), { unref })
     surroundings.handedOver()
     void readKeySource(source, ring.keys).then((result) => {
       if (this.#pending !== read) return
       this.#pending = undefined
+      this.#schedule(Math.max(0, nextAt - surroundings.now()))
       if ('problem' in result) this.#onFailure(result)
       else this.#onKeys(result, unconfirmed)
     })

@@ -7,7 +7,10 @@ import type { Surroundings } from '../surroundings.ts'
 export interface StartOptions {
   /** When aborted before start() has settled, start() rejects with the signal's reason and the cluster is closed. */
   readonly signal?: AbortSignal | undefined
-  /** How long to wait for a first whole member list, 0 to 2^31 - 1 ms; the cluster goes on trying after that. Default: 5000. */
+  /**
+   * How long to wait for a first whole member list, 0 to 2^31 - 1 ms; the cluster goes on trying after that. Stalls of this
+   * process extend it, so use `signal` for a hard deadline. Default: 5000.
+   */
   readonly joinTimeoutMs?: number | undefined
   /** True: without a list in time start() rejects with `ROLLCALL_NO_SEED` and the cluster is closed. Default: false. */
   readonly required?: boolean | undefined

@@ -13,8 +13,12 @@ const SRV_TARGETS_LIMIT = 64
 /** How long the other targets may take once one has an address. */
 const STRAGGLER_MS = 1500
 
-/** Leaves out targets that do not resolve. Rejects with the resolver's error or the signal's reason. */
-export async function resolveSrv(name: string, signal?: AbortSignal): Promise<readonly Address[]> {
+/** Leaves out targets that do not resolve, and passes them to `onSkipped`. Rejects with the resolver's error or the signal's reason. */
+export async function resolveSrv(
+  name: string,
+  signal?: AbortSignal,
+  onSkipped?: (target: string) => void,
+): Promise<readonly Address[]> {
   signal?.throwIfAborted()
   const servers = new NameServers()
   const close = (): void => servers.close()
@@ -22,7 +26,7 @@ export async function resolveSrv(name: string, signal?: AbortSignal): Promise<re
   signal?.addEventListener('abort', close)
   try {
     const records = choose(await findRecords(servers, name))
-    return await resolveTargets(servers, records)
+    return await resolveTargets(servers, records, onSkipped)
   } finally {
     signal?.removeEventListener('abort', close)
     close()
@@ -76,12 +80,17 @@ function choose(records: readonly SrvRecord[]): readonly SrvRecord[] {
     .map(({ record }) => record)
 }
 
-async function resolveTargets(servers: NameServers, records: readonly SrvRecord[]): Promise<readonly Address[]> {
+async function resolveTargets(
+  servers: NameServers,
+  records: readonly SrvRecord[],
+  onSkipped?: (target: string) => void,
+): Promise<readonly Address[]> {
   const listedHosts = readHostsIfAllowed()
   let deadline: NodeJS.Timeout | undefined
   const query = async (target: string, method: 'resolve4' | 'resolve6'): Promise<readonly string[]> => {
     const hosts = await servers.addresses(`${target}.`, method).catch(() => [])
-    if (hosts.length > 0) deadline ??= setTimeout(() => servers.close(), STRAGGLER_MS)
+    // Answers that arrived during a stall are read first.
+    if (hosts.length > 0) deadline ??= setTimeout(() => setImmediate(() => servers.close()), STRAGGLER_MS)
     return hosts
   }
   const resolve = async (target: string): Promise<readonly string[]> => {
@@ -92,6 +101,7 @@ async function resolveTargets(servers: NameServers, records: readonly SrvRecord[
   const targets = [...new Set(records.map(({ name }) => name))]
   const hostsOf = new Map(await Promise.all(targets.map(async (target) => [target, await resolve(target)] as const)))
   clearTimeout(deadline)
+  for (const [target, hosts] of hostsOf) if (hosts.length === 0) onSkipped?.(target)
   return records.flatMap(({ name, port }) =>
     (hostsOf.get(name) ?? []).map((host) => ({ host: canonicalIp(host) ?? host, port })),
   )

@@ -382,6 +382,11 @@ export class Engine {
     return this.#parts.greetings.outcome(address)
   }
 
+  /** Whether anybody, even this member, has replied at an address of the latest lookup of the seeds. */
+  hasSeedReplied(address: Address): boolean {
+    return this.#parts.greetings.seeds.hasReplied(address)
+  }
+
   /** Changes this member's metadata: others see an update of the same life. */
   setMetadata(metadata: Uint8Array, now: Instant): void {
     const spoken = this.#parts.memberRules.raise({ metadata }, this.self.incarnation, now)

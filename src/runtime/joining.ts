@@ -1,6 +1,7 @@
 /** Finding the cluster: contacts the seeds for as long as the member runs, and decides when `start()` stops waiting. */
 import { seedlessObserverWarning } from '../deprecated.ts'
 import { RollcallError } from '../errors.ts'
+import type { ServiceState } from '../protocol/service-state.ts'
 import { type Address, sameAddress } from '../protocol/types.ts'
 import { CONNECTED_SENDS_LIMIT, type Surroundings, type Timer } from '../surroundings.ts'
 import type { KeyRing } from '../wire/key-ring.ts'
@@ -10,9 +11,11 @@ import { withoutIpv6Twins } from './families.ts'
 import type { RuntimeEvent, RuntimeOptions, SeedsReply } from './port.ts'
 import { SavedPeers } from './saved-peers/saved-peers.ts'
 import { SeedLookUps } from './seed-lookups.ts'
+import { PortFallback } from './seed-port.ts'
 import { aloneWarning, sharedText, SilentSeeds, unreachableSeedError, whyHint } from './seed-report.ts'
 import type { SeedSample } from './seed-sample.ts'
 import type { SeedSource } from './seed-source.ts'
+import { stallTimer } from './stall-timer.ts'
 import type { Warnings } from './warnings.ts'
 
 /** The interval at which silent seeds are checked for a closed port while `start()` waits. */
@@ -27,6 +30,7 @@ interface JoiningParts {
   readonly lifetime: AbortSignal
   readonly emit: (event: RuntimeEvent) => void
   readonly fail: (reason: RollcallError) => void
+  readonly serviceState: () => ServiceState
 }
 
 /** Exists while `start()` waits. */
@@ -55,6 +59,7 @@ export class Joining {
   readonly #hasSeeds: boolean
   #discovery: Discovery | undefined
   #savedPeers: SavedPeers | undefined
+  #portFallback: PortFallback | undefined
   /** Only saved peers stood between this member and founding the cluster, and none replied while `start()` waited. */
   #isFounder = false
   #endpoint: Endpoint | undefined
@@ -88,10 +93,22 @@ export class Joining {
   startTimeout(): void {
     const wait = this.#wait
     if (wait === undefined) return
-    wait.timeout ??= this.#after(wait.timeoutMs, () => {
+    const {
+      surroundings,
+      options: { unref },
+    } = this.#parts
+    const expire = (): void => {
       if (!wait.required || this.joined || this.#awaitsOnlySavedPeers) this.#continueWithoutSeed()
       else this.#parts.fail(this.#notJoined(`no seed sent its member list within ${wait.timeoutMs} ms`))
-    })
+    }
+    const isPaused = (): boolean => this.#awaitsService
+    wait.timeout ??= stallTimer(surroundings, wait.timeoutMs, () => this.#inTurn(expire), { unref, isPaused })
+  }
+
+  /** A protocol thread runs while the service is blocked, but gets no seeds from its function, and reads nothing once it is hung. */
+  get #awaitsService(): boolean {
+    const state = this.#parts.serviceState()
+    return state === 'hung' || (state === 'busy' && this.#seeds.isAsking)
   }
 
   /** Time spent waiting for a predecessor does not count against the seeds. */
@@ -115,6 +132,12 @@ export class Joining {
     const hasSeeds = this.#hasSeeds
     if (options.observe && !hasSeeds) warnings.warn({ kind: 'no-seed' }, seedlessObserverWarning)
     this.startTimeout()
+    this.#portFallback = new PortFallback({
+      ...this.#parts,
+      defaults: () => this.#seeds.defaults(endpoint.transport.bound),
+      hasReplied: (address) => engine.hasSeedReplied(address),
+      onBegin: () => this.#contactSeeds(),
+    })
     this.#startSources(endpoint)
     const known = surroundings.acquaint?.(engine.self)
     if (known === undefined) driver.input((_, now) => engine.start(now, { hasSeeds }))
@@ -241,6 +264,7 @@ export class Joining {
       for (const { warning, ...cause } of this.#seeds.troubles(engine.self.address, bound)) {
         this.#parts.warnings.warn(cause, () => warning)
       }
+      this.#seeds.fallbackPort = this.#portFallback?.review()
       // An address from the last round may belong to another service by now. A member with peers can wait for fresh ones.
       const freshOnly = engine.joined && engine.hasPeers
       const addresses = this.#addresses(endpoint, freshOnly)
@@ -276,14 +300,19 @@ export class Joining {
       driver,
       transport: { bound },
     } = endpoint
-    const others = this.#addresses(endpoint).filter((address) => engine.seedOutcome(address) !== 'this member itself')
+    const findOthers = (): readonly Address[] =>
+      this.#addresses(endpoint).filter((address) => engine.seedOutcome(address) !== 'this member itself')
+    const isVacant = (address: Address): boolean => silentSeeds.isVacant(address, engine.seedOutcome(address))
+    const others = findOthers()
     const isAnswered = others.some((address) => engine.seedOutcome(address) !== 'no answer')
     const leastRefusedFirst = others.toSorted((one, other) => silentSeeds.refusals(one) - silentSeeds.refusals(other))
     for (const address of leastRefusedFirst.slice(0, isAnswered ? 0 : CONNECTED_SENDS_LIMIT)) {
       driver.checkPort(address, () => {
         silentSeeds.refused(address)
+        this.#portFallback?.onRefused((other) => silentSeeds.refusals(other) > 0)
         if (required || !this.#isComplete(bound)) return
-        if (others.every((other) => silentSeeds.isVacant(other, engine.seedOutcome(other)))) this.#continueWithoutSeed()
+        // Addresses may have been added since the check began.
+        if (others.every(isVacant) && findOthers().every(isVacant)) this.#continueWithoutSeed()
       })
     }
     this.#checkPortsLater(endpoint)
@@ -341,10 +370,11 @@ export class Joining {
       surroundings,
       options: { unref },
     } = this.#parts
-    return surroundings.timer(
-      delayMs,
-      () => (this.#endpoint === undefined ? action() : this.#endpoint.driver.input(action)),
-      { unref },
-    )
+    return surroundings.timer(delayMs, () => this.#inTurn(action), { unref })
+  }
+
+  #inTurn(action: () => void): void {
+    if (this.#endpoint === undefined) action()
+    else this.#endpoint.driver.input(action)
   }
 }

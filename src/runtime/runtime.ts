@@ -76,6 +76,7 @@ export class Runtime implements Port {
       warnings: this.#warnings,
       lifetime: this.#lifetime.signal,
       fail: (reason) => this.#fail(reason),
+      serviceState: () => this.#serviceState,
     })
   }
 

@@ -12,11 +12,13 @@ import {
   mistakeWarnings,
   seedReport,
   type SeedResult,
+  skippedEntryWarning,
+  skippedTargetWarning,
   sourceWarning,
   tellsLoopbackAbroad,
 } from './seed-report.ts'
 import { SEEDS_LIMIT, type SeedSample } from './seed-sample.ts'
-import { parseSeed, resolveSeed, type Seed, SEED_ADDRESSES_LIMIT } from './seeds.ts'
+import { lacksPort, parseSeed, resolveSeed, type Seed, SEED_ADDRESSES_LIMIT } from './seeds.ts'
 import type { WarningCause } from './warnings.ts'
 
 type Bound = Transport['bound']
@@ -33,6 +35,8 @@ const BATCH_MS = 50
 
 interface LookUp extends SeedResult {
   pending: boolean
+  /** An SRV target that did not resolve in the last lookup. */
+  skippedTarget?: string | undefined
 }
 
 /**
@@ -41,6 +45,8 @@ interface LookUp extends SeedResult {
  * from a function, each round begins with it; while it fails, those it gave last are used.
  */
 export class SeedLookUps {
+  /** Seeds without a port also stand for their hosts at this one. */
+  fallbackPort: number | undefined
   readonly #surroundings: Surroundings
   readonly #source: Sampler | undefined
   /** Rounds since the function was asked; undefined while it is not being asked. */
@@ -49,6 +55,10 @@ export class SeedLookUps {
   #sourceFailure: string | undefined
   /** How many of the function's seeds are left for other rounds. */
   #omitted = 0
+  /** What was wrong with the entries of its last list that were skipped. */
+  #skipped: string | undefined
+  /** Its last list without such entries. Bound: {@link SEEDS_LIMIT}. */
+  #lastIntact: readonly string[] = []
   /** Bound: one per seed, three times {@link SEEDS_LIMIT} from a function, each with {@link SEED_ADDRESSES_LIMIT} addresses. */
   #lookUps: readonly LookUp[]
   readonly #answered: () => void
@@ -74,7 +84,24 @@ export class SeedLookUps {
   /** All addresses known at present that a socket bound there can send to; if `isNew`, only of names that are not being looked up again. */
   addresses(bound: Bound, isNew: boolean = false): readonly Address[] {
     const known = isNew ? this.#lookUps.filter(({ pending }) => !pending) : this.#lookUps
-    return known.flatMap(({ addresses }) => (addresses ?? []).filter(({ host }) => canSend(bound, host)))
+    return sendable(
+      known.map((lookUp) => this.#withFallback(lookUp)),
+      bound,
+    )
+  }
+
+  /** Those of the seeds without a port, at the default port. */
+  defaults(bound: Bound): readonly Address[] {
+    return sendable(
+      this.#lookUps.filter(({ seed }) => lacksPort(seed)),
+      bound,
+    )
+  }
+
+  #withFallback(result: SeedResult): SeedResult {
+    const port = this.fallbackPort
+    if (port === undefined || !lacksPort(result.seed)) return result
+    return { ...result, addresses: result.addresses?.flatMap((address) => [address, { host: address.host, port }]) }
   }
 
   /** True if the addresses of every seed are known, and none of them has only such as a socket bound there cannot send to. */
@@ -86,13 +113,22 @@ export class SeedLookUps {
       return false
     return (
       this.#omitted === 0 &&
-      this.#lookUps.every(({ addresses }) => addresses !== undefined && !isApart(addresses, bound))
+      this.#skipped === undefined &&
+      this.#lookUps.every(
+        ({ addresses, skippedTarget }) =>
+          addresses !== undefined && skippedTarget === undefined && !isApart(addresses, bound),
+      )
     )
+  }
+
+  /** The function has been called, and has not answered yet. */
+  get isAsking(): boolean {
+    return this.#askedForRounds !== undefined
   }
 
   /** Whether a seed stands for that address at present. */
   has(address: Address): boolean {
-    return this.#lookUps.some(({ addresses }) => addresses?.some((each) => sameAddress(each, address)))
+    return this.results.some(({ addresses }) => addresses?.some((each) => sameAddress(each, address)))
   }
 
   lookUpAll(): void {
@@ -116,7 +152,11 @@ export class SeedLookUps {
     this.#answered()
   }
 
-  #adopt({ seeds, omitted }: SeedSample): void {
+  #adopt({ seeds: valid, omitted, skipped }: SeedSample): void {
+    this.#skipped = skipped
+    if (skipped === undefined) this.#lastIntact = valid
+    // A skipped entry may stand for a seed that is still there.
+    const seeds = skipped === undefined ? valid : [...new Set([...valid, ...this.#lastIntact])].slice(0, SEEDS_LIMIT)
     const known = new Map(this.#lookUps.map((lookUp) => [lookUp.seed.text, lookUp]))
     const sampled = seeds.map((text) => known.get(text) ?? newLookUp(parseSeed(text) as Seed))
     // Samples change in every round. A slow resolver must get to answer, and must not be handed ever more names.
@@ -137,7 +177,7 @@ export class SeedLookUps {
 
   /** The seeds, and what they stand for at present. */
   get results(): readonly SeedResult[] {
-    return this.#lookUps
+    return this.#lookUps.map((lookUp) => this.#withFallback(lookUp))
   }
 
   /** What is wrong with the seeds at present that an operator should know of, by kind. */
@@ -145,6 +185,7 @@ export class SeedLookUps {
     for (const warning of mistakeWarnings(this.#lookUps.map(({ seed }) => seed)))
       yield { kind: 'seed-mistake', about: warning.message, once: true, warning }
     if (this.#sourceFailure !== undefined) yield { kind: 'seeds', warning: sourceWarning(this.#sourceFailure) }
+    for (const warning of this.#skipWarnings()) yield { kind: 'seed-skipped', about: warning.code, warning }
     if (tellsLoopbackAbroad(own, this.addresses(bound))) yield { kind: 'loopback', warning: loopbackWarning(own) }
     // All members may have the same addresses of both families as seeds: then some are not meant for this one.
     const mayBeApart = this.addresses(bound).length > 0
@@ -156,9 +197,18 @@ export class SeedLookUps {
     if (crowded !== undefined) yield { kind: 'seeds', warning: crowdedWarning(crowded.seed, crowded.surplus) }
   }
 
+  *#skipWarnings(): Generator<RollcallError> {
+    if (this.#skipped !== undefined) yield skippedEntryWarning(this.#skipped)
+    const partial = this.#lookUps.find(({ skippedTarget }) => skippedTarget !== undefined)
+    if (partial?.skippedTarget !== undefined) yield skippedTargetWarning(partial.seed, partial.skippedTarget)
+  }
+
   /** See {@link seedReport}. */
   report(outcome: (address: Address) => string, bound: Bound | undefined, shared: string): readonly string[] {
-    const lines = seedReport(this.#lookUps, outcome, bound, shared)
+    const lines = [
+      ...[...this.#skipWarnings()].map(({ message }) => message),
+      ...seedReport(this.results, outcome, bound, shared),
+    ]
     if (this.#sourceFailure !== undefined) return [`the seeds function failed: ${this.#sourceFailure}`, ...lines]
     if (this.#omitted > 0)
       return [
@@ -171,8 +221,14 @@ export class SeedLookUps {
   /** Never rejects. */
   async #lookUp(lookUp: LookUp): Promise<void> {
     lookUp.pending = true
+    let skippedTarget: string | undefined
     try {
-      const addresses = await resolveSeed(this.#surroundings, lookUp.seed, this.#signal)
+      const addresses = await resolveSeed(
+        this.#surroundings,
+        lookUp.seed,
+        this.#signal,
+        (target) => (skippedTarget ??= target),
+      )
       lookUp.surplus = Math.max(0, addresses.length - SEED_ADDRESSES_LIMIT)
       lookUp.addresses = addresses.slice(0, SEED_ADDRESSES_LIMIT)
       lookUp.failure = undefined
@@ -180,6 +236,7 @@ export class SeedLookUps {
       lookUp.addresses = undefined
       lookUp.failure = `cannot be looked up (${reasonOf(cause)})`
     }
+    lookUp.skippedTarget = skippedTarget
     lookUp.pending = false
     if (this.#signal?.aborted) return
     if (++this.#answersInRound <= UNBATCHED_ANSWERS || !this.#lookUps.some(({ pending }) => pending))
@@ -192,6 +249,10 @@ export class SeedLookUps {
     this.#batchTimer = undefined
     this.#answered()
   }
+}
+
+function sendable(results: readonly SeedResult[], bound: Bound): readonly Address[] {
+  return results.flatMap(({ addresses = [] }) => addresses.filter(({ host }) => canSend(bound, host)))
 }
 
 function newLookUp(seed: Seed): LookUp {

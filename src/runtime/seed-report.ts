@@ -1,4 +1,5 @@
 /** What warnings and errors say about seeds. */
+import { printed } from '../checks.ts'
 import { RollcallError } from '../errors.ts'
 import type { Greetings } from '../protocol/lists/greetings.ts'
 import { type Address, addressText, type Claim, isLoopback } from '../protocol/types.ts'
@@ -101,6 +102,20 @@ export function sourceWarning(failure: string): RollcallError {
   return new RollcallError(
     'ROLLCALL_OPTIONS',
     `the seeds function failed: ${failure}; its previous seeds are still used`,
+  )
+}
+
+export function skippedEntryWarning(fault: string): RollcallError {
+  return new RollcallError(
+    'ROLLCALL_OPTIONS',
+    `an entry from the seeds function is skipped: ${fault}; the other entries are used, so correct it or filter it out`,
+  )
+}
+
+export function skippedTargetWarning({ text }: Seed, target: string): RollcallError {
+  return new RollcallError(
+    'ROLLCALL_ADDRESS',
+    `the target ${printed(target)} of the seed ${text} is skipped, because it does not resolve; check its A and AAAA records`,
   )
 }
 

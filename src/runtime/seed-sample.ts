@@ -12,22 +12,29 @@ const ALWAYS_SAMPLED = 32
 export interface SeedSample {
   /** Valid seeds, at most {@link SEEDS_LIMIT}. */
   readonly seeds: readonly string[]
-  /** How many entries of the list are not among them. */
+  /** How many valid seeds of the list are not among them. */
   readonly omitted: number
+  /** What is wrong with the entries that are no seeds, if there are any. */
+  readonly skipped?: string | undefined
 }
 
-/** `round` counts from 0. Throws if it is no list, or if one of its first {@link SEEDS_LIMIT} entries is no seed. */
+/** `round` counts from 0. Throws if it is no list, or if it has entries and none is a seed. */
 export function sampleSeeds(returned: unknown, round: number): SeedSample {
   const entries = seedList(returned)
   if (!Array.isArray(entries)) throw new TypeError('it did not return an array or a string')
-  for (const entry of entries.slice(0, SEEDS_LIMIT)) {
-    const fault = seedFault(entry)
-    if (fault !== undefined) throw new TypeError(`${printed(entry)} ${fault}`)
-  }
-  if (entries.length <= SEEDS_LIMIT) return { seeds: entries, omitted: 0 }
-  // A bad entry further down is skipped, or it would fail some rounds and not others.
-  const seeds = windowOf<string>(entries, round).filter((entry) => seedFault(entry) === undefined)
-  return { seeds, omitted: entries.length - seeds.length }
+  const valid: string[] = []
+  const invalid: unknown[] = []
+  for (const entry of entries) (seedFault(entry) === undefined ? valid : invalid).push(entry)
+  const skipped = invalid.length === 0 ? undefined : faultText(invalid)
+  if (skipped !== undefined && valid.length === 0) throw new TypeError(skipped)
+  const seeds = valid.length <= SEEDS_LIMIT ? valid : windowOf(valid, round)
+  return { seeds, omitted: valid.length - seeds.length, skipped }
+}
+
+/** Shows one entry. A missing address is common, and must not hide a malformed one. */
+function faultText(invalid: readonly unknown[]): string {
+  const shown = invalid.find((entry) => entry !== undefined && entry !== null) ?? invalid[0]
+  return `${printed(shown)} ${seedFault(shown)}${invalid.length > 1 ? ` (and ${invalid.length - 1} more)` : ''}`
 }
 
 /**

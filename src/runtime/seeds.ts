@@ -83,6 +83,11 @@ function parseAddress(text: string): Seed | undefined {
   return port >= 1 && port <= 65535 ? { text, host, port } : undefined
 }
 
+/** Whether its port is only the default. The end of a bare IPv6 address looks like a port. */
+export function lacksPort({ text, host, isSrv }: Seed): boolean {
+  return !isSrv && (!/:\d+$/.test(text) || (host.includes(':') && text.endsWith(host)))
+}
+
 /** What is wrong with a normalised seed, as `must …`; undefined if nothing is. */
 export function seedFault(value: unknown): string | undefined {
   const form = 'must be "host" or "host:port"'
@@ -100,10 +105,11 @@ export function resolveSeed(
   surroundings: Surroundings,
   { host, port, isSrv, overridesPort, mistake }: Seed,
   signal?: AbortSignal,
+  onSkipped?: (target: string) => void,
 ): Promise<readonly Address[]> {
   if (mistake !== undefined) return Promise.reject(new Error(`it ${mistake.cause}`))
   if (!isSrv) return surroundings.resolve(host, signal).then((hosts) => hosts.map((each) => ({ host: each, port })))
-  const targets = surroundings.resolveSrv(host, signal)
+  const targets = surroundings.resolveSrv(host, signal, onSkipped)
   return overridesPort ? targets.then((addresses) => addresses.map((target) => ({ host: target.host, port }))) : targets
 }
 

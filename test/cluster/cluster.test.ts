@@ -288,7 +288,7 @@ describe('A start', () => {
     const { signal, listeners } = watchedSignal()
     const { cluster, surroundings } = rig()
     const starting = cluster.start({ signal, joinTimeoutMs: 123_456 })
-    expect([surroundings.armed, listeners.size]).toEqual([[123_456], 1])
+    expect([surroundings.armed.at(-1), listeners.size]).toEqual([123_456, 1])
     expect(await outcome(starting)).toEqual({ joined: true, size: 1 })
     expect([surroundings.armed.includes(123_456), listeners.size]).toEqual([false, 0])
     await cluster.close()

@@ -90,6 +90,10 @@ describe('A long list from a function', () => {
   })
 
   it('is not spoilt by a bad entry after the first 256', () => {
-    expect(sampleSeeds([...listOf(300), null, 'a:0'], 1).seeds).toHaveLength(254)
+    expect(sampleSeeds([...listOf(300), null, 'a:0'], 1)).toMatchObject({
+      seeds: { length: 256 },
+      omitted: 44,
+      skipped: expect.stringMatching(/^"a:0" must .*1 more/),
+    })
   })
 })

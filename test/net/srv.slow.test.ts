@@ -143,6 +143,13 @@ it.concurrent.each<[RegExp, Zone]>([
   expect(await portsOf(zone)).toMatch(reason)
 })
 
+it('names the targets that it skips', async () => {
+  zones.set('partial', ({ name }) => (name.includes('n7002') ? { code: NXDOMAIN } : { ports: [7001, 7002] }))
+  const skipped: string[] = []
+  expect(await resolveSrv('partial.test.', undefined, (target) => skipped.push(target))).toMatchObject([{ port: 7001 }])
+  expect(skipped).toEqual(['partial.n7002.test'])
+})
+
 it('takes another sample of a long list in each round', async () => {
   const ports = Array.from({ length: 80 }, (_, index) => 7000 + index)
   const zone: Zone = () => ({ ports })

@@ -4,6 +4,7 @@ import { type Evidence, type EvidenceReply, type EvidenceRequest, HORIZON } from
 import { HISTORY_LIMITS } from '../../layers/history/log.ts'
 import { KINDS } from '../../layers/index.ts'
 import { type Address, addressText, type Claim, type Sequence, startOf } from '../../protocol/types.ts'
+import { stallTimer } from '../../runtime/stall-timer.ts'
 import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
 import { newSender } from '../targets.ts'
@@ -112,7 +113,7 @@ export class AccountRequest {
   #requestPage(): void {
     const { surroundings, patienceMs } = this.#options
     this.#timeout?.cancel()
-    this.#timeout = surroundings.timer(patienceMs, this.#settle, { unref: false })
+    this.#timeout = stallTimer(surroundings, patienceMs, this.#settle, { unref: false })
     this.#sequence = surroundings.randomness('nonce').uint32()
     this.#send()
   }

@@ -8,6 +8,7 @@ import { realSurroundings } from '../../net/surroundings.ts'
 import { ListClient } from '../../protocol/lists/list-client.ts'
 import { profileSettings } from '../../protocol/settings/settings.ts'
 import type { Address, Claim, Instant, Life, Message, Nonce } from '../../protocol/types.ts'
+import { stallTimer } from '../../runtime/stall-timer.ts'
 import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
 import { WireCodec } from '../../wire/codec.ts'
 import { parseKeyReport } from '../../wire/key-report.ts'
@@ -106,7 +107,7 @@ export class ListRequest {
   }
 
   #after(name: 'retry' | 'timeout' | 'shortened', ms: number, then: () => void): void {
-    this.#timers.set(name, this.#surroundings.timer(ms, then, { unref: name === 'shortened' }))
+    this.#timers.set(name, stallTimer(this.#surroundings, ms, then, { unref: name === 'shortened' }))
   }
 
   #advance(): void {

@@ -70,6 +70,8 @@ export class SeedRounds {
   #silence: Silence | undefined
   /** The result of the latest lookup, as address texts. */
   #addresses: ReadonlySet<string> = new Set()
+  /** Those of them at which anybody has replied. */
+  readonly #replied = new Set<string>()
   /** The name that advertises a seed address, or has replied there. Key: address text. Bound: {@link WATCHED_LIMIT}. */
   readonly #occupants = new Map<string, string>()
   #hadLostSeed = false
@@ -106,6 +108,10 @@ export class SeedRounds {
 
   has(address: Address): boolean {
     return this.#addresses.has(addressText(address))
+  }
+
+  hasReplied(address: Address): boolean {
+    return this.#replied.has(addressText(address))
   }
 
   /** Whether a silent seed gets more than one handshake in a round. A known one may be silent because so many contact it. */
@@ -146,6 +152,7 @@ export class SeedRounds {
   /** Returns the addresses to contact. Without a current list, that is all of them. */
   onLookup(addresses: readonly Address[], now: Instant, hasList: boolean): readonly Address[] {
     this.#addresses = new Set(addresses.map(addressText))
+    for (const key of this.#replied) if (!this.#addresses.has(key)) this.#replied.delete(key)
     const entries = this.#parts.members.at(new Set(addresses.map(({ host }) => host)))
     this.#watch(entries)
     this.#announce(addresses, entries, now)
@@ -159,6 +166,7 @@ export class SeedRounds {
   /** `name` is undefined if that seed is this member. */
   onReply(address: Address, name: string | undefined): void {
     const key = addressText(address)
+    if (this.#addresses.has(key)) this.#replied.add(key)
     if (name === undefined) this.#occupants.delete(key)
     else if (this.#addresses.has(key) && this.#addresses.size <= WATCHED_LIMIT) this.#occupants.set(key, name)
     if (!this.#hasLostSeed()) this.#silence = undefined

@@ -1,5 +1,5 @@
 /** The format of `seedsFile`. Later releases must read format 1; test/compatibility holds a sample. */
-import { isObject } from '../../checks.ts'
+import { isObject, printed } from '../../checks.ts'
 import { type Address, addressText } from '../../protocol/types.ts'
 import { parseBlock } from '../allow-list.ts'
 import { parseSeed } from '../seeds.ts'
@@ -49,7 +49,9 @@ export function parsePeers(cluster: string, contents: string): FileContents {
   const valid = entries.flatMap((entry: unknown) => peerOf(entry) ?? [])
   const peers = valid.slice(0, SAVED_PEERS_LIMIT)
   if (parsed === undefined || format !== FORMAT || owner !== cluster) return { peers, problem: 'is damaged' }
-  return valid.length < entries.length ? { peers, problem: 'has damaged entries' } : { peers }
+  if (valid.length === entries.length) return { peers }
+  const damaged: unknown = entries.find((entry) => peerOf(entry) === undefined)
+  return { peers, problem: `has damaged entries, such as ${printed(damaged)}` }
 }
 
 function foreign(problem: string): FileContents {
