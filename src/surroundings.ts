@@ -122,6 +122,20 @@ export interface Acquaintances {
   readonly former: readonly FormerMember[]
 }
 
+/** The async context of `start()`. A member's timers and sockets are shared, so they must not pass on that of the call that made them. */
+export interface StartContext {
+  /** Takes the caller's context. From then on, timers call back in it. */
+  capture(): void
+  /** Runs the action at once: in the captured context, or before there is one in the caller's. */
+  run(action: () => void): void
+}
+
+/** For whatever may call the user's code, other than a timer. It is too slow to be called for each message of a batch. */
+export function inStartContext({ context }: Pick<Surroundings, 'context'>, action: () => void): void {
+  if (context === undefined) action()
+  else context.run(action)
+}
+
 export interface Surroundings {
   /** Monotonic time in milliseconds, with fractions. */
   now(): number
@@ -166,6 +180,8 @@ export interface Surroundings {
    * promises settle before its next event; in production it does nothing.
    */
   handedOver(): void
+  /** Absent where no service shares the process. */
+  readonly context?: StartContext | undefined
   /** Calls back once the microtask queue is empty, within this loop iteration. Absent where microtasks take no time. */
   readonly afterMicrotasks?: ((callback: () => void) => void) | undefined
   /**

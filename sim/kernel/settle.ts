@@ -160,3 +160,8 @@ export function entersContext(): void {
   activity--
   ran--
 }
+
+/** The same before an `AsyncResource` is made, which Node reports like a promise. */
+export function makesContext(): void {
+  if (watches > 0) activity--
+}

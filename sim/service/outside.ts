@@ -17,7 +17,7 @@ import { writeSync } from 'node:fs'
 import { syncBuiltinESMExports } from 'node:module'
 import { runInThisContext } from 'node:vm'
 import workerThreads from 'node:worker_threads'
-import { entersContext } from '../kernel/settle.ts'
+import { entersContext, makesContext } from '../kernel/settle.ts'
 import { checked, type Escape, PROCESSES_AND_THREADS, WEB_CRYPTO } from './escapes.ts'
 
 /** To whom code is attributed: a service in one life of its process. */
@@ -36,6 +36,9 @@ export interface CodeOwner {
 
 /** A handler of the test that a run calls, and all that it does later: attributed to no service. */
 const HANDLER = 'handler'
+
+/** The type of the resources of {@link nestedRunnerHere}, which are not the service's doing. */
+const CONTEXT_COPY = 'SIMULATEDCONTEXT'
 
 const owners = new AsyncLocalStorage<CodeOwner | typeof HANDLER | undefined>()
 
@@ -73,6 +76,22 @@ export function runnerHere(owner: CodeOwner): (then: () => void) => void {
     onCall?.(owner.name)
     entersContext()
     context.runInAsyncScope(then)
+  }
+}
+
+/**
+ * Like {@link runnerHere}, for use within a call of the service, whose count of promises goes on. Each action gets a copy of the
+ * context, as in src/net/context.ts.
+ */
+export function nestedRunnerHere(owner: CodeOwner): (then: () => void) => void {
+  const newResource = (): AsyncResource => new AsyncResource(CONTEXT_COPY)
+  const context = owners.run(owner, newResource)
+  return (then) => {
+    entersContext()
+    makesContext()
+    const copy = context.runInAsyncScope(newResource)
+    entersContext()
+    copy.runInAsyncScope(then)
   }
 }
 
@@ -217,7 +236,7 @@ const MAY_GO_ON: ReadonlySet<string> = new Set(['SIGNREQUEST', 'VERIFYREQUEST'])
 
 function noticed(type: string, resource: object): void {
   const owner = presentOwner()
-  if (owner === undefined) return
+  if (owner === undefined || type === CONTEXT_COPY) return
   if (++made > MOST_IN_ONE_TURN) owner.endless(made, errorHere('what it does'))
   if (type === 'PROMISE') {
     ownersOfPromises.set(resource, owner)

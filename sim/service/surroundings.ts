@@ -3,7 +3,7 @@ import type { Surroundings, Transport, TransportHandlers } from '../../src/surro
 import type { Threads } from '../../src/thread/link.ts'
 import type { Checkers } from '../checks/checkers.ts'
 import type { VirtualProcess } from '../process/process.ts'
-import { type CodeOwner, runAs, runnerHere } from './outside.ts'
+import { type CodeOwner, nestedRunnerHere, runAs, runnerHere } from './outside.ts'
 
 type Complete = Required<Surroundings> & { readonly startThread: NonNullable<Threads['startThread']> }
 
@@ -18,7 +18,15 @@ type Call = (then: () => void) => void
  */
 export function sharedSurroundings(process: VirtualProcess, service: CodeOwner): Complete {
   let call: Call = (then) => runAs(service, then)
+  let nested: Call = (then) => then()
   return {
+    context: {
+      capture() {
+        call = runnerHere(service)
+        nested = nestedRunnerHere(service)
+      },
+      run: (action) => nested(action),
+    },
     get watch() {
       return process.watch
     },
@@ -33,7 +41,6 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     randomness: process.randomness,
     boundAddresses: process.boundAddresses,
     bind: async (options, handlers) => {
-      call = runnerHere(service)
       return sharedTransport(await process.bind(options, sharedHandlers(handlers, call)), call)
     },
     multicast: (options, handlers) => {
@@ -43,7 +50,6 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
       })
     },
     startThread: (setup, handlers) => {
-      call = runnerHere(service)
       return process.startThread(setup, { ...handlers, receive: (batch) => call(() => handlers.receive(batch)) })
     },
     resolve: (host) => process.resolve(host),

@@ -34,7 +34,7 @@ import { Runtime } from '../runtime/runtime.ts'
 import { sampleSeeds } from '../runtime/seed-sample.ts'
 import type { SeedSource } from '../runtime/seeds.ts'
 import { Warnings } from '../runtime/warnings.ts'
-import type { Surroundings } from '../surroundings.ts'
+import { inStartContext, type Surroundings } from '../surroundings.ts'
 import { type ThreadEvent, ThreadPort } from '../thread/port.ts'
 import type { KeyRing, RingKey } from '../wire/key-ring.ts'
 import { Clients } from './clients.ts'
@@ -144,7 +144,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#surroundings = surroundings
     this.#lifecycle = new Lifecycle(this.#options.observe)
     this.#own = ownMetadata(this.#options.metadata, this.#options.readMetadata)
-    this.#warnings = new Warnings(surroundings, (warning) => this.#listeners.tell({ type: 'warning', warning }))
+    this.#warnings = new Warnings(surroundings, (warning) => inStartContext(surroundings, () => this.#listeners.tell({ type: 'warning', warning })))
     const admission = new Admission<M>(this.#options, this.#counters.refused, this.#warnings)
     this.#view = new View<M>(initialSelf(this.#options, surroundings, this.#own.value), admission, { observes: this.#options.observe })
     this.#listeners = new Listeners<M, D>(this.#view, surroundings, this.#warnings, { unref: this.#options.unref, losses: () => this.#messages.direct.losses })
@@ -157,7 +157,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       seeds: typeof seeds === 'function' ? 'dynamic' : seeds,
     }
     this.#ownPort = new OwnPort(surroundings.boundAddresses, { host, port })
-    const onEvent = (event: ThreadEvent): void => this.#onEvent(event)
+    // The events of layers come in batches, for which the port enters the context.
+    const onEvent = (event: ThreadEvent): void => (event.type === 'layer' ? this.#onEvent(event) : this.#onEventInContext(event))
     this.#port = openPort?.(runtimeOptions, onEvent) ?? (thread
       ? new ThreadPort({ options: runtimeOptions, hungAfterMs: this.#options.hungAfterMs }, surroundings, onEvent)
       : new Runtime(runtimeOptions, LAYERS, surroundings, onEvent))
@@ -303,6 +304,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /**
    * Binds the socket and looks for the others. Resolves with whether it has found them; if not, it goes on trying.
+   * Handlers, `seeds` and `keys` functions and lease jobs run in the async context of this call.
    *
    * Resolves once it has a full member list (its joins fire first) and a peer has reached it; at once if it has no seed but itself, or
    * with `discover` after half a second without a peer; or with `joined: false` and a warning: after `joinTimeoutMs`, or as soon
@@ -319,6 +321,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     if (this.#lifecycle.state !== 'idle') throw this.#lifecycle.error('start() can be called only once; create a new Cluster')
     const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false, waitForPredecessorMs = 0 } = checkArguments<StartOptions>('start', options)
     this.#placement?.onStart(this)
+    this.#surroundings.context?.capture()
     const close = (): void => this.#port.post({ type: 'close' })
     const start = (this.#start = new PendingStart(this.#surroundings, signal, close))
     this.#lifecycle.state = 'starting'
@@ -482,7 +485,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   leave(options: WithText<LeaveOptions> = {}): Promise<{ readonly spread: boolean }> {
     try {
       const { timeoutMs = LEAVE_TIMEOUT_MS, signal } = checkArguments<LeaveOptions>('leave', options)
-      for (const client of this.#clients) client.beforeEnd?.('leave')
+      this.#beforeEnd('leave')
       this.#lifecycle.isLeaveCalled = true
       return (this.#leaving ??= this.#awaited(this.#leave(timeoutMs, signal)))
     } catch (wrongArguments) {
@@ -492,7 +495,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /** Ends without a good-bye: the others will find this member failed. Resolves when the port is free. Cuts a leave() short. */
   async close(): Promise<void> {
-    for (const client of this.#clients) client.beforeEnd?.('close')
+    this.#beforeEnd('close')
     this.#port.post({ type: 'close' })
     await this.#awaited(this.closed)
   }
@@ -535,6 +538,16 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   /** Not at once: whoever adds a handler does not expect that it is called before on() has returned. */
   #tellUnheardSoon(): void {
     if (this.#listeners.hasUnheard) this.#surroundings.timer(0, () => this.#port.post({ type: 'turn' }), { unref: this.#options.unref })
+  }
+
+  #beforeEnd(call: 'leave' | 'close'): void {
+    inStartContext(this.#surroundings, () => {
+      for (const client of this.#clients) client.beforeEnd?.(call)
+    })
+  }
+
+  #onEventInContext(event: ThreadEvent): void {
+    inStartContext(this.#surroundings, () => this.#onEvent(event))
   }
 
   #onEvent(event: ThreadEvent): void {

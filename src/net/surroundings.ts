@@ -5,6 +5,7 @@ import type { Random } from '../protocol/tools/random.ts'
 import type { Address } from '../protocol/types.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 import type { Threads } from '../thread/link.ts'
+import { startContext } from './context.ts'
 import { cpuTime, cpuWaitMeter } from './cpu-wait.ts'
 import { canonicalIp, isLinkLocal } from './ip.ts'
 import { interfaceMtu, LOOPBACK_MTU } from './mtu.ts'
@@ -23,12 +24,14 @@ export function realSurroundings(): Surroundings & Threads {
   // One stream serves every purpose. The simulator needs separate streams so that runs can be repeated; here nothing is repeated.
   const random = cryptoRandom()
   const interfaces = lastKnownInterfaces()
+  const context = startContext()
   return {
     now: () => performance.now(),
     wallClock: () => Date.now(),
     cpuTime,
     cpuWait: cpuWaitMeter(),
-    timer: startTimer,
+    context,
+    timer: (afterMs, then, options) => startTimer(afterMs, () => context.run(then), options),
     randomness: () => random,
     bind: bindSocket,
     boundAddresses: ((process as { [BOUND_ADDRESSES]?: Set<Address> })[BOUND_ADDRESSES] ??= new Set()),

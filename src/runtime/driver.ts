@@ -15,7 +15,7 @@ import type { JoinRefusal } from '../protocol/layer.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import { mayCopy } from '../protocol/packet-writer.ts'
 import type { Address, Instant, Packet, Sequence } from '../protocol/types.ts'
-import type { Surroundings, Timer, Transport } from '../surroundings.ts'
+import { inStartContext, type Surroundings, type Timer, type Transport } from '../surroundings.ts'
 import type { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
 import { DATAGRAM_LIMIT } from '../wire/limits.ts'
@@ -191,7 +191,12 @@ export class Driver {
 
   /** Carries out an input, then what it causes, then all inputs that have come up meanwhile. */
   #turn(first: Input): void {
-    for (let input: Input | undefined = first; input !== undefined; input = this.#nextInput()) this.#apply(input)
+    this.#apply(first)
+    if (this.#events.length > 0 || this.#inputs.length > 0) inStartContext(this.#surroundings, this.#finishTurn)
+  }
+
+  readonly #finishTurn = (): void => {
+    for (let input = this.#nextInput(); input !== undefined; input = this.#nextInput()) this.#apply(input)
   }
 
   #apply(input: Input): void {

@@ -5,7 +5,7 @@ import { initialStatsOf, type LayerDefinition } from '../protocol/layer.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import type { ServiceState } from '../protocol/service-state.ts'
 import { type Address, addressText, type Instant } from '../protocol/types.ts'
-import type { Surroundings, Timer, Transport, TransportTrouble } from '../surroundings.ts'
+import { inStartContext, type Surroundings, type Timer, type Transport, type TransportTrouble } from '../surroundings.ts'
 import { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
 import { keyReportOf } from '../wire/key-report.ts'
@@ -306,7 +306,9 @@ export class Runtime implements Port {
 
   /** The layers' last events, such as a warning about unsent messages, would otherwise stop with the driver. */
   #emitLast(events: readonly EngineEvent[]): void {
-    for (const event of events) if (event.type === 'layer') this.#emit(event)
+    inStartContext(this.#surroundings, () => {
+      for (const event of events) if (event.type === 'layer') this.#emit(event)
+    })
   }
 
   #fail(reason: RollcallError): void {

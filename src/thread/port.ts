@@ -4,7 +4,7 @@ import { later } from '../protocol/types.ts'
 import type { Command, Gone, Port, RuntimeEvent } from '../runtime/port.ts'
 import { Runtime } from '../runtime/runtime.ts'
 import type { RuntimeStats } from '../runtime/traffic.ts'
-import type { Surroundings, Timer } from '../surroundings.ts'
+import { inStartContext, type Surroundings, type Timer } from '../surroundings.ts'
 import { cannotStart, died } from './errors.ts'
 import type { Batch, Query, Replies, ServiceLink, Threads, ThreadSetup } from './link.ts'
 import { everyHeartbeat } from './watchdog.ts'
@@ -68,7 +68,7 @@ export class ThreadPort implements Port {
 
   post(command: Command): void {
     if (this.#phase === 'idle') return this.#postWhileIdle(command)
-    if (command.type === 'exit') for (const event of this.#call(command) ?? []) this.#emit(event)
+    if (command.type === 'exit') inStartContext(this.#surroundings, () => this.#call(command)?.forEach(this.#emit))
     else if (command.type !== 'leave' && command.type !== 'close' && command.type !== 'set-metadata')
       this.#forward(command)
     else if (this.#isDispatching) this.#deferred.push(command)
@@ -94,7 +94,7 @@ export class ThreadPort implements Port {
     try {
       if (this.#surroundings.startThread === undefined) throw new Error('this environment has no threads')
       this.#link = this.#surroundings.startThread(this.#setup, {
-        receive: (batch) => this.#receive(batch),
+        receive: (batch) => inStartContext(this.#surroundings, () => this.#receive(batch)),
         failed: (cause) => this.#onFailed(cause),
       })
     } catch (cause) {

@@ -1,9 +1,12 @@
 import type { Machine } from '../../sim/machine/machine.ts'
 import { VirtualProcess } from '../../sim/process/process.ts'
+import type { CodeOwner } from '../../sim/service/outside.ts'
+import { sharedSurroundings } from '../../sim/service/surroundings.ts'
 import { Cluster, type ClusterOptions } from '../../src/index.ts'
 import { sample } from '../full.ts'
 import { cloningPort } from '../runtime/cloning-port.ts'
 import { VirtualWorld } from '../sim/virtual-world.ts'
+import { contextContract } from './context.ts'
 import { contract } from './contract.ts'
 import { furtherContract } from './edge-cases.ts'
 import { leaseContract } from './lease.ts'
@@ -34,8 +37,9 @@ class VirtualContractWorld implements ContractWorld {
 
   make<M>(options: Partial<ClusterOptions<M>> = {}): Cluster<M> {
     const process = this.#process()
+    const surroundings = sharedSurroundings(process, { name: 'machine', uncaught: (error) => process.uncaught(error) } as CodeOwner)
     // Not 0: the next one would be given the port of one that has ended, where a test wants nobody.
-    const cluster = new Cluster<M>({ port: 20_000 + this.#lives, ...QUICK, ...options }, process, this.#clones ? cloningPort(process) : undefined)
+    const cluster = new Cluster<M>({ port: 20_000 + this.#lives, ...QUICK, ...options }, surroundings, this.#clones ? cloningPort(surroundings) : undefined)
     this.#processes.set(cluster as Cluster, process)
     return cluster
   }
@@ -92,4 +96,5 @@ for (const seed of sample([5, 1, 2, 3, 4])) {
   topicsContract(driver)
   presenceContract(driver)
   leaseContract(driver)
+  contextContract(driver)
 }

@@ -2,6 +2,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { vi } from 'vitest'
 import { contract } from '../contract/contract.ts'
+import { contextContract } from '../contract/context.ts'
 import { furtherContract } from '../contract/edge-cases.ts'
 import { leaseContract } from '../contract/lease.ts'
 import { messagesContract } from '../contract/messages.ts'
@@ -16,7 +17,6 @@ import { builtSurroundings } from '../thread/built-thread.ts'
 
 class UdpContractWorld implements ContractWorld {
   readonly uncaught: unknown[] = []
-  readonly #surroundings: Surroundings = { ...builtSurroundings(), uncaught: (error) => void this.uncaught.push(error) }
   readonly #clusters: Cluster[] = []
   readonly #sockets: { close(): void }[] = []
   readonly #thread: boolean
@@ -26,7 +26,8 @@ class UdpContractWorld implements ContractWorld {
   }
 
   make<M>(options: Partial<ClusterOptions<M>> = {}): Cluster<M> {
-    const cluster = new Cluster<M>({ host: '127.0.0.1', port: 0, thread: this.#thread, ...QUICK, ...options }, this.#surroundings)
+    const surroundings: Surroundings = { ...builtSurroundings(), uncaught: (error) => void this.uncaught.push(error) }
+    const cluster = new Cluster<M>({ host: '127.0.0.1', port: 0, thread: this.#thread, ...QUICK, ...options }, surroundings)
     this.#clusters.push(cluster as Cluster)
     return cluster
   }
@@ -76,4 +77,5 @@ export function udpContract({ thread }: { readonly thread: boolean }): void {
   topicsContract(driver)
   presenceContract(driver)
   leaseContract(driver)
+  contextContract(driver)
 }

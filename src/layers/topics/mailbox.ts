@@ -53,6 +53,10 @@ export class Mailbox {
     this.#context = context
   }
 
+  get isEmpty(): boolean {
+    return this.#entries.size === 0
+  }
+
   holds(name: string): boolean {
     return [...this.#held.values()].includes(name)
   }

@@ -4,6 +4,7 @@ import type { ClientContext } from '../../client/client.ts'
 import { isolate } from '../../client/isolate.ts'
 import type { Member } from '../../client/member.ts'
 import { RollcallError } from '../../errors.ts'
+import { inStartContext } from '../../surroundings.ts'
 import { decodeData } from '../payload/data.ts'
 import { costOf } from '../streams/channel.ts'
 import { Mailbox, type MailboxContext } from './mailbox.ts'
@@ -50,7 +51,11 @@ export class Subscriber<M> {
   receiveOwn(payload: Uint8Array, self: Member<M>): void {
     this.#enqueue(payload, self)
     this.#context.surroundings.handedOver()
-    void Promise.resolve().then(this.mailbox?.drain)
+    void Promise.resolve().then(this.#drainOwn)
+  }
+
+  readonly #drainOwn = (): void => {
+    if (this.mailbox?.isEmpty === false) inStartContext(this.#context.surroundings, this.mailbox.drain)
   }
 
   #enqueue(payload: Uint8Array, from: Member<M>): void {
