@@ -5,7 +5,13 @@ import { initialStatsOf, type LayerDefinition } from '../protocol/layer.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import type { ServiceState } from '../protocol/service-state.ts'
 import { type Address, addressText, type Instant } from '../protocol/types.ts'
-import { inStartContext, type Surroundings, type Timer, type Transport, type TransportTrouble } from '../surroundings.ts'
+import {
+  inStartContext,
+  type Surroundings,
+  type Timer,
+  type Transport,
+  type TransportTrouble,
+} from '../surroundings.ts'
 import { WireCodec } from '../wire/codec.ts'
 import type { DropReason } from '../wire/header.ts'
 import { keyReportOf } from '../wire/key-report.ts'
@@ -21,6 +27,7 @@ import type { Command, Gone, Port, RuntimeEvent, RuntimeOptions } from './port.t
 import { profileWarning } from './profile-warning.ts'
 import { ipv6OnlyWarning, sendWarning } from './send-warnings.ts'
 import { type RuntimeStats, TrafficCounters } from './traffic.ts'
+import { VacatedAddresses } from './vacated.ts'
 import { engineWarning, FOREIGN, foreignWarning, isForeign, removedWarning, Warnings } from './warnings.ts'
 
 /** Short, because the member is absent from its predecessor's exit until the next attempt. */
@@ -35,6 +42,7 @@ export class Runtime implements Port {
   readonly #codec: WireCodec
   readonly #counters: TrafficCounters
   readonly #warnings: Warnings
+  readonly #vacated: VacatedAddresses
   readonly #joining: Joining
   /** Aborted at the end, which also cancels name resolution. */
   readonly #lifetime = new AbortController()
@@ -68,6 +76,7 @@ export class Runtime implements Port {
     this.#codec = new WireCodec({ cluster, ring, kinds })
     this.#counters = new TrafficCounters(kinds.names)
     this.#warnings = new Warnings(surroundings, (warning) => emit({ type: 'warning', warning: toPlain(warning) }))
+    this.#vacated = new VacatedAddresses(surroundings)
     this.#joining = new Joining({
       options,
       surroundings,
@@ -157,7 +166,10 @@ export class Runtime implements Port {
     try {
       const { transport, address } = await bind(this.#options, this.#surroundings, this.#lifetime.signal, {
         // None arrives before this iteration of the event loop is over, and by then there is a driver.
-        datagram: (from, bytes) => this.#endpoint?.driver.datagram(from, bytes),
+        datagram: (from, bytes) => {
+          this.#vacated.onDatagram(from)
+          this.#endpoint?.driver.datagram(from, bytes)
+        },
         trouble: (trouble) => this.#onTrouble(trouble),
       })
       if (this.#hasEnded) void transport.close()
@@ -279,8 +291,9 @@ export class Runtime implements Port {
     const about = reasonOf(cause)
     this.#counters.failedSends++
     this.#joining.note(to, `cannot be sent to (${about})`)
+    if (this.#vacated.onSendFailed(to, this.#endpoint?.engine)) return
     this.#inTurn(() =>
-      this.#warnings.warn({ kind: 'send', about }, () => sendWarning(to, cause, this.#transport?.bound.ipv6Only)),
+      this.#warnings.warn({ kind: 'send', about }, () => sendWarning(to, cause, this.#transport?.bound)),
     )
   }
 

@@ -127,7 +127,7 @@ export function aloneWarning(results: readonly SeedResult[]): RollcallError {
     : 'list other members, or a DNS name that resolves to all of them (in Kubernetes a headless service), not "localhost" or a load balancer'
   return new RollcallError(
     'ROLLCALL_ADDRESS',
-    `all seeds (${seeds}) lead only to this member itself, and it knows no other: ${remedy}`,
+    `all seeds (${seeds}) lead only to this member itself, and it knows no other. That is normal for a single replica. Otherwise ${remedy}`,
   )
 }
 

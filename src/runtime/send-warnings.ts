@@ -1,6 +1,10 @@
 /** Warnings about datagrams that the system refuses. Their text holds on every platform, so simulated runs are the same on all. */
 import { reasonOf, RollcallError } from '../errors.ts'
 import { type Address, addressText } from '../protocol/types.ts'
+import type { Transport } from '../surroundings.ts'
+
+const BLACKHOLE =
+  'this machine may have a blackhole route there, as for a deleted pod; check the address and the routes'
 
 /** Key: the system's code. What is behind it, as far as that is known. */
 const SEND_FAILURES: Readonly<Record<string, string>> = {
@@ -9,8 +13,7 @@ const SEND_FAILURES: Readonly<Record<string, string>> = {
   ENETUNREACH: 'this machine has no route there; check the address and the routes',
   EHOSTUNREACH:
     'this machine has no route there, or macOS denies access to the local network; check the address and the routes, and on macOS the Local Network permission of the program, terminal or editor',
-  EINVAL:
-    'the address that this member is bound to cannot reach it; leave out the option host if that is a loopback address, or may change',
+  EINVAL: `the address that this member is bound to cannot reach it; leave out the option host if that is a loopback address, or may change. Otherwise ${BLACKHOLE}`,
   EMSGSIZE: 'they are too large for the network interface; check its MTU and the option mtu',
   ENOBUFS: 'the send buffer is full; send less',
 }
@@ -23,10 +26,16 @@ export function sendAdvice(reason: string): string | undefined {
   return SEND_FAILURES[reason]
 }
 
-/** `ipv6Only` is that of the transport: such a socket reports IPv4 destinations as if their route were missing. */
-export function sendWarning(to: Address, cause: unknown, ipv6Only: boolean = false): RollcallError {
+function adviceFor(to: Address, reason: string, bound: Transport['bound'] | undefined): string | undefined {
+  // Such a socket reports IPv4 destinations as if their route were missing.
+  if (bound?.ipv6Only && !to.host.includes(':')) return IPV6_ONLY
+  const isWildcard = bound?.host === '0.0.0.0' || bound?.host === '::'
+  return reason === 'EINVAL' && isWildcard ? BLACKHOLE : sendAdvice(reason)
+}
+
+export function sendWarning(to: Address, cause: unknown, bound?: Transport['bound']): RollcallError {
   const reason = reasonOf(cause)
-  const advice = ipv6Only && !to.host.includes(':') ? IPV6_ONLY : sendAdvice(reason)
+  const advice = adviceFor(to, reason, bound)
   const why = advice === undefined ? '' : `: ${advice}`
   return new RollcallError('ROLLCALL_SEND', `datagrams to ${addressText(to)} cannot be sent (${reason})${why}`, {
     cause,

@@ -90,8 +90,8 @@ function fitsOf(facts: Facts, survey: Survey): readonly Explanation[] {
     case 'replaced':
       return ['restarted']
     case 'port-closed':
-      // A successor proves no crash: a member behind a firewall may have been restarted.
-      if (facts.process !== 'survived') return ['killed', 'rejected']
+      // A firewall would block a successor at the same address too, but not one elsewhere.
+      if (facts.process !== 'survived') return facts.isAddressReused ? ['killed'] : ['killed', 'rejected']
       return partitionFits(facts, survey) ?? ['rejected']
     case 'no-reply':
       return facts.stalled === 'yes' ? stallFits(facts.stalls) : silenceFits(facts, survey)
@@ -134,6 +134,7 @@ function solitaryFits(facts: Facts, survey: Survey): readonly Explanation[] {
     const fits: readonly Explanation[] = stalled === 'unknown' ? ['frozen', 'busy', 'dropped'] : ['dropped', 'rejected']
     return hasCutOffWitnesses(facts, survey) ? ['witness', ...fits] : fits
   }
+  if (facts.isAddressReused) return ['machine-lost', 'killed', 'frozen', 'busy']
   if (process === 'ended') return ['machine-lost', 'killed', 'frozen', 'busy', 'dropped']
   return survey.vacant.includes(address)
     ? ['killed', 'rejected', 'frozen', 'busy', 'dropped']

@@ -26,11 +26,15 @@ export interface Departure {
   readonly returned: Observation['returned']
   /** `ended`: another process has had its name or address since. */
   readonly process: 'survived' | 'ended' | 'unknown'
+  /** Another instance has answered at its address since. */
+  readonly isAddressReused: boolean
   /** Whether its own history has a stall that explains the silence. `partly`: only shorter ones. */
   readonly stalled: 'yes' | 'partly' | 'no' | 'unknown'
   readonly stalls: readonly Observation[]
   readonly isolations: readonly Observation[]
 }
+
+type Sighting = Observation | Survey['listed'][number]
 
 /** If witnesses differ, the one with the most specific evidence is right. */
 const BY_SPECIFICITY: readonly IncidentCause[] = ['left', 'exited', 'hung', 'port-closed', 'replaced', 'no-reply']
@@ -92,14 +96,17 @@ function departureOf(byPeers: NonEmpty<Observation>, all: readonly Observation[]
   const seen = BY_SPECIFICITY.find((cause) => byPeers.some((each) => each.cause === cause)) ?? first.cause
   const returned = byPeers.find((each) => each.returned !== undefined)?.returned
   const account = survey.accounts.find((each) => each.name === name)
+  const successors = successorsOf(first, all, survey)
+  const isAddressReused = address !== undefined && successors.some((each) => each.address === address)
   const process = hasSurvived(byPeers, survey)
     ? 'survived'
-    : returned !== undefined || hasSuccessor(first, all, survey)
+    : returned !== undefined || successors.length > 0
       ? 'ended'
       : 'unknown'
   // A member that announced its end was not cut off.
   const isolations = seen === 'no-reply' || seen === 'port-closed' ? isolationsAround(account, first) : []
-  return { name, address, ageMs, seen, byPeers, returned, process, isolations, ...stallsBefore(account, first, seen) }
+  const stalls = stallsBefore(account, first, seen)
+  return { name, address, ageMs, seen, byPeers, returned, process, isAddressReused, isolations, ...stalls }
 }
 
 function hasSurvived(byPeers: NonEmpty<Observation>, { accounts, listed, sides = [] }: Survey): boolean {
@@ -110,10 +117,10 @@ function hasSurvived(byPeers: NonEmpty<Observation>, { accounts, listed, sides =
 }
 
 /** Members of 0.5 report a return only under the same name. */
-function hasSuccessor(removal: Observation, all: readonly Observation[], { listed }: Survey): boolean {
-  const follows = ({ name, address, instance }: Observation | Survey['listed'][number]): boolean =>
+function successorsOf(removal: Observation, all: readonly Observation[], { listed }: Survey): readonly Sighting[] {
+  const follows = ({ name, address, instance }: Sighting): boolean =>
     instance !== removal.instance && (name === removal.name || (address !== undefined && address === removal.address))
-  return listed.some(follows) || all.some((other) => other.ageMs < removal.ageMs && follows(other))
+  return [...listed, ...all.filter((other) => other.ageMs < removal.ageMs)].filter(follows)
 }
 
 function stallsBefore(

@@ -22,7 +22,7 @@ import { NOTICE_INTERVAL_MS, QueuedRequests } from './queued-requests.ts'
 import { type ReplyTimeout, ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
-import { STALL_ADVICE, type StallCause } from '../streams/stall-cause.ts'
+import { type StallCause, TIMEOUT_ADVICE } from '../streams/stall-cause.ts'
 
 /** Options of `Cluster.ask`. */
 export interface AskOptions {
@@ -383,8 +383,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 function timedOut(name: string, timeoutMs: number, stall: StallCause | undefined): RollcallError {
   const causes =
     stall === undefined
-      ? 'it may be slow, or its service does not call reply() when it gets this "message"'
-      : STALL_ADVICE[stall]
+      ? 'it may have crashed, it may be slow, or its service does not call reply() when it gets this "message"'
+      : TIMEOUT_ADVICE[stall]
   const problem = `${JSON.stringify(name)} has not replied within ${timeoutMs} ms`
   return new RollcallError('ROLLCALL_TIMEOUT', `${problem}: ${causes}`)
 }

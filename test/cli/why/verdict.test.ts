@@ -88,6 +88,15 @@ describe('A removal', () => {
     expect(why('api-3', accounts)).toMatchObject({ cause: 'port-closed', findings: [{ kind: 'removal' }] })
   })
 
+  it.each([
+    [ADDRESS, ['killed']],
+    ['10.0.0.9:7390', ['killed', 'rejected']],
+  ])('by a closed port, with a new instance at %s, fits %j', (address, fits) => {
+    const closed = removal(9000, { cause: 'port-closed', returned: { afterMs: 4300, isSameProcess: false } })
+    const successor = { ...account('api-3'), address, instance: 'next' }
+    expect(why('api-3', [account('api-1', closed), successor]).fits).toEqual(fits)
+  })
+
   it('is blamed on a witness that was cut off', () => {
     const isolation = { cause: 'cut-off', ageMs: 47_000, forMs: 20_000 }
     const accounts = [account('api-1', removal(62_000, { returned: BACK }), isolation), account('api-3')]
