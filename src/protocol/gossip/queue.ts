@@ -24,6 +24,8 @@ interface Item extends Link<Item> {
    * that start at once would have a million tables.
    */
   beside: Item | undefined
+  /** The oldest awaited update that it has replaced. The sends of all successors count for that one too. */
+  replaced: { readonly update: Update; sends: number } | undefined
 }
 
 /** How an update is gossiped. */
@@ -34,6 +36,8 @@ export interface Handling {
   readonly isRoutine?: boolean
   /** It counts as sent this often already, so it is sent less and yields to fresh updates. */
   readonly skippedSends?: number
+  /** A call may be waiting for the update that this one replaces; see {@link Item.replaced}. */
+  readonly isAwaited?: boolean
 }
 
 const NONE: readonly Item[] = Object.freeze([])
@@ -58,7 +62,7 @@ export class GossipQueue {
   #hasMore = false
   readonly #toldEnough: (update: Update) => void
 
-  /** `toldEnough` is called for each update that has had all its sends or outlived its lifetime, not for one that was replaced. */
+  /** `toldEnough` is called for each update that has had all its sends or outlived its lifetime. A replaced one counts only if it is awaited. */
   constructor(options: { readonly codec: Codec; readonly lifetimeMs: number; readonly toldEnough: (update: Update) => void }) {
     this.piggyback = new PiggybackQueue(options.codec, options.lifetimeMs)
     this.#codec = options.codec
@@ -85,15 +89,18 @@ export class GossipQueue {
     return this.#patient === this.#size
   }
 
-  add(update: Update, now: Instant, { isPatient = false, isRoutine = false, skippedSends = 0 }: Handling = {}): void {
+  add(update: Update, now: Instant, { isPatient = false, isRoutine = false, skippedSends = 0, isAwaited = false }: Handling = {}): void {
     const { name } = update.claim
     this.piggyback.remove(name)
-    const item: Item = { name, update, bytes: undefined, sends: skippedSends, since: now, isPatient, isRoutine, beside: undefined, before: undefined, behind: undefined }
+    const item: Item = { name, update, bytes: undefined, sends: skippedSends, since: now, isPatient, isRoutine, beside: undefined, replaced: undefined, before: undefined, behind: undefined }
     for (const other of this.#allOf(name)) {
       if (standBesides(other.update, update)) {
         other.beside = item.beside
         item.beside = other
-      } else this.#drop(other)
+      } else {
+        if (isAwaited) item.replaced = other.replaced ?? { update: other.update, sends: other.sends }
+        this.#drop(other)
+      }
     }
     this.#items.set(name, item)
     this.#count(item, 1)
@@ -162,6 +169,10 @@ export class GossipQueue {
   #countSend(item: Item, sends: number, now: Instant): void {
     this.#level(item.sends).remove(item)
     item.sends++
+    if (item.replaced !== undefined && ++item.replaced.sends >= sends) {
+      this.#toldEnough(item.replaced.update)
+      item.replaced = undefined
+    }
     if (item.sends < sends && now - item.since < this.#lifetimeMs) {
       this.#level(item.sends).add(item)
       return
