@@ -170,8 +170,8 @@ export class Engine {
     const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.probeNow(peer, at) : undefined)
     const { isolation } = parts.detector
     const listed = new ListedMembers(members, parts.roster)
-    this.#absences = new Absences({
-      settings, wallClock, ping, members: listed, counters: parts.counters, memberRules: parts.memberRules, isolation,
+    parts.absences = this.#absences = new Absences({
+      settings, wallClock, ping, members: listed, counters: parts.counters, memberRules: parts.memberRules, isolation, reach: parts.reach,
       wantsQuietCheck: () => parts.layers.wantsQuietCheck,
       report: (absence, at) => parts.layers.onAbsence(absence, at),
     }, now)
@@ -327,7 +327,8 @@ export class Engine {
     const { members, roster } = this.#parts
     return [...members.failed.values(), ...members.left.values(), ...roster.departed].map((entry) => {
       const { name, claim, heldSince, isWithheld, listingChangedAt } = entry
-      return { name, claim, heldSince: isWithheld ? listingChangedAt : heldSince, returns: returnsOf(entry) }
+      const since = isWithheld ? listingChangedAt : heldSince
+      return { name, claim, heldSince: later(since, -this.#absences.suspendedMsSince(since)), returns: returnsOf(entry) }
     })
   }
 
@@ -557,6 +558,7 @@ export class Engine {
   receive(packet: Packet, from: Address, size: number, now: Instant): void {
     this.#noticeStall(now)
     if (this.#parts.service.isHung) return
+    this.#absences.beforePacket(now)
     this.#incoming.packet(packet, from, size, now)
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)

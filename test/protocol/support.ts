@@ -243,7 +243,7 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   const roster = { tell: (event) => outbox.tell(event), fill() {}, onAck() {} }
   const budget = new Budget(settings, now)
   const introductions = { isActive: false, onReturn() {} }
-  const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, introductions, budget, queue, outbox, counters, observes, reach: new Reach(settings), newInstance: () => instance(0xfeed) }, self, now)
+  const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, introductions, budget, queue, outbox, counters, observes, reach: new Reach(settings), absences: { suspendBeforeRemovalMs: () => 0 }, newInstance: () => instance(0xfeed) }, self, now)
   const writer = new PacketWriter({ settings, codec: CODEC, members, queue, outbox, memberRules })
   const gossip = new Gossip({ budget, settings, members, queue, writer, random: seeded(3) }, now)
   const sequences = new Sequences(seeded(2))

@@ -13,6 +13,7 @@
  * Each life numbers its broadcasts, so each member tells each of them to its service once, however often it arrives. All packets take
  * tokens from a bucket of their own: neither news about members nor probes ever wait for what services say.
  */
+import type { Absence } from '../../protocol/detection/absences.ts'
 import { GossipRing } from '../../protocol/gossip/gossip.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
@@ -76,6 +77,8 @@ export class Broadcasts implements Task {
   readonly #unknown: TokenBucket
   /** Datagrams that are read until then may have waited for so long. */
   #stall: { readonly untilMs: number; readonly lateMs: number } = { untilMs: -Infinity, lateMs: 0 }
+  /** The latest jump of the wall clock that may be a suspend. `suspendedMs` is 0 unless peers have shown that. */
+  #jump: { readonly at: Instant; readonly until: Instant; suspendedMs: number } | undefined
   #sweepAt: Instant
   /** False until the first broadcast, so that a cluster without any does not pay for the tasks. */
   #isActive: boolean
@@ -129,6 +132,18 @@ export class Broadcasts implements Task {
   stalled(lateMs: number, now: Instant): void {
     if (lateMs >= SLOW_ITERATION_MS) this.#overload.onSlowIteration(now)
     if (lateMs >= MISSED_AFTER_MS) this.#stall = { untilMs: now + READ_WITHIN_MS, lateMs }
+  }
+
+  /** A suspend stops the clock that measures ages (W9). */
+  onAbsence(absence: Absence, now: Instant): void {
+    const { kept } = this.#parts
+    if (absence.kind === 'long-jump') {
+      this.#jump = { at: now, until: absence.until, suspendedMs: 0 }
+      kept.withhold(absence.until)
+    } else if (absence.kind === 'suspended' && this.#jump !== undefined) {
+      this.#jump.suspendedMs = absence.forMs
+      kept.ageWithheld(this.#jump.until, absence.forMs)
+    }
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
@@ -276,8 +291,9 @@ export class Broadcasts implements Task {
     const { name, instance, number, asks, data } = item
     // It is as old as it can be, as far as others are concerned: whoever has joined meanwhile must not hear it.
     const isUnsure = now < this.#stall.untilMs
-    const bornAt = later(now, -item.ageMs - (isUnsure ? this.#stall.lateMs : 0))
-    const toldFrom = isUnsure ? later(now, UNSURE_MS) : later(bornAt, MISSED_AFTER_MS)
+    const jump = this.#jump !== undefined && now - this.#jump.at < READ_WITHIN_MS ? this.#jump : undefined
+    const bornAt = later(now, -item.ageMs - (isUnsure ? this.#stall.lateMs : 0) - (jump?.suspendedMs ?? 0))
+    const toldFrom = jump?.until ?? (isUnsure ? later(now, UNSURE_MS) : later(bornAt, MISSED_AFTER_MS))
     // What was said before this member was there is not for its service, but others may have missed it.
     if (item.ageMs <= this.#parts.absences.ageMs(now)) this.#authors.deliver(item, now)
     const kept = { said: { name, instance, number, asks, data }, bornAt, toldFrom, targets: [] }

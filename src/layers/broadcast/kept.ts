@@ -5,7 +5,7 @@
 import { LONG_PARTITION_MS } from '../../protocol/members/rules.ts'
 import type { Entry } from '../../protocol/members/table.ts'
 import { firstWhere } from '../../protocol/tools/lists.ts'
-import type { Instance, Instant } from '../../protocol/types.ts'
+import { type Instance, type Instant, later } from '../../protocol/types.ts'
 import type { Broadcast } from './codec.ts'
 
 /** Milliseconds for which a broadcast is kept: longer than a member can be cut off and still hear it. */
@@ -26,9 +26,9 @@ export const MISSED_AFTER_MS = 500
 /** A broadcast that this member has said or heard. */
 export interface Kept {
   readonly said: Omit<Broadcast, 'ageMs'>
-  readonly bornAt: Instant
+  bornAt: Instant
   /** Until then whoever lacks it is told by others. */
-  readonly toldFrom: Instant
+  toldFrom: Instant
   /** Whom it is still to be sent to. Bound: `broadcastSends`, and those reminded of a question. */
   readonly targets: Entry[]
 }
@@ -98,6 +98,18 @@ export class KeptBroadcasts {
     this.#bytes += costOf(kept.said)
     this.#size++
     while (this.#bytes > KEPT_BYTES) this.#evict()
+  }
+
+  /** All that is kept may be much older than it seems, so none of it repairs a peer before `until`. */
+  withhold(until: Instant): void {
+    for (const { items } of this.#logs.values()) for (const kept of items) kept.toldFrom = until
+  }
+
+  /** What is withheld until then is so much older. */
+  ageWithheld(until: Instant, byMs: number): void {
+    for (const { items } of this.#logs.values()) {
+      for (const kept of items) if (kept.toldFrom === until) kept.bornAt = later(kept.bornAt, -byMs)
+    }
   }
 
   /** Returns what was dropped, each author's in order. Looks at all that is kept. */

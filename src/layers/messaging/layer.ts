@@ -1,4 +1,5 @@
 /** Joins direct messages, the datagrams for 0.2 peers and broadcasts, which share replies and a rate limit. */
+import type { Absence } from '../../protocol/detection/absences.ts'
 import type { Backpressure, Layer, LayerContext, LayerDefinition, Origin } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
@@ -109,6 +110,10 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
   onWakeUp(lateMs: number, now: Instant): void {
     this.#broadcasts.protocol.stalled(lateMs, now)
     this.#streamed.awaited.onWakeUp(lateMs)
+  }
+
+  onAbsence(absence: Absence, now: Instant): void {
+    this.#broadcasts.protocol.onAbsence(absence, now)
   }
 
   onBackpressure({ isShedding }: Backpressure): void {

@@ -27,7 +27,7 @@ export class AbsenceGaps implements Task {
 
   /** Reports at once, and again when the return has spread. Further signs of the same absence only delay the latter. */
   onAbsence(absence: Absence, now: Instant): void {
-    if (absence.kind === 'stalled') return
+    if (absence.kind !== 'clock-jump' && absence.kind !== 'removed') return
     const { settings, members, emit } = this.#context
     if (absence.kind === 'clock-jump' && this.wouldAddGap) emit({ type: 'clock-jump', byMs: absence.forMs })
     if (this.#listedAt === undefined) this.#report()

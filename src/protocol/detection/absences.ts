@@ -1,5 +1,5 @@
 /**
- * Decides whether this member was away, and how old it is (W7, W8).
+ * Decides whether this member was away, and how old it is (W7 to W9).
  *
  * A stall shows as a late wake-up. A suspend may stop the monotonic clock, and then shows only as a jump of the wall
  * clock. The clocks cannot tell that from a correction. Peers can, because they accuse a member that does not run.
@@ -9,6 +9,7 @@ import { suspicionSpan } from '../settings/formulas.ts'
 import type { Task } from '../schedule.ts'
 import { type Instant, later, type Message } from '../types.ts'
 import { QuietCheck, type QuietCheckParts } from './quiet-check.ts'
+import type { Reach } from './reach.ts'
 import { ABSENCE_MS, isStall, SUSPEND_MS } from './stall.ts'
 
 /** Probe intervals within which a member that was suspended hears that peers have missed it. */
@@ -16,6 +17,11 @@ const MISSED_WITHIN = 3
 
 /** Probe intervals within which a member that runs again learns that it was removed. */
 const REMOVAL_KNOWN_WITHIN = 10
+
+/** Probe intervals after a jump within which a removal shows that it was a suspend. */
+const PROVEN_WITHIN = 5
+
+const SUSPENDS_LIMIT = 32
 
 /** One absence can be reported several times, as its evidence arrives. */
 export type Absence =
@@ -25,11 +31,16 @@ export type Absence =
   | { readonly kind: 'clock-jump'; readonly forMs: number }
   /** A peer removed this member, or had the time to. */
   | { readonly kind: 'removed' }
+  /** The wall clock jumped by enough for a removal. If `suspended` follows, it does so by `until`. */
+  | { readonly kind: 'long-jump'; readonly until: Instant }
+  /** Only a suspend explains the removal that has followed the latest `long-jump`. */
+  | { readonly kind: 'suspended'; readonly forMs: number }
 
 export interface AbsencesParts extends QuietCheckParts {
   readonly counters: Pick<Counters, 'refutations'>
-  readonly memberRules: { readonly removedAs: number }
+  readonly memberRules: { readonly removedAs: number; warnOfRemoval(silentMs: number): void }
   readonly isolation: { readonly isCutOff: boolean }
+  readonly reach: Pick<Reach, 'silentMs' | 'hasHeardFailedPeer'>
   readonly wallClock: () => number
   readonly wantsQuietCheck: () => boolean
   readonly report: (absence: Absence, now: Instant) => void
@@ -64,7 +75,13 @@ export class Absences implements Task {
   #accused: ClockReading
   #suspendedMs = 0
   /** The latest jump since then. An accusation before `until` confirms it. */
-  #jump: { readonly forMs: number; readonly until: Instant } | undefined
+  #jump: { readonly forMs: number; readonly at: Instant; readonly until: Instant } | undefined
+  /** The jumps that were confirmed in time, oldest first. Bound: {@link SUSPENDS_LIMIT}. */
+  readonly #suspends: { readonly forMs: number; readonly at: Instant }[] = []
+  /** The latest jump that is long enough for a removal, until one follows. `wasHealthy`: no peer was suspected then. */
+  #longJump: { readonly forMs: number; readonly until: Instant; readonly wasHealthy: boolean } | undefined
+  /** Since that removal. The verdict waits, because gossip from a healing partition can overtake the peers that return. */
+  #verdict: { readonly forMs: number; readonly at: Instant; readonly wasHealthy: boolean } | undefined
   /** An accusation before then shows that a clock which was set back hides a suspend. */
   #setBackUntil = -Infinity
   #check: QuietCheck | undefined
@@ -87,6 +104,19 @@ export class Absences implements Task {
     const unconfirmedMs = jumpMs(this.#accused, this.#read(now))
     const unnoticedMs = unconfirmedMs > 0 ? Math.min(unconfirmedMs, this.#removalMs) : 0
     return now - this.#started.now + this.#suspendedMs + unnoticedMs
+  }
+
+  /** The length of the confirmed suspends since that instant. */
+  suspendedMsSince(since: Instant): number {
+    return this.#suspends.reduce((sum, { forMs, at }) => (at > since ? sum + forMs : sum), 0)
+  }
+
+  /** The length of the suspend that has caused a removal that arrives now. 0 if a stall or a partition may have. */
+  suspendBeforeRemovalMs(now: Instant): number {
+    const { reach } = this.#parts
+    if (this.#longJump === undefined || now >= this.#longJump.until) return 0
+    const hasOtherCause = this.hasJustStalled(now) || reach.silentMs(now) > 0 || reach.hasHeardFailedPeer(now)
+    return hasOtherCause ? 0 : this.#longJump.forMs
   }
 
   /** Whether a stall can explain an accusation that arrives now. */
@@ -113,6 +143,15 @@ export class Absences implements Task {
     this.#noticeJump(now)
   }
 
+  /**
+   * After a suspend, packets can arrive before the first wake-up. Short jumps are left to that, because a process that
+   * is descheduled between the readings of its two clocks seems to have one.
+   */
+  beforePacket(now: Instant): void {
+    const forMs = jumpMs(this.#latest, this.#read(now))
+    if (forMs > 0 && forMs >= this.#removalMs) this.#noticeJump(now)
+  }
+
   /** Takes what peers have said about this member since the last call. */
   noticeAccusations(now: Instant): void {
     const { counters, memberRules } = this.#parts
@@ -131,14 +170,26 @@ export class Absences implements Task {
   }
 
   earliest(): Instant | undefined {
-    return this.#check?.deadline
+    const at = Math.min(this.#check?.deadline ?? Infinity, this.#verdict?.at ?? Infinity)
+    return at === Infinity ? undefined : (at as Instant)
   }
 
   duties(now: Instant): void {
+    this.#judgeSuspend(now)
     const check = this.#check
     if (check === undefined || (!check.hasPassed && now < check.deadline)) return
     this.#check = undefined
     if (!check.hasPassed) this.#parts.report({ kind: 'clock-jump', forMs: check.jumpMs }, now)
+  }
+
+  #judgeSuspend(now: Instant): void {
+    if (this.#verdict === undefined || now < this.#verdict.at) return
+    const { reach, memberRules, report } = this.#parts
+    const { forMs, wasHealthy } = this.#verdict
+    this.#verdict = undefined
+    if (reach.hasHeardFailedPeer(now)) return
+    memberRules.warnOfRemoval(forMs)
+    if (wasHealthy) report({ kind: 'suspended', forMs }, now)
   }
 
   #noticeJump(now: Instant): void {
@@ -153,12 +204,23 @@ export class Absences implements Task {
         this.#setBackUntil = until
       return
     }
-    this.#jump = { forMs, until }
+    this.#jump = { forMs, at: now, until }
+    if (forMs >= this.#removalMs) this.#onLongJump(forMs, now)
     this.#mustRejoin ||= forMs >= ABSENCE_MS
     if (!wantsQuietCheck()) return report({ kind: 'clock-jump', forMs }, now)
     const { since = previous.now as Instant, jumpMs: earlierMs = 0 } = this.#check ?? {}
     this.#check = new QuietCheck(this.#parts, since, earlierMs + forMs, now)
     this.duties(now)
+  }
+
+  #onLongJump(forMs: number, now: Instant): void {
+    const { settings, members, report } = this.#parts
+    // A machine can be suspended again before it hears from a peer.
+    const earlier = this.#longJump !== undefined && now < this.#longJump.until ? this.#longJump : undefined
+    const wasHealthy = earlier?.wasHealthy ?? members.peers.every(({ verdict }) => verdict !== 'suspect')
+    const until = later(now, PROVEN_WITHIN * settings.probeIntervalMs)
+    this.#longJump = { forMs: forMs + (earlier?.forMs ?? 0), until, wasHealthy }
+    report({ kind: 'long-jump', until: later(until, settings.probeTimeoutMs) }, now)
   }
 
   /** Whether the network already explains an accusation. */
@@ -178,11 +240,16 @@ export class Absences implements Task {
     if (now < this.#setBackUntil && !this.hasJustStalled(now)) this.#suspendedMs = Infinity
     this.#accused = this.#latest
     this.#jump = undefined
-    if (jump !== undefined && now < jump.until) this.#parts.report({ kind: 'stalled', forMs: jump.forMs }, now)
+    if (jump === undefined || now >= jump.until) return
+    if (this.#suspends.push(jump) > SUSPENDS_LIMIT) this.#suspends.shift()
+    this.#parts.report({ kind: 'stalled', forMs: jump.forMs }, now)
   }
 
   #onRemoved(now: Instant): void {
-    this.#check = undefined
+    const forMs = this.suspendBeforeRemovalMs(now)
+    const at = later(now, this.#parts.settings.probeTimeoutMs)
+    if (forMs > 0) this.#verdict = { forMs, at, wasHealthy: this.#longJump?.wasHealthy === true }
+    this.#check = this.#longJump = undefined
     this.#parts.report({ kind: 'removed' }, now)
   }
 

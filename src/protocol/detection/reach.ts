@@ -31,6 +31,7 @@ export class Reach {
   /** How long the pause before `#heardSince` was. */
   #pausedMs = 0
   #wasAsked = false
+  #failedPeerHeardAt = -Infinity
   /** Since when each ack has said that this member was asked in vain where it says it is. */
   #unreachedSince: Instant | undefined
 
@@ -68,6 +69,16 @@ export class Reach {
       this.#pausedMs = now - (this.#heardAt ?? now)
     }
     this.#heardAt = now
+  }
+
+  /** A peer that was removed here as failed has sent a packet. */
+  heardFailedPeer(now: Instant): void {
+    this.#failedPeerHeardAt = now
+  }
+
+  /** Whether a partition may just have healed, so that the other side is telling whom it has removed. */
+  hasHeardFailedPeer(now: Instant): boolean {
+    return now - this.#failedPeerHeardAt < SILENT_FOR * this.#settings.probeIntervalMs
   }
 
   /** For how long nobody has answered this member, or had until a moment ago; 0 if it was no pause. */

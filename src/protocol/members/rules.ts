@@ -104,6 +104,9 @@ const ABOVE_ANOTHER = 1000
 /** Layers repair what a member missed in a shorter partition. After a longer one it is warned. */
 export const LONG_PARTITION_MS = 120_000
 
+/** Probe intervals for which the suspicion of a peer can explain that this peer has removed this member. */
+const SUSPICION_EXPLAINS_FOR = 20
+
 export interface MemberRulesParts {
   readonly members: MemberTable
   readonly rotation: Rotation<Entry>
@@ -117,6 +120,7 @@ export interface MemberRulesParts {
   readonly settings: Settings
   readonly health: LocalHealth
   readonly reach: Reach
+  readonly absences: { suspendBeforeRemovalMs(now: Instant): number }
   /** This member sees the list without being on it, and tells others nothing. */
   readonly observes: boolean
   /** Draws a new instance for this member. */
@@ -133,6 +137,10 @@ export class MemberRules {
   #former: readonly Instance[] = []
   /** As which incarnation this life was last found failed. */
   #removedAs = -1
+  /** The latest such incarnation that the user was warned of. */
+  #warnedAs = -1
+  /** When the latest suspicion of a peer began. */
+  #suspectedAt = -Infinity
 
   constructor(parts: MemberRulesParts, self: Claim, now: Instant) {
     this.#parts = parts
@@ -352,7 +360,7 @@ export class MemberRules {
 
   /** This member has announced its own removal, so hearing of it from peers is no reason for a warning. */
   markRemoved(): void {
-    this.#removedAs = this.#self.incarnation
+    this.#removedAs = this.#warnedAs = this.#self.incarnation
   }
 
   /** Claims that this member has left. No claim heard afterwards is refuted. */
@@ -397,7 +405,21 @@ export class MemberRules {
   #noticeRemoval({ instance, incarnation, state }: Claim, now: Instant): void {
     if (saysLiving({ state }) || instance !== this.#self.instance || incarnation <= this.#removedAs) return
     this.#removedAs = incarnation
-    if (this.#mayHaveMissedMuch(now)) this.#parts.outbox.tell({ type: 'removed', silentMs: this.#parts.reach.silentMs(now) })
+    if (!this.#mayHaveMissedMuch(now) && !this.#hasMissedNoPeer(now)) return
+    this.warnOfRemoval(this.#parts.reach.silentMs(now) + this.#parts.absences.suspendBeforeRemovalMs(now))
+  }
+
+  /** Once for each removal. */
+  warnOfRemoval(silentMs: number): void {
+    if (this.#warnedAs !== this.#removedAs) this.#parts.outbox.tell({ type: 'removed', silentMs })
+    this.#warnedAs = this.#removedAs
+  }
+
+  /** Then this member was the one that was away, even if both of its clocks stopped. */
+  #hasMissedNoPeer(now: Instant): boolean {
+    const { members, reach, settings } = this.#parts
+    const hasSuspected = now - this.#suspectedAt < SUSPICION_EXPLAINS_FOR * settings.probeIntervalMs
+    return members.failed.size === 0 && !hasSuspected && !reach.hasHeardFailedPeer(now)
   }
 
   /** Whether a removal of this member is worth a warning. */
@@ -490,6 +512,7 @@ export class MemberRules {
 
   #beginSuspicion(entry: Entry, accusation: Accusation, now: Instant, toldAlready = false): void {
     this.#parts.counters.suspicions++
+    this.#suspectedAt = now
     this.#parts.suspicions.begin(entry, accusation, now)
     if (!toldAlready) this.#parts.roster.tell({ type: 'suspect', claim: entry.shown as Claim, accuser: accusation.accuser ?? this.#self.name }, now)
   }
