@@ -448,6 +448,7 @@ export class Engine {
 
   /** Hands a layer a command from its client. */
   command(layer: string, command: unknown, now: Instant): void {
+    this.#absences.beforeInput(now)
     this.#parts.layers.command(layer, command, now)
   }
 
@@ -558,7 +559,7 @@ export class Engine {
   receive(packet: Packet, from: Address, size: number, now: Instant): void {
     this.#noticeStall(now)
     if (this.#parts.service.isHung) return
-    this.#absences.beforePacket(now)
+    this.#absences.beforeInput(now)
     this.#incoming.packet(packet, from, size, now)
     this.#parts.layers.reportChanges(now)
     this.#settleAtLast(now)

@@ -34,6 +34,35 @@ describe.each(KEYS)('A member that resumes from a suspend, %s,', (_title, option
     expect(warnings).toEqual([expect.stringMatching(`^m3: .* for ${(forMs / 1000).toFixed(1)} s`)])
   })
 
+  it.each([1, 2, 3])('delivers what it broadcasts first, before its network is back (seed %i)', async (seed) => {
+    const { sim, heard } = await start(options, { seed })
+    await using _ = sim
+    sim.partition(['m3'])
+    sim.suspend('m3', 200_000)
+    await sim.run(200_005)
+    void sim.cluster('m3').broadcast('new')
+    await sim.run(995)
+    sim.heal()
+    await sim.run(30_000)
+    expect(heard.toSorted()).toEqual(['m0: new', 'm1: new', 'm2: new'])
+  })
+
+  it('repairs older peers at once, since the jump may be a step of its clock', async () => {
+    const { sim, heard } = await start(options)
+    await using _ = sim
+    await sim.run(60_000)
+    sim.partition(['m3'])
+    void sim.cluster('m3').broadcast('new')
+    await sim.run(700)
+    sim.leapWallClock('m3', 30_000)
+    await sim.run(300)
+    sim.heal()
+    await sim.run(4500)
+    sim.crash('m3')
+    await sim.run(20_000)
+    expect(heard.toSorted()).toEqual(['m0: new', 'm1: new', 'm2: new'])
+  })
+
   it('is warned if both of its clocks stopped', async () => {
     const { sim, warnings } = await start(options)
     await using _ = sim

@@ -139,7 +139,7 @@ export class Broadcasts implements Task {
     const { kept } = this.#parts
     if (absence.kind === 'long-jump') {
       this.#jump = { at: now, until: absence.until, suspendedMs: 0 }
-      kept.withhold(absence.until)
+      kept.withhold(absence.until, absence.forMs)
     } else if (absence.kind === 'suspended' && this.#jump !== undefined) {
       this.#jump.suspendedMs = absence.forMs
       kept.ageWithheld(this.#jump.until, absence.forMs)

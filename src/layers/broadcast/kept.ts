@@ -29,6 +29,8 @@ export interface Kept {
   bornAt: Instant
   /** Until then whoever lacks it is told by others. */
   toldFrom: Instant
+  /** It is so much older if a jump of the wall clock was a suspend. */
+  jumpMs?: number
   /** Whom it is still to be sent to. Bound: `broadcastSends`, and those reminded of a question. */
   readonly targets: Entry[]
 }
@@ -100,9 +102,11 @@ export class KeptBroadcasts {
     while (this.#bytes > KEPT_BYTES) this.#evict()
   }
 
-  /** All that is kept may be much older than it seems, so none of it repairs a peer before `until`. */
-  withhold(until: Instant): void {
-    for (const { items } of this.#logs.values()) for (const kept of items) kept.toldFrom = until
+  /** All that is kept may be `jumpMs` older than it seems. Before `until`, it repairs only peers that are owed it either way. */
+  withhold(until: Instant, jumpMs: number): void {
+    for (const { items } of this.#logs.values()) {
+      for (const kept of items) Object.assign(kept, { toldFrom: until, jumpMs })
+    }
   }
 
   /** What is withheld until then is so much older. */

@@ -32,7 +32,7 @@ export type Absence =
   /** A peer removed this member, or had the time to. */
   | { readonly kind: 'removed' }
   /** The wall clock jumped by enough for a removal. If `suspended` follows, it does so by `until`. */
-  | { readonly kind: 'long-jump'; readonly until: Instant }
+  | { readonly kind: 'long-jump'; readonly forMs: number; readonly until: Instant }
   /** Only a suspend explains the removal that has followed the latest `long-jump`. */
   | { readonly kind: 'suspended'; readonly forMs: number }
 
@@ -144,10 +144,10 @@ export class Absences implements Task {
   }
 
   /**
-   * After a suspend, packets can arrive before the first wake-up. Short jumps are left to that, because a process that
+   * After a suspend, packets and calls can come before the first wake-up. Short jumps are left to that, because a process that
    * is descheduled between the readings of its two clocks seems to have one.
    */
-  beforePacket(now: Instant): void {
+  beforeInput(now: Instant): void {
     const forMs = jumpMs(this.#latest, this.#read(now))
     if (forMs > 0 && forMs >= this.#removalMs) this.#noticeJump(now)
   }
@@ -220,7 +220,7 @@ export class Absences implements Task {
     const wasHealthy = earlier?.wasHealthy ?? members.peers.every(({ verdict }) => verdict !== 'suspect')
     const until = later(now, PROVEN_WITHIN * settings.probeIntervalMs)
     this.#longJump = { forMs: forMs + (earlier?.forMs ?? 0), until, wasHealthy }
-    report({ kind: 'long-jump', until: later(until, settings.probeTimeoutMs) }, now)
+    report({ kind: 'long-jump', forMs: this.#longJump.forMs, until: later(until, settings.probeTimeoutMs) }, now)
   }
 
   /** Whether the network already explains an accusation. */
