@@ -172,10 +172,9 @@ describe.each(since('0.6'))('A scenario of %s', LIMIT, (release) => {
       simulate(release, 'run --scenario', file),
       simulate('current', 'run --scenario', file),
     ])
-    expect(now).toMatchObject({
-      scenario: JSON.parse(text),
-      report: { outcome: { ok: true }, faults: before.report.faults },
-    })
+    // The steps cause the other faults. How many datagrams meet a closed port depends on the protocol's traffic.
+    const faults = { ...before.report.faults, refused: expect.any(Number) }
+    expect(now).toMatchObject({ scenario: JSON.parse(text), report: { outcome: { ok: true }, faults } })
   })
 })
 
