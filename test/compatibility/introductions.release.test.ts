@@ -10,9 +10,6 @@ const SEEDS = [1, 2, 3, 4]
 /** What chance may add to a mean. The 20 ms are four steps of the measurement, and cover the 10 ms that `start()` waits for acks. */
 const MARGIN = { timeFactor: 1.15, timeMs: 20, packetFactor: 1.05 }
 
-/** The design's cost: a leaver's uplink carries one ping for each of its 63 peers, which takes 75 ms at 1 Mbit/s with keys. */
-const UPLINK_MS = { 'a member with 500 B of metadata leaves at 1 Mbit/s': 75 }
-
 async function means(version: Version, scenario) {
   const mean = { ms: 0, packets: 0, wrongLeaves: 0 }
   for (const seed of SEEDS) {
@@ -23,9 +20,9 @@ async function means(version: Version, scenario) {
 }
 
 describe('G7 This build is no worse than 0.6', LIMIT, () => {
-  it.each(Object.entries(SCENARIOS))('when %s', async (title, scenario) => {
+  it.each(Object.entries(SCENARIOS))('when %s', async (_title, scenario) => {
     const [old, current] = [await means('0.6', scenario), await means('current', scenario)]
-    const limitMs = Math.max(MARGIN.timeFactor * old.ms, UPLINK_MS[title] ?? 0) + MARGIN.timeMs
+    const limitMs = MARGIN.timeFactor * old.ms + MARGIN.timeMs
     expect.soft(current.ms, `time, against ${old.ms}`).toBeLessThanOrEqual(limitMs)
     expect
       .soft(current.packets, `packets, against ${old.packets}`)

@@ -83,7 +83,7 @@ export class Relays implements Task {
       this.#nacks.set(sequence, later(now, NACK_AT * (settings.probeIntervalMs - settings.probeTimeoutMs)))
     this.#ping(entry, sequence, isVerified, now)
     // Its introduction may not have reached the target either (G7).
-    if (queue.piggyback.has(prober)) gossip.answer(entry.shown.address, prober, entry.name)
+    if (queue.piggyback.has(prober) || members.left.has(prober)) gossip.answer(entry.shown.address, prober, entry.name)
   }
 
   /** Passes the target's ack on to the prober. False if it belongs to no relay. */

@@ -4,7 +4,7 @@
  *
  * | Phase       | Sends                                             | Until                                            |
  * |-------------|---------------------------------------------------|--------------------------------------------------|
- * | introducing | a ping to each peer, in groups                    | all are told                                     |
+ * | introducing | a ping to each peer; the first few gossip it too  | all are told                                     |
  * | retrying    | more to the silent, the last through a helper too | those are sent: the silent may be down           |
  * | gossiping   | ordinary pings, whose recipients gossip the leave | three remaining members have acked, or later one |
  *
@@ -14,6 +14,7 @@ import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { Sequences } from '../detection/sequences.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
+import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { drainMs, lingerMs, updateSends } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
@@ -24,8 +25,11 @@ import {
 import { leaveDigest, pingRequest } from './introduction.ts'
 import type { GossipQueue } from './queue.ts'
 
-/** Up to so many peers are told at once, and gossip the leave too, which costs little and needs no retry. Beyond that, a small first group shows whether many are leaving too. */
+/** Up to so many peers are told at once, and gossip the leave too, which costs little and needs no retry. */
 export const FEW_PEERS = 16
+/** The same between distant peers, where a retry takes long. Of more, so many are the first group. */
+export const DISTANT_GROUP = 32
+/** The first group elsewhere. It shows whether many are leaving too, and its gossip overtakes the pings on a slow uplink. */
 export const FIRST_GROUP = 4
 /** The acks to so many pings fit a socket. */
 export const LARGEST_GROUP = 128
@@ -64,6 +68,7 @@ export interface DepartureParts {
   readonly random: Random
   readonly replyTimes: ReplyTimes
   readonly queue: GossipQueue
+  readonly budget: Pick<Budget, 'graceMs'>
 }
 
 export interface EndParts extends Pick<DepartureParts, 'members' | 'outbox' | 'random'> {
@@ -82,6 +87,7 @@ export class Departure {
   /** The peers that have yet to be told for the first time. Bound: the members. */
   readonly #untold: Entry[]
   readonly #peersAtFirst: number
+  readonly #firstGroup: number
   #phase: Phase = 'introducing'
   #retriesLeft: number
   /** Ordinary pings that must leave in any case. */
@@ -98,6 +104,7 @@ export class Departure {
     this.#nextAt = now
     this.#untold = shuffle(parts.random, [...parts.members.peers])
     this.#peersAtFirst = this.#untold.length
+    this.#firstGroup = parts.replyTimes.isDistant ? DISTANT_GROUP : this.#areFew ? FEW_PEERS : FIRST_GROUP
     this.#retriesLeft = parts.replyTimes.isLossy ? RETRIES_UNDER_LOSS : 1
   }
 
@@ -145,6 +152,10 @@ export class Departure {
     return lingerMs({ settings, members: { size: Math.max(3, members.size) } }, this.#acknowledged.size)
   }
 
+  get #areFew(): boolean {
+    return this.#peersAtFirst <= FEW_PEERS
+  }
+
   get #silent(): readonly Entry[] {
     return this.#parts.members.peers.filter(({ name }) => !this.#acknowledged.has(name))
   }
@@ -152,10 +163,12 @@ export class Departure {
   #introduce(now: Instant): void {
     const told = this.#peersAtFirst - this.#untold.length
     // Only after the first group: a leave that more peers know already would spread poorly by gossip.
-    const areManyLeaving = told === FIRST_GROUP && this.#peersAtFirst - this.#parts.members.peers.length >= FIRST_GROUP / 2
+    const areManyLeaving = told === this.#firstGroup && this.#peersAtFirst - this.#parts.members.peers.length >= FIRST_GROUP / 2
     if (areManyLeaving) return this.#switchToGossip(now)
-    const size = told === 0 && this.#peersAtFirst > FEW_PEERS ? FIRST_GROUP : LARGEST_GROUP
-    for (const peer of this.#untold.splice(-size)) if (peer.verdict !== 'gone') this.#tell(peer, now)
+    const group = this.#untold.splice(told === 0 ? -this.#firstGroup : -LARGEST_GROUP)
+    // Where CPU is short, more packets would only delay the pings.
+    const isGossiped = this.#areFew || (told === 0 && this.#parts.budget.graceMs === 0)
+    for (const peer of group) if (peer.verdict !== 'gone') this.#tell(peer, now, isGossiped)
     if (this.#untold.length === 0) this.#phase = 'retrying'
     this.#nextAt = later(now, this.#phase === 'retrying' ? this.#waitMs(Infinity) : SPACING_MS)
   }
@@ -164,7 +177,7 @@ export class Departure {
   #switchToGossip(now: Instant): void {
     this.#phase = 'gossiping'
     this.#untold.length = 0
-    this.#sendsLeft = updateSends(this.#peersAtFirst + 1) - FIRST_GROUP
+    this.#sendsLeft = updateSends(this.#peersAtFirst + 1) - this.#firstGroup
     this.#parts.queue.gossipAll(now)
     this.#gossip(now)
   }
@@ -172,7 +185,9 @@ export class Departure {
   #retry(now: Instant): void {
     const { members, replyTimes, writer, random } = this.#parts
     const silent = replyTimes.suspectMayBeBehind ? [] : this.#silent.slice(0, LARGEST_GROUP)
-    for (const peer of silent) this.#tell(peer, now)
+    // Without loss, so many silent peers are out of reach, and only a helper can tell them.
+    const areCutOff = !replyTimes.isLossy && silent.length > FEW_PEERS && this.#acknowledged.size > 0
+    if (!areCutOff) for (const peer of silent) this.#tell(peer, now)
     this.#nextAt = later(now, SPACING_MS)
     if (--this.#retriesLeft > 0) return
     this.#phase = 'gossiping'
@@ -214,10 +229,10 @@ export class Departure {
     return sequence
   }
 
-  #tell(peer: Entry, now: Instant): void {
+  #tell(peer: Entry, now: Instant, isGossiped = this.#phase === 'gossiping' || this.#areFew): void {
     const { members, writer } = this.#parts
     const { name: target, instance: targetInstance, address } = peer.shown as Claim
-    const digest = this.#phase === 'gossiping' || this.#peersAtFirst <= FEW_PEERS ? members.digest(now) : leaveDigest(this.#peersAtFirst)
+    const digest = isGossiped ? members.digest(now) : leaveDigest(this.#peersAtFirst)
     const message = { kind: 'ping', sequence: this.#number(peer), target, targetInstance, digest } as const
     writer.withGossip(address, message, now, members.get(members.self))
   }

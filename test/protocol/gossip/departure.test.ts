@@ -60,10 +60,14 @@ describe('D1 A member that leaves', () => {
     expect([new Set(asked.map(({ name }) => name)).size, ways(asked)]).toEqual([FEW_PEERS, times(FEW_PEERS, 'ordinary')])
   })
 
-  it('tells more peers in introductions that say how many there are', () => {
+  it('has only the first group of more peers gossip it, and tells the rest how many there are', () => {
     const rig = leaving(FEW_PEERS + 1)
-    rig.departure.duties(at(0))
-    expect(ofKind(rig.sent(), 'ping').map(({ message }) => message.digest)).toEqual(Array(FIRST_GROUP).fill(leaveDigest(FEW_PEERS + 1)))
+    const first = ask(rig, 0)
+    expect(ways(first)).toEqual(times(FIRST_GROUP, 'ordinary'))
+    acknowledge(rig, first, 1)
+    rig.departure.duties(at(1))
+    const digests = ofKind(rig.sent(), 'ping').map(({ message }) => message.digest)
+    expect(digests).toEqual(Array(FEW_PEERS + 1 - FIRST_GROUP).fill(leaveDigest(FEW_PEERS + 1)))
   })
 
   it('puts its leave first in every ping, also when it has other news', () => {
@@ -144,11 +148,11 @@ describe('D1 A member that leaves', () => {
     expect([ways(retries), rig.told()]).toEqual([[...times(RETRIES_UNDER_LOSS, 'ordinary'), 'helper'], ['departed']])
   })
 
-  it('retries no more peers than one group has', () => {
+  it('retries many silent peers only through helpers, and no more than one group has', () => {
     const rig = leaving(FIRST_GROUP + LARGEST_GROUP + 10)
     acknowledge(rig, ask(rig, 0), 1)
     for (const nowMs of [1, 1 + SPACING_MS]) ask(rig, nowMs)
-    expect(ways(ask(rig, 1 + 2 * SPACING_MS))).toEqual([...times(LARGEST_GROUP, 'introduction'), ...times(LARGEST_GROUP, 'helper')])
+    expect(ways(ask(rig, 1 + 2 * SPACING_MS))).toEqual(times(LARGEST_GROUP, 'helper'))
   })
 
   it('sends ordinary pings to the silent every 20 ms until three have acked', () => {
