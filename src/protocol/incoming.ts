@@ -96,7 +96,10 @@ export class Incoming {
     const isFirstHand = introduced !== undefined || (standing.isIntroduction && (missed === 0 || introductions.passLeaveOn(sender, missed, now)))
     const isAtHome = packet.isLate !== true && entry?.shown?.instance === sender.instance && sameAddress(entry.shown.address, from)
     const gone = entry !== undefined && holdsAsGone(entry, sender) ? entry : undefined
-    if (entry?.verdict === 'gone' && entry.claim.instance === sender.instance && entry.claim.state !== 'left') this.#parts.reach.heardFailedPeer(now)
+    if (entry?.verdict === 'gone' && entry.claim.instance === sender.instance && entry.claim.state !== 'left') {
+      this.#parts.reach.heardFailedPeer(now)
+      introductions.onFailedPeerPacket(sender)
+    }
     if (gone !== undefined && lacksOnlyAnswer(gone)) this.#askBack(gone, message, allowance, now)
     else if (gone !== undefined && !(isFirstHand && packet.updates[0]?.claim.state === 'left')) this.#responder.correct(gone, from, allowance, now)
     // The claims of a page wait until the list is whole. Those of a sender held as gone count only about itself and about this

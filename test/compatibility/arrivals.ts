@@ -99,6 +99,13 @@ export async function partialJoin(create, unreachable: number) {
   return measure(sim, join, { isDone })
 }
 
+export async function distantLeave(create, unreachable: number) {
+  const sim = create({ members: 48, warm: true, network: { latencyMs: [40, 80] } }, () => ({ profile: 'wan' }))
+  await sim.run(31_013)
+  separate(sim, 'm1', range(48 - unreachable, 48))
+  return measure(sim, () => sim.leave('m1'), { reasons: { m1: 'left' } })
+}
+
 export async function partialLeave(create, unreachable: number) {
   const sim = await settled(create, 48)
   separate(sim, 'm1', range(48 - unreachable, 48))
@@ -127,6 +134,40 @@ export async function healWithBrokenLinks(create) {
     separate(sim, 'm5', range(18, 22))
   }
   return measure(sim, heal, { isDone: () => isComplete(sim) })
+}
+
+export async function healAfterJoins(create) {
+  const sim = await split(create)
+  const newcomers = ['x', 'y', 'z']
+  for (const name of newcomers) sim.add(name)
+  sim.partition([...range(0, 12), ...newcomers])
+  await until(sim, () => newcomers.every((name) => sim.running.includes(name) && sim.cluster(name).size === 15))
+  await sim.run(4271)
+  return measure(sim, () => sim.heal())
+}
+
+export async function healUnderLoss(create) {
+  const sim = await split(create)
+  const heal = () => {
+    sim.heal()
+    sim.network({ loss: 0.1 })
+  }
+  return measure(sim, heal, { isDone: () => isComplete(sim) })
+}
+
+/** Three sides have removed each other. Then the first two meet, and in a chain the last two as well. */
+export async function partialHeal(create, sideSize: number, isChain: boolean) {
+  const sim = await settled(create, 3 * sideSize)
+  const [first, second, third] = [0, 1, 2].map((side) => range(side * sideSize, (side + 1) * sideSize))
+  sim.partition(first, second, third)
+  await until(sim, () => sim.converged({ perSide: true }))
+  await sim.run(3271)
+  const heal = () => {
+    sim.heal()
+    for (const name of isChain ? first : [...first, ...second]) separate(sim, name, third)
+  }
+  const isJoined = () => [...first, ...second].every((name) => sim.cluster(name).size === 2 * sideSize)
+  return measure(sim, heal, { isDone: isChain ? () => isComplete(sim) : isJoined })
 }
 
 export async function healAmidRemovals(create) {
@@ -170,6 +211,10 @@ export const SCENARIOS = {
   'a member with 500 B of metadata leaves at 1 Mbit/s': (create) => slowUplinks(create, 500, 'leave'),
   'a partition heals with 300 B of metadata': healWithMetadata,
   'a partition heals but for four links': healWithBrokenLinks,
+  'a partition heals after joins on one side': healAfterJoins,
+  'a partition heals at 10 % loss': healUnderLoss,
+  'two of three sides meet again': (create) => partialHeal(create, 8, false),
+  'one side meets two that stay apart': (create) => partialHeal(create, 8, true),
   'a partition heals amid the removals': healAmidRemovals,
   'a member that could not send returns': returnOfMuted,
   'a member joins at 5 % loss': joinUnderLoss,
@@ -180,6 +225,7 @@ export const SCENARIOS = {
   'a newcomer cannot reach 20 of 32 peers': (create) => partialJoin(create, 20),
   'a leaver cannot reach 3 of 47 peers': (create) => partialLeave(create, 3),
   'a leaver cannot reach 24 of 47 peers': (create) => partialLeave(create, 24),
+  'a leaver cannot reach 3 of 47 distant peers': (create) => distantLeave(create, 3),
 }
 
 /** Runs a scenario once. Even seeds have keys. */

@@ -27,7 +27,7 @@ import { ProbeSender, type ProbeSenderParts } from './probe-sender.ts'
 import { ProbeTiming, type ProbeTimingParts } from './probe-timing.ts'
 import { isProvenGone, type Probe, Prober, type Target } from './prober.ts'
 import { Ring } from './ring.ts'
-import type { RoundTrip } from './round-trip.ts'
+import { NO_DELAY, type RoundTrip } from './round-trip.ts'
 import { Search } from './search.ts'
 import type { Sequences } from './sequences.ts'
 import { Sweep } from './sweep.ts'
@@ -271,7 +271,9 @@ export class Detector {
 
   #probe(cause: ProbeCause, entry: Entry, now: Instant, isRepeat = false): Probe {
     this.#parts.counters.probes++
-    return this.#begin(cause, entry.shown as Claim, entry.roundTrip, now, isRepeat)
+    // A withheld peer has ignored several pings by now, so its helper is asked early.
+    const roundTrip = entry.roundTrip ?? (entry.isWithheld && this.sender.hasHelper(entry.name) ? NO_DELAY : undefined)
+    return this.#begin(cause, entry.shown as Claim, roundTrip, now, isRepeat)
   }
 
   #begin(cause: ProbeCause, target: Target, roundTrip: RoundTrip | undefined, now: Instant, isRepeat = false): Probe {

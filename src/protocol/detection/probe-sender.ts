@@ -105,6 +105,10 @@ export class ProbeSender {
     this.#reachedVia.set(target, helper)
   }
 
+  hasHelper(target: string): boolean {
+    return this.#reachedVia.has(target)
+  }
+
   forgetHelper(target: string): void {
     this.#reachedVia.delete(target)
   }

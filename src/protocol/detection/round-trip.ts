@@ -20,6 +20,9 @@ export interface RoundTrip {
   readonly variationMs: number
 }
 
+/** An answer is overdue as early as the limits allow. */
+export const NO_DELAY: RoundTrip = { smoothedMs: 0, variationMs: 0 }
+
 /** Adds a sample. Only from the ack to a first ping, which retries cannot be mistaken for: see `retryOf`. */
 export function withSample(held: RoundTrip | undefined, sampleMs: number): RoundTrip {
   if (held === undefined) return { smoothedMs: sampleMs, variationMs: sampleMs / 2 }

@@ -30,11 +30,14 @@ import { pingRequest, plainPing } from './introduction.ts'
 export const ATTEMPTS = 8
 const HELPED_ATTEMPT = 4
 
-/** The same for a failed peer, unless a retry has been acked. It may be dead, and otherwise it introduces itself too. */
+/** How often a failed peer is pinged, unless there is a sign of loss. It may be dead, and otherwise it introduces itself too. */
 const ATTEMPTS_IF_FAILED = 3
 
 /** If more peers than this are silent, and twice as many as have acked, loss is not the cause. Retries would be wasted. */
 export const FEW_SILENT = 8
+
+/** If a heal misses more peers than this, they are dead or still cut off, and other members miss them too. */
+export const FEW_BROKEN_LINKS = 4
 
 /** At most so many silent peers are pinged through a helper. For more, gossip costs less. */
 export const MOST_HELPED = 32
@@ -56,6 +59,8 @@ export interface Recipient extends Peer {
   firstSentAt: Instant
   /** What its pings have taken from the credit. */
   paidBytes: number
+  /** Some other packet of it has arrived. */
+  isRunning: boolean
 }
 
 export interface IntroductionRunParts {
@@ -152,7 +157,8 @@ export class IntroductionRun {
       .filter(({ claim }) => !this.#recipients.has(claim.name))
       .map((peer) => ({ peer, distance: (hashText(peer.claim.name) - ownPlace) >>> 0 }))
     for (const { peer } of added.toSorted((one, other) => one.distance - other.distance)) {
-      const recipient: Recipient = { ...peer, sequence: sequences.next(), attempts: 0, firstSentAt: now, paidBytes: 0 }
+      const sequence = sequences.next()
+      const recipient: Recipient = { ...peer, sequence, attempts: 0, firstSentAt: now, paidBytes: 0, isRunning: false }
       this.#recipients.set(peer.claim.name, recipient)
       this.#due.push(recipient)
       this.#retries = 0
@@ -217,6 +223,13 @@ export class IntroductionRun {
     return this.#recipients.size > Math.max(FEW_SILENT, 2 * this.#acks)
   }
 
+  #attemptsIfFailed({ isRunning }: Recipient): number {
+    if (isRunning || this.#isLossy) return ATTEMPTS
+    // If many have ignored a retry, loss is not the cause.
+    const areManyMissed = this.#recipients.size + this.#abandoned.length > FEW_BROKEN_LINKS
+    return areManyMissed ? ATTEMPTS_IF_FAILED - 1 : ATTEMPTS_IF_FAILED
+  }
+
   /** It counts from the latest ack, since acks keep arriving for long where CPU is scarce. */
   get #quietAt(): Instant {
     const { settings, replyTimes, budget } = this.#parts
@@ -233,8 +246,7 @@ export class IntroductionRun {
       const held = this.#parts.members.get(next.claim.name)?.claim
       const isCurrent = this.#recipients.get(next.claim.name) === next
       const state = held?.instance === next.claim.instance ? held.state : undefined
-      const isGivenUp =
-        state === 'left' || (state === 'failed' && !this.#isLossy && next.attempts >= ATTEMPTS_IF_FAILED)
+      const isGivenUp = state === 'left' || (state === 'failed' && next.attempts >= this.#attemptsIfFailed(next))
       if (isCurrent && !isGivenUp) return this.#priceOf(next) <= this.#credit
       if (isCurrent && state === 'failed') this.abandon(next)
       else if (isCurrent) this.settle(next)

@@ -17,7 +17,7 @@ import type { Entry } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { Task } from '../schedule.ts'
 import { updateSends } from '../settings/formulas.ts'
-import { fraction, type Random, sample } from '../tools/random.ts'
+import { fraction, type Random } from '../tools/random.ts'
 import {
   type Address,
   AMPLIFICATION,
@@ -31,13 +31,13 @@ import {
 } from '../types.ts'
 import type { Gossip } from './gossip.ts'
 import {
-  FEW_SILENT,
+  FEW_BROKEN_LINKS,
   IntroductionRun,
   type IntroductionRunParts,
   type Peer,
   type Recipient,
 } from './introduction-run.ts'
-import { pingRequest, plainPing } from './introduction.ts'
+import { plainPing } from './introduction.ts'
 import type { GossipQueue } from './queue.ts'
 
 /** A longer claim is gossiped, since this member's uplink would have to carry it once for each peer. */
@@ -159,6 +159,8 @@ export class Introductions implements Task {
     const { lostAt } = peer.reachability
     if (lostAt === undefined || !memberRules.announced || memberRules.observes || memberRules.self.state === 'left')
       return
+    if (this.#isChosen())
+      for (const newcomer of this.#joinedSince(lostAt)) this.#acquaint(peer.shown as Claim, newcomer)
     const isHealing = this.#lostAt !== undefined && areLostTogether(this.#lostAt, lostAt, settings)
     const others = isHealing ? [] : this.#lostWith(lostAt, now)
     if (!isHealing && others.length === 0) return
@@ -175,12 +177,17 @@ export class Introductions implements Task {
    * tell them. Returns false otherwise, and the leave must be gossiped.
    */
   passLeaveOn(leaver: Life, missed: number, now: Instant): boolean {
-    const { queue, members, gossip, random } = this.#parts
+    const { queue, gossip } = this.#parts
     const newcomers = queue.piggyback.arriving(now)
     if (newcomers.length < missed) return false
-    const isChosen = fraction(random) * members.size < updateSends(members.size)
-    if (isChosen) for (const { name, address } of newcomers) gossip.answer(address, leaver.name, name)
+    if (this.#isChosen()) for (const { name, address } of newcomers) gossip.answer(address, leaver.name, name)
     return true
+  }
+
+  /** A packet of a failed peer has arrived, so it is worth all retries. */
+  onFailedPeerPacket(sender: Life): void {
+    const recipient = this.#run?.recipient(sender)
+    if (recipient !== undefined) recipient.isRunning = true
   }
 
   /** That peer has introduced itself first. It knows of this member, or learns from the ack that it is back. */
@@ -229,6 +236,23 @@ export class Introductions implements Task {
     this.#run.onHandshake(source, roundTripMs)
   }
 
+  /** Whether this member is among the few that pass an introduction on to those whom its sender does not know. */
+  #isChosen(): boolean {
+    const { members, random } = this.#parts
+    return fraction(random) * members.size < updateSends(members.size)
+  }
+
+  #acquaint(one: Claim, other: Claim): void {
+    this.#parts.gossip.answer(one.address, other.name, one.name)
+    this.#parts.gossip.answer(other.address, one.name, other.name)
+  }
+
+  #joinedSince(instant: Instant): readonly Claim[] {
+    return this.#parts.members.peers
+      .filter(({ reachability, listingChangedAt }) => reachability.lostAt === undefined && listingChangedAt > instant)
+      .map(({ shown }) => shown as Claim)
+  }
+
   /** If nobody has answered this member for a while, the peers that it still lists may have removed it too. */
   #lostWith(lostAt: Instant, now: Instant): readonly Entry[] {
     const { members, settings, proofs, reach } = this.#parts
@@ -247,8 +271,9 @@ export class Introductions implements Task {
   #end(run: IntroductionRun, now: Instant): void {
     const { queue, members, memberRules, outbox } = this.#parts
     if (this.#lostAt === undefined || run.helper === undefined) this.#leaveRestToGossip(run, now)
-    else if (run.missed.length > FEW_SILENT || run.isUndelivered) this.#source ??= run.helper
-    else for (const recipient of run.missed) this.#askToVouch(recipient)
+    else if (run.missed.length > FEW_BROKEN_LINKS || run.isUndelivered) this.#source ??= run.helper
+    // Peers on this side of the partition pass it on, and so vouch for this member to those that it cannot reach (V6).
+    else if (run.missed.length > 0) queue.add({ claim: memberRules.self, accuser: undefined, refused: false }, now)
     this.#run = this.#lostAt = undefined
     if (run.silent.some(({ unvalidated }) => unvalidated !== undefined)) this.#firstSource = undefined
     if (!queue.has(members.self)) outbox.tell({ type: 'told', incarnation: memberRules.self.incarnation })
@@ -260,15 +285,6 @@ export class Introductions implements Task {
     // Those that have acked hold this incarnation already, and would not gossip it.
     if (isUnhelped && this.#lostAt === undefined) memberRules.raise({}, memberRules.self.incarnation, now)
     if (isUndelivered) queue.gossipAll(now)
-  }
-
-  /** Only a peer on this side of the partition can vouch for this member to one that it cannot reach (V6). */
-  #askToVouch({ claim, sequence }: Recipient): void {
-    const { members, random, writer, settings } = this.#parts
-    const isOnThisSide = ({ verdict, reachability }: Entry): boolean =>
-      verdict === 'alive' && reachability.lostAt === undefined
-    for (const { shown } of sample(random, members.peers, settings.indirectProbes, isOnThisSide))
-      writer.limited((shown as Claim).address, pingRequest(claim, sequence), [members.get(members.self) as Entry])
   }
 
   /** Others may have joined at the same time. */
