@@ -136,6 +136,7 @@ export class Joining {
       ...this.#parts,
       defaults: () => this.#seeds.defaults(endpoint.transport.bound),
       hasReplied: (address) => engine.hasSeedReplied(address),
+      isSelf: (address) => engine.seedOutcome(address) === 'this member itself',
       onBegin: () => this.#contactSeeds(),
     })
     this.#startSources(endpoint)
@@ -302,19 +303,25 @@ export class Joining {
     } = endpoint
     const findOthers = (): readonly Address[] =>
       this.#addresses(endpoint).filter((address) => engine.seedOutcome(address) !== 'this member itself')
-    const isVacant = (address: Address): boolean => silentSeeds.isVacant(address, engine.seedOutcome(address))
+    const isGivenUp = (address: Address): boolean => this.#portFallback?.isGivenUp(address) === true
+    const isVacant = (address: Address): boolean =>
+      isGivenUp(address) || silentSeeds.isVacant(address, engine.seedOutcome(address))
     const others = findOthers()
+    const continueIfVacant = (): void => {
+      if (required || !this.#isComplete(bound)) return
+      // Addresses may have been added since the check began.
+      if (others.every(isVacant) && findOthers().every(isVacant)) this.#continueWithoutSeed()
+    }
     const isAnswered = others.some((address) => engine.seedOutcome(address) !== 'no answer')
     const leastRefusedFirst = others.toSorted((one, other) => silentSeeds.refusals(one) - silentSeeds.refusals(other))
     for (const address of leastRefusedFirst.slice(0, isAnswered ? 0 : CONNECTED_SENDS_LIMIT)) {
       driver.checkPort(address, () => {
         silentSeeds.refused(address)
         this.#portFallback?.onRefused((other) => silentSeeds.refusals(other) > 0)
-        if (required || !this.#isComplete(bound)) return
-        // Addresses may have been added since the check began.
-        if (others.every(isVacant) && findOthers().every(isVacant)) this.#continueWithoutSeed()
+        continueIfVacant()
       })
     }
+    if (others.some(isGivenUp)) continueIfVacant()
     this.#checkPortsLater(endpoint)
   }
 

@@ -128,7 +128,9 @@ export class SeedLookUps {
 
   /** Whether a seed stands for that address at present. */
   has(address: Address): boolean {
-    return this.results.some(({ addresses }) => addresses?.some((each) => sameAddress(each, address)))
+    return this.#lookUps.some((lookUp) =>
+      this.#withFallback(lookUp).addresses?.some((each) => sameAddress(each, address)),
+    )
   }
 
   lookUpAll(): void {

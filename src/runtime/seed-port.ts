@@ -1,20 +1,24 @@
 /** Decides whether seeds without a port are also contacted at this member's own port. */
-import type { Address } from '../protocol/types.ts'
+import { RollcallError } from '../errors.ts'
+import { type Address, addressText } from '../protocol/types.ts'
 import type { Surroundings, Timer } from '../surroundings.ts'
 import type { RuntimeOptions } from './port.ts'
 import { DEFAULT_PORT } from './seeds.ts'
 import { stallTimer } from './stall-timer.ts'
+import type { Warnings } from './warnings.ts'
 
-/** The least silence at the default port. It covers a few lost handshakes. */
+/** The least silence at a port. It covers a few lost handshakes. */
 const SILENCE_MS = 1000
 
 interface FallbackParts {
   readonly options: RuntimeOptions
   readonly surroundings: Surroundings
+  readonly warnings: Warnings
   readonly lifetime: AbortSignal
   /** The addresses of those seeds, at the default port. */
   readonly defaults: () => readonly Address[]
   readonly hasReplied: (address: Address) => boolean
+  readonly isSelf: (address: Address) => boolean
   readonly onBegin: () => void
 }
 
@@ -24,7 +28,11 @@ export class PortFallback {
   /** Undefined if there is no other port to try, or no need. */
   #port: number | undefined
   #hasBegun = false
+  #isOverdue = false
+  /** First for the default port, and then for the own one. */
   #silence: Timer | undefined
+  /** Where a peer has replied at the own port. */
+  #found: Address | undefined
 
   constructor(parts: FallbackParts) {
     const port = parts.options.advertise.port ?? parts.options.port
@@ -35,12 +43,8 @@ export class PortFallback {
 
   /** Called before the seeds are contacted. Returns the port to contact as well, if any. */
   review(): number | undefined {
-    const { options, surroundings, defaults } = this.#parts
     if (!this.#isNeeded()) return undefined
-    if (this.#silence === undefined && defaults().length > 0) {
-      const silenceMs = Math.max(SILENCE_MS, 2 * options.settings.requestTimeoutMs)
-      this.#silence = stallTimer(surroundings, silenceMs, () => this.#begin(), { unref: true })
-    }
+    if (this.#silence === undefined && this.#parts.defaults().length > 0) this.#afterSilence(() => this.#begin())
     return this.#hasBegun ? this.#port : undefined
   }
 
@@ -49,15 +53,46 @@ export class PortFallback {
     if (this.#silence !== undefined && !this.#hasBegun && this.#parts.defaults().every(hasRefused)) this.#begin()
   }
 
+  /** Whether `start()` no longer waits for that address. The own port is only a guess, and another service may ignore it there. */
+  isGivenUp(address: Address): boolean {
+    const { defaults, hasReplied } = this.#parts
+    if (!this.#isOverdue || address.port !== this.#port || hasReplied(address)) return false
+    return defaults().some(({ host }) => host === address.host)
+  }
+
+  #afterSilence(action: () => void): void {
+    const { options, surroundings } = this.#parts
+    const silenceMs = Math.max(SILENCE_MS, 2 * options.settings.requestTimeoutMs)
+    this.#silence?.cancel()
+    this.#silence = stallTimer(surroundings, silenceMs, action, { unref: true })
+  }
+
   #begin(): void {
     if (this.#hasBegun || !this.#isNeeded()) return
     this.#hasBegun = true
+    this.#afterSilence(() => (this.#isOverdue = true))
     this.#parts.onBegin()
   }
 
   #isNeeded(): boolean {
-    const { defaults, hasReplied } = this.#parts
-    if (this.#port !== undefined && defaults().some(hasReplied)) this.#port = undefined
-    return this.#port !== undefined
+    const { defaults, hasReplied, isSelf, warnings } = this.#parts
+    const port = this.#port
+    if (port === undefined) return false
+    const atOwnPort = this.#hasBegun ? defaults().map(({ host }) => ({ host, port })) : []
+    this.#found ??= atOwnPort.find((address) => hasReplied(address) && !isSelf(address))
+    const [found, atDefault] = [this.#found, defaults().find(hasReplied)]
+    if (atDefault === undefined) return true
+    if (found !== undefined) warnings.warn({ kind: 'seed-ports' }, () => twoPortsWarning(found, atDefault))
+    this.#port = undefined
+    return false
   }
+}
+
+function twoPortsWarning(atOwnPort: Address, atDefault: Address): RollcallError {
+  return new RollcallError(
+    'ROLLCALL_OPTIONS',
+    `seeds without a port have replied at two ports: first at ${addressText(atOwnPort)}, this member's own port, and now at ` +
+      `${addressText(atDefault)}. If those were separate clusters, they have merged; write each seed with its port, ` +
+      'and give separate clusters different names',
+  )
 }

@@ -120,6 +120,25 @@ describe.each([{}, { keys: KEY }, { keys: KEY, thread: true }])('With %j,', (sha
       expect(apart.stats().received.packets).toBe(0)
     })
 
+    it('causes one warning if it replies at both ports, since two clusters may have merged', async () => {
+      const { town, warnings, start } = setUp()
+      await start('apart', { port: 8080 }, 'a')
+      const b = await start('b', { port: 8080, seeds: 'a' })
+      await town.run(41_300)
+      expect(warnings).toEqual([])
+      await start('first', {}, 'a')
+      await town.settled(b.waitFor('first', { timeoutMs: 70_000 }), 70_000)
+      await town.run(131_700)
+      expect(warnings).toEqual([expect.stringMatching(/^ROLLCALL_OPTIONS .*two ports.*:8080.*:7390.*have merged/)])
+    })
+
+    it('does not hold up start() if another cluster has the own port', async () => {
+      const { town, make, start } = setUp()
+      await start('other', { port: 8080, cluster: 'other' }, 'a')
+      const b = make('b', { port: 8080, seeds: 'a' })
+      expect(await town.settled(b.start(), 1700)).toEqual({ joined: false, size: 1 })
+    })
+
     it('is still awaited at 7390 if the own port leads to the member itself', async () => {
       const { town, warnings, start } = setUp()
       const second = await start('second', { port: 7391, seeds: 'a' }, 'a')
