@@ -75,6 +75,8 @@ export class Introductions implements Task {
   /** When the peers of this run were removed, if a partition is healing. */
   #lostAt: Instant | undefined
   #nextToAllAt = -Infinity
+  /** A heal has just met mostly dead peers, and pinging them again would only delay the gossip. */
+  #gossipsReturnsUntil = -Infinity
   #startWaitsUntil: Instant | undefined
   /** Until a peer from its lists stays silent. */
   #firstSource: Address | undefined
@@ -161,6 +163,7 @@ export class Introductions implements Task {
       return
     if (this.#isChosen())
       for (const newcomer of this.#joinedSince(lostAt)) this.#acquaint(peer.shown as Claim, newcomer)
+    if (now < this.#gossipsReturnsUntil) return queue.gossipAll(now)
     const isHealing = this.#lostAt !== undefined && areLostTogether(this.#lostAt, lostAt, settings)
     const others = isHealing ? [] : this.#lostWith(lostAt, now)
     if (!isHealing && others.length === 0) return
@@ -271,13 +274,22 @@ export class Introductions implements Task {
   #end(run: IntroductionRun, now: Instant): void {
     const { queue, members, memberRules, outbox } = this.#parts
     if (this.#lostAt === undefined || run.helper === undefined) this.#leaveRestToGossip(run, now)
-    else if (run.missed.length > FEW_BROKEN_LINKS || run.isUndelivered) this.#source ??= run.helper
-    // Peers on this side of the partition pass it on, and so vouch for this member to those that it cannot reach (V6).
-    else if (run.missed.length > 0) queue.add({ claim: memberRules.self, accuser: undefined, refused: false }, now)
+    else this.#completeHeal(run, now)
     this.#run = this.#lostAt = undefined
     if (run.silent.some(({ unvalidated }) => unvalidated !== undefined)) this.#firstSource = undefined
     if (!queue.has(members.self)) outbox.tell({ type: 'told', incarnation: memberRules.self.incarnation })
     this.#checkList(now)
+  }
+
+  #completeHeal({ missed, isUndelivered, helper }: IntroductionRun, now: Instant): void {
+    const { queue, memberRules, budget, settings } = this.#parts
+    if (missed.length > FEW_BROKEN_LINKS || isUndelivered) this.#source ??= helper
+    // Peers on this side of the partition pass it on, and so vouch for this member to those that it cannot reach (V6).
+    else if (missed.length > 0) queue.add({ claim: memberRules.self, accuser: undefined, refused: false }, now)
+    // Most peers are dead, unless their acks are only late. Then the introductions of the others stop short too.
+    if (!isUndelivered || budget.graceMs > 0) return
+    this.#gossipsReturnsUntil = now + settings.requestTimeoutMs
+    queue.gossipAll(now)
   }
 
   #leaveRestToGossip({ isUnhelped, isUndelivered }: IntroductionRun, now: Instant): void {
