@@ -106,6 +106,13 @@ export async function distantLeave(create, unreachable: number) {
   return measure(sim, () => sim.leave('m1'), { reasons: { m1: 'left' } })
 }
 
+export async function distantMassLeave(create) {
+  const sim = create({ members: 48, warm: true, network: { latencyMs: [14, 17] } }, () => ({}))
+  await sim.run(5113)
+  const leavers = range(12, 48)
+  return measure(sim, () => leavers.forEach((name) => sim.leave(name)), { reasons: all(leavers, 'left') })
+}
+
 export async function partialLeave(create, unreachable: number) {
   const sim = await settled(create, 48)
   separate(sim, 'm1', range(48 - unreachable, 48))
@@ -201,6 +208,7 @@ export async function joinBesideLeave(create) {
 
 export const SCENARIOS = {
   '72 of 96 leave at once': massLeave,
+  '36 of 48 leave at once, with round trips of 30 ms': distantMassLeave,
   'a partition heals with most of one side dead': (create) => healWithDead(create, 0, 13),
   'a partition heals with most of both sides dead': (create) => healWithDead(create, 12, 13),
   'start() finds 1 of 3 peers vanished': (create) => startBesideVanished(create, 3, 1),

@@ -8,7 +8,7 @@
  * | retrying    | more to the silent, the last through a helper too | those are sent: the silent may be down           |
  * | gossiping   | ordinary pings, whose recipients gossip the leave | three remaining members have acked, or later one |
  *
- * If many leave at once, it skips to the last phase. Without any ack, it gives up once no peer would list it any more ({@link lingerMs}).
+ * If many leave at once, or many peers are distant, it skips to the last phase. Without any ack, it gives up once no peer would list it any more ({@link lingerMs}).
  */
 import type { ReplyTimes } from '../detection/reply-times.ts'
 import type { Sequences } from '../detection/sequences.ts'
@@ -27,9 +27,7 @@ import type { GossipQueue } from './queue.ts'
 
 /** Up to so many peers are told at once, and gossip the leave too, which costs little and needs no retry. */
 export const FEW_PEERS = 16
-/** The same between distant peers, where a retry takes long. Of more, so many are the first group. */
-export const DISTANT_GROUP = 32
-/** The first group elsewhere. It shows whether many are leaving too, and its gossip overtakes the pings on a slow uplink. */
+/** Of more, so many are told first. That group shows whether many are leaving too, and its gossip overtakes the pings on a slow uplink. */
 export const FIRST_GROUP = 4
 /** The acks to so many pings fit a socket. */
 export const LARGEST_GROUP = 128
@@ -87,7 +85,6 @@ export class Departure {
   /** The peers that have yet to be told for the first time. Bound: the members. */
   readonly #untold: Entry[]
   readonly #peersAtFirst: number
-  readonly #firstGroup: number
   #phase: Phase = 'introducing'
   #retriesLeft: number
   /** Ordinary pings that must leave in any case. */
@@ -104,7 +101,6 @@ export class Departure {
     this.#nextAt = now
     this.#untold = shuffle(parts.random, [...parts.members.peers])
     this.#peersAtFirst = this.#untold.length
-    this.#firstGroup = parts.replyTimes.isDistant ? DISTANT_GROUP : this.#areFew ? FEW_PEERS : FIRST_GROUP
     this.#retriesLeft = parts.replyTimes.isLossy ? RETRIES_UNDER_LOSS : 1
   }
 
@@ -163,9 +159,11 @@ export class Departure {
   #introduce(now: Instant): void {
     const told = this.#peersAtFirst - this.#untold.length
     // Only after the first group: a leave that more peers know already would spread poorly by gossip.
-    const areManyLeaving = told === this.#firstGroup && this.#peersAtFirst - this.#parts.members.peers.length >= FIRST_GROUP / 2
-    if (areManyLeaving) return this.#switchToGossip(now)
-    const group = this.#untold.splice(told === 0 ? -this.#firstGroup : -LARGEST_GROUP)
+    const areManyLeaving = told === FIRST_GROUP && this.#peersAtFirst - this.#parts.members.peers.length >= FIRST_GROUP / 2
+    // Between distant peers, other leaves would show too late, and a retry takes longer than gossip.
+    const areManyDistant = told === 0 && !this.#areFew && this.#parts.replyTimes.isDistant
+    if (areManyLeaving || areManyDistant) return this.#switchToGossip(told, now)
+    const group = this.#untold.splice(told === 0 && !this.#areFew ? -FIRST_GROUP : -LARGEST_GROUP)
     // Where CPU is short, more packets would only delay the pings.
     const isGossiped = this.#areFew || (told === 0 && this.#parts.budget.graceMs === 0)
     for (const peer of group) if (peer.verdict !== 'gone') this.#tell(peer, now, isGossiped)
@@ -174,10 +172,10 @@ export class Departure {
   }
 
   /** One packet of gossip carries many leaves, where each would take a ping to every peer. */
-  #switchToGossip(now: Instant): void {
+  #switchToGossip(told: number, now: Instant): void {
     this.#phase = 'gossiping'
     this.#untold.length = 0
-    this.#sendsLeft = updateSends(this.#peersAtFirst + 1) - this.#firstGroup
+    this.#sendsLeft = updateSends(this.#peersAtFirst + 1) - told
     this.#parts.queue.gossipAll(now)
     this.#gossip(now)
   }
