@@ -136,6 +136,7 @@ export class Joining {
       ...this.#parts,
       defaults: () => this.#seeds.defaults(endpoint.transport.bound),
       hasReplied: (address) => engine.hasSeedReplied(address),
+      isGuess: (address) => this.#seeds.isGuess(address) && !this.#isSupplied(address),
       isSelf: (address) => engine.seedOutcome(address) === 'this member itself',
       onBegin: () => this.#contactSeeds(),
     })
@@ -189,10 +190,12 @@ export class Joining {
   /** Records why an address is silent, in case it is a seed and the join fails. */
   note(address: Address, finding: string): void {
     if (this.#wait === undefined || this.#endpoint === undefined) return
-    const isSeed =
-      this.#seeds.has(address) ||
-      this.#sources.some((source) => source.addresses().some((other) => sameAddress(other, address)))
-    if (isSeed) this.#wait.silentSeeds.note(address, finding)
+    if (this.#seeds.has(address) || this.#isSupplied(address)) this.#wait.silentSeeds.note(address, finding)
+  }
+
+  /** Whether discovery or the saved peers have that address. */
+  #isSupplied(address: Address): boolean {
+    return this.#sources.some((source) => source.addresses().some((other) => sameAddress(other, address)))
   }
 
   #startSources(endpoint: Endpoint): void {
@@ -303,7 +306,8 @@ export class Joining {
     } = endpoint
     const findOthers = (): readonly Address[] =>
       this.#addresses(endpoint).filter((address) => engine.seedOutcome(address) !== 'this member itself')
-    const isGivenUp = (address: Address): boolean => this.#portFallback?.isGivenUp(address) === true
+    const isGivenUp = (address: Address): boolean =>
+      this.#portFallback?.isGivenUp(address, silentSeeds.refusals(address) > 0) === true
     const isVacant = (address: Address): boolean =>
       isGivenUp(address) || silentSeeds.isVacant(address, engine.seedOutcome(address))
     const others = findOthers()

@@ -133,6 +133,13 @@ export class SeedLookUps {
     )
   }
 
+  /** Whether only the fallback port makes a seed of that address. */
+  isGuess(address: Address): boolean {
+    if (address.port !== this.fallbackPort) return false
+    const isGiven = this.#lookUps.some(({ addresses }) => addresses?.some((each) => sameAddress(each, address)))
+    return !isGiven && this.has(address)
+  }
+
   lookUpAll(): void {
     if (this.#source === undefined) return this.#lookUpEach()
     if (this.#askedForRounds !== undefined && ++this.#askedForRounds < SOURCE_PATIENCE) return

@@ -18,6 +18,8 @@ interface FallbackParts {
   /** The addresses of those seeds, at the default port. */
   readonly defaults: () => readonly Address[]
   readonly hasReplied: (address: Address) => boolean
+  /** Whether nothing but this fallback makes a seed of that address. */
+  readonly isGuess: (address: Address) => boolean
   readonly isSelf: (address: Address) => boolean
   readonly onBegin: () => void
 }
@@ -54,10 +56,9 @@ export class PortFallback {
   }
 
   /** Whether `start()` no longer waits for that address. The own port is only a guess, and another service may ignore it there. */
-  isGivenUp(address: Address): boolean {
-    const { defaults, hasReplied } = this.#parts
-    if (!this.#isOverdue || address.port !== this.#port || hasReplied(address)) return false
-    return defaults().some(({ host }) => host === address.host)
+  isGivenUp(address: Address, hasRefused: boolean): boolean {
+    const { isGuess, hasReplied } = this.#parts
+    return (this.#isOverdue || hasRefused) && isGuess(address) && !hasReplied(address)
   }
 
   #afterSilence(action: () => void): void {
@@ -75,11 +76,11 @@ export class PortFallback {
   }
 
   #isNeeded(): boolean {
-    const { defaults, hasReplied, isSelf, warnings } = this.#parts
+    const { defaults, hasReplied, isGuess, isSelf, warnings } = this.#parts
     const port = this.#port
     if (port === undefined) return false
     const atOwnPort = this.#hasBegun ? defaults().map(({ host }) => ({ host, port })) : []
-    this.#found ??= atOwnPort.find((address) => hasReplied(address) && !isSelf(address))
+    this.#found ??= atOwnPort.find((address) => hasReplied(address) && !isSelf(address) && isGuess(address))
     const [found, atDefault] = [this.#found, defaults().find(hasReplied)]
     if (atDefault === undefined) return true
     if (found !== undefined) warnings.warn({ kind: 'seed-ports' }, () => twoPortsWarning(found, atDefault))

@@ -139,6 +139,23 @@ describe.each([{}, { keys: KEY }, { keys: KEY, thread: true }])('With %j,', (sha
       expect(await town.settled(b.start(), 1700)).toEqual({ joined: false, size: 1 })
     })
 
+    it('does not hold up start() if both ports are closed', async () => {
+      const { town, make } = setUp()
+      town.process('a')
+      const b = make('b', { port: 8080, seeds: 'a' })
+      expect(await town.settled(b.start(), 600)).toEqual({ joined: false, size: 1 })
+    })
+
+    it('does not shorten the wait for the same address with its port written out', async () => {
+      const { town, make, start } = setUp()
+      const other = await start('other', { port: 8080, cluster: 'other' }, 'a')
+      const starting = make('b', { port: 8080, seeds: 'a,a:8080' }).start()
+      await town.run(2311)
+      await town.settled(other.close())
+      await start('a', { port: 8080 })
+      expect(await town.settled(starting)).toEqual({ joined: true, size: 2 })
+    })
+
     it('is still awaited at 7390 if the own port leads to the member itself', async () => {
       const { town, warnings, start } = setUp()
       const second = await start('second', { port: 7391, seeds: 'a' }, 'a')
