@@ -185,9 +185,9 @@ const CORE_RULES: readonly StatRule[] = [
   counter('received.failed', 'receive_failures', 'errors that the socket reported'),
   counter('joins', 'joins', 'times a member joined the list here, restarts and returns included'),
   counter('leaves.*', 'leaves', 'times a member left the list here: by a graceful leave (`left`), declared `failed`, or `replaced` by a new instance with its name', 'reason'),
-  counter('protocol.probes', 'probes', 'probes started: periodic ones, those that confirm a suspicion, and all others'),
+  counter('protocol.probes', 'probes', 'probes of listed peers, periodic or not; those of failed members are not counted'),
   counter('protocol.indirectProbes', 'indirect_probes', 'probes that were retried indirectly, through other members'),
-  counter('protocol.failedProbes', 'failed_probes', 'probes that got no reply in time'),
+  counter('protocol.failedProbes', 'failed_probes', 'probes of listed peers that timed out, or that a closed port ended early'),
   counter('protocol.suspicions', 'suspicions', 'suspicions started here, after a failed probe or an accusation received from a peer'),
   counter('protocol.refutations', 'refutations', 'times this member refuted a suspicion or a report of its failure'),
   counter('protocol.renewals', 'renewals', 'times this member took a new instance ID because a clone was using the same one'),
@@ -219,6 +219,7 @@ const CORE_RULES: readonly StatRule[] = [
   gauge('members.*', 'members',
     'members by this member’s verdict: `alive` (including itself unless it observes) and `suspect`; `failed` and `left` are gone '
     + 'but remembered. Hidden members count too', 'state'),
-  gauge('localHealth', 'local_health', 'how far this member has fallen behind: 0 is healthy; probe interval and timeout are multiplied by this plus one'),
+  gauge('localHealth', 'local_health',
+    'Lifeguard score, 0 (healthy) to 8: rises when this member stalls, refutes a suspicion or gets no reply from any peer, and slows its probes'),
   gauge('incarnation', 'incarnation', 'incarnation of this member; rises when it changes or refutes'),
 ]
