@@ -5,16 +5,18 @@ const first = new Cluster({ name: 'cache-1', host: '127.0.0.1', port: 0 })
 const others = ['cache-2', 'cache-3'].map((name) => new Cluster({ name, host: '127.0.0.1', port: 0, seeds: () => [first.self.address] }))
 const members = [first, ...others].map((cluster) => {
   const kept = new Map()
-  // In each service: the owner of a key looks its value up once, and all others ask the owner.
+  // In each service: every read goes to the key's owner, which may be this member. The owner looks the value up once.
   const read = async (key = '') => {
     const [owner = cluster.self] = ownersOf(cluster.members(), key)
-    if (owner.name !== cluster.self.name) return cluster.ask(owner.name, key).catch(() => lookUp(key, cluster.self.name))
-    if (!kept.has(key)) kept.set(key, await lookUp(key, owner.name))
+    return cluster.ask(owner.name, key, { local: true }).catch(() => lookUp(key, cluster.self.name))
+  }
+  const readOwn = async (key = '') => {
+    if (!kept.has(key)) kept.set(key, await lookUp(key, cluster.self.name))
     return kept.get(key)
   }
   cluster.on('message', ({ how, data, reply }) => {
     // A rejection in a handler would end the process. Without a reply, the caller looks the key up itself.
-    if (how === 'ask' && typeof data === 'string') read(data).then(reply).catch(console.error)
+    if (how === 'ask' && typeof data === 'string') readOwn(data).then(reply).catch(console.error)
   })
   return { cluster, read }
 })

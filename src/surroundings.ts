@@ -182,6 +182,8 @@ export interface Surroundings {
   handedOver(): void
   /** Absent where no service shares the process. */
   readonly context?: StartContext | undefined
+  /** Calls back like a timer, as soon as the event loop has polled for I/O. Absent where an iteration takes no time. */
+  readonly immediate?: ((callback: () => void) => Timer) | undefined
   /** Calls back once the microtask queue is empty, within this loop iteration. Absent where microtasks take no time. */
   readonly afterMicrotasks?: ((callback: () => void) => void) | undefined
   /**

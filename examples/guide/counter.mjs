@@ -10,15 +10,14 @@ cluster.on('warning', (warning) => console.warn(warning.message))
 
 // Sharding: each key is counted by its owner.
 const counts = new Map()
-function countHere(key) {
+cluster.on('message', ({ data: key, reply }) => {
   counts.set(key, (counts.get(key) ?? 0) + 1)
-  return `${NAME} counted ${counts.get(key)}`
-}
+  reply(`${NAME} counted ${counts.get(key)}`)
+})
 export async function count(key) {
   const [owner = cluster.self] = ownersOf(cluster.members(), key)
-  return owner.name === cluster.self.name ? countHere(key) : cluster.ask(owner.name, key)
+  return cluster.ask(owner.name, key, { local: true })
 }
-cluster.on('message', ({ data, reply }) => reply(countHere(data)))
 
 // The singleton job: only the holder of the lease runs it.
 export const lease = cluster.lease('report', { voters: ['m0', 'm1', 'm2'] })

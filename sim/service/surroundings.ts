@@ -63,6 +63,7 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     atExit: (last) => process.atExit(() => call(last)),
     onSignal: (signals) => process.onSignal(signals),
     handedOver: () => process.handedOver(),
+    immediate: undefined,
     afterMicrotasks: undefined,
     onActivity: process.onActivity,
     uncaught: (error) => service.uncaught(error),

@@ -57,6 +57,12 @@ export class Inbox {
     this.#context.post({ type: 'pause', name })
   }
 
+  /** Makes what is pushed from now on wait for the next slice. */
+  endSlice(): void {
+    this.#leftMs = Math.min(0, this.#leftMs)
+    this.#charge(0)
+  }
+
   /** Whether deliveries from that peer are waiting. */
   hasBacklog(name: string): boolean {
     return this.#backlogs.has(name)

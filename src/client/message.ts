@@ -6,7 +6,7 @@ export type MessageHow = 'send' | 'broadcast' | 'ask'
 
 /** What another member's service has said. Frozen. `M` is the type of its metadata, `D` that of all that services say. */
 export interface Message<M = unknown, D = unknown> {
-  /** The sender, as this member sees it now. It may have left; a broadcast's sender may never have been listed here. */
+  /** The sender, as this member sees it now; `self` for a `local` request. It may have left; a broadcast's sender may never have been listed here. */
   readonly from: Member<M>
   readonly data: D
   /** `send`: to this member alone. `broadcast`: to all. `ask`: a question to this member or to all, for {@link Message.reply}. */

@@ -419,7 +419,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /**
    * Sends a request to one peer and resolves with the reply. Both take what {@link Cluster.send} takes. The peer's
-   * `message` handler runs at most once; after a rejection it may or may not have run.
+   * `message` handler runs at most once; after a rejection it may or may not have run. With `local: true`, the name
+   * may also be this member's own.
    *
    * Rejects with `ROLLCALL_TIMEOUT`, `ROLLCALL_NO_MEMBER` if the peer is not listed or leaves before replying,
    * `ROLLCALL_MESSAGE` for an invalid request or reply, the signal's reason, or `ROLLCALL_STATE` unless this member is

@@ -376,13 +376,13 @@ const METHODS: Readonly<Record<Method, Fields>> = {
   events: { signal },
   settled: { signal, quietMs: milliseconds, atMostMs: milliseconds, holdMs: milliseconds },
   leave: { signal, timeoutMs: milliseconds },
-  ask: { signal, timeoutMs: milliseconds },
+  ask: { signal, timeoutMs: milliseconds, local: optional(flag) },
   askAll: { signal, timeoutMs: milliseconds, to: optional(callable) },
 }
 
 const normalizeArguments = optionsOf({
   joinTimeoutMs: durationMs, timeoutMs: durationMs, required: trueOrFalse, waitForPredecessorMs: durationMs,
-  quietMs: durationMs, atMostMs: durationMs, holdMs: durationMs,
+  quietMs: durationMs, atMostMs: durationMs, holdMs: durationMs, local: trueOrFalse,
 })
 
 /** The options of a method in their canonical form. Throws `ROLLCALL_OPTIONS` with every problem in them. */

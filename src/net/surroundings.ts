@@ -53,6 +53,10 @@ export function realSurroundings(): Surroundings & Threads {
     handedOver() {
       // Here promises settle and time passes without help.
     },
+    immediate(callback) {
+      const immediate = setImmediate(() => context.run(callback))
+      return { cancel: () => clearImmediate(immediate) }
+    },
     afterMicrotasks(callback) {
       // A tick that a microtask has queued waits for all other microtasks.
       void Promise.resolve().then(() => process.nextTick(callback))

@@ -83,6 +83,7 @@ export function contextContract(driver: ContractDriver): void {
       }
       await cause(['message'], () => b.send('a', 1))
       await cause(['message'], () => b.broadcast(1))
+      await cause(['message'], () => void a.ask('a', 1, { local: true }).catch(() => {}))
       await cause(['warning'], () => Reflect.apply(a.send, a, ['b', 1, 'surplus']))
       expectInStart('message', 'warning', 'topic', 'queued topic', 'presence')
     })

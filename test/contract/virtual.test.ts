@@ -10,6 +10,7 @@ import { contextContract } from './context.ts'
 import { contract } from './contract.ts'
 import { furtherContract } from './edge-cases.ts'
 import { leaseContract } from './lease.ts'
+import { localRequestsContract } from './local-requests.ts'
 import { messagesContract } from './messages.ts'
 import { presenceContract } from './presence.ts'
 import { topicsContract } from './topics.ts'
@@ -93,6 +94,7 @@ for (const seed of sample([5, 1, 2, 3, 4])) {
   contract(driver)
   furtherContract(driver)
   messagesContract(driver)
+  localRequestsContract(driver)
   topicsContract(driver)
   presenceContract(driver)
   leaseContract(driver)

@@ -5,6 +5,7 @@ import { contract } from '../contract/contract.ts'
 import { contextContract } from '../contract/context.ts'
 import { furtherContract } from '../contract/edge-cases.ts'
 import { leaseContract } from '../contract/lease.ts'
+import { localRequestsContract } from '../contract/local-requests.ts'
 import { messagesContract } from '../contract/messages.ts'
 import { presenceContract } from '../contract/presence.ts'
 import { topicsContract } from '../contract/topics.ts'
@@ -74,6 +75,7 @@ export function udpContract({ thread }: { readonly thread: boolean }): void {
   contract(driver)
   furtherContract(driver)
   messagesContract(driver)
+  localRequestsContract(driver)
   topicsContract(driver)
   presenceContract(driver)
   leaseContract(driver)

@@ -121,7 +121,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   events: () => partsOf('ClusterEvents').map(({ name, parameters }) => [name, ...(parameters.match(/\w+/g) ?? [])]),
   calls: () => calls('Cluster'),
   'call-options': () => {
-    const types = { start: 'StartOptions', waitFor: 'WaitOptions', ask: 'AskOptions', askAll: 'AskOptions', leave: 'LeaveOptions' }
+    const types = { start: 'StartOptions', waitFor: 'WaitOptions', ask: 'AskOptions', askAll: 'AskAllOptions', leave: 'LeaveOptions' }
     return Object.entries(types).flatMap(([call, type]) => options(type).map((row) => [call, ...row]))
   },
   'settled-options': () => options('SettledOptions'),

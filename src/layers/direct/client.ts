@@ -3,6 +3,7 @@ import { atOnce, printed } from '../../checks.ts'
 import type { Client, ClientContext } from '../../client/client.ts'
 import { Early } from '../../client/early.ts'
 import { WANTS_NOTICES } from './frames.ts'
+import { LocalRequests } from './local-requests.ts'
 import { Losses } from './losses.ts'
 import type { Member } from '../../client/member.ts'
 import { Pending } from '../../client/pending.ts'
@@ -12,9 +13,10 @@ import { isGracefulLeave, type LeaveReason, type PeerEvent } from '../../protoco
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import { type Instant, saysBusy } from '../../protocol/types.ts'
+import { inStartContext } from '../../surroundings.ts'
 import type { Decoded } from '../payload/format.ts'
 import { decodeDirectPayload, decodePlainPayload } from '../payload/message.ts'
-import type { DirectCommand, DirectEvent, Outbound, Payload } from './commands.ts'
+import type { DirectCommand, DirectEvent, Outbound, Payload, Sender } from './commands.ts'
 import { SENT_PER_SECOND } from './legacy/datagram-queue.ts'
 import { MESSAGE_LIMIT } from '../payload/datagram.ts'
 import { encodedDirect, NO_REPLY, notPlainError, oversizeError, readsOnlyPlainData } from './payload.ts'
@@ -33,6 +35,8 @@ export interface AskOptions {
   readonly timeoutMs?: number | undefined
   /** When aborted, the wait ends with the signal's reason. */
   readonly signal?: AbortSignal | undefined
+  /** Whether the name may be this member's own. Its `message` handler then gets the request as a peer's would. Default: false. */
+  readonly local?: boolean | undefined
 }
 
 /** Tens of round trips of a local network, and some resends. */
@@ -45,9 +49,15 @@ const DATAGRAM_BACKLOG_LIMIT = 4096
 const DEPARTED_LIMIT = 256
 
 /** `members()` and `ownersOf` include this member, so this is an easy mistake. */
-const OWN_NAME = "that is this member's own name; compare the name with cluster.self.name, and handle that case locally"
+const OWN_NAME =
+  "that is this member's own name; pass { local: true } to reach its own handler, or compare the name with cluster.self.name"
 
-type MessageEvent = Extract<DirectEvent, { type: 'message' }>
+const NO_LOCAL_REPLY = 'that is this member, whose service is slow or does not call reply() when it gets this "message"'
+const NO_PEER_REPLY =
+  'it may have crashed, it may be slow, or its service does not call reply() when it gets this "message"'
+
+/** `isLocal` marks this member's request to itself, whose `number` is the id of the call. */
+type MessageEvent = Extract<DirectEvent, { type: 'message' }> & { readonly isLocal?: boolean }
 type AnswerEvent = Extract<DirectEvent, { type: 'reply' }>
 
 /** A question to one member. */
@@ -67,6 +77,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   readonly #asked = new Map<number, Asked<D>>()
   #nextId = 0
   readonly #queue: SendQueue
+  readonly #localRequests: LocalRequests
   readonly #queuedRequests: QueuedRequests
   /** Key: the name of a 0.2 peer. Bound: the members. */
   readonly #sendTokens = new Map<string, TokenBucket>()
@@ -88,6 +99,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       this.losses.stats[message.type === 'reply' ? 'repliesSent' : 'sent']++
       parts.post(message)
     })
+    this.#localRequests = new LocalRequests(parts)
     this.#queuedRequests = new QueuedRequests(parts.surroundings, (name, number) =>
       parts.post({ type: 'queued', name, number }),
     )
@@ -126,13 +138,14 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   async request(
     name: string,
     payload: Payload,
-    { timeoutMs: deadlineMs, signal }: AskOptions,
+    { timeoutMs: deadlineMs, signal, local = false }: AskOptions,
     onRejected?: (error: unknown) => void,
   ): Promise<D> {
     const { surroundings, unref, view, post } = this.#parts
     this.#checkSize(name, payload.data)
     const answer = new Pending<D>(surroundings, { signal, unref, onRejected })
-    if (view.peer(name) === undefined)
+    const isLocal = local && name === view.self.name
+    if (!isLocal && view.peer(name) === undefined)
       answer.reject(
         noMember(name, name === view.self.name ? OWN_NAME : 'there is no other member of that name on the list'),
       )
@@ -141,20 +154,52 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const timeoutMs = deadlineMs ?? ASK_TIMEOUT_MS
     const request: Outbound = { type: 'ask', id, name, timeoutMs: deadlineMs, ...payload }
     const timeout = this.timeouts.start(timeoutMs, () =>
-      answer.reject(asked.hasLeft ? goneWithoutReply(name, 'left') : timedOut(name, timeoutMs, this.#stalls.get(name))),
+      answer.reject(
+        asked.hasLeft
+          ? goneWithoutReply(name, 'left')
+          : timedOut(name, timeoutMs, isLocal ? NO_LOCAL_REPLY : peerAdvice(this.#stalls.get(name))),
+      ),
     )
     const asked: Asked<D> = { name, answer, timeout, hasLeft: false }
     this.#asked.set(id, asked)
     answer.onSettled = () => {
       this.#asked.delete(id)
       timeout.cancel()
-      if (!this.#queue.withdraw(request)) post({ type: 'cancel', id })
+      if (isLocal) this.#localRequests.take(id)
+      else if (!this.#queue.withdraw(request)) post({ type: 'cancel', id })
     }
-    this.#queue.add(request)
+    if (isLocal) this.#localRequests.add(id, payload.data)
+    else this.#queue.add(request)
     return answer.promise
   }
 
-  onEvent(event: DirectEvent): void {
+  /** A leave waits for the inbox's backlog, so local requests are handled first, as those to a peer are delivered first. */
+  beforeLeave(): void {
+    const { ids } = this.#localRequests
+    if (ids.length > 0) this.#parts.inbox.endSlice()
+    for (const id of ids) this.#onLocalRequest(id)
+  }
+
+  get #self(): Sender {
+    const { name, instance } = this.#parts.view.self
+    return { name, instance: instance as Sender['instance'] }
+  }
+
+  #onLocalRequest(number: number): void {
+    const data = this.#localRequests.take(number)
+    if (data === undefined) return
+    const from = this.#self
+    this.losses.stats.sent++
+    this.onEvent({ type: 'message', from, how: 'ask', number, toAll: false, streamed: true, isLocal: true, data })
+  }
+
+  #onLocalReply(id: number, { data }: Payload): void {
+    this.losses.stats.repliesSent++
+    if (this.#asked.has(id))
+      inStartContext(this.#parts.surroundings, () => this.onEvent({ type: 'reply', id, from: this.#self, data }))
+  }
+
+  onEvent(event: DirectEvent | MessageEvent): void {
     switch (event.type) {
       case 'message':
         this.losses.stats.received++
@@ -162,6 +207,8 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       case 'reply':
         this.losses.stats.repliesReceived++
         return this.#onReply(event)
+      case 'local':
+        return this.#onLocalRequest(event.id)
       case 'progress':
         for (const id of event.ids) this.#asked.get(id)?.timeout.restart(NOTICE_INTERVAL_MS)
         return
@@ -264,6 +311,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const reply = (data: D): void => {
       if (!mayReply) return
       mayReply = false
+      if (event.isLocal) return this.#onLocalReply(number, this.#answerOf(data, from))
       const { name } = from
       const message: Outbound = {
         type: 'reply',
@@ -380,11 +428,11 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
   }
 }
 
-function timedOut(name: string, timeoutMs: number, stall: StallCause | undefined): RollcallError {
-  const causes =
-    stall === undefined
-      ? 'it may have crashed, it may be slow, or its service does not call reply() when it gets this "message"'
-      : TIMEOUT_ADVICE[stall]
+function peerAdvice(stall: StallCause | undefined): string {
+  return stall === undefined ? NO_PEER_REPLY : TIMEOUT_ADVICE[stall]
+}
+
+function timedOut(name: string, timeoutMs: number, causes: string): RollcallError {
   const problem = `${JSON.stringify(name)} has not replied within ${timeoutMs} ms`
   return new RollcallError('ROLLCALL_TIMEOUT', `${problem}: ${causes}`)
 }

@@ -25,6 +25,8 @@ export type DirectCommand =
   | { readonly type: 'cancel'; readonly id: number }
   /** That request still waits for the handlers, behind its caller's earlier messages. */
   | { readonly type: 'queued'; readonly name: string; readonly number: number }
+  /** This member's request to itself is due. Comes back as an event. */
+  | { readonly type: 'local'; readonly id: number }
   /** Comes back as an event, behind the replies that were read before it. */
   | { readonly type: 'drained' }
 
@@ -40,6 +42,7 @@ export type DirectEvent =
       readonly data: Uint8Array
     }
   | { readonly type: 'reply'; readonly id: number; readonly from: Sender; readonly data: Uint8Array }
+  | { readonly type: 'local'; readonly id: number }
   /** The peer is working through messages that precede these requests, which have the default timeout. */
   | { readonly type: 'progress'; readonly ids: readonly number[] }
   /** Messages follow from a member that has had no `join`. */

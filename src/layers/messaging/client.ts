@@ -59,7 +59,8 @@ export class MessagingClient<M, D> implements Client<M, MessagingEvent> {
     this.broadcasts.onPeer(change, shown)
   }
 
-  beforeEnd(): void {
+  beforeEnd(call: 'leave' | 'close'): void {
+    if (call === 'leave') this.direct.beforeLeave()
     this.broadcasts.beforeEnd()
   }
 

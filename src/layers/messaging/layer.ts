@@ -87,6 +87,8 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
         return this.#streamed.cancel(command.id)
       case 'queued':
         return this.#streamed.notifyQueued(command.name, command.number)
+      case 'local':
+        return this.#context.emit(command)
       case 'drained':
         return this.#context.emit({ ...command, stalls: this.#context.layer(STREAMS).stalls })
       default:
