@@ -6,7 +6,7 @@ import { problemList } from '../../src/checks.ts'
  * - `SIMULATION_OPTIONS`: an option or an argument is not valid.
  * - `SIMULATION_HOST`: a command names a host that does not exist, adds one that does, or exceeds the hosts or addresses there
  *   are.
- * - `SIMULATION_STATE`: two runs at once, a command after the end, or a service that is not there (yet).
+ * - `SIMULATION_STATE`: `run` or `runUntil` during another of the two, a command after the end, or a service that is not there (yet).
  * - `SIMULATION_NOT_REACHED`: the condition of `runUntil` did not hold in time.
  * - `SIMULATION_IDLE`: the same, and nothing is scheduled that could still make it hold.
  * - `SIMULATION_ALWAYS`: an invariant given to `always` did not hold; the error's `checker` is its name.

@@ -3,6 +3,8 @@
  * condition that the caller waits for. Both are also tested before the first event, because commands may have been given since
  * the last run, and when the time is over.
  *
+ * Callers that wait at the same time share one run, each with its own condition and time limit. It lasts until the last has ended.
+ *
  * The first failure ends the run, and every later run fails with the same error: what happens after a failure is no longer what
  * the seed stands for.
  */
@@ -23,6 +25,23 @@ const MOST_EVENTS_AT_ONE_TIME = 1_000_000
 /** So many of the last of them tell whose they are. */
 const LOOKED_AT = 1000
 
+/** Ending a wait costs about as much real time as this many events. */
+const EVENTS_PER_WAIT = 10
+
+/** The methods of a simulation that let time pass. */
+export type Method = 'run' | 'runUntil' | 'call' | 'settle'
+
+/** Two of the others at once nearly always mean a missing `await`. */
+const MAY_OVERLAP: ReadonlySet<Method> = new Set(['call', 'settle'])
+
+interface Wait {
+  readonly method: Method
+  readonly untilMs: number
+  readonly done: (() => boolean) | undefined
+  readonly resolve: (isDone: boolean) => void
+  readonly reject: (error: unknown) => void
+}
+
 interface Invariant {
   readonly name: string
   readonly test: () => unknown
@@ -36,6 +55,14 @@ export class Loop {
   /** Bound: as many as the user stated. */
   readonly #invariants: Invariant[] = []
   #failure: SimulationError | undefined
+  /** In the order of their calls. Bound: the user's own calls. */
+  readonly #waits = new Set<Wait>()
+  /** Its condition may hold already, so it is tested before the next event. */
+  #hasNewWait = false
+  #lastEndMs = -1
+  #endsAtOneTime = 0
+  /** Describes the invariant or condition that is being called. */
+  #testing: string | undefined
   #running = false
   #events = 0
   #atOneTime = 0
@@ -64,42 +91,52 @@ export class Loop {
   }
 
   /** Resolves with true as soon as `done` holds, or with false at `untilMs`. Rejects with the failure of the run. */
-  async advance(untilMs: number, done?: () => boolean): Promise<boolean> {
-    if (this.#running) throw this.#journal.error('SIMULATION_STATE', 'a run is still under way: await it before the next')
+  async advance(untilMs: number, done?: () => boolean, method: Method = 'run'): Promise<boolean> {
+    const mistake = this.#overlap(method)
+    if (mistake !== undefined) throw this.#journal.error('SIMULATION_STATE', mistake)
+    const isDone = await new Promise<boolean>((resolve, reject) => {
+      this.#waits.add({ method, untilMs, done, resolve, reject })
+      this.#hasNewWait = true
+      this.#settling.touch()
+      if (!this.#running) this.#drive()
+    })
+    if (this.#failure === undefined) return isDone
+    // Events run in callbacks, whose stacks do not lead to the test that awaits the run.
+    Error.captureStackTrace(this.#failure)
+    throw this.#failure
+  }
+
+  /** Why that method cannot be called now, if it cannot. */
+  #overlap(method: Method): string | undefined {
+    if (this.#testing !== undefined) {
+      return `sim.${method}() was called in ${this.#testing}, which runs between events and cannot wait: read sim.service(name) instead`
+    }
+    const other = MAY_OVERLAP.has(method) ? undefined : [...this.#waits].find((wait) => !MAY_OVERLAP.has(wait.method))
+    return other && `a run is still under way: await sim.${other.method}() before sim.${method}(). Only sim.call() and sim.settle() can share a run`
+  }
+
+  /** Resumes the steps from callbacks instead of awaits, so that an event's ticks run before its promises, as in Node. */
+  #drive(): void {
     this.#running = true
     const unwatch = this.#settling.watch()
-    try {
-      const isDone = await this.#drive(this.#steps(untilMs, done))
-      if (this.#failure === undefined) return isDone
-      // Events run in callbacks, whose stacks do not lead to the test that awaits the run.
-      Error.captureStackTrace(this.#failure)
-      throw this.#failure
-    } finally {
+    const steps = this.#steps()
+    const resume = (): void => {
+      try {
+        if (steps.next().done !== true) return this.#settling.settleIfNeeded(resume)
+        for (const { resolve } of this.#waits) resolve(false)
+      } catch (error) {
+        for (const { reject } of this.#waits) reject(error)
+      }
+      this.#waits.clear()
       unwatch()
       this.#running = false
     }
+    this.#settling.settleIfNeeded(resume)
   }
 
-  /** Resumes `steps` from callbacks instead of awaits, so that an event's ticks run before its promises, as in Node. */
-  #drive(steps: Generator<void, boolean>): Promise<boolean> {
-    return new Promise((resolve, reject) => {
-      const resume = (): void => {
-        try {
-          const step = steps.next()
-          if (step.done === true) resolve(step.value)
-          else this.#settling.settleIfNeeded(resume)
-        } catch (error) {
-          reject(error)
-        }
-      }
-      this.#settling.touch()
-      this.#settling.settleIfNeeded(resume)
-    })
-  }
-
-  /** Runs events, and yields wherever promises must settle. Returns whether `done` holds. */
-  *#steps(untilMs: number, done: (() => boolean) | undefined): Generator<void, boolean> {
-    for (;;) {
+  /** Runs events until no wait is left or the run fails, and yields wherever promises must settle. */
+  *#steps(): Generator<void, void> {
+    while (this.#waits.size > 0) {
       if (this.#settling.mayNeedTurn) yield
       // A continuation is part of the same event: it is not counted, and the run does not stop before it.
       if (this.#scheduler.continues) {
@@ -107,15 +144,49 @@ export class Loop {
         continue
       }
       this.#checkInvariants()
-      if (this.#failure !== undefined) return false
-      if (done !== undefined && this.#isDone(done)) return true
+      if (this.#failure !== undefined) return
+      this.#hasNewWait = false
+      if (this.#endWaits(true, this.#isDone)) continue
       // What these tests set off also settles before the next event.
       if (this.#settling.mayNeedTurn) yield
-      if (this.#failure !== undefined) return false
-      if (this.#scheduler.nextMs <= untilMs) this.#runEvent()
-      else if (this.#scheduler.nowMs < untilMs) this.#scheduler.advanceTo(untilMs)
-      else return false
+      if (this.#failure !== undefined) return
+      if (!this.#hasNewWait) this.#proceed()
     }
+  }
+
+  /** Runs the next event, unless a time limit comes first. */
+  #proceed(): void {
+    let limitMs = Infinity
+    for (const { untilMs } of this.#waits) limitMs = Math.min(limitMs, untilMs)
+    if (this.#scheduler.nextMs <= limitMs) this.#runEvent()
+    else if (this.#scheduler.nowMs < limitMs) this.#scheduler.advanceTo(limitMs)
+    else this.#endWaits(false, ({ untilMs }) => untilMs === limitMs)
+  }
+
+  /** Returns whether any has ended. Their callers go on before the next event, so what they do next happens at this virtual time. */
+  #endWaits(result: boolean, isOver: (wait: Wait) => boolean): boolean {
+    const before = this.#waits.size
+    for (const wait of this.#waits) {
+      if (!isOver(wait)) continue
+      this.#waits.delete(wait)
+      wait.resolve(result)
+    }
+    if (this.#waits.size === before) return false
+    this.#settling.touch()
+    this.#checkStarvation()
+    return true
+  }
+
+  /** A loop of calls that take no virtual time would keep the other waits from ever ending. */
+  #checkStarvation(): void {
+    const { nowMs } = this.#scheduler
+    const isStarving = this.#waits.size > 0 && nowMs === this.#lastEndMs
+    this.#lastEndMs = nowMs
+    this.#endsAtOneTime = isStarving ? this.#endsAtOneTime + 1 : 0
+    if (this.#endsAtOneTime <= this.#mostAtOneTime / EVENTS_PER_WAIT) return
+    const [oldest] = this.#waits
+    const problem = `${this.#endsAtOneTime} calls in a row took no time while sim.${oldest?.method}() was waiting`
+    this.fail('SIMULATION_STUCK', `virtual time is not advancing: ${problem}. In a loop that polls, also await sim.run(ms)`)
   }
 
   #runTask(): void {
@@ -158,7 +229,8 @@ export class Loop {
     }
   }
 
-  #isDone(done: () => boolean): boolean {
+  readonly #isDone = ({ done }: Wait): boolean => {
+    if (done === undefined) return false
     try {
       return this.#answer(done, 'the condition of runUntil') && this.#failure === undefined
     } catch (cause) {
@@ -170,7 +242,13 @@ export class Loop {
   /** Fails the run if the test returns anything but a boolean: a promise would pass for true. */
   #answer(test: () => unknown, what: string): boolean {
     this.#settling.userCodeCalled()
-    const answer = test()
+    let answer: unknown
+    this.#testing = what
+    try {
+      answer = test()
+    } finally {
+      this.#testing = undefined
+    }
     if (typeof answer === 'boolean') return answer
     // The failure below says that it is a promise; its rejection is not reported as well.
     if (types.isPromise(answer)) answer.catch(() => undefined)

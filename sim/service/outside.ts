@@ -100,6 +100,11 @@ export function runHandler<Answer>(then: () => Answer): Answer {
   return owners.run(HANDLER, then)
 }
 
+/** Runs code of the simulator as the test's own, even if the test calls it from within `sim.call()`. */
+export function runAsTest<Answer>(then: () => Answer): Answer {
+  return presentOwner() === undefined ? then() : owners.run(undefined, then)
+}
+
 /** Whether this code belongs to a handler of the test: then a run is under way, and lets time pass. */
 export function isInHandler(): boolean {
   return owners.getStore() === HANDLER

@@ -25,7 +25,7 @@ import { SimulationError, type SimulationErrorCode, type SimulationErrorOptions 
 import { Faults } from '../kernel/faults.ts'
 import { ConnectionWatch } from './connection-watch.ts'
 import { Journal } from '../kernel/journal.ts'
-import { Appointment, Loop } from '../kernel/loop.ts'
+import { Appointment, Loop, type Method } from '../kernel/loop.ts'
 import { Streams } from '../kernel/random.ts'
 import { Scheduler } from '../kernel/scheduler.ts'
 import { Settling } from '../kernel/settle.ts'
@@ -47,7 +47,7 @@ import { History } from '../report/history.ts'
 import { writeReport } from '../report/html.ts'
 import { runChart } from '../report/chart.ts'
 import type { JsonData, Step } from '../scenario/scenario.ts'
-import { isInHandler } from '../service/outside.ts'
+import { isInHandler, runAsTest } from '../service/outside.ts'
 import type { ProcessStatus } from '../service/program.ts'
 import type { HostMember } from './host-member.ts'
 import { Services } from '../service/services.ts'
@@ -213,7 +213,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * Runs code on a host as its service's own, such as `(service) => service.put('k', 1)`, and lets time pass until what it returns has
    * settled; settles as that does. In a process that stands still the code runs when that goes on. In a handler of the simulation time
    * passes anyway. Rejects with `SIMULATION_STATE` if the process ends before, and with `SIMULATION_NOT_REACHED` after `withinMs`.
-   * Default: a minute.
+   * Default: a minute. Concurrent calls share one run, as with {@link Simulation.settle}.
    */
   call<Value>(name: string, then: (service: S) => Value | Promise<Value>, options: { readonly withinMs?: number | undefined } = {}): Promise<Value> {
     return this.callWith(name, undefined, then, options)
@@ -227,7 +227,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     checkArguments('call', { then, options })
     this.#change()
     const performed = this.#observations.called(host.machine, payload, () => this.#services.perform(host.name, then))
-    return isInHandler() ? performed : this.settle(performed, options)
+    return isInHandler() ? performed : this.#settle('call', performed, options)
   }
 
   /** All services that {@link Simulation.service} would return now, by name of their host: for invariants over all of them. */
@@ -238,7 +238,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   /** Lets this much virtual time pass. The first run starts the members, at virtual time 0. */
   async run(forMs: number): Promise<void> {
     checkArguments('run', { forMs })
-    await this.#advance(this.now + forMs)
+    await this.#advance('run', this.now + forMs)
   }
 
   /**
@@ -248,8 +248,11 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   runUntil<Use extends string = 'call'>(test: () => boolean, ...options: TimeLimit<Use>): Promise<void>
   async runUntil(test: () => boolean, options: { readonly withinMs?: number | undefined } = {}): Promise<void> {
     checkArguments('runUntil', { test, options })
-    const { withinMs = DEFAULT_WITHIN_MS } = options
-    if (await this.#advance(this.now + withinMs, test)) return
+    await this.#runUntil('runUntil', test, options)
+  }
+
+  async #runUntil(method: Method, test: () => boolean, { withinMs = DEFAULT_WITHIN_MS }: { readonly withinMs?: number | undefined }): Promise<void> {
+    if (await this.#advance(method, this.now + withinMs, test)) return
     const lines = [`not reached within ${withinMs} ms. As for the members:`, this.why(), ...this.#services.why()]
     throw (this.history.failure = this.#scheduler.size > 0 ? this.#journal.error('SIMULATION_NOT_REACHED', lines.join('\n'))
       : this.#journal.error('SIMULATION_IDLE', ['waits while nothing is scheduled,', ...lines].join(' ')))
@@ -258,13 +261,19 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   /**
    * Runs until a promise has settled, and settles with it. Members and services can resolve a promise only while virtual time passes. Rejects
    * with `SIMULATION_NOT_REACHED` after `withinMs`. Default: a minute.
+   *
+   * It shares the run of any other call that lets time pass, so `Promise.all` and `Promise.race` work. Each keeps its own time limit.
    */
   async settle<Value>(promise: Promise<Value>, options: { readonly withinMs?: number | undefined } = {}): Promise<Value> {
     checkArguments('settle', { promise, options })
+    return this.#settle('settle', promise, options)
+  }
+
+  async #settle<Value>(method: Method, promise: Promise<Value>, options: { readonly withinMs?: number | undefined }): Promise<Value> {
     let settled = false
     const mark = (): void => void (settled = true)
     promise.then(mark, mark)
-    await this.runUntil(() => settled, options)
+    await this.#runUntil(method, () => settled, options)
     return promise
   }
 
@@ -772,12 +781,12 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     })
   }
 
-  async #advance(untilMs: number, done?: () => boolean): Promise<boolean> {
+  async #advance(method: Method, untilMs: number, done?: () => boolean): Promise<boolean> {
     try {
-      return await this.#services.watch(() => {
+      return await this.#services.watch(() => runAsTest(() => {
         this.#begin()
-        return this.#loop.advance(untilMs, done)
-      })
+        return this.#loop.advance(untilMs, done, method)
+      }))
     } catch (error) {
       if (error instanceof SimulationError && !this.#disposed) this.history.failure = error
       throw error

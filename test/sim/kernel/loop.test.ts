@@ -174,6 +174,13 @@ describe('the event loop', () => {
     await expect(loop.advance(10)).rejects.toMatchObject({ code: 'SIMULATION_STUCK', message: expect.stringContaining('101 events at one time') })
   })
 
+  it('fails if waits that take no time keep another from ending', async () => {
+    const { loop } = made(100)
+    const poll = async (): Promise<unknown> => (await loop.advance(10, () => true, 'call')) && poll()
+    const stuck = { code: 'SIMULATION_STUCK', message: expect.stringContaining('11 calls in a row took no time while sim.settle() was waiting') }
+    await expect(Promise.all([loop.advance(10, () => false, 'settle'), poll()])).rejects.toMatchObject(stuck)
+  })
+
   it('refuses a second run while one is under way', async () => {
     const { loop } = made()
     const first = loop.advance(10)
