@@ -38,7 +38,7 @@ export function localRequestsContract(driver: ContractDriver): void {
         const seen = []
         callee.on('message', ({ from, how, data, reply }) => {
           seen.push([from === callee.member('a'), how, data])
-          reply(`first ${data}`)
+          reply(`first ${String(data)}`)
           reply('second')
         })
         const replies = Promise.all([ask(1), ask(2)])

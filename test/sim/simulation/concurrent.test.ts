@@ -1,9 +1,9 @@
 /** Calls that let time pass and overlap. */
-import { beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { checkProperty, Simulation } from '../../../sim/index.ts'
-import { install } from '../../../sim/node/install.ts'
+import { answersNode } from '../node/hosts.ts'
 
-beforeAll(() => install())
+answersNode()
 
 const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms, ms))
 const never = () => new Promise(() => {})
