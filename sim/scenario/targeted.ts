@@ -2,7 +2,7 @@
  * Generates the scenarios of property tests. A swarm has thousands of runs, so `drawScenario` can leave each fault to chance. A test has
  * a few dozen, so here most scenarios contain every requested fault, and an outage that lasts until the failure detector reacts. Long
  * scenarios have one such outage of each kind (`outages.ts`); short ones have faults at any distance from each other (`chain.ts`).
- * A harsh search mixes in two more shapes (`harsh/`).
+ * A harsh search mixes in three more shapes (`harsh/`).
  */
 import { suspicionSpan } from '../../src/protocol/settings/formulas.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
@@ -25,6 +25,7 @@ import { drawClock, linkFaults } from './environment.ts'
 import { backendFaults, resets } from './harsh/connections.ts'
 import { drawEpisodes } from './harsh/episodes.ts'
 import { drawLongOutage } from './harsh/long-outage.ts'
+import { drawMovingPartition } from './harsh/moving-partition.ts'
 import { type Cast, omitting } from './harsh/steps.ts'
 import { drawAimed, INCIDENTS, namesake, seedThatRuns } from './incidents.ts'
 import { MAX_IN_TURN, OUTAGES, outages, REPEATED, startTime, type TargetedPlan } from './outages.ts'
@@ -42,6 +43,8 @@ export interface Target extends Application, Workload {
   readonly namesakes?: boolean | undefined
   /** A kind of fault to leave out of the scenario, whose other faults stay where they are. */
   readonly without?: FaultKind | undefined
+  /** Whether members may compete for a lease, as in a test of rollcall itself. */
+  readonly testsLease?: boolean | undefined
 }
 
 /** The share of scenarios with a given fault. The rest show bugs that this fault would hide. */
@@ -55,7 +58,7 @@ const WRONG_CLOCKS = 0.3
 /** One seed in this many has a long scenario. */
 const LONG_EVERY = 4
 /** What consecutive seeds give in a harsh search. The first of the usual ones is long, and the others are short. */
-const HARSH_SHAPES = ['usual', 'episodes', 'usual', 'episodes', 'long-outage', 'usual', 'episodes', 'usual'] as const
+const HARSH_SHAPES = ['usual', 'episodes', 'usual', 'episodes', 'long-outage', 'usual', 'episodes', 'moving'] as const
 /** The share of harsh scenarios with resets. */
 const WITH_RESETS = 0.5
 /** The moments for a test that names none. */
@@ -74,8 +77,8 @@ const PREREQUISITES: Readonly<Partial<Record<PropertyFault, PropertyFault>>> = {
 
 export function targetedScenario(seed: number, target: Target): Scenario {
   const full = planFor(seed, target)
-  const { backends = [], calls = [], clients, runsPrograms = false, faults, without } = target
-  const cast = { backends, runsPrograms, payloads: clients === undefined ? calls : [] }
+  const { backends = [], calls = [], clients, runsPrograms = false, testsLease = false, faults, without } = target
+  const cast = { backends, runsPrograms, testsLease, payloads: clients === undefined ? calls : [] }
   const isShort = isShortSeed(seed) && chainable(full).length > 0
   const draft = harshFaults(full, cast, target) ?? (isShort ? shortFaults : longFaults)(full, without)
   const scenario = completed(draft, target)
@@ -125,8 +128,8 @@ interface Draft {
 function harshFaults(full: TargetedPlan, cast: Cast, { faults, without }: Target): Draft | undefined {
   const shape = faults.some(isPropertyFault) ? HARSH_SHAPES.at((full.seed - 1) % HARSH_SHAPES.length) : 'long-outage'
   const outage = shape === 'long-outage' && faults.includes(shape) ? drawLongOutage(full, cast) : undefined
-  const hasEpisodes = shape === 'episodes' && includesSet(faults, HARSH_FAULTS)
-  const steps = outage?.steps ?? (hasEpisodes ? drawEpisodes(full, cast) : [])
+  const draw = shape === 'episodes' ? drawEpisodes : shape === 'moving' ? drawMovingPartition : undefined
+  const steps = outage?.steps ?? (includesSet(faults, HARSH_FAULTS) ? draw?.(full, cast) : undefined) ?? []
   if (steps.length === 0) return undefined
   const plan = { ...full, lengthMs: Math.min(full.latestStartMs, endMs({ steps })) }
   const others = randomIncidents(

@@ -61,7 +61,8 @@ export function targetedWithin(
     namesakes,
     sealed,
   })
-  const scenario = generateScenario({ ...property, ...code, calls, clients }, seed, { without })
+  const testsLease = code.service === undefined && code.program === undefined
+  const scenario = generateScenario({ ...property, ...code, calls, clients }, seed, { without, testsLease })
   return silentPorts === true ? { ...scenario, silentPorts } : scenario
 }
 

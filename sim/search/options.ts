@@ -59,7 +59,7 @@ export interface PropertyOptions<
   /**
    * The faults to inject. Default: `partition`, `crash` and `pause`. `'thorough'`, alone or in the list, has those and adds power loss,
    * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks. `'harsh'` adds connection resets, outages of
-   * minutes, faults of backends, and faults while the service reacts to another. Later releases may add more to `'harsh'`.
+   * minutes, partitions that move, faults of backends, and faults while the service reacts to another. Later releases may add more.
    */
   readonly faults?: Faults | undefined
   /** The exact number of hosts at the start, or their names, instead of a range. */

@@ -17,12 +17,14 @@ interface Variation {
   readonly programSettings?: readonly Settings[]
   /** A kind of fault to leave out. */
   readonly without?: FaultKind | undefined
+  /** Whether members may compete for a lease, as in a test of rollcall itself. */
+  readonly testsLease?: boolean
 }
 
 export function generateScenario<S, M>(
   property: Property<S, M>,
   seed: number,
-  { programSettings = [], without }: Variation = {},
+  { programSettings = [], ...variation }: Variation = {},
 ): Scenario {
   const dice = new Dice(seed, 'property')
   const members = dice.whole(property.membersAtLeast, property.membersAtMost)
@@ -33,7 +35,7 @@ export function generateScenario<S, M>(
       : firstHosts({ members, names: property.memberNames }).map((host) => settingsOf(property, profile, host))
   const isEncrypted = requiredEncryption(property) ?? seed % DEFAULTS.encryptEvery === 0
   const scenario = parseScenario({
-    ...targetedScenario(seed, { ...property, ...applicationOf(property), members, settings, without }),
+    ...targetedScenario(seed, { ...property, ...applicationOf(property), ...variation, members, settings }),
     settings: profile === 'lan' ? undefined : { profile },
     sealed: isEncrypted ? true : undefined,
   })

@@ -12,6 +12,8 @@ export interface Cast {
   readonly runsPrograms: boolean
   /** Empty if the scenario needs no `call` steps. */
   readonly payloads: readonly JsonData[]
+  /** Whether members may compete for a lease, as in a test of rollcall itself. */
+  readonly testsLease: boolean
 }
 
 export type Stop = 'crash' | 'vanish' | 'leave'
