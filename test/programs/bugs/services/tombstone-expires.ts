@@ -48,6 +48,8 @@ export function options(buggy) {
   }
 }
 
+export const needs = 'harsh'
+
 export const proof = {
   seed: 1,
   members: 3,

@@ -45,6 +45,8 @@ export function options(buggy) {
 }
 
 const all = (step) => ['m0', 'm1', 'm2'].map((host) => ({ ...step, host }))
+export const needs = 'harsh'
+
 export const proof = {
   seed: 1,
   members: 3,
