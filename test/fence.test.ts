@@ -33,7 +33,7 @@ interface Ban {
 }
 
 /** Stands for the real world, or for the people who look on. */
-const REAL = ['src/net/', 'src/cli/', 'sim/cli/']
+const REAL = ['src/net/', 'src/cli/', 'sim/cli/', 'sim/play/progress.ts']
 const SHIPPED = ['src/', 'sim/']
 /** Answers these very functions of Node on simulated hosts, so it must name them. */
 const ANSWERS = 'sim/node/'
@@ -92,7 +92,7 @@ const BANS: readonly Ban[] = [
     except: [
       'test/adapters/', 'test/compatibility/contract/program.ts', 'test/compatibility/features.release.test.ts', 'test/compatibility/hung.release.test.ts', 'test/compatibility/keys.release.test.ts', 'test/compatibility/relays.release.test.ts', 'test/compatibility/renewal.release.test.ts', 'test/compatibility/socket.io.release.test.ts', 'test/compatibility/topics.release.test.ts', 'test/processes/predecessor.release.test.ts', 'test/net/', 'test/thread/real-thread.release.test.ts', 'test/cli/command.release.test.ts', 'test/layers/lease/signals.release.test.ts', 'test/layers/lease/holder-process.ts', 'test/examples/lease-udp.slow.test.ts', 'test/runtime/saved-peers/seeds-file.slow.test.ts', 'test/examples/alerts.release.test.ts', 'test/examples/gateway.release.test.ts', 'test/programs/', 'test/processes/blocking.ts', 'test/fence.test.ts',
       // Their simulated services have these functions answered in virtual time.
-      'test/sim/node/', 'test/sim/service/', 'test/sim/pinned/cases.ts', 'test/sim/pinned/features.ts', 'test/sim/play/calls.slow.test.ts', 'test/sim/play/clients.test.ts', 'test/sim/search/outcomes.slow.test.ts', 'test/package/',
+      'test/sim/node/', 'test/sim/service/', 'test/sim/pinned/cases.ts', 'test/sim/pinned/features.ts', 'test/sim/play/calls.slow.test.ts', 'test/sim/play/clients.test.ts', 'test/sim/search/mistakes.slow.test.ts', 'test/sim/search/outcomes.slow.test.ts', 'test/package/',
       'test/sim/cli/program.release.test.ts',
     ],
   },
@@ -147,6 +147,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'sim/arbitraries.ts': ['sim/', 'src/', 'fast-check'],
   'sim/kernel/settle.ts': ['sim/', 'node:timers', 'node:async_hooks'],
   'sim/service/': ['sim/', 'src/', 'node:async_hooks', 'node:crypto', 'node:module', 'node:fs', 'node:zlib', 'node:child_process', 'node:events', 'node:util', 'node:vm', 'node:worker_threads'],
+  'sim/play/progress.ts': ['src/cli/', 'node:timers'],
   'sim/search/files.ts': ['sim/', 'src/', 'node:fs', 'node:os', 'node:path', 'node:url'],
   'sim/simulation/programs.ts': ['sim/', 'src/', 'node:fs', 'node:url'],
   // It stands for Node, and passes on what comes from no simulated host.

@@ -24,7 +24,7 @@ export interface Campaign {
 
 /** Runs a campaign, with each player doing one job at a time, and adds the results to the tally. */
 export async function runCampaign({ seeds: [first, last], isWanted = () => true, stopAfter, signal }: Campaign, players: readonly Player[], tally: Tally): Promise<void> {
-  const isOver = (): boolean => signal?.aborted === true || tally.failures.length >= stopAfter
+  const isOver = (): boolean => signal?.aborted === true || tally.failures.length >= stopAfter || tally.failures.some(({ isMistake }) => isMistake)
   let end = (): void => {}
   // A world may take minutes, and neither an interruption nor a failure should wait for the others.
   const ended = new Promise<void>((resolve) => (end = resolve))
@@ -64,7 +64,7 @@ export const DETERMINISM = 'determinism'
 
 /** The first play, or a failure if the second is not the same. One that did not come back has no trace. */
 function compared(first: Examined, second: Examined): Examined {
-  if (first.traceHash === '' || first.traceHash === second.traceHash) return first
+  if (first.isMistake === true || first.traceHash === '' || first.traceHash === second.traceHash) return first
   if (second.traceHash === '') return second
   const message = `not deterministic: of two runs, one has the trace hash ${first.traceHash}, the other ${second.traceHash}`
   return { ...first, outcome: { ok: false, kind: 'safety', checker: DETERMINISM, message, atMs: first.virtualMs } }

@@ -4,12 +4,12 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { replayCommand, scenarioFile, scenarioText } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
-import { NOTHING_EXERCISED, refusalLines } from '../play/exercised.ts'
+import { NOTHING_EXERCISED } from '../play/exercised.ts'
 import type { RunOptions } from '../play/options.ts'
 import { PLAYS_AT_MOST } from '../play/shrink.ts'
 import { type FailureFiles, saveFailure } from '../search/files.ts'
 import { type Failed, investigate, type Investigation, type ShrinkLimits, unshrunk } from '../search/investigate.ts'
-import { ORIGINAL_HEADING, shrinkSummary } from '../search/messages.ts'
+import { missingServerLines, MISTAKE_NOTE, ORIGINAL_HEADING, shrinkSummary, simultaneousLines } from '../search/messages.ts'
 import type { Replayer } from '../search/replayer.ts'
 import { DETERMINISM } from './campaign.ts'
 import { inlineReplayer, type SwarmReplayer } from './replayer.ts'
@@ -40,11 +40,11 @@ export interface Finding {
 export async function investigated(
   examined: Examined, worlds: Worlds, folder?: string, signal?: AbortSignal, replayer: SwarmReplayer = inlineReplayer(), code?: RunOptions<unknown>,
 ): Promise<Finding> {
-  const { outcome, traceHash, calmMs } = examined
+  const { outcome, traceHash, calmMs, isMistake } = examined
   const whole = { ...worldOf(worlds, examined, code), ...(calmMs === undefined ? {} : { calmMs }) }
   if (outcome.ok) throw new TypeError(`seed ${examined.seed} has not failed`)
-  const limits = { shrinkRuns: PLAYS_AT_MOST, isAllowed: rangeOf(worlds, code), signal }
-  const investigation = await examineAgain({ scenario: whole, outcome, traceHash }, replayer, limits)
+  const limits = { shrinkRuns: PLAYS_AT_MOST, isAllowed: rangeOf(worlds, code), signal, runsPrograms: worlds.runsPrograms }
+  const investigation = await examineAgain({ scenario: whole, outcome, traceHash, isMistake }, replayer, limits)
   const { scenario } = investigation.smallest
   const saved = await saveFailure(investigation, () => filesOf(investigation.smallest, folder), async (file) => writeFile(file, await replayer.report(scenario)))
   const note = noteOf(investigation, signal) + (saved.problem === undefined ? '' : `\nIt could not be written to a file: ${saved.problem}`)
@@ -54,6 +54,7 @@ export async function investigated(
 async function examineAgain(found: Failed, replayer: Replayer, limits: ShrinkLimits): Promise<Investigation> {
   // What ended its worker would end this thread too.
   if (found.traceHash === '') return unshrunk(found)
+  if (found.isMistake === true) return unshrunk(found)
   if (found.outcome.checker !== DETERMINISM) return investigate(found, replayer, limits)
   return { ...unshrunk(found), difference: `the same seed gives different runs. ${await replayer.compare(found.scenario)}` }
 }
@@ -66,23 +67,24 @@ async function filesOf({ scenario, traceHash }: Failed, folder: string | undefin
 function noteOf(investigation: Investigation, signal: AbortSignal | undefined): string {
   const { smallest, original, difference } = investigation
   if (smallest.traceHash === '') return 'Not replayed, as it killed its worker.'
+  if (smallest.isMistake === true) return MISTAKE_NOTE
   if (difference !== undefined) return `NOT DETERMINISTIC: ${difference}`
-  return original === undefined && signal?.aborted === true ? 'Not shrunk, as the swarm was interrupted.' : shrinkSummary(investigation)
+  return original === undefined && signal?.aborted === true ? 'Not shrunk, as the swarm was interrupted.' : [shrinkSummary(investigation), ...simultaneousLines(investigation)].join(' ')
 }
 
 /** `program`: how the program is called. */
 export function findingLines(
-  { examined: { outcome, seed, without, exercised = NOTHING_EXERCISED }, scenario, note, file, drawn, html }: Finding, program: string, width: number, worlds: Worlds = {},
+  { examined: { outcome, seed, without, isMistake, exercised = NOTHING_EXERCISED }, scenario, note, file, drawn, html }: Finding, program: string, width: number, worlds: Worlds = {},
 ): readonly string[] {
   if (outcome.ok) return []
   const command = (played: string | null): string => replayCommand(scenario, played ?? undefined, program) + replayArguments(worlds)
   return [
     ...failureLines(`seed ${seed}${without === undefined ? '' : ` without ${without}`}, `, outcome, width),
     ...hintLines(outcome, worlds, width),
-    ...refusalLines(exercised).flatMap((line) => ['', ...wrapped(line, width)]),
+    ...missingServerLines(scenario, exercised, exercised).flatMap((line) => ['', ...wrapped(line, width)]),
     '',
     ...wrapped(note, width, 2),
-    ...sentencesOf(scenario, worlds.runsPrograms).flatMap((sentence) => wrapped(`  ${sentence}`, width, 2)),
+    ...(isMistake === true ? [] : sentencesOf(scenario, worlds.runsPrograms)).flatMap((sentence) => wrapped(`  ${sentence}`, width, 2)),
     '',
     // Not wrapped, as both are meant to be copied.
     ...(file === null ? [`Write this to ${scenarioFile(scenario)}, and replay it with the command below:`, '', scenarioText(scenario)] : ['To replay it:']),

@@ -12,6 +12,7 @@ import { type Property, resolveProperty } from '../search/options.ts'
 import { generateScenario, isInRange } from '../search/scenarios.ts'
 import type { PlayReport } from '../play/report.ts'
 import { examine } from '../search/examine.ts'
+import { mistakeIn } from '../search/mistakes.ts'
 import { type SearchConstraints, faultKinds, isPropertyFault, type SearchFault } from '../scenario/constraints.ts'
 import { randomScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
@@ -54,6 +55,8 @@ export interface Examined extends Job, Pick<PlayReport, 'outcome' | 'faults' | '
   readonly waivers?: WaiverCounts | undefined
   /** Only with the user's code. */
   readonly exercised?: Exercised | undefined
+  /** Set if it failed because the test misused the simulator, or the service used an API that is not simulated. */
+  readonly isMistake?: true | undefined
   /** Set if the outcome is that of a run with this longer fault-free phase. */
   readonly calmMs?: number | undefined
 }
@@ -127,6 +130,7 @@ export function playerOf(worlds: Worlds, service?: RunOptions<unknown>): Player 
     const outcomeHash = service?.program === undefined ? done ?? (service?.call === undefined ? report.outcomeHash : '') : `${done} ${report.outcomeHash}`
     const members = Object.keys(report.sent).length
     const { tally: chance, waivers } = sim.checks ?? {}
-    return { seed, without, outcome, faults, ratio, outcomeHash, traceHash, members, virtualMs: Math.round(endedAtMs), chance, waivers, calmMs, exercised: service && exercisedBy(run) }
+    const isMistake = service !== undefined && !outcome.ok && mistakeIn(run) !== undefined
+    return { ...(isMistake && { isMistake }), seed, without, outcome, faults, ratio, outcomeHash, traceHash, members, virtualMs: Math.round(endedAtMs), chance, waivers, calmMs, exercised: service && exercisedBy(run) }
   }
 }

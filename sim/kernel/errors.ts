@@ -1,6 +1,7 @@
 /** The errors of a simulation, each with a code that programs can compare. */
 import { escapedLines } from '../../src/characters.ts'
 import { problemList } from '../../src/checks.ts'
+import { isError } from '../../src/input/realm.ts'
 
 /**
  * - `SIMULATION_OPTIONS`: an option or an argument is not valid.
@@ -54,6 +55,34 @@ export class SimulationError extends Error {
     this.code = code
     this.checker = options?.checker
   }
+}
+
+/** By error of {@link hostStateError}: whether its host was missing from `sim.services`. */
+const hostStates = new WeakMap<Error, boolean>()
+
+/** A `SIMULATION_STATE` error that depends on what has happened to a host, so that a fault or a bug of the service can cause it. */
+export function hostStateError(message: string, { isAbsent }: { readonly isAbsent: boolean }): SimulationError {
+  const error = new SimulationError('SIMULATION_STATE', message)
+  hostStates.set(error, isAbsent)
+  return error
+}
+
+/** Whether the test used a host that was starting or down. */
+export function isAboutAbsentHost(error: SimulationError): boolean {
+  return hostStates.get(error) === true
+}
+
+/** Whether the test used the simulator wrongly, or a service used an API that is not simulated. */
+export function isMisuse(error: SimulationError): boolean {
+  if (error.code === 'SIMULATION_STATE') return !hostStates.has(error)
+  return ['SIMULATION_OPTIONS', 'SIMULATION_HOST', 'SIMULATION_OUTSIDE', 'SIMULATION_NODE'].includes(error.code)
+}
+
+/** The simulator's errors among a thrown value and its causes, outermost first. */
+export function causesOf(thrown: unknown): readonly SimulationError[] {
+  const chain = new Set<unknown>()
+  for (let next = thrown; isError(next) && !chain.has(next); next = next.cause) chain.add(next)
+  return [...chain].filter((error) => error instanceof SimulationError)
 }
 
 /** An error as Node reports it from the operating system, so that simulated machines fail with the same errors as real ones. */

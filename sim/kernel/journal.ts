@@ -52,6 +52,11 @@ export function askedWords({ what, outcome }: Asked): string {
   return `${what}: ${outcome}`
 }
 
+/** A message or stack without the seed, time and events that {@link Journal.error} has appended. */
+export function withoutLog(text: string): string {
+  return text.replace(/\nSeed -?\d+, at [^]*?(?=\n {4}at |$)/, '')
+}
+
 export class Journal {
   readonly #seed: number
   readonly #scheduler: Scheduler
@@ -118,7 +123,8 @@ export class Journal {
     const lines = [`Seed ${this.#seed}, at ${timeText(nowMs)}.`, ...this.#losses.flatMap((loss) => loss.split('\n')), ...this.#requestLines()]
     const events = this.#events.lines(Math.max(LEAST_EVENTS, LINES - lines.length), nowMs)
     if (events.length > 0) lines.push('The last events:', ...events)
-    return new SimulationError(code, `${escapedLines(headline)}\n${lines.join('\n')}`, options)
+    // The headline may quote another error of this run.
+    return new SimulationError(code, `${escapedLines(withoutLog(headline))}\n${lines.join('\n')}`, options)
   }
 
   /** Idle services go on asking for minutes after what has spoilt something, so the last requests alone would not say what it was. */

@@ -66,6 +66,8 @@ export class Loop {
   #running = false
   #events = 0
   #atOneTime = 0
+  /** Must not affect the run, other than by failing it. */
+  afterEachEvent: (() => void) | undefined
   /** By host: how many of the last events at one time were its own. */
   readonly #busy = new Map<string, number>()
 
@@ -79,6 +81,10 @@ export class Loop {
   /** How many events have run. */
   get events(): number {
     return this.#events
+  }
+
+  get failure(): SimulationError | undefined {
+    return this.#failure
   }
 
   always(name: string, test: () => unknown): void {
@@ -203,6 +209,7 @@ export class Loop {
     const before = this.#scheduler.nowMs
     this.#events++
     this.#runTask()
+    this.afterEachEvent?.()
     if (this.#events % EVENTS_PER_TURN === 0) this.#settling.touch()
     this.#atOneTime = this.#scheduler.nowMs === before ? this.#atOneTime + 1 : 0
     if (this.#atOneTime > this.#mostAtOneTime - LOOKED_AT) this.#lookWhose()

@@ -3,7 +3,7 @@
  * compared in the end with what the services then hold.
  */
 import { causeText } from '../../src/errors.ts'
-import { SimulationError } from '../kernel/errors.ts'
+import { causesOf, isMisuse, SimulationError } from '../kernel/errors.ts'
 import { runHandler } from '../service/outside.ts'
 import { errorText } from '../simulation/plain-text.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -59,6 +59,7 @@ export class Calls<S, M> {
   #made = 0
   #succeeded = 0
   #firstError: string | undefined
+  #misuse: SimulationError | undefined
   #unsettled: CallCounts['unsettled']
 
   constructor(sim: Simulation<S, M>, call: Call<S> | undefined) {
@@ -68,6 +69,11 @@ export class Calls<S, M> {
 
   get all(): readonly Called[] {
     return this.#calls
+  }
+
+  /** The first error of a call that used the simulator wrongly. */
+  get misuse(): SimulationError | undefined {
+    return this.#misuse
   }
 
   get counts(): CallCounts {
@@ -91,6 +97,8 @@ export class Calls<S, M> {
       this.#open--
       if ('answer' in result) this.#succeeded++
       else if (wasMade) this.#firstError ??= errorText(result.error)
+      // A payload may name a host that only larger scenarios have, and such a call simply fails.
+      if (wasMade) this.#misuse ??= causesOf(result.error).findLast((error) => isMisuse(error) && error.code !== 'SIMULATION_HOST')
       onSettled?.()
     }
     this.#open++

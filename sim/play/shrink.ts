@@ -9,6 +9,7 @@ import type { InternalScenario } from '../scenario/internal.ts'
 import { scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import type { RunOptions } from './options.ts'
 import { play } from './play.ts'
+import { Progress } from './progress.ts'
 import type { Outcome, PlayFailure } from './report.ts'
 import { withHostKeys } from '../scenario/renaming.ts'
 import { aimOf, endMs, firstHosts, isLeaseStep, namedIn, type Scenario, seedRunsInTheEnd, type Step, withOtherHosts } from '../scenario/scenario.ts'
@@ -16,7 +17,7 @@ import { aimOf, endMs, firstHosts, isLeaseStep, namedIn, type Scenario, seedRuns
 export interface ShrinkOptions {
   /** Stops after this many plays, with the smallest scenario found by then. Default: 1000. */
   readonly playsAtMost?: number | undefined
-  /** Called after each play that found a smaller failing scenario. */
+  /** Called after each play that found a smaller failing scenario. Without it, progress goes to stderr after ten seconds. */
   readonly onProgress?: ((smaller: Scenario, plays: number) => void) | undefined
 }
 
@@ -54,6 +55,8 @@ const DOES_NOT_FAIL = 'the scenario cannot be shrunk, as it does not fail: give 
 
 /** The pass that removes most comes first. */
 const PASSES: readonly Pass[] = [nothingAfterFailure, noCalls, fewerFaults, fewerPayloads, fewerCalls, plainEnd, fewerHosts, lessInternal, fewerOptions, smallerGroups, shorterTimes]
+/** Programs that start in one millisecond may fail for that reason alone, and then every step would seem needless. So this comes after all else. */
+const LAST_PASSES: readonly Pass[] = [noStartTimes]
 
 /**
  * The smallest scenario found for which `fails` is still true. It must be true for the given one, or this rejects with
@@ -70,8 +73,15 @@ export async function shrink(
   options: ShrinkOptions = {},
 ): Promise<Shrunk> {
   refuseIf(problemsOf(options, objectOf(OPTIONS)), 'the options of shrink have')
-  if (!(await fails(scenario))) throw new SimulationError('SIMULATION_OPTIONS', DOES_NOT_FAIL)
-  return shrinkWithin(scenario, fails, options, {})
+  let runs = 0
+  using progress = options.onProgress === undefined ? new Progress(() => `shrinking, run ${runs}`) : undefined
+  const counting = (candidate: Scenario): boolean | Promise<boolean> => {
+    runs++
+    progress?.update()
+    return fails(candidate)
+  }
+  if (!(await counting(scenario))) throw new SimulationError('SIMULATION_OPTIONS', DOES_NOT_FAIL)
+  return await shrinkWithin(scenario, counting, options, {})
 }
 
 /** {@link shrink} for a scenario that is known to fail. */
@@ -88,9 +98,9 @@ export async function shrinkWithin(
   /** The texts of all scenarios that were tried. Bound: the plays. */
   const tried = new Set<string>([scenarioText(scenario)])
   let smallest = scenario
-  for (;;) {
+  for (let passes = PASSES; ; ) {
     const before = smallest
-    for (const pass of PASSES) {
+    for (const pass of passes) {
       const walk = pass(smallest, context)
       let next = walk.next()
       while (next.done !== true) {
@@ -105,7 +115,8 @@ export async function shrinkWithin(
         next = walk.next(isTaken)
       }
     }
-    if (smallest === before) return { scenario: smallest, plays: tried.size - 1, isSmallest: true }
+    if (passes === LAST_PASSES) return { scenario: smallest, plays: tried.size - 1, isSmallest: true }
+    if (smallest === before) passes = LAST_PASSES
   }
 }
 
@@ -266,8 +277,7 @@ function* fewerOptions(start: Scenario): Walk {
   current = yield* eachWithout(current, (scenario) => scenario.network ?? {}, (scenario, network) => ({ ...scenario, network }))
   current = yield* eachWithout(current, (scenario) => scenario.options ?? {}, (scenario, options) => ({ ...scenario, options }))
   current = yield* eachWithout(current, (scenario) => scenario.clocks ?? {}, (scenario, clocks) => ({ ...scenario, clocks }))
-  const { startMs: _startMs, ...simultaneous } = current
-  if (yield simultaneous) current = simultaneous
+  current = yield* closerStarts(current)
   current = yield* eachSmaller(current, ({ clients }) => clients?.count ?? 0, (scenario, count) => ({ ...scenario, clients: scenario.clients && { ...scenario.clients, count } }))
   const { warm: _warm, ...cold } = current
   if (yield cold) current = cold
@@ -306,6 +316,19 @@ function* fewerOptions(start: Scenario): Walk {
     })
   }
   return current
+}
+
+/** Starts the hosts in the same order, 1 ms apart. */
+function* closerStarts(start: Scenario): Walk {
+  if (start.startMs === undefined) return start
+  const delays = [...new Set([0, ...Object.values(start.startMs)])].sort((one, other) => one - other)
+  const candidate = { ...start, startMs: Object.fromEntries(Object.entries(start.startMs).map(([host, ms]) => [host, Math.min(ms, delays.indexOf(ms))])) }
+  return (yield candidate) ? candidate : start
+}
+
+function* noStartTimes(start: Scenario): Walk {
+  const { startMs, ...candidate } = start
+  return startMs !== undefined && (yield candidate) ? candidate : start
 }
 
 /** Removes one option after the other. */

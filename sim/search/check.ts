@@ -1,27 +1,32 @@
 /** A property test in one call. */
+import { grouped } from '../../src/cli/text.ts'
 import type { CallOrStub } from '../../src/input/normalize.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
-import { refuseIf, SimulationError } from '../kernel/errors.ts'
+import { causesOf, refuseIf, SimulationError } from '../kernel/errors.ts'
+import { withoutLog } from '../kernel/journal.ts'
 import type { PropertyFault, SearchFaults } from '../scenario/constraints.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
 import { LINGER_MS } from '../play/calls.ts'
 import { notCovered, warningLines } from '../play/exercised.ts'
 import { runOptionsOf } from '../play/options.ts'
 import { replayScenario } from '../play/play.ts'
+import { realClock } from '../play/progress.ts'
 import { causeOf, type FailedRun, hasFailed, loadFailureOf, type Run } from '../play/run.ts'
 import { examine } from './examine.ts'
 import { Coverage, type PropertyCoverage } from './coverage.ts'
 import { PropertyError } from './error.ts'
 import { loadScenario, propertyFiles, saveFailure } from './files.ts'
 import { type Failed, investigate, type Investigation, unshrunk } from './investigate.ts'
-import { failureMessage, loadFailureMessage, notCoveredMessage } from './messages.ts'
+import { failureMessage, loadFailureMessage, mistakeMessage, noRunMessage, notCoveredMessage } from './messages.ts'
+import { mistakeIn } from './mistakes.ts'
 import { type MemberChoice, type Property, type PropertyOptions, resolveProperty } from './options.ts'
-import { type LocalReplay, localReplayer, replayOf } from './replayer.ts'
+import { type LocalReplay, localReplayer, type Replayer, replayOf } from './replayer.ts'
 import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
+import { Timekeeper } from './timekeeper.ts'
 
 /**
  * Runs generated scenarios and resolves with what they exercised. In each, your conditions and the protocol's checkers must hold, and
- * the cluster must converge once the faults end. Works in any test runner.
+ * the cluster must converge once the faults end. Works in any test runner. After ten seconds it shows its progress on stderr.
  *
  * ```ts
  * await checkProperty({
@@ -31,8 +36,8 @@ import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
  * })
  * ```
  *
- * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if no call succeeded or a `sometimes` condition never held.
- * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid, or `SIMULATION_START` if a program cannot load.
+ * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if no call succeeded, a `sometimes` condition never held, or no run was completed in time.
+ * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid, or `SIMULATION_START` if a program cannot load. Also the simulator's own error if the test misuses it, or `SIMULATION_OUTSIDE` if a service uses an API that is not simulated.
  */
 export async function checkProperty<
   S = undefined,
@@ -60,19 +65,32 @@ export async function checkProperty<
     resolved.onSimulation?.(sim)
   }
   const property = { ...resolved, onSimulation }
-  return property.replay === undefined ? search(property) : replay(property, await loadScenario(property.replay))
+  using time = new Timekeeper<S, M>(property.timeLimitMs)
+  if (property.replay === undefined) return await search(property, time)
+  return await replay(property, await loadScenario(property.replay), time)
 }
 
-async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage> {
+async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): Promise<PropertyCoverage> {
   const coverage = new Coverage(property)
+  const options = time.watching(runOptionsOf(property))
   let programSettings: readonly Settings[] = []
   for (let index = 0; index < property.runs; index++) {
+    time.enter(`searching, run ${grouped(index + 1)} of ${grouped(property.runs)}`)
     const scenario = generateScenario(property, property.seed + index, { programSettings })
     // Waiting for a call that hangs is costly, and one such call justifies the warning.
     const lingerMs = coverage.calls.unsettled === undefined ? LINGER_MS : 0
-    const run = wellFormed(await examine(scenario, runOptionsOf(property), lingerMs))
-    coverage.add(run)
-    if (hasFailed(run)) throw await reportFailure(property, await investigateRun(property, run), coverage)
+    const startMs = realClock.now()
+    const run = await time.completed(examine(scenario, options, lingerMs))
+    record(run, property, coverage, time)
+    if (run === undefined) break
+    if (hasFailed(run)) {
+      time.enter(`shrinking run ${grouped(index + 1)}`, { countsRuns: true })
+      throw await reportFailure(
+        property,
+        await investigateRun(property, run, time, realClock.now() - startMs),
+        coverage,
+      )
+    }
     if (property.program !== undefined) programSettings = memberSettings(run.sim)
   }
   const reasons = notCovered(coverage.exercised, coverage.runs)
@@ -83,18 +101,40 @@ async function search<S, M>(property: Property<S, M>): Promise<PropertyCoverage>
   return coverage
 }
 
-async function replay<S, M>(property: Property<S, M>, scenario: Scenario): Promise<PropertyCoverage> {
+async function replay<S, M>(
+  property: Property<S, M>,
+  scenario: Scenario,
+  time: Timekeeper<S, M>,
+): Promise<PropertyCoverage> {
   const coverage = new Coverage(property)
-  const run = wellFormed(await replayScenario(scenario, runOptionsOf(property), { lingerMs: LINGER_MS }))
-  coverage.add(run)
-  if (hasFailed(run)) throw await reportFailure(property, unshrunk(failureOf(run)), coverage)
+  time.enter('replaying')
+  const run = await time.completed(
+    replayScenario(scenario, time.watching(runOptionsOf(property)), { lingerMs: LINGER_MS }),
+  )
+  record(run, property, coverage, time)
+  if (run !== undefined && hasFailed(run)) throw await reportFailure(property, unshrunk(failureOf(run)), coverage)
   return coverage
 }
 
-/** A mistake in the test itself is no counterexample. */
-function wellFormed<S, M>(run: Run<S, M>): Run<S, M> {
+/** Throws for a mistake in the test itself, which is no counterexample. `run` is undefined if the time limit cut it short. */
+function record<S, M>(
+  run: Run<S, M> | undefined,
+  property: Property<S, M>,
+  coverage: Coverage<S, M>,
+  time: Timekeeper<S, M>,
+): void {
+  if (run === undefined) {
+    coverage.markOutOfTime()
+    if (coverage.runs > 0) return
+    throw new PropertyError('PROPERTY_NOT_COVERED', noRunMessage(property.timeLimitMs, time.position), coverage)
+  }
   refuseIf([...run.conditions.problems], 'the conditions of checkProperty have')
-  return run
+  coverage.add(run)
+  const mistake = mistakeIn(run)
+  if (mistake === undefined) return
+  throw new SimulationError(mistake.code, mistakeMessage(mistake, run, coverage.runs), {
+    cause: mistake.cause ?? mistake,
+  })
 }
 
 function failureOf<S, M>(run: FailedRun<S, M>): Failed<LocalReplay<S, M>> {
@@ -104,8 +144,24 @@ function failureOf<S, M>(run: FailedRun<S, M>): Failed<LocalReplay<S, M>> {
 async function investigateRun<S, M>(
   property: Property<S, M>,
   run: FailedRun<S, M>,
+  time: Timekeeper<S, M>,
+  tookMs: number,
 ): Promise<Investigation<LocalReplay<S, M>>> {
-  const investigation = await investigate(failureOf(run), localReplayer(runOptionsOf(property)), {
+  const { play, compare } = localReplayer(time.watching(runOptionsOf(property)))
+  const replayer: Replayer<LocalReplay<S, M>> = {
+    play: (scenario, patienceMs) => time.completed(play(scenario, patienceMs)),
+    compare: async (scenario) =>
+      (await time.completed(compare(scenario))) ?? 'No time was left to compare two more runs.',
+  }
+  // What is shrunk without the long fault-free phase counts only after one more run with it.
+  const reservedMs = run.scenario.calmMs === undefined ? 0 : tookMs
+  const investigation = await investigate(failureOf(run), replayer, {
+    runsPrograms: property.program !== undefined,
+    signal: {
+      get aborted() {
+        return time.remainingMs <= reservedMs
+      },
+    },
     shrinkRuns: property.shrinkRuns,
     isAllowed: (scenario) => isInRange(property, scenario),
   })
@@ -117,7 +173,7 @@ async function investigateRun<S, M>(
 async function reportFailure<S, M>(
   property: Property<S, M>,
   investigation: Investigation<LocalReplay<S, M>>,
-  coverage: PropertyCoverage,
+  coverage: Coverage<S, M>,
 ): Promise<PropertyError> {
   const { run, scenario, outcome: failure, traceHash } = investigation.smallest
   const files = await saveFailure(
@@ -129,6 +185,9 @@ async function reportFailure<S, M>(
   const counterexample = { scenario, failure, traceHash, reportFile, scenarioFile, originalScenarioFile }
   const code = investigation.difference === undefined ? 'PROPERTY_FAILED' : 'PROPERTY_FLAKY'
   const cause = hasFailed(run) ? causeOf(run) : undefined
-  const message = failureMessage(investigation, cause, files, coverage.runs)
+  const message = failureMessage(investigation, cause, files, coverage)
+  // Node and test runners print the cause too, and the message has the last events already.
+  for (const error of causesOf(cause))
+    Object.assign(error, { stack: withoutLog(error.stack ?? ''), message: withoutLog(error.message) })
   return new PropertyError(code, message, coverage, counterexample, cause)
 }

@@ -19,7 +19,7 @@ import type { Property } from './options.ts'
 
 /** What a property test exercised. Runs for shrinking are not counted. */
 export interface PropertyCoverage {
-  /** The number of scenarios that were run. */
+  /** The number of scenarios that were run. One that `timeLimitMs` cut short is not counted. */
   readonly runs: number
   /**
    * For each requested fault, the runs in which it occurred. For a replay, every fault that occurred. The kinds that `'harsh'` adds
@@ -66,6 +66,7 @@ export class Coverage<S, M> implements PropertyCoverage {
   readonly #isReplay: boolean
   readonly #countedFaults: ReadonlySet<SearchFault>
   #exercised: Exercised = NOTHING_EXERCISED
+  #isOutOfTime = false
 
   constructor(property: Property<S, M>) {
     const isReplay = property.replay !== undefined
@@ -79,6 +80,15 @@ export class Coverage<S, M> implements PropertyCoverage {
 
   get exercised(): Exercised {
     return this.#exercised
+  }
+
+  /** Whether `timeLimitMs` ended the search before its last run. */
+  get isOutOfTime(): boolean {
+    return this.#isOutOfTime
+  }
+
+  markOutOfTime(): void {
+    this.#isOutOfTime = true
   }
 
   add(run: Run<S, M>): void {
@@ -104,6 +114,7 @@ export class Coverage<S, M> implements PropertyCoverage {
     if (this.calls.made > 0) lines.push(`  ${counted(this.calls.made, 'call')}, ${this.calls.succeeded} succeeded`)
     return [
       ...lines,
+      ...(this.#isOutOfTime ? ['The time limit ended the search.'] : []),
       ...extentLines(this.#exercised),
       ...untriedLines(this.#exercised, [...this.#countedFaults]),
       ...warningLines(this.#exercised),

@@ -5,6 +5,7 @@ import { LINGER_MS } from '../play/calls.ts'
 import type { RunOptions } from '../play/options.ts'
 import { type CalmLength, retryWithLongCalm, runScenario, type Ending } from '../play/play.ts'
 import type { Run } from '../play/run.ts'
+import { mistakeIn } from './mistakes.ts'
 
 /** The part of the usual fault-free phase that a short run keeps: about 5 s with the `lan` settings. */
 const SHORT_CALM = 1 / 6
@@ -22,13 +23,19 @@ export async function examine<S, M>(
   const { calmMs, ...hurried } = scenario
   if (calmMs !== undefined) {
     const run = await runBriefly(hurried, options, { lingerMs })
-    return run.report.outcome.ok ? run : runScenario(scenario, options, { lingerMs })
+    return needsConfirming(run) ? runScenario(scenario, options, { lingerMs }) : run
   }
   const testsUserCode = (options.service ?? options.invariants ?? options.finally) !== undefined
   const run = await (testsUserCode && isShortSeed(scenario.seed) ? runBriefly : runScenario)(scenario, options, {
     lingerMs,
   })
-  return (await retryWithLongCalm(run)) ?? run
+  return needsConfirming(run) ? ((await retryWithLongCalm(run)) ?? run) : run
+}
+
+/** More time may cure a failure, and an argument that was taken from a service that had not recovered. It cures no other mistake. */
+function needsConfirming<S, M>(run: Run<S, M>): boolean {
+  const code = mistakeIn(run)?.code
+  return !run.report.outcome.ok && code !== 'SIMULATION_OUTSIDE' && code !== 'SIMULATION_STATE'
 }
 
 /**
@@ -46,5 +53,5 @@ async function runBriefly<S, M>(
     return wasCutShort ? Math.ceil(fullMs * SHORT_CALM) : fullMs
   }
   const run = await runScenario(scenario, options, { ...ending, calmLength })
-  return wasCutShort && !run.report.outcome.ok ? runScenario(scenario, options, ending) : run
+  return wasCutShort && needsConfirming(run) ? runScenario(scenario, options, ending) : run
 }

@@ -4,6 +4,7 @@ import type { PlayFailure } from '../play/report.ts'
 import { isLike, shrinkWithin } from '../play/shrink.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Replayed, Replayer } from './replayer.ts'
+import { withSeparateStarts } from './simultaneous.ts'
 
 export type Failed<Result extends Replayed = Replayed> = Result & { readonly outcome: PlayFailure }
 
@@ -12,7 +13,8 @@ export interface ShrinkLimits {
   /** Conditions may rely on the size and settings that were asked for, so a failure outside them is no counterexample. */
   readonly isAllowed: (scenario: Scenario) => boolean
   /** Ends the shrinking, with what it has found by then. */
-  readonly signal?: AbortSignal | undefined
+  readonly signal?: Pick<AbortSignal, 'aborted'> | undefined
+  readonly runsPrograms?: boolean | undefined
 }
 
 export interface Investigation<Result extends Replayed = Replayed> {
@@ -23,6 +25,10 @@ export interface Investigation<Result extends Replayed = Replayed> {
   readonly shrinkRuns: number
   /** Whether `shrinkRuns` ran out with candidates left to try. */
   readonly hitLimit: boolean
+  /** Whether the signal ended the shrinking. */
+  readonly wasInterrupted?: boolean | undefined
+  /** Whether the failure goes away if programs that start in the same millisecond start 1 ms apart. */
+  readonly needsSimultaneousStart?: boolean | undefined
   /** How a second run of the smallest scenario differed, if it did. */
   readonly difference?: string | undefined
   /** Whether the user's code fails to load even without faults. That is a mistake in the setup, and no counterexample. */
@@ -39,15 +45,26 @@ export async function investigate<Result extends Replayed>(
   replayer: Replayer<Result>,
   limits: ShrinkLimits,
 ): Promise<Investigation<Result>> {
-  const repeated = await repeat(found, replayer)
+  const repeated = await repeat(found, replayer, limits)
   if (typeof repeated === 'string') return { ...unshrunk(found), difference: repeated }
-  if (limits.signal?.aborted === true) return unshrunk(found)
+  if (limits.signal?.aborted === true) return { ...unshrunk(found), wasInterrupted: true }
   const unloadable = await loadFailureWithoutFaults(repeated, replayer)
   if (unloadable !== undefined) return { ...unshrunk(unloadable), neverLoads: true }
   const shrunk = (await shrinkQuickly(repeated, replayer, limits)) ?? (await shrinkRun(repeated, replayer, limits))
-  if (shrunk.smallest === repeated) return shrunk
-  const again = await repeat(shrunk.smallest, replayer)
-  return { ...shrunk, original: found.scenario, difference: typeof again === 'string' ? again : undefined }
+  const original = shrunk.smallest === repeated ? undefined : found.scenario
+  const again = original && (await repeat(shrunk.smallest, replayer, limits))
+  if (typeof again === 'string') return { ...shrunk, original, difference: again }
+  const needsSimultaneousStart = limits.runsPrograms === true && (await needsTiedStarts(shrunk.smallest, replayer))
+  return { ...shrunk, original, needsSimultaneousStart }
+}
+
+async function needsTiedStarts(failed: Failed, replayer: Replayer): Promise<boolean> {
+  const scenarios = withSeparateStarts(failed.scenario)
+  for (const scenario of scenarios) {
+    const result = await replayer.play(scenario)
+    if (result === undefined || isSameFailure(result, failed)) return false
+  }
+  return scenarios.length > 0
 }
 
 /** A fault can keep a program from loading too, as when a power loss has damaged a file that it reads. */
@@ -64,8 +81,10 @@ async function loadFailureWithoutFaults<Result extends Replayed>(
 async function repeat<Result extends Replayed>(
   first: Failed<Result>,
   replayer: Replayer<Result>,
+  { signal }: ShrinkLimits,
 ): Promise<Failed<Result> | string> {
   const second = await replayer.play(first.scenario)
+  if (second === undefined && signal?.aborted === true) return first
   if (second !== undefined && isSameFailure(second, first) && second.traceHash === first.traceHash) return second
   return `${secondRun(second, first)} ${await replayer.compare(first.scenario)}`
 }
@@ -116,7 +135,7 @@ async function shrinkRun<Result extends Replayed>(
       failedAtMs: original.outcome.atMs,
     },
   )
-  return { smallest, shrinkRuns: plays, hitLimit: !isSmallest }
+  return { smallest, shrinkRuns: plays, hitLimit: !isSmallest, wasInterrupted: signal?.aborted }
 }
 
 /** The run of the scenario, if it fails as the original does. A failure of a formed cluster must not become a race at its start. */
@@ -141,5 +160,5 @@ function patienceFor({ kind, atMs }: PlayFailure): number | undefined {
 /** A condition that trips over a host or call that shrinking removed throws another type of error than its assertion does. */
 function isSameFailure<Result extends Replayed>(result: Result, original: Failed): result is Failed<Result> {
   const { outcome, causeType = result.causeType } = original
-  return isLike(result.outcome, outcome) && result.causeType === causeType
+  return isLike(result.outcome, outcome) && result.causeType === causeType && result.isMistake !== true
 }

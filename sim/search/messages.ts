@@ -1,16 +1,22 @@
 /** The text of a failed property test, and the sentences that a swarm shares with it. */
-import { SimulationError } from '../kernel/errors.ts'
+import { isError } from '../../src/input/realm.ts'
+import { causesOf, isAboutAbsentHost, type SimulationError, userStack } from '../kernel/errors.ts'
+import { withoutLog } from '../kernel/journal.ts'
 import { parseScenario } from '../scenario/parse.ts'
-import type { Scenario } from '../scenario/scenario.ts'
+import { endsProcess, type Scenario } from '../scenario/scenario.ts'
 import { counted, scenarioLines } from '../scenario/sentences.ts'
-import { exercisedBy, refusalLines } from '../play/exercised.ts'
-import type { PropertyCoverage } from './coverage.ts'
+import { type Exercised, exercisedBy, refusalLines } from '../play/exercised.ts'
+import type { Run } from '../play/run.ts'
+import { UNSEEDED } from '../simulation/twice.ts'
+import type { Coverage } from './coverage.ts'
 import type { SavedFiles } from './files.ts'
 import type { Investigation } from './investigate.ts'
 import type { LocalReplay } from './replayer.ts'
 
 /** A scenario of up to this many characters is printed in full, so that the log of a CI job is enough to replay it. */
 const MAX_INLINE_LENGTH = 2000
+
+const MAX_FRAMES = 5
 
 const LOG_START = /\n(?=Seed -?\d+, at )/
 
@@ -20,7 +26,7 @@ export function failureMessage<S, M>(
   investigation: Investigation<LocalReplay<S, M>>,
   cause: unknown,
   files: SavedFiles,
-  runs: number,
+  { runs, exercised }: Coverage<S, M>,
 ): string {
   const { scenario, outcome, run } = investigation.smallest
   // The failure itself may take several lines; the long log after it goes last.
@@ -28,7 +34,8 @@ export function failureMessage<S, M>(
   const steps = scenarioLines(scenario, run.sim.history.runsPrograms).map((line) => `  ${line}`)
   const paragraphs = [
     [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(cause)],
-    refusalLines(exercisedBy(run)),
+    simultaneousLines(investigation),
+    missingServerLines(scenario, exercisedBy(run), exercised),
     flakyLines(investigation.difference),
     [scenarioHeading(investigation), ...steps],
     fileLines(files),
@@ -44,12 +51,53 @@ export function failureMessage<S, M>(
 }
 
 export function loadFailureMessage({ message }: SimulationError): string {
-  const [headline = ''] = message.split(LOG_START)
-  return `${headline.trimEnd()}\nIt cannot load even without faults. Check its entry file, its imports and its environment.`
+  return `${withoutLog(message).trimEnd()}\nIt cannot load even without faults. Check its entry file, its imports and its environment.`
+}
+
+export const MISTAKE_NOTE = 'The simulator cannot run this test as it is written, so nothing was shrunk.'
+
+/** The simulator's own words, and where the user's code met them. */
+export function mistakeMessage<S, M>(
+  mistake: SimulationError,
+  { scenario, report: { outcome } }: Run<S, M>,
+  runs: number,
+): string {
+  const condition =
+    outcome.ok || outcome.checker === undefined ? '' : `, in the condition ${JSON.stringify(outcome.checker)}`
+  const stack = userStack(isError(mistake.cause) ? mistake.cause : mistake)
+  return [
+    withoutLog(mistake.message).trimEnd(),
+    `The search stopped in run ${runs} (seed ${scenario.seed})${condition}. ${MISTAKE_NOTE}`,
+    ...stack
+      .split('\n')
+      .filter((line) => line.startsWith('    at '))
+      .slice(0, MAX_FRAMES),
+  ].join('\n')
+}
+
+export function simultaneousLines({ needsSimultaneousStart }: Investigation): readonly string[] {
+  if (needsSimultaneousStart !== true) return []
+  return [
+    'This failure needs programs to start in the same millisecond: it goes away when they start 1 ms apart.',
+    'Look for an ID, rank or random seed that comes from the clock.',
+  ]
+}
+
+/** A server is not missing if it accepted a connection in another run, or if the scenario keeps its host down for a time. */
+export function missingServerLines(
+  { steps, startMs = {} }: Scenario,
+  run: Exercised,
+  search: Exercised,
+): readonly string[] {
+  const downHosts = [...Object.keys(startMs), ...steps.filter(endsProcess).map(({ host }) => host)]
+  const isExplained = (address: string): boolean =>
+    search.addresses[address] === true || downHosts.some((host) => address.startsWith(`${host}:`))
+  const addresses = Object.fromEntries(Object.entries(run.addresses).filter(([address]) => !isExplained(address)))
+  return refusalLines({ ...run, addresses })
 }
 
 function absentHostLines(cause: unknown): readonly string[] {
-  if (!(cause instanceof SimulationError) || cause.code !== 'SIMULATION_STATE') return []
+  if (!causesOf(cause).some(isAboutAbsentHost)) return []
   return [
     'Conditions also run while a host is starting or down. Test sim.services.has(name) first, or iterate over sim.services.',
   ]
@@ -57,15 +105,21 @@ function absentHostLines(cause: unknown): readonly string[] {
 
 function flakyLines(difference: string | undefined): readonly string[] {
   if (difference === undefined) return []
+  const finding = `This run does not repeat, so a replay may differ: ${difference}`
+  // Then the difference names its own cause and remedy.
+  if (difference.includes(UNSEEDED)) return [finding]
   return [
-    `This run does not repeat, so a replay may differ: ${difference}`,
+    finding,
     'Look for state that outlives a run, and reset it in onSimulation; or for real time or randomness in a condition.',
   ]
 }
 
-function scenarioHeading({ shrinkRuns, hitLimit }: Investigation): string {
+function scenarioHeading({ shrinkRuns, hitLimit, wasInterrupted, original }: Investigation): string {
+  if (wasInterrupted === true && original === undefined)
+    return 'The scenario, not shrunk within the time limit (raise timeLimitMs):'
   if (shrinkRuns === 0) return 'The scenario:'
-  return `The scenario, shrunk in ${counted(shrinkRuns, 'run')}${hitLimit ? ' (raise shrinkRuns to go further)' : ''}:`
+  const limit = hitLimit ? 'shrinkRuns' : wasInterrupted === true ? 'timeLimitMs' : undefined
+  return `The scenario, shrunk in ${counted(shrinkRuns, 'run')}${limit === undefined ? '' : ` (raise ${limit} to go further)`}:`
 }
 
 /** By how much the scenario was shrunk. */
@@ -88,11 +142,15 @@ function replayValue(scenario: Scenario, { scenarioFile }: SavedFiles): string {
   return scenarioFile === undefined || inline.length <= MAX_INLINE_LENGTH ? inline : JSON.stringify(scenarioFile)
 }
 
-export function notCoveredMessage(reasons: readonly string[], coverage: PropertyCoverage): string {
+export function noRunMessage(timeLimitMs: number | undefined, position: string): string {
+  return `No run was completed within the time limit of ${timeLimitMs} ms. The first was ${position}. Raise timeLimitMs.`
+}
+
+export function notCoveredMessage<S, M>(reasons: readonly string[], coverage: Coverage<S, M>): string {
   const sentences = reasons.map((reason) => reason.charAt(0).toUpperCase() + reason.slice(1))
   const noneSucceeded = coverage.calls.made > 0 && coverage.calls.succeeded === 0
   const remedy = noneSucceeded
     ? 'Make the calls succeed when there is no fault: until then the conditions say nothing about them.'
-    : 'Add the faults or calls that lead there, or raise runs.'
+    : `Add the faults or calls that lead there, or raise ${coverage.isOutOfTime ? 'timeLimitMs' : 'runs'}.`
   return [...sentences, remedy, '', coverage.toString()].join('\n')
 }

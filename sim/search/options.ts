@@ -82,6 +82,11 @@ export interface PropertyOptions<
   readonly seed?: number | undefined
   /** The most smaller scenarios to try after a failure. Default: 60. */
   readonly shrinkRuns?: number | undefined
+  /**
+   * The real time after which the search ends, even within a run. It then reports the smallest failure so far, or what the completed
+   * runs covered. It fails if no run was completed. Default: no limit.
+   */
+  readonly timeLimitMs?: number | undefined
   /** Where each failure gets a new folder for its report and scenario. Default: the system's temporary folder. */
   readonly reportDirectory?: string | URL | undefined
   /** A scenario, or its file, to run once instead of searching. `sometimes` conditions are then counted but not required. */
@@ -151,6 +156,7 @@ export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
   shrinkRuns: optional(number({ whole: true, atLeast: 0, atMost: MAX_RUNS })),
+  timeLimitMs: optional(number({ whole: false, atLeast: 1, atMost: Infinity })),
   reportDirectory: optional(single((value) => (isPath(value) ? undefined : 'must be a path or a file URL'))),
   replay: optional(
     single((value) => (isPath(value) || isObject(value) ? undefined : 'must be a scenario, or the path of its file')),
@@ -198,10 +204,10 @@ function defaultRuns(faults: readonly unknown[]): number {
 
 /** Accepts durations and any letter case, as `drawScenario` does. */
 function normalized<S, M>(options: GivenOptions<S, M>): GivenOptions<S, M> {
-  const { lengthAtMostMs, moments, profiles } = options
+  const { lengthAtMostMs, moments, profiles, timeLimitMs } = options
   const listed = typeof options.faults === 'string' && faultSet(options.faults) ? [options.faults] : options.faults
   const faults = Array.isArray(listed) ? listed.map((fault) => fixedWord(fault, [...FAULT_SETS.keys()])) : listed
-  return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles }) }
+  return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles, timeLimitMs }) }
 }
 
 function kindsOf(choice: SearchFaults, membersAtMost: number): readonly SearchFault[] {

@@ -8,6 +8,7 @@ import { causeOf, hasFailed, loadFailureOf, type Run } from '../play/run.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import { TwoTraces } from '../simulation/twice.ts'
+import { mistakeIn } from './mistakes.ts'
 
 /** What tells two runs apart. Plain data, since it crosses between threads. */
 export interface Replayed {
@@ -18,6 +19,8 @@ export interface Replayed {
   readonly causeType?: string | undefined
   /** Whether it failed because the user's code did not load. */
   readonly failedToLoad?: boolean | undefined
+  /** Whether the test misused the simulator, or the service used an API that is not simulated. */
+  readonly isMistake?: boolean | undefined
   /** When all members first listed each other, if they did. */
   readonly formedAtMs?: number | undefined
 }
@@ -48,7 +51,8 @@ export function replayOf<S, M>(run: Run<S, M>): LocalReplay<S, M> {
   const { outcome, traceHash } = run.report
   const cause = hasFailed(run) ? causeOf(run) : undefined
   const causeType = isError(cause) ? cause.name : typeof cause
-  return { run, scenario: run.scenario, outcome, traceHash, causeType, failedToLoad: loadFailureOf(run) !== undefined }
+  const [failedToLoad, isMistake] = [loadFailureOf(run) !== undefined, mistakeIn(run) !== undefined]
+  return { run, scenario: run.scenario, outcome, traceHash, causeType, failedToLoad, isMistake }
 }
 
 async function replayOnce<S, M>(

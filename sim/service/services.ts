@@ -13,7 +13,7 @@ import type { Surroundings, Timer } from '../../src/surroundings.ts'
 import { deprecatedHostCalls } from './deprecated/host.ts'
 import type { DeprecatedHostCalls } from './deprecated/host-types.ts'
 import { Mailboxes } from './deprecated/mailboxes.ts'
-import { SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
+import { hostStateError, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { causeText, NameConflictError, type RollcallError } from '../../src/errors.ts'
 import type { Journal } from '../kernel/journal.ts'
 import type { Loop } from '../kernel/loop.ts'
@@ -209,7 +209,7 @@ export class HostedService<M, S> implements CodeOwner {
     const release = this.#process.hold()
     const { signal } = this.#ending
     return new Promise((resolve, reject) => {
-      const ended = (): void => reject(new SimulationError('SIMULATION_STATE', `the process of ${this.name} has ended before the call had settled`))
+      const ended = (): void => reject(hostStateError(`the process of ${this.name} has ended before the call had settled`, { isAbsent: false }))
       signal.addEventListener('abort', ended, { once: true })
       this.#process.told(() => {
         const performed = runWatchedAs(this, async () => then(service))
@@ -221,7 +221,7 @@ export class HostedService<M, S> implements CodeOwner {
 
   #ready(): Extract<ServiceState<S>, { readonly type: 'ready' }> {
     if (this.#state.type === 'ready' && !this.#process.ended) return this.#state
-    throw new SimulationError('SIMULATION_STATE', `there is no service of ${this.name}: ${this.#absence(this.#state.type)}`)
+    throw hostStateError(`there is no service of ${this.name}: ${this.#absence(this.#state.type)}`, { isAbsent: true })
   }
 
   get ended(): boolean {
@@ -397,7 +397,7 @@ export class HostedService<M, S> implements CodeOwner {
 function pendingExports(host: string): object {
   return new Proxy({}, {
     get() {
-      throw new SimulationError('SIMULATION_STATE', `the exports of ${host} are not available: its entry file has not run to its end`)
+      throw hostStateError(`the exports of ${host} are not available: its entry file has not run to its end`, { isAbsent: true })
     },
   })
 }

@@ -6,7 +6,7 @@ import type { Placement } from '../../src/cluster/simulated.ts'
 import { cutShort } from '../../src/cluster/start.ts'
 import type { RollcallError } from '../../src/errors.ts'
 import { onSignal, type SignalState } from '../../src/net/process-end.ts'
-import { SimulationError } from '../kernel/errors.ts'
+import { hostStateError } from '../kernel/errors.ts'
 import type { ResolvedProgram } from '../service/node.ts'
 import { Output } from '../service/output.ts'
 import { runAs } from '../service/outside.ts'
@@ -32,7 +32,9 @@ export class ProgramProcess<M> extends HostProcess<M> {
   get cluster(): Cluster<M> {
     const cluster = this.member?.cluster ?? this.#lastCreated
     if (cluster === undefined)
-      throw new SimulationError('SIMULATION_STATE', `the program of ${this.machine.name} has not created a Cluster`)
+      throw hostStateError(`the program of ${this.machine.name} has not created a Cluster`, {
+        isAbsent: !this.service.present,
+      })
     return cluster
   }
 

@@ -285,6 +285,21 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     return this.#services.keepWatching(task)
   }
 
+  /** @internal For a search that watches the real time. Unlike an invariant, the callback causes no turn of the event loop. */
+  afterEachEvent(then: () => void): void {
+    this.#loop.afterEachEvent = then
+  }
+
+  /** @internal Fails the present run and all later ones. */
+  abort(reason: string): void {
+    this.#loop.fail('SIMULATION_STATE', reason)
+  }
+
+  /** @internal What ended the runs, even if no run has rejected with it. */
+  get firstFailure(): SimulationError | undefined {
+    return this.#loop.failure
+  }
+
   /** @internal The first process of this host starts this much later than the others. Must be called before the first run. */
   delayStart(name: string, ms: number): void {
     this.#hosts.delayStart(name, ms)

@@ -87,7 +87,7 @@ export function namesText(names: readonly string[]): string {
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} and ${shown.at(-1)}`
 }
 
-const CLEAR_LINE = '\r\u001b[K'
+export const CLEAR_LINE = '\r\u001b[K'
 const SHOWN_EVERY_MS = 200
 /** Where lines stay, as in the log of a CI job, the first comes after this time, and each later one after twice as long as that before. */
 const FIRST_LINE_MS = 10_000

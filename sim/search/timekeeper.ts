@@ -1,0 +1,102 @@
+/** The real time of a property test: shows its progress, and ends its runs at `timeLimitMs`. */
+import { duration, grouped } from '../../src/cli/text.ts'
+import { SimulationError } from '../kernel/errors.ts'
+import { type RunOptions, shownTo } from '../play/options.ts'
+import { everyMoment, Progress, realClock } from '../play/progress.ts'
+import type { Simulation } from '../simulation/simulation.ts'
+
+const TIME_IS_UP = 'the search has reached its timeLimitMs'
+
+export class Timekeeper<S, M> implements Disposable {
+  readonly #endMs: number
+  readonly #progress = new Progress(() => this.#text())
+  readonly #timer: Disposable | undefined
+  #phase = ''
+  /** The runs that have begun in this phase. */
+  #runs = 0
+  #countsRuns = false
+  #sim: Simulation<S, M> | undefined
+  #hasCutRun = false
+  /** The last one that the present run has begun. */
+  #finalCondition: { readonly name: string; readonly end: () => void } | undefined
+
+  constructor(limitMs: number = Infinity) {
+    this.#endMs = realClock.now() + limitMs
+    // It keeps the process alive, so that the limit also ends a final condition that waits for nothing real.
+    this.#timer = limitMs === Infinity ? undefined : everyMoment(() => this.#enforce(), true)
+  }
+
+  get remainingMs(): number {
+    return this.#endMs - realClock.now()
+  }
+
+  /** How far the present or last run has come. */
+  get position(): string {
+    const time = `at ${duration(Math.floor(this.#sim?.now ?? 0))} of virtual time`
+    return this.#finalCondition === undefined
+      ? time
+      : `${time}, in the final condition ${JSON.stringify(this.#finalCondition.name)}`
+  }
+
+  /** Names what the search does from now on. With `countsRuns`, the progress line numbers the runs of that phase. */
+  enter(phase: string, { countsRuns = false }: { readonly countsRuns?: boolean } = {}): void {
+    this.#phase = phase
+    this.#countsRuns = countsRuns
+    this.#runs = 0
+  }
+
+  /** The same options for runs that show progress and end at the limit. After it, they reject without starting. */
+  watching(options: RunOptions<S, M>): RunOptions<S, M> {
+    const watched = shownTo((sim) => this.#watch(sim), options)
+    if (options.finally === undefined) return watched
+    const finals = Object.entries(options.finally).map(([name, test]) => {
+      const limited: typeof test = (...given) => {
+        const ended = new Promise<false>((resolve) => (this.#finalCondition = { name, end: () => resolve(false) }))
+        return this.#timer === undefined ? test(...given) : Promise.race([test(...given), ended])
+      }
+      return [name, limited] as const
+    })
+    return { ...watched, finally: Object.fromEntries(finals) }
+  }
+
+  /** Undefined if the limit kept the work from finishing: then its result says nothing about the service. */
+  async completed<Result>(work: Promise<Result>): Promise<Result | undefined> {
+    try {
+      const result = await work
+      return this.#hasCutRun ? undefined : result
+    } catch (error) {
+      if (!this.#hasCutRun) throw error
+      return undefined
+    }
+  }
+
+  [Symbol.dispose](): void {
+    this.#timer?.[Symbol.dispose]()
+    this.#progress[Symbol.dispose]()
+  }
+
+  #watch(sim: Simulation<S, M>): void {
+    this.#sim = sim
+    this.#finalCondition = undefined
+    this.#runs++
+    this.#enforce()
+    if (this.#hasCutRun) throw new SimulationError('SIMULATION_STATE', TIME_IS_UP)
+    // Thousands of events may pass before a real timer gets its turn.
+    sim.afterEachEvent(() => {
+      this.#progress.update()
+      if (this.#timer !== undefined) this.#enforce()
+    })
+  }
+
+  #enforce(): void {
+    if (this.remainingMs > 0 || this.#sim === undefined || this.#sim.isDisposed) return
+    this.#hasCutRun = true
+    this.#sim.abort(TIME_IS_UP)
+    this.#finalCondition?.end()
+  }
+
+  #text(): string {
+    const count = this.#countsRuns ? `, attempt ${grouped(this.#runs)}` : ''
+    return `${this.#phase}${count}, ${this.position}`
+  }
+}
