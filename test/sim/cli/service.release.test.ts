@@ -38,6 +38,15 @@ describe('The program, with a service of a user', () => {
     })
   })
 
+  it('stops at an API that is not simulated, and shrinks nothing', LIMIT, async () => {
+    const module = written('unsupported.mjs', 'export default { service: () => new MessageChannel() }')
+    const { output } = await program(
+      `swarm --seeds 1..9 --workers 1 --stop-after 5 --service ${module} --out ${folder}`,
+    )
+    expect(output.match(/^FAILED/gm)).toHaveLength(1)
+    expect(output).toMatch(/used a MessageChannel[^]*nothing was shrunk/)
+  })
+
   it('takes the options of checkProperty', LIMIT, async () => {
     const property = written(
       'property.mjs',
