@@ -10,11 +10,12 @@ import type { MachineClock } from './clock.ts'
 import type { Disk } from './disk.ts'
 import type { Loss } from '../kernel/journal.ts'
 import type { Load } from './load.ts'
+import { receivesBroadcast } from './subnets.ts'
 import { TCP_PORTS, type TcpStack } from './tcp.ts'
 
 /** Is called with each datagram that arrives at a port. */
 export interface PortListener {
-  receive(from: Address, bytes: Uint8Array): void
+  receive(from: Address, bytes: Uint8Array, isBroadcast?: boolean): void
   /** The socket is the application's own, not a member's. */
   readonly isApplication?: boolean
   /** Other sockets that set this too may bind the same address and port. */
@@ -126,6 +127,12 @@ export class Machine {
     return this.addresses.some((own) => own.host === host) || isLoopback(host)
   }
 
+  /** Whether this is a broadcast address of one of its interfaces, and not an address that it was given. */
+  hasBroadcast(host: string): boolean {
+    if (receivesBroadcast('127.0.0.1', host)) return true
+    return !this.has(host) && this.addresses.some((own) => receivesBroadcast(own.host, host))
+  }
+
   /** As a real machine would choose what to tell others of a socket that is bound to `host`: see src/net/surroundings.ts. */
   advertisable(host: string): readonly string[] {
     if (!isWildcard(host)) return [host]
@@ -163,7 +170,7 @@ export class Machine {
   /** Claims a port, or any free one for 0, and returns it. Throws the system's error if the port is taken. */
   listen(host: string, port: number, listener: PortListener): number {
     const about = addressText({ host, port })
-    if (!isWildcard(host) && !this.has(host)) throw systemError('EADDRNOTAVAIL', 'bind', about)
+    if (!isWildcard(host) && !this.has(host) && !this.hasBroadcast(host)) throw systemError('EADDRNOTAVAIL', 'bind', about)
     const claimed = port === 0 ? this.#freePort() : port
     const binding = { host, listener }
     const others = this.#listeners.get(port) ?? []
@@ -184,6 +191,11 @@ export class Machine {
     const { tcp } = this
     if (port >= TCP_PORTS) return tcp && { receive: (from, bytes) => tcp.receive(from, { host, port }, bytes) }
     return this.#listeners.get(port)?.find((binding) => covers(binding, host))?.listener
+  }
+
+  /** Who hears a broadcast to this address and port: every socket bound to it, or to a wildcard. */
+  listenersAt(port: number, host: string): readonly PortListener[] {
+    return (this.#listeners.get(port) ?? []).filter((binding) => covers(binding, host)).map(({ listener }) => listener)
   }
 
   #freePort(): number | undefined {
@@ -207,6 +219,10 @@ export class StrangerMachine extends Machine {
 
   override listenerAt(port: number, host: string): PortListener | undefined {
     return port >= TCP_PORTS ? undefined : { receive: (from, bytes) => this.#hear(from, { host, port }, bytes) }
+  }
+
+  override listenersAt(port: number, host: string): readonly PortListener[] {
+    return [{ receive: (from, bytes) => this.#hear(from, { host, port }, bytes) }]
   }
 }
 

@@ -4,7 +4,8 @@
  * looked up on arrival.
  *
  * Every datagram is written to the trace with its bytes when it is sent. It has exactly one fate and is counted once under it; a
- * duplicated one has two. So all fates together add up to `sent` plus `duplicated`, less the datagrams in flight or held.
+ * duplicated one has two. So all fates together add up to `sent` plus `duplicated`, less the datagrams in flight or held. A broadcast
+ * counts as one datagram for each machine that it is copied to.
  */
 import type { Address } from '../../src/protocol/types.ts'
 import { SimulationError } from '../kernel/errors.ts'
@@ -12,7 +13,7 @@ import type { Faults } from '../kernel/faults.ts'
 import { type Cause, HostCall, type Scheduler, Task } from '../kernel/scheduler.ts'
 import type { Fate, Trace } from '../kernel/trace.ts'
 import { MachineClock } from '../machine/clock.ts'
-import { Machine, MOST_HOSTS, StrangerMachine } from '../machine/machine.ts'
+import { Machine, MOST_HOSTS, type PortListener, StrangerMachine } from '../machine/machine.ts'
 import { TCP_PORTS } from '../machine/tcp.ts'
 import { Barriers } from './barriers.ts'
 import { MulticastGroups } from './groups.ts'
@@ -36,6 +37,14 @@ type Tap = (from: Machine, to: Machine | undefined, source: Address, destination
 
 /** Decides about each datagram that is sent to an address that a host has. */
 type Inspector = (packet: SimulatedPacket) => PacketVerdict
+
+/** What the copies of one broadcast share. */
+interface Broadcast {
+  /** The broadcast address. */
+  readonly host: string
+  /** Its wait in the sender's uplink, which it passes only once. */
+  queued?: UplinkDelay | undefined
+}
 
 /** The size of a refusal (an ICMP message): its own header and the headers of the refused datagram. */
 const REFUSAL_BYTES = 36
@@ -210,9 +219,25 @@ export class Network {
    */
   send(from: Machine, bound: Address, destination: Address, bytes: Uint8Array, refused?: () => void, isApplication: boolean = false): SendFailure | undefined {
     const failure = this.#routes.failure(from, bound.host, destination.host)
-    if (failure === undefined) this.#send(from, bound, destination, bytes, refused, isApplication)
+    if (failure === undefined) this.#send(from, bound, destination, this.#routes.find(from, bound, destination, this.#scheduler.nowMs), bytes, refused, isApplication)
     else this.#notReached(from, destination.host)
     return failure
+  }
+
+  /** The address of the interface through which a socket bound to `bound` broadcasts to `to`; undefined if that is no broadcast. */
+  broadcastSource(from: Machine, bound: string, to: string): string | undefined {
+    return this.#routes.broadcastInterface(from, bound, to)?.host
+  }
+
+  /** Like {@link Network.send}, for an application's socket, which may also broadcast. Each copy meets the faults of its own link. */
+  sendOrBroadcast(from: Machine, bound: Address, destination: Address, bytes: Uint8Array, refused?: () => void): SendFailure | undefined {
+    const via = this.#routes.broadcastInterface(from, bound.host, destination.host)
+    if (via === undefined) return this.send(from, bound, destination, bytes, refused, true)
+    const failure = this.#routes.failure(from, bound.host, via.host)
+    if (failure !== undefined) return failure
+    const broadcast: Broadcast = { host: destination.host }
+    for (const route of this.#routes.findBroadcast(from, via, bound, destination)) this.#send(from, bound, destination, route, bytes, undefined, true, broadcast)
+    return undefined
   }
 
   /** Sends a datagram of a stranger in the name of any address. No link, partition or packet handler stands in its way. */
@@ -233,43 +258,46 @@ export class Network {
     return number
   }
 
-  #deliverSoon(from: Machine, { to, source, destination }: Route, number: number, bytes: Uint8Array, refused?: () => void, isApplication: boolean = false): void {
+  #deliverSoon(from: Machine, { to, source, destination }: Route, number: number, bytes: Uint8Array, refused?: () => void, isApplication: boolean = false, broadcast?: Broadcast): void {
     const { nowMs } = this.#scheduler
-    this.#scheduler.schedule(new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused, isApplication), nowMs + STRANGER_MS)
+    this.#scheduler.schedule(new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused, isApplication, broadcast), nowMs + STRANGER_MS)
   }
 
-  #send(from: Machine, bound: Address, address: Address, bytes: Uint8Array, refused: (() => void) | undefined, isApplication: boolean): void {
-    const route = this.#routes.find(from, bound, address, this.#scheduler.nowMs)
+  #send(
+    from: Machine, bound: Address, address: Address, route: Route | undefined, bytes: Uint8Array, refused: (() => void) | undefined,
+    isApplication: boolean, broadcast?: Broadcast,
+  ): void {
     const to = route?.to
     const number = this.#begin(from, bound.port, to, address.port, bytes, isApplication)
     if (this.#taps.size > 0 && bound.port < TCP_PORTS) for (const tap of this.#taps) tap(from, to, route?.source ?? { host: from.address, port: bound.port }, address, bytes)
-    if (route !== undefined && route.to.number < 0) return this.#deliverSoon(from, route, number, bytes, refused)
+    if (route !== undefined && route.to.number < 0) return this.#deliverSoon(from, route, number, bytes, refused, false, broadcast)
     if (route === undefined || to === undefined) {
       this.#notReached(from, address.host)
       return this.#end('unanswered', number)
     }
     // Traffic within a machine crosses no link.
-    if (isApplication && to === from) return this.#deliverSoon(from, route, number, bytes, refused, isApplication)
+    if (isApplication && to === from) return this.#deliverSoon(from, route, number, bytes, refused, isApplication, broadcast)
     const { source, destination } = route
     // Called before the link draws, because a handler may send too.
     const verdict = this.#inspectors.length === 0 ? undefined : this.#verdict(simulatedPacket(number, from.name, to.name, bytes))
     const nowMs = this.#scheduler.nowMs
-    const queued = this.#enterUplink(from, to, bytes.length, !isApplication && packetKind(bytes) === 'stream')
+    const queued = this.#enterUplink(from, to, bytes.length, !isApplication && packetKind(bytes) === 'stream', broadcast)
     if (queued.ms === Infinity) return this.#end('overflowed', number)
     const passage = this.#links.draw(from.number, to.number, bytes.length, nowMs)
     const fate = this.#fate(passage, from, to, verdict)
     if (fate !== undefined) return this.#end(fate, number)
     // A Buffer, as from a real socket. Small ones come from a pool, which is several times faster than a new array.
-    const delivery = new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused, isApplication)
+    const delivery = new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused, isApplication, broadcast)
     delivery.queued = queued
     if (passage.more !== undefined || verdict !== undefined) return this.#divert(delivery, passage, verdict)
     this.#schedule(delivery, passage.latencyMs)
   }
 
-  #enterUplink(from: Machine, to: Machine, length: number, isStream: boolean): UplinkDelay {
+  #enterUplink(from: Machine, to: Machine, length: number, isStream: boolean, broadcast?: Broadcast): UplinkDelay {
     const { nowMs } = this.#scheduler
     const isLocal = from === to || (this.site?.has(from.name) === true && this.site.has(to.name))
-    const queued = (isLocal ? undefined : this.#uplinks.get(from)?.enter(length, isStream, nowMs)) ?? NO_DELAY
+    const queued = (isLocal ? undefined : (broadcast?.queued ?? this.#uplinks.get(from)?.enter(length, isStream, nowMs))) ?? NO_DELAY
+    if (broadcast !== undefined && !isLocal) broadcast.queued = queued
     if (queued.ms === Infinity && queued.withoutStreamsMs === Infinity) this.#faults.noteDatagram('bandwidth', nowMs, from.name, to.name)
     return queued
   }
@@ -278,6 +306,7 @@ export class Network {
   arrive(delivery: Delivery): void {
     const { number, source, to, destination, bytes, changed } = delivery
     const isThere = to.present && to.has(destination.host)
+    if (delivery.broadcast !== undefined) return this.#spread(delivery, isThere ? to.listenersAt(destination.port, delivery.broadcast.host) : [])
     const listener = isThere ? to.listenerAt(destination.port, destination.host) : undefined
     const fate = listener !== undefined ? 'delivered' : isThere && !this.silentPorts ? 'refused' : 'unanswered'
     this.#end(fate, number, changed ? bytes : undefined)
@@ -290,6 +319,15 @@ export class Network {
     // A member that cannot decode what an application sent to its port has found no bug in another member.
     if (delivery.isApplication && listener !== undefined && listener.isApplication !== true) this.#faults.noteStranger(this.#scheduler.nowMs, to.name)
     listener?.receive(source, bytes)
+  }
+
+  /** Hands a broadcast to all sockets that hear it. A closed port does not refuse one. */
+  #spread({ number, source, to, bytes, changed, isApplication }: Delivery, listeners: readonly PortListener[]): void {
+    this.#end(listeners.length > 0 ? 'delivered' : 'unanswered', number, changed ? bytes : undefined)
+    for (const listener of listeners) {
+      if (isApplication && listener.isApplication !== true) this.#faults.noteStranger(this.#scheduler.nowMs, to.name)
+      listener.receive(source, bytes, true)
+    }
   }
 
   link(from: Machine, to: Machine, options: LinkOptions): void {
@@ -416,6 +454,8 @@ class Delivery extends Task {
   readonly bytes: Uint8Array
   readonly refused: (() => void) | undefined
   readonly isApplication: boolean
+  /** Set for a copy of a broadcast, whose `destination` is the receiver's address on that network. */
+  readonly broadcast: Broadcast | undefined
   /** The bytes differ from those sent. */
   changed = false
   /** Its wait in the sender's uplink. */
@@ -423,7 +463,7 @@ class Delivery extends Task {
 
   constructor(
     network: Network, sentMs: number, number: number, from: Machine, source: Address, to: Machine, destination: Address,
-    bytes: Uint8Array, refused: (() => void) | undefined, isApplication: boolean,
+    bytes: Uint8Array, refused: (() => void) | undefined, isApplication: boolean, broadcast: Broadcast | undefined,
   ) {
     super()
     this.#network = network
@@ -436,12 +476,13 @@ class Delivery extends Task {
     this.bytes = bytes
     this.refused = refused
     this.isApplication = isApplication
+    this.broadcast = broadcast
   }
 
   /** A second copy, in memory of its own. A refusal is reported for the first one only. */
   copy(): Delivery {
     const { from, source, to, destination } = this
-    const copy = new Delivery(this.#network, this.#sentMs, this.number, from, source, to, destination, Buffer.from(this.bytes), undefined, this.isApplication)
+    const copy = new Delivery(this.#network, this.#sentMs, this.number, from, source, to, destination, Buffer.from(this.bytes), undefined, this.isApplication, this.broadcast)
     copy.changed = this.changed
     copy.queued = this.queued
     return copy

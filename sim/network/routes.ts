@@ -9,6 +9,7 @@ import {
 import { isHost } from '../../src/wire/fields.ts'
 import { isIpv6, isWildcard } from '../machine/bound.ts'
 import { type Machine, type OwnAddress, SHARED_NETWORK } from '../machine/machine.ts'
+import { LIMITED_BROADCAST, mayBeBroadcast, receivesBroadcast } from '../machine/subnets.ts'
 import { type Address, isLoopback } from '../../src/protocol/types.ts'
 import { Translation } from './translation.ts'
 
@@ -50,6 +51,9 @@ export interface Route {
 
 /** The system's code where a machine cannot send there at all. */
 export type SendFailure = 'ENETUNREACH' | 'EINVAL'
+
+/** The interface of broadcasts that stay on their machine. */
+const LOOPBACK: OwnAddress = { host: '127.0.0.1', network: SHARED_NETWORK }
 
 /** Reserved for documentation (RFC 5737), and far from what hosts are given. */
 const STRANGERS_NETWORK = '192.0.2.'
@@ -168,6 +172,32 @@ export class Routes {
     if (from.router === undefined || from.addresses.length === 0 || isIpv6(to.host)) return undefined
     const seen = this.#translation.outerOf(from, bound.port, to, nowMs) ?? this.#translation.masquerade(from, bound.port, to, from.router, nowMs)
     return this.#across(SHARED_NETWORK, from, seen, to, nowMs)
+  }
+
+  /** The interface through which a socket bound to `bound` broadcasts to this address; undefined if that is no broadcast. */
+  broadcastInterface(from: Machine, bound: string, to: string): OwnAddress | undefined {
+    if (!mayBeBroadcast(to)) return undefined
+    const matching = from.addresses.filter(({ host }) => receivesBroadcast(host, to))
+    if (to !== LIMITED_BROADCAST) {
+      if (receivesBroadcast(LOOPBACK.host, to)) return LOOPBACK
+      // An address that a machine was given stays its own.
+      return this.at(from, to).length > 0 ? undefined : matching[0]
+    }
+    if (isLoopback(bound)) return LOOPBACK
+    // A socket on a wildcard follows the default route.
+    return matching.find(({ host, network }) => (isWildcard(bound) ? network === homeOf(from.router) : host === bound)) ?? matching[0]
+  }
+
+  /** The way of each copy of a broadcast, including the sender's own. It crosses no router. */
+  findBroadcast(from: Machine, via: OwnAddress, bound: Address, to: Address): readonly Route[] {
+    const source = sourceOf(bound, via.host)
+    const routeTo = (machine: Machine, host: string): Route => ({ to: machine, source, destination: { host, port: to.port } })
+    if (via === LOOPBACK) return [routeTo(from, via.host)]
+    const routes = new Map<Machine, Route>()
+    for (const [host, machine] of this.#on(via.network)) {
+      if (receivesBroadcast(host, to.host) && !routes.has(machine)) routes.set(machine, routeTo(machine, host))
+    }
+    return [...routes.values()]
   }
 
   /**

@@ -3,6 +3,7 @@ import { isIPv6 } from 'node:net'
 import os from 'node:os'
 import v8 from 'node:v8'
 import workerThreads from 'node:worker_threads'
+import { NETMASK, SUBNET_BITS } from '../../machine/subnets.ts'
 import { SIGNAL_NUMBERS } from '../../process/signals.ts'
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { replaceGetter } from '../patching.ts'
@@ -94,7 +95,7 @@ function external(address: string, mac: string): os.NetworkInterfaceInfo {
         cidr: `${address}/64`,
         scopeid: 0,
       }
-    : { address, netmask: '255.255.0.0', family: 'IPv4', mac, internal: false, cidr: `${address}/16` }
+    : { address, netmask: NETMASK, family: 'IPv4', mac, internal: false, cidr: `${address}/${SUBNET_BITS}` }
 }
 
 /** Code takes no virtual time, so it uses no CPU. */

@@ -19,7 +19,6 @@ const MAX_IPV6_PAYLOAD_BYTES = 65_527
 const MAX_INT32 = 0x7fff_ffff
 const MAX_TTL = 255
 const MULTICAST = /^(?:22[4-9]\.|23\d\.|ff[\da-f]{2}:)/
-const BROADCAST = '255.255.255.255'
 
 interface SendRequest {
   oncomplete?(status: number, sentBytes: number): void
@@ -42,7 +41,10 @@ export class UdpHandle implements PortListener {
   readonly #queued = { count: 0, bytes: 0 }
   #unreadBytes = 0
   #local: Address | undefined
+  /** What it sends from. A socket bound to a broadcast address sends like one on a wildcard. */
+  #sourceHost = '0.0.0.0'
   #peer: Address | undefined
+  #mayBroadcast = false
   #hasRef = true
   #release: (() => void) | undefined
 
@@ -64,6 +66,7 @@ export class UdpHandle implements PortListener {
     if (ended) return errno('EBADF')
     return statusOf(() => {
       this.#local = { host, port: machine.listen(host, port & 0xffff, this) }
+      if (!machine.hasBroadcast(host)) this.#sourceHost = host
       handlesOf(this.node).add(this)
       this.#updateHold()
     })
@@ -98,8 +101,10 @@ export class UdpHandle implements PortListener {
     return 0
   }
 
-  receive(from: Address, bytes: Uint8Array): void {
+  receive(from: Address, bytes: Uint8Array, isBroadcast: boolean = false): void {
     if (this.#peer !== undefined && !this.#isPeer(from)) return
+    // Connecting narrows a wildcard to one address of the machine.
+    if (this.#peer !== undefined && isBroadcast && isWildcard(this.#local?.host ?? '')) return
     this.#deliver(bytes.length, () =>
       this.onmessage?.(bytes.length, this, Buffer.from(new Uint8Array(bytes).buffer), this.#describe(from)),
     )
@@ -120,8 +125,8 @@ export class UdpHandle implements PortListener {
   getsockname(into: object): number {
     if (this.#local === undefined) return errno('EBADF')
     const { host, port } = this.#local
-    const source =
-      this.#peer !== undefined && isWildcard(host) ? sourceHost(this.node.host.process, this.#peer.host) : host
+    const peer = isWildcard(host) ? this.#peer?.host : undefined
+    const source = peer === undefined ? host : (this.#broadcastSource(peer) ?? sourceHost(this.node.host.process, peer))
     Object.assign(into, this.#describe({ host: source, port }))
     return 0
   }
@@ -161,8 +166,9 @@ export class UdpHandle implements PortListener {
   }
 
   setBroadcast(enabled: number): number {
-    if (enabled !== 0 && this.#local !== undefined) this.node.host.refuse('UDP broadcast', 'send to each host')
-    return this.#setOption(true)
+    if (this.#local === undefined) return errno('EBADF')
+    this.#mayBroadcast = enabled !== 0
+    return 0
   }
 
   setTTL(ttl: number): number {
@@ -220,7 +226,8 @@ export class UdpHandle implements PortListener {
     const refused = (): void => {
       if (this.#isPeer(to)) this.#deliver(0, () => this.onmessage?.(errno('ECONNREFUSED'), this))
     }
-    const failure = network.send(machine, this.#local, to, bytes, this.#peer && refused, this.isApplication)
+    const from = { host: this.#sourceHost, port: this.#local.port }
+    const failure = network.sendOrBroadcast(machine, from, to, bytes, this.#peer && refused)
     return failure === undefined ? 0 : errno(failure)
   }
 
@@ -249,13 +256,20 @@ export class UdpHandle implements PortListener {
   #destination(address: string, port: number): Address | string {
     const parsed = this.#parse(address)
     if (parsed === undefined) return 'EINVAL'
-    if (parsed === BROADCAST) return 'EACCES'
     const host = destinationHost(parsed)
     const { machine } = this.node.host.process
-    const hasRoute = isLoopback(host) || machine.addresses.some((own) => isIP(own.host) === isIP(host))
+    const via = this.#broadcastSource(host)
+    const hasRoute = isLoopback(via ?? host) || machine.addresses.some((own) => isIP(own.host) === isIP(host))
     if (!hasRoute || (this.ipv6Only && !isIPv6(host))) return 'ENETUNREACH'
-    if (isLoopback(this.#local?.host ?? '') && !machine.has(host)) return 'EINVAL'
-    return { host, port }
+    const staysLocal = via === undefined ? machine.has(host) : isLoopback(via)
+    if (isLoopback(this.#sourceHost) && !staysLocal) return 'EINVAL'
+    return via === undefined || this.#mayBroadcast ? { host, port } : 'EACCES'
+  }
+
+  /** Undefined unless `to` is a broadcast address for this socket. */
+  #broadcastSource(to: string): string | undefined {
+    const { machine, network } = this.node.host.process
+    return network.broadcastSource(machine, this.#sourceHost, to)
   }
 
   /** The address as the simulated network spells it; undefined if it is not of the socket's family. */

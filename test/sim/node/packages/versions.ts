@@ -7,6 +7,7 @@ export const SHORT: Record<string, string[]> = {
   pino: ['pino@10.4.0'],
   'node-cron': ['node-cron@4.6.0'],
   jose: ['jose@6.3.1'],
+  'node-discover': ['node-discover@1.2.1'],
 }
 
 export const PACKAGES: Record<string, string[]> = {

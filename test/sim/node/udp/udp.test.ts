@@ -84,13 +84,9 @@ describe("An application's UDP socket", () => {
     expect(sim.cluster('a').members()).toHaveLength(2)
   })
 
-  it.each<[string, (socket: dgram.Socket) => void]>([
-    ['UDP multicast', (socket) => socket.setMulticastInterface('127.0.0.1')],
-    ['UDP broadcast', (socket) => socket.bind(0, '127.0.0.1', () => socket.setBroadcast(true))],
-  ])('refuses %s', async (what, use) => {
-    await expect(hosts({ a: () => use(dgram.createSocket('udp4')) }).run(100)).rejects.toThrow(
-      `a used ${what}, which cannot be simulated`,
-    )
+  it('refuses UDP multicast', async () => {
+    const sim = hosts({ a: () => dgram.createSocket('udp4').setMulticastInterface('127.0.0.1') })
+    await expect(sim.run(100)).rejects.toThrow('a used UDP multicast, which cannot be simulated')
   })
 
   it('is refused before it binds if it was created outside the host', async () => {
