@@ -102,8 +102,17 @@ const INSIDE: readonly string[] = ['../', '../../src/'].flatMap((folder) => {
 export function userStack({ stack = '' }: Error): string {
   const lines = escapedLines(stack).split('\n')
   const frames = lines.findIndex((line) => /^ +at /.test(line))
-  const own = lines.findIndex((line) => /^ +at (?!.*\bnode:).*:\d+:\d+\)?$/.test(line) && !INSIDE.some((folder) => line.includes(folder)))
+  const own = lines.findIndex(isUserFrame)
   return (own === -1 ? lines : lines.toSpliced(frames, own - frames)).join('\n')
+}
+
+/** The lines of an error's stack that are in the user's code or its packages. */
+export function userFrames({ stack = '' }: Error): readonly string[] {
+  return escapedLines(stack).split('\n').filter(isUserFrame)
+}
+
+function isUserFrame(line: string): boolean {
+  return /^ +at (?!.*\bnode:).*:\d+:\d+\)?$/.test(line) && !INSIDE.some((folder) => line.includes(folder))
 }
 
 /** Throws `SIMULATION_OPTIONS` if there are problems. `subject` begins the message, such as `the options have`. */

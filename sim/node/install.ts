@@ -22,6 +22,7 @@ import { answerRandomness } from './crypto/randomness.ts'
 import { prepareRealm, syncNamedImports } from './realms.ts'
 import { patchRefusals } from './refusals.ts'
 import { patchResolvers } from './dns/resolvers.ts'
+import { patchSocketOrigins } from './socket-origins.ts'
 import { answerSockets } from './tcp/index.ts'
 import { patchSystem } from './builtins/system.ts'
 import { refuseFakeTimers } from './time/fake-timers.ts'
@@ -65,6 +66,7 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchUdp()
   answerSockets(parts)
   answerHttp()
+  patchSocketOrigins()
   patchCompression()
   patchCryptography()
   patchSystem()

@@ -70,6 +70,8 @@ export interface NodeProcess {
   deliver(signal: string): void
   /** Offers an uncaught error to the listeners. Returns whether one took it, and throws what they throw. */
   handle(cause: unknown, origin: string, promise: Promise<unknown> | undefined): boolean
+  /** Lines to add to the message of an error that fails the run, such as where its socket was opened. */
+  explain(cause: unknown): readonly string[]
   /** Runs the exit listeners and ends the process. */
   exit(code?: number): void
 }

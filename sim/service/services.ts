@@ -284,9 +284,13 @@ export class HostedService<M, S> implements CodeOwner {
     }
     if (this.ended) return
     const { control } = this.#nodeHost
-    if (!control.isInterruptedStart(cause)) return this.#loop.fail(code, `${headline}: ${causeText(cause)}`, { cause })
+    if (!control.isInterruptedStart(cause)) return this.#loop.fail(code, `${headline}: ${this.#explained(cause)}`, { cause })
     control.write(2, `${causeText(cause)}\n`)
     this.nodeProcess?.exit(1)
+  }
+
+  #explained(cause: unknown): string {
+    return [causeText(cause), ...(this.nodeProcess?.explain(cause) ?? [])].join('\n')
   }
 
   outside(what: string, cause: Error): void {
@@ -340,7 +344,7 @@ export class HostedService<M, S> implements CodeOwner {
     // Where the service starts its member, it hears that this has found its name taken, or was told to leave: neither is a mistake.
     const isCutShort = (state === 'leaving' || state === 'closed') && (Object(cause) as RollcallError).code === 'ROLLCALL_STATE'
     if (this.#process.ended || isCutShort || cause instanceof NameConflictError) return
-    this.#loop.fail('SIMULATION_START', `the service of ${this.name} could not start: ${causeText(cause)}`, { cause })
+    this.#loop.fail('SIMULATION_START', `the service of ${this.name} could not start: ${this.#explained(cause)}`, { cause })
   }
 
   #after(ms: number, then: () => void): Timer {

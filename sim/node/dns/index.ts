@@ -5,6 +5,7 @@ import { isIP } from 'node:net'
 import os from 'node:os'
 import { constants } from '../private-parts.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
+import { mainGlobal } from '../realms.ts'
 import { addressesOf } from './resolvers.ts'
 
 type Found = readonly [dns.LookupAddress, ...dns.LookupAddress[]]
@@ -89,5 +90,10 @@ function lookUp(node: SimulatedNode, name: string, { family = 0, order, verbatim
 
 function notFound(code: string, hostname: string): Error {
   const errno = constants.get(code === 'ENOTFOUND' ? 'EAI_NONAME' : code)
-  return Object.assign(new Error(`getaddrinfo ${code} ${hostname}`), { errno, code, syscall: 'getaddrinfo', hostname })
+  return Object.assign(new mainGlobal.Error(`getaddrinfo ${code} ${hostname}`), {
+    errno,
+    code,
+    syscall: 'getaddrinfo',
+    hostname,
+  })
 }

@@ -5,6 +5,7 @@ import { SIGNALS } from '../../process/signals.ts'
 import type { NodeProcess } from '../../service/node.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { loadProgram } from '../modules/index.ts'
+import { explainSocketError } from '../socket-origins.ts'
 import { createProcessObject } from './object.ts'
 
 const UNSETTLED_TOP_LEVEL_AWAIT = 13
@@ -56,6 +57,10 @@ export class Lifecycle implements NodeProcess {
     if (this.capture === undefined) return this.#events.emit('uncaughtException', error, origin)
     this.capture(error)
     return true
+  }
+
+  explain(cause: unknown): readonly string[] {
+    return explainSocketError(cause)
   }
 
   exit(code?: unknown): void {

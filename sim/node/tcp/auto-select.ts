@@ -4,6 +4,7 @@
  */
 import dns, { type LookupAddress } from 'node:dns'
 import net from 'node:net'
+import { mainGlobal } from '../realms.ts'
 import { Timeout } from '../time/timeout.ts'
 import { addressError, errno } from './errors.ts'
 import type { SocketHandle } from './socket-handle.ts'
@@ -74,7 +75,9 @@ class Attempts {
     this.#handle.disconnect()
     const target = this.#remaining.shift()
     if (target !== undefined) return this.#attempt(target)
-    this.#handle.socket.destroy(Object.assign(new AggregateError(this.#errors), { code: this.#errors[0]?.code }))
+    this.#handle.socket.destroy(
+      Object.assign(new mainGlobal.AggregateError(this.#errors), { code: this.#errors[0]?.code }),
+    )
   }
 
   #attempt(target: LookupAddress): void {

@@ -2,6 +2,7 @@
 import { getSystemErrorName } from 'node:util'
 import type { Address } from '../../../src/protocol/types.ts'
 import { constants } from '../private-parts.ts'
+import { mainGlobal } from '../realms.ts'
 
 export function errno(code: string): number {
   return constants.get(code) ?? -1
@@ -19,13 +20,14 @@ export function statusOf(call: () => void): number {
   }
 }
 
+/** Of Node's own realm: an emitter without a listener would wrap an error of Jest's sandbox in `ERR_UNHANDLED_ERROR`. */
 export function streamError(syscall: 'read' | 'write', code: string): Error {
-  return Object.assign(new Error(`${syscall} ${code}`), { errno: errno(code), code, syscall })
+  return Object.assign(new mainGlobal.Error(`${syscall} ${code}`), { errno: errno(code), code, syscall })
 }
 
 export function addressError(syscall: 'bind' | 'connect', status: number, { host, port }: Address): Error {
   const code = getSystemErrorName(status)
-  return Object.assign(new Error(`${syscall} ${code} ${host}:${port}`), {
+  return Object.assign(new mainGlobal.Error(`${syscall} ${code} ${host}:${port}`), {
     errno: status,
     code,
     syscall,

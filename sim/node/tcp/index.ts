@@ -12,6 +12,7 @@ import tls from 'node:tls'
 import { runHandler } from '../../service/outside.ts'
 import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import type { PrivateParts, PrivateServer, PrivateSocket } from '../private-parts.ts'
+import { recordOrigin } from '../socket-origins.ts'
 import { withAutoSelect } from './auto-select.ts'
 import { patchIdleTimeout } from './idle-timeout.ts'
 import { ServerHandle } from './server-handle.ts'
@@ -49,6 +50,7 @@ function patchConnect(parts: PrivateParts): void {
     if (options.path) return node.host.refuse('a pipe')
     // Node throws before it makes a handle.
     if (options.port === undefined && (options.path ?? undefined) === undefined) return original(...given)
+    recordOrigin(socket, 'The socket was opened')
     return original(withAutoSelect(handleFor(socket, node, parts), options), listener)
   })
 }
@@ -67,6 +69,7 @@ function handleFor(socket: PrivateSocket, node: SimulatedNode, parts: PrivatePar
 function patchListen(parts: PrivateParts): void {
   answer<PrivateServer, unknown[]>(net.Server.prototype, 'listen', ({ host }, given, server, original) => {
     if (server instanceof tls.Server) return host.refuse('TLS')
+    recordOrigin(server, 'The server was started')
     const { _handle, handle, fd } = Object(given[0]) as Readonly<Record<string, unknown>>
     const isAdopted =
       Boolean(_handle ?? handle) || given[0] instanceof ServerHandle || (typeof fd === 'number' && fd >= 0)

@@ -4,6 +4,7 @@ import { runHandler } from '../../service/outside.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { patchConstructor } from '../patching.ts'
 import { privateState } from '../private-state.ts'
+import { recordOrigin } from '../socket-origins.ts'
 import { UdpHandle } from './handle.ts'
 
 interface SocketState {
@@ -55,6 +56,7 @@ function createSocket(
   for (const key of ['lookup', ...Object.getOwnPropertySymbols(real)]) Reflect.set(handle, key, Reflect.get(real, key))
   state.handle = handle
   real.close()
+  recordOrigin(socket, 'The socket was opened')
   return isAborted ? socket.close() : socket
 }
 
