@@ -90,8 +90,11 @@ export function systemError(code: string, call: string, about: string): NodeJS.E
   return Object.assign(new Error(`${call} ${code} ${about}`), { code, syscall: call })
 }
 
+/** Stacks that follow source maps, as under Jest, name the sources in place of the built files. */
+const SOURCES: readonly string[] = import.meta.url.includes('/dist/sim/kernel/') ? ['../../../sim/', '../../../src/'] : []
+
 /** Where the code of the simulator and of its members is, as stacks name it: in a URL, or as a path, which is not percent-encoded. */
-const INSIDE: readonly string[] = ['../', '../../src/'].flatMap((folder) => {
+const INSIDE: readonly string[] = ['../', '../../src/', ...SOURCES].flatMap((folder) => {
   const { pathname } = new URL(folder, import.meta.url)
   const path = decodeURIComponent(pathname).replace(/^\/(?=[a-z]:)/i, '')
   // On Windows, source maps give backslashes and test runners slashes.
