@@ -19,13 +19,13 @@ function written(name: string, text: string): string {
 describe('The program, with a service of a user', () => {
   it('finds its bug, and prints the command that shows it again', LIMIT, async () => {
     const shop = fileURLToPath(built('examples/orders/orders.sim.js'))
-    const { code, output } = await program(`swarm --seeds 4..4 --service ${shop} --out ${folder}`)
+    const { code, output } = await program(`swarm --seeds 1..1 --service ${shop} --out ${folder}`)
     const [, again = ''] = /^npx rollcall-sim (run .*)$/m.exec(output) ?? []
-    expect([code, again]).toEqual([1, `run --scenario ${join(folder, 'rollcall-seed-4.json')} --service ${shop}`])
-    expect(readFileSync(join(folder, 'rollcall-seed-4.html'), 'utf8')).toContain(
-      `run --scenario rollcall-seed-4.json --service ${shop}<`,
+    expect([code, again]).toEqual([1, `run --scenario ${join(folder, 'rollcall-seed-1.json')} --service ${shop}`])
+    expect(readFileSync(join(folder, 'rollcall-seed-1.html'), 'utf8')).toContain(
+      `run --scenario rollcall-seed-1.json --service ${shop}<`,
     )
-    for (const line of [again, again.replace('4.json', '4-drawn.json')]) {
+    for (const line of [again, again.replace('1.json', '1-drawn.json')]) {
       const { code: same, output: shown } = await program(line)
       expect([same, /^FAILED.*\n.*/m.exec(shown)?.[0]]).toEqual([
         1,
