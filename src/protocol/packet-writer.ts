@@ -66,7 +66,8 @@ export class PacketWriter {
     // Most packets of a cluster at rest take this way: without updates, the room need not be computed.
     if (queue.size + queue.piggyback.size === 0 && !accuses) return outbox.send(to, { sender, message, updates: NO_UPDATES })
     const updates = accuses ? [codec.encodeUpdate(about)] : []
-    const room = (): number => updates.reduce((left, { length }) => left - length, codec.roomFor(sender, message))
+    const capacity = codec.roomFor(sender, message)
+    const room = (): number => updates.reduce((left, { length }) => left - length, capacity)
     updates.push(...queue.take(room(), updateSends(members.size), now, accuses ? about.name : undefined))
     if (message.kind !== 'gossip' && queue.piggyback.size > 0) updates.push(...queue.piggyback.take(room(), now))
     outbox.send(to, { sender, message, updates })
