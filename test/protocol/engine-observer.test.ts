@@ -1,6 +1,6 @@
 /** A member that sees the list without being on it. */
 import { describe, expect, it } from 'vitest'
-import { at, FULL } from './support.ts'
+import { at, FULL, packet, sizeOf } from './support.ts'
 import { type Process, World } from './world.ts'
 
 interface Watch {
@@ -80,6 +80,15 @@ describe('R7 An observer', () => {
     const { repairs } = observer.engine.counters
     world.run(60_000)
     expect(observer.engine.counters.repairs).toBe(repairs)
+  })
+
+  it('does not introduce itself to a removed member that reports it as failed', () => {
+    const { world, members: [a], observer } = watch()
+    world.loses = ({ from, to }) => [from, to].some(({ host }) => host === '10.9.9.9')
+    world.run(120_000)
+    const removal = { claim: { ...observer.engine.self, state: 'failed', metadata: undefined }, accuser: undefined, refused: false }
+    const report = packet(a.engine.self, { kind: 'gossip' }, removal)
+    expect(() => observer.input((engine) => engine.receive(report, a.address, sizeOf(report), at(world.nowMs)))).not.toThrow()
   })
 
   it('has nothing to say when it goes, and nobody to tell of its metadata', () => {

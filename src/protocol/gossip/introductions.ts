@@ -132,10 +132,9 @@ export class Introductions implements Task {
 
   /** Whether this member refutes by introductions if that peer reports its removal. Forged reports must not cause a flood. */
   mayRefuteTo(peer: Entry, now: Instant): boolean {
-    const { self, announced } = this.#parts.memberRules
     // After a partition all members send as much, so a long claim burdens no single uplink.
     const isFit = peer.verdict === 'gone' || (now >= this.#nextToAllAt && this.isPossible && this.#lostAt === undefined)
-    return isFit && announced && peer.claim.state !== 'left' && self.state !== 'left'
+    return isFit && this.#isMember && peer.claim.state !== 'left'
   }
 
   /** A failed peer holds this member as failed too. Returns false if its packet does not pay for the introduction. */
@@ -157,10 +156,9 @@ export class Introductions implements Task {
 
   /** A failed peer is back, so those that were removed at about the same time may be too. */
   onReturn(peer: Entry, now: Instant): void {
-    const { settings, writer, codec, memberRules, queue } = this.#parts
+    const { settings, writer, codec, queue } = this.#parts
     const { lostAt } = peer.reachability
-    if (lostAt === undefined || !memberRules.announced || memberRules.observes || memberRules.self.state === 'left')
-      return
+    if (lostAt === undefined || !this.#isMember) return
     if (this.#isChosen())
       for (const newcomer of this.#joinedSince(lostAt)) this.#acquaint(peer.shown as Claim, newcomer)
     if (now < this.#gossipsReturnsUntil) return queue.gossipAll(now)
@@ -229,6 +227,12 @@ export class Introductions implements Task {
     this.#run.onQuiet(now)
     this.#checkList(now)
     this.duties(now)
+  }
+
+  /** False before the join, after a leave, and for an observer, which has no claim to deliver. */
+  get #isMember(): boolean {
+    const { announced, observes, self } = this.#parts.memberRules
+    return announced && !observes && self.state !== 'left'
   }
 
   #onList(peers: readonly Peer[], { source, roundTripMs, unvalidated, credit }: NewList, now: Instant): void {
