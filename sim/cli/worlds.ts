@@ -130,7 +130,7 @@ export function playerOf(worlds: Worlds, service?: RunOptions<unknown>): Player 
     const outcomeHash = service?.program === undefined ? done ?? (service?.call === undefined ? report.outcomeHash : '') : `${done} ${report.outcomeHash}`
     const members = Object.keys(report.sent).length
     const { tally: chance, waivers } = sim.checks ?? {}
-    const isMistake = service !== undefined && !outcome.ok && mistakeIn(run) !== undefined
+    const isMistake = service !== undefined && !outcome.ok && (await mistakeIn(run, service)) !== undefined
     return { ...(isMistake && { isMistake }), seed, without, outcome, faults, ratio, outcomeHash, traceHash, members, virtualMs: Math.round(endedAtMs), chance, waivers, calmMs, exercised: service && exercisedBy(run) }
   }
 }

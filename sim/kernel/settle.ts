@@ -28,6 +28,7 @@ export class Settling {
   /** The activity up to which everything has run. */
   #settledActivity = 0
   #turns = 0
+  #isBetweenTurns = false
 
   /** Code that probably waits for a promise was touched, or is about to be: a turn is due before the next event. */
   touch(): void {
@@ -54,8 +55,14 @@ export class Settling {
     return this.#turns
   }
 
+  /** Whether the calling code was set off by real I/O or a real timer, while a run waits for its next turn. */
+  get isBetweenTurns(): boolean {
+    return this.#isBetweenTurns
+  }
+
   /** Watches promise activity until the function that it returns is called. */
   watch(): () => void {
+    this.#isBetweenTurns = false
     return watchActivity()
   }
 
@@ -94,12 +101,17 @@ export class Settling {
     this.#turns++
     const before = uncaught
     setImmediate(() => {
+      this.#isBetweenTurns = false
       // A tick that throws makes Node postpone the remaining ticks and promises.
       if (uncaught !== before) this.#afterTurn(then)
       else if (realWork.size === 0) then()
       else void Promise.allSettled(realWork).then(() => this.#afterTurn(then))
     })
+    // Node runs it right after the promises that the first has set off.
+    setImmediate(this.#endTurn)
   }
+
+  readonly #endTurn = (): void => void (this.#isBetweenTurns = realWork.size === 0)
 }
 
 /** Real work that must finish before the next event. Bound: what services start in one turn. */

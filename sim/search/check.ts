@@ -17,7 +17,16 @@ import { Coverage, type PropertyCoverage } from './coverage.ts'
 import { PropertyError } from './error.ts'
 import { loadScenario, propertyFiles, saveFailure } from './files.ts'
 import { type Failed, investigate, type Investigation, unshrunk } from './investigate.ts'
-import { failureMessage, loadFailureMessage, mistakeMessage, noRunMessage, notCoveredMessage } from './messages.ts'
+import {
+  failureMessage,
+  loadFailureMessage,
+  mistakeMessage,
+  misusedCallsMessage,
+  noRunMessage,
+  notCoveredMessage,
+  stuckMessage,
+  unconfirmedMessage,
+} from './messages.ts'
 import { mistakeIn } from './mistakes.ts'
 import { type MemberChoice, type Property, type PropertyOptions, resolveProperty } from './options.ts'
 import { type LocalReplay, localReplayer, type Replayer, replayOf } from './replayer.ts'
@@ -74,6 +83,7 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
   const coverage = new Coverage(property)
   const options = time.watching(runOptionsOf(property))
   let programSettings: readonly Settings[] = []
+  let misuse: SimulationError | undefined
   for (let index = 0; index < property.runs; index++) {
     time.enter(`searching, run ${grouped(index + 1)} of ${grouped(property.runs)}`)
     const scenario = generateScenario(property, property.seed + index, { programSettings })
@@ -81,8 +91,9 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
     const lingerMs = coverage.calls.unsettled === undefined ? LINGER_MS : 0
     const startMs = realClock.now()
     const run = await time.completed(examine(scenario, options, lingerMs))
-    record(run, property, coverage, time)
+    await record(run, property, coverage, time)
     if (run === undefined) break
+    misuse ??= run.calls.misuse
     if (hasFailed(run)) {
       time.enter(`shrinking run ${grouped(index + 1)}`, { countsRuns: true })
       throw await reportFailure(
@@ -97,7 +108,12 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
   if (reasons.length > 0)
     throw new PropertyError('PROPERTY_NOT_COVERED', notCoveredMessage(reasons, coverage), coverage)
   // Most tests never look at the result.
-  for (const line of warningLines(coverage.exercised)) process.emitWarning(line, { code: 'PROPERTY_NOT_COVERED' })
+  const warnings = [
+    ...warningLines(coverage.exercised),
+    ...(misuse === undefined ? [] : [misusedCallsMessage(misuse)]),
+    ...(coverage.isOutOfTime && time.isRerunning ? [unconfirmedMessage(property.seed + coverage.runs)] : []),
+  ]
+  for (const line of warnings) process.emitWarning(line, { code: 'PROPERTY_NOT_COVERED' })
   return coverage
 }
 
@@ -111,26 +127,29 @@ async function replay<S, M>(
   const run = await time.completed(
     replayScenario(scenario, time.watching(runOptionsOf(property)), { lingerMs: LINGER_MS }),
   )
-  record(run, property, coverage, time)
+  await record(run, property, coverage, time)
   if (run !== undefined && hasFailed(run)) throw await reportFailure(property, unshrunk(failureOf(run)), coverage)
   return coverage
 }
 
 /** Throws for a mistake in the test itself, which is no counterexample. `run` is undefined if the time limit cut it short. */
-function record<S, M>(
+async function record<S, M>(
   run: Run<S, M> | undefined,
   property: Property<S, M>,
   coverage: Coverage<S, M>,
   time: Timekeeper<S, M>,
-): void {
+): Promise<void> {
   if (run === undefined) {
     coverage.markOutOfTime()
+    if (time.stuckIn !== undefined)
+      throw new PropertyError('PROPERTY_NOT_COVERED', stuckMessage(time.stuckIn, coverage.runs + 1), coverage)
     if (coverage.runs > 0) return
     throw new PropertyError('PROPERTY_NOT_COVERED', noRunMessage(property.timeLimitMs, time.position), coverage)
   }
   refuseIf([...run.conditions.problems], 'the conditions of checkProperty have')
   coverage.add(run)
-  const mistake = mistakeIn(run)
+  if (!hasFailed(run) && coverage.calls.succeeded > 0) return
+  const mistake = await time.completed(mistakeIn(run, time.watching(runOptionsOf(property))))
   if (mistake === undefined) return
   throw new SimulationError(mistake.code, mistakeMessage(mistake, run, coverage.runs), {
     cause: mistake.cause ?? mistake,

@@ -6,8 +6,8 @@ import type { PropertyCoverage } from './coverage.ts'
 /**
  * - `PROPERTY_FAILED`: a run failed.
  * - `PROPERTY_FLAKY`: a run failed, and its scenario ran differently the second time.
- * - `PROPERTY_NOT_COVERED`: no run failed, but no call succeeded, a `sometimes` condition was never true, or no run was completed
- *   within `timeLimitMs`.
+ * - `PROPERTY_NOT_COVERED`: no run failed, but no call succeeded, a `sometimes` condition was never true, or `timeLimitMs` ended the first
+ *   run or a stuck one.
  */
 export type PropertyErrorCode = 'PROPERTY_FAILED' | 'PROPERTY_FLAKY' | 'PROPERTY_NOT_COVERED'
 

@@ -5,7 +5,7 @@ import { LINGER_MS } from '../play/calls.ts'
 import type { RunOptions } from '../play/options.ts'
 import { type CalmLength, retryWithLongCalm, runScenario, type Ending } from '../play/play.ts'
 import type { Run } from '../play/run.ts'
-import { mistakeIn } from './mistakes.ts'
+import { isCertainMistake } from './mistakes.ts'
 
 /** The part of the usual fault-free phase that a short run keeps: about 5 s with the `lan` settings. */
 const SHORT_CALM = 1 / 6
@@ -34,8 +34,7 @@ export async function examine<S, M>(
 
 /** More time may cure a failure, and an argument that was taken from a service that had not recovered. It cures no other mistake. */
 function needsConfirming<S, M>(run: Run<S, M>): boolean {
-  const code = mistakeIn(run)?.code
-  return !run.report.outcome.ok && code !== 'SIMULATION_OUTSIDE' && code !== 'SIMULATION_STATE'
+  return !run.report.outcome.ok && !isCertainMistake(run)
 }
 
 /**

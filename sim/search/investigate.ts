@@ -160,5 +160,6 @@ function patienceFor({ kind, atMs }: PlayFailure): number | undefined {
 /** A condition that trips over a host or call that shrinking removed throws another type of error than its assertion does. */
 function isSameFailure<Result extends Replayed>(result: Result, original: Failed): result is Failed<Result> {
   const { outcome, causeType = result.causeType } = original
-  return isLike(result.outcome, outcome) && result.causeType === causeType && result.isMistake !== true
+  const isNewMistake = result.isMistake === true && original.isMistake !== true
+  return isLike(result.outcome, outcome) && result.causeType === causeType && !isNewMistake
 }

@@ -146,6 +146,20 @@ export function noRunMessage(timeLimitMs: number | undefined, position: string):
   return `No run was completed within the time limit of ${timeLimitMs} ms. The first was ${position}. Raise timeLimitMs.`
 }
 
+export function stuckMessage(condition: string, run: number): string {
+  const problem = `Run ${run} was stuck in the final condition ${JSON.stringify(condition)} until the time limit`
+  return `${problem}, and no virtual time passed. Await a member's or service's promise through sim.call() or sim.settle().`
+}
+
+export function unconfirmedMessage(seed: number): string {
+  const problem = `The scenario of seed ${seed} failed with little time to recover, and the time limit ended its longer rerun.`
+  return `${problem} Pass seed: ${seed} to finish it.`
+}
+
+export function misusedCallsMessage({ message }: SimulationError): string {
+  return `Some calls failed because they misused the simulator, and so tested nothing: ${withoutLog(message).trimEnd()}`
+}
+
 export function notCoveredMessage<S, M>(reasons: readonly string[], coverage: Coverage<S, M>): string {
   const sentences = reasons.map((reason) => reason.charAt(0).toUpperCase() + reason.slice(1))
   const noneSucceeded = coverage.calls.made > 0 && coverage.calls.succeeded === 0

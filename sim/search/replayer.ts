@@ -8,7 +8,7 @@ import { causeOf, hasFailed, loadFailureOf, type Run } from '../play/run.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import { TwoTraces } from '../simulation/twice.ts'
-import { mistakeIn } from './mistakes.ts'
+import { isCertainMistake } from './mistakes.ts'
 
 /** What tells two runs apart. Plain data, since it crosses between threads. */
 export interface Replayed {
@@ -51,7 +51,7 @@ export function replayOf<S, M>(run: Run<S, M>): LocalReplay<S, M> {
   const { outcome, traceHash } = run.report
   const cause = hasFailed(run) ? causeOf(run) : undefined
   const causeType = isError(cause) ? cause.name : typeof cause
-  const [failedToLoad, isMistake] = [loadFailureOf(run) !== undefined, mistakeIn(run) !== undefined]
+  const [failedToLoad, isMistake] = [loadFailureOf(run) !== undefined, isCertainMistake(run)]
   return { run, scenario: run.scenario, outcome, traceHash, causeType, failedToLoad, isMistake }
 }
 

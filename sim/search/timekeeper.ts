@@ -7,6 +7,9 @@ import type { Simulation } from '../simulation/simulation.ts'
 
 const TIME_IS_UP = 'the search has reached its timeLimitMs'
 
+/** A final condition is stuck if no event has run for this long, and for twice as long as any run took. */
+const STUCK_MS = 1000
+
 export class Timekeeper<S, M> implements Disposable {
   readonly #endMs: number
   readonly #progress = new Progress(() => this.#text())
@@ -17,6 +20,10 @@ export class Timekeeper<S, M> implements Disposable {
   #countsRuns = false
   #sim: Simulation<S, M> | undefined
   #hasCutRun = false
+  #longestRunMs = 0
+  /** When the last event ran, or a final condition began. */
+  #activeAtMs = 0
+  #stuckIn: string | undefined
   /** The last one that the present run has begun. */
   #finalCondition: { readonly name: string; readonly end: () => void } | undefined
 
@@ -28,6 +35,16 @@ export class Timekeeper<S, M> implements Disposable {
 
   get remainingMs(): number {
     return this.#endMs - realClock.now()
+  }
+
+  /** The final condition that was waiting without letting virtual time pass when the limit was reached. */
+  get stuckIn(): string | undefined {
+    return this.#stuckIn
+  }
+
+  /** Whether this phase has begun a second run, as a search does to confirm a failure. */
+  get isRerunning(): boolean {
+    return this.#runs > 1
   }
 
   /** How far the present or last run has come. */
@@ -51,6 +68,7 @@ export class Timekeeper<S, M> implements Disposable {
     if (options.finally === undefined) return watched
     const finals = Object.entries(options.finally).map(([name, test]) => {
       const limited: typeof test = (...given) => {
+        this.#activeAtMs = realClock.now()
         const ended = new Promise<false>((resolve) => (this.#finalCondition = { name, end: () => resolve(false) }))
         return this.#timer === undefined ? test(...given) : Promise.race([test(...given), ended])
       }
@@ -61,8 +79,10 @@ export class Timekeeper<S, M> implements Disposable {
 
   /** Undefined if the limit kept the work from finishing: then its result says nothing about the service. */
   async completed<Result>(work: Promise<Result>): Promise<Result | undefined> {
+    const startMs = realClock.now()
     try {
       const result = await work
+      this.#longestRunMs = Math.max(this.#longestRunMs, realClock.now() - startMs)
       return this.#hasCutRun ? undefined : result
     } catch (error) {
       if (!this.#hasCutRun) throw error
@@ -84,12 +104,17 @@ export class Timekeeper<S, M> implements Disposable {
     // Thousands of events may pass before a real timer gets its turn.
     sim.afterEachEvent(() => {
       this.#progress.update()
-      if (this.#timer !== undefined) this.#enforce()
+      if (this.#timer === undefined) return
+      this.#activeAtMs = realClock.now()
+      this.#enforce()
     })
   }
 
   #enforce(): void {
     if (this.remainingMs > 0 || this.#sim === undefined || this.#sim.isDisposed) return
+    const idleMs = realClock.now() - this.#activeAtMs
+    const isStuck = this.#longestRunMs > 0 && idleMs > Math.max(STUCK_MS, 2 * this.#longestRunMs)
+    if (isStuck && !this.#hasCutRun) this.#stuckIn = this.#finalCondition?.name
     this.#hasCutRun = true
     this.#sim.abort(TIME_IS_UP)
     this.#finalCondition?.end()

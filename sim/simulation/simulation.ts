@@ -94,6 +94,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   readonly #agreement: Agreement
   #begun = false
   #disposed = false
+  #wasAborted = false
 
   constructor(given: SimulationOptions<M, S, D, P, V>) {
     // Only the user's code depends on the inferred types.
@@ -223,6 +224,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   async callWith<Value>(
     name: string, payload: JsonData | undefined, then: (service: S) => Value | Promise<Value>, options: { readonly withinMs?: number | undefined } = {},
   ): Promise<Value> {
+    if (this.#isAbandoned) return new Promise(() => {})
     const host = this.#hosts.named(name)
     checkArguments('call', { then, options })
     this.#change()
@@ -292,6 +294,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
 
   /** @internal Fails the present run and all later ones. */
   abort(reason: string): void {
+    this.#wasAborted = true
     this.#loop.fail('SIMULATION_STATE', reason)
   }
 
@@ -796,7 +799,13 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     })
   }
 
+  /** Nobody waits for its test any more. Calls then stay pending, since a loop that retries rejections would never yield. */
+  get #isAbandoned(): boolean {
+    return this.#wasAborted && this.#disposed
+  }
+
   async #advance(method: Method, untilMs: number, done?: () => boolean): Promise<boolean> {
+    if (this.#isAbandoned) return new Promise(() => {})
     try {
       return await this.#services.watch(() => runAsTest(() => {
         this.#begin()

@@ -5,7 +5,7 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { inspect } from 'node:util'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkProperty, SimulationError } from '../../../sim/index.ts'
 import { answersNode } from '../node/hosts.ts'
 
@@ -55,7 +55,38 @@ describe('A mistake in the test', () => {
     expect(error).toBeInstanceOf(SimulationError)
     expect(error).toMatchObject({ code: `SIMULATION_${code}`, message: expect.stringMatching(text) })
     expect(error.message).not.toMatch(/The scenario|The last events|outlives a run|services\.has/)
-    expect(runs).toBe(1)
+    // A bad argument is tried once more without faults.
+    expect(runs).toBeLessThanOrEqual(options.calls === undefined ? 1 : 2)
+  })
+
+  it('is a host that no final condition could find', async () => {
+    const error = await failure({ service, finally: { typo: (sim) => sim.call('m9', () => true) } })
+    expect(error.code).toBe('SIMULATION_HOST')
+  })
+
+  it.each([
+    ['host', (sim, { leader }) => sim.call(leader, () => true)],
+    ['duration', (sim, { delayMs }) => sim.run(delayMs)],
+  ])('is not a bad %s that a bug of the service supplies', async (_, use) => {
+    const forgetful = ({ cluster }) => {
+      const state = { leader: 'm0', delayMs: 1 }
+      cluster.on('leave', () => Object.assign(state, { leader: 'nobody', delayMs: NaN }))
+      return state
+    }
+    const error = await failure({
+      service: forgetful,
+      shrinkRuns: 2,
+      finally: { uses: (sim) => use(sim, sim.service('m1')) },
+    })
+    expect(error).toMatchObject({ code: 'PROPERTY_FAILED', message: expect.stringContaining('replay:') })
+  })
+
+  it('is only a warning if other calls succeed', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    onTestFinished(() => warn.mockRestore())
+    const call = (_, forMs) => current.slowDisk('m0', forMs, 5)
+    await check({ service, calls: [1, -1], call, onSimulation: (sim) => void (current = sim) })
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringMatching(/misused the simulator.*forMs/s)])
   })
 
   it('is not a call that fails for lack of a host', async () => {

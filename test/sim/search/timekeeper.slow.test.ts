@@ -58,6 +58,39 @@ describe('Progress', () => {
 describe('timeLimitMs', () => {
   const timeLimitMs = 5000
 
+  it('stops a final condition that retries failed calls', async () => {
+    let [runs, attempts] = [0, 0]
+    const retries = async (sim) => {
+      if (++runs === 2) nowMs += timeLimitMs
+      while (attempts++ < 1000)
+        if (
+          await sim.run(2000).then(
+            () => true,
+            () => false,
+          )
+        )
+          return
+    }
+    expect((await check({ timeLimitMs, finally: { retries } })).runs).toBe(1)
+    expect(attempts).toBeLessThan(1000)
+  })
+
+  it('does not let a later run pass that is stuck in a final condition', async () => {
+    let runs = 0
+    const stuck = () => (++runs === 1 ? void (nowMs += 100) : new Promise(() => (nowMs += timeLimitMs)))
+    expect(await failure({ timeLimitMs, finally: { stuck } })).toMatchObject({
+      code: 'PROPERTY_NOT_COVERED',
+      message: expect.stringMatching(/Run 2 was stuck in the final condition "stuck".*sim\.settle/),
+    })
+  })
+
+  it('warns of a failure that it had no time to confirm', async () => {
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    let runs = 0
+    await check({ timeLimitMs, onSimulation: slowRun(3, timeLimitMs), finally: { first: () => ++runs === 1 } })
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('Pass seed: 2 to finish it')])
+  })
+
   it('resolves with the runs that were completed', async () => {
     const coverage = await check({ timeLimitMs, onSimulation: slowRun(3, 5000) })
     expect(coverage).toMatchObject({ runs: 2, faults: { partition: 2 } })

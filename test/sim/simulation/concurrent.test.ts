@@ -41,6 +41,17 @@ describe('Concurrent calls', () => {
     ])
   })
 
+  it('cannot be joined after a real timer, since the run would not repeat', async () => {
+    const { sim, wait } = await start()
+    await Promise.race([wait(10), sim.settle(never(), { withinMs: 1e9 })])
+    await sleep(1)
+    await expect(wait(10)).rejects.toMatchObject({
+      code: 'SIMULATION_STATE',
+      message: expect.stringContaining('real timer while sim.settle()'),
+    })
+    await sim[Symbol.asyncDispose]()
+  })
+
   it('start at the time at which the call before them has ended', async () => {
     const { sim, wait, timed } = await start()
     const chain = async () => [await timed(wait(10)), await timed(sim.call('m1', () => 0)), await timed(wait(20))]
