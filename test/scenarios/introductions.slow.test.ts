@@ -1,6 +1,7 @@
 /** What it costs when a member delivers its own join, return or leave, and what a forger gains from that. */
 import { describe, expect, it, vi } from 'vitest'
 import { DatagramCodec, Simulation } from '../../sim/index.ts'
+import { FIRST_GROUP } from '../../src/protocol/gossip/departure.ts'
 import { isIntroduction, PLAIN_DIGEST } from '../../src/protocol/gossip/introduction.ts'
 import { compareNames } from '../../src/protocol/members/table.ts'
 import { addressText } from '../../src/protocol/types.ts'
@@ -64,11 +65,14 @@ describe.each(SIZES)('G7 Among %i members %s', (members, _, options) => {
     expect(packets.filter(({ kind }) => kind === 'gossip')).toEqual([])
   })
 
-  it('a leave takes a ping and an ack a pair, and no gossip', async () => {
+  it('a leave takes a ping and an ack a pair, and only its first group gossips', async () => {
     const packets = await packetsOf(members, options, (sim) => sim.leave('m1'))
     expect(countsByPair(packets)).toEqual(Array(members - 1).fill(2))
     // A few peers echo the leave to its subject, so that a forged one is refuted.
-    expect(packets.filter(({ kind, to }) => kind === 'gossip' && to !== 'm1')).toEqual([])
+    const gossip = packets.filter(({ kind, to }) => kind === 'gossip' && to !== 'm1')
+    expect(new Set(gossip.map(({ from }) => from)).size).toBeLessThanOrEqual(FIRST_GROUP)
+    // In all, less than three packets a pair.
+    expect(gossip.length).toBeLessThan(members - 1)
   })
 })
 
