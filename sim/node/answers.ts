@@ -122,6 +122,8 @@ export function replace(holder: object, name: string, by: (original: Callable, s
   const original: unknown = Reflect.get(holder, name)
   // Not every version of Node has each.
   if (typeof original !== 'function') return
-  const value = new Proxy(original as Callable, { apply: (target, self, given) => by(target, self, given) })
+  // An inherited method is looked up at each call, since others may replace it later.
+  const parent = Object.hasOwn(holder, name) ? undefined : (Object.getPrototypeOf(holder) as object)
+  const value = new Proxy(original as Callable, { apply: (target, self, given) => by(parent === undefined ? target : (Reflect.get(parent, name) as Callable), self, given) })
   Object.defineProperty(holder, name, { configurable: true, enumerable: true, writable: true, ...Object.getOwnPropertyDescriptor(holder, name), value })
 }

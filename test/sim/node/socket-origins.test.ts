@@ -2,7 +2,7 @@ import dgram from 'node:dgram'
 import { EventEmitter, once } from 'node:events'
 import http from 'node:http'
 import net from 'node:net'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { play } from '../../../sim/index.ts'
 import { answersNode, hosts } from './hosts.ts'
 
@@ -134,4 +134,12 @@ describe('An uncaught error', () => {
       stack: expect.stringMatching(/^.*\n +at .*socket-origins\.test\.ts/),
     })
   })
+})
+
+it("An HTTP server uses a later patch of net.Server's listen, as in Node", async () => {
+  const listen = vi.spyOn(net.Server.prototype, 'listen')
+  onTestFinished(() => listen.mockRestore())
+  await using sim = hosts({ a: () => void http.createServer().listen(80) })
+  await sim.run(10)
+  expect(listen).toHaveBeenCalledWith(80)
 })
