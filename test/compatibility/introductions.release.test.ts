@@ -5,23 +5,26 @@ import { play, SCENARIOS } from './arrivals.ts'
 import { Fleet } from './fleet.ts'
 import { LIMIT, load, type Version } from './releases.ts'
 
-const SEEDS = [1, 2, 3, 4]
+const SEEDS = 4
+/** Between distant peers, both versions gossip a leave. Its time varies by a third from seed to seed. */
+const SEEDS_IF_DISTANT = 32
 
 /** What chance may add to a mean. The 20 ms are four steps of the measurement, and cover the 10 ms that `start()` waits for acks. */
 const MARGIN = { timeFactor: 1.15, timeMs: 20, packetFactor: 1.05 }
 
-async function means(version: Version, scenario) {
+async function means(version: Version, scenario, seeds: number) {
   const mean = { ms: 0, packets: 0, wrongLeaves: 0 }
-  for (const seed of SEEDS) {
+  for (let seed = 1; seed <= seeds; seed++) {
     const figures = await play(load(version, 'rollcall/sim').Simulation, scenario, seed)
-    for (const key of Object.keys(mean)) mean[key] += figures[key] / SEEDS.length
+    for (const key of Object.keys(mean)) mean[key] += figures[key] / seeds
   }
   return mean
 }
 
 describe('G7 This build is no worse than 0.6', LIMIT, () => {
-  it.each(Object.entries(SCENARIOS))('when %s', async (_title, scenario) => {
-    const [old, current] = [await means('0.6', scenario), await means('current', scenario)]
+  it.each(Object.entries(SCENARIOS))('when %s', async (title, scenario) => {
+    const seeds = /distant|round trips/.test(title) ? SEEDS_IF_DISTANT : SEEDS
+    const [old, current] = [await means('0.6', scenario, seeds), await means('current', scenario, seeds)]
     const limitMs = MARGIN.timeFactor * old.ms + MARGIN.timeMs
     expect.soft(current.ms, `time, against ${old.ms}`).toBeLessThanOrEqual(limitMs)
     expect
