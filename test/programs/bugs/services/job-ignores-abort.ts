@@ -5,17 +5,20 @@ import { setTimeout as sleep } from 'node:timers/promises'
 
 export function options(buggy) {
   let rows = [] // the export file, which cannot fence
+  let terms = 0 // for the test alone: without a store, tokens can fall after voters restart
   return {
     onSimulation: () => {
       rows = []
+      terms = 0
     },
     service: ({ name, cluster }) => {
       const lease = cluster.lease('export', { voters: ['m0', 'm1', 'm2'] })
       lease.on('gain', async ({ token, signal }) => {
+        const term = ++terms
         while (!signal.aborted) {
           for (let row = 0; row < 6; row++) {
             if (!buggy && (signal.aborted || lease.token !== token)) return
-            rows.push({ name, token })
+            rows.push({ name, term })
             await sleep(500)
           }
           await sleep(5000) // until the next batch
@@ -27,7 +30,7 @@ export function options(buggy) {
     invariants: {
       'terms do not interleave': () => {
         const [before, last] = [rows.at(-2), rows.at(-1)]
-        if (before) assert.ok(last.token >= before.token, `${last.name} wrote after its successor ${before.name}`)
+        if (before) assert.ok(last.term >= before.term, `${last.name} wrote after its successor ${before.name}`)
       },
     },
   }
