@@ -8,7 +8,17 @@ import { Dice } from '../dice.ts'
 import type { TargetedPlan } from '../outages.ts'
 import { NEAR_MS } from '../plan.ts'
 import { endMs, firstHosts, type Step, type Trigger } from '../scenario.ts'
-import { allHosts, calls, type Cast, isStop, someAims, type Stop, transient, type Transient } from './steps.ts'
+import {
+  allHosts,
+  calls,
+  type Cast,
+  isStop,
+  REACTION_MS,
+  someAims,
+  type Stop,
+  transient,
+  type Transient,
+} from './steps.ts'
 
 /** Programs get fewer, since each restart loads their modules again. */
 const MAX_EPISODES = 8
@@ -28,8 +38,6 @@ const SAME_HOST = 0.65
 const AIMED = 0.4
 /** The share of scenarios that end by stopping a member for good, since its return may repair the damage. */
 const FINAL_STOP = 0.8
-/** How long a service is taken to work on an event or a call, with the `lan` settings. */
-const REACTION_MS = 500
 
 /** A member goes away or returns. */
 interface Change {

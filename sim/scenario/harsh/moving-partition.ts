@@ -6,7 +6,7 @@ import { Dice } from '../dice.ts'
 import type { TargetedPlan } from '../outages.ts'
 import { NEAR_MS } from '../plan.ts'
 import { firstHosts, type Step } from '../scenario.ts'
-import { allHosts, calls, type Cast } from './steps.ts'
+import { allHosts, calls, type Cast, REACTION_MS } from './steps.ts'
 
 /** Programs get fewer, since each restart loads their modules again. */
 const MIN_PHASES = 3
@@ -19,8 +19,6 @@ const UNTIL_REMOVAL = 0.75
 /** The share of moves that a restart follows, and the share of those after a power loss. */
 const RESTARTED = 0.6
 const POWER_LOSS = 0.3
-/** How long a service is taken to work on a move, with the `lan` settings. */
-const REACTION_MS = 500
 /** The most payloads that a host gets in one sequence. */
 const MAX_PAYLOADS = 4
 

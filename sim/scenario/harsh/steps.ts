@@ -21,6 +21,9 @@ export type Stop = 'crash' | 'vanish' | 'leave'
 /** A fault that ends by itself, and leaves a process running. */
 export type Transient = 'restart' | 'pause' | 'reset' | 'partition' | 'cut' | 'hold'
 
+/** How long a service is taken to work on an event or a call, with the `lan` settings. */
+export const REACTION_MS: number = 500
+
 /** The chance that a fault waits for a given moment. It waits for several, since a service may never reach some. */
 const EACH_MOMENT = 0.7
 
