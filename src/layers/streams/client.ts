@@ -26,7 +26,8 @@ function warnAbout(
   const peer = JSON.stringify(event.name)
   if (event.type === 'no-path') {
     const problem = `messages or presence changes for ${peer} have been stuck for ${NO_PATH_MS / 1000} s, and stay queued`
-    return warn(key, 'ROLLCALL_TIMEOUT', `${problem}: ${STALL_ADVICE[event.cause]}`)
+    // After a restart of the peer, silence would suggest that the restart has helped.
+    return warn({ ...key, about: event.instance }, 'ROLLCALL_TIMEOUT', `${problem}: ${STALL_ADVICE[event.cause]}`)
   }
   if (event.type === 'narrow') {
     const problem = `large datagrams to ${peer} keep getting lost, so its messages are sent in small ones, which is slower`

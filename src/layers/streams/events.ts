@@ -7,7 +7,7 @@ import type { StallCause } from './stall-cause.ts'
 export type StreamsEvent =
   | RouteEvent
   /** Nothing has reached that peer on any path for `NO_PATH_MS`. */
-  | { readonly type: 'no-path'; readonly name: string; readonly cause: StallCause }
+  | { readonly type: 'no-path'; readonly name: string; readonly instance: string; readonly cause: StallCause }
   /** Datagrams as large as the option `mtu` allows do not reach that peer, but small ones do. */
   | { readonly type: 'narrow'; readonly name: string; readonly mtu: number }
   /** To be returned once that peer's earlier messages have been handled. */

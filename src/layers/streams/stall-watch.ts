@@ -41,7 +41,8 @@ export class StallWatch {
     const toldAt = this.#reported.get(stall)
     if (toldAt !== undefined && now - toldAt < 2 * NOTICE_PAUSE_MS) return
     this.#reported.set(stall, now)
-    if (toldAt === undefined) this.#context.emit({ type: 'no-path', name: peer.name, cause: causeOf(peer, sender) })
+    const { name, instance } = peer
+    if (toldAt === undefined) this.#context.emit({ type: 'no-path', name, instance, cause: causeOf(peer, sender) })
     if (saysBusy(peer)) return
     const waiting = [...this.#channels].filter(([, channel]) => channel.queuedBytes(peer.name) > 0)
     for (const [, { handlers }] of waiting) handlers.onNoPath?.(peer)

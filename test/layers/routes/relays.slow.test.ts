@@ -317,6 +317,18 @@ describe('Where no path works', () => {
     expect(streamsOf(sim, 'm0').unreachablePeers).toBe(0)
   })
 
+  it('the warning is repeated for a peer that has restarted', async () => {
+    await using sim = await started(2, {}, { checks: false })
+    sim.network({ mtu: 1000 })
+    for (const count of [1, 2]) {
+      sim.cluster('m0').send('m1', 'x'.repeat(2000))
+      await sim.run(8765)
+      expect(sim.warnings.filter(({ code }) => code === 'ROLLCALL_TIMEOUT')).toHaveLength(count)
+      sim.restart('m1')
+      await sim.run(3210)
+    }
+  })
+
   it('a subscriber that small datagrams reach gets gaps for as long as that lasts', async () => {
     await using sim = await started(2, {}, { checks: false })
     let gaps = 0

@@ -25,6 +25,7 @@ const FOUND: Readonly<Record<string, string>> = {
   'a-sender-that-no-relay-recognizes': 'a member that sends from another address than it advertises gets no relay, and warns',
   'a-storage-network-and-a-balancer': 'a member leaves a network that only some share, though who is not on it sees it only behind a balancer',
   'a-stuck-stream-on-a-slow-path': 'the time until the warning counts from the first transmission, not from the first retry',
+  'a-stuck-stream-to-a-restarted-peer': 'the warning is repeated for the new instance, although the minute has not passed',
   'a-suspend-that-both-clocks-miss': 'a skipped message gets its publisher’s gap, although it seems older than the subscription',
   'a-tombstone-above-a-clock-set-back': 'the tombstone of a life with a higher number outbids its successor until that raises',
   'a-list-from-somebody-made-up': 'only who was greeted gives the list, and nobody who has read the number of the greeting',
