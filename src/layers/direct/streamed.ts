@@ -18,7 +18,7 @@ const SWEPT_BYTES_PER_MS = 2000 * MESSAGE_OVERHEAD
 /** A request's number is a counter, which keeps it unique, and a random part, so that other members cannot guess it. */
 const NUMBER_HALF = 0x100_0000
 
-/** A peer that is behind may deny credit with every acknowledgement, but is reported at most this often. */
+/** A peer that is behind may show that with every acknowledgement, but is reported at most this often. */
 const PROGRESS_PAUSE_MS = 100
 
 interface OpenRequest {

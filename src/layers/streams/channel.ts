@@ -32,7 +32,7 @@ export interface ChannelHandlers {
   onNoPath?(to: Claim): void
   /** The peer reports the same of its messages for this member. */
   onStuck?(from: Claim, now: Instant): void
-  /** The peer has granted no credit, because its handlers are behind. Precedes the deliveries of that acknowledgement. */
+  /** The peer's handlers are behind, and it has denied credit or taken more. Precedes that acknowledgement's deliveries. */
   onBehind?(peer: Claim, now: Instant): void
   /** The peer reports that a request still waits for its handlers. */
   onQueued?(from: Claim, counter: number): void

@@ -43,6 +43,8 @@ export class Connection {
   #grant = new Grant(this.#isBlocked)
   /** When the peer last granted no credit. */
   #deniedAt = -Infinity
+  /** Whether it has done so since the outgoing stream was last idle. */
+  #hasBacklog = false
   /** That of its path. */
   #window: SharedWindow<Connection>
   /** The id of the latest outgoing stream. */
@@ -118,6 +120,7 @@ export class Connection {
   write(message: Outgoing, roundTrip: RoundTrip | undefined, now: Instant): boolean {
     const sender = this.#sender ?? this.#openStream(roundTrip, now)
     this.#written++
+    if (sender.isIdle) this.#hasBacklog = false
     return sender.write(message, now)
   }
 
@@ -268,6 +271,8 @@ export class Connection {
     const { context, counts } = this.#endpoint
     const outcome = sender.onAck(ack, now)
     if (ack.credit === 0) this.#onDenied(now)
+    // A peer whose loop is slow denies credit only now and then, and acknowledges new data in between.
+    else if (this.#hasBacklog && sender.progressAt === now) this.#reportBehind(now)
     const mtu = context.paths?.mtu
     if (mtu !== undefined && sender.runLength.takeAlarm()) context.emit({ type: 'narrow', name: this.#peer.name, mtu })
     this.#window.onAcknowledged(this, sender.flight, sender.takeSample(), now)
@@ -279,7 +284,12 @@ export class Connection {
 
   #onDenied(now: Instant): void {
     this.#deniedAt = now
-    if (!this.isBehind(now)) return
+    this.#hasBacklog = true
+    this.#reportBehind(now)
+  }
+
+  #reportBehind(now: Instant): void {
+    if (saysBusy(this.#peer)) return
     for (const { handlers } of this.#endpoint.channels.values()) handlers.onBehind?.(this.#peer, now)
   }
 

@@ -50,6 +50,24 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
     expect((await outcomeOf(caller.ask('m1', 'count'))).outcome).toBe(900)
   })
 
+  it.each([5, 15])('does not run behind %i long messages to a peer that other work keeps busy', async (count) => {
+    const { caller } = await start({ options })
+    sim.work('m1', 60_000, 311)
+    await sim.run(1313)
+    for (const _ of range(count)) caller.send('m1', '.'.repeat(61_000))
+    expect((await outcomeOf(caller.ask('m1', 'count'))).outcome).toBe(count)
+  })
+
+  it('is not extended by a backlog that has ended', async () => {
+    const { caller, worker, publish } = await start({ options })
+    worker.topic('other').subscribe(() => {})
+    await sim.settle(publish(250).then(() => caller.ask('m1', 'count')))
+    await sim.run(3333)
+    await sim.settle(caller.topic('other').publish('quick'))
+    const call = caller.ask('m1', 'ignored')
+    expect(await outcomeOf(call)).toEqual({ outcome: 'ROLLCALL_TIMEOUT', ms: expect.closeTo(1000, -1) })
+  })
+
   it('does not run for askAll() with a filter', async () => {
     const { caller, publish } = await start({ options })
     await sim.settle(publish(250))
