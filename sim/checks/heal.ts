@@ -11,7 +11,7 @@ import type { CheckedWorld, Checker, WatchedLife } from './checker.ts'
 const DUE = 45
 
 export function healChecker(): Checker {
-  /** When a life's last round was counted, by its own clock. */
+  /** When a life's current round began, by its own clock. Only whole rounds count, since a removal causes pings too. */
   const rounds = new WeakMap<WatchedLife, number>()
   let due = 0
   return {
@@ -20,13 +20,14 @@ export function healChecker(): Checker {
       return undefined
     },
     sent(life, { kind, to }, world) {
+      if (life.failed === 0) rounds.delete(life)
       if (kind !== 'ping' || life.failed === 0 || life.cluster.state === 'leaving') return undefined
       if (world.faults.count('address-reuse') > 0 && areReplaced(life, world)) return world.waive('heal')
       // An address that nobody has any more belonged to a gone member.
       if (to === undefined || life.entries.get(to.name)?.verdict === 'gone') due = 0
       else if (life.now() - (rounds.get(life) ?? -Infinity) >= life.settings.probeIntervalMs) {
+        if (rounds.has(life)) due += 1 / life.size
         rounds.set(life, life.now())
-        due += 1 / life.size
       }
       return due < DUE ? undefined : `it holds ${life.failed} as failed, and of ${DUE} probes due to failed members none was sent`
     },

@@ -24,8 +24,8 @@ function rounds(count: number, each: (round: Round, index: number) => void = () 
 
 describe('the checker of heal tries', () => {
   it('finds that nobody asks the gone when 45 questions were due: half of the rounds in a cluster of two', () => {
-    expect(rounds(89)).toEqual([])
-    expect(rounds(90)).toEqual(['it holds 1 as failed, and of 45 probes due to failed members none was sent'])
+    expect(rounds(90)).toEqual([])
+    expect(rounds(91)).toEqual(['it holds 1 as failed, and of 45 probes due to failed members none was sent'])
   })
 
   it('is content with one question, also at an address that is nobody’s any more', () => {
