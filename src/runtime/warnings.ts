@@ -15,8 +15,15 @@ export interface WarningCause {
   readonly kind: string
   /** The member it is about, if that matters. */
   readonly about?: string
+  /** That member's instance, if the warning is due again after a restart. */
+  readonly instance?: string
   /** True for a mistake in the user's code, which a repetition would add nothing to. */
   readonly once?: boolean
+}
+
+interface Given {
+  readonly at: number
+  readonly instance: string | undefined
 }
 
 /**
@@ -24,8 +31,8 @@ export interface WarningCause {
  * make up, so each kind is limited too, and no kind can suppress another.
  */
 export class Warnings {
-  /** Key: kind, then whom it is about, oldest first; value: when it was given. Bound: the kinds, {@link WARNINGS_PER_KIND} each. */
-  readonly #toldAt = new Map<string, Map<string, number>>()
+  /** Key: kind, then whom it is about, oldest first; value: when it was given, and for which instance. Bound: the kinds, {@link WARNINGS_PER_KIND} each. */
+  readonly #toldAt = new Map<string, Map<string, Given>>()
   readonly #clock: Pick<Surroundings, 'now'>
   readonly #tell: (warning: RollcallError) => void
 
@@ -35,19 +42,25 @@ export class Warnings {
   }
 
   /** `make` is called only if the warning is given. */
-  warn({ kind, about = '', once = false }: WarningCause, make: () => RollcallError): void {
+  warn({ kind, about = '', instance, once = false }: WarningCause, make: () => RollcallError): void {
     const now = this.#clock.now()
-    const toldAt = this.#toldAt.get(kind) ?? new Map<string, number>()
+    const toldAt = this.#toldAt.get(kind) ?? new Map<string, Given>()
     this.#toldAt.set(kind, toldAt)
     const isDue = (at: number | undefined): boolean => at === undefined || (!once && now - at >= SAME_CAUSE_MS)
-    if (!isDue(toldAt.get(about))) return
+    const last = toldAt.get(about)
+    if (!isDue(last?.at)) {
+      // A kind of its own, so that crash loops do not suppress the first warning about another member.
+      if (instance !== undefined && instance !== last?.instance)
+        this.warn({ kind: `${kind}-after-restart`, about: instance }, make)
+      return
+    }
     toldAt.delete(about)
     const [oldest] = toldAt
     if (oldest !== undefined && toldAt.size >= WARNINGS_PER_KIND) {
-      if (!isDue(oldest[1])) return
+      if (!isDue(oldest[1].at)) return
       toldAt.delete(oldest[0])
     }
-    toldAt.set(about, now)
+    toldAt.set(about, { at: now, instance })
     this.#tell(make())
   }
 }
@@ -67,13 +80,25 @@ export function foreignWarning(reason: ForeignReason, from: Address, fingerprint
   const came = `a datagram from ${addressText(from)} was refused:`
   switch (reason) {
     case 'cluster':
-      return new RollcallError('ROLLCALL_CLUSTER', `${came} it belongs to another cluster; check its sender's option "cluster" and its seeds`)
+      return new RollcallError(
+        'ROLLCALL_CLUSTER',
+        `${came} it belongs to another cluster; check its sender's option "cluster" and its seeds`,
+      )
     case 'sealed':
-      return new RollcallError('ROLLCALL_KEY', `${came} it is encrypted, and this member has no keys; give all members the same keys`)
+      return new RollcallError(
+        'ROLLCALL_KEY',
+        `${came} it is encrypted, and this member has no keys; give all members the same keys`,
+      )
     case 'unsealed':
-      return new RollcallError('ROLLCALL_KEY', `${came} it is not encrypted, and this member requires encryption; give all members the same keys`)
+      return new RollcallError(
+        'ROLLCALL_KEY',
+        `${came} it is not encrypted, and this member requires encryption; give all members the same keys`,
+      )
     case 'seal':
-      return new RollcallError('ROLLCALL_KEY', `${came} no key here decrypts it (${fingerprints.join(', ')}); its sender has other keys, or it was changed in transit; give all members the same keys`)
+      return new RollcallError(
+        'ROLLCALL_KEY',
+        `${came} no key here decrypts it (${fingerprints.join(', ')}); its sender has other keys, or it was changed in transit; give all members the same keys`,
+      )
     default:
       return reason satisfies never
   }
@@ -88,38 +113,77 @@ export const FOREIGN: Readonly<Record<ForeignReason, string>> = {
 }
 
 export function unreadWarning(): RollcallError {
-  return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: move slow work out of the loop')
+  return new RollcallError(
+    'ROLLCALL_OVERFLOW',
+    'a reader of events() is too slow, and misses messages: move slow work out of the loop',
+  )
 }
 
 export function removedWarning(silentMs: number, suggestsThread: boolean): RollcallError {
-  const why = silentMs > 0 ? `it was stalled or isolated for ${(silentMs / 1000).toFixed(1)} s` : 'some could not reach it'
-  const remedy = suggestsThread ? '. If the service blocks its event loop, set thread: true to stay listed' : '. Check its network and CPU load'
-  return new RollcallError('ROLLCALL_REMOVED', `peers had declared this member failed: ${why}, and it may have missed messages in the meantime${remedy}`)
+  const why =
+    silentMs > 0 ? `it was stalled or isolated for ${(silentMs / 1000).toFixed(1)} s` : 'some could not reach it'
+  const remedy = suggestsThread
+    ? '. If the service blocks its event loop, set thread: true to stay listed'
+    : '. Check its network and CPU load'
+  return new RollcallError(
+    'ROLLCALL_REMOVED',
+    `peers had declared this member failed: ${why}, and it may have missed messages in the meantime${remedy}`,
+  )
 }
 
 /** The warning about an event of the engine that an operator should know of. `self` is this member. */
-export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'overload' | 'resumed' }>, self: Claim): RollcallError {
+export function engineWarning(
+  event: Extract<
+    EngineEvent,
+    { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'overload' | 'resumed' }
+  >,
+  self: Claim,
+): RollcallError {
   switch (event.type) {
     case 'limit':
-      return new RollcallError('ROLLCALL_LIMIT', `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`)
+      return new RollcallError(
+        'ROLLCALL_LIMIT',
+        `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`,
+      )
     case 'cut-off':
-      return new RollcallError('ROLLCALL_CUT_OFF', `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`)
+      return new RollcallError(
+        'ROLLCALL_CUT_OFF',
+        `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`,
+      )
     case 'overload':
-      return new RollcallError('ROLLCALL_LIMIT', `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. Raise its CPU limit or request, or run fewer processes on this host`)
+      return new RollcallError(
+        'ROLLCALL_LIMIT',
+        `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. Raise its CPU limit or request, or run fewer processes on this host`,
+      )
     case 'resumed':
-      return new RollcallError('ROLLCALL_REMOVED', `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`)
+      return new RollcallError(
+        'ROLLCALL_REMOVED',
+        `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`,
+      )
     case 'duplicate':
-      return new RollcallError('ROLLCALL_NAME_TAKEN', `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name to resolve the name conflict`)
+      return new RollcallError(
+        'ROLLCALL_NAME_TAKEN',
+        `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name to resolve the name conflict`,
+      )
     case 'shared-address': {
       const names = event.names.map((name) => JSON.stringify(name)).join(' and ')
-      return new RollcallError('ROLLCALL_ADDRESS', `the running members ${names} both advertise the same address, ${addressText(event.address)}, so each peer lists only one of them: give each its own address with the option "advertise"`)
+      return new RollcallError(
+        'ROLLCALL_ADDRESS',
+        `the running members ${names} both advertise the same address, ${addressText(event.address)}, so each peer lists only one of them: give each its own address with the option "advertise"`,
+      )
     }
     case 'namesake': {
       const { name, address } = event.claim
       const aheadMs = startOf(event.claim) - startOf(self)
       // Of two copies of one process, nobody can say which.
-      const listed = aheadMs === 0 ? 'one of the two' : `the one that started first, which is ${aheadMs > 0 ? 'this one' : 'that one'}`
-      return new RollcallError('ROLLCALL_NAME_TAKEN', `another process at ${addressText(address)} claims this member's name ${JSON.stringify(name)}. While both run, the others list only ${listed}: stop or rename one to resolve the name conflict`)
+      const listed =
+        aheadMs === 0
+          ? 'one of the two'
+          : `the one that started first, which is ${aheadMs > 0 ? 'this one' : 'that one'}`
+      return new RollcallError(
+        'ROLLCALL_NAME_TAKEN',
+        `another process at ${addressText(address)} claims this member's name ${JSON.stringify(name)}. While both run, the others list only ${listed}: stop or rename one to resolve the name conflict`,
+      )
     }
     default:
       return event satisfies never

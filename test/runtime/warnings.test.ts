@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { Warnings, WARNINGS_PER_KIND } from '../../src/runtime/warnings.ts'
 import { RollcallError } from '../../src/errors.ts'
 
-/** Causes are written as `kind` or `kind about`; which kinds there are does not matter here. */
+/** Causes are written as `kind`, `kind about` or `kind about instance`; which kinds there are does not matter here. */
 function rig(): { warn(cause: string, nowMs: number): boolean; made(): number } {
   const warned: string[] = []
   let made = 0
@@ -12,8 +12,8 @@ function rig(): { warn(cause: string, nowMs: number): boolean; made(): number } 
     warn(cause, nowMs) {
       now = nowMs
       const before = warned.length
-      const [kind = '', about = ''] = cause.split(' ')
-      warnings.warn({ kind: kind as string, about }, () => {
+      const [kind = '', about = '', instance] = cause.split(' ')
+      warnings.warn({ kind: kind as string, about, instance }, () => {
         made++
         return new RollcallError('ROLLCALL_OPTIONS', cause)
       })
@@ -44,6 +44,14 @@ describe('A warning', () => {
   it('about one member holds up none about another', () => {
     const { warn } = rig()
     expect([warn('admit b', 0), warn('admit c', 0), warn('admit b', 1)]).toEqual([true, true, false])
+  })
+
+  it('is repeated for a new instance, within a limit that leaves room for other members', () => {
+    const { warn } = rig()
+    expect([warn('stuck b 0', 0), warn('stuck b 0', 1), warn('stuck b 1', 2), warn('stuck b 1', 3)]).toEqual([true, false, true, false])
+    const repeated = Array.from({ length: 50 }, (_, index) => warn(`stuck b ${index + 2}`, 10 + index))
+    expect(repeated.filter(Boolean)).toHaveLength(WARNINGS_PER_KIND - 1)
+    expect(warn('stuck c 99', 100)).toBe(true)
   })
 
   it('is one of so many of its kind in any minute, whomever they are about', () => {

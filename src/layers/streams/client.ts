@@ -27,7 +27,7 @@ function warnAbout(
   if (event.type === 'no-path') {
     const problem = `messages or presence changes for ${peer} have been stuck for ${NO_PATH_MS / 1000} s, and stay queued`
     // After a restart of the peer, silence would suggest that the restart has helped.
-    return warn({ ...key, about: event.instance }, 'ROLLCALL_TIMEOUT', `${problem}: ${STALL_ADVICE[event.cause]}`)
+    return warn({ ...key, instance: event.instance }, 'ROLLCALL_TIMEOUT', `${problem}: ${STALL_ADVICE[event.cause]}`)
   }
   if (event.type === 'narrow') {
     const problem = `large datagrams to ${peer} keep getting lost, so its messages are sent in small ones, which is slower`
