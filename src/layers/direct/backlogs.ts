@@ -9,6 +9,7 @@ interface Backlog {
   written: number
   /** One-way messages that may be unhandled. Each covers one later request. */
   unmatched: number
+  holdsRequests: boolean
 }
 
 export class Backlogs {
@@ -17,10 +18,25 @@ export class Backlogs {
 
   /** `position` is the number of messages on all channels that precede the request. */
   onRequest(name: string, position: number): boolean {
-    const { written, unmatched } = this.#backlogs.get(name) ?? { written: 0, unmatched: 0 }
-    const ahead = unmatched + Math.max(0, position - written)
-    this.#backlogs.set(name, { written: position + 1, unmatched: Math.max(0, ahead - 1) })
+    const backlog = this.#backlogs.get(name) ?? { written: 0, unmatched: 0, holdsRequests: false }
+    const ahead = backlog.unmatched + Math.max(0, position - backlog.written)
+    backlog.written = position + 1
+    backlog.unmatched = Math.max(0, ahead - 1)
+    this.#backlogs.set(name, backlog)
     return ahead > 0
+  }
+
+  /**
+   * Whether the peer has denied credit while requests were waiting, and none has reached it since. All data that it
+   * acknowledges is then a sign of progress, because a peer with a slow event loop denies credit only now and then.
+   */
+  holdsRequests(name: string): boolean {
+    return this.#backlogs.get(name)?.holdsRequests === true
+  }
+
+  setHoldsRequests(name: string, holdsRequests: boolean): void {
+    const backlog = this.#backlogs.get(name)
+    if (backlog !== undefined) backlog.holdsRequests = holdsRequests
   }
 
   /** Handlers start in order, so all that preceded the request at that position has been handled. */

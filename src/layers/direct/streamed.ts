@@ -18,7 +18,7 @@ const SWEPT_BYTES_PER_MS = 2000 * MESSAGE_OVERHEAD
 /** A request's number is a counter, which keeps it unique, and a random part, so that other members cannot guess it. */
 const NUMBER_HALF = 0x100_0000
 
-/** A peer that is behind may show that with every acknowledgement, but is reported at most this often. */
+/** A peer that is behind may show progress with every acknowledgement, but is reported at most this often. */
 const PROGRESS_PAUSE_MS = 100
 
 interface OpenRequest {
@@ -109,14 +109,16 @@ export class StreamedMessages implements ChannelHandlers, Task {
   }
 
   /** All that the peer has so far precedes the requests that it has not acknowledged. */
-  onBehind({ name }: Claim, now: Instant): void {
+  onProgress({ name }: Claim, isDenied: boolean, now: Instant): void {
+    if (!isDenied && !this.backlogs.holdsRequests(name)) return
     if (now - this.#reportedAt >= PROGRESS_PAUSE_MS) {
       this.#reportedAt = now
       this.#reported.clear()
     }
     if (this.#reported.has(name)) return
     this.#reported.add(name)
-    this.#reportProgress(name, ({ isAcknowledged }) => !isAcknowledged)
+    const areHeld = this.#reportProgress(name, ({ isAcknowledged }) => !isAcknowledged)
+    this.backlogs.setHoldsRequests(name, areHeld)
   }
 
   /** The notice covers the request with that counter and all later ones. Counters wrap around. */
@@ -193,11 +195,13 @@ export class StreamedMessages implements ChannelHandlers, Task {
     this.#parts.emit({ type: 'reply', id, from, data })
   }
 
-  #reportProgress(name: string, isWaiting: (request: OpenRequest) => boolean): void {
+  /** Returns whether any request is waiting. */
+  #reportProgress(name: string, isWaiting: (request: OpenRequest) => boolean): boolean {
     const ids: number[] = []
     for (const [id, request] of this.#requests)
       if (request.mayWait && request.name === name && isWaiting(request)) ids.push(id)
     if (ids.length > 0) this.#parts.emit({ type: 'progress', ids })
+    return ids.length > 0
   }
 
   #onAcknowledged(frame: Uint8Array, now: Instant): void {
@@ -205,6 +209,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
     if (id === undefined) return
     const request = this.#requests.get(id) as OpenRequest
     request.isAcknowledged = true
+    this.backlogs.setHoldsRequests(request.name, false)
     // A protocol thread acknowledges a whole burst before the first reply.
     if (this.#streams.isBehind(request.name, now)) this.awaited.onBacklog(request.name, id, now)
   }

@@ -32,8 +32,11 @@ export interface ChannelHandlers {
   onNoPath?(to: Claim): void
   /** The peer reports the same of its messages for this member. */
   onStuck?(from: Claim, now: Instant): void
-  /** The peer's handlers are behind, and it has denied credit or taken more. Precedes that acknowledgement's deliveries. */
-  onBehind?(peer: Claim, now: Instant): void
+  /**
+   * The peer has acknowledged new data, or has denied credit because its handlers are behind. Precedes the deliveries of
+   * that acknowledgement.
+   */
+  onProgress?(peer: Claim, isDenied: boolean, now: Instant): void
   /** The peer reports that a request still waits for its handlers. */
   onQueued?(from: Claim, counter: number): void
   /** For how much silence the `end` frame of this peer, which has just left, is awaited; 0 if none is due. */

@@ -43,8 +43,6 @@ export class Connection {
   #grant = new Grant(this.#isBlocked)
   /** When the peer last granted no credit. */
   #deniedAt = -Infinity
-  /** Whether it has done so since the outgoing stream was last idle. */
-  #hasBacklog = false
   /** That of its path. */
   #window: SharedWindow<Connection>
   /** The id of the latest outgoing stream. */
@@ -120,7 +118,6 @@ export class Connection {
   write(message: Outgoing, roundTrip: RoundTrip | undefined, now: Instant): boolean {
     const sender = this.#sender ?? this.#openStream(roundTrip, now)
     this.#written++
-    if (sender.isIdle) this.#hasBacklog = false
     return sender.write(message, now)
   }
 
@@ -270,9 +267,8 @@ export class Connection {
     if (sender === undefined) return
     const { context, counts } = this.#endpoint
     const outcome = sender.onAck(ack, now)
-    if (ack.credit === 0) this.#onDenied(now)
-    // A peer whose loop is slow denies credit only now and then, and acknowledges new data in between.
-    else if (this.#hasBacklog && sender.progressAt === now) this.#reportBehind(now)
+    if (ack.credit === 0) this.#deniedAt = now
+    if (ack.credit === 0 || sender.progressAt === now) this.#reportProgress(ack.credit === 0, now)
     const mtu = context.paths?.mtu
     if (mtu !== undefined && sender.runLength.takeAlarm()) context.emit({ type: 'narrow', name: this.#peer.name, mtu })
     this.#window.onAcknowledged(this, sender.flight, sender.takeSample(), now)
@@ -282,15 +278,9 @@ export class Connection {
     this.abort(now)
   }
 
-  #onDenied(now: Instant): void {
-    this.#deniedAt = now
-    this.#hasBacklog = true
-    this.#reportBehind(now)
-  }
-
-  #reportBehind(now: Instant): void {
+  #reportProgress(isDenied: boolean, now: Instant): void {
     if (saysBusy(this.#peer)) return
-    for (const { handlers } of this.#endpoint.channels.values()) handlers.onBehind?.(this.#peer, now)
+    for (const { handlers } of this.#endpoint.channels.values()) handlers.onProgress?.(this.#peer, isDenied, now)
   }
 
   #settle(messages: readonly Outgoing[], outcome: 'onDelivered' | 'onLost', now: Instant): void {

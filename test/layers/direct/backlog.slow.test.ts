@@ -105,6 +105,23 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
     expect(Math.max(...durations)).toBeLessThan(1010)
   })
 
+  it('runs behind requests on a saturated link, after the handlers have caught up', async () => {
+    const { caller, publish } = await start({ handlerMs: 5, options })
+    sim.link('m0', 'm1', { bytesPerSecond: 250_000, latencyMs: 5 })
+    for (const _ of range(200)) void publish(1, '.'.repeat(100))
+    const durations = []
+    for (const _ of range(900)) {
+      const sentAt = sim.now
+      const note = () => durations.push(sim.now - sentAt)
+      void publish(1)
+      caller.ask('m1', '.'.repeat(5000)).then(note, note)
+      await sim.run(11)
+    }
+    await sim.run(3500)
+    expect(durations).toHaveLength(900)
+    expect(Math.max(...durations)).toBeLessThan(3500)
+  })
+
   it('does not run for requests that alternate with publishes', async () => {
     const { caller, publish } = await start({ options })
     const calls: Promise<unknown>[] = []
