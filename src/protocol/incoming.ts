@@ -311,6 +311,7 @@ export class Incoming {
     if (isListed) return
     const proof = message.relayed === undefined ? proofs.answered(message.sequence, answerer, now) : undefined
     if (proof !== undefined) this.#proven(answerer, proof, from, standing.allowance, now)
+    if (proof?.isIntroduced && proof.isRetried) this.#parts.introductions.onLoss(now)
     const isAnswer = proof !== undefined || detector.results.onAck(message.sequence, answerer, message.relayed === undefined ? undefined : packet.sender.name, now)
     this.#expected(isAnswer)
     if (!memberRules.announced || departure !== undefined) return

@@ -197,6 +197,11 @@ export async function joinUnderLoss(create) {
   return measure(sim, () => sim.add('new'), { isDone: () => isComplete(sim) && sim.running.length === 33 })
 }
 
+export async function startUnderLoss(create, loss: number) {
+  const sim = create({ members: 16, network: { latencyMs: [0.2, 1], loss } }, () => ({}))
+  return measure(sim, () => {}, { isDone: () => isComplete(sim) })
+}
+
 export async function joinBesideLeave(create) {
   const sim = await settled(create, 32)
   const change = () => {
@@ -226,6 +231,8 @@ export const SCENARIOS = {
   'a partition heals amid the removals': healAmidRemovals,
   'a member that could not send returns': returnOfMuted,
   'a member joins at 5 % loss': joinUnderLoss,
+  '16 members start together at 5 % loss': (create) => startUnderLoss(create, 0.05),
+  '16 members start together at 20 % loss': (create) => startUnderLoss(create, 0.2),
   'a member joins while another leaves': joinBesideLeave,
   'two old groups meet': (create) => twoGroups(create, 41_300),
   'two new groups meet': (create) => twoGroups(create, 1300),

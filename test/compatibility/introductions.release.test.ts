@@ -6,8 +6,8 @@ import { Fleet } from './fleet.ts'
 import { LIMIT, load, type Version } from './releases.ts'
 
 const SEEDS = 4
-/** Between distant peers, both versions gossip a leave. Its time varies by a third from seed to seed. */
-const SEEDS_IF_DISTANT = 32
+/** A leave among distant peers and a start under loss vary by a third or more from seed to seed. */
+const SEEDS_IF_NOISY = 32
 
 /** What chance may add to a mean. The 20 ms are four steps of the measurement, and cover the 10 ms that `start()` waits for acks. */
 const MARGIN = { timeFactor: 1.15, timeMs: 20, packetFactor: 1.05 }
@@ -23,7 +23,7 @@ async function means(version: Version, scenario, seeds: number) {
 
 describe('G7 This build is no worse than 0.6', LIMIT, () => {
   it.each(Object.entries(SCENARIOS))('when %s', async (title, scenario) => {
-    const seeds = /distant|round trips/.test(title) ? SEEDS_IF_DISTANT : SEEDS
+    const seeds = /distant|round trips|start together/.test(title) ? SEEDS_IF_NOISY : SEEDS
     const [old, current] = [await means('0.6', scenario, seeds), await means('current', scenario, seeds)]
     const limitMs = MARGIN.timeFactor * old.ms + MARGIN.timeMs
     expect.soft(current.ms, `time, against ${old.ms}`).toBeLessThanOrEqual(limitMs)

@@ -106,6 +106,8 @@ export interface Proof {
   readonly isIntroduced: boolean
   /** How long it took to answer; undefined if the ack is late, which may show a busy newcomer rather than the path. */
   readonly tookMs: number | undefined
+  /** The ack is to a retry, so a packet was lost. Default: false. */
+  readonly isRetried?: boolean
 }
 
 export interface ProofOfLifeParts {
@@ -206,7 +208,8 @@ export class ProofOfLife {
     else this.#parts.replyTimes.onLoss()
     this.#parts.budget.refund('validation', now)
     const isPrompt = now - askedAt <= promptMs(this.#parts.settings)
-    return this.#prove(unproven, answerer, askedAt, isPrompt ? tookMs : undefined)
+    const proof = this.#prove(unproven, answerer, askedAt, isPrompt ? tookMs : undefined)
+    return proof && { ...proof, isRetried: tookMs === undefined }
   }
 
   /** The same for the ack to an introduction that was sent to that address. */

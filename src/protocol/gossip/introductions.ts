@@ -11,6 +11,7 @@
  */
 import type { Allowance } from '../detection/proof-of-life.ts'
 import type { Reach } from '../detection/reach.ts'
+import type { Greetings } from '../lists/greetings.ts'
 import { areLostTogether } from '../members/reachability.ts'
 import type { MemberRules } from '../members/rules.ts'
 import type { Entry } from '../members/table.ts'
@@ -46,6 +47,9 @@ export const LONGEST_CLAIM = 128
 /** After the first ack, `start()` waits so long for the others. A job that ends at once is then listed by its peers. */
 const START_WAIT_MS = 10
 
+/** Members start together if more than this share of them is arriving. A lower share would include staggered starts. */
+const STARTING_TOGETHER = 0.25
+
 export interface IntroductionsParts extends IntroductionRunParts {
   readonly memberRules: Pick<MemberRules, 'self' | 'announced' | 'observes' | 'raise'>
   readonly gossip: Pick<Gossip, 'answer'>
@@ -53,7 +57,7 @@ export interface IntroductionsParts extends IntroductionRunParts {
   readonly reach: Pick<Reach, 'silentMs'>
   readonly queue: GossipQueue
   readonly proofs: { isIntroduced(life: Life): boolean }
-  readonly greetings: { check(address: Address, now: Instant): void }
+  readonly greetings: Pick<Greetings, 'check' | 'repairs'>
   readonly outbox: Outbox
 }
 
@@ -75,6 +79,8 @@ export class Introductions implements Task {
   /** When the peers of this run were removed, if a partition is healing. */
   #lostAt: Instant | undefined
   #nextToAllAt = -Infinity
+  /** It stays set, since gossiping the arrivals removes the evidence. */
+  #startsTogether = false
   /** A heal has just met mostly dead peers, and pinging them again would only delay the gossip. */
   #gossipsReturnsUntil = -Infinity
   #startWaitsUntil: Instant | undefined
@@ -203,7 +209,19 @@ export class Introductions implements Task {
     this.#startWaitsUntil ??= later(now, START_WAIT_MS)
     if (bytes === undefined) this.#run?.abandon(recipient)
     else this.#run?.onAck(recipient, sequence, bytes, now)
+    if (bytes !== undefined && sequence !== recipient.sequence) this.onLoss(now)
     this.duties(now)
+  }
+
+  /**
+   * An introduction or a counter-ping has needed a retry. Members that start together find each other on their source's
+   * list, which loss leaves incomplete, so they fall back on gossip.
+   */
+  onLoss(now: Instant): void {
+    const { queue, members, budget, greetings } = this.#parts
+    if (budget.graceMs > 0 || !greetings.repairs.isNewcomer(now)) return
+    this.#startsTogether ||= queue.piggyback.arriving(now).length > STARTING_TOGETHER * members.size
+    if (this.#startsTogether) queue.gossipAll(now)
   }
 
   duties(now: Instant): void {
