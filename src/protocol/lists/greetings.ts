@@ -15,7 +15,7 @@ import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { hexDigits } from '../tools/random.ts'
 import {
-  type Address, addressText, type Claim, type Digest, type Instant, later, type Message, type Nonce, type Purpose, sameAddress, type Update,
+  type Address, addressText, type Claim, type Digest, type Instance, type Instant, later, type Message, type Nonce, type Purpose, sameAddress, type Update,
 } from '../types.ts'
 import { ComparisonClient } from './comparison-client.ts'
 import { ListClient } from './list-client.ts'
@@ -59,6 +59,8 @@ interface Greeting {
 
 interface Reply extends Pick<Challenge, 'cookie' | 'digest'> {
   readonly sender: string
+  /** The instance that was listed under that name. */
+  readonly listed: Instance | undefined
 }
 
 export interface GreetingParts extends SeedRoundsParts, RepairScheduleParts {
@@ -200,7 +202,7 @@ export class Greetings {
       if (greeting.nonce !== message.nonce || greeting.state === 'answered' || (greeting.member ?? sender) !== sender) continue
       greeting.state = 'answered'
       if (greeting.ofSeed) this.seeds.onReply(greeting.address, sender)
-      greeting.reply = { sender, cookie: message.cookie, digest: message.digest }
+      greeting.reply = { sender, listed: this.#parts.members.get(sender)?.shown?.instance, cookie: message.cookie, digest: message.digest }
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
       if (isMended) this.repairs.onAgreed()
       // Neither gossip nor probes go to a seed that is unknown or has left, so waiting would not repair anything.
@@ -259,7 +261,7 @@ export class Greetings {
     const session = this.#session
     if (session === undefined) return
     const request = session.next(now)
-    if (request === 'given-up' || this.#isOutpaced(session, now)) this.#giveUp(session, now)
+    if (request === 'given-up' || this.#isOutpaced(session, now) || this.#isPartnerReplaced(session)) this.#giveUp(session, now)
     else if (request !== undefined) {
       this.#parts.budget.charge('handshake', now)
       this.#parts.writer.bare(session.partner.address, request)
@@ -324,6 +326,12 @@ export class Greetings {
   #isOutpaced({ startedAt, partner }: Session, now: Instant): boolean {
     if (now - startedAt < LIST_PATIENCE * this.#parts.settings.requestTimeoutMs) return false
     return [...this.#greetings.values()].some(({ state, address }) => state === 'answered' && !sameAddress(address, partner.address))
+  }
+
+  /** Its successor does not accept the cookie, and the retries would hold up other repairs. */
+  #isPartnerReplaced({ purpose }: Session): boolean {
+    const { sender, listed } = this.#partner as Reply
+    return purpose === 'repair' && listed !== undefined && listed !== this.#parts.members.get(sender)?.shown?.instance
   }
 
   #forget(address: Address): void {

@@ -18,6 +18,7 @@ const FOUND: Readonly<Record<string, string>> = {
   'a-balancer-that-keeps-sides-apart': 'two sides meet though the balancer leads each member to one of its own side',
   'a-broadcast-older-than-its-listener': 'who stood still cannot say how old a broadcast is, and leaves that to others',
   'a-command-first-after-a-standstill': 'new metadata is the first that a process hears after it stood still, and it notices that all the same',
+  'a-comparison-with-a-restarted-peer': 'a repair ends when its partner is replaced, and is not retried with a cookie that nobody accepts',
   'a-full-bucket-after-a-blockage': 'what waited at the send leaves in one second with what the bucket lets go',
   'a-name-taken-back': 'an instance that was replaced and returns does not get its retransmissions delivered again',
   'a-name-taken-while-nobody-is-asked': 'a process whose name another has taken asks that one after its rest, though nobody speaks to it any more',
