@@ -80,25 +80,13 @@ export function foreignWarning(reason: ForeignReason, from: Address, fingerprint
   const came = `a datagram from ${addressText(from)} was refused:`
   switch (reason) {
     case 'cluster':
-      return new RollcallError(
-        'ROLLCALL_CLUSTER',
-        `${came} it belongs to another cluster; check its sender's option "cluster" and its seeds`,
-      )
+      return new RollcallError('ROLLCALL_CLUSTER', `${came} it belongs to another cluster; check its sender's option "cluster" and its seeds`)
     case 'sealed':
-      return new RollcallError(
-        'ROLLCALL_KEY',
-        `${came} it is encrypted, and this member has no keys; give all members the same keys`,
-      )
+      return new RollcallError('ROLLCALL_KEY', `${came} it is encrypted, and this member has no keys; give all members the same keys`)
     case 'unsealed':
-      return new RollcallError(
-        'ROLLCALL_KEY',
-        `${came} it is not encrypted, and this member requires encryption; give all members the same keys`,
-      )
+      return new RollcallError('ROLLCALL_KEY', `${came} it is not encrypted, and this member requires encryption; give all members the same keys`)
     case 'seal':
-      return new RollcallError(
-        'ROLLCALL_KEY',
-        `${came} no key here decrypts it (${fingerprints.join(', ')}); its sender has other keys, or it was changed in transit; give all members the same keys`,
-      )
+      return new RollcallError('ROLLCALL_KEY', `${came} no key here decrypts it (${fingerprints.join(', ')}); its sender has other keys, or it was changed in transit; give all members the same keys`)
     default:
       return reason satisfies never
   }
@@ -113,77 +101,38 @@ export const FOREIGN: Readonly<Record<ForeignReason, string>> = {
 }
 
 export function unreadWarning(): RollcallError {
-  return new RollcallError(
-    'ROLLCALL_OVERFLOW',
-    'a reader of events() is too slow, and misses messages: move slow work out of the loop',
-  )
+  return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: move slow work out of the loop')
 }
 
 export function removedWarning(silentMs: number, suggestsThread: boolean): RollcallError {
-  const why =
-    silentMs > 0 ? `it was stalled or isolated for ${(silentMs / 1000).toFixed(1)} s` : 'some could not reach it'
-  const remedy = suggestsThread
-    ? '. If the service blocks its event loop, set thread: true to stay listed'
-    : '. Check its network and CPU load'
-  return new RollcallError(
-    'ROLLCALL_REMOVED',
-    `peers had declared this member failed: ${why}, and it may have missed messages in the meantime${remedy}`,
-  )
+  const why = silentMs > 0 ? `it was stalled or isolated for ${(silentMs / 1000).toFixed(1)} s` : 'some could not reach it'
+  const remedy = suggestsThread ? '. If the service blocks its event loop, set thread: true to stay listed' : '. Check its network and CPU load'
+  return new RollcallError('ROLLCALL_REMOVED', `peers had declared this member failed: ${why}, and it may have missed messages in the meantime${remedy}`)
 }
 
 /** The warning about an event of the engine that an operator should know of. `self` is this member. */
-export function engineWarning(
-  event: Extract<
-    EngineEvent,
-    { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'overload' | 'resumed' }
-  >,
-  self: Claim,
-): RollcallError {
+export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limit' | 'namesake' | 'duplicate' | 'shared-address' | 'cut-off' | 'overload' | 'resumed' }>, self: Claim): RollcallError {
   switch (event.type) {
     case 'limit':
-      return new RollcallError(
-        'ROLLCALL_LIMIT',
-        `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`,
-      )
+      return new RollcallError('ROLLCALL_LIMIT', `this member holds ${event.most} ${event.limit}, which is the maximum: any more are ignored; use smaller clusters, and keys to keep out forged members`)
     case 'cut-off':
-      return new RollcallError(
-        'ROLLCALL_CUT_OFF',
-        `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`,
-      )
+      return new RollcallError('ROLLCALL_CUT_OFF', `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`)
     case 'overload':
-      return new RollcallError(
-        'ROLLCALL_LIMIT',
-        `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. Raise its CPU limit or request, or run fewer processes on this host`,
-      )
+      return new RollcallError('ROLLCALL_LIMIT', `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. Raise its CPU limit or request, or run fewer processes on this host`)
     case 'resumed':
-      return new RollcallError(
-        'ROLLCALL_REMOVED',
-        `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`,
-      )
+      return new RollcallError('ROLLCALL_REMOVED', `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`)
     case 'duplicate':
-      return new RollcallError(
-        'ROLLCALL_NAME_TAKEN',
-        `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name to resolve the name conflict`,
-      )
+      return new RollcallError('ROLLCALL_NAME_TAKEN', `a process at ${addressText(event.address)} tried to join under this member's name ${JSON.stringify(self.name)} and was refused; give each process its own name to resolve the name conflict`)
     case 'shared-address': {
       const names = event.names.map((name) => JSON.stringify(name)).join(' and ')
-      return new RollcallError(
-        'ROLLCALL_ADDRESS',
-        `the running members ${names} both advertise the same address, ${addressText(event.address)}, so each peer lists only one of them: give each its own address with the option "advertise"`,
-      )
+      return new RollcallError('ROLLCALL_ADDRESS', `the running members ${names} both advertise the same address, ${addressText(event.address)}, so each peer lists only one of them: give each its own address with the option "advertise"`)
     }
     case 'namesake': {
       const { name, address } = event.claim
       const aheadMs = startOf(event.claim) - startOf(self)
       // Of two copies of one process, nobody can say which.
-      const listed =
-        aheadMs === 0
-          ? 'one of the two'
-          : `the one that started first, which is ${aheadMs > 0 ? 'this one' : 'that one'}`
-      return new RollcallError(
-        'ROLLCALL_NAME_TAKEN',
-        `another process at ${addressText(address)} claims this member's name ${JSON.stringify(name)}. While both run, the others list only ${listed}: stop or rename one to resolve the name conflict`,
-      )
+      const listed = aheadMs === 0 ? 'one of the two' : `the one that started first, which is ${aheadMs > 0 ? 'this one' : 'that one'}`
+      return new RollcallError('ROLLCALL_NAME_TAKEN', `another process at ${addressText(address)} claims this member's name ${JSON.stringify(name)}. While both run, the others list only ${listed}: stop or rename one to resolve the name conflict`)
     }
     default:
       return event satisfies never
