@@ -1,5 +1,6 @@
 /** How long simulated members take to agree where packets are lost: on many changes at once, and on a single one. */
 import { Simulation } from '../../../sim/index.ts'
+import { type OrdinaryMetadata, ordinaryMetadata, ordinaryOptions, podName, podNames } from '../../ordinary.ts'
 import { median } from './figures.ts'
 
 export const LOSSES: readonly number[] = [0, 0.05, 0.2]
@@ -24,11 +25,11 @@ export interface AgreementRow {
 /** `Simulator` may be the class of another release. */
 export async function measureAgreement({ members, loss, seeds }: { readonly members: number; readonly loss: number; readonly seeds: number }, Simulator = Simulation): Promise<AgreementRow> {
   const timesMs: Record<Change, number[]> = { start: [], update: [], vanished: [], halves: [], healed: [] }
-  const half = new Set(Array.from({ length: Math.floor(members / 2) }, (_, index) => `m${index}`))
-  const last = `m${members - 1}`
+  const half = new Set(podNames(Math.floor(members / 2)))
+  const [first, last] = [podName(0), podName(members - 1)]
   let removedAlive = 0
   for (let seed = 1; seed <= seeds; seed++) {
-    await using sim = new Simulator({ seed, members, checks: false, network: { latencyMs: [0.2, 1], loss } })
+    await using sim = new Simulator<undefined, OrdinaryMetadata>({ seed, members: podNames(members), options: ordinaryOptions, checks: false, network: { latencyMs: [0.2, 1], loss } })
     sim.on('leave', (observer, { name }) => void (half.has(observer) === half.has(name) && sim.running.includes(name) && removedAlive++))
     // Not `converged()`: where a fifth of the packets is lost, somebody is a suspect at nearly all times.
     const time = async (change: Change, shows: (observer: string) => boolean): Promise<void> => {
@@ -44,8 +45,8 @@ export async function measureAgreement({ members, loss, seeds }: { readonly memb
     await sim.run(0)
     await time('start', (observer) => sizeAt(observer) === members)
     for (let version = 1; version <= UPDATES; version++) {
-      void sim.cluster('m0').setMetadata(version)
-      await time('update', (observer) => sim.cluster(observer).member('m0')?.metadata === version)
+      void sim.cluster(first).setMetadata({ ...ordinaryMetadata(first), version: `3.0.${version}` })
+      await time('update', (observer) => sim.cluster(observer).member(first)?.metadata.version === `3.0.${version}`)
     }
     sim.vanish(last)
     await time('vanished', (observer) => sim.cluster(observer).member(last) === undefined)

@@ -1,6 +1,7 @@
 /** How long it takes until all others know of a death, in the simulator with all its checks. */
 import { Simulation } from '../../../sim/index.ts'
 import { Dice } from '../../../sim/scenario/dice.ts'
+import { ordinaryOptions, podName, podNames } from '../../ordinary.ts'
 import { type Spread, spread } from './figures.ts'
 
 /** How a member dies. `probed`: as `killed`, and 20 ms later the service of one other member asks for it. */
@@ -54,7 +55,7 @@ const LONG = 'x'.repeat(800)
 export async function measureDeaths(options: DeathsOptions): Promise<DeathsRow> {
   const { members, death, deaths, seed, talking, profile, loss } = options
   const dice = new Dice(seed, 'deaths')
-  await using sim = new Simulation({ seed, members, warm: true, network: { latencyMs: [0.2, 1], loss }, options: () => ({ profile }) })
+  await using sim = new Simulation({ seed, members: podNames(members), warm: true, network: { latencyMs: [0.2, 1], loss }, options: (name) => ({ ...ordinaryOptions(name), profile }) })
   const untold = new Set<string>()
   let victim = ''
   let removedAlive = 0
@@ -73,7 +74,7 @@ export async function measureDeaths(options: DeathsOptions): Promise<DeathsRow> 
     // The only victim of two needs time to regain its ICMP errors, which the previous death has used up.
     await sim.run(dice.whole(1000, 3000) + (members === 2 ? 10_000 : 0))
     // The survivor of two is always the same one: what one death teaches it must not delay the next.
-    victim = members === 2 ? 'm1' : `m${dice.whole(0, members - 1)}`
+    victim = podName(members === 2 ? 1 : dice.whole(0, members - 1))
     for (const name of sim.running) if (name !== victim) untold.add(name)
     const diedAt = sim.now
     if (death === 'ended') sim.exit(victim)

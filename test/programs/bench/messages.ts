@@ -2,6 +2,7 @@
 import { Simulation } from '../../../sim/index.ts'
 import { Dice } from '../../../sim/scenario/dice.ts'
 import type { Cluster } from '../../../src/index.ts'
+import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { type Spread, spread } from './figures.ts'
 import { startReal } from './sockets.ts'
 
@@ -31,7 +32,7 @@ export const BROADCASTS: readonly Omit<BroadcastsOptions, 'broadcasts'>[] = [8, 
 export async function measureBroadcasts(options: BroadcastsOptions): Promise<BroadcastsRow> {
   const { members, loss, broadcasts } = options
   const dice = new Dice(members, 'broadcasts')
-  await using sim = new Simulation({ seed: 1, members, warm: true, checks: false, network: { latencyMs: [0.2, 1], loss } })
+  await using sim = new Simulation({ seed: 1, members: podNames(members), options: ordinaryOptions, warm: true, checks: false, network: { latencyMs: [0.2, 1], loss } })
   await sim.run(2000)
   /** Index: number of the broadcast. */
   const [said, heard, last]: [number[], number[], number[]] = [[], [], []]

@@ -1,6 +1,7 @@
 /** `node dist/test/programs/bench/owners.js`: the CPU time of `ownersOf` in this build and in release 0.3, taking turns. */
 import { deepStrictEqual } from 'node:assert'
 import { load } from '../../compatibility/builds.ts'
+import { podName } from '../../ordinary.ts'
 import { median } from './figures.ts'
 import { printHeader, printRow } from './topics/table.ts'
 
@@ -22,7 +23,7 @@ const CASES = {
 /** Microseconds per call for each build. */
 function costs(size, options) {
   const members = Array.from({ length: size }, (_, index) => ({
-    name: `api-${index}`,
+    name: podName(index),
     cores: 1 + (index % 4),
     rack: `rack-${index % 5}`,
   }))

@@ -1,5 +1,6 @@
 /** What a cluster costs in the simulator: to start, a minute at rest, a minute in halves, and until all see all again. */
 import { Simulation } from '../../../sim/index.ts'
+import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import type { Meter } from './meter.ts'
 
 const MINUTE_MS = 60_000
@@ -34,12 +35,12 @@ export interface PhasesRow {
   readonly bytesPerPair: number
 }
 
-/** Default options, no faults, without checks. Reports after each step what has been used; rejects if that exceeds `mostResidentBytes`. */
+/** Ordinary members, no faults, without checks. Reports after each step what has been used; rejects if that exceeds `mostResidentBytes`. */
 export async function measurePhases({ members, mostResidentBytes }: PhasesOptions, meter: Meter, tell: (progress: Progress) => void): Promise<PhasesRow> {
   const heldBefore = meter.heldBytes()
   const [cpuFrom, wallFrom] = [meter.cpuSeconds(), meter.wallSeconds()]
-  const sim = new Simulation({ seed: 42, members, checks: false })
-  const half = Array.from({ length: Math.floor(members / 2) }, (_, index) => `m${index}`)
+  const sim = new Simulation({ seed: 42, members: podNames(members), options: ordinaryOptions, checks: false })
+  const half = podNames(Math.floor(members / 2))
   const cpuSeconds = { start: 0, rest: 0, halves: 0, healed: 0 }
   let [residentBytes, bytesPerPair] = [0, 0]
   for (const phase of PHASES) {

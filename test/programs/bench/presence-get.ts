@@ -1,5 +1,6 @@
 /** `node dist/test/programs/bench/presence-get.js`: the cost of a lookup among three members in this process. */
 import { Cluster } from '../../../src/index.ts'
+import { ordinaryOptions, podName } from '../../ordinary.ts'
 
 const MEMBERS = 3
 const ROUNDS = 9
@@ -23,7 +24,15 @@ async function measure(entries) {
   const clusters = []
   while (clusters.length < MEMBERS) {
     const seeds = clusters.slice(0, 1).map(({ self }) => self.address)
-    const cluster = new Cluster({ host: '127.0.0.1', port: 0, seeds, probeIntervalMs: 30_000 })
+    const name = podName(clusters.length)
+    const cluster = new Cluster({
+      name,
+      ...ordinaryOptions(name),
+      host: '127.0.0.1',
+      port: 0,
+      seeds,
+      probeIntervalMs: 30_000,
+    })
     for (let index = clusters.length; index < entries; index += MEMBERS) cluster.presence.set(keys[index], index)
     clusters.push(cluster)
     await cluster.start()

@@ -1,7 +1,7 @@
 /** `node --expose-gc dist/test/programs/bench/presence.js`: ten members with keys in this process, over loopback. */
-import { randomBytes } from 'node:crypto'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from '../../../src/index.ts'
+import { ordinaryOptions, podName } from '../../ordinary.ts'
 
 const MEMBERS = 10
 const CHANGES = 200
@@ -30,11 +30,11 @@ async function timed(clusters, write, test) {
 }
 
 async function measure(entries) {
-  const keys = [randomBytes(32)]
   const clusters = []
   while (clusters.length < MEMBERS) {
     const seeds = clusters.slice(0, 1).map(({ self }) => self.address)
-    clusters.push(new Cluster({ name: `ws-${clusters.length}`, host: '127.0.0.1', port: 0, keys, seeds }))
+    const name = podName(clusters.length)
+    clusters.push(new Cluster({ name, ...ordinaryOptions(name), host: '127.0.0.1', port: 0, seeds }))
     await clusters.at(-1).start()
   }
   await Promise.all(clusters.map((cluster) => cluster.waitFor(MEMBERS)))
@@ -44,9 +44,9 @@ async function measure(entries) {
   const fillMs = await timed(
     clusters,
     () => {
-      for (const { presence, self } of clusters) {
+      for (const [member, { presence }] of clusters.entries()) {
         for (let index = 0; index < entries; index++)
-          presence.set(`online/${self.name}-${index}`, { room: index, status: 'active' })
+          presence.set(`online/ws-${member}-${index}`, { room: index, status: 'active' })
       }
     },
     (presence) => clusters.every(({ self }) => presence.of(self.name).size === entries),

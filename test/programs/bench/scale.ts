@@ -1,5 +1,6 @@
 /** A join and a crash in a large simulated cluster: `node --max-old-space-size=8000 dist/test/programs/bench/scale.js [MEMBERS]`. */
 import { Simulation } from '../../../sim/index.ts'
+import { ordinaryOptions, podName, podNames } from '../../ordinary.ts'
 import { median } from './figures.ts'
 
 const ROUNDS = 5
@@ -9,7 +10,14 @@ const REST_MS = 1370
 const members = Number(process.argv[2] ?? 2000)
 if (!(Number.isInteger(members) && members >= 2)) throw new Error('The number of members must be an integer from 2.')
 
-await using sim = new Simulation({ seed: 1, members, warm: true, checks: false, network: { latencyMs: [0.2, 1] } })
+await using sim = new Simulation({
+  seed: 1,
+  members: podNames(members),
+  options: ordinaryOptions,
+  warm: true,
+  checks: false,
+  network: { latencyMs: [0.2, 1] },
+})
 const unaware = new Set<string>()
 let subject = ''
 let falsePositives = 0
@@ -33,7 +41,7 @@ async function time(change: () => void): Promise<number> {
 
 const timesMs = { join: [] as number[], crash: [] as number[] }
 for (let round = 0; round < ROUNDS; round++) {
-  subject = `joiner-${round}`
+  subject = podName(members + round)
   timesMs.join.push(await time(() => sim.add(subject)))
   timesMs.crash.push(await time(() => sim.crash(subject)))
 }

@@ -6,6 +6,7 @@ import { fork } from 'node:child_process'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from '../../../src/index.ts'
+import { ordinaryOptions } from '../../ordinary.ts'
 import { childEnvironment } from '../../processes/environment.ts'
 
 const FIRST = 2000
@@ -20,7 +21,7 @@ function liveMebibytes(): number {
 }
 
 async function subscribe(): Promise<void> {
-  const cluster = new Cluster({ host: '127.0.0.1', port: 0 })
+  const cluster = new Cluster({ ...ordinaryOptions('subscriber'), host: '127.0.0.1', port: 0 })
   let handled = 0
   let peak = 0
   const handler = async (): Promise<void> => {
@@ -35,7 +36,7 @@ async function subscribe(): Promise<void> {
 }
 
 async function publish(seed: string): Promise<void> {
-  const cluster = new Cluster({ host: '127.0.0.1', port: 0, seeds: [seed] })
+  const cluster = new Cluster({ ...ordinaryOptions('publisher'), host: '127.0.0.1', port: 0, seeds: [seed] })
   await cluster.start()
   for (let count = 0; count < ALL; count++) await cluster.topic('load').publish(Buffer.alloc(5000))
   await cluster.leave({ timeoutMs: 10_000 })

@@ -2,11 +2,12 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from '../../../src/index.ts'
+import { ordinaryOptions, podName } from '../../ordinary.ts'
 import type { Meter } from './meter.ts'
 
 const PROBE_MS = 1000
 /** Of a ping and an ack at rest. */
-const [QUESTION_BYTES, ANSWER_BYTES] = [62, 48]
+const [QUESTION_BYTES, ANSWER_BYTES] = [137, 98]
 
 export interface SocketsRow {
   readonly members: number
@@ -22,7 +23,8 @@ export async function startReal(members: number): Promise<readonly Cluster[]> {
   const clusters: Cluster[] = []
   for (let number = 0; number < members; number++) {
     const seeds = clusters.slice(0, 1).map(({ self }) => self.address)
-    const cluster = new Cluster({ name: `m${number}`, host: '127.0.0.1', port: 0, seeds })
+    const name = podName(number)
+    const cluster: Cluster = new Cluster<unknown>({ name, ...ordinaryOptions(name), host: '127.0.0.1', port: 0, seeds })
     clusters.push(cluster)
     await cluster.start()
   }

@@ -4,6 +4,7 @@ import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { podName } from '../../ordinary.ts'
 import { launch } from '../../processes/launch.ts'
 import { BLOCKS, type Load, toldBy } from './figures.ts'
 import { type Other, OTHERS, runsInNode } from './libraries.ts'
@@ -34,9 +35,9 @@ class Group {
     const [command = '', ...words] = this.#other.start(number)
     const child = launch(command, words, { cwd: this.#folder, stdio: ['pipe', 'pipe', 'inherit'] })
     const sees = new Set<string>()
-    this.#running.set(`m${number}`, { process: child, sees })
+    this.#running.set(podName(number), { process: child, sees })
     child.once('exit', () => {
-      if (this.#running.get(`m${number}`)?.process === child)
+      if (this.#running.get(podName(number))?.process === child)
         throw new Error(`a member of ${this.#other.title} has ended by itself`)
     })
     createInterface({ input: child.stdout as Readable }).on('line', (line) => {
@@ -128,9 +129,9 @@ process.send?.('sampled')
 
 // No other cluster has a timed failure during this phase, except for a pause that it waits out.
 await once(process, 'message')
-const killedMs = await group.end('m7', 'SIGKILL')
-const leftMs = await group.end('m6', library.farewell)
-const pause = (): Promise<number> => group.end('m5', 'SIGSTOP')
+const killedMs = await group.end(podName(7), 'SIGKILL')
+const leftMs = await group.end(podName(6), library.farewell)
+const pause = (): Promise<number> => group.end(podName(5), 'SIGSTOP')
 const frozenInTurnMs = library.waitsOutPause ? undefined : await pause()
 process.send?.('detected')
 

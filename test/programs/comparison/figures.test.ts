@@ -1,4 +1,5 @@
 import { expect, it } from 'vitest'
+import { podName } from '../../ordinary.ts'
 import { median } from '../bench/figures.ts'
 import { type Round, rowOf, toldBy } from './figures.ts'
 
@@ -7,6 +8,14 @@ it('All kinds of members are understood', () => {
   expect(toldBy('leave: m3@127.0.0.1')).toEqual({ what: 'leave', about: 'm3' })
   expect(toldBy('2026/01/01 00:00:00 [INFO] serf: EventMemberFailed: m12 127.0.0.1')).toEqual({ what: 'leave', about: 'm12' })
   expect(toldBy('2026/01/01 00:00:00 [INFO] memberlist: Suspect m3 has failed, no acks received')).toBeUndefined()
+})
+
+it("A pod's name is read whole, and serf's errors name no member", () => {
+  const about = podName(3)
+  for (const line of [`join: ${about}`, `join: ${about}@127.0.0.1`, `[INFO] serf: EventMemberJoin: ${about} 127.0.0.1`]) {
+    expect(toldBy(line)).toEqual({ what: 'join', about })
+  }
+  expect(toldBy('[ERR] memberlist: Push/Pull with m3 failed: dial tcp 127.0.0.1:7503')).toBeUndefined()
 })
 
 it('The median of an even number of values is between the two in the middle', () => {

@@ -1,4 +1,5 @@
 /** What members say, and the table that is made of it. */
+import { podName } from '../../ordinary.ts'
 import { median } from '../bench/figures.ts'
 
 export interface Told {
@@ -17,7 +18,7 @@ export interface Round {
 }
 
 /** The members that block their event loop, and for how many milliseconds. */
-export const BLOCKS: ReadonlyMap<string, number> = new Map([['m2', 200], ['m3', 2000], ['m4', 8000]])
+export const BLOCKS: ReadonlyMap<string, number> = new Map([[podName(2), 200], [podName(3), 2000], [podName(4), 8000]])
 
 export interface Load {
   readonly packets: number
@@ -27,7 +28,7 @@ export interface Load {
 
 /** Reads `join: m3`, and also the log of serf: `serf: EventMemberFailed: m3 127.0.0.1`. */
 export function toldBy(line: string): Told | undefined {
-  const [, what = '', about = ''] = /(join|leave|failed): (m\d+)/i.exec(line) ?? []
+  const [, what = '', about = ''] = /(?:^|EventMember)(join|leave|failed): ([\w-]+)/i.exec(line) ?? []
   if (about === '') return undefined
   return { what: what.toLowerCase() === 'join' ? 'join' : 'leave', about }
 }

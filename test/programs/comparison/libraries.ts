@@ -1,5 +1,7 @@
 /** How to install and start each library in the comparison. */
 import { fileURLToPath } from 'node:url'
+import { podName } from '../../ordinary.ts'
+import { ordinarySerfFlags } from './serf.ts'
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url))
 const MEMBER = fileURLToPath(new URL('member.js', import.meta.url))
@@ -26,7 +28,7 @@ const inNode =
   (number) => [process.execPath, MEMBER, kind, folder, `${number}`]
 
 /** What a member runs: it prints which nodes come and go. */
-const ERLANG = `spawn(fun() -> net_kernel:monitor_nodes(true), net_adm:ping('m0@127.0.0.1'), (fun Tell() -> receive
+const ERLANG = `spawn(fun() -> net_kernel:monitor_nodes(true), net_adm:ping('${podName(0)}@127.0.0.1'), (fun Tell() -> receive
   {nodeup, Node} -> io:format("join: ~s~n", [Node]); {nodedown, Node} -> io:format("leave: ~s~n", [Node]) end, Tell() end)() end).`
 
 function serf(name: string, title: string, profile: string): Other {
@@ -37,7 +39,7 @@ function serf(name: string, title: string, profile: string): Other {
     start: (number) => [
       'usr/bin/serf',
       'agent',
-      `-node=m${number}`,
+      ...ordinarySerfFlags(podName(number)),
       `-bind=127.0.0.1:${7500 + number}`,
       `-rpc-addr=127.0.0.1:${7600 + number}`,
       `-profile=${profile}`,
@@ -82,7 +84,7 @@ export const OTHERS: readonly Other[] = [
       '-setcookie',
       'others',
       '-name',
-      `m${number}@127.0.0.1`,
+      `${podName(number)}@127.0.0.1`,
       '-eval',
       ERLANG,
     ],

@@ -2,13 +2,14 @@
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
+import { ordinaryOptions } from '../../../ordinary.ts'
 
 const [kind, peer, seconds] = process.argv.slice(2)
 const cpuMs = ({ user, system }: NodeJS.CpuUsage) => (user + system) / 1000
 
 async function startMember() {
   const { Cluster } = await import('rollcall')
-  const cluster = new Cluster({ host: '127.0.0.1', port: 0, seeds: peer })
+  const cluster = new Cluster({ ...ordinaryOptions(`${process.pid}`), host: '127.0.0.1', port: 0, seeds: peer })
   await cluster.start()
   return cluster.self.address
 }
@@ -17,8 +18,8 @@ async function startBare() {
   const socket = createSocket('udp4').bind(0, '127.0.0.1')
   await once(socket, 'listening')
   const { port } = socket.address()
-  socket.on('message', (bytes, from) => bytes[0] === 0 && socket.send(Buffer.alloc(50, 1), from.port, '127.0.0.1'))
-  setInterval(() => socket.send(Buffer.alloc(50), Number(peer) || port, '127.0.0.1'), 1000)
+  socket.on('message', (bytes, from) => bytes[0] === 0 && socket.send(Buffer.alloc(98, 1), from.port, '127.0.0.1'))
+  setInterval(() => socket.send(Buffer.alloc(137), Number(peer) || port, '127.0.0.1'), 1000)
   return `${port}`
 }
 

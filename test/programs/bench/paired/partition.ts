@@ -1,12 +1,19 @@
 /** What a large cluster sends during a minute in halves, the heal, and five more seconds. */
 import type { Simulation } from '../../../../sim/index.ts'
+import { ordinaryOptions, podNames } from '../../../ordinary.ts'
 
 const SPLIT_MS = 60_000
 const AFTER_MS = 5000
 
 export async function measurePartition(Simulator: typeof Simulation, members: number, seed = 42) {
   const cpuFrom = process.cpuUsage()
-  await using sim = new Simulator({ seed, members, warm: true, checks: false })
+  await using sim = new Simulator({
+    seed,
+    members: podNames(members),
+    options: ordinaryOptions,
+    warm: true,
+    checks: false,
+  })
   const half = new Set(sim.hosts.slice(0, members / 2))
   const row = {
     packets: 0,

@@ -2,14 +2,17 @@
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import type * as Rollcall from '../../../../src/index.ts'
+import { ordinaryMetadata, podName } from '../../../ordinary.ts'
 import { type Bus, type Incidents, type Peers, REQUEST_TIMEOUT_MS, TOPIC, type TopicOptions } from './bus.ts'
 
 export async function openTopic(options: TopicOptions, { key, seeds }: Peers, incidents: Incidents): Promise<Bus> {
   const { root, thread = false, mtu } = options
   const { Cluster } = createRequire(join(root, 'package.json'))('rollcall') as typeof Rollcall
   const path = mtu !== undefined && hasMtuOption(Cluster) ? { mtu } : {}
+  const [name, responder] = [podName(seeds.length), podName(1)]
   const cluster = new Cluster({
-    name: `m${seeds.length}`,
+    name,
+    metadata: ordinaryMetadata(name),
     host: '127.0.0.1',
     port: 0,
     seeds,
@@ -26,7 +29,7 @@ export async function openTopic(options: TopicOptions, { key, seeds }: Peers, in
     address: cluster.self.address,
     requests: {
       echo: () => cluster.on('message', ({ data, reply }) => reply?.(data)),
-      ask: (message) => cluster.ask('m1', message, { timeoutMs: REQUEST_TIMEOUT_MS }) as Promise<string>,
+      ask: (message) => cluster.ask(responder, message, { timeoutMs: REQUEST_TIMEOUT_MS }) as Promise<string>,
     },
     subscribe: (handler) => topic.subscribe(handler),
     publish: (message) => topic.publish(message),

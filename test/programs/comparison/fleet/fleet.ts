@@ -1,12 +1,13 @@
 import type { ChildProcess } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { createInterface } from 'node:readline'
 import type { Readable } from 'node:stream'
 import { fileURLToPath } from 'node:url'
+import { ordinaryOptions, podName } from '../../../ordinary.ts'
 import { launch, nextMessage } from '../../../processes/launch.ts'
 import { type Load, toldBy } from '../figures.ts'
 import { cpuOf } from '../linux.ts'
+import { ordinarySerfFlags } from '../serf.ts'
 import { limitCpu } from './cpu-limit.ts'
 import { Lists } from './lists.ts'
 import { addressOf, namespaceOf, sent, sideOf } from './network.ts'
@@ -17,7 +18,6 @@ import type { Settings } from './settings.ts'
 const ROOT = fileURLToPath(new URL('../../../../..', import.meta.url))
 const MEMBER = fileURLToPath(new URL('member.js', import.meta.url))
 const PROFILER = new URL('profiler.js', import.meta.url).href
-const KEY = randomBytes(32).toString('base64')
 const PORT = 7946
 export const SEEDS: readonly number[] = [0, 1]
 
@@ -67,7 +67,7 @@ export class Fleet {
 
   /** Resolves when the new member lists itself. */
   async start(host: number, isProfiled: boolean): Promise<void> {
-    const name = `m${this.#started++}`
+    const name = podName(this.#started++)
     const child = launch('nsenter', [namespaceOf(host), ...this.#command(name, host, isProfiled)], {
       stdio: ['ignore', 'pipe', 'inherit', isProfiled ? 'ipc' : 'ignore'],
     })
@@ -117,11 +117,11 @@ export class Fleet {
     const seeds = SEEDS.filter((seed) => seed < host).map((seed) => `${addressOf(seed)}:${PORT}`)
     if (this.#system === 'serf') {
       const joins = seeds.map((seed) => `-retry-join=${seed}`)
-      return ['serf', 'agent', `-node=${name}`, `-bind=${address}:${PORT}`, `-encrypt=${KEY}`, ...joins]
+      return ['serf', 'agent', ...ordinarySerfFlags(name), `-bind=${address}:${PORT}`, ...joins]
     }
     const options = {
       seeds,
-      keys: [KEY],
+      ...ordinaryOptions(name),
       ...this.#settings.options,
       name,
       host: address,

@@ -1,8 +1,10 @@
 import { expect, it } from 'vitest'
+import { podName } from '../../../ordinary.ts'
 import { linesOf, warningIn } from './report.ts'
 
 it('Warnings of both systems are read without their numbers', () => {
   expect(warningIn('[WARN] SLOW m12 took 1.5 s')).toBe('SLOW m# took # s')
+  expect(warningIn(`[WARN] SLOW ${podName(12)} took 1.5 s`)).toBe('SLOW pod took # s')
   expect(warningIn('2026/01/01 00:00:00 [ERR] memberlist: dial 10.9.0.3:7946')).toBe('memberlist: dial #')
   expect(warningIn('2026/01/01 00:00:00 [INFO] serf: EventMemberJoin: m1')).toBeUndefined()
 })

@@ -13,11 +13,14 @@ export interface Result extends Load {
   readonly warnings: Readonly<Record<string, number>>
 }
 
-/** The warning in a line from rollcall or serf. Numbers are masked, so that similar warnings are counted together. */
+const POD_NAME = /[a-z-]+-[\da-f]{10}-\w{5}/g
+
+/** The warning in a line from rollcall or serf. Names and numbers are masked, so that similar warnings are counted together. */
 export function warningIn(line: string): string | undefined {
   return /\[(?:WARN|ERR|ERROR)\] (.*)/
     .exec(line)?.[1]
-    ?.replaceAll(/\d+([.:,]\d+)*/g, '#')
+    ?.replaceAll(POD_NAME, 'pod')
+    .replaceAll(/\d+([.:,]\d+)*/g, '#')
     .slice(0, 110)
 }
 

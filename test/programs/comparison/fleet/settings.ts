@@ -7,6 +7,7 @@ export type Phase = (typeof PHASES)[number]
 export const USAGE = `node dist/test/programs/comparison/fleet/main.js [OPTION...] [SYSTEM...]
 
 A system is rollcall (this build), serf, or the folder of a built or installed rollcall. Default: rollcall serf.
+Each member has a pod's name, a key and about 100 bytes of metadata, which serf gets as tags.
 
   --members N       8 to 128 (64)
   --phases A,B      what follows the start; split includes the heal (${PHASES.join()})
