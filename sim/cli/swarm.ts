@@ -73,7 +73,7 @@ const ARGUMENTS = {
 } as const
 
 /** The command; `script` is the module that each worker thread runs. */
-export function swarmOver(script: URL): Command {
+export function swarmOver(script: URL, preset: Pick<Worlds, 'ordinaryMembers'> = {}): Command {
   return command({
     what: 'Generates and runs a scenario for each seed, and checks that each kind of fault happened and made a difference. One scenario in a '
       + 'hundred runs twice, to check determinism. With --shard, several machines share the work.',
@@ -89,7 +89,7 @@ export function swarmOver(script: URL): Command {
     const constraints = values.length === undefined ? own : { ...own, lengthAtMostMs: values.length }
     const { replays = options === undefined ? 40 : 10, patience = options === undefined ? 600_000 : 120_000 } = values
     const { generator = defaultGenerator(options) } = values
-    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, ...code, runsPrograms, constraints, isProperty, generator }
+    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, ...code, runsPrograms, constraints, isProperty, generator, ...preset }
     if (code.service !== undefined) blaming(`--service ${code.service}`, () => worldOf(worlds, { seed: 1 }, options))
     const total = seeds[1] - seeds[0] + 1
     const subject = options === undefined ? 'protocol' : 'service'

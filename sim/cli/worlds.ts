@@ -16,6 +16,7 @@ import { mistakeIn } from '../search/mistakes.ts'
 import { type SearchConstraints, faultKinds, isPropertyFault, type SearchFault } from '../scenario/constraints.ts'
 import { randomScenario } from '../scenario/draw.ts'
 import type { Scenario } from '../scenario/scenario.ts'
+import { mostlyWithOrdinaryMembers } from '../scenario/ordinary.ts'
 import { drawOverloaded } from '../scenario/overloaded.ts'
 import { withNames } from '../scenario/renaming.ts'
 import { drawSaturated } from '../scenario/saturated.ts'
@@ -37,6 +38,8 @@ export interface Worlds extends UserCode {
   readonly isProperty?: boolean | undefined
   /** Default: `random`. */
   readonly generator?: GeneratorName | undefined
+  /** Whether the `random` generator draws names, keys and metadata. No flag sets it, and it has no effect with the user's code. */
+  readonly ordinaryMembers?: boolean | undefined
 }
 
 export interface Job {
@@ -88,7 +91,8 @@ function generated(worlds: Worlds, { seed, without }: Job, code: RunOptions<unkn
   // Untidy, saturated and overloaded scenarios test rollcall itself, and the user's code may rely on fixed names.
   if (service !== undefined) return scenario
   const limits = { ...asked, faults: faultKinds(faults) }
-  return drawUntidy(seed, limits) ?? drawSaturated(seed, limits) ?? drawOverloaded(seed, limits) ?? sometimesWithDefaultNames(scenario)
+  const drawn = drawUntidy(seed, limits) ?? drawSaturated(seed, limits) ?? drawOverloaded(seed, limits) ?? sometimesWithDefaultNames(scenario)
+  return worlds.ordinaryMembers === true ? mostlyWithOrdinaryMembers(drawn) : drawn
 }
 
 /** Flags override the module. */

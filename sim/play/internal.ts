@@ -5,15 +5,18 @@ import type { Incarnation, Instance } from '../../src/protocol/types.ts'
 import { DEFAULT_PORT } from '../../src/runtime/seeds.ts'
 import { WALL_CLOCK_AT_START_MS } from '../machine/clock.ts'
 import type { FailureHistory, InternalSetup } from '../scenario/internal.ts'
+import { drawMetadata } from '../scenario/ordinary.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 
 /** The options that the setup gives the member of a host. */
 export function internalOptions(
-  { defaultNames, foreign }: InternalSetup,
+  { defaultNames, metadataBytes, foreign }: InternalSetup,
+  seed: number,
   host: string,
-): Pick<ClusterOptions, 'name' | 'cluster' | 'seeds'> {
+): Pick<ClusterOptions, 'name' | 'metadata' | 'cluster' | 'seeds'> {
   return {
     ...(defaultNames === true ? { name: undefined } : {}),
+    ...(metadataBytes === undefined ? {} : { metadata: drawMetadata(seed, host, metadataBytes) }),
     ...(foreign?.includes(host) === true ? { cluster: 'foreign', seeds: [] } : {}),
   }
 }

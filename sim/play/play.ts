@@ -98,7 +98,7 @@ export async function runScenario<S, M>(
   const own = (host: string): Partial<ClusterOptions<M>> => {
     const name = namesakes.get(host)
     const made = {
-      ...settings, thread, hungAfterMs, mtu, ...(scenario.sealed === true ? { keys: [KEY] } : {}), ...internalOptions(internal, host),
+      ...settings, thread, hungAfterMs, mtu, ...(scenario.sealed === true ? { keys: [KEY] } : {}), ...internalOptions(internal, seed, host),
       ...scenario.options?.[host], ...options.options?.(host),
       ...(name === undefined ? {} : { name }),
     } as Partial<ClusterOptions<M>>

@@ -11,6 +11,8 @@ export interface InternalScenario extends Scenario {
 export interface InternalSetup {
   /** Members get no `name` option, so each process has a new name. */
   readonly defaultNames?: boolean | undefined
+  /** Each host's member starts with metadata of a size in this range, which the seed and the host's name decide. */
+  readonly metadataBytes?: MetadataSizes | undefined
   /** The failed members that all remember at the start. It needs `warm`. */
   readonly history?: FailureHistory | undefined
   /** Added hosts that run a member of another cluster, without seeds. */
@@ -21,6 +23,12 @@ export interface InternalSetup {
   readonly falseSuspicionsAtMost?: number | undefined
   /** The run fails unless traffic is at its idle rate so long after the last step, or if a reachable member is removed. */
   readonly idleWithinMs?: number | undefined
+}
+
+/** In bytes, when encoded. */
+export interface MetadataSizes {
+  readonly atLeast: number
+  readonly atMost: number
 }
 
 /** For how long traffic is measured once {@link InternalSetup.idleWithinMs} is over. */

@@ -81,10 +81,11 @@ function nameProblems({ members, names }: Scenario): readonly string[] {
 }
 
 function internalProblems({ internal = {}, members, names, warm, steps }: InternalScenario): readonly string[] {
-  const { defaultNames, history, foreign = [], site = [] } = internal
+  const { defaultNames, metadataBytes, history, foreign = [], site = [] } = internal
   const isAdded = (host: string): boolean => steps.some((step) => step.do === 'add' && step.host === host)
   return [
     ...(defaultNames === true && needsFixedNames({ steps }) ? [problem('internal.defaultNames', 'must not be set with a lease or a shared name', defaultNames)] : []),
+    ...(metadataBytes !== undefined && metadataBytes.atLeast > metadataBytes.atMost ? [problem('internal.metadataBytes.atLeast', 'must not exceed atMost', metadataBytes.atLeast)] : []),
     ...(history !== undefined && warm !== true ? [problem('warm', 'must be true for internal.history', warm)] : []),
     ...foreign.flatMap((host, index) => (isAdded(host) ? [] : [problem(`internal.foreign[${index}]`, 'must be a host that a step adds', host)])),
     ...site.flatMap((host, index) => (firstHosts({ members, names }).includes(host) ? [] : [problem(`internal.site[${index}]`, 'must be one of the first members', host)])),

@@ -8,7 +8,12 @@ export function withNames(scenario: Scenario, given: readonly string[] | undefin
   const hosts = hostsOf(scenario)
   const first = given.slice(0, scenario.members)
   const numbered = firstHosts({ members: hosts.length + first.length }).slice(first.length)
-  const names = [...new Set([...first, ...numbered])]
+  return withHosts(scenario, [...new Set([...first, ...numbered])])
+}
+
+/** Gives all hosts these names, in the order of {@link hostsOf}. */
+export function withHosts(scenario: InternalScenario, names: readonly string[]): InternalScenario {
+  const hosts = hostsOf(scenario)
   const renamed = (host: string): string => names[hosts.indexOf(host)] ?? host
   const steps = scenario.steps.flatMap((step) => withOtherHosts(step, renamed) ?? [])
   return { ...withHostKeys(scenario, renamed), names: names.slice(0, scenario.members), steps }

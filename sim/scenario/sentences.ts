@@ -82,9 +82,10 @@ function opening({ seed, members, names, warm, settings, thread, hungAfterMs, mt
   return `Seed ${seed}: ${parts.join('; ')}.`
 }
 
-function internalClauses({ defaultNames, history, foreign = [], site = [], falseSuspicionsAtMost, idleWithinMs }: InternalSetup): readonly string[] {
+function internalClauses({ defaultNames, metadataBytes, history, foreign = [], site = [], falseSuspicionsAtMost, idleWithinMs }: InternalSetup): readonly string[] {
   return [
     ...(defaultNames === true ? ['each process has a new default name'] : []),
+    ...(metadataBytes === undefined ? [] : [`each member has ${metadataBytes.atLeast} to ${metadataBytes.atMost} bytes of metadata`]),
     ...(history === undefined ? [] : [`${counted(history.count, 'member')} failed earlier, one every ${lengthText(history.everyMs)}`]),
     ...foreign.map((host) => `${host} belongs to another cluster`),
     ...(site.length === 0 ? [] : [`no uplink lies between ${enumerated(site)}`]),

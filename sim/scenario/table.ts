@@ -6,6 +6,7 @@ import { ADDRESS_FIELDS, PROTOCOL_FIELDS } from '../../src/cluster/options.ts'
 import { encodeMessage } from '../../src/layers/direct/payload.ts'
 import { GONE_ROOM } from '../../src/protocol/members/table.ts'
 import { BUSY_AFTER_MS } from '../../src/protocol/service-state.ts'
+import { METADATA_LIMIT } from '../../src/wire/limits.ts'
 import { encodeMetadata } from '../../src/wire/metadata.ts'
 import { nameFault } from '../../src/wire/text.ts'
 import { LOAD_FIELDS } from '../machine/load.ts'
@@ -149,9 +150,12 @@ const settings: Check = objectOf(PROTOCOL_FIELDS)
 
 const history = objectOf({ count: required(number({ whole: true, atLeast: 1, atMost: GONE_ROOM })), everyMs: required(period) })
 
+const metadataSize = required(number({ whole: true, atLeast: 0, atMost: METADATA_LIMIT }))
+
 const internal: Check = objectOf({
   defaultNames: optional(flag), history: optional(history), foreign: optional(hosts), site: optional(hosts),
   idleWithinMs: optional(period),
+  metadataBytes: optional(objectOf({ atLeast: metadataSize, atMost: metadataSize })),
   falseSuspicionsAtMost: optional(number({ whole: true, atLeast: 0, atMost: Number.MAX_SAFE_INTEGER })),
 })
 

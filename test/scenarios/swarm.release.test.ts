@@ -6,14 +6,16 @@ import { COMMON_FAULTS, type FaultKind } from '../../sim/kernel/faults.ts'
 
 vi.setConfig({ testTimeout: 300_000 })
 
+const ORDINARY = { ordinaryMembers: true }
+
 /** What is needed to play it again stands in the message of the test. */
 function told(examined: Examined): string {
-  return findingLines({ examined, scenario: worldOf({}, examined), note: 'The scenario:', file: null, drawn: null, html: null }, 'npm run sim --', 120).join('\n')
+  return findingLines({ examined, scenario: worldOf(ORDINARY, examined), note: 'The scenario:', file: null, drawn: null, html: null }, 'npm run sim --', 120).join('\n')
 }
 
 it('Twenty drawn worlds keep all promises, and converge when their faults are over', async () => {
   const tally = new Tally()
-  await runCampaign({ seeds: [1, 20], stopAfter: 1 }, [playerOf({})], tally)
+  await runCampaign({ seeds: [1, 20], stopAfter: 1 }, [playerOf(ORDINARY)], tally)
   expect(tally.failures.map(told)).toEqual([])
   expect(tally.worlds).toBe(20)
 })
@@ -22,7 +24,7 @@ it('Twenty drawn worlds keep all promises, and converge when their faults are ov
 const BROUGHT: readonly FaultKind[] = ['crash', 'restart', 'disconnected']
 
 it('A drawn world has no fault of a kind that is left out', async () => {
-  const player = playerOf({ members: [3, 5] })
+  const player = playerOf({ ...ORDINARY, members: [3, 5] })
   const wanted = new Set(COMMON_FAULTS.filter((kind) => !BROUGHT.includes(kind)))
   for (let seed = 1; wanted.size > 0 && seed <= 40; seed++) {
     const { faults } = await player({ seed })
