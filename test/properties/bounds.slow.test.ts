@@ -3,8 +3,9 @@ import { describe, expect, it, vi } from 'vitest'
 import { bounds } from '../../src/index.ts'
 import { below, fraction } from '../../src/protocol/tools/random.ts'
 import { Simulation } from '../../sim/index.ts'
+import { podName, podNames } from '../ordinary.ts'
 import { seeded } from '../protocol/support.ts'
-import { Diary, names } from '../scenarios/diary.ts'
+import { Diary } from '../scenarios/diary.ts'
 import { IS_FULL, sample } from '../full.ts'
 import { type Options, rested } from './rested.ts'
 
@@ -28,13 +29,13 @@ describe.each<[string, Options, [number, number]]>([
       const beganMs = sim.now
       let last = 0
       let told = 0
-      for (const name of names(1, members)) {
+      for (const name of podNames(members).slice(1)) {
         sim.cluster(name).once('update', () => {
           told++
           last = sim.now - beganMs
         })
       }
-      void sim.cluster('m0').setMetadata({ number })
+      void sim.cluster(podName(0)).setMetadata({ number })
       await sim.run(2 * spreadMs + 1000)
       expect(told).toBe(members - 1)
       took.push(last)
@@ -55,7 +56,7 @@ describe.each<[string, Options]>([
     const bound = bounds({ members, ...options })
     const took: number[] = []
     for (let trial = 0; trial < 24; trial++) {
-      const name = `m${1 + (trial % (members - 1))}`
+      const name = podName(1 + (trial % (members - 1)))
       // At another phase of the others each time.
       await sim.run(237 * trial)
       diary.clear()
@@ -77,7 +78,7 @@ describe.each<[string, Options]>([
 async function chaos(seed: number, members: number): Promise<number> {
   const random = seeded(seed)
   const sim = await rested(seed, members, {})
-  const all = names(0, members)
+  const all = podNames(members)
   const down = new Set<string>()
   let awakeMs = 0
   const end = (name: string, how: 'crash' | 'vanish' | 'leave'): void => {
@@ -103,7 +104,7 @@ async function chaos(seed: number, members: number): Promise<number> {
   }
   await sim.run(Math.max(0, awakeMs - sim.now))
   sim.heal()
-  for (const name of down) if (name === 'm0' || fraction(random) < 0.5) sim.restart(name)
+  for (const name of down) if (name === podName(0) || fraction(random) < 0.5) sim.restart(name)
   const beganMs = sim.now
   await sim.runUntil(() => sim.converged(), { withinMs: 2 * bounds({ members }).convergenceMs })
   await sim[Symbol.asyncDispose]()

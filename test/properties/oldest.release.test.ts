@@ -2,6 +2,9 @@
 import { expect, it } from 'vitest'
 import { bounds, oldestOf } from '../../src/index.ts'
 import { drawScenario, play, Simulation } from '../../sim/index.ts'
+import { mostlyWithOrdinaryMembers } from '../../sim/scenario/ordinary.ts'
+import { podNames } from '../ordinary.ts'
+import { drawnOptions } from './drawn-members.ts'
 
 /** Those that run and believe to be the oldest, by their own lists. */
 function oldest(sim: Simulation): readonly string[] {
@@ -12,7 +15,7 @@ function oldest(sim: Simulation): readonly string[] {
 }
 
 it.each([3, 12])('When the oldest of %i members vanishes there are never two, and none for as long as it takes to notice', { timeout: 60_000 }, async (members) => {
-  await using sim = new Simulation({ seed: 4, members })
+  await using sim = new Simulation({ seed: 4, members: podNames(members), options: (name) => drawnOptions(4, name) })
   await sim.run(10_000)
   const { detectionMostMs } = bounds({ members })
   for (let trial = 0; trial < 10; trial++) {
@@ -30,7 +33,7 @@ it('After the last fault of a drawn world there may be two, but not for longer t
   let disputed = 0
   for (let seed = 1; seed <= 20; seed++) {
     let lastMs = 0
-    const { outcome, quietFromMs, boundMs } = await play(drawScenario(seed, { membersAtMost: 6, lengthAtMostMs: 30_000, profiles: ['lan'], namesakes: false }), {
+    const { outcome, quietFromMs, boundMs } = await play(mostlyWithOrdinaryMembers(drawScenario(seed, { membersAtMost: 6, lengthAtMostMs: 30_000, profiles: ['lan'], namesakes: false })), {
       onSimulation: (sim) => sim.always('looks', () => {
         if (oldest(sim).length > 1) lastMs = sim.now
         return true

@@ -1,9 +1,11 @@
 import { Simulation } from '../../sim/index.ts'
 import type { BoundsOptions } from '../../src/index.ts'
+import { podNames } from '../ordinary.ts'
+import { drawnOptions } from './drawn-members.ts'
 
 export type Options = Omit<BoundsOptions, 'members' | 'loss'>
 
-const SEEDS = { seeds: ['m0', 'm1', 'm2'] }
+const SEEDS = { seeds: podNames(3) }
 
 /** A cluster at rest. */
 export async function rested(
@@ -14,9 +16,9 @@ export async function rested(
 ): Promise<Simulation> {
   const sim = new Simulation({
     seed,
-    members,
+    members: podNames(members),
     network: { latencyMs: [0.2, 1], ...network },
-    options: () => ({ ...SEEDS, ...options }),
+    options: (name) => ({ ...SEEDS, ...drawnOptions(seed, name), ...options }),
   })
   await sim.runUntil(() => sim.converged(), { withinMs: 300_000 })
   await sim.run(10_000)

@@ -2,13 +2,15 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { sample } from '../full.ts'
+import { podNames } from '../ordinary.ts'
+import { drawnOptions } from '../properties/drawn-members.ts'
 import { seeds } from './diary.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
 describe.each(sample([[3, 10], [10, 10], [30, 3], [100, 1]] as const, 3))('R1 %i members that start at once', (members, seedCount) => {
   it.each(sample(seeds(seedCount)))('see all of one another within 5 s without loss, and nobody is taken for gone (seed %i)', async (seed) => {
-    await using sim = new Simulation({ seed, members, network: { latencyMs: [0.2, 1] } })
+    await using sim = new Simulation({ seed, members: podNames(members), options: (name) => drawnOptions(seed, name), network: { latencyMs: [0.2, 1] } })
     const left: string[] = []
     sim.on('leave', (observer, member, reason) => left.push(`${observer}: ${member.name} ${reason}`))
     await sim.runUntil(() => sim.converged(), { withinMs: 5_000 })
@@ -19,7 +21,7 @@ describe.each(sample([[3, 10], [10, 10], [30, 3], [100, 1]] as const, 3))('R1 %i
   })
 
   it.each(sample(seeds(seedCount)))('see all of one another within 30 s while three packets of ten are lost (seed %i)', async (seed) => {
-    await using sim = new Simulation({ seed, members, network: { latencyMs: [0.2, 1], loss: 0.3 } })
+    await using sim = new Simulation({ seed, members: podNames(members), options: (name) => drawnOptions(seed, name), network: { latencyMs: [0.2, 1], loss: 0.3 } })
     await sim.runUntil(() => sim.converged(), { withinMs: 30_000 })
     await sim.run(members < 30 ? 60_000 : 0)
     const { sent, lost } = sim.stats().network
