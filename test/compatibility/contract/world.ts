@@ -22,12 +22,14 @@ export async function simulatedWorld(defaults: object) {
   // Port 0 could give a member the port of a closed one, where a test expects nobody.
   let port = 20_000
   const make = (options = {}) => onHost(() => new Cluster({ port: ++port, ...defaults, ...options }))
-  let isRunning = false
-  function settle(promise: Promise<unknown>, withinMs = 10_000) {
-    // The suites nest these calls, but a simulation has one run at a time.
-    if (isRunning) return promise
-    isRunning = true
-    return sim.settle(promise, { withinMs }).finally(() => (isRunning = false))
+  let run: Promise<unknown> | undefined
+  function settle(promise: Promise<unknown>, withinMs = 10_000): Promise<unknown> {
+    if (run === undefined) return (run = sim.settle(promise, { withinMs }).finally(() => (run = undefined)))
+    // The suites overlap these calls, but a simulation has one run at a time. A call that outlasts it starts the next.
+    const ended = Symbol('ended')
+    return Promise.race([promise, Promise.allSettled([run]).then(() => ended)]).then((result) =>
+      result === ended ? settle(promise, withinMs) : result,
+    )
   }
   return {
     uncaught,
