@@ -13,6 +13,7 @@ const COMMITS = {
   '0.4': '12052acee72e7c59dbb1a4c6fcafdf52e7b1ef13',
   '0.5': 'cc9e92b2f9af711e538361124d5eb915afb4a995',
   '0.6': 'bec366436ec21216fc454aedc9e03267e1f272e1',
+  '0.7': '6ddaed1a6a50fc2bb8f969bd91db3b93f7976f45',
 } as const
 
 export type Release = keyof typeof COMMITS

@@ -60,6 +60,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.4': [],
   '0.5': [],
   '0.6': [],
+  '0.7': [],
 }
 
 /** The suites import nothing else of the package. */

@@ -85,4 +85,6 @@ export const DOUBLES = {
 
   '0.5': SINCE_0_5,
   '0.6': SINCE_0_5,
+  '0.7': `${SINCE_0_5}
+    await cluster.ask('a', 1, { local: true })`,
 } as const

@@ -85,6 +85,8 @@ const SINCE_0_5 = {
   'guide/thread.js': /threaded is busy/,
 }
 
+const SINCE_0_6 = { ...SINCE_0_5, 'call-history.js': /^$/, 'guide/bounds.js': /(?:detects in \d[^]*){3}/ }
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -99,8 +101,17 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   // The others are those of 0.3, byte for byte and with all that they import.
   '0.4': CHANGED_IN_0_4,
   '0.5': { ...SINCE_0_5, 'guide/counter-property.mjs': /passed 5 runs/ },
+  '0.6': SINCE_0_6,
   // The last release lists all of its programs, because the default tier of CI runs no other's.
-  '0.6': { ...SINCE_0_5, 'call-history.js': /^$/, 'guide/bounds.js': /(?:detects in \d[^]*){3}/ },
+  '0.7': {
+    ...SINCE_0_6,
+    'guide/concurrent.js': /^3 replies after \d/,
+    'guide/follow.js': /(?:join m[12]\n){2}leave m2 failed\n/,
+    'guide/partition.js':
+      /after the split:\n  m0 lists m0 m1\n[^]*after the heal:\n(?:  m\d lists m0 m1 m2 m3 m4\n){5}/,
+    'guide/partition-events.js': /m0 removes m2 \(failed\)[^]*m0 adds m2/,
+    'guide/partition-service.js': /before: \[ 'm\d' \]\nleaders while split: \[ 'm[01]', 'm[234]' \]/,
+  },
 }
 
 const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<

@@ -1,7 +1,7 @@
 /** Programs that use `rollcall/sim`, by the release that they were written for. */
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { rootOf } from './builds.ts'
+import { type Release, rootOf } from './builds.ts'
 
 const VALIDATED = `
   import { Cluster } from 'rollcall'
@@ -44,6 +44,17 @@ export const RESTORED = [
   },
 ]
 
+/** The release's own test of inferred types, and the uses of `converged`. */
+function clusterTypes(release: Release): string {
+  return `${readFileSync(join(rootOf(release), 'test/sim/search/cluster-types.ts'), 'utf8')}
+    const stub: Pick<Simulation, 'converged'> = { converged: (given) => given?.perSide === true }
+    const perSide = (...given: Parameters<Simulation['converged']>): boolean | undefined => given[0]?.perSide
+    sim.converged.bind(sim)({ perSide: true })
+    sim.converged.call(sim, { perSide: true })
+    // @ts-expect-error
+    sim.converged({ perside: true })`
+}
+
 export const SIMULATIONS = {
   '0.5': `
     import { checkProperty, Simulation } from 'rollcall/sim'
@@ -85,11 +96,6 @@ export const SIMULATIONS = {
     const stats = sim.stats()
     const counted = (fault: keyof typeof stats.faults): FaultKind => fault`,
 
-  '0.6': `${readFileSync(join(rootOf('0.6'), 'test/sim/search/cluster-types.ts'), 'utf8')}
-    const stub: Pick<Simulation, 'converged'> = { converged: (given) => given?.perSide === true }
-    const perSide = (...given: Parameters<Simulation['converged']>): boolean | undefined => given[0]?.perSide
-    sim.converged.bind(sim)({ perSide: true })
-    sim.converged.call(sim, { perSide: true })
-    // @ts-expect-error
-    sim.converged({ perside: true })`,
+  '0.6': clusterTypes('0.6'),
+  '0.7': clusterTypes('0.7'),
 }

@@ -178,6 +178,23 @@ describe.each(since('0.6'))('A scenario of %s', LIMIT, (release) => {
   })
 })
 
+describe.each(since('0.7'))('The moving partitions of %s', LIMIT, (release) => {
+  it('open whole, and one with a lease replays', async () => {
+    const { worldOf } = load(release, './dist/sim/cli/worlds.js')
+    const { HARSH_FAULTS: kinds } = load(release, './dist/sim/scenario/constraints.js')
+    // Every eighth seed has one.
+    const texts = Array.from({ length: 40 }, (_, index) =>
+      load(release, 'rollcall/sim').scenarioText(worldOf({ generator: 'targeted', kinds }, { seed: 8 * (index + 1) })),
+    )
+    for (const text of texts) expectOpensWhole(text, text)
+    const [shortest] = texts.filter((text) => text.includes('"lease"')).toSorted((a, b) => a.length - b.length)
+    const file = join(folder, `moving-${release}.json`)
+    writeFileSync(file, shortest)
+    const now = await simulate('current', 'run --scenario', file)
+    expect(now).toMatchObject({ scenario: JSON.parse(shortest), report: { outcome: { ok: true } } })
+  })
+})
+
 describe.each(since('0.5'))('The scenarios of a swarm of %s', LIMIT, (release) => {
   const old = load(release, 'rollcall/sim')
   const { worldOf } = load(release, './dist/sim/cli/worlds.js')

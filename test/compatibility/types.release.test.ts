@@ -102,7 +102,7 @@ function partsOf(version: Version, entry: string): string {
 }
 
 it.each(['.', './sim', './sim/arbitraries', './socket.io'])(
-  'After 0.6, declarations can name every type that %s uses',
+  'Since 0.7, declarations can name every type that %s uses',
   LIMIT,
   async (entry) => {
     expect(await errorsIn(partsOf('current', entry))).toBe('')
