@@ -8,7 +8,11 @@ import { Dice } from '../../../sim/scenario/dice.ts'
 export const CHOICES = {
   members: [2, 3, 3, 4, 4, 6, 6, 12, 20],
   seeds: ['one', 'three', 'all'],
-  keys: [false, false, false, false, false, true],
+  /** A short name is that of the host, such as `m0`. */
+  names: ['short', 'pod', 'pod', 'pod', 'default', 'default'],
+  keys: [false, true, true],
+  /** members.ts has the sizes. */
+  metadata: ['none', 'ordinary', 'ordinary', 'ordinary', 'mixed', 'mixed', 'largest'],
   thread: [false, false, true],
   profile: ['lan', 'lan', 'lan', 'lan', 'lan', 'lan', 'lan', 'lan', 'lan', 'local', 'wan', 'wan', 'fast'],
   suspicionFactor: ['default', 'default', 'default', 20],
@@ -19,6 +23,8 @@ export const CHOICES = {
   roundTripMs: [1, 1, 1, 10, 80, 80, 200],
   /** The round trip is 60 ms longer after, or until, a moment early in the load. */
   route: ['constant', 'constant', 'constant', 'slower', 'faster'],
+  /** Of every host, for the whole run. */
+  uplink: ['fast', 'fast', 'fast', 'fast', 'fast', 'fast', 'fast', '1mbit'],
 
   /** A newcomer begins its load as soon as it has started. */
   sender: ['member', 'member', 'newcomer'],
@@ -60,8 +66,8 @@ export const CHOICES = {
   faultAfterMs: [0, 0, 20, 2000],
   faultMs: [300, 1500, 1500, 7000, 7000, 75_000],
 
-  /** The fault happens again, or the first receiver ends. */
-  second: ['none', 'again', 'leave', 'crash', 'vanish', 'vanish', 'restart'],
+  /** The fault happens again, the first receiver ends, or three quarters of the members leave. */
+  second: ['none', 'again', 'leave', 'crash', 'vanish', 'vanish', 'restart', 'mass-leave'],
   /** From the end of the fault. */
   secondAfterMs: [-1400, -200, 3000, 10_000, 10_000],
 } as const
@@ -119,12 +125,15 @@ const THEMES: readonly Theme[] = [
   },
 ]
 
+/** Every theme draws these, because their mildest values are rare in production. */
+const MEMBERS: Theme = { names: CHOICES.names, keys: CHOICES.keys, metadata: CHOICES.metadata }
+
 /** In a scenario with a theme, the chance that another condition is drawn at all. Otherwise it is at its mildest. */
 const VARIED = 0.1
 
 /** Every second seed has a theme. */
 export function draw(seed: number, fixed: Partial<Conditions> = {}): Conditions {
-  const theme = seed % 2 === 0 ? THEMES[(seed / 2) % THEMES.length] : CHOICES
+  const theme = seed % 2 === 0 ? { ...MEMBERS, ...THEMES[(seed / 2) % THEMES.length] } : CHOICES
   const drawn = CONDITIONS.map((name) => {
     const dice = new Dice(seed, 'regressions', name)
     return [name, dice.one<unknown>(theme[name] ?? (dice.chance(VARIED) ? CHOICES[name] : [MILDEST[name]]))]

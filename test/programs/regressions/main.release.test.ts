@@ -85,8 +85,8 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
     expect(trades.filter(({ base }) => base !== RELEASES.at(-1))).toEqual([])
   })
 
-  it.each([0, 1000])('finds nothing between 0.6 and itself, with seeds %d apart', async (reseed) => {
-    expect(await compare(`--base 0.6 --build 0.6 --scenarios 24 --reseed ${reseed}`)).toMatchObject({
+  it.each([0, 1000])('finds nothing between 0.7 and itself, with seeds %d apart', async (reseed) => {
+    expect(await compare(`--base 0.7 --build 0.7 --scenarios 24 --reseed ${reseed}`)).toMatchObject({
       code: 0,
       out: expect.stringContaining('nothing got worse'),
     })
@@ -95,6 +95,37 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
   it('ends when its time is up', async () => {
     const { out } = await compare('--base current --from 5000 --seconds 1')
     expect(out).toMatch(/^In [1-9]\d* scenarios from seed 5000, nothing got worse/)
+  })
+
+  it.each(['pod', 'default'])('reaches members with %s names, in 0.6 and 0.7', async (names) => {
+    const conditions = only({
+      members: 6,
+      names,
+      keys: true,
+      metadata: 'largest',
+      lease: true,
+      call: 'mixed',
+      receivers: 'all',
+    })
+    const { out } = await compare(`--base 0.6 --build 0.7 --replay 1 ${conditions}`)
+    expect(out).toMatch(/^lost messages +0 +0$/m)
+    expect(out).toMatch(/^time to answer a request +\d+ ms +\d+ ms/m)
+    expect(out).not.toMatch(/^(?:failed check|rejected|leases left vacant)/m)
+  })
+
+  it('measures a mass leave, and a join over slow uplinks', async () => {
+    const conditions = only({
+      members: 20,
+      metadata: 'largest',
+      sender: 'newcomer',
+      uplink: '1mbit',
+      second: 'mass-leave',
+      secondAfterMs: 3000,
+    })
+    const { out } = await compare(`--build 0.7 --replay 1 ${conditions}`)
+    const base = (measure) => Number(new RegExp(`^${measure} +(\\d+)`, 'm').exec(out)?.[1])
+    expect(base('packets of a mass leave'), out).toBeGreaterThan(15 * 6)
+    expect(base('time to start'), out).toBeGreaterThan((20 * 512) / 125)
   })
 
   it('counts what a long outage costs', async () => {

@@ -3,14 +3,17 @@ import type { LinkOptions, Simulation, SimulationError } from '../../../sim/inde
 import { Dice } from '../../../sim/scenario/dice.ts'
 import { firstHosts } from '../../../sim/scenario/scenario.ts'
 import type { Conditions } from './conditions.ts'
+import { memberOptions, votersOf } from './members.ts'
 import { FAILED_CHECK, type Measures, Observations, STORM } from './observations.ts'
 import { type Roles, Service } from './service.ts'
 import { loadSimulation, startProcess } from './simulator.ts'
 
-const KEY = new Uint8Array(32).fill(1)
+const MBIT = { bytesPerSecond: 125_000 }
 const ROUTE_CHANGE_MS = 60
 const WORK_MS = 15_000
 const FOREVER_MS = 3_600_000
+/** For this long, all traffic counts as that of the mass leave. */
+const MASS_LEAVE_MS = 3000
 
 /** After the last incident, a run goes on until it has settled, within these limits. */
 const LEAST_TAIL_MS = 6000
@@ -31,7 +34,7 @@ export async function measure(root: string, conditions: Conditions, seed: number
 }
 
 async function simulate(root: string, conditions: Conditions, seed: number, checks: boolean): Promise<Measures> {
-  const { members, keys, thread, profile, suspicionFactor } = conditions
+  const { members, thread, profile, suspicionFactor } = conditions
   const seeds = firstHosts({ members }).slice(0, { one: 1, three: 3, all: members }[conditions.seeds])
   const sim = new (loadSimulation(root))({
     seed,
@@ -39,12 +42,12 @@ async function simulate(root: string, conditions: Conditions, seed: number, chec
     warm: true,
     checks,
     network: route(conditions, 'faster'),
-    options: () => ({
+    options: (host) => ({
       seeds,
       thread,
       profile,
       ...(suspicionFactor === 'default' ? {} : { suspicionFactor }),
-      ...(keys ? { keys: [KEY] } : {}),
+      ...memberOptions(host, conditions),
     }),
   })
   try {
@@ -76,7 +79,7 @@ class Run {
     const sender = conditions.sender === 'newcomer' ? 'job' : sim.hosts[conditions.members - 1]
     const others = sim.hosts.filter((host) => host !== sender).toReversed()
     const receivers = conditions.receivers === 'all' ? others : others.slice(0, 1)
-    this.#roles = { sender, receivers, bystander: others.at(1), voters: sim.hosts.slice(-3) }
+    this.#roles = { sender, receivers, bystander: others.at(1), voters: votersOf(conditions) }
   }
 
   async play(): Promise<Measures> {
@@ -91,10 +94,11 @@ class Run {
     seen.add('packets', sim.stats().network.sent)
     seen.add('kilobytes', sim.stats().network.sentBytes / 1000)
     await this.#runWhile(() => !seen.isSettled && sim.now < quietMs + MOST_TAIL_MS)
-    const { sent } = sim.stats().network
+    const { sent, sentBytes } = sim.stats().network
     if (sent > MOST_PACKETS) return { [STORM]: 1 }
     await sim.run(REST_MS)
     seen.add('packets at rest', sim.stats().network.sent - sent)
+    seen.add('bytes at rest', sim.stats().network.sentBytes - sentBytes)
     return seen.measures()
   }
 
@@ -103,7 +107,8 @@ class Run {
   }
 
   #serve(host: string): Service {
-    const { datagramMs } = this.#conditions
+    const { datagramMs, uplink } = this.#conditions
+    if (uplink === '1mbit') this.#sim.uplink(host, MBIT)
     if (datagramMs > 0) this.#sim.busy(host, FOREVER_MS, { lateMs: 0.001, datagramMs })
     const service = new Service(this.#sim, host, this.#conditions, this.#roles, this.#seen)
     this.#services.set(host, service)
@@ -154,12 +159,30 @@ class Run {
     const secondMs = Math.max(beginMs + 1, endMs + secondAfterMs)
     const [host] = this.#roles.receivers
     this.#sim.at(secondMs, () => {
+      if (second === 'mass-leave') return this.#massLeave()
       if (second === 'leave') return this.#services.get(host)?.end('leave')
       this.#seen.ends(this.#sim.cluster(host), second)
       if (second === 'restart') this.#start(host)
       else this.#sim[second](host)
     })
     return Math.max(endMs, secondMs)
+  }
+
+  /** Its traffic has its own measures, so that a trade for it covers no other traffic. The sender stays. */
+  #massLeave(): void {
+    const sim = this.#sim
+    const others = firstHosts({ members: this.#conditions.members }).filter((host) => host !== this.#roles.sender)
+    const { sent, sentBytes } = sim.stats().network
+    for (const host of others.slice(-Math.floor(0.75 * this.#conditions.members)))
+      this.#services.get(host)?.end('leave')
+    sim.at(sim.now + MASS_LEAVE_MS, () => {
+      const { network } = sim.stats()
+      const traffic = { packets: network.sent - sent, kilobytes: (network.sentBytes - sentBytes) / 1000 }
+      for (const [unit, count] of Object.entries(traffic)) {
+        this.#seen.add(`${unit} of a mass leave`, count)
+        this.#seen.add(unit, -count)
+      }
+    })
   }
 
   #scheduleFault(atMs: number, forMs: number): number {

@@ -3,7 +3,7 @@ import { type Condition, CONDITIONS } from './conditions.ts'
 import { isTime, type Measures } from './observations.ts'
 import type { Pair } from './pairs.ts'
 import { unusual } from './shrink.ts'
-import { lossOf } from './suspects.ts'
+import { lossOf } from './thresholds.ts'
 import type { Trade } from './trades.ts'
 import type { Finding } from './verdict.ts'
 
@@ -25,20 +25,23 @@ function findingText({ measure, traits, changes, worst }: Finding): string {
 }
 
 export function tradesText(trades: readonly Trade[], applies: readonly boolean[]): string {
-  const lines = trades.map(({ measure, when, reason }, index) => {
-    const title = `${measure}, with ${when.join(' ') || 'any conditions'}`
+  const lines = trades.map(({ measure, when, reason, mostFactor, mostMsPerMember }, index) => {
+    const factor = mostFactor === undefined ? '' : ` up to ${mostFactor} times`
+    const extra = mostMsPerMember === undefined ? '' : ` plus ${mostMsPerMember} ms per member`
+    const title = `${measure}${factor}${extra}, with ${when.join(' ') || 'any conditions'}`
     if (applies[index]) return `Accepted: ${title}. ${reason}`
     return `No longer applies: ${title}. Its witness is not worse, so remove the trade.`
   })
   return ['', ...lines].join('\n')
 }
 
-export function pairText({ conditions, base, build }: Pair): string {
+export function pairText(pair: Pair): string {
+  const { conditions, base, build } = pair
   const list = (names: readonly Condition[]): string => names.map((name) => `${name}=${conditions[name]}`).join(' ')
   const special = unusual(conditions)
   const mild = CONDITIONS.filter((name) => !special.includes(name))
   const rows = Object.keys({ ...base, ...build }).map((name) => {
-    const mark = (lossOf(name, base, build) ?? 0) > 0 ? '  worse' : ''
+    const mark = (lossOf(name, pair) ?? 0) > 0 ? '  worse' : ''
     return row(name, cell(name, base), cell(name, build)) + mark
   })
   return [

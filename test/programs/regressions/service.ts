@@ -5,6 +5,7 @@ import type { Cluster, Member } from '../../../src/index.ts'
 import type { Conditions } from './conditions.ts'
 import type { Observations, RequestKind } from './observations.ts'
 
+/** Hosts, whose members may have other names. */
 export interface Roles {
   readonly sender: string
   readonly receivers: readonly string[]
@@ -57,7 +58,7 @@ export class Service {
     this.#process.whenEnded(() => seen.ended(cluster))
     cluster.on('message', ({ from, data, reply }) => this.#receive(from, data as Payload, reply))
     if (conditions.call === 'publish' || conditions.call === 'mixed') this.#subscribe(host)
-    if (conditions.lease && roles.voters.includes(host)) this.#compete()
+    if (roles.voters.includes(host)) this.#compete()
   }
 
   /** Sends a broadcast that members who start later should not get. */
@@ -97,7 +98,7 @@ export class Service {
     if (this.#process.ended) return
     const payload: Payload = ['follow-up', this.#sim.now]
     const reply = followUp === 'ask' ? this.#ask(to, payload, 'follow-up') : undefined
-    if (followUp === 'send') this.#cluster.send(to, payload)
+    if (followUp === 'send') this.#cluster.send(this.#nameOn(to), payload)
     if (poll === 'after') this.poll(to)
     await reply
   }
@@ -120,7 +121,7 @@ export class Service {
       case 'ask':
         return Promise.all(receivers.map((to) => this.#ask(to, payload, 'request')))
       case 'send':
-        return receivers.map((to) => this.#cluster.send(to, payload))
+        return receivers.map((to) => this.#cluster.send(this.#nameOn(to), payload))
       case 'broadcast':
         return this.#cluster.broadcast(payload)
       default:
@@ -129,7 +130,8 @@ export class Service {
     }
   }
 
-  #ask(to: string, payload: Payload, kind: RequestKind): Promise<void> {
+  #ask(host: string, payload: Payload, kind: RequestKind): Promise<void> {
+    const to = this.#nameOn(host)
     const timeoutMs = kind === 'poll' ? POLL_TIMEOUT_MS : this.#conditions.askTimeoutMs
     const reply = this.#cluster.ask(to, payload, timeoutMs === 'default' ? {} : { timeoutMs })
     this.#seen.asked(this.#cluster, to, reply, kind)
@@ -186,10 +188,16 @@ export class Service {
   #compete(): void {
     const cluster = this.#cluster
     this.#seen.competes(cluster)
-    cluster.lease('lease', { voters: this.#roles.voters, leaseMs: 3000 }).on('gain', ({ signal }) => {
+    const voters = this.#roles.voters.map((host) => this.#nameOn(host))
+    cluster.lease('lease', { voters, leaseMs: 3000 }).on('gain', ({ signal }) => {
       this.#seen.holds(cluster, true)
       signal.addEventListener('abort', () => this.#seen.holds(cluster, false))
     })
+  }
+
+  /** The name of the host's latest member. A default name changes with each restart. */
+  #nameOn(host: string): string {
+    return this.#sim.cluster(host).self.name
   }
 
   /** Never resolves if the process ends first. */

@@ -1,7 +1,7 @@
 /** Finds out which conditions of a scenario a loss needs. */
 import { type Condition, CONDITIONS, type Conditions, MILDEST } from './conditions.ts'
 import type { Pair } from './pairs.ts'
-import { lossOf } from './suspects.ts'
+import { lossOf } from './thresholds.ts'
 
 /** The conditions that differ from their mildest value. */
 export function unusual(conditions: Conditions): Condition[] {
@@ -14,7 +14,7 @@ export async function shrink(
   measure: string,
   play: (conditions: Conditions) => Promise<Pair>,
 ): Promise<Pair> {
-  const loss = ({ base, build }: Pair): number => lossOf(measure, base, build) ?? 0
+  const loss = (one: Pair): number => lossOf(measure, one) ?? 0
   if (loss(pair) <= 0) throw new Error(`--shrink must name a measure that is worse in this scenario; got ${measure}`)
   let smallest = pair
   for (let before: Pair | undefined; before !== smallest;) {

@@ -1,7 +1,7 @@
 /** Finds the scenarios in which a measure seems to have got worse, and groups them by the conditions that they share. */
 import { type Trait, TRAITS } from './conditions.ts'
-import { isTime, type Measures, STORM } from './observations.ts'
 import type { Pair } from './pairs.ts'
+import { lossOf } from './thresholds.ts'
 
 export interface Change {
   readonly pair: Pair
@@ -17,11 +17,6 @@ export interface Suspect {
   readonly changes: readonly Change[]
   readonly score: number
 }
-
-/** Smaller changes are ignored. */
-const LEAST_RATIO = 1.1
-const LEAST_MS = 20
-const LEAST_TRAFFIC = 10
 
 /** For each measure. */
 const MOST_GROUPS = 4
@@ -39,20 +34,10 @@ const LEAST_GAIN = 1.2
 /** In a score, a loss counts up to this, so that one outlier does not make a group. */
 const MOST_LOSS = 2
 
-/** How many times a measure has doubled; negative if it fell. Undefined if it does not apply to both runs. */
-export function lossOf(measure: string, base: Measures, build: Measures): number | undefined {
-  if (measure !== STORM && (STORM in base || STORM in build)) return undefined
-  if (isTime(measure) && !(measure in base && measure in build)) return undefined
-  const least = isTime(measure) ? LEAST_MS : /^(packets|kilobytes)/.test(measure) ? LEAST_TRAFFIC : 1
-  const [before, after] = [base[measure] ?? 0, build[measure] ?? 0]
-  const matters = Math.abs(after - before) >= least && Math.max(before, after) >= LEAST_RATIO * Math.min(before, after)
-  return matters ? Math.log2((after + least) / (before + least)) : 0
-}
-
 /** Groups catch common, small losses. Single scenarios in which a measure has doubled catch rare, large ones. */
 export function suspectsOf(pairs: readonly Pair[], measure: string): Suspect[] {
   let rest = pairs
-    .map((pair) => ({ pair, loss: lossOf(measure, pair.base, pair.build) }))
+    .map((pair) => ({ pair, loss: lossOf(measure, pair) }))
     .filter((change): change is Change => change.loss !== undefined)
     .toSorted((one, other) => other.loss - one.loss)
   const groups: Suspect[] = []

@@ -22,6 +22,9 @@ describe('A trade', () => {
   it.each([
     [{ reason: '' }, 'needs a base'],
     [{ witness: undefined }, 'needs a base'],
+    [{ mostFactor: '3' }, 'needs positive numbers'],
+    [{ mostfactor: 3 }, 'unknown field mostfactor'],
+    [{ mostMsPerMember: 2 }, 'only for a time'],
     [{ when: ['members>=5'] }, 'names members>=5'],
     [{ witness: { size: 12 } }, 'names size'],
     [{ witness: { members: 3 } }, 'needs a witness that meets'],

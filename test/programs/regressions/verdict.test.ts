@@ -42,7 +42,9 @@ describe('A comparison', { timeout: 60_000 }, () => {
   })
 
   it('finds a small, common loss under noise', async () => {
-    const found = await compare(({ dice, isBuild }) => ({ packets: dice.whole(1000, 1500) * (isBuild ? 1.15 : 1) }))
+    const found = await compare(({ dice, isBuild }) => ({
+      'time to deliver': dice.whole(1000, 1500) * (isBuild ? 1.15 : 1),
+    }))
     expect(found).toEqual([[]])
   })
 
@@ -78,6 +80,40 @@ describe('A comparison', { timeout: 60_000 }, () => {
     expect(await worse('lost messages', ({ thread, ending }) => thread && ending === 'leave')).toHaveLength(1)
   })
 
+  it.each(['packets', 'time to join'])('judges %s by the mean, although single runs rise by more', async (measure) => {
+    const rise = (factor) =>
+      compare(({ seed, repeat, isBuild }) => ({
+        [measure]: 10_000 * (isBuild ? factor + ((seed + repeat) % 3 === 0 ? -0.3 : 0.15) : 1),
+      }))
+    expect(await rise(1.12)).toEqual([])
+    expect(await rise(1.4)).toEqual([[]])
+  })
+
+  it('accepts a trade only up to its factor', async () => {
+    const measure = 'packets of a mass leave'
+    const trades = [{ measure, when: ['second=mass-leave'], mostFactor: 3 }]
+    const rise = (factor) =>
+      compare(
+        ({ second, isBuild, repeat }) => ({
+          [measure]: second === 'mass-leave' ? 1000 * (isBuild ? factor + (repeat % 2 ? -0.3 : 0.3) : 1) : 0,
+        }),
+        trades,
+      )
+    expect(await rise(2.9)).toEqual([])
+    expect(await rise(3.1)).toEqual([['second=mass-leave']])
+  })
+
+  it('accepts a trade only up to its time per member', async () => {
+    const trades = [{ measure: 'time to join', when: ['uplink=1mbit'], mostMsPerMember: 300 }]
+    const rise = (ms) =>
+      compare(
+        ({ uplink, members, isBuild }) => ({ 'time to join': 50 + (isBuild && uplink === '1mbit' ? ms * members : 0) }),
+        trades,
+      )
+    expect(await rise(300)).toEqual([])
+    expect(await rise(301)).toEqual([['uplink=1mbit']])
+  })
+
   it('counts the suspects for which it had no time', async () => {
     const verdict = await verdictOn(({ seed, isBuild }) => ({ gaps: isBuild && seed === 7 ? 5 : 0 }), false)
     expect(verdict).toEqual({ findings: [], unexamined: 1 })
@@ -85,8 +121,8 @@ describe('A comparison', { timeout: 60_000 }, () => {
 
   it.each([
     ['an improvement', { gaps: 2 }, { gaps: 1 }],
-    ['less than a tenth', { gaps: 1000 }, { gaps: 1090 }],
-    ['less than 20 ms', { 'time to leave': 1 }, { 'time to leave': 20 }],
+    ['less than a tenth', { 'time to deliver': 1000 }, { 'time to deliver': 1090 }],
+    ['less than 20 ms', { 'time to deliver': 1 }, { 'time to deliver': 20 }],
     ['a time that only the build has', {}, { 'time to leave': 1000 }],
     ['counts that a stopped run lacks', { [STORM]: 1 }, { packets: 1000 }],
   ])('ignores %s', async (_, base, build) => {

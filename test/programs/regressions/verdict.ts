@@ -3,8 +3,9 @@ import { TRAITS } from './conditions.ts'
 import { FAILED_CHECK } from './observations.ts'
 import type { Job, Pair } from './pairs.ts'
 import { rankSumTest, signedRankTest } from './statistics.ts'
-import { type Change, lossOf, type Suspect, suspectsOf } from './suspects.ts'
-import { covers, type Trade } from './trades.ts'
+import { type Change, type Suspect, suspectsOf } from './suspects.ts'
+import { isTolerated, lossOf } from './thresholds.ts'
+import { accepts, covers, type Trade } from './trades.ts'
 
 /** Plays each job on both versions. */
 export type Replay = (jobs: readonly Job[]) => Promise<readonly Pair[]>
@@ -48,7 +49,7 @@ export async function judge(
   const findings: Finding[] = []
   const suspects: (Suspect & { readonly rank: number })[] = []
   for (const measure of measures) {
-    const open = pairs.filter(({ conditions }) => !trades.some((trade) => covers(trade, measure, conditions)))
+    const open = pairs.filter((pair) => !accepts(trades, measure, [pair]))
     const failure = await newFailure(measure, open, replay)
     if (failure !== undefined) findings.push(failure)
     else suspects.push(...suspectsOf(open, measure).map((suspect, rank) => ({ ...suspect, rank })))
@@ -56,7 +57,7 @@ export async function judge(
   const screened: Finding[] = []
   let unexamined = 0
   for (const suspect of suspects.toSorted((one, other) => one.rank - other.rank || other.score - one.score)) {
-    if (isEvident(suspect, FALSE_ALARM / 2 / measures.size)) {
+    if (isEvident(suspect, trades, FALSE_ALARM / 2 / measures.size)) {
       findings.push({ ...suspect, worst: suspect.changes.slice(0, WITNESSES) })
     } else if (!hasTime()) unexamined++
     else {
@@ -65,7 +66,7 @@ export async function judge(
     }
   }
   const level = FALSE_ALARM / 2 / screened.length
-  const confirmed = await Promise.all(screened.map(({ measure, worst }) => isConfirmed(measure, worst, level, replay)))
+  const confirmed = await Promise.all(screened.map((finding) => isConfirmed(finding, trades, level, replay)))
   return { findings: [...findings, ...screened.filter((_, index) => confirmed[index])], unexamined }
 }
 
@@ -82,10 +83,14 @@ async function newFailure(measure: string, pairs: readonly Pair[], replay: Repla
 }
 
 /** Whether the first runs suffice, after a Bonferroni correction for all groups that the search could have found. */
-function isEvident({ traits = [], changes }: Suspect, level: number): boolean {
+function isEvident({ measure, traits = [], changes }: Suspect, trades: readonly Trade[], level: number): boolean {
+  // Under a trade, only the runs beyond its limits are left, and those are no fair sample.
+  const fair = changes.filter(({ pair }) => !trades.some((trade) => covers(trade, measure, pair.conditions)))
+  const pairs = fair.map(({ pair }) => pair)
+  if (isTolerated(measure, pairs)) return false
   const groups = traits.reduce((count, _, index) => (count * (TRAITS.length - index)) / (index + 1), 1)
   // Each size of group gets half of the level that the smaller sizes have left.
-  return groups * signedRankTest(changes.map(({ loss }) => loss)) <= level / 2 ** (traits.length + 1)
+  return groups * signedRankTest(fair.map(({ loss }) => loss)) <= level / 2 ** (traits.length + 1)
 }
 
 /** The worst scenarios that keep a good part of their loss in one replay. Most of the noise ends here. */
@@ -93,25 +98,27 @@ async function witnesses({ measure, changes }: Suspect, replay: Replay): Promise
   const candidates = changes.slice(0, CANDIDATES).filter(({ loss }) => loss > 0)
   const replayed = await replay(candidates.map(({ pair }) => ({ seed: pair.seed, repeat: 1 })))
   const recurs = ({ pair, loss }: Change): boolean =>
-    replayed.some(
-      ({ seed, base, build }) => seed === pair.seed && (lossOf(measure, base, build) ?? 0) > RECURRING * loss,
-    )
+    replayed.some((run) => run.seed === pair.seed && (lossOf(measure, run) ?? 0) > RECURRING * loss)
   return candidates.filter(recurs).slice(0, WITNESSES)
 }
 
 /** Tests only on further replays, since the earlier runs have picked the scenarios. */
-async function isConfirmed(measure: string, worst: readonly Change[], level: number, replay: Replay): Promise<boolean> {
+async function isConfirmed(
+  { measure, worst }: Finding,
+  trades: readonly Trade[],
+  level: number,
+  replay: Replay,
+): Promise<boolean> {
   const runs: Pair[] = []
   for (let size = 1; size <= MOST_REPEATS; size++) {
     runs.push(...(await replay(worst.map(({ pair }) => ({ seed: pair.seed, repeat: 1 + size })))))
     const worse = worst.flatMap(({ pair, loss }) => {
       const own = runs.filter(({ seed }) => seed === pair.seed)
-      return own.flatMap(({ base }) =>
-        own.filter(({ build }) => (lossOf(measure, base, build) ?? 0) > RECURRING * loss),
-      )
+      return own.flatMap(({ base }) => own.filter((run) => (lossOf(measure, { ...run, base }) ?? 0) > RECURRING * loss))
     })
     const chance = rankSumTest(worse.length, size, worst.length)
-    if (LOOKS.includes(size) && chance <= level / LOOKS.length) return true
+    const counts = !isTolerated(measure, runs) && !accepts(trades, measure, runs)
+    if (counts && LOOKS.includes(size) && chance <= level / LOOKS.length) return true
     if (worse.length === 0 || (size > 1 && chance > DROPPED)) return false
   }
   return false
