@@ -12,7 +12,7 @@ const MBIT = { bytesPerSecond: 125_000 }
 const ROUTE_CHANGE_MS = 60
 const WORK_MS = 15_000
 const FOREVER_MS = 3_600_000
-/** For this long, all traffic counts as that of the mass leave. */
+/** For this long, all membership traffic counts as that of the mass leave. */
 const MASS_LEAVE_MS = 3000
 
 /** After the last incident, a run goes on until it has settled, within these limits. */
@@ -20,6 +20,8 @@ const LEAST_TAIL_MS = 6000
 const MOST_TAIL_MS = 70_000
 const REST_MS = 3000
 const MOST_PACKETS = 20_000
+
+const MEMBERSHIP = new Set('ping ack nack ping-req not-me gossip hello challenge want page compare compared'.split(' '))
 
 /** `root` is the folder of a built version. Throws if the run ends with an exception. */
 export async function measure(root: string, conditions: Conditions, seed: number): Promise<Measures> {
@@ -68,6 +70,8 @@ class Run {
   readonly #roles: Roles
   readonly #seen: Observations
   readonly #dice: Dice
+  readonly #membership = { packets: 0, kilobytes: 0 }
+  readonly #features = { packets: 0, kilobytes: 0 }
   /** Key: host. */
   readonly #services = new Map<string, Service>()
 
@@ -84,6 +88,7 @@ class Run {
 
   async play(): Promise<Measures> {
     const [sim, seen] = [this.#sim, this.#seen]
+    sim.on('packet', ({ kind, bytes }) => this.#count(kind, bytes.length))
     await sim.run(0)
     for (const host of sim.hosts) this.#serve(host)
     const loadMs = this.#dice.whole(5000, 6000)
@@ -91,8 +96,8 @@ class Run {
     const quietMs = this.#scheduleIncidents(loadMs)
     this.#scheduleLoad(loadMs)
     await this.#runWhile(() => sim.now < quietMs + LEAST_TAIL_MS)
-    seen.add('packets', sim.stats().network.sent)
-    seen.add('kilobytes', sim.stats().network.sentBytes / 1000)
+    for (const [unit, count] of Object.entries(this.#membership)) seen.add(unit, count)
+    for (const [unit, count] of Object.entries(this.#features)) seen.add(`${unit} of features`, count)
     await this.#runWhile(() => !seen.isSettled && sim.now < quietMs + MOST_TAIL_MS)
     const { sent, sentBytes } = sim.stats().network
     if (sent > MOST_PACKETS) return { [STORM]: 1 }
@@ -100,6 +105,14 @@ class Run {
     seen.add('packets at rest', sim.stats().network.sent - sent)
     seen.add('bytes at rest', sim.stats().network.sentBytes - sentBytes)
     return seen.measures()
+  }
+
+  #count(kind: string | undefined, bytes: number): void {
+    // A busy member polls for broadcasts, so these digests multiply when a burst is delivered sooner.
+    if (kind === 'heard') return
+    const traffic = MEMBERSHIP.has(kind) ? this.#membership : this.#features
+    traffic.packets++
+    traffic.kilobytes += bytes / 1000
   }
 
   async #runWhile(test: () => boolean): Promise<void> {
@@ -172,13 +185,12 @@ class Run {
   #massLeave(): void {
     const sim = this.#sim
     const others = firstHosts({ members: this.#conditions.members }).filter((host) => host !== this.#roles.sender)
-    const { sent, sentBytes } = sim.stats().network
+    const before = { ...this.#membership }
     for (const host of others.slice(-Math.floor(0.75 * this.#conditions.members)))
       this.#services.get(host)?.end('leave')
     sim.at(sim.now + MASS_LEAVE_MS, () => {
-      const { network } = sim.stats()
-      const traffic = { packets: network.sent - sent, kilobytes: (network.sentBytes - sentBytes) / 1000 }
-      for (const [unit, count] of Object.entries(traffic)) {
+      for (const [unit, total] of Object.entries(this.#membership)) {
+        const count = total - before[unit]
         this.#seen.add(`${unit} of a mass leave`, count)
         this.#seen.add(unit, -count)
       }
