@@ -699,8 +699,8 @@ export class Engine {
   #settleName(now: Instant): void {
     this.#settlesName = this.#parts.detector.conflict.isOpen
     if (this.#settlesName || this.joined) return
-    const { introductions, greetings } = this.#parts
-    const list = introductions.isPossible ? this.#firstList : undefined
+    const { introductions, greetings, memberRules } = this.#parts
+    const list = memberRules.observes || this.self.state === 'left' ? undefined : this.#firstList
     this.#announceSelf(now, list !== undefined)
     greetings.markJoined(now)
     if (list !== undefined) introductions.onJoin(list, now)

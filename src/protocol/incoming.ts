@@ -93,13 +93,10 @@ export class Incoming {
     const introduced = message.kind === 'ack' && packet.isLate !== true ? introductions.find(message.sequence, message.relayed ?? sender) : undefined
     // What the sender says of itself in an introduction, or in the ack to one, it tells the others too.
     const missed = standing.isIntroduction && member !== undefined ? peersMissed(packet, members.peers.length) : 0
-    const isFirstHand = introduced !== undefined || (standing.isIntroduction && (missed === 0 || introductions.passLeaveOn(sender, missed, now)))
+    const isFirstHand = introduced !== undefined || (standing.isIntroduction && missed === 0)
     const isAtHome = packet.isLate !== true && entry?.shown?.instance === sender.instance && sameAddress(entry.shown.address, from)
     const gone = entry !== undefined && holdsAsGone(entry, sender) ? entry : undefined
-    if (entry?.verdict === 'gone' && entry.claim.instance === sender.instance && entry.claim.state !== 'left') {
-      this.#parts.reach.heardFailedPeer(now)
-      introductions.onFailedPeerPacket(sender)
-    }
+    if (entry?.verdict === 'gone' && entry.claim.instance === sender.instance && entry.claim.state !== 'left') this.#parts.reach.heardFailedPeer(now)
     if (gone !== undefined && lacksOnlyAnswer(gone)) this.#askBack(gone, message, allowance, now)
     else if (gone !== undefined && !(isFirstHand && packet.updates[0]?.claim.state === 'left')) this.#responder.correct(gone, from, allowance, now)
     // The claims of a page wait until the list is whole. Those of a sender held as gone count only about itself and about this
@@ -125,6 +122,8 @@ export class Incoming {
         // Pings that go back to the packet's source count as replies (A1).
         if (isPingedOtherwise) allowance.questions = allowance.bytes
         proofs.ask(update, allowance, now, { isAhead, isItsWord: true, isIntroduced: isFirstHand, isPingedOtherwise })
+      } else if (isProven && !isAhead && message.kind === 'gossip' && message.target === undefined && introductions.takesReferrals(now)) {
+        introductions.onReferral(update, this.#worthOf(update).bytes, now)
       } else if (isProven) proofs.ask(update, this.#worthOf(update), now, { isAhead, isPaidAlone: true })
       else if (!isAhead) unproven.push(update)
     }
@@ -311,13 +310,13 @@ export class Incoming {
     if (isListed) return
     const proof = message.relayed === undefined ? proofs.answered(message.sequence, answerer, now) : undefined
     if (proof !== undefined) this.#proven(answerer, proof, from, standing.allowance, now)
-    if (proof?.isIntroduced && proof.isRetried) this.#parts.introductions.onLoss(now)
     const isAnswer = proof !== undefined || detector.results.onAck(message.sequence, answerer, message.relayed === undefined ? undefined : packet.sender.name, now)
     this.#expected(isAnswer)
     if (!memberRules.announced || departure !== undefined) return
     if (isAnswer && message.relayed === undefined) this.#learnReach(message, packet.sender, from, now)
     // Behind address translation, or with several addresses, a member sends from another than its own. Its ack proves who it is.
     const member = isAnswer && message.relayed === undefined ? members.member(packet.sender) : undefined
+    if (member !== undefined && proof?.isIntroduced) this.#parts.introductions.onNewcomer(member, message.digest, now)
     // One that nobody waits for can be made up, its digest too.
     // All members validate a newcomer, and must not all repair with it. It compares its list by itself.
     if (isAnswer && !proof?.isIntroduced && (standing.isProven || member !== undefined)) greetings.compare(message.digest, member?.shown?.address ?? from, now)
@@ -361,7 +360,7 @@ export class Incoming {
     return entry
   }
 
-  #proven(life: Life, { updates: [own, ...others], askedAt, isKnownToOthers, isIntroduced, tookMs }: Proof, from: Address, allowance: Allowance, now: Instant): void {
+  #proven(life: Life, { updates: [own, ...others], askedAt, isKnownToOthers, isIntroduced, isOwedClaim, tookMs }: Proof, from: Address, allowance: Allowance, now: Instant): void {
     const { members, roster } = this.#parts
     const known = members.get(life.name)
     if (known !== undefined) onDirectAck(known)
@@ -371,6 +370,7 @@ export class Incoming {
     // Others may have said as much meanwhile, and then only its answer was missing.
     const entry = this.#confirmRunning(life, ack, now)
     if (entry !== undefined && tookMs !== undefined) entry.roundTrip ??= withSample(undefined, tookMs)
+    if (entry !== undefined && isOwedClaim) this.#parts.introductions.onClaimOwed(entry, now)
     for (const update of others) this.#hear(update, from, allowance, now, !isKnownToOthers)
   }
 
@@ -422,11 +422,11 @@ export class Incoming {
 
   /** Takes what an exchange about lists brought, as one batch. With `teaches`, its source is told what it lacks. */
   list({ updates, lacking }: Findings, source: Source, options: { readonly passOn: boolean; readonly teaches: boolean }, now: Instant): void {
-    const { memberRules, gossip, proofs, codec, introductions, greetings } = this.#parts
+    const { memberRules, gossip, proofs, codec, introductions } = this.#parts
     const from = source.address
     const named = this.#parts.members.get(source.name)
     const teller = named?.shown !== undefined && named.verdict !== 'gone' && sameAddress(named.shown.address, from) ? named : undefined
-    const isNewcomer = teller !== undefined && greetings.repairs.isNewcomer(now) && introductions.takesDiscoveriesFrom(from)
+    const isNewcomer = teller !== undefined && introductions.takesDiscoveriesFrom(from, now)
     const discovered: Update[] = []
     const origin: ListOrigin = { name: source.name, address: from, isTrusted: !options.passOn }
     for (const update of updates) {

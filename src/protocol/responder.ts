@@ -103,7 +103,9 @@ export class Responder {
     const self = isNews ? members.get(members.self) : undefined
     // As many bytes as the ping has are set aside for the ack.
     const excess = self && Math.max(0, writer.weigh(reply) + codec.encodeUpdate(self).length - standing.size)
-    if (self !== undefined && spend(standing.allowance, excess ?? 0)) writer.entries(to, reply, [self], 1)
+    const isCarried = self !== undefined && spend(standing.allowance, excess ?? 0)
+    if (self !== undefined && !isCarried) proofs.oweClaim(sender)
+    if (isCarried) writer.entries(to, reply, [self], 1)
     else if (reply.counterPing !== undefined) writer.bare(to, reply)
     else return false
     return true

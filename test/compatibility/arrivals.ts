@@ -1,10 +1,13 @@
 /** Scenarios in which members arrive or depart. They use only the public API, so they run in any version's simulator. */
+import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
+
+const NEWCOMER = podName(1000)
 const LIMIT_MS = 120_000
 /** Packets are counted for so long after the lists are right, since gossip goes on. */
 const TAIL_MS = 4000
 const MEGABIT = { bytesPerSecond: 125_000 }
 
-const range = (from: number, to: number) => Array.from({ length: to - from }, (_, index) => `m${from + index}`)
+const range = (from: number, to: number) => podNames(to).slice(from)
 const isWhole = (sim) => sim.running.every((name) => sim.cluster(name).size === sim.running.length) && sim.converged()
 
 async function until(sim, test: () => boolean) {
@@ -13,7 +16,7 @@ async function until(sim, test: () => boolean) {
   }
 }
 
-/** A settled cluster, at a time that is not round. `create` makes a simulation with the run's seed and keys. */
+/** A settled cluster, at a time that is not round. `create` makes a simulation with the run's seed and ordinary members. */
 async function settled(create, members: number, options = (_name: string) => ({})) {
   const sim = create({ members, warm: true }, options)
   await sim.run(2113 + ((sim.seed * 377) % 1000))
@@ -59,29 +62,29 @@ export async function startBesideVanished(create, members: number, vanishedCount
   const vanished = range(members - vanishedCount, members)
   for (const name of vanished) sim.vanish(name)
   await sim.run(37)
-  const listsBoth = (name) => sim.cluster(name).member('new') && sim.cluster('new').member(name)
-  const isDone = () => sim.cluster('new').state === 'running' && sim.running.every(listsBoth)
-  return measure(sim, () => sim.add('new'), { reasons: all(vanished, 'failed'), isDone })
+  const listsBoth = (name) => sim.cluster(name).member(NEWCOMER) && sim.cluster(NEWCOMER).member(name)
+  const isDone = () => sim.cluster(NEWCOMER).state === 'running' && sim.running.every(listsBoth)
+  return measure(sim, () => sim.add(NEWCOMER), { reasons: all(vanished, 'failed'), isDone })
 }
 
 export async function slowUplinks(create, metadataBytes: number, change: 'join' | 'leave') {
   const sim = await settled(create, 64, () => ({ metadata: 'x'.repeat(metadataBytes) }))
   for (const name of sim.hosts) sim.uplink(name, MEGABIT)
-  if (change === 'leave') return measure(sim, () => sim.leave('m7'), { reasons: { m7: 'left' } })
+  if (change === 'leave') return measure(sim, () => sim.leave(podName(7)), { reasons: { [podName(7)]: 'left' } })
   return measure(sim, () => {
-    sim.add('new')
-    sim.uplink('new', MEGABIT)
+    sim.add(NEWCOMER)
+    sim.uplink(NEWCOMER, MEGABIT)
   })
 }
 
 /** Two groups of 16 with a seed each. A newcomer that has both seeds connects them. */
 export async function twoGroups(create, ageMs: number) {
-  const seedsOf = (name) => (name === 'new' ? ['m0', 'm1'] : [`m${Number(name.slice(1)) % 2}`])
+  const seedsOf = (name) => (name === NEWCOMER ? [podName(0), podName(1)] : [podName(range(0, 32).indexOf(name) % 2)])
   const sim = create({ members: 32 }, (name) => ({ seeds: seedsOf(name).filter((seed) => seed !== name) }))
   await sim.run(1)
   await until(sim, () => sim.running.every((name) => sim.cluster(name).size === 16))
   await sim.run(ageMs + ((sim.seed * 377) % 1000))
-  return measure(sim, () => sim.add('new'))
+  return measure(sim, () => sim.add(NEWCOMER))
 }
 
 function separate(sim, name: string, peers: readonly string[]) {
@@ -93,8 +96,8 @@ export async function partialJoin(create, unreachable: number) {
   const sim = await settled(create, 32)
   const isDone = () => sim.running.every((name) => sim.cluster(name).size === 33)
   const join = () => {
-    sim.add('new')
-    separate(sim, 'new', range(32 - unreachable, 32))
+    sim.add(NEWCOMER)
+    separate(sim, NEWCOMER, range(32 - unreachable, 32))
   }
   return measure(sim, join, { isDone })
 }
@@ -102,8 +105,8 @@ export async function partialJoin(create, unreachable: number) {
 export async function distantLeave(create, unreachable: number) {
   const sim = create({ members: 48, warm: true, network: { latencyMs: [40, 80] } }, () => ({ profile: 'wan' }))
   await sim.run(31_013)
-  separate(sim, 'm1', range(48 - unreachable, 48))
-  return measure(sim, () => sim.leave('m1'), { reasons: { m1: 'left' } })
+  separate(sim, podName(1), range(48 - unreachable, 48))
+  return measure(sim, () => sim.leave(podName(1)), { reasons: { [podName(1)]: 'left' } })
 }
 
 export async function distantMassLeave(create) {
@@ -115,14 +118,14 @@ export async function distantMassLeave(create) {
 
 export async function partialLeave(create, unreachable: number) {
   const sim = await settled(create, 48)
-  separate(sim, 'm1', range(48 - unreachable, 48))
-  return measure(sim, () => sim.leave('m1'), { reasons: { m1: 'left' } })
+  separate(sim, podName(1), range(48 - unreachable, 48))
+  return measure(sim, () => sim.leave(podName(1)), { reasons: { [podName(1)]: 'left' } })
 }
 
 const isComplete = (sim) => sim.running.every((name) => sim.cluster(name).size === sim.running.length)
 
-async function split(create, metadataBytes = 0) {
-  const sim = await settled(create, 24, () => ({ metadata: 'x'.repeat(metadataBytes) }))
+async function split(create, options = {}) {
+  const sim = await settled(create, 24, () => options)
   sim.partition(range(0, 12))
   await until(sim, () => sim.converged({ perSide: true }))
   await sim.run(3271)
@@ -130,7 +133,7 @@ async function split(create, metadataBytes = 0) {
 }
 
 export async function healWithMetadata(create) {
-  const sim = await split(create, 300)
+  const sim = await split(create, { metadata: 'x'.repeat(300) })
   return measure(sim, () => sim.heal())
 }
 
@@ -138,14 +141,14 @@ export async function healWithBrokenLinks(create) {
   const sim = await split(create)
   const heal = () => {
     sim.heal()
-    separate(sim, 'm5', range(18, 22))
+    separate(sim, podName(5), range(18, 22))
   }
   return measure(sim, heal, { isDone: () => isComplete(sim) })
 }
 
 export async function healAfterJoins(create) {
   const sim = await split(create)
-  const newcomers = ['x', 'y', 'z']
+  const newcomers = range(24, 27)
   for (const name of newcomers) sim.add(name)
   sim.partition([...range(0, 12), ...newcomers])
   await until(sim, () => newcomers.every((name) => sim.running.includes(name) && sim.cluster(name).size === 15))
@@ -180,13 +183,13 @@ export async function partialHeal(create, sideSize: number, isChain: boolean) {
 export async function healAmidRemovals(create) {
   const sim = await settled(create, 24)
   sim.partition(range(0, 12))
-  await until(sim, () => sim.cluster('m0').size < 21)
+  await until(sim, () => sim.cluster(podName(0)).size < 21)
   return measure(sim, () => sim.heal(), { reasons: all(sim.hosts, 'failed') })
 }
 
 export async function returnOfMuted(create) {
   const sim = await settled(create, 24)
-  sim.cut(['m23'], range(0, 23))
+  sim.cut([podName(23)], range(0, 23))
   await sim.run(9013)
   return measure(sim, () => sim.heal(), { reasons: all(sim.hosts, 'failed') })
 }
@@ -194,7 +197,7 @@ export async function returnOfMuted(create) {
 export async function joinUnderLoss(create) {
   const sim = create({ members: 32, warm: true, network: { loss: 0.05 } }, () => ({}))
   await sim.run(2113)
-  return measure(sim, () => sim.add('new'), { isDone: () => isComplete(sim) && sim.running.length === 33 })
+  return measure(sim, () => sim.add(NEWCOMER), { isDone: () => isComplete(sim) && sim.running.length === 33 })
 }
 
 export async function startUnderLoss(create, loss: number) {
@@ -205,10 +208,10 @@ export async function startUnderLoss(create, loss: number) {
 export async function joinBesideLeave(create) {
   const sim = await settled(create, 32)
   const change = () => {
-    sim.add('new')
-    sim.leave('m7')
+    sim.add(NEWCOMER)
+    sim.leave(podName(7))
   }
-  return measure(sim, change, { reasons: { m7: 'left' } })
+  return measure(sim, change, { reasons: { [podName(7)]: 'left' } })
 }
 
 export const SCENARIOS = {
@@ -243,13 +246,18 @@ export const SCENARIOS = {
   'a leaver cannot reach 3 of 47 distant peers': (create) => distantLeave(create, 3),
 }
 
-/** Runs a scenario once. Even seeds have keys. */
+/** Runs a scenario once. */
 export async function play(Simulation, scenario, seed: number) {
-  const keys = seed % 2 === 0 && { keys: [Buffer.alloc(32, 7).toString('base64')] }
   let sim
   try {
     return await scenario((given, options) => {
-      sim = new Simulation({ seed, checks: false, ...given, options: (name) => ({ ...keys, ...options(name) }) })
+      sim = new Simulation({
+        seed,
+        checks: false,
+        ...given,
+        members: podNames(given.members),
+        options: (name) => ({ ...ordinaryOptions(name), ...options(name) }),
+      })
       return sim
     })
   } finally {

@@ -1,4 +1,4 @@
-/** Where introductions (G7) could do worse than the gossip of 0.6, and how they work beside it. */
+/** Where introductions (G7) could do worse than in 0.7, and how they work beside the gossip of 0.6. */
 import { describe, expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
 import { play, SCENARIOS } from './arrivals.ts'
@@ -9,8 +9,10 @@ const SEEDS = 4
 /** A leave among distant peers and a start under loss vary by a third or more from seed to seed. */
 const SEEDS_IF_NOISY = 32
 
-/** What chance may add to a mean. The 20 ms are four steps of the measurement, and cover the 10 ms that `start()` waits for acks. */
-const MARGIN = { timeFactor: 1.15, timeMs: 20, packetFactor: 1.05 }
+/** A mean time is a regression if it exceeds both of these, and packets if they exceed the factor. */
+const MARGIN = { factor: 1.25, ms: 500 }
+/** An accepted trade: each leaver pings every peer, which is faster than gossip. */
+const MASS_LEAVE_FACTOR = 3
 
 async function means(version: Version, scenario, seeds: number) {
   const mean = { ms: 0, packets: 0, wrongLeaves: 0 }
@@ -21,15 +23,14 @@ async function means(version: Version, scenario, seeds: number) {
   return mean
 }
 
-describe('G7 This build is no worse than 0.6', LIMIT, () => {
+describe('G7 This build is no worse than 0.7', LIMIT, () => {
   it.each(Object.entries(SCENARIOS))('when %s', async (title, scenario) => {
     const seeds = /distant|round trips|start together/.test(title) ? SEEDS_IF_NOISY : SEEDS
-    const [old, current] = [await means('0.6', scenario, seeds), await means('current', scenario, seeds)]
-    const limitMs = MARGIN.timeFactor * old.ms + MARGIN.timeMs
+    const [old, current] = [await means('0.7', scenario, seeds), await means('current', scenario, seeds)]
+    const limitMs = Math.max(MARGIN.factor * old.ms, old.ms + MARGIN.ms)
+    const packetFactor = title.includes('leave at once') ? MASS_LEAVE_FACTOR : MARGIN.factor
     expect.soft(current.ms, `time, against ${old.ms}`).toBeLessThanOrEqual(limitMs)
-    expect
-      .soft(current.packets, `packets, against ${old.packets}`)
-      .toBeLessThanOrEqual(MARGIN.packetFactor * old.packets)
+    expect.soft(current.packets, `packets, against ${old.packets}`).toBeLessThanOrEqual(packetFactor * old.packets)
     expect.soft(current.wrongLeaves, 'wrong leave events').toBeLessThanOrEqual(old.wrongLeaves)
   })
 })

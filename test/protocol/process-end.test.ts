@@ -110,14 +110,18 @@ describe('D5 A process that goes on after all', () => {
     expect(a.engine.self.incarnation, 'the same, replayed, is stale').toBe(heldBefore)
   })
 
-  it('is told by at most as many as witness a suspicion', () => {
-    const { world, a } = eight()
+  it('is told by about as many as witness a suspicion, whatever the size of the cluster', () => {
+    const world = new World()
+    const a = world.start('a', { settings: FULL })
+    for (let index = 0; index < 30; index++) world.start(`p${index}`, { settings: FULL, seeds: [a.address] })
+    world.run(5000)
     exit(world, a)
     const before = world.sent.length
     world.run(1000)
     const told = world.sent.slice(before).filter(({ to, packet: { message } }) => to.host === a.address.host && to.port === a.address.port && message.kind === 'gossip')
     expect(told.length).toBeGreaterThan(0)
-    expect(told.length).toBeLessThanOrEqual(FULL.rules.witnesses)
+    // Each peer draws by itself, so the number is binomial.
+    expect(told.length).toBeLessThanOrEqual(3 * FULL.rules.witnesses)
   })
 })
 

@@ -43,8 +43,12 @@ it.each([
   sim.cut(['x'], others)
   sim.cut(others, ['x'])
   await sim.run(forMs)
+  // A peer that has declared it failed meanwhile retries by H2 instead, with a backoff of up to 10 s.
+  const withholding = others.filter((name) => sim.cluster(name).stats().members.failed === 0)
   sim.heal()
   await sim.run(3000)
+  expect(withholding.filter((name) => !sim.cluster(name).member('x'))).toEqual([])
+  await sim.run(8000)
   expect(others.filter((name) => !sim.cluster(name).member('x'))).toEqual([])
   await sim.runUntil(() => sim.converged(), { withinMs: bounds({ members }).convergenceMs })
 })

@@ -1,36 +1,44 @@
 /** What it costs when a member delivers its own join, return or leave, and what a forger gains from that. */
 import { describe, expect, it, vi } from 'vitest'
 import { DatagramCodec, Simulation } from '../../sim/index.ts'
-import { FIRST_GROUP } from '../../src/protocol/gossip/departure.ts'
 import { isIntroduction, PLAIN_DIGEST } from '../../src/protocol/gossip/introduction.ts'
 import { compareNames } from '../../src/protocol/members/table.ts'
 import { addressText } from '../../src/protocol/types.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
+import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { claim, CODEC, sequence } from '../protocol/support.ts'
 import { recordPackets } from './traffic.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
-const WITH_KEYS = { keys: [Buffer.alloc(32, 7).toString('base64')] }
+const NEWCOMER = podName(1000)
 /** Few probes fall into a measurement. */
 const RARE_PROBES = { probeIntervalMs: 600_000 }
 const NO_DIGEST = { sum: 0, count: 0, quietMs: 0 }
 const SIZES = [
-  [2, 'without keys', {}],
-  [2, 'with keys', WITH_KEYS],
-  [50, 'without keys', {}],
-  [50, 'with keys', WITH_KEYS],
+  [2, 'without keys or metadata', { keys: undefined, metadata: undefined }],
+  [2, 'with keys and metadata', {}],
+  [50, 'without keys or metadata', { keys: undefined, metadata: undefined }],
+  [50, 'with keys and metadata', {}],
+  [50, 'with the largest metadata', { metadata: 'x'.repeat(509) }],
 ] as const
 
-async function settled(members: number, options = {}) {
-  const sim = new Simulation({ seed: 1, members, warm: true, checks: members <= 16, options: () => options })
+async function settled(members: number) {
+  const sim = new Simulation({ seed: 1, members, warm: true, checks: members <= 16 })
   await sim.run(3217)
   return sim
 }
 
 /** The packets of a change until all lists are right, and for two seconds more. */
 async function allPacketsOf(members: number, options: object, change: (sim) => void) {
-  await using sim = await settled(members, { ...options, ...RARE_PROBES })
+  await using sim = new Simulation({
+    seed: 1,
+    members: podNames(members),
+    warm: true,
+    checks: members <= 16,
+    options: (name) => ({ ...ordinaryOptions(name), ...options, ...RARE_PROBES }),
+  })
+  await sim.run(3217)
   const packets = recordPackets(sim)
   change(sim)
   await sim.run(1)
@@ -39,11 +47,17 @@ async function allPacketsOf(members: number, options: object, change: (sim) => v
   return packets
 }
 
-/** The same without the probes, which are those of the same run without the change. */
+/** The same without the probes, which leave at the same times as in a run without the change, and their acks. */
 async function packetsOf(members: number, options: object, change: (sim) => void) {
-  const keyOf = ({ from, to, kind }) => `${from} ${to} ${kind}`
-  const probes = new Set((await allPacketsOf(members, options, () => {})).map(keyOf))
-  return (await allPacketsOf(members, options, change)).filter((packet) => !probes.delete(keyOf(packet)))
+  const keyOf = ({ from, atMs }) => `${from} ${atMs}`
+  const idle = await allPacketsOf(members, options, () => {})
+  const probes = new Set(idle.filter(({ kind }) => kind === 'ping').map(keyOf))
+  const acks = new Set<string>()
+  return (await allPacketsOf(members, options, change)).filter((packet) => {
+    if (!probes.delete(keyOf(packet))) return packet.kind !== 'ack' || !acks.delete(`${packet.from} ${packet.to}`)
+    acks.add(`${packet.to} ${packet.from}`)
+    return false
+  })
 }
 
 const isPingOrAck = ({ kind }) => kind === 'ping' || kind === 'ack'
@@ -60,19 +74,16 @@ function countsByPair(packets): number[] {
 
 describe.each(SIZES)('G7 Among %i members %s', (members, _, options) => {
   it('a join takes three pings and acks a pair, and no gossip', async () => {
-    const packets = await packetsOf(members, options, (sim) => sim.add('new'))
+    const packets = await packetsOf(members, options, (sim) => sim.add(NEWCOMER))
     expect(countsByPair(packets)).toEqual(Array(members).fill(3))
     expect(packets.filter(({ kind }) => kind === 'gossip')).toEqual([])
   })
 
-  it('a leave takes a ping and an ack a pair, and only its first group gossips', async () => {
-    const packets = await packetsOf(members, options, (sim) => sim.leave('m1'))
+  it('a leave takes a ping and an ack a pair, and no gossip', async () => {
+    const packets = await packetsOf(members, options, (sim) => sim.leave(podName(1)))
     expect(countsByPair(packets)).toEqual(Array(members - 1).fill(2))
     // A few peers echo the leave to its subject, so that a forged one is refuted.
-    const gossip = packets.filter(({ kind, to }) => kind === 'gossip' && to !== 'm1')
-    expect(new Set(gossip.map(({ from }) => from)).size).toBeLessThanOrEqual(FIRST_GROUP)
-    // In all, less than three packets a pair.
-    expect(gossip.length).toBeLessThan(members - 1)
+    expect(packets.filter(({ kind, to }) => kind === 'gossip' && to !== podName(1))).toEqual([])
   })
 })
 
@@ -80,11 +91,11 @@ describe('G7 The cost of one newcomer', () => {
   it('is constant for a listed member, and linear for the newcomer', async () => {
     const costs = []
     for (const members of [16, 128]) {
-      const packets = await packetsOf(members, {}, (sim) => sim.add('new'))
+      const packets = await packetsOf(members, {}, (sim) => sim.add(NEWCOMER))
       const sentBy = (name: string) => packets.filter(({ from }) => from === name).length
       // The first three members are seeds, which also serve the list.
-      const listed = Array.from({ length: members - 3 }, (_, index) => sentBy(`m${3 + index}`))
-      costs.push({ listed: Math.max(...listed), newcomerPerPeer: sentBy('new') / members })
+      const listed = Array.from({ length: members - 3 }, (_, index) => sentBy(podName(3 + index)))
+      costs.push({ listed: Math.max(...listed), newcomerPerPeer: sentBy(NEWCOMER) / members })
     }
     const [small, large] = costs
     expect(large.listed).toBe(small.listed)
@@ -164,6 +175,7 @@ describe('V3 Introductions send an unvalidated address at most three times the b
     [3, 0],
     [20, 0],
     [20, 60],
+    [20, 500],
   ])('a forged list of %i members, for a newcomer with %i B of metadata', async (count, metadataBytes) => {
     const town = new Town()
     const [seed, victim] = [await town.stranger('seed'), town.process('victim')]

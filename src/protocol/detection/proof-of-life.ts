@@ -15,8 +15,7 @@
 import { compareClaims, saysLiving } from '../members/precedence.ts'
 import { areLostTogether } from '../members/reachability.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
-import { type Budget, WAITS_PER_PROBE } from '../overload/budget.ts'
-import { LEAST_WAIT_MS, MOST_WAIT_MS } from '../overload/cpu-wait.ts'
+import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
@@ -77,6 +76,8 @@ interface Unproven {
   terms: Terms
   /** That holds whatever others say of it later. */
   isIntroduced: boolean
+  /** See {@link ProofOfLife.oweClaim}. */
+  isOwedClaim?: boolean
   /** The latest claim that came from a member or a list, rather than from an unverified sender. */
   reported?: Claim
   /** What its latest packet says of others: that counts too once it has answered. Bound: what fits a packet. */
@@ -106,8 +107,8 @@ export interface Proof {
   readonly isIntroduced: boolean
   /** How long it took to answer; undefined if the ack is late, which may show a busy newcomer rather than the path. */
   readonly tookMs: number | undefined
-  /** The ack is to a retry, so a packet was lost. Default: false. */
-  readonly isRetried?: boolean
+  /** See {@link ProofOfLife.oweClaim}. */
+  readonly isOwedClaim?: boolean
 }
 
 export interface ProofOfLifeParts {
@@ -198,6 +199,13 @@ export class ProofOfLife {
     return true
   }
 
+  /** An instance from a list has not acked the introductions since `askedAt`. They count as its pings. */
+  markSilent(update: Update, askedAt: Instant, now: Instant): void {
+    this.ask(update, { bytes: 0, questions: 0 }, now, { isKnownToOthers: true, isPaidAlone: true })
+    const unproven = this.#find(update.claim)
+    if (unproven !== undefined && unproven.asked++ === 0) unproven.askedAt = askedAt
+  }
+
   /** What this ack proves; undefined if no question waits for it. */
   answered(sequence: Sequence, answerer: Life, now: Instant): Proof | undefined {
     const unproven = this.#find(answerer)
@@ -208,8 +216,7 @@ export class ProofOfLife {
     else this.#parts.replyTimes.onLoss()
     this.#parts.budget.refund('validation', now)
     const isPrompt = now - askedAt <= promptMs(this.#parts.settings)
-    const proof = this.#prove(unproven, answerer, askedAt, isPrompt ? tookMs : undefined)
-    return proof && { ...proof, isRetried: tookMs === undefined }
+    return this.#prove(unproven, answerer, askedAt, isPrompt ? tookMs : undefined)
   }
 
   /** The same for the ack to an introduction that was sent to that address. */
@@ -223,6 +230,12 @@ export class ProofOfLife {
     const unproven = this.#find(life)
     if (unproven?.terms.isPingedOtherwise !== true) return undefined
     return unproven.asked === 1 ? unproven.sequence : retryOf(unproven.sequence)
+  }
+
+  /** That instance needs this member's claim, which is too long to send to an unvalidated address (A1). */
+  oweClaim(life: Life): void {
+    const unproven = this.#find(life)
+    if (unproven !== undefined) unproven.isOwedClaim = true
   }
 
   isIntroduced(life: Life): boolean {
@@ -247,7 +260,7 @@ export class ProofOfLife {
       const unproven = this.#unproven.get(key) as Unproven
       // Members may have told of it meanwhile.
       const { update: { claim }, terms, until } = unproven
-      if (now < until && this.isWanted(claim, this.#parts.members.get(claim.name), terms.isAhead)) this.#onDue(unproven, now)
+      if (now < until && this.isWanted(claim, this.#parts.members.get(claim.name), terms.isAhead)) this.#goOn(unproven, now)
       else this.#forget(key)
     }
   }
@@ -263,10 +276,10 @@ export class ProofOfLife {
   }
 
   #prove(unproven: Unproven, answerer: Life, askedAt: Instant, tookMs: number | undefined): Proof | undefined {
-    const { key, update, terms: { isAhead, isKnownToOthers = false }, others, isIntroduced } = unproven
+    const { key, update, terms: { isAhead, isKnownToOthers = false }, others, isIntroduced, isOwedClaim = false } = unproven
     this.#forget(key)
     if (isAhead && answerer.incarnation < update.claim.incarnation) return undefined
-    return { updates: [update, ...others], askedAt, isKnownToOthers, isIntroduced, tookMs }
+    return { updates: [update, ...others], askedAt, isKnownToOthers, isIntroduced, isOwedClaim, tookMs }
   }
 
   #begin(key: string, update: Update, terms: Terms, now: Instant): Unproven {
@@ -276,16 +289,6 @@ export class ProofOfLife {
     const until = later(now, settings.updateLifetimeMs)
     const waitMs = FIRST_WAIT * settings.requestTimeoutMs
     return { key, update, terms, others: [], sequence, price, credit: 0, asked: 0, askedAt: now, isIntroduced: false, askAt: now, waitMs, until }
-  }
-
-  /** CPU may have become scarce since the counter-ping left. A late wake-up shows that before the estimate of O1 does. */
-  #onDue(unproven: Unproven, now: Instant): void {
-    if (unproven.asked === 1 && unproven.isIntroduced && unproven.credit >= unproven.price) {
-      const lateMs = Math.min(MOST_WAIT_MS, now - unproven.askAt)
-      const waitMs = this.#parts.replyTimes.introducedMs + (lateMs < LEAST_WAIT_MS ? 0 : WAITS_PER_PROBE * lateMs)
-      unproven.askAt = Math.max(unproven.askAt, unproven.askedAt + waitMs) as Instant
-    }
-    this.#goOn(unproven, now)
   }
 
   /** Asks if it is time and paid for. */

@@ -9,9 +9,6 @@ import { type RoundTrip, timeoutOf, withSample } from './round-trip.ts'
 /** What a real process that has just started needs for one ack. */
 const COLD_ACK_MS = 1
 
-/** The longest round trip of a local network. */
-const LOCAL_MS = 25
-
 /** So many first pings in a row are hardly ever acked at 20 % loss. */
 const LOSSLESS_AFTER = 12
 
@@ -51,26 +48,16 @@ export class ReplyTimes {
     return Math.max(this.peerMs, Math.min(settings.probeIntervalMs, expectedMs))
   }
 
-  /**
-   * The same for a counter-ping. The peer repeats its introduction first, once it has been round all members. In a crowd
-   * that lacks CPU, it is almost certainly just behind.
-   */
+  /** The same for a counter-ping. In a crowd that lacks CPU, the peer is almost certainly just behind. */
   get introducedMs(): number {
     const { settings, members } = this.#parts
     const isBehind = members.size >= CROWD && this.suspectMayBeBehind
-    return this.newcomerMs + (isBehind ? 2 * settings.requestTimeoutMs : members.size * COLD_ACK_MS)
+    return this.newcomerMs + (isBehind ? 2 * settings.requestTimeoutMs : 0)
   }
 
   /** When a handshake or a request for a list is retried. */
   get requestTimeoutMs(): number {
     return Math.max(this.#parts.settings.requestTimeoutMs, this.peerMs)
-  }
-
-  /** Whether peers are further away than in a local network, so that a retry is slow. A lack of CPU does not count. */
-  get isDistant(): boolean {
-    const { settings, budget } = this.#parts
-    // Until probes have measured it, the profile tells.
-    return budget.graceMs === 0 && (this.#probes?.smoothedMs ?? settings.gossipSpacingMs) > LOCAL_MS
   }
 
   /** Whether retries have lately helped. If not, a silent peer is dead or behind, and more packets would only bury it. */

@@ -10,7 +10,6 @@ import type { Entry, MemberTable } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
-import { hashText } from '../tools/hash.ts'
 import { Queue } from '../tools/queue.ts'
 import {
   type Address,
@@ -20,7 +19,6 @@ import {
   type Instant,
   later,
   type Life,
-  sameAddress,
   type Sequence,
   type Update,
 } from '../types.ts'
@@ -36,12 +34,6 @@ const ATTEMPTS_IF_FAILED = 3
 /** If more peers than this are silent, and twice as many as have acked, loss is not the cause. Retries would be wasted. */
 export const FEW_SILENT = 8
 
-/** If a heal misses more peers than this, they are dead or still cut off, and other members miss them too. */
-export const FEW_BROKEN_LINKS = 4
-
-/** At most so many silent peers are pinged through a helper. For more, gossip costs less. */
-export const MOST_HELPED = 32
-
 /** The first wait for acks is at least this share of `requestTimeoutMs`. Each further one is so many times as long. */
 const FIRST_WAIT = 0.1
 const BACKOFF = 1.3
@@ -50,6 +42,8 @@ export interface Peer {
   readonly claim: Claim
   /** Defined if the peer is not in the member table. Its ack validates this update. */
   readonly unvalidated: Update | undefined
+  /** Its address has just replied, so its pings need no credit. Default: false. */
+  readonly hasReplied?: boolean
 }
 
 /** A peer that has yet to ack. */
@@ -59,8 +53,6 @@ export interface Recipient extends Peer {
   firstSentAt: Instant
   /** What its pings have taken from the credit. */
   paidBytes: number
-  /** Some other packet of it has arrived. */
-  isRunning: boolean
 }
 
 export interface IntroductionRunParts {
@@ -83,11 +75,8 @@ export class IntroductionRun {
   readonly #abandoned: Recipient[] = []
   /** Bytes that may still be sent to addresses that have not replied. */
   #credit = 0
-  /** This address has replied to a handshake, so pings to it are free. */
-  #validated: Address | undefined
   #helper: Address | undefined
   #acks = 0
-  #helped = 0
   #retries = 0
   #slowestReplyMs = 0
   /** When a ping last left or an ack arrived. */
@@ -114,6 +103,11 @@ export class IntroductionRun {
     return this.#helper
   }
 
+  /** Whether pings are waiting for credit or budget. */
+  get hasUnsent(): boolean {
+    return this.#due.size > 0
+  }
+
   /** The peers that have not been reached directly. */
   get missed(): readonly Recipient[] {
     return [...this.#abandoned, ...this.#recipients.values()]
@@ -131,7 +125,7 @@ export class IntroductionRun {
   /** Whether no helper has been asked to reach some silent peer in the member table. */
   get isUnhelped(): boolean {
     const listed = this.silent.filter(({ unvalidated }) => unvalidated === undefined)
-    return listed.some(({ attempts }) => attempts < HELPED_ATTEMPT || this.#helped > MOST_HELPED)
+    return listed.some(({ attempts }) => attempts < HELPED_ATTEMPT)
   }
 
   recipient({ name, instance }: Life): Recipient | undefined {
@@ -146,29 +140,21 @@ export class IntroductionRun {
       : undefined
   }
 
-  /**
-   * Each member goes round the ring of name hashes from its own place. Of two that introduce themselves at the same time,
-   * one thus reaches the other early, and that one's ping is no longer needed.
-   */
   add(peers: readonly Peer[], credit: number, now: Instant): void {
-    const { members, sequences } = this.#parts
-    const ownPlace = hashText(members.self)
-    const added = peers
-      .filter(({ claim }) => !this.#recipients.has(claim.name))
-      .map((peer) => ({ peer, distance: (hashText(peer.claim.name) - ownPlace) >>> 0 }))
-    for (const { peer } of added.toSorted((one, other) => one.distance - other.distance)) {
-      const sequence = sequences.next()
-      const recipient: Recipient = { ...peer, sequence, attempts: 0, firstSentAt: now, paidBytes: 0, isRunning: false }
+    for (const peer of peers) {
+      if (this.#recipients.has(peer.claim.name) && !peer.hasReplied) continue
+      const sequence = this.#parts.sequences.next()
+      const recipient: Recipient = { ...peer, sequence, attempts: 0, firstSentAt: now, paidBytes: 0 }
       this.#recipients.set(peer.claim.name, recipient)
-      this.#due.push(recipient)
+      if (peer.hasReplied) this.#ping(recipient, now)
+      else this.#due.push(recipient)
       this.#retries = 0
     }
     this.#credit += credit
     this.#activeAt = now
   }
 
-  onHandshake(address: Address, roundTripMs: number): void {
-    this.#validated = address
+  onHandshake(roundTripMs: number): void {
     this.#slowestReplyMs = Math.max(this.#slowestReplyMs, roundTripMs)
   }
 
@@ -186,8 +172,8 @@ export class IntroductionRun {
   }
 
   /** That peer needs no further ping. */
-  settle({ claim }: Recipient): void {
-    this.#recipients.delete(claim.name)
+  settle(recipient: Recipient): void {
+    if (this.#recipients.get(recipient.claim.name) === recipient) this.#recipients.delete(recipient.claim.name)
   }
 
   /** The same, although it has not been reached directly. */
@@ -212,8 +198,7 @@ export class IntroductionRun {
   }
 
   onQuiet(now: Instant): void {
-    this.#hasGivenUp =
-      this.#due.size > 0 || this.#areMostSilent || this.#helped > MOST_HELPED || ++this.#retries >= ATTEMPTS
+    this.#hasGivenUp = this.#due.size > 0 || this.#areMostSilent || ++this.#retries >= ATTEMPTS
     if (this.#hasGivenUp) return
     for (const recipient of this.#recipients.values()) this.#due.push(recipient)
     this.#activeAt = now
@@ -221,13 +206,6 @@ export class IntroductionRun {
 
   get #areMostSilent(): boolean {
     return this.#recipients.size > Math.max(FEW_SILENT, 2 * this.#acks)
-  }
-
-  #attemptsIfFailed({ isRunning }: Recipient): number {
-    if (isRunning || this.#isLossy) return ATTEMPTS
-    // If many have ignored a retry, loss is not the cause.
-    const areManyMissed = this.#recipients.size + this.#abandoned.length > FEW_BROKEN_LINKS
-    return areManyMissed ? ATTEMPTS_IF_FAILED - 1 : ATTEMPTS_IF_FAILED
   }
 
   /** It counts from the latest ack, since acks keep arriving for long where CPU is scarce. */
@@ -246,7 +224,8 @@ export class IntroductionRun {
       const held = this.#parts.members.get(next.claim.name)?.claim
       const isCurrent = this.#recipients.get(next.claim.name) === next
       const state = held?.instance === next.claim.instance ? held.state : undefined
-      const isGivenUp = state === 'left' || (state === 'failed' && next.attempts >= this.#attemptsIfFailed(next))
+      const isGivenUp =
+        state === 'left' || (state === 'failed' && next.attempts >= ATTEMPTS_IF_FAILED && !this.#isLossy)
       if (isCurrent && !isGivenUp) return this.#priceOf(next) <= this.#credit
       if (isCurrent && state === 'failed') this.abandon(next)
       else if (isCurrent) this.settle(next)
@@ -255,9 +234,8 @@ export class IntroductionRun {
     return false
   }
 
-  #priceOf({ claim }: Recipient): number {
-    const isFree = this.#validated !== undefined && sameAddress(claim.address, this.#validated)
-    return isFree ? 0 : IntroductionRun.pingBytes(this.#parts, claim)
+  #priceOf({ claim, hasReplied }: Recipient): number {
+    return hasReplied ? 0 : IntroductionRun.pingBytes(this.#parts, claim)
   }
 
   #ping(recipient: Recipient, now: Instant): void {
@@ -273,7 +251,7 @@ export class IntroductionRun {
     writer.limited(claim.address, plainPing(claim, sequence), entriesFor(claim, members))
     if (recipient.attempts !== HELPED_ATTEMPT || this.#helper === undefined || members.member(claim) === undefined)
       return
-    if (this.#helped++ < MOST_HELPED) writer.bare(this.#helper, pingRequest(claim, sequence))
+    writer.bare(this.#helper, pingRequest(claim, sequence))
   }
 }
 

@@ -18,7 +18,6 @@ interface Item extends Link<Item> {
   sends: number
   readonly since: Instant
   readonly isPatient: boolean
-  readonly isRoutine: boolean
   /**
    * The next accusation of the same life, by another member. A linked list instead of a table for each name: a thousand members
    * that start at once would have a million tables.
@@ -32,8 +31,6 @@ interface Item extends Link<Item> {
 export interface Handling {
   /** It matters to the protocol alone, and can wait a moment for others to share a packet with. */
   readonly isPatient?: boolean
-  /** It only raises an incarnation, which digests cover; see {@link GossipQueue.dropRoutine}. */
-  readonly isRoutine?: boolean
   /** It counts as sent this often already, so it is sent less and yields to fresh updates. */
   readonly skippedSends?: number
   /** A call may be waiting for the update that this one replaces; see {@link Item.replaced}. */
@@ -89,10 +86,10 @@ export class GossipQueue {
     return this.#patient === this.#size
   }
 
-  add(update: Update, now: Instant, { isPatient = false, isRoutine = false, skippedSends = 0, isAwaited = false }: Handling = {}): void {
+  add(update: Update, now: Instant, { isPatient = false, skippedSends = 0, isAwaited = false }: Handling = {}): void {
     const { name } = update.claim
     this.piggyback.remove(name)
-    const item: Item = { name, update, bytes: undefined, sends: skippedSends, since: now, isPatient, isRoutine, beside: undefined, replaced: undefined, before: undefined, behind: undefined }
+    const item: Item = { name, update, bytes: undefined, sends: skippedSends, since: now, isPatient, beside: undefined, replaced: undefined, before: undefined, behind: undefined }
     for (const other of this.#allOf(name)) {
       if (standBesides(other.update, update)) {
         other.beside = item.beside
@@ -114,11 +111,6 @@ export class GossipQueue {
   /** The updates that were only to be piggybacked are gossiped after all. */
   gossipAll(now: Instant): void {
     for (const update of this.piggyback.drain()) this.add(update, now)
-  }
-
-  /** For when a random peer has the same list: most others then have these updates too, and anti-entropy reaches the rest. */
-  dropRoutine(): void {
-    for (const { name, isRoutine } of this.#items.values()) if (isRoutine) this.remove(name)
   }
 
   remove(name: string): void {

@@ -204,7 +204,6 @@ export class Greetings {
       if (greeting.ofSeed) this.seeds.onReply(greeting.address, sender)
       greeting.reply = { sender, listed: this.#parts.members.get(sender)?.shown?.instance, cookie: message.cookie, digest: message.digest }
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
-      if (isMended) this.repairs.onAgreed()
       // Neither gossip nor probes go to a seed that is unknown or has left, so waiting would not repair anything.
       const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender) === undefined || this.#parts.members.left.has(sender))
       const wanted = !this.joined || ((greeting.wanted || isUnlistedSeed) && !isMended) || this.repairs.isDue(message.digest, now)

@@ -15,9 +15,6 @@ const REPAIR_GAP_MS = 1000
 const EAGER_REPAIR_GAP_MS = SEEDS_MEET_MS
 export const BACKLOG_REPAIR_GAP_MS = 300
 
-/** So many more follow when the backlog is over, for what gossip has missed. */
-const REPAIRS_AFTER_BACKLOG = 3
-
 /** Enough to take the shortest gap beyond any interval. */
 const MOST_DOUBLINGS = 24
 
@@ -35,7 +32,7 @@ export class RepairSchedule {
   #repairedAt: Instant
   /** The sums of both lists after the latest repair. For the rest see {@link RepairState}. */
   #outcome = { own: 0, other: 0, fruitless: 0, apart: 0 }
-  #backlog: { at: Instant; left: number } | undefined
+  #backlogRepairAt: Instant | undefined
 
   constructor(parts: RepairScheduleParts, now: Instant) {
     this.#parts = parts
@@ -49,7 +46,7 @@ export class RepairSchedule {
 
   /** When a backlog next calls for a repair. */
   get nextAt(): number {
-    return this.#backlog?.at ?? Infinity
+    return this.#backlogRepairAt ?? Infinity
   }
 
   /** Whether this member may lack peers that joined at the same time, and they it. */
@@ -86,11 +83,6 @@ export class RepairSchedule {
     this.#outcome = { own: own.sum, other: other.sum, fruitless, apart: Math.abs(own.count - other.count) }
   }
 
-  /** A partner had the same list. */
-  onAgreed(): void {
-    if (this.#backlog !== undefined) this.#parts.queue.dropRoutine()
-  }
-
   /** Whether a peer's digest calls for a repair now. */
   isDue(other: Digest, now: Instant): boolean {
     const { settings, members } = this.#parts
@@ -111,15 +103,11 @@ export class RepairSchedule {
   /** Whether a backlog calls for a repair now. One repair carries what gossip needs dozens of packets for. */
   takeDue(now: Instant): boolean {
     const { queue, settings } = this.#parts
-    const hasBacklog = queue.hasBacklog && this.#eagerSince !== undefined
-    if (!hasBacklog && this.#backlog === undefined) return false
-    const nextAt = later(now, Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs))
-    const backlog = (this.#backlog ??= { at: nextAt, left: 0 })
-    if (hasBacklog) backlog.left = REPAIRS_AFTER_BACKLOG
-    if (now < backlog.at) return false
-    backlog.at = nextAt
-    if (--backlog.left === 0) this.#backlog = undefined
-    return true
+    const isDue = now >= this.nextAt
+    if (isDue) this.#backlogRepairAt = undefined
+    if (queue.hasBacklog && this.#eagerSince !== undefined)
+      this.#backlogRepairAt ??= later(now, Math.max(BACKLOG_REPAIR_GAP_MS, settings.requestTimeoutMs))
+    return isDue
   }
 
   /** The partner for such a repair. */

@@ -2,7 +2,6 @@
 import type { Counters } from '../counters.ts'
 import type { Detector } from '../detection/detector.ts'
 import type { ProofOfLife } from '../detection/proof-of-life.ts'
-import type { Greetings } from '../lists/greetings.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { type Address, type Claim, type Incarnation, type Instant, sameAddress } from '../types.ts'
 import { saysLiving } from './precedence.ts'
@@ -48,7 +47,6 @@ export interface AdmissionParts {
   readonly memberRules: Pick<MemberRules, 'self'>
   readonly proofs: Pick<ProofOfLife, 'isWanted' | 'isSilent' | 'isBelieved'>
   readonly detector: Pick<Detector, 'sender'>
-  readonly greetings: Pick<Greetings, 'repairs'>
   readonly counters: Counters
   readonly accepts?: ((claim: Claim) => boolean) | undefined
 }
@@ -73,7 +71,7 @@ export class Admission {
     const isSourceElsewhere = claim.name === list?.name && !sameAddress(claim.address, list.address)
     if (isSourceElsewhere && proofs.isWanted(claim, held)) return 'validate-source'
     if (this.#isAhead(claim, now)) return proofs.isWanted(claim, held, true) ? 'validate-ahead' : 'accept'
-    if (list?.isTrusted || !proofs.isWanted(claim, held) || this.#takesWord(claim, held, sender, now)) return 'accept'
+    if (list?.isTrusted || !proofs.isWanted(claim, held) || this.#takesWord(claim, held, sender)) return 'accept'
     if (sender !== undefined && isRenewal(claim, held)) return 'accept'
     if (list === undefined || !proofs.isSilent(claim, now) || !this.#unreached.take(now)) return 'validate'
     detector.sender.rememberHelper(claim.name, list.name)
@@ -131,15 +129,11 @@ export class Admission {
     return undefined
   }
 
-  /**
-   * Whether a life is back on that member's word. If so, this member may reach it only by that one's help; and more are likely to be back, of
-   * whom gossip does not tell where links are missing.
-   */
-  #takesWord(claim: Claim, held: Entry | undefined, teller: Entry | undefined, now: Instant): boolean {
-    const { proofs, detector, greetings } = this.#parts
+  /** Whether an instance is back on that member's word (V6). If so, this member may reach it only with that one's help. */
+  #takesWord(claim: Claim, held: Entry | undefined, teller: Entry | undefined): boolean {
+    const { proofs, detector } = this.#parts
     if (teller === undefined || !proofs.isBelieved(claim, held, teller)) return false
     detector.sender.rememberHelper(claim.name, teller.name)
-    greetings.repairs.expectMerge(now)
     return true
   }
 }

@@ -530,7 +530,7 @@ export class MemberRules {
     if (observes) return
     const { claim } = update
     const isPatient = refutes || claim.state === 'suspect' || claim.state === 'failed'
-    queue.add(update, now, { isPatient, isAwaited: claim.name === members.self, isRoutine: !isPatient && isRoutine(claim, members.get(claim.name)) })
+    queue.add(update, now, { isPatient, isAwaited: claim.name === members.self })
   }
 
   /** By the time that it is first sent, the subject has delivered it itself (G7). */

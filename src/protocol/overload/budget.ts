@@ -19,7 +19,7 @@ const OVERLOAD_BURST = 18
 const WAITS_PER_PACKET = 4
 
 /** A probe crosses up to four event loops, and each may wait more than once. */
-export const WAITS_PER_PROBE = 8
+const WAITS_PER_PROBE = 8
 
 const KINDS = ['gossip', 'probe', 'retry', 'validation', 'handshake'] as const
 

@@ -6,10 +6,10 @@
 import type { Instant } from '../types.ts'
 
 /** Shorter waits are noise: timers on Windows have a resolution of 16 ms. */
-export const LEAST_WAIT_MS = 20
+const LEAST_WAIT_MS = 20
 
 /** Bounds all that follows from the estimate. Longer waits are stalls, which extend deadlines by themselves (W2). */
-export const MOST_WAIT_MS = 250
+const MOST_WAIT_MS = 250
 
 /** A wait counts if it occurs so often within the window. One stall is not overload. */
 const RECURRENCES = 3

@@ -43,6 +43,14 @@ describe('Reply times', () => {
     expect([times.peerMs, times.newcomerMs]).toEqual([0, 60])
   })
 
+  it('V1 wait longer for the ack to a counter-ping in a crowd that lacks CPU, until there is loss', () => {
+    const extraMs = (times) => times.introducedMs - times.newcomerMs
+    const crowded = replyTimes({ size: 50, graceMs: 160 })
+    expect([replyTimes({ size: 50 }), replyTimes({ graceMs: 160 }), crowded].map(extraMs)).toEqual([0, 0, 500])
+    crowded.onLoss()
+    expect(extraMs(crowded)).toBe(0)
+  })
+
   it('V1 soon forget a validation that spanned a long stall', () => {
     const times = replyTimes()
     times.onValidation(3_600_000)

@@ -1,9 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import {
-  AT_ONCE, Departure, FEW_PEERS, FIRST_GROUP, GOOD_BYES_LIMIT, LARGEST_GROUP, RETRIES_UNDER_LOSS, SPACING_MS, TOLD_OF_THE_END, WAIT_MS_PER_ACK,
+  AT_ONCE, Departure, GOOD_BYES_LIMIT, LARGEST_GROUP, RETRIES_UNDER_LOSS, SPACING_MS, TOLD_OF_THE_END, WAIT_MS_PER_ACK,
 } from '../../../src/protocol/gossip/departure.ts'
 import { asksForPlainAck, leaveDigest } from '../../../src/protocol/gossip/introduction.ts'
-import { updateSends } from '../../../src/protocol/settings/formulas.ts'
 import { profileSettings } from '../../../src/protocol/settings/settings.ts'
 import { addressText, type Sequence } from '../../../src/protocol/types.ts'
 import { at, claim, ofKind, readUpdates, seeded, type Tables, tables, update, words } from '../support.ts'
@@ -55,19 +54,12 @@ const ways = (asked: readonly Asked[]) => asked.map(({ how }) => how)
 const times = (count: number, how: Asked['how']) => Array(count).fill(how)
 
 describe('D1 A member that leaves', () => {
-  it('tells few peers at once, and has them gossip it', () => {
-    const asked = ask(leaving(FEW_PEERS), 0)
-    expect([new Set(asked.map(({ name }) => name)).size, ways(asked)]).toEqual([FEW_PEERS, times(FEW_PEERS, 'ordinary')])
-  })
-
-  it('has only the first group of more peers gossip it, and tells the rest how many there are', () => {
-    const rig = leaving(FEW_PEERS + 1)
-    const first = ask(rig, 0)
-    expect(ways(first)).toEqual(times(FIRST_GROUP, 'ordinary'))
-    acknowledge(rig, first, 1)
-    rig.departure.duties(at(1))
-    const digests = ofKind(rig.sent(), 'ping').map(({ message }) => message.digest)
-    expect(digests).toEqual(Array(FEW_PEERS + 1 - FIRST_GROUP).fill(leaveDigest(FEW_PEERS + 1)))
+  it.each([1, 7, 50])('tells each of %i peers at once, and how many there are', (peers) => {
+    const rig = leaving(peers)
+    rig.departure.duties(at(0))
+    const pings = ofKind(rig.sent(), 'ping').map(({ message }) => message)
+    expect(new Set(pings.map(({ target }) => target)).size).toBe(peers)
+    expect(pings.map(({ digest }) => digest)).toEqual(Array(peers).fill(leaveDigest(peers)))
   })
 
   it('puts its leave first in every ping, also when it has other news', () => {
@@ -79,35 +71,20 @@ describe('D1 A member that leaves', () => {
   })
 
   it('tells many peers in groups, each once, and is done when all have acked', () => {
-    const rig = leaving(FIRST_GROUP + LARGEST_GROUP + 10)
+    const rig = leaving(2 * LARGEST_GROUP + 10)
     const groups = [0, 1, 2].map((nowMs) => {
       const group = ask(rig, nowMs)
       acknowledge(rig, group, nowMs + 1)
       return group
     })
-    expect(groups.map(({ length }) => length)).toEqual([FIRST_GROUP, LARGEST_GROUP, 10])
+    expect(groups.map(({ length }) => length)).toEqual([LARGEST_GROUP, LARGEST_GROUP, 10])
     expect(new Set(groups.flat().map(({ name }) => name)).size).toBe(rig.members.peers.length)
     expect([ask(rig, 3), rig.told(), rig.departure.earliest()]).toEqual([[], ['departed'], undefined])
   })
 
   it('goes on to the next group without acks', () => {
-    const rig = leaving(30)
-    expect([0, SPACING_MS - 1, SPACING_MS].map((nowMs) => ask(rig, nowMs).length)).toEqual([FIRST_GROUP, 0, 30 - FIRST_GROUP])
-  })
-
-  it('switches to gossip if others are leaving too, and then sends as often as gossip does', () => {
-    const rig = leaving(30)
-    const first = ask(rig, 0)
-    hearLeaves(rig, first.slice(0, 2))
-    acknowledge(rig, first, 1)
-    const later: Asked[] = []
-    for (let nowMs = 1; rig.departure.earliest() !== undefined; nowMs += SPACING_MS) {
-      const asked = ask(rig, nowMs)
-      acknowledge(rig, asked, nowMs)
-      later.push(...asked)
-    }
-    expect(ways(later)).toEqual(times(AT_ONCE * Math.ceil((updateSends(31) - FIRST_GROUP) / AT_ONCE), 'ordinary'))
-    expect([rig.queue.piggyback.size, rig.told()]).toEqual([0, ['departed']])
+    const rig = leaving(LARGEST_GROUP + 30)
+    expect([0, SPACING_MS - 1, SPACING_MS].map((nowMs) => ask(rig, nowMs).length)).toEqual([LARGEST_GROUP, 0, 30])
   })
 
   it('retries a silent peer once, also through a peer that has acked, and does not wait for it', () => {
@@ -126,9 +103,9 @@ describe('D1 A member that leaves', () => {
   it('still uses a helper if the first ack comes after the retry', () => {
     const rig = leaving(10)
     const asked = ask(rig, 0)
-    expect(ways(ask(rig, SPACING_MS))).toEqual(times(10, 'ordinary'))
+    expect(ways(ask(rig, SPACING_MS))).toEqual(times(10, 'introduction'))
     acknowledge(rig, asked.slice(1), 130)
-    expect(ways(ask(rig, 130 + SPACING_MS))).toEqual(['ordinary', 'helper'])
+    expect(ways(ask(rig, 130 + SPACING_MS))).toEqual(['introduction', 'helper'])
   })
 
   it('W1 retries only once the socket is drained', () => {
@@ -145,14 +122,14 @@ describe('D1 A member that leaves', () => {
     const rig = leaving(10, { isLossy: true })
     acknowledge(rig, ask(rig, 0).slice(1), 1)
     const retries = [1, 2, 3, 4].flatMap((round) => ask(rig, round * SPACING_MS))
-    expect([ways(retries), rig.told()]).toEqual([[...times(RETRIES_UNDER_LOSS, 'ordinary'), 'helper'], ['departed']])
+    expect([ways(retries), rig.told()]).toEqual([[...times(RETRIES_UNDER_LOSS, 'introduction'), 'helper'], ['departed']])
   })
 
-  it('retries many silent peers only through helpers, and no more than one group has', () => {
-    const rig = leaving(FIRST_GROUP + LARGEST_GROUP + 10)
-    acknowledge(rig, ask(rig, 0), 1)
-    for (const nowMs of [1, 1 + SPACING_MS]) ask(rig, nowMs)
-    expect(ways(ask(rig, 1 + 2 * SPACING_MS))).toEqual(times(LARGEST_GROUP, 'helper'))
+  it('retries no more silent peers than one group has', () => {
+    const rig = leaving(LARGEST_GROUP + 10)
+    acknowledge(rig, ask(rig, 0).slice(0, 4), 1)
+    ask(rig, 1 + SPACING_MS)
+    expect(ways(ask(rig, 1 + 2 * SPACING_MS))).toEqual([...times(LARGEST_GROUP, 'introduction'), ...times(LARGEST_GROUP, 'helper')])
   })
 
   it('sends ordinary pings to the silent every 20 ms until three have acked', () => {

@@ -364,7 +364,7 @@ describe('Once joined', () => {
   })
 
   it.each([
-    ['a backlog: a member is greeted at each gap, and three times after it', BACKLOG + 1, false, [1, 2, 3, 4, 5, 6]],
+    ['a backlog: a member is greeted at the end of each gap', BACKLOG + 1, false, [1, 2, 3, 4]],
     ['less: nobody is', BACKLOG, false, []],
     ['only what can wait: nobody is', BACKLOG + 1, true, []],
   ])('R8 gossip has %s', (_, updates, isPatient, gaps) => {
