@@ -296,7 +296,7 @@ export class Broadcasts implements Task {
     const toldFrom = jump?.until ?? (isUnsure ? later(now, UNSURE_MS) : later(bornAt, MISSED_AFTER_MS))
     // What was said before this member was there is not for its service, but others may have missed it.
     if (item.ageMs <= this.#parts.absences.ageMs(now)) this.#authors.deliver(item, now)
-    const kept = { said: { name, instance, number, asks, data }, bornAt, toldFrom, targets: [] }
+    const kept = { said: { name, instance, number, asks, data }, bornAt, mayBeYounger: isUnsure, toldFrom, targets: [] }
     this.#parts.kept.add(kept)
     return kept
   }

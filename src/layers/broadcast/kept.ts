@@ -27,6 +27,8 @@ export const MISSED_AFTER_MS = 500
 export interface Kept {
   readonly said: Omit<Broadcast, 'ageMs'>
   bornAt: Instant
+  /** It was read after a stall, and may be younger by the length of that. */
+  readonly mayBeYounger?: boolean
   /** Until then whoever lacks it is told by others. */
   toldFrom: Instant
   /** It is so much older if a jump of the wall clock was a suspend. */

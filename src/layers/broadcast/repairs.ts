@@ -90,7 +90,11 @@ export class Repairs {
     const until = now + (pull !== undefined && pull.pauseMs > 0 ? MISSED_AFTER_MS : 0)
     return this.#parts.kept.missing(
       rangesOf,
-      ({ bornAt, toldFrom, jumpMs = Infinity }) => bornAt > since && (toldFrom <= until || bornAt - jumpMs > since),
+      ({ bornAt, mayBeYounger, toldFrom, jumpMs = Infinity }) => {
+        // The asker skips for good what seems older than itself, so that is left to peers that know the age.
+        if (mayBeYounger && bornAt < now - forMs) return false
+        return bornAt > since && (toldFrom <= until || bornAt - jumpMs > since)
+      },
     )
   }
 
