@@ -128,6 +128,16 @@ describe('G10 Members that join at the same time', () => {
     expect(tookMs).toBeLessThan(100)
   })
 
+  it('meet at once if their predecessors are still listed', async () => {
+    await using sim = await settled(16)
+    const restarted = podNames(16).slice(12)
+    for (const name of restarted) sim.restart(name, { newAddress: true })
+    const lists = (one, other) => sim.cluster(one).member(other)?.instance === sim.cluster(other).self.instance
+    await sim.runUntil(() => restarted.every((name) => lists(podName(5), name)))
+    await sim.run(100)
+    expect(restarted.filter((one) => !restarted.every((other) => lists(one, other)))).toEqual([])
+  })
+
   it('meet although the link between them is broken', async () => {
     const tookMs = await medianOf(async (seed) => {
       await using sim = await settled(10, { seed })

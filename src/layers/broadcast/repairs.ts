@@ -88,14 +88,11 @@ export class Repairs {
     const since = now - Math.min(KEPT_MS, forMs + ON_THE_WAY_MS)
     // No push is on its way to a paused member, so it gets the newest too.
     const until = now + (pull !== undefined && pull.pauseMs > 0 ? MISSED_AFTER_MS : 0)
-    return this.#parts.kept.missing(
-      rangesOf,
-      ({ bornAt, mayBeYounger, toldFrom, jumpMs = Infinity }) => {
-        // The asker skips for good what seems older than itself, so that is left to peers that know the age.
-        if (mayBeYounger && bornAt < now - forMs) return false
-        return bornAt > since && (toldFrom <= until || bornAt - jumpMs > since)
-      },
-    )
+    return this.#parts.kept.missing(rangesOf, ({ bornAt, mayBeYounger, toldFrom, jumpMs = Infinity }) => {
+      // The asker skips for good what seems older than itself, so that is left to peers that know the age.
+      if (mayBeYounger && bornAt < now - forMs) return false
+      return bornAt > since && (toldFrom <= until || bornAt - jumpMs > since)
+    })
   }
 
   /** 0.2 does not list what it has evicted. Sending that again would never end, and its real gaps would stay. */

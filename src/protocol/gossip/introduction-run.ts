@@ -6,6 +6,7 @@
  */
 import type { ReplyTimes } from '../detection/reply-times.ts'
 import { isReplyTo, retryOf, type Sequences } from '../detection/sequences.ts'
+import { compareClaims } from '../members/precedence.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
@@ -140,9 +141,10 @@ export class IntroductionRun {
       : undefined
   }
 
+  /** A restarted peer takes the place of its predecessor. */
   add(peers: readonly Peer[], credit: number, now: Instant): void {
     for (const peer of peers) {
-      if (this.#recipients.has(peer.claim.name) && !peer.hasReplied) continue
+      if (this.recipient(peer.claim) !== undefined && !peer.hasReplied) continue
       const sequence = this.#parts.sequences.next()
       const recipient: Recipient = { ...peer, sequence, attempts: 0, firstSentAt: now, paidBytes: 0 }
       this.#recipients.set(peer.claim.name, recipient)
@@ -198,7 +200,8 @@ export class IntroductionRun {
   }
 
   onQuiet(now: Instant): void {
-    this.#hasGivenUp = this.#due.size > 0 || this.#areMostSilent || ++this.#retries >= ATTEMPTS
+    this.#hasGivenUp =
+      this.#due.size > 0 || this.#areMostSilent || this.#areLeftToRepair(now) || ++this.#retries >= ATTEMPTS
     if (this.#hasGivenUp) return
     for (const recipient of this.#recipients.values()) this.#due.push(recipient)
     this.#activeAt = now
@@ -206,6 +209,18 @@ export class IntroductionRun {
 
   get #areMostSilent(): boolean {
     return this.#recipients.size > Math.max(FEW_SILENT, 2 * this.#acks)
+  }
+
+  /** No helper can validate a peer. After this time a repair admits it instead (R6), and further pings would delay that. */
+  #areLeftToRepair(now: Instant): boolean {
+    const { settings, budget } = this.#parts
+    const sentBy = now - settings.requestTimeoutMs - budget.graceMs
+    return (
+      !this.#isLossy &&
+      [...this.#recipients.values()].every(
+        ({ unvalidated, firstSentAt }) => unvalidated !== undefined && firstSentAt <= sentBy,
+      )
+    )
   }
 
   /** It counts from the latest ack, since acks keep arriving for long where CPU is scarce. */
@@ -224,8 +239,9 @@ export class IntroductionRun {
       const held = this.#parts.members.get(next.claim.name)?.claim
       const isCurrent = this.#recipients.get(next.claim.name) === next
       const state = held?.instance === next.claim.instance ? held.state : undefined
+      const isReplaced = held !== undefined && state === undefined && compareClaims(held, next.claim) > 0
       const isGivenUp =
-        state === 'left' || (state === 'failed' && next.attempts >= ATTEMPTS_IF_FAILED && !this.#isLossy)
+        isReplaced || state === 'left' || (state === 'failed' && next.attempts >= ATTEMPTS_IF_FAILED && !this.#isLossy)
       if (isCurrent && !isGivenUp) return this.#priceOf(next) <= this.#credit
       if (isCurrent && state === 'failed') this.abandon(next)
       else if (isCurrent) this.settle(next)
