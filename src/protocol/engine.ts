@@ -27,18 +27,21 @@ import { Sequences } from './detection/sequences.ts'
 import { ABSENCE_MS, ASKED_AFTER_STALL, isStall, Lateness, LONGEST_SLEEP_MS, stallConsequences } from './detection/stall.ts'
 import { Rotation } from './detection/targets.ts'
 import { WakeUp } from './detection/wake-up.ts'
-import { Departure, tellEnd } from './gossip/departure.ts'
 import { Gossip, type GossipParts } from './gossip/gossip.ts'
-import { Introductions, type NewList } from './gossip/introductions.ts'
+import { Introductions } from './gossip/introductions.ts'
 import { GossipQueue } from './gossip/queue.ts'
-import { Incoming, type IncomingParts } from './incoming.ts'
+import { type IncomingParts, receivePacket } from './incoming.ts'
 import type { Backpressure, JoinRefusal, LayerDefinition, PathLimits } from './layer.ts'
 import { Layers } from './layers.ts'
+import { Departure, tellEnd } from './lifecycle/departure.ts'
+import { FollowUp } from './lifecycle/follow-up.ts'
+import { Heal } from './lifecycle/heal.ts'
+import { Join } from './lifecycle/join.ts'
+import { Newcomers } from './lifecycle/newcomers.ts'
 import { Greetings, type GreetingParts } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
-import { bytesOf, type Findings, type Occasion, type Source } from './lists/session.ts'
+import { Admission } from './members/admission.ts'
 import { type FormerMember, rememberFormer } from './members/former.ts'
-import { saysLiving } from './members/precedence.ts'
 import { ListedMembers, returnsOf, Roster } from './members/roster.ts'
 import { MemberRules, type MemberRulesParts } from './members/rules.ts'
 import { Suspicions } from './members/suspicion.ts'
@@ -47,12 +50,18 @@ import { type EngineEvent, Outbox, type Transmit, Waiting } from './outbox.ts'
 import { Budget } from './overload/budget.ts'
 import { Overload } from './overload/overload.ts'
 import { PacketWriter, type PacketWriterParts } from './packet-writer.ts'
+import { AckRouter } from './receive/acks.ts'
+import { AddressReports } from './receive/address-reports.ts'
+import { LayerGate } from './receive/layer-gate.ts'
+import { mergeList } from './receive/list-merge.ts'
+import { Responder } from './receive/responder.ts'
+import { UpdateIntake } from './receive/updates.ts'
 import { Schedule, type Task } from './schedule.ts'
 import { type ServiceState, ServiceStatus } from './service-state.ts'
 import type { Settings } from './settings/settings.ts'
 import { hexDigits, type Randomness, sample } from './tools/random.ts'
 import {
-  type Address, AMPLIFICATION, type Claim, type Codec, type Cookies, type Instance, type Instant, later, type Packet, saysBusy, saysEnded, saysHung,
+  type Address, type Claim, type Codec, type Cookies, type Instance, type Instant, later, type Packet, saysBusy, saysEnded, saysHung,
   type Sequence, type Update,
 } from './types.ts'
 
@@ -99,13 +108,14 @@ interface Parts extends MemberRulesParts, PacketWriterParts, GossipParts, Detect
   readonly roster: Roster
   readonly gossip: Gossip
   readonly introductions: Introductions
+  readonly heal: Heal
   readonly service: ServiceStatus
+  readonly accepts: EngineOptions['accepts']
 }
 
 export class Engine {
   readonly #parts: Parts
   readonly #randomness: Randomness
-  readonly #incoming: Incoming
   readonly #detecting: Waiting
   readonly #introducing: Waiting
   readonly #schedule: Schedule
@@ -118,16 +128,6 @@ export class Engine {
   #departure: Departure | undefined
   /** Since when the driver cannot send what the detector has said. */
   #heldSince: Instant | undefined
-  /** The list is in, and the name is not settled yet. */
-  #settlesName = false
-  /** The wait for a list is over, and the name is not settled yet. */
-  #settlesForNow = false
-  #allSeedsKnown = false
-  #toldJoined = false
-  /** Until this member has introduced itself to the peers on it. */
-  #firstList: NewList | undefined
-  /** Who sent the first list, and until when `joined` waits for it to be listed. Undefined once that is told. */
-  #firstSource: { readonly claim: Claim; readonly awaitedUntil: Instant } | undefined
 
   constructor(options: EngineOptions) {
     const { settings, codec, cookies, randomness, observes, accepts, watch, waitsForNameUntil, now, wallClock = () => 0, cpuTime = () => 0 } = options
@@ -152,11 +152,13 @@ export class Engine {
       helperRandom: randomness('helpers'),
       random: randomness('gossip'),
       nonces: randomness('nonce'),
-      listed: this.#listed.bind(this),
       announce: this.#announceTo.bind(this),
     } as { -readonly [Name in keyof Parts]: Parts[Name] }
     parts.replyTimes = new ReplyTimes(parts)
-    parts.introductions = new Introductions(parts)
+    parts.introductions = new Introductions(parts, new FollowUp(parts))
+    parts.join = new Join(parts)
+    parts.newcomers = new Newcomers(parts)
+    parts.heal = new Heal(parts)
     parts.roster = new Roster(parts)
     parts.memberRules = new MemberRules(parts, options.self, now)
     parts.service = new ServiceStatus(parts, now)
@@ -176,9 +178,15 @@ export class Engine {
       report: (absence, at) => parts.layers.onAbsence(absence, at),
     }, now)
     parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, isolation, randomness, wallClock, cpuTime, absences: this.#absences, onActivity: options.onActivity, paths: options.paths }, now)
+    parts.admission = new Admission(parts, now)
+    parts.responder = new Responder(parts)
+    parts.intake = new UpdateIntake(parts)
+    parts.addressReports = new AddressReports(parts)
+    parts.acks = new AckRouter(parts)
+    parts.layerGate = new LayerGate(parts)
+    parts.listed = (findings, source, occasion, at) => mergeList(parts, findings, source, occasion, at)
     watch?.counts?.(parts.counters)
     this.#parts = parts
-    this.#incoming = new Incoming(parts, now)
     this.#randomness = randomness
     this.#overload = new Overload(parts, options.cpuWait ?? (() => 0))
     this.#wakeUp = new WakeUp(later(now, LONGEST_SLEEP_MS))
@@ -190,7 +198,9 @@ export class Engine {
 
   /** Registers everything that has deadlines. Returns the tasks that stop when this member leaves. */
   #scheduleTasks(): readonly Task[] {
-    const { relays, gossip, layers, proofs, roster, greetings, detector, suspicions, service, introductions } = this.#parts
+    const { relays, gossip, layers, proofs, roster, greetings, detector, suspicions, service, introductions, join } = this.#parts
+    // Only a wake-up: `duties` checks the join after all tasks.
+    const ackWait: Task = { duties: () => {}, earliest: (now) => join.awaitsAcksUntil(now) }
     const blockage: Task = { duties: (now) => this.#noticeBlockage(now), earliest: () => undefined }
     const detection: Task = {
       duties: (now) => {
@@ -203,42 +213,20 @@ export class Engine {
     this.#schedule.add(service)
     for (const task of [gossip, this.#absences, ...layers.tasks]) this.#schedule.addSender(task)
     this.#schedule.add(proofs)
-    this.#schedule.addSender(introductions, this.#introducing)
+    for (const task of [introductions, ackWait]) this.#schedule.addSender(task, this.#introducing)
     this.#schedule.add(blockage)
     this.#schedule.addSender(greetings)
     this.#schedule.addSender(detection, this.#detecting)
-    return [service, proofs, introductions, blockage, greetings, detection]
+    return [service, proofs, introductions, ackWait, blockage, greetings, detection]
   }
 
   get self(): Claim {
     return this.#parts.memberRules.self
   }
 
-  get joined(): boolean {
-    return this.#parts.greetings.joined
-  }
-
-  /** Whether peers have reached this member at its address, or need not: it observes them, or has heard of nobody. */
-  get isReached(): boolean {
-    const { reach, memberRules, members, proofs } = this.#parts
-    return members.peers.length > 0 ? reach.isProven || memberRules.observes : proofs.size === 0
-  }
-
-  /** The seed whose advertised address is all that keeps this member from joining. */
-  get unreachableSeed(): Claim | undefined {
-    const { reach, memberRules } = this.#parts
-    return !this.hasPeers && (reach.isProven || memberRules.observes) ? this.#unvalidatedSeed : undefined
-  }
-
-  /** The seed that sent the first list, while it has not replied at the address that it advertises. */
-  get #unvalidatedSeed(): Claim | undefined {
-    const claim = this.#firstSource?.claim
-    return claim !== undefined && this.#parts.members.get(claim.name) === undefined ? claim : undefined
-  }
-
-  /** True while there is nobody whom this member could join: it has seeds, and they all are itself. */
-  get isAlone(): boolean {
-    return this.#allSeedsKnown && this.#parts.greetings.isAlone
+  /** How far this member's own join has come. */
+  get join(): Pick<Join, 'isSettled' | 'isReached' | 'isAlone' | 'unreachableSeed'> {
+    return this.#parts.join
   }
 
   /** Whether another member is listed, including those that the user's view hides. */
@@ -339,8 +327,7 @@ export class Engine {
 
   /** Begins to look for others; without seeds, begins alone. */
   start(now: Instant, options: { readonly hasSeeds: boolean }): void {
-    if (options.hasSeeds) this.#parts.greetings.seeds.start(now)
-    else this.#settleName(now)
+    this.#parts.join.start(options.hasSeeds, now)
   }
 
   /**
@@ -348,17 +335,11 @@ export class Engine {
    * The claims are believed as they are, so only whoever runs all these members can make them.
    */
   startAmong(claims: readonly Claim[], now: Instant, { hasSeeds, former = [] }: { readonly hasSeeds: boolean; readonly former?: readonly FormerMember[] }): void {
-    const { members, memberRules, greetings, reach, outbox, accepts } = this.#parts
+    const { members, memberRules, greetings, join, accepts } = this.#parts
     if (hasSeeds) greetings.seeds.start(now)
-    // They know its address from the beginning, and so that it works.
-    reach.told(now)
-    reach.asked(now)
     memberRules.takeAll(accepts === undefined ? claims : claims.filter(accepts), now)
     rememberFormer(members, former, now)
-    this.#tellAnnounced()
-    greetings.markJoined(now)
-    this.#parts.layers.reportChanges(now)
-    outbox.tell({ type: 'joined' })
+    join.skip(now)
   }
 
   /**
@@ -368,9 +349,8 @@ export class Engine {
   greet(addresses: readonly Address[], allKnown: boolean, now: Instant): void {
     this.#noticeStall(now)
     if (!this.#isActive) return
-    this.#allSeedsKnown = allKnown
     this.#parts.greetings.greet(addresses, now)
-    this.#settleAlone(now)
+    this.#parts.join.onSeedsResolved(allKnown, now)
   }
 
   /** An unlisted member may lead to another group, so lists are compared without waiting for gossip to settle. */
@@ -432,8 +412,7 @@ export class Engine {
 
   /** The wait for a list is over, though not the search: this member announces itself now, as one without seeds does. */
   settleForNow(now: Instant): void {
-    this.#settlesForNow = this.#parts.detector.conflict.isOpen
-    if (!this.#settlesForNow) this.#announceSelf(now)
+    this.#parts.join.onTimeout(now)
   }
 
   /**
@@ -487,7 +466,7 @@ export class Engine {
     this.#parts.layers.onDepart(now)
     this.#parts.memberRules.depart(now, this.#parts.layers.leaveBits)
     this.#departure = new Departure(this.#parts, Math.max(0, deadline - now), now, (patienceMs) => (this.#parts.layers.lingers(patienceMs) ? flushUntil : undefined))
-    this.#incoming.departure = this.#departure
+    this.#parts.acks.departure = this.#departure
     this.#schedule.remove(this.#memberTasks)
     this.#schedule.add(this.#departure)
     this.#departure.duties(now)
@@ -548,7 +527,7 @@ export class Engine {
 
   /** Asks seeds and some members for the whole list; seeds too, as any member known here may be long gone. */
   #joinAnew(now: Instant): void {
-    if (!this.joined || this.#departure !== undefined || !this.#parts.settings.rules.stallGuard) return
+    if (!this.join.isSettled || this.#departure !== undefined || !this.#parts.settings.rules.stallGuard) return
     this.#parts.counters.absences++
     this.#parts.queue.keepOnly(this.self.name)
     const some = sample(this.#randomness('helpers'), this.#parts.members.peers, ASKED_AFTER_STALL, () => true)
@@ -560,13 +539,13 @@ export class Engine {
     this.#noticeStall(now)
     if (this.#parts.service.isHung) return
     this.#absences.beforeInput(now)
-    this.#incoming.packet(packet, from, size, now)
+    receivePacket(this.#parts, packet, from, size, now)
     this.#parts.layers.reportChanges(now)
-    this.#settleAtLast(now)
-    this.#settleAlone(now)
+    this.#parts.join.checkName(now)
+    this.#parts.join.checkSeeds(now)
     // Introductions need not wait for a timer, which is late where CPU is scarce.
     this.#parts.introductions.duties(now)
-    this.#tellJoined(now)
+    this.#parts.join.checkPeers(now)
   }
 
   /** Where to pass on a datagram that is meant for another member. Undefined for one that {@link Engine.receive} must get. */
@@ -586,7 +565,7 @@ export class Engine {
     if (!this.#isActive) return
     if (!this.#parts.relays.onRefusal(probe, now)) this.#parts.detector.results.onRefusal(probe, now)
     this.#parts.layers.reportChanges(now)
-    this.#settleAtLast(now)
+    this.#parts.join.checkName(now)
   }
 
   /** Does everything that is due except verdicts. */
@@ -596,7 +575,7 @@ export class Engine {
     if (this.#absences.takeRejoin(now)) this.#joinAnew(now)
     this.#schedule.run(now)
     this.#parts.layers.reportChanges(now)
-    if (this.hasPeers) this.#tellJoined(now)
+    if (this.hasPeers) this.#parts.join.checkPeers(now)
   }
 
   /**
@@ -619,8 +598,8 @@ export class Engine {
     }
     this.#detecting.worked(before)
     this.#parts.layers.reportChanges(now)
-    this.#settleAtLast(now)
-    this.#tellJoined(now)
+    this.#parts.join.checkName(now)
+    this.#parts.join.checkPeers(now)
   }
 
   #retryIntroductions(due: Instant, now: Instant): void {
@@ -656,80 +635,11 @@ export class Engine {
     return this.#parts.outbox.takeEvents()
   }
 
-  /**
-   * The first list settles the name. Its source is not taught what it lacks: it will hear that as everybody does. A list after an
-   * absence counts for more than this member's own.
-   */
-  #listed(findings: Findings, source: Source, occasion: Occasion, now: Instant): void {
-    const mends = occasion === 'repair'
-    this.#incoming.list(findings, source, { passOn: mends, teaches: mends && !this.#parts.greetings.isBack(now) && !this.#parts.introductions.isActive }, now)
-    const living = findings.updates.filter(({ claim }) => saysLiving(claim))
-    if (occasion === 'return') this.#parts.memberRules.suspectAllBut(new Set(living.map(({ claim }) => claim.name)), now)
-    if (occasion !== 'join') return
-    const claim = living.find((update) => update.claim.name === source.name)?.claim
-    if (claim !== undefined && !this.#toldJoined) this.#firstSource = { claim, awaitedUntil: later(now, this.#parts.settings.requestTimeoutMs) }
-    // A source that advertises another address is being validated there, which takes one share of the list's bytes.
-    const unvalidated = living.filter((update) => update.claim === claim && this.#parts.members.get(source.name) === undefined)
-    const credit = (AMPLIFICATION - unvalidated.length) * bytesOf(living, this.#parts.codec)
-    this.#firstList = { source: source.address, roundTripMs: source.roundTripMs, unvalidated, credit }
-    if (!this.joined) this.#parts.roster.trust(living.map(({ claim }) => claim), now)
-    this.#settleName(now)
-  }
-
   /** What finds no token is left to the next round of greetings. */
   #announceTo(address: Address, flows: number, now: Instant): void {
     const { members, memberRules, writer, sequences, gossip } = this.#parts
     const self = members.get(members.self)
     if (!memberRules.announced || self === undefined) return
     for (let flow = 0; flow < flows && gossip.takeToken(now); flow++) writer.sendConnected(address, { kind: 'gossip' }, sequences.next(), [self])
-  }
-
-  /** If all seeds are this member itself, there is nobody to get a list from. */
-  #settleAlone(now: Instant): void {
-    if (!this.joined && !this.#settlesName && this.#allSeedsKnown && this.#parts.greetings.onlySelf) this.#settleName(now)
-  }
-
-  /** Settling that waited for a namesake goes on, as that one may have been found silent, refused or another life by now. */
-  #settleAtLast(now: Instant): void {
-    if (this.#settlesName) this.#settleName(now)
-    if (this.#settlesForNow) this.settleForNow(now)
-  }
-
-  /** Once no namesake is being asked, this member announces itself and has joined. */
-  #settleName(now: Instant): void {
-    this.#settlesName = this.#parts.detector.conflict.isOpen
-    if (this.#settlesName || this.joined) return
-    const { introductions, greetings, memberRules } = this.#parts
-    const list = memberRules.observes || this.self.state === 'left' ? undefined : this.#firstList
-    this.#announceSelf(now, list !== undefined)
-    greetings.markJoined(now)
-    if (list !== undefined) introductions.onJoin(list, now)
-    this.#firstList = undefined
-    this.#tellJoined(now)
-  }
-
-  #announceSelf(now: Instant, isIntroduced = false): void {
-    if (this.#parts.memberRules.announced) return
-    this.#parts.memberRules.announceSelf(now, isIntroduced)
-    this.#parts.reach.told(now)
-    this.#tellAnnounced()
-  }
-
-  #tellAnnounced(): void {
-    if (this.#parts.waitsForNameUntil !== undefined) this.#parts.outbox.tell({ type: 'announced' })
-  }
-
-  /**
-   * Others must have asked this member at its address: otherwise it has their list, but is not on it. And a seed that was
-   * contacted at another address than it advertises is missing from the list until it is validated. So is a
-   * peer that has just restarted, until it has shown that the address is no longer its predecessor's.
-   */
-  #tellJoined(now: Instant): void {
-    if (this.#toldJoined || !this.joined || !this.isReached || this.#parts.introductions.delaysStart(now)) return
-    const isIncomplete = this.#unvalidatedSeed !== undefined || this.#parts.roster.awaitsAck
-    if (isIncomplete && now < (this.#firstSource?.awaitedUntil ?? now)) return
-    this.#firstSource = undefined
-    this.#toldJoined = true
-    this.#parts.outbox.tell({ type: 'joined' })
   }
 }

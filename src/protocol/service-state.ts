@@ -1,5 +1,5 @@
 /** Tells peers that the service's event loop is blocked, which only a protocol thread can know. */
-import { type EndParts, tellHung } from './gossip/departure.ts'
+import { type EndParts, tellHung } from './lifecycle/departure.ts'
 import type { Gossip } from './gossip/gossip.ts'
 import type { MemberRules } from './members/rules.ts'
 import type { Task } from './schedule.ts'

@@ -80,8 +80,8 @@ export class Joining {
     if (!this.#hasSeeds) return true
     const engine = this.#endpoint?.engine
     if (engine === undefined) return false
-    if ((this.#isFounder || (this.#isOwnSeed && engine.joined)) && !engine.hasPeers) return true
-    return (engine.isAlone && !this.#parts.options.observe) || (engine.isReached && engine.hasPeers)
+    if ((this.#isFounder || (this.#isOwnSeed && engine.join.isSettled)) && !engine.hasPeers) return true
+    return (engine.join.isAlone && !this.#parts.options.observe) || (engine.join.isReached && engine.hasPeers)
   }
 
   beginWait(timeoutMs: number, required: boolean): void {
@@ -156,7 +156,7 @@ export class Joining {
   }
 
   onJoined(): void {
-    const observesNobody = this.#parts.options.observe && this.#hasSeeds && this.#endpoint?.engine.isAlone === true
+    const observesNobody = this.#parts.options.observe && this.#hasSeeds && this.#endpoint?.engine.join.isAlone === true
     if (!observesNobody) this.#finishWait(true)
   }
 
@@ -270,7 +270,7 @@ export class Joining {
       }
       this.#seeds.fallbackPort = this.#portFallback?.review()
       // An address from the last round may belong to another service by now. A member with peers can wait for fresh ones.
-      const freshOnly = engine.joined && engine.hasPeers
+      const freshOnly = engine.join.isSettled && engine.hasPeers
       const addresses = this.#addresses(endpoint, freshOnly)
       const isComplete = this.#isComplete(bound)
       engine.greet(this.#wait?.defersIpv6 === true ? withoutIpv6Twins(addresses) : addresses, isComplete, now)
@@ -352,12 +352,12 @@ export class Joining {
 
   /** It has a list, so what keeps it from joining is that peers cannot reach it. */
   get #isUnreached(): boolean {
-    return this.#endpoint?.engine.joined === true && !this.#parts.options.observe
+    return this.#endpoint?.engine.join.isSettled === true && !this.#parts.options.observe
   }
 
   #notJoined(problem: string): RollcallError {
     const endpoint = this.#endpoint
-    const seed = endpoint?.engine.unreachableSeed
+    const seed = endpoint?.engine.join.unreachableSeed
     if (seed !== undefined) return unreachableSeedError(seed)
     if (endpoint !== undefined && this.#isUnreached)
       return endpoint.addressChoice.unreachedError(endpoint.engine.self.address)

@@ -11,7 +11,7 @@
 
 /**
  * `first`: new. `again`: a duplicate. `late`: too old to tell. A late datagram may come from a restored snapshot, so it
- * is treated as unverified (incoming.ts) and not dropped.
+ * is treated as unverified (protocol/receive/classify.ts) and not dropped.
  */
 export type Arrival = 'first' | 'again' | 'late'
 

@@ -62,7 +62,7 @@ describe('R1 Engines that join', () => {
     const world = new World()
     trio(world)
     const d = world.start('d', { seeds: [addressOf('a')] })
-    while (!d.engine.joined) world.run(1)
+    while (!d.engine.join.isSettled) world.run(1)
     expect(d.engine.queueDepth).toBe(0)
   })
 
@@ -82,7 +82,7 @@ describe('R1 Engines that join', () => {
     world.loses = () => below(random, 10) < 6
     const [a, b] = [world.start('a'), world.start('b', { seeds: [addressOf('a')] })]
     world.run(15_000)
-    expect([a.storyOf('b')[0], b.storyOf('a')[0], b.engine.joined]).toEqual(['join b', 'join a', true])
+    expect([a.storyOf('b')[0], b.storyOf('a')[0], b.engine.join.isSettled]).toEqual(['join b', 'join a', true])
   })
 
   it('are alone where all their seeds are themselves', () => {
@@ -108,7 +108,7 @@ describe('R1 Engines that join', () => {
     b.input((engine) => engine.settleForNow(at(world.nowMs)))
     a.input((engine) => engine.greet([b.address], true, at(world.nowMs)))
     world.run(3000)
-    expect([a.story, b.story, b.engine.joined]).toEqual([['joined', 'join b'], ['join a'], false])
+    expect([a.story, b.story, b.engine.join.isSettled]).toEqual([['joined', 'join b'], ['join a'], false])
   })
 })
 
@@ -119,7 +119,7 @@ describe('D1 A newcomer that has no list yet', () => {
     world.run(1000)
     const b = world.start('b', { seeds: [a.address] })
     world.run(1000)
-    expect([a.engine.joined, b.story]).toEqual([false, ['join a', 'joined']])
+    expect([a.engine.join.isSettled, b.story]).toEqual([false, ['join a', 'joined']])
     a.input((engine) => engine.leave(1000, at(world.nowMs)))
     world.run(1000)
     expect(b.storyOf('a')).toEqual(['join a', 'leave a (left)'])

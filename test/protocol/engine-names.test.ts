@@ -33,7 +33,7 @@ describe('N3 A newcomer whose name is held by one that lives elsewhere', () => {
     world.run(20_000)
     const conflict = late.log.find(({ event }) => event.type === 'conflict')
     expect(conflict?.event).toEqual({ type: 'conflict', holder: { name: 'x', address: HERE } })
-    expect(late.engine.joined).toBe(false)
+    expect(late.engine.join.isSettled).toBe(false)
     expect(older.engine.self).toEqual(before)
     expect([...new Set(older.story)]).toEqual(['join seed', 'joined', 'duplicate'])
     expect(seed.storyOf('x')).toEqual(['join x'])
@@ -55,14 +55,14 @@ describe('N3 A newcomer whose name is held by one that lives elsewhere', () => {
     while (!second.story.includes('conflict x')) world.run(0.5)
     world.crash(second)
     world.run(5000)
-    expect([first.story.includes('conflict x'), first.engine.joined]).toEqual([false, true])
+    expect([first.story.includes('conflict x'), first.engine.join.isSettled]).toEqual([false, true])
   })
 
   it('leaves without a word while that is asked: its good-bye would be about the one that is there', () => {
     const { world, seed, older, newcomer } = meeting()
     const late = newcomer()
     while (late.story.length === 0) world.run(0.5)
-    expect(late.engine.joined).toBe(false)
+    expect(late.engine.join.isSettled).toBe(false)
     late.input((engine) => engine.leave(1000, at(world.nowMs)))
     expect(late.story.at(-1)).toBe('departed')
     world.crash(late)
@@ -131,7 +131,7 @@ describe('A newcomer whose name is held by one that is silent', () => {
     world.crash(older)
     const late = newcomer(HERE)
     world.run(50)
-    expect([late.engine.joined, seed.storyOf('x')]).toEqual([true, ['join x', 'leave x (replaced)', 'join x']])
+    expect([late.engine.join.isSettled, seed.storyOf('x')]).toEqual([true, ['join x', 'leave x (replaced)', 'join x']])
   })
 })
 
@@ -145,7 +145,7 @@ describe('N2 A newcomer whose name is held by one that is gone', () => {
     expect(seed.storyOf('x').at(-1)).toBe(`leave x (${end})`)
     const late = newcomer(ELSEWHERE, 1)
     world.run(50)
-    expect(late.engine.joined).toBe(true)
+    expect(late.engine.join.isSettled).toBe(true)
     expect(late.engine.self.incarnation).toBe(2002)
     expect(seed.storyOf('x').at(-1)).toBe('join x')
     expect(late.engine.counters.probes).toBe(0)
@@ -160,7 +160,7 @@ function reunion(): Meeting & { readonly younger: Process } {
   world.loses = ({ from, to }) => [from, to].filter(({ port }) => port === 60 || port === island.address.port).length === 1
   const younger = world.start('x', { address: ELSEWHERE, incarnation: 5000, seeds: [island.address] })
   world.run(5000)
-  expect([younger.engine.joined, older.engine.joined]).toEqual([true, true])
+  expect([younger.engine.join.isSettled, older.engine.join.isSettled]).toEqual([true, true])
   world.loses = () => false
   island.input((engine) => engine.greet([seed.address], true, at(world.nowMs)))
   world.run(15_000)

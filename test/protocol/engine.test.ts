@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { LAYERS } from '../../src/layers/index.ts'
 import { Engine, type EngineOptions } from '../../src/protocol/engine.ts'
-import { PASSED_ON_LIMIT } from '../../src/protocol/incoming.ts'
+import { PASSED_ON_LIMIT } from '../../src/protocol/receive/list-merge.ts'
 import type { Transmit } from '../../src/protocol/outbox.ts'
 import { hashText } from '../../src/protocol/tools/hash.ts'
 import type { Address, Claim, Digest, Given, Life, Message, Packet, Update } from '../../src/protocol/types.ts'
@@ -87,9 +87,9 @@ function withoutPings(sent: readonly Transmit[]): readonly Transmit[] {
 describe('A member alone', () => {
   it('has joined when it starts without seeds', () => {
     const engine = newEngine()
-    expect(engine.joined).toBe(false)
+    expect(engine.join.isSettled).toBe(false)
     engine.start(at(0), { hasSeeds: false })
-    expect([engine.takeEvents().map(eventWords), engine.joined, engine.takeTransmits()]).toEqual([['joined'], true, []])
+    expect([engine.takeEvents().map(eventWords), engine.join.isSettled, engine.takeTransmits()]).toEqual([['joined'], true, []])
   })
 
   it('wants to be woken at least each probe interval', () => {
@@ -411,7 +411,7 @@ describe('N4 A member that no longer waits for a list', () => {
       engine.settleForNow(at(20))
       expect(engine.queueDepth).toBe(namesake ? 0 : 1)
       engine.judge(at(1010), at(1010))
-      expect([engine.queueDepth, engine.joined]).toEqual([1, false])
+      expect([engine.queueDepth, engine.join.isSettled]).toEqual([1, false])
     }
   })
 })

@@ -1,6 +1,6 @@
 /** D4 and D5: what others make of a process that ends without leaving, and of one that only seemed to. */
 import { describe, expect, it } from 'vitest'
-import { TOLD_OF_THE_END } from '../../src/protocol/gossip/departure.ts'
+import { TOLD_OF_THE_END } from '../../src/protocol/lifecycle/departure.ts'
 import { exitTail, saysEnded } from '../../src/protocol/types.ts'
 import { Member } from './member.ts'
 import { claim, FULL, packet, update } from './support.ts'

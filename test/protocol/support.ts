@@ -242,8 +242,9 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   /** Lists every peer at once, so that the other rules can be seen alone. */
   const roster = { tell: (event) => outbox.tell(event), fill() {}, onAck() {} }
   const budget = new Budget(settings, now)
-  const introductions = { isActive: false, onReturn() {} }
-  const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, introductions, budget, queue, outbox, counters, observes, reach: new Reach(settings), absences: { suspendBeforeRemovalMs: () => 0 }, newInstance: () => instance(0xfeed) }, self, now)
+  const introductions = { isActive: false }
+  const heal = { onReturn() {} }
+  const memberRules = new MemberRules({ roster, settings, health, members, rotation, suspicions, heal, budget, queue, outbox, counters, observes, reach: new Reach(settings), absences: { suspendBeforeRemovalMs: () => 0 }, newInstance: () => instance(0xfeed) }, self, now)
   const writer = new PacketWriter({ settings, codec: CODEC, members, queue, outbox, memberRules })
   const gossip = new Gossip({ budget, settings, members, queue, writer, random: seeded(3) }, now)
   const sequences = new Sequences(seeded(2))
@@ -251,7 +252,7 @@ export function tables(options: { readonly settings?: Settings; readonly self?: 
   queue.remove(self.name)
   outbox.takeEvents()
   return {
-    settings, health, members, rotation, suspicions, introductions, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
+    settings, health, members, rotation, suspicions, introductions, heal, queue, outbox, counters, roster, memberRules, writer, gossip, sequences, enough,
     budget, replyTimes: new ReplyTimes({ settings, members, budget }),
     told: () => outbox.takeEvents().map(eventWords),
     sent: () => outbox.takeTransmits(),

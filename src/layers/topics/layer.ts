@@ -1,6 +1,6 @@
 /** Publish and subscribe over the streams. The layer sends nothing and has no deadline until some member publishes. */
 import type { Absence } from '../../protocol/detection/absences.ts'
-import { LAST_WORDS_MS } from '../../protocol/incoming.ts'
+import { LAST_WORDS_MS } from '../../protocol/receive/layer-gate.ts'
 import type { Layer, LayerContext, LayerDefinition } from '../../protocol/layer.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'

@@ -6,7 +6,7 @@
  * | Its cause says how it differs from a plain one    | probe-policy.ts                           |
  * | It gets its deadlines, and is kept while open     | probe-timing.ts, prober.ts                |
  * | A ping leaves, and ping-reqs if the ack is late   | probe-sender.ts                           |
- * | The target acks, or a helper pings it             | ../incoming.ts, relays.ts                 |
+ * | The target acks, or a helper pings it             | ../receive/responder.ts, relays.ts        |
  * | An ack ends it, or the deadline makes a suspect   | probe-results.ts                          |
  * | The suspicion expires, and the member is removed  | ../members/suspicion.ts, ../members/rules.ts |
  *

@@ -19,7 +19,7 @@ import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
 import { Deadlines } from '../tools/deadlines.ts'
-import { type Address, type Claim, type Digest, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
+import { type Address, AMPLIFICATION, type Claim, type Codec, type Digest, type Instant, later, type Life, type Message, sameAddress, type Sequence, type Update } from '../types.ts'
 import { isReplyTo, retryOf, type Sequences } from './sequences.ts'
 import type { ReplyTimes } from './reply-times.ts'
 
@@ -314,6 +314,12 @@ export class ProofOfLife {
     this.#rumoured.delete(key)
     this.#wakes.delete(key)
   }
+}
+
+/** What a member's report of another pays for (V3). */
+export function allowanceOf(update: Update, codec: Codec): Allowance {
+  const bytes = AMPLIFICATION * codec.encodeUpdate(update).length
+  return { bytes, questions: bytes }
 }
 
 /** An ack within this time is a sample of the path's round trip. */

@@ -56,6 +56,19 @@ export interface Recipient extends Peer {
   paidBytes: number
 }
 
+/** How a run has ended. */
+export interface Outcome {
+  /** The peers that were still awaited. */
+  readonly silent: readonly Recipient[]
+  /** How many were not reached directly: the silent, those that acked through a helper, and failed ones that were given up. */
+  readonly missed: number
+  readonly lastToAck: Address | undefined
+  /** The credit ran out before all were pinged, or nobody has acked. */
+  readonly isUndelivered: boolean
+  /** For some silent peer in the member table, no helper was asked. */
+  readonly isUnhelped: boolean
+}
+
 export interface IntroductionRunParts {
   readonly settings: Settings
   readonly codec: Codec
@@ -72,10 +85,10 @@ export class IntroductionRun {
   readonly #recipients = new Map<string, Recipient>()
   /** Those whose ping is due, and some that have been settled since. Bound: the same. */
   readonly #due = new Queue<Recipient>()
-  /** Bound: the same. */
-  readonly #abandoned: Recipient[] = []
+  #abandoned = 0
   /** Bytes that may still be sent to addresses that have not replied. */
   #credit = 0
+  /** The latest peer to ack. */
   #helper: Address | undefined
   #acks = 0
   #retries = 0
@@ -99,34 +112,20 @@ export class IntroductionRun {
     return this.#recipients.size === 0 || this.#hasGivenUp
   }
 
-  /** The latest peer to ack. */
-  get helper(): Address | undefined {
-    return this.#helper
-  }
-
   /** Whether pings are waiting for credit or budget. */
   get hasUnsent(): boolean {
     return this.#due.size > 0
   }
 
-  /** The peers that have not been reached directly. */
-  get missed(): readonly Recipient[] {
-    return [...this.#abandoned, ...this.#recipients.values()]
-  }
-
-  get silent(): readonly Recipient[] {
-    return [...this.#recipients.values()]
-  }
-
-  /** Whether the credit ran out before all were pinged, or nobody has acked. */
-  get isUndelivered(): boolean {
-    return this.silent.some(({ attempts }) => attempts === 0 || this.#acks === 0)
-  }
-
-  /** Whether no helper has been asked to reach some silent peer in the member table. */
-  get isUnhelped(): boolean {
-    const listed = this.silent.filter(({ unvalidated }) => unvalidated === undefined)
-    return listed.some(({ attempts }) => attempts < HELPED_ATTEMPT)
+  get outcome(): Outcome {
+    const silent = [...this.#recipients.values()]
+    return {
+      silent,
+      missed: silent.length + this.#abandoned,
+      lastToAck: this.#helper,
+      isUndelivered: silent.some(({ attempts }) => attempts === 0 || this.#acks === 0),
+      isUnhelped: silent.some(({ attempts, unvalidated }) => unvalidated === undefined && attempts < HELPED_ATTEMPT),
+    }
   }
 
   recipient({ name, instance }: Life): Recipient | undefined {
@@ -142,7 +141,7 @@ export class IntroductionRun {
   }
 
   /** A restarted peer takes the place of its predecessor. */
-  add(peers: readonly Peer[], credit: number, now: Instant): void {
+  add(peers: readonly Peer[], credit: number, now: Instant, roundTripMs: number): void {
     for (const peer of peers) {
       if (this.recipient(peer.claim) !== undefined && !peer.hasReplied) continue
       const sequence = this.#parts.sequences.next()
@@ -154,9 +153,6 @@ export class IntroductionRun {
     }
     this.#credit += credit
     this.#activeAt = now
-  }
-
-  onHandshake(roundTripMs: number): void {
     this.#slowestReplyMs = Math.max(this.#slowestReplyMs, roundTripMs)
   }
 
@@ -180,7 +176,7 @@ export class IntroductionRun {
 
   /** The same, although it has not been reached directly. */
   abandon(recipient: Recipient): void {
-    this.#abandoned.push(recipient)
+    this.#abandoned++
     this.settle(recipient)
   }
 
@@ -269,6 +265,10 @@ export class IntroductionRun {
       return
     writer.bare(this.#helper, pingRequest(claim, sequence))
   }
+}
+
+export function peerOf({ shown }: Entry): Peer {
+  return { claim: shown as Claim, unvalidated: undefined }
 }
 
 /** This member's claim, and the accusation against the peer if there is one, so that it can refute. */

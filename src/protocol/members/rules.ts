@@ -111,7 +111,7 @@ export interface MemberRulesParts {
   readonly members: MemberTable
   readonly rotation: Rotation<Entry>
   readonly suspicions: Suspicions
-  readonly introductions: { onReturn(entry: Entry, now: Instant): void }
+  readonly heal: { onReturn(entry: Entry, lostAt: Instant, now: Instant): void }
   readonly budget: Budget
   readonly queue: GossipQueue
   readonly outbox: Outbox
@@ -164,6 +164,11 @@ export class MemberRules {
 
   get announced(): boolean {
     return this.#announcedAt !== undefined
+  }
+
+  /** False before the join, after a leave, and for an observer. */
+  get isMember(): boolean {
+    return this.announced && !this.observes && this.#self.state !== 'left'
   }
 
   /** The highest incarnation at which this member is known to have been removed. */
@@ -483,7 +488,8 @@ export class MemberRules {
     } else if (isRenewed || showsChange(previous, claim)) {
       roster.tell({ type: 'update', claim, returns: entry.returns }, now)
     }
-    if (previous === undefined) this.#parts.introductions.onReturn(entry, now)
+    const { lostAt } = entry.reachability
+    if (previous === undefined && lostAt !== undefined) this.#parts.heal.onReturn(entry, lostAt, now)
     const sameLifeSuspect = wasSuspect && !replaces
     if (sameLifeSuspect) suspicions.refutedAt = now
     if (claim.state === 'suspect') {

@@ -649,7 +649,7 @@ export interface StateWatch {
   /** A verdict was given. It may equal `before`: a suspicion can begin anew. */
   judged(entry: Readonly<Entry>, before: Verdict): void
   /**
-   * A claim arrived as gossip, and has had no effect yet. `proven`: its sender is a member at its own address (incoming.ts).
+   * A claim arrived as gossip, and has had no effect yet. `proven`: its sender is a member at its own address (../receive/classify.ts).
    */
   heard(claim: Claim, proven: boolean): void
   /** The name is no longer held. */

@@ -73,3 +73,8 @@ export function hexDigits(random: Random): string {
   const half = (): string => random.uint32().toString(16).padStart(8, '0')
   return half() + half()
 }
+
+/** True on about `few` of `members` members, if each draws for itself. */
+export function isAmongFew(random: Random, few: number, members: number): boolean {
+  return fraction(random) * members < few
+}

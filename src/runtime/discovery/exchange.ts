@@ -22,7 +22,11 @@ const CANDIDATES_LIMIT = 32
 const SEEDS_PER_ROUND = 4
 
 export interface ExchangeParts {
-  readonly membership: { readonly joined: boolean; readonly hasPeers: boolean; lists(member: Life): boolean }
+  readonly membership: {
+    readonly join: { readonly isSettled: boolean }
+    readonly hasPeers: boolean
+    lists(member: Life): boolean
+  }
   readonly random: Random
   readonly observes: boolean
   /** How long a sender remains a candidate. */
@@ -75,7 +79,7 @@ export class Exchange {
   receive(beacon: Beacon, now: Instant): boolean {
     const { membership } = this.#parts
     // Only listed members suppress queries and replies. Otherwise a large group would silence a small one that formed apart.
-    const isListed = membership.joined && membership.lists(beacon.sender)
+    const isListed = membership.join.isSettled && membership.lists(beacon.sender)
     if (beacon.kind === 'query') this.#onQuery(isListed, now)
     else if (isListed) this.#onPeerReply(beacon.sender)
     if (!this.#remember(beacon, now) || isListed) return false

@@ -81,7 +81,7 @@ export class SavedPeers implements SeedSource {
     const usable = this.#peers
       .map(({ address }) => address)
       .filter(({ host }) => canSend(transport.bound, host) && allow?.holds(host) !== false)
-    if (!engine.joined || !engine.hasPeers) return usable
+    if (!engine.join.isSettled || !engine.hasPeers) return usable
     const listed = new Set(engine.peerAddresses.map(addressText))
     const unlisted = usable.filter((address) => !listed.has(addressText(address)))
     const first = this.#round * UNLISTED_PER_ROUND

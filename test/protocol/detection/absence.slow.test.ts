@@ -68,7 +68,7 @@ describe('A member that was away for half an hour', () => {
     world.run(60_000)
     expect([...seed.storyOf('goer'), ...seed.storyOf('loser')]).toEqual([])
     expect(seed.storyOf('sleeper')).toEqual(['join sleeper'])
-    expect(sleeper.engine.joined).toBe(true)
+    expect(sleeper.engine.join.isSettled).toBe(true)
   })
 
   it('W5 does none of that after less', () => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import {
   AT_ONCE, Departure, GOOD_BYES_LIMIT, LARGEST_GROUP, RETRIES_UNDER_LOSS, SPACING_MS, TOLD_OF_THE_END, WAIT_MS_PER_ACK,
-} from '../../../src/protocol/gossip/departure.ts'
+} from '../../../src/protocol/lifecycle/departure.ts'
 import { asksForPlainAck, leaveDigest } from '../../../src/protocol/gossip/introduction.ts'
 import { profileSettings } from '../../../src/protocol/settings/settings.ts'
 import { addressText, type Sequence } from '../../../src/protocol/types.ts'

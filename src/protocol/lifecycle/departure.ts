@@ -21,7 +21,7 @@ import { type Random, sample, shuffle } from '../tools/random.ts'
 import {
   BLOCKED_BIT, type Claim, type Codec, exitTail, HUNG_TAIL, type Instant, later, LEAVE_BITS_VALID, type Life, type Sequence,
 } from '../types.ts'
-import { leaveDigest, pingRequest } from './introduction.ts'
+import { leaveDigest, pingRequest } from '../gossip/introduction.ts'
 
 /** The acks to so many pings fit a socket. */
 export const LARGEST_GROUP = 128

@@ -1,31 +1,20 @@
 /** The replies to a packet: acks, `not-me`, and corrections of stale claims. An unverified sender gets them within A1. */
-import type { Counters } from './counters.ts'
-import type { Detector } from './detection/detector.ts'
-import type { Allowance, ProofOfLife } from './detection/proof-of-life.ts'
-import type { Reach } from './detection/reach.ts'
-import type { Gossip } from './gossip/gossip.ts'
-import { asksForPlainAck } from './gossip/introduction.ts'
-import type { Introductions } from './gossip/introductions.ts'
-import type { Greetings } from './lists/greetings.ts'
-import { lacksOnlyAnswer, type MemberRules } from './members/rules.ts'
-import type { Entry, MemberTable } from './members/table.ts'
-import type { PacketWriter } from './packet-writer.ts'
-import { type Address, type Codec, type Instant, type Life, type Message, sameAddress } from './types.ts'
+import type { Counters } from '../counters.ts'
+import type { Detector } from '../detection/detector.ts'
+import type { Allowance, ProofOfLife } from '../detection/proof-of-life.ts'
+import type { Reach } from '../detection/reach.ts'
+import type { Gossip } from '../gossip/gossip.ts'
+import { asksForPlainAck } from '../gossip/introduction.ts'
+import type { Introductions } from '../gossip/introductions.ts'
+import type { Greetings } from '../lists/greetings.ts'
+import { lacksOnlyAnswer, type MemberRules } from '../members/rules.ts'
+import type { Entry, MemberTable } from '../members/table.ts'
+import type { PacketWriter } from '../packet-writer.ts'
+import { type Address, type Codec, type Instant, type Life, type Message, sameAddress } from '../types.ts'
+import type { Received } from './classify.ts'
 
 type Ping = Extract<Message, { kind: 'ping' }>
 export type AckMessage = Extract<Message, { kind: 'ack' }>
-
-/** What is known of a packet and its sender. */
-export interface Standing {
-  /** The sender claims to be an instance that is a member here, and sends from that member's address. */
-  readonly isProven: boolean
-  readonly allowance: Allowance
-  /** The bytes of its packet. */
-  readonly size: number
-  readonly isIntroduction: boolean
-  /** The packet says that this instance has failed. */
-  readonly isAccused: boolean
-}
 
 export interface ResponderParts {
   readonly codec: Codec
@@ -48,18 +37,20 @@ export class Responder {
     this.#parts = parts
   }
 
-  onPing(sender: Life, ping: Ping, from: Address, standing: Standing, now: Instant): void {
+  onPing(ping: Ping, received: Received, now: Instant): void {
+    const { sender } = received.packet
     const { members, memberRules, reach, detector, writer } = this.#parts
     if (ping.target !== memberRules.self.name || ping.targetInstance !== memberRules.self.instance)
-      return this.#onMisdirected(ping, from, standing, now)
+      return this.#onMisdirected(ping, received, now)
     reach.asked(now)
     detector.onPing(sender.name, now)
     const ack: AckMessage = { kind: 'ack', sequence: ping.sequence, relayed: undefined, digest: members.digest(now) }
-    if (standing.isIntroduction && this.#ackIntroduction(sender, ack, from, standing, now)) return
+    if (received.isIntroduction && this.#ackIntroduction(ack, received, now)) return
     // A suspect must hear of the suspicion, since its introduction does not refute it.
-    const isSuspect = standing.isIntroduction && members.member(sender)?.verdict === 'suspect'
-    if (standing.isProven && asksForPlainAck(ping.digest) && !isSuspect) return writer.bare(from, ack)
-    this.#ack(sender, ack, from, standing, now)
+    const isSuspect = received.isIntroduction && members.member(sender)?.verdict === 'suspect'
+    if (received.standing === 'verified' && asksForPlainAck(ping.digest) && !isSuspect)
+      return writer.bare(received.from, ack)
+    this.#ack(ack, received, now)
   }
 
   /** The third packet of an introduction. */
@@ -77,13 +68,13 @@ export class Responder {
     if (spend(allowance, bytes)) gossip.answer(to, entry.name)
   }
 
-  #ack(sender: Life, ack: AckMessage, to: Address, { isProven, allowance }: Standing, now: Instant): void {
+  #ack(ack: AckMessage, { packet: { sender }, from: to, standing, allowance }: Received, now: Instant): void {
     const { members, proofs, detector, writer, codec } = this.#parts
     const held = members.member(sender)
     // If its port refuses datagrams, the ack may be all that reaches a suspect (S4).
     const accused = held?.verdict === 'suspect' && held.claim.state === 'suspect' ? held : undefined
     const isSilent = proofs.isSilent(sender, now)
-    if (isProven && !isSilent) return writer.withGossip(to, ack, now, accused)
+    if (standing === 'verified' && !isSilent) return writer.withGossip(to, ack, now, accused)
     // Its address has changed, or was never right. This is how it learns where others see it (V4).
     const unreached =
       isSilent || detector.conflict.isSilentRival(sender) || hasNeverAcked(members.get(sender.name), sender)
@@ -94,16 +85,18 @@ export class Responder {
   }
 
   /** Adds a counter-ping, and this member's claim if the sender needs it (G7). Returns false if neither is due. */
-  #ackIntroduction(sender: Life, ack: AckMessage, to: Address, standing: Standing, now: Instant): boolean {
+  #ackIntroduction(ack: AckMessage, received: Received, now: Instant): boolean {
+    const { sender } = received.packet
+    const to = received.from
     const { introductions, proofs, members, memberRules, writer, codec } = this.#parts
     // If the two introductions have crossed, each ack validates its sender.
     const reply = { ...ack, counterPing: introductions.awaits(sender) ? undefined : proofs.counterPing(sender) }
     introductions.onIntroduction(sender, now)
-    const isNews = memberRules.announced && (standing.isAccused || memberRules.self.state === 'left')
+    const isNews = memberRules.announced && (received.reportsRemoval || memberRules.self.state === 'left')
     const self = isNews ? members.get(members.self) : undefined
     // As many bytes as the ping has are set aside for the ack.
-    const excess = self && Math.max(0, writer.weigh(reply) + codec.encodeUpdate(self).length - standing.size)
-    const isCarried = self !== undefined && spend(standing.allowance, excess ?? 0)
+    const excess = self && Math.max(0, writer.weigh(reply) + codec.encodeUpdate(self).length - received.size)
+    const isCarried = self !== undefined && spend(received.allowance, excess ?? 0)
     if (self !== undefined && !isCarried) proofs.oweClaim(sender)
     if (isCarried) writer.entries(to, reply, [self], 1)
     else if (reply.counterPing !== undefined) writer.bare(to, reply)
@@ -111,17 +104,17 @@ export class Responder {
     return true
   }
 
-  #onMisdirected({ target, targetInstance, sequence }: Ping, from: Address, standing: Standing, now: Instant): void {
+  #onMisdirected({ target, targetInstance, sequence }: Ping, { from, allowance }: Received, now: Instant): void {
     const { counters, memberRules, members, writer } = this.#parts
     const isOwnName = target === memberRules.self.name
     counters.ignored.misdirected++
     // After a renewal the same process is still here, and `not-me` would count as evidence of its end.
     const isRenewed = isOwnName && memberRules.isOwn(targetInstance)
     const notMe: Message = { kind: 'not-me', sequence }
-    if (!isRenewed && writer.weigh(notMe) <= standing.allowance.bytes) writer.bare(from, notMe)
+    if (!isRenewed && writer.weigh(notMe) <= allowance.bytes) writer.bare(from, notMe)
     // A member that pings a former instance of this name has not heard of this one (N8).
     const self = isOwnName ? members.get(target) : undefined
-    if (self !== undefined) this.correct(self, from, standing.allowance, now)
+    if (self !== undefined) this.correct(self, from, allowance, now)
   }
 }
 

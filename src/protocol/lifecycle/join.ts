@@ -1,0 +1,227 @@
+/**
+ * This member's own join, from `start()` to the event `joined`.
+ *
+ * | Phase         | What happens                                         | Until                                        |
+ * |---------------|------------------------------------------------------|----------------------------------------------|
+ * | seeking       | ../lists/greetings.ts asks the seeds for a list (R1) | one arrives, or all seeds are this member    |
+ * | settling-name | any other holder of this name is probed (N3)         | there is none, as is usual, or it is silent  |
+ * | introducing   | it pings each peer on the list with its claim (G7)   | peers have reached it at its address (V5)    |
+ * | joined        | silent peers are still retried                       |                                              |
+ *
+ * A peer lists this member once it has validated its address: see `AckRouter` in ../receive/acks.ts. Members that join at
+ * the same time are not on the list, and newcomers.ts finds those.
+ */
+import type { Detector } from '../detection/detector.ts'
+import type { ProofOfLife } from '../detection/proof-of-life.ts'
+import type { Reach } from '../detection/reach.ts'
+import type { Introductions } from '../gossip/introductions.ts'
+import type { GossipQueue } from '../gossip/queue.ts'
+import type { Layers } from '../layers.ts'
+import type { Greetings } from '../lists/greetings.ts'
+import { bytesOf, type Source } from '../lists/session.ts'
+import type { Roster } from '../members/roster.ts'
+import type { MemberRules } from '../members/rules.ts'
+import type { MemberTable } from '../members/table.ts'
+import type { Outbox } from '../outbox.ts'
+import type { Settings } from '../settings/settings.ts'
+import { AMPLIFICATION, type Claim, type Codec, type Instant, later, type Update } from '../types.ts'
+import type { Newcomers, NewList } from './newcomers.ts'
+
+/**
+ * After the first ack, `start()` waits for the others for so many times `gossipSpacingMs`, which is about the profile's round
+ * trip. A job that ends at once is then listed by distant peers too.
+ */
+const ACK_WAIT = 1.5
+
+export type JoinPhase = 'seeking' | 'settling-name' | 'introducing' | 'joined'
+
+export interface JoinParts {
+  readonly settings: Settings
+  readonly codec: Codec
+  readonly members: MemberTable
+  readonly memberRules: MemberRules
+  readonly roster: Pick<Roster, 'trust' | 'awaitsAck'>
+  readonly detector: Pick<Detector, 'conflict'>
+  readonly proofs: Pick<ProofOfLife, 'size'>
+  readonly greetings: Pick<Greetings, 'seeds' | 'onlySelf' | 'isAlone' | 'markJoined'>
+  readonly layers: Pick<Layers, 'reportChanges'>
+  readonly introductions: Introductions
+  readonly newcomers: Newcomers
+  readonly reach: Reach
+  readonly queue: GossipQueue
+  readonly outbox: Outbox
+  /** See `EngineOptions`. */
+  readonly waitsForNameUntil?: Instant | undefined
+}
+
+export class Join {
+  readonly #parts: JoinParts
+  #phase: JoinPhase = 'seeking'
+  /** No lookup of a seed has failed. */
+  #areAllSeedsKnown = false
+  /** The wait for a list has timed out, and this member announces itself once its name is settled. */
+  #announcesWithoutList = false
+  /** Kept while the name is being settled. */
+  #list: NewList | undefined
+  /** Who sent the list, and until when `joined` waits for it to be listed. */
+  #seed: { readonly claim: Claim; readonly awaitedUntil: Instant } | undefined
+  /** Until when `joined` waits for further acks, once the first has arrived, and at the latest. */
+  #acksAwaitedUntil: Instant | undefined
+  #ackDeadline = -Infinity
+
+  constructor(parts: JoinParts) {
+    this.#parts = parts
+  }
+
+  get phase(): JoinPhase {
+    return this.#phase
+  }
+
+  /** Whether this member has its name and its first list, which is empty for the first member of a cluster. */
+  get isSettled(): boolean {
+    return this.#phase === 'introducing' || this.#phase === 'joined'
+  }
+
+  /** Whether peers have reached this member at its address, or need not: it observes them, or knows of none. */
+  get isReached(): boolean {
+    const { members, proofs } = this.#parts
+    return members.peers.length > 0 ? this.#isAddressAccepted : proofs.size === 0
+  }
+
+  /** True while there is nobody to join: this member has seeds, and all are itself. */
+  get isAlone(): boolean {
+    return this.#areAllSeedsKnown && this.#parts.greetings.isAlone
+  }
+
+  /** The seed whose advertised address is all that keeps this member from joining. */
+  get unreachableSeed(): Claim | undefined {
+    return this.#parts.members.peers.length === 0 && this.#isAddressAccepted ? this.#unvalidatedSeed : undefined
+  }
+
+  start(hasSeeds: boolean, now: Instant): void {
+    if (hasSeeds) this.#parts.greetings.seeds.start(now)
+    else this.#settleName(now)
+  }
+
+  /** For a simulated member whose peers list it from the beginning. */
+  skip(now: Instant): void {
+    const { greetings, layers, reach } = this.#parts
+    this.#onAnnounced(now)
+    reach.asked(now)
+    greetings.markJoined(now)
+    layers.reportChanges(now)
+    this.#finish()
+  }
+
+  /** `areAllKnown` is false if a lookup has failed, since that seed may be another member. */
+  onSeedsResolved(areAllKnown: boolean, now: Instant): void {
+    this.#areAllSeedsKnown = areAllKnown
+    this.checkSeeds(now)
+  }
+
+  /** A seed's list has been merged into the member table. `living` is that list without its departed members. */
+  onList(living: readonly Update[], source: Source, now: Instant): void {
+    const { members, settings, codec, roster } = this.#parts
+    const seed = living.find(({ claim }) => claim.name === source.name)
+    if (seed !== undefined && this.#phase !== 'joined')
+      this.#seed = { claim: seed.claim, awaitedUntil: later(now, settings.requestTimeoutMs) }
+    if (this.isSettled) return
+    // A seed that advertises another address is being validated there, which takes one share of the list's bytes.
+    const unvalidated = seed !== undefined && members.get(source.name) === undefined ? [seed] : []
+    this.#list = { source, unvalidated, credit: (AMPLIFICATION - unvalidated.length) * bytesOf(living, codec) }
+    roster.trust(
+      living.map(({ claim }) => claim),
+      now,
+    )
+    this.#settleName(now)
+  }
+
+  /** No list has arrived in time. The search goes on, but others can join this member meanwhile. */
+  onTimeout(now: Instant): void {
+    this.#announcesWithoutList = this.#parts.detector.conflict.isOpen
+    if (!this.#announcesWithoutList) this.#announce(now, false)
+  }
+
+  /** An introduction has been acked. If that releases further pings, their acks are awaited too. */
+  onAck(now: Instant): void {
+    const { introductions, settings } = this.#parts
+    if (this.#acksAwaitedUntil !== undefined && !introductions.hasUnsent) return
+    this.#acksAwaitedUntil = Math.min(this.#ackDeadline, now + ACK_WAIT * settings.gossipSpacingMs) as Instant
+  }
+
+  /** Ends `seeking` if all seeds are this member. */
+  checkSeeds(now: Instant): void {
+    if (this.#phase === 'seeking' && this.#areAllSeedsKnown && this.#parts.greetings.onlySelf) this.#settleName(now)
+  }
+
+  /** Ends `settling-name` if the name's holder has turned out to be gone. */
+  checkName(now: Instant): void {
+    if (this.#phase === 'settling-name') this.#settleName(now)
+    if (this.#announcesWithoutList) this.onTimeout(now)
+  }
+
+  /**
+   * Ends `introducing` if peers have reached this member. It waits briefly for two kinds of peer that are not listed yet:
+   * a seed that advertises another address than it replied at, and a restarted peer at its predecessor's address.
+   */
+  checkPeers(now: Instant): void {
+    if (this.#phase !== 'introducing' || !this.isReached || this.awaitsAcksUntil(now) !== undefined) return
+    const isIncomplete = this.#unvalidatedSeed !== undefined || this.#parts.roster.awaitsAck
+    if (!isIncomplete || now >= (this.#seed?.awaitedUntil ?? now)) this.#finish()
+  }
+
+  /** Undefined unless acks are missing and still awaited. */
+  awaitsAcksUntil(now: Instant): Instant | undefined {
+    const until = this.#acksAwaitedUntil
+    return until !== undefined && now < until && this.#parts.introductions.isActive ? until : undefined
+  }
+
+  get #isAddressAccepted(): boolean {
+    return this.#parts.reach.isProven || this.#parts.memberRules.observes
+  }
+
+  /** The seed that sent the list, while it has not replied at the address that it advertises. */
+  get #unvalidatedSeed(): Claim | undefined {
+    const claim = this.#seed?.claim
+    return claim !== undefined && this.#parts.members.get(claim.name) === undefined ? claim : undefined
+  }
+
+  #settleName(now: Instant): void {
+    this.#phase = 'settling-name'
+    if (!this.#parts.detector.conflict.isOpen) this.#introduce(now)
+  }
+
+  #introduce(now: Instant): void {
+    const { memberRules, greetings, newcomers, introductions, queue, settings } = this.#parts
+    const list = memberRules.observes || memberRules.self.state === 'left' ? undefined : this.#list
+    this.#phase = 'introducing'
+    this.#list = undefined
+    this.#announce(now, list !== undefined)
+    greetings.markJoined(now)
+    if (list !== undefined) {
+      this.#ackDeadline = now + settings.requestTimeoutMs
+      newcomers.introduceToFirstList(list, now)
+      if (!introductions.isActive) queue.gossipAll(now)
+    }
+    this.checkPeers(now)
+  }
+
+  /** From now on this member's claim may be sent (N4): in introductions, or else by gossip. */
+  #announce(now: Instant, isIntroduced: boolean): void {
+    if (this.#parts.memberRules.announced) return
+    this.#parts.memberRules.announceSelf(now, isIntroduced)
+    this.#onAnnounced(now)
+  }
+
+  #onAnnounced(now: Instant): void {
+    const { reach, outbox, waitsForNameUntil } = this.#parts
+    reach.told(now)
+    if (waitsForNameUntil !== undefined) outbox.tell({ type: 'announced' })
+  }
+
+  #finish(): void {
+    this.#phase = 'joined'
+    this.#seed = undefined
+    this.#parts.outbox.tell({ type: 'joined' })
+  }
+}

@@ -1,0 +1,53 @@
+/** Routes the packets of list downloads and repairs: requests to the list server, and replies to this member's handshakes. */
+import type { Counters } from '../counters.ts'
+import type { Layers } from '../layers.ts'
+import type { Greetings } from '../lists/greetings.ts'
+import type { ListServer, Service } from '../lists/list-server.ts'
+import type { Instant, Message } from '../types.ts'
+import type { AddressReports } from './address-reports.ts'
+import type { Received } from './classify.ts'
+
+type ListMessage = Extract<Message, { kind: 'hello' | 'challenge' | 'want' | 'compare' | 'page' | 'compared' }>
+
+export interface ListExchangeParts {
+  readonly greetings: Greetings
+  readonly listServer: ListServer
+  readonly addressReports: AddressReports
+  readonly layers: Layers
+  readonly counters: Counters
+}
+
+export function routeListMessage(
+  parts: ListExchangeParts,
+  message: ListMessage,
+  { packet, from }: Received,
+  now: Instant,
+): void {
+  const { greetings, listServer, addressReports, layers, counters } = parts
+  const { sender, updates } = packet
+  switch (message.kind) {
+    case 'hello':
+      if (greetings.isBack(now)) return void counters.ignored.absent++
+      addressReports.onHello(message, now)
+      if (message.purpose === 'join') {
+        greetings.seeds.onNewcomer(now)
+        layers.onHandshake(sender, from, now)
+      }
+      return listServer.hello(message, from, now)
+    case 'challenge':
+      if (!greetings.challenged(message, sender.name, now)) return void counters.ignored.unexpected++
+      return addressReports.onChallenge(message.seen, now)
+    case 'want':
+      return countRefusal(listServer.want(message, sender, from, now), counters)
+    case 'compare':
+      return countRefusal(listServer.compare(message, from, now), counters)
+    case 'page':
+    case 'compared':
+      // The last page leads to list-merge.ts.
+      if (!greetings.page(message, updates, sender.name, now)) counters.ignored.unexpected++
+  }
+}
+
+function countRefusal(service: Service, counters: Counters): void {
+  if (service !== 'given') counters.ignored[service]++
+}
