@@ -25,7 +25,7 @@ export interface StartOptions {
 export interface Started extends DeprecatedStarted {
   /**
    * True if the whole member list of one seed has arrived and others have reached this member at its address, or there is nobody
-   * to get a list from.
+   * to get a list from. Also true if no seed has replied in time, but peers have found this member.
    */
   readonly joined: boolean
   /** How many members are known: the length of `members()`. */

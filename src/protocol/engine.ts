@@ -12,6 +12,8 @@
  * 3. `now` never goes back. Waking too early or too late is allowed.
  * 4. While the driver cannot send, it takes no transmits, and each part that has sent something waits ({@link Waiting}). Suspicions
  *    wait too.
+ *
+ * Codes such as G7 name the rules in src/docs/internals.
  */
 import type { ActivityListener } from './activity.ts'
 import { type Condition, type Counters, LATELY_FAILED_MS, newCounters } from './counters.ts'
@@ -184,7 +186,7 @@ export class Engine {
     parts.addressReports = new AddressReports(parts)
     parts.acks = new AckRouter(parts)
     parts.layerGate = new LayerGate(parts)
-    parts.listed = (findings, source, occasion, at) => mergeList(parts, findings, source, occasion, at)
+    parts.mergeList = (findings, source, occasion, at) => mergeList(parts, findings, source, occasion, at)
     watch?.counts?.(parts.counters)
     this.#parts = parts
     this.#randomness = randomness
@@ -229,12 +231,12 @@ export class Engine {
     return this.#parts.join
   }
 
-  /** Whether another member is listed, including those that the user's view hides. */
+  /** Whether another member is in the table, even if it is withheld or the user's view hides it. */
   get hasPeers(): boolean {
     return this.#parts.members.peers.length > 0
   }
 
-  /** The addresses of the other listed members. */
+  /** The addresses of those members. */
   get peerAddresses(): readonly Address[] {
     return this.#parts.members.peers.map(({ shown }) => (shown as Claim).address)
   }

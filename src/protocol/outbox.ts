@@ -24,7 +24,7 @@ export type EngineEvent =
   | { readonly type: 'recover'; readonly claim: Claim }
   /** This member has a new incarnation, and perhaps new contents. */
   | { readonly type: 'self'; readonly claim: Claim }
-  /** This member has joined: the first whole list is in, or there is nobody to get one from, and its name is settled. */
+  /** This member has joined: it has its name and a list, and its peers have reached it (lifecycle/join.ts). */
   | { readonly type: 'joined' }
   /** It is time to look up the seeds' names and to greet the addresses found. */
   | { readonly type: 'seek-seeds' }

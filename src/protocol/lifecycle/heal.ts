@@ -2,13 +2,18 @@
  * Reunites members that have removed each other (H6). It begins when A's probe of a failed peer gets through (H2):
  *
  * ```
- *   A ── ping: B has failed ──────────────────────► B    B refutes: `onOwnRemoval`
+ *   A ── ping: A is alive, B has failed ──────────► B    B refutes: `onOwnRemoval`
+ *   A ◄── ack ───────────────────────────────────── B    this only ends the probe
  *   A ◄── introduction: B is alive, A has failed ── B    A refutes too
- *   A ── ack: A is alive; counter-ping ───────────► B    B lists A: `onReturn`
- *   A ◄── ack ───────────────────────────────────── B    A lists B: `onReturn`
+ *   A ── ack: A is alive; counter-ping ───────────► B    B lists A
+ *   A ◄── ack ───────────────────────────────────── B    A lists B
  * ```
  *
- * Each then introduces itself to the peers that it lost together with the other, and those do the same.
+ * B also sends A its tombstone as gossip (C7). So if A's ping is too short to pay for B's introduction, or that is lost, A
+ * introduces itself instead.
+ *
+ * `AckRouter.#onValidated` lists the peer, which leads to `onReturn`. Each then introduces itself to the peers that it lost
+ * together with the other, and those do the same.
  *
  * | Phase   | Sends introductions to                            | Until                                         |
  * |---------|---------------------------------------------------|-----------------------------------------------|

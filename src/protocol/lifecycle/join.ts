@@ -43,7 +43,7 @@ export interface JoinParts {
   readonly roster: Pick<Roster, 'trust' | 'awaitsAck'>
   readonly detector: Pick<Detector, 'conflict'>
   readonly proofs: Pick<ProofOfLife, 'size'>
-  readonly greetings: Pick<Greetings, 'seeds' | 'onlySelf' | 'isAlone' | 'markJoined'>
+  readonly greetings: Pick<Greetings, 'seeds' | 'onlySelf' | 'isAlone' | 'markSettled'>
   readonly layers: Pick<Layers, 'reportChanges'>
   readonly introductions: Introductions
   readonly newcomers: Newcomers
@@ -98,6 +98,7 @@ export class Join {
     return this.#parts.members.peers.length === 0 && this.#isAddressAccepted ? this.#unvalidatedSeed : undefined
   }
 
+  /** A seed round emits `seek-seeds`. The runtime resolves them and calls `Engine.greet`, which leads to {@link onList}. */
   start(hasSeeds: boolean, now: Instant): void {
     if (hasSeeds) this.#parts.greetings.seeds.start(now)
     else this.#settleName(now)
@@ -108,7 +109,7 @@ export class Join {
     const { greetings, layers, reach } = this.#parts
     this.#onAnnounced(now)
     reach.asked(now)
-    greetings.markJoined(now)
+    greetings.markSettled(now)
     layers.reportChanges(now)
     this.#finish()
   }
@@ -197,7 +198,7 @@ export class Join {
     this.#phase = 'introducing'
     this.#list = undefined
     this.#announce(now, list !== undefined)
-    greetings.markJoined(now)
+    greetings.markSettled(now)
     if (list !== undefined) {
       this.#ackDeadline = now + settings.requestTimeoutMs
       newcomers.introduceToFirstList(list, now)

@@ -73,7 +73,7 @@ export interface GreetingParts extends SeedRoundsParts, RepairScheduleParts {
   /** This member asks for the list only to see it. */
   readonly observes: boolean
   /** Called when a whole list is in, or all that differs. */
-  readonly listed: (findings: Findings, source: Source, occasion: Occasion, now: Instant) => void
+  readonly mergeList: (findings: Findings, source: Source, occasion: Occasion, now: Instant) => void
 }
 
 export class Greetings {
@@ -100,7 +100,8 @@ export class Greetings {
     this.seeds = new SeedRounds(parts, this.repairs, now)
   }
 
-  get joined(): boolean {
+  /** See `Join.isSettled`. */
+  get isSettled(): boolean {
     return this.repairs.eagerSince !== undefined
   }
 
@@ -120,14 +121,14 @@ export class Greetings {
   greet(addresses: readonly Address[], now: Instant): void {
     const before = this.#greetings
     this.#greetings = new Map([...before].filter(([, { ofSeed }]) => !ofSeed))
-    const hasList = this.joined && !this.isBack(now)
+    const hasList = this.isSettled && !this.isBack(now)
     for (const address of this.seeds.onLookup(addresses, now, hasList)) {
       const key = addressText(address)
       const held = before.get(key)
       // Look-ups come in one by one: an address already being asked is not asked again for each of them.
       const isAsked = held?.state === 'asked' && now < held.askAgainAt
       const isOfThisRound = held !== undefined && held.begunAt >= this.seeds.beganAt
-      if (held !== undefined && (held.state === 'self' ? isOfThisRound : !this.joined || isAsked)) {
+      if (held !== undefined && (held.state === 'self' ? isOfThisRound : !this.isSettled || isAsked)) {
         // Whoever is at a seed's address will do, for as long as a seed leads there.
         this.#greetings.set(key, { ...held, member: undefined, ofSeed: true })
         continue
@@ -149,7 +150,7 @@ export class Greetings {
 
   /** True while this member knows of nobody else and all that its seeds stand for is itself. Asking them anew does not change that. */
   get isAlone(): boolean {
-    return this.joined && this.#parts.members.peers.length === 0 && (this.#roundsAlone > 0 || (this.onlySelf && !this.#isOtherSought))
+    return this.isSettled && this.#parts.members.peers.length === 0 && (this.#roundsAlone > 0 || (this.onlySelf && !this.#isOtherSought))
   }
 
   /**
@@ -177,7 +178,7 @@ export class Greetings {
   }
 
   /** The first list is in and the name is settled. */
-  markJoined(now: Instant): void {
+  markSettled(now: Instant): void {
     this.repairs.onJoined(now)
     this.seeds.onJoined(now)
   }
@@ -206,9 +207,9 @@ export class Greetings {
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
       // Neither gossip nor probes go to a seed that is unknown or has left, so waiting would not repair anything.
       const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender) === undefined || this.#parts.members.left.has(sender))
-      const wanted = !this.joined || ((greeting.wanted || isUnlistedSeed) && !isMended) || this.repairs.isDue(message.digest, now)
+      const wanted = !this.isSettled || ((greeting.wanted || isUnlistedSeed) && !isMended) || this.repairs.isDue(message.digest, now)
       if (wanted && this.#session === undefined) this.#converse(greeting, now)
-      else if (this.joined && !this.isBack(now)) this.#forget(greeting.address)
+      else if (this.isSettled && !this.isBack(now)) this.#forget(greeting.address)
       return true
     }
     return false
@@ -228,7 +229,7 @@ export class Greetings {
     const occasion = purpose === 'join' && this.isBack(now) ? 'return' : purpose
     if (purpose === 'join') this.#backUntil = undefined
     this.repairs.restartGap(now)
-    this.#parts.listed(findings, { name: sender, address: partner.address, roundTripMs: partner.answeredWithinMs ?? 0 }, occasion, now)
+    this.#parts.mergeList(findings, { name: sender, address: partner.address, roundTripMs: partner.answeredWithinMs ?? 0 }, occasion, now)
     if (purpose === 'repair') this.repairs.onRepaired(this.#partner.digest, now)
     return true
   }
@@ -279,7 +280,7 @@ export class Greetings {
   }
 
   #countAlone(): void {
-    const isAlone = this.joined && this.onlySelf && !this.#isOtherSought && this.#parts.members.peers.length === 0
+    const isAlone = this.isSettled && this.onlySelf && !this.#isOtherSought && this.#parts.members.peers.length === 0
     this.#isOtherSought = false
     this.#roundsAlone = isAlone ? this.#roundsAlone + 1 : 0
     if (this.#roundsAlone === ROUNDS_ALONE) this.#parts.outbox.tell({ type: 'alone' })
@@ -304,11 +305,11 @@ export class Greetings {
 
   #askAgain(greeting: Greeting, now: Instant): void {
     const { writer, budget, replyTimes } = this.#parts
-    if ((this.joined || !greeting.ofSeed) && greeting.attempts >= ATTEMPTS_ONCE_JOINED) {
+    if ((this.isSettled || !greeting.ofSeed) && greeting.attempts >= ATTEMPTS_ONCE_JOINED) {
       this.#forget(greeting.address)
       return
     }
-    if (this.joined && !budget.take('handshake', now)) {
+    if (this.isSettled && !budget.take('handshake', now)) {
       greeting.askAgainAt = budget.readyAt('handshake', now)
       return
     }
@@ -354,7 +355,7 @@ export class Greetings {
     const greeting = this.#greetings.get(addressText(failed.partner.address))
     this.#session = undefined
     this.#forget(failed.partner.address)
-    if (this.joined && !this.isBack(now)) return
+    if (this.isSettled && !this.isBack(now)) return
     // Unless it was a seed's address, and is not any more.
     if (greeting !== undefined) this.#begin(greeting.address, 'join', now, { ...greeting, attempts: 0, wanted: true })
     const other = [...this.#greetings.values()].find((greeting) => greeting.state === 'answered')

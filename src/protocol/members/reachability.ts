@@ -7,7 +7,7 @@
  * |-----------|-----------------|---------------------------|------------------------------------------------------|
  * | silent    | `onNoDirectAck` | `onDirectAck`             | once removed, it is probed with backoff              |
  * | missing   | `onProbeFailed` | `onAck`, `onLivingClaim`  | after many misses only an ack ends a suspicion       |
- * | lost      | `onRemoved`     | `onLivingClaim`, a leave  | a peer lost at the same time may vouch for it        |
+ * | lost      | `onRemoved`     | a restart, move or leave  | a peer lost at the same time may vouch for it        |
  * | retried   | `onRetried`     | `resetBackoff`            | the next attempt to contact it waits twice as long   |
  *
  * States are immutable, so all healthy peers share one. Only this module replaces a peer's state.

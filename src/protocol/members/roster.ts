@@ -11,6 +11,8 @@
  *                 └──────────────────────────────────────────────────────────────────────┘
  *                          displaced, as another process acks at its address: `leave`
  * ```
+ *
+ * The peers on a joining member's first list need no ack: see {@link Roster.trust}.
  */
 import type { Detector } from '../detection/detector.ts'
 import { isReplyTo, retryOf, type Sequences } from '../detection/sequences.ts'

@@ -484,6 +484,7 @@ export class MemberRules {
     if (replaces) roster.tell({ type: 'leave', claim: previous, reason: 'replaced' }, now, suspicion)
     if (previous === undefined || replaces) {
       rotation.add(entry)
+      // The roster withholds this event until the peer has acked, or is on this member's first list (V7).
       roster.tell({ type: 'join', claim, returns: entry.returns }, now)
     } else if (isRenewed || showsChange(previous, claim)) {
       roster.tell({ type: 'update', claim, returns: entry.returns }, now)

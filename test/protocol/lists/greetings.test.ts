@@ -28,7 +28,7 @@ function rig(): Rig {
   const lists: Listed[] = []
   const listed = ({ updates }: Findings, { address: from }: Source, purpose: string): void =>
     void lists.push({ names: updates.map(({ claim }) => claim.name), from, purpose })
-  const greetings = new Greetings({ ...table, observes: false, nonces: seeded(4), listed, announce: () => {} }, at(0))
+  const greetings = new Greetings({ ...table, observes: false, nonces: seeded(4), mergeList: listed, announce: () => {} }, at(0))
   return {
     ...table, greetings, lists,
     hellos(nowMs) {
@@ -95,7 +95,7 @@ describe('Seeds', () => {
     table.greetings.seeds.start(at(0))
     table.greetings.duties(at(0))
     table.told()
-    table.greetings.markJoined(at(500))
+    table.greetings.markSettled(at(500))
     const asked: number[] = []
     for (let nowMs = 500; nowMs < 100_000; nowMs += 500) if (looksUpSeeds(table, nowMs)) asked.push(nowMs)
     expect(asked).toEqual([1000, 3000, 33_000, 63_000, 93_000])
@@ -104,7 +104,7 @@ describe('Seeds', () => {
   it('H3 of which none answers are looked up again soon, and ever more rarely, until one does', () => {
     const table = rig()
     table.know('x')
-    table.greetings.markJoined(at(0))
+    table.greetings.markSettled(at(0))
     table.greetings.seeds.start(at(20_000))
     const asked: number[] = []
     for (let nowMs = 20_000; nowMs < 120_000; nowMs += 100) {
@@ -130,7 +130,7 @@ describe('Seeds', () => {
     const asked: number[] = []
     for (let nowMs = 0; nowMs < 40_000; nowMs += 10) {
       if (nowMs === greetedMs) table.greetings.seeds.onNewcomer(at(nowMs))
-      if (nowMs === 500) table.greetings.markJoined(at(nowMs))
+      if (nowMs === 500) table.greetings.markSettled(at(nowMs))
       if (looksUpSeeds(table, nowMs)) asked.push(nowMs)
     }
     expect(asked).toEqual([0, 550, 1000, 3000, 33_000])
@@ -139,7 +139,7 @@ describe('Seeds', () => {
   it('H3 are looked up soon when the member at one of their addresses has gone, unless it refutes that', () => {
     const table = rig()
     table.know('w', 'x', 'y', 'z')
-    table.greetings.markJoined(at(0))
+    table.greetings.markSettled(at(0))
     table.greetings.seeds.start(at(20_000))
     table.greetings.duties(at(20_000))
     for (const hello of greet(table, 20_000, addressOf('x'), addressOf('y'))) challenge(table, hello, 20_001, table.members.digest(at(20_001)))
@@ -158,7 +158,7 @@ describe('Seeds', () => {
 
   it('H3 that nobody named are never looked up', () => {
     const table = rig()
-    table.greetings.markJoined(at(0))
+    table.greetings.markSettled(at(0))
     table.greetings.duties(at(100_000))
     expect([table.told(), table.greetings.earliest()]).toEqual([[], undefined])
   })
@@ -199,7 +199,7 @@ describe('R1 The first seed that answers', () => {
     // Who has read the number of the greeting answers it too, as somebody else.
     expect(giveList(table, want, 20, 'made-up')).toBe(false)
     expect([giveList(table, want, 20), table.lists]).toEqual([true, [{ names: ['x'], from: C, purpose: 'join' }]])
-    expect([table.greetings.joined, table.counters.repairs]).toEqual([false, 0])
+    expect([table.greetings.isSettled, table.counters.repairs]).toEqual([false, 0])
   })
 
   it('is not greeted any more', () => {
@@ -249,14 +249,14 @@ describe('R1 A seed that is this member itself', () => {
     expect([table.greetings.outcome(B), table.greetings.onlySelf]).toEqual(['this member itself', false])
     table.greetings.metSelf(toC?.message.nonce as Nonce)
     expect([table.greetings.onlySelf, table.hellos(9000)]).toEqual([true, []])
-    table.greetings.markJoined(at(9000))
+    table.greetings.markSettled(at(9000))
     expect(greet(table, 9001, B, C)).toEqual([])
   })
 
   it('is told from a member that was greeted for a repair: there somebody has sent the hello back, and it is forgotten', () => {
     const table = rig()
     table.know('x')
-    table.greetings.markJoined(at(0))
+    table.greetings.markSettled(at(0))
     table.greetings.compare({ ...NO_DIGEST, count: 5 }, B, at(20_000))
     table.greetings.metSelf(table.hellos()[0]?.message.nonce as Nonce)
     expect([table.greetings.outcome(B), table.hellos(60_000)]).toEqual(['no answer', []])
@@ -276,7 +276,7 @@ describe('R1 A seed that is this member itself', () => {
     table.hellos(0)
     const [hello] = greet(table, 0, B)
     table.greetings.metSelf(hello?.message.nonce as Nonce)
-    table.greetings.markJoined(at(0))
+    table.greetings.markSettled(at(0))
     table.hellos(500)
     expect(greet(table, 500, B).map(({ to }) => to)).toEqual([B])
   })
@@ -311,7 +311,7 @@ describe('Once joined', () => {
   /** Joined at 0; it is 20 s. Nothing has changed since. */
   function joined(): Rig {
     const table = rig()
-    table.greetings.markJoined(at(0))
+    table.greetings.markSettled(at(0))
     return table
   }
 
@@ -338,7 +338,7 @@ describe('Once joined', () => {
     const [want] = table.wants(10)
     challenge(table, toC, 11)
     giveList(table, want, 20)
-    table.greetings.markJoined(at(20))
+    table.greetings.markSettled(at(20))
     expect(greet(table, 2000, B, C).map(({ to }) => to)).toEqual([B, C])
     expect(greet(table, 32_000, B, C).map(({ to }) => to)).toEqual([B, C])
   })
@@ -440,7 +440,7 @@ describe('W4 Members that are asked after an absence', () => {
     const [hello] = greet(table, 0, B)
     challenge(table, hello, 1)
     giveList(table, table.wants(2)[0], 3)
-    table.greetings.markJoined(at(3))
+    table.greetings.markSettled(at(3))
     table.sent()
     table.greetings.comeBack([{ name: 'x', address: C }], at(100_000))
     return table
@@ -459,7 +459,7 @@ describe('W4 Members that are asked after an absence', () => {
   it('give it only if they are those members: another service may have their address by now, unless a seed leads there', () => {
     for (const isSeed of [false, true]) {
       const table = rig()
-      table.greetings.markJoined(at(0))
+      table.greetings.markSettled(at(0))
       table.greetings.comeBack([{ name: 'y', address: C }], at(100_000))
       const [hello] = table.hellos()
       if (isSeed) greet(table, 100_000, C)
@@ -470,7 +470,7 @@ describe('W4 Members that are asked after an absence', () => {
 
   it('are forgotten once one of them has given it', () => {
     const table = rig()
-    table.greetings.markJoined(at(0))
+    table.greetings.markSettled(at(0))
     table.greetings.comeBack([B, C].map((address) => ({ name: 'x', address })), at(100_000))
     const hellos = table.hellos()
     for (const hello of hellos) challenge(table, hello, 100_001)
