@@ -29,13 +29,16 @@ export function suspicionLeastChecker(): Checker {
   const removed = new WeakMap<WatchedLife, Set<string | undefined>>()
   /** By address: the lives that have sent an ack while they advertised it. Bound: the lives of the run and their moves. */
   const ackers = new Map<string | undefined, Set<WatchedLife>>()
+  /** What each advertised at its latest ping. It may move between an introduction and its ack to the counter-ping. */
+  const pingedFrom = new WeakMap<WatchedLife, string | undefined>()
   return {
     name: 'suspicion-least',
     sent(life, { kind }) {
-      if (kind !== 'ack') return undefined
+      if (kind !== 'ack' && kind !== 'ping') return undefined
       const own = life.entries.get(life.name)?.claim.address
       const address = own && addressText(own)
-      ackers.set(address, (ackers.get(address) ?? new Set()).add(life))
+      if (kind === 'ping') pingedFrom.set(life, address)
+      else for (const at of [address, pingedFrom.get(life) ?? address]) ackers.set(at, (ackers.get(at) ?? new Set()).add(life))
       return undefined
     },
     take(transition, world) {

@@ -51,6 +51,16 @@ describe('the checker of suspicions', () => {
     expect(history.found).toEqual(found)
   })
 
+  it.each([[0, true], [1, false]])('finds %i faults if the other process has moved before its ack; it had pinged from there: %s', (faults, hasPinged) => {
+    const history = new History(suspicionLeastChecker())
+    const writer = history.member('a').joins('b', 5, 'b-1')
+    history.member('b').holds(claimOf('b', 'alive', 5))
+    const successor = { ...claimOf('b', 'alive', 5), name: 'c' }
+    history.member('c').holds(successor).sends(hasPinged ? 'ping' : 'gossip').holds({ ...successor, address: { host: '192.168.0.5', port: 7390 } }).sends('ack')
+    writer.tells('leave', memberOf('b', 'failed'), 'failed')
+    expect(history.found).toHaveLength(faults)
+  })
+
   it('counts from the last time that it was taken for alive', () => {
     const meanwhile = (history: History, writer: Writer): void => {
       history.wait(LEAST_MS - 500)
