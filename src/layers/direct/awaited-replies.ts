@@ -3,7 +3,7 @@
  *
  * Handlers start in order, so only the latest request to each peer is awaited. Without a sign of progress it is not
  * awaited at all, because a handler need never reply. A request with a long timeout may be a long poll, about which
- * a quick reply to another says nothing. The patience for it follows the peer's pace.
+ * a quick reply to one with a shorter timeout says nothing. So those are awaited separately, at the peer's pace.
  */
 import type { Task } from '../../protocol/schedule.ts'
 import { type Instant, later } from '../../protocol/types.ts'
@@ -15,40 +15,57 @@ const MOST_PATIENCE_MS = 1000
 const LATENCIES = 4
 const LEAST_PATIENCE_MS = 25
 
+/** The least timeout of what may be a long poll. */
+const POLL_TIMEOUT_MS = 10_000
+
+/** The latest open request before the leave with a short timeout, or with a long one. */
+interface Latest {
+  readonly id: number
+  readonly timeoutMs: number
+  /** Undefined without a sign of progress. */
+  deadline: Instant | undefined
+}
+
 export class AwaitedReplies implements Task {
-  /** The latest request before the leave, while it is open. Key: name. Bound: the requests, as below. */
-  readonly #latest = new Map<string, { readonly id: number; readonly mayBePoll: boolean }>()
-  readonly #deadlines = new Map<string, Instant>()
+  /** At most two for each peer, in their order. Key: name. Bound: the requests. */
+  readonly #latest = new Map<string, readonly Latest[]>()
   #isLeaving = false
 
   get isPending(): boolean {
-    return this.#isLeaving && this.#deadlines.size > 0
+    return this.earliest() !== undefined
   }
 
   add(name: string, id: number, timeoutMs: number = MOST_PATIENCE_MS): void {
-    if (!this.#isLeaving) this.#latest.set(name, { id, mayBePoll: timeoutMs > MOST_PATIENCE_MS })
+    if (this.#isLeaving) return
+    const before = this.#latest.get(name) ?? []
+    // The progress so far counts for this one too.
+    const latest = { id, timeoutMs, deadline: before.at(-1)?.deadline }
+    this.#latest.set(name, [...before.filter((each) => isLong(each) !== isLong(latest)), latest])
   }
 
   /** That request was answered or given up. */
   settle(name: string, id: number): void {
-    if (this.#latest.get(name)?.id !== id) return
-    this.#latest.delete(name)
-    this.#deadlines.delete(name)
+    const before = this.#latest.get(name) ?? []
+    if (before.at(-1)?.id === id) this.#latest.delete(name)
+    else if (before[0]?.id === id) this.#latest.set(name, before.slice(1))
   }
 
   /** The peer's handlers are behind, and have reached that request or hold it in their queue. */
   onBacklog(name: string, id: number, now: Instant): void {
-    this.#wait(name, id, later(now, MOST_PATIENCE_MS))
+    for (const latest of this.#latest.get(name) ?? []) extend(latest, id, later(now, MOST_PATIENCE_MS))
   }
 
-  onReply(name: string, id: number, latencyMs: number, now: Instant): void {
-    const paceMs = this.#latest.get(name)?.mayBePoll ? Math.max(LEAST_PATIENCE_MS, LATENCIES * latencyMs) : Infinity
-    this.#wait(name, id, later(now, Math.min(MOST_PATIENCE_MS, paceMs)))
+  onReply(name: string, id: number, timeoutMs: number | undefined, latencyMs: number, now: Instant): void {
+    for (const latest of this.#latest.get(name) ?? []) {
+      const mayBePoll = isLong(latest) && latest.timeoutMs > (timeoutMs ?? 0)
+      const paceMs = mayBePoll ? Math.max(LEAST_PATIENCE_MS, LATENCIES * latencyMs) : Infinity
+      extend(latest, id, later(now, Math.min(MOST_PATIENCE_MS, paceMs)))
+    }
   }
 
   /** Replies lie unread while this member stalls, as it may over the earlier ones. */
   onWakeUp(lateMs: number): void {
-    for (const [name, deadline] of this.#deadlines) this.#deadlines.set(name, later(deadline, lateMs))
+    for (const latest of this.#awaited()) latest.deadline = later(latest.deadline as Instant, lateMs)
   }
 
   onLeave(now: Instant): void {
@@ -57,16 +74,27 @@ export class AwaitedReplies implements Task {
   }
 
   earliest(): Instant | undefined {
-    return this.isPending ? (Math.min(...this.#deadlines.values()) as Instant) : undefined
+    if (!this.#isLeaving) return undefined
+    const deadlines = Array.from(this.#awaited(), ({ deadline }) => deadline as Instant)
+    return deadlines.length === 0 ? undefined : (Math.min(...deadlines) as Instant)
   }
 
   duties(now: Instant): void {
-    if (!this.isPending) return
-    for (const [name, deadline] of this.#deadlines) if (now >= deadline) this.#deadlines.delete(name)
+    if (!this.#isLeaving) return
+    for (const latest of this.#awaited()) if (now >= (latest.deadline as Instant)) latest.deadline = undefined
   }
 
-  #wait(name: string, id: number, until: Instant): void {
-    const isAwaited = id <= (this.#latest.get(name)?.id ?? -1)
-    if (isAwaited && until > (this.#deadlines.get(name) ?? -Infinity)) this.#deadlines.set(name, until)
+  *#awaited(): Generator<Latest> {
+    for (const ofPeer of this.#latest.values())
+      for (const latest of ofPeer) if (latest.deadline !== undefined) yield latest
   }
+}
+
+function isLong({ timeoutMs }: Latest): boolean {
+  return timeoutMs >= POLL_TIMEOUT_MS
+}
+
+/** Progress counts only for the requests from that one on. */
+function extend(latest: Latest, id: number, until: Instant): void {
+  if (id <= latest.id && until > (latest.deadline ?? -Infinity)) latest.deadline = until
 }

@@ -30,6 +30,8 @@ interface OpenRequest {
   readonly position: number
   /** Whether its timeout starts again while the peer works through earlier messages. */
   readonly mayWait: boolean
+  readonly timeoutMs: number | undefined
+  hasWaited: boolean
   isAcknowledged: boolean
 }
 
@@ -74,12 +76,10 @@ export class StreamedMessages implements ChannelHandlers, Task {
     if (!this.#channel.write(message.name, frame, now)) this.onLost(message, [frame], now)
   }
 
-  cancel(id: number): void {
+  cancel(id: number, now: Instant): void {
     const request = this.#requests.get(id)
     if (request === undefined) return
-    this.#requests.delete(id)
-    this.#ids.delete(request.number)
-    this.awaited.settle(request.name, id)
+    this.#settle(id, request, false, now)
     this.#abandoned.set(request.name, (this.#abandoned.get(request.name) ?? new Set<Uint8Array>()).add(request.frame))
   }
 
@@ -169,13 +169,24 @@ export class StreamedMessages implements ChannelHandlers, Task {
       return encodeFrame({ type: toAll ? 'reply-all' : 'reply', number, asker: asker.instance, data })
     }
     const position = this.#streams.written(name)
-    const mayWait = this.backlogs.onRequest(name, position) && message.timeoutMs === undefined
+    const { timeoutMs } = message
+    const mayWait = this.backlogs.onRequest(name, position, timeoutMs === undefined)
     const unique =
       ((this.#parts.sequences.next() % NUMBER_HALF) * NUMBER_HALF + (message.id % NUMBER_HALF)) % WANTS_NOTICES
     const number = mayWait ? unique + WANTS_NOTICES : unique
     const frame = encodeFrame({ type: 'ask', number, data })
     this.#ids.set(number, message.id)
-    this.#requests.set(message.id, { name, number, frame, sentAt: now, position, mayWait, isAcknowledged: false })
+    this.#requests.set(message.id, {
+      name,
+      number,
+      frame,
+      sentAt: now,
+      position,
+      mayWait,
+      timeoutMs,
+      hasWaited: false,
+      isAcknowledged: false,
+    })
     return frame
   }
 
@@ -186,20 +197,29 @@ export class StreamedMessages implements ChannelHandlers, Task {
       this.#parts.counters.ignored.unexpected++
       return
     }
+    this.#settle(id, request, true, now)
+    this.backlogs.onReply(from.name, request.position)
+    if (this.#streams.isBehind(from.name, now)) this.awaited.onBacklog(from.name, id, now)
+    else this.awaited.onReply(from.name, id, request.timeoutMs, now - request.sentAt, now)
+    this.#parts.emit({ type: 'reply', id, from, data })
+  }
+
+  #settle(id: number, request: OpenRequest, isAnswered: boolean, now: Instant): void {
+    const { name, number, sentAt, timeoutMs, hasWaited } = request
     this.#requests.delete(id)
     this.#ids.delete(number)
-    this.backlogs.onReply(from.name, request.position)
-    this.awaited.settle(from.name, id)
-    if (this.#streams.isBehind(from.name, now)) this.awaited.onBacklog(from.name, id, now)
-    else this.awaited.onReply(from.name, id, now - request.sentAt, now)
-    this.#parts.emit({ type: 'reply', id, from, data })
+    this.awaited.settle(name, id)
+    if (timeoutMs === undefined) this.backlogs.onSettled(name, { tookMs: now - sentAt, isAnswered, hasWaited })
   }
 
   /** Returns whether any request is waiting. */
   #reportProgress(name: string, isWaiting: (request: OpenRequest) => boolean): boolean {
     const ids: number[] = []
-    for (const [id, request] of this.#requests)
-      if (request.mayWait && request.name === name && isWaiting(request)) ids.push(id)
+    for (const [id, request] of this.#requests) {
+      if (!request.mayWait || request.name !== name || !isWaiting(request)) continue
+      request.hasWaited = true
+      ids.push(id)
+    }
     if (ids.length > 0) this.#parts.emit({ type: 'progress', ids })
     return ids.length > 0
   }

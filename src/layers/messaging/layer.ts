@@ -84,7 +84,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
         return this.#broadcasts.command(command.command, now)
       case 'cancel':
         this.#direct.giveUp(command.id)
-        return this.#streamed.cancel(command.id)
+        return this.#streamed.cancel(command.id, now)
       case 'queued':
         return this.#streamed.notifyQueued(command.name, command.number)
       case 'local':

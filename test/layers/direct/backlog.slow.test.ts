@@ -105,6 +105,45 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
     expect(Math.max(...durations)).toBeLessThan(1010)
   })
 
+  it.each([
+    ['a cheap send', 1, 0, true],
+    ['ten cheap sends', 10, 0, true],
+    ['a costly send', 1, 23, true],
+    ['a cheap send, if the handler never replies', 1, 0, false],
+  ])('runs under lasting overload, although each request follows %s', async (_title, sends, handlerMs, replies) => {
+    const { caller, worker } = await start({ handlerMs, options })
+    worker.on('message', ({ data, reply }) => {
+      if (data !== 'work') return
+      sim.surroundingsOf('m1').compute(41 - handlerMs)
+      if (replies) reply('done')
+    })
+    const durations = []
+    for (const _ of range(800)) {
+      const sentAt = sim.now
+      const note = () => durations.push(sim.now - sentAt)
+      for (const line of range(sends)) caller.send('m1', line)
+      caller.ask('m1', 'work').then(note, note)
+      await sim.run(19)
+    }
+    await sim.run(5000)
+    expect(durations).toHaveLength(800)
+    expect(Math.max(...durations)).toBeLessThan(5000)
+  })
+
+  it('does not run for requests that keep coming during a burst, nor during the next', async () => {
+    const { caller, publish } = await start({ options })
+    for (const burst of [1, 2]) {
+      await sim.settle(publish(250))
+      const calls = []
+      for (const _ of range(12)) {
+        caller.send('m1', 'log line')
+        calls.push(caller.ask('m1', 'count'))
+        await sim.run(313)
+      }
+      expect((await sim.settle(Promise.all(calls))).at(-1)).toBe(262 * burst)
+    }
+  })
+
   it('runs behind requests on a saturated link, after the handlers have caught up', async () => {
     const { caller, publish } = await start({ handlerMs: 5, options })
     sim.link('m0', 'm1', { bytesPerSecond: 250_000, latencyMs: 5 })
@@ -164,6 +203,25 @@ describe.each(KEYS)('A leave, %s,', (_, options) => {
     void caller.leave()
     await sim.run(10)
     expect(sim.cluster('m2').member('m0')).toBeUndefined()
+  })
+
+  it.each([
+    [[5000, 5000, 5000, 5000], false],
+    [[undefined, 2000, 9999, 5000], false],
+    [[30_000, 30_000, 30_000, 30_000], false],
+    [[5000, 5000, 5000, 5000], true],
+  ])('gets the replies to requests with the timeouts %j; a long poll follows: %s', async (timeouts, polls) => {
+    const { caller, worker } = await start({ options })
+    const clock = sim.surroundingsOf('m1')
+    worker.on(
+      'message',
+      ({ data, reply }) => data === 'poll' || clock.timer(153 * data, () => reply(data), { unref: true }),
+    )
+    const calls = timeouts.map((timeoutMs, index) => caller.ask('m1', index, { timeoutMs }))
+    if (polls) caller.ask('m1', 'poll', { timeoutMs: 30_000 }).catch(() => {})
+    await sim.run(7)
+    void caller.leave()
+    expect(await sim.settle(Promise.all(calls))).toEqual(range(4))
   })
 
   it('waits for a slower request that is no long poll', async () => {
