@@ -18,16 +18,10 @@ export class Early<Item> {
   readonly #kept: { readonly item: Item; readonly bytes: number; readonly cameAt: number }[] = []
   readonly #clock: Pick<Surroundings, 'now' | 'timer'>
   readonly #onDrop: (item: Item) => void
-  readonly #keptMs: number
   #bytes = 0
   #expiry: Timer | undefined
 
-  constructor(
-    clock: Pick<Surroundings, 'now' | 'timer'>,
-    onDrop: (item: Item) => void = () => {},
-    keptMs: number = EARLY_MS,
-  ) {
-    this.#keptMs = keptMs
+  constructor(clock: Pick<Surroundings, 'now' | 'timer'>, onDrop: (item: Item) => void = () => {}) {
     this.#onDrop = onDrop
     this.#clock = clock
   }
@@ -67,7 +61,7 @@ export class Early<Item> {
     const [oldest] = this.#kept
     if (oldest === undefined) return
     this.#expiry ??= this.#clock.timer(
-      Math.max(0, oldest.cameAt + this.#keptMs - this.#clock.now()) + 1,
+      Math.max(0, oldest.cameAt + EARLY_MS - this.#clock.now()) + 1,
       () => {
         this.#expiry = undefined
         this.#dropOutdated()
@@ -79,7 +73,7 @@ export class Early<Item> {
 
   #dropOutdated(): void {
     const now = this.#clock.now()
-    while (this.#kept[0] !== undefined && now - this.#kept[0].cameAt > this.#keptMs) this.#dropOldest()
+    while (this.#kept[0] !== undefined && now - this.#kept[0].cameAt > EARLY_MS) this.#dropOldest()
   }
 
   #dropOldest(): void {

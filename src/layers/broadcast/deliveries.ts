@@ -16,9 +16,6 @@ export const UNHANDLED_BYTES: number = 32 * 1024 * 1024
 /** Unlisted senders whose admission is remembered. Beyond that, `admit` is asked again. */
 const ADMISSIONS_LIMIT = 1024
 
-/** A newcomer's broadcast can overtake its `join`, and waits so long for that. Then its sender is shown as gone. */
-const JOIN_WAIT_MS = 250
-
 /** All broadcasts share one turn in the inbox. No member has this name, so no stream is paused for them. */
 const INBOX_NAME = ''
 
@@ -38,7 +35,7 @@ export class Deliveries<M> {
   readonly #onOverflow: () => void
   /** From hidden members, which an update of their metadata may yet admit. */
   readonly #hidden: Early<Delivery>
-  /** From senders that are not listed, but that a peer has reported as running. */
+  /** From senders that are not listed, but that a peer has reported as running. Without a `join` in time, they are shown as gone. */
   readonly #joining: Early<Queued<M>>
   /** Key: instance, oldest first; undefined if refused. */
   readonly #admissions = new BoundedMap<string, Member<M> | undefined>(ADMISSIONS_LIMIT)
@@ -52,7 +49,7 @@ export class Deliveries<M> {
     this.#onOverflow = onOverflow
     this.#parts = parts
     this.#hidden = new Early(parts.surroundings, ({ from }) => parts.onHidden(from.name))
-    this.#joining = new Early(parts.surroundings, (queued) => this.#enqueue(queued), JOIN_WAIT_MS)
+    this.#joining = new Early(parts.surroundings, (queued) => this.#enqueue(queued))
   }
 
   get size(): number {

@@ -1,6 +1,7 @@
 /** What a handler is told about a sender that is not listed. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { ordinaryOptions, podName, podNames } from '../../ordinary.ts'
 import { KEYS, range } from '../topics/support.ts'
 
 const CALLS = {
@@ -59,6 +60,21 @@ describe.each(KEYS)('A sender that is not listed is never alive, %s:', (_, optio
 
 it.each([1, 2, 3])('A newcomer that broadcasts at once and stays is listed first, with seed %i', async (seed) => {
   expect(await run(CALLS.broadcast, { seed, members: 20 })).toEqual(range(20).map(() => 'alive, listed'))
+})
+
+it.each([8, 50])('A newcomer that broadcasts beside a broken link is listed first, among %i', async (count) => {
+  const [receiver, newcomer] = [podName(5), podName(count)]
+  await using sim = new Simulation({ seed: 1, members: podNames(count), warm: true, options: ordinaryOptions })
+  const listed = []
+  sim.cluster(receiver).on('message', ({ from }) => listed.push(from === sim.cluster(receiver).member(newcomer)))
+  await sim.run(3377)
+  sim.add(newcomer)
+  sim.cut([newcomer], [receiver])
+  sim.cut([receiver], [newcomer])
+  await sim.run(113)
+  void sim.cluster(newcomer).broadcast('ready')
+  await sim.run(6000)
+  expect(listed).toEqual([true])
 })
 
 it('A broadcast that waits for the join of its sender is delivered if this member leaves', async () => {
