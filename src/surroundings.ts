@@ -158,8 +158,8 @@ export interface Surroundings {
    * that the answer is no longer needed.
    */
   resolve(host: string, signal?: AbortSignal): Promise<readonly string[]>
-  /** The addresses of the targets of a name's SRV records, each with its record's port. `onSkipped` gets each target without one. Rejects with the resolver's error. */
-  resolveSrv(name: string, signal?: AbortSignal, onSkipped?: (target: string) => void): Promise<readonly Address[]>
+  /** The addresses of the targets of a name's SRV records, each with its record's port. `onSkipped` gets each target without one, and whether the DNS says that it has none. Rejects with the resolver's error. */
+  resolveSrv(name: string, signal?: AbortSignal, onSkipped?: (target: string, isAbsent: boolean) => void): Promise<readonly Address[]>
   /** `location` is a path or the text of a file URL. Throws if it cannot name a local file. */
   storedFile(location: string): StoredFile
   /**

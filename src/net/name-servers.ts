@@ -17,7 +17,7 @@ const LATE_HEAD_START_MS = 100
 type Query<Answer> = (server: string) => Promise<Answer>
 
 /** The name has no such records. */
-function isNegative(failure: unknown): boolean {
+export function isNegative(failure: unknown): boolean {
   return hasCode(failure, 'ENOTFOUND', 'ENODATA')
 }
 

@@ -3,7 +3,7 @@ import type { SrvRecord } from 'node:dns'
 import { setMaxListeners } from 'node:events'
 import type { Address } from '../protocol/types.ts'
 import { canonicalIp } from './ip.ts'
-import { isReply, NameServers } from './name-servers.ts'
+import { isNegative, isReply, NameServers } from './name-servers.ts'
 import { candidates, readHosts, readSearchRules } from './resolver-config.ts'
 import { TruncatedError } from './srv-query.ts'
 
@@ -17,7 +17,7 @@ const STRAGGLER_MS = 1500
 export async function resolveSrv(
   name: string,
   signal?: AbortSignal,
-  onSkipped?: (target: string) => void,
+  onSkipped?: (target: string, isAbsent: boolean) => void,
 ): Promise<readonly Address[]> {
   signal?.throwIfAborted()
   const servers = new NameServers()
@@ -83,12 +83,16 @@ function choose(records: readonly SrvRecord[]): readonly SrvRecord[] {
 async function resolveTargets(
   servers: NameServers,
   records: readonly SrvRecord[],
-  onSkipped?: (target: string) => void,
+  onSkipped?: (target: string, isAbsent: boolean) => void,
 ): Promise<readonly Address[]> {
   const listedHosts = readHostsIfAllowed()
+  const failed = new Set<string>()
   let deadline: NodeJS.Timeout | undefined
   const query = async (target: string, method: 'resolve4' | 'resolve6'): Promise<readonly string[]> => {
-    const hosts = await servers.addresses(`${target}.`, method).catch(() => [])
+    const hosts = await servers.addresses(`${target}.`, method).catch((failure) => {
+      if (!isNegative(failure)) failed.add(target)
+      return []
+    })
     // Answers that arrived during a stall are read first.
     if (hosts.length > 0) deadline ??= setTimeout(() => setImmediate(() => servers.close()), STRAGGLER_MS)
     return hosts
@@ -101,7 +105,7 @@ async function resolveTargets(
   const targets = [...new Set(records.map(({ name }) => name))]
   const hostsOf = new Map(await Promise.all(targets.map(async (target) => [target, await resolve(target)] as const)))
   clearTimeout(deadline)
-  for (const [target, hosts] of hostsOf) if (hosts.length === 0) onSkipped?.(target)
+  for (const [target, hosts] of hostsOf) if (hosts.length === 0) onSkipped?.(target, !failed.has(target))
   return records.flatMap(({ name, port }) =>
     (hostsOf.get(name) ?? []).map((host) => ({ host: canonicalIp(host) ?? host, port })),
   )

@@ -37,6 +37,8 @@ interface LookUp extends SeedResult {
   pending: boolean
   /** An SRV target that did not resolve in the last lookup. */
   skippedTarget?: string | undefined
+  /** The lookup of some target has failed, so a member may be there. */
+  hasUnknownTarget?: boolean
 }
 
 /**
@@ -115,8 +117,7 @@ export class SeedLookUps {
       this.#omitted === 0 &&
       this.#skipped === undefined &&
       this.#lookUps.every(
-        ({ addresses, skippedTarget }) =>
-          addresses !== undefined && skippedTarget === undefined && !isApart(addresses, bound),
+        ({ addresses, hasUnknownTarget }) => addresses !== undefined && !hasUnknownTarget && !isApart(addresses, bound),
       )
     )
   }
@@ -231,13 +232,12 @@ export class SeedLookUps {
   async #lookUp(lookUp: LookUp): Promise<void> {
     lookUp.pending = true
     let skippedTarget: string | undefined
+    let hasUnknownTarget = false
     try {
-      const addresses = await resolveSeed(
-        this.#surroundings,
-        lookUp.seed,
-        this.#signal,
-        (target) => (skippedTarget ??= target),
-      )
+      const addresses = await resolveSeed(this.#surroundings, lookUp.seed, this.#signal, (target, isAbsent) => {
+        skippedTarget ??= target
+        hasUnknownTarget ||= !isAbsent
+      })
       lookUp.surplus = Math.max(0, addresses.length - SEED_ADDRESSES_LIMIT)
       lookUp.addresses = addresses.slice(0, SEED_ADDRESSES_LIMIT)
       lookUp.failure = undefined
@@ -246,6 +246,7 @@ export class SeedLookUps {
       lookUp.failure = `cannot be looked up (${reasonOf(cause)})`
     }
     lookUp.skippedTarget = skippedTarget
+    lookUp.hasUnknownTarget = hasUnknownTarget
     lookUp.pending = false
     if (this.#signal?.aborted) return
     if (++this.#answersInRound <= UNBATCHED_ANSWERS || !this.#lookUps.some(({ pending }) => pending))

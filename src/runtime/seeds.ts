@@ -105,7 +105,7 @@ export function resolveSeed(
   surroundings: Surroundings,
   { host, port, isSrv, overridesPort, mistake }: Seed,
   signal?: AbortSignal,
-  onSkipped?: (target: string) => void,
+  onSkipped?: (target: string, isAbsent: boolean) => void,
 ): Promise<readonly Address[]> {
   if (mistake !== undefined) return Promise.reject(new Error(`it ${mistake.cause}`))
   if (!isSrv) return surroundings.resolve(host, signal).then((hosts) => hosts.map((each) => ({ host: each, port })))

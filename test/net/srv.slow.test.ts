@@ -143,11 +143,17 @@ it.concurrent.each<[RegExp, Zone]>([
   expect(await portsOf(zone)).toMatch(reason)
 })
 
-it('names the targets that it skips', async () => {
-  zones.set('partial', ({ name }) => (name.includes('n7002') ? { code: NXDOMAIN } : { ports: [7001, 7002] }))
-  const skipped: string[] = []
-  expect(await resolveSrv('partial.test.', undefined, (target) => skipped.push(target))).toMatchObject([{ port: 7001 }])
-  expect(skipped).toEqual(['partial.n7002.test'])
+it.each([
+  ['absent', { code: NXDOMAIN }, true],
+  ['failing', { code: SERVFAIL }, false],
+  ['silent', undefined, false],
+])('names the %s target that it skips, and says whether it is known not to exist', async (zone, reply, isAbsent) => {
+  zones.set(zone, ({ name }) => (name.includes('n7002') ? reply : { ports: [7001, 7002] }))
+  const skipped = []
+  expect(await resolveSrv(`${zone}.test.`, undefined, (...given) => skipped.push(given))).toMatchObject([
+    { port: 7001 },
+  ])
+  expect(skipped).toEqual([[`${zone}.n7002.test`, isAbsent]])
 })
 
 it('takes another sample of a long list in each round', async () => {

@@ -69,17 +69,20 @@ describe.each([{}, { keys: KEY }, { keys: KEY, thread: true }])('With %j,', (sha
       expect(warnings.join()).toContain(warning)
     })
 
-    it('among SRV targets is shown, and does not let a member found a cluster', async () => {
-      const { town, warnings, make } = setUp()
-      const process = town.process('a')
-      process.resolveSrv = async (_name, _signal, onSkipped) => {
-        onSkipped('pod-1.shop')
-        return [{ host: process.machine.address, port: 7390 }]
-      }
-      const a = make('a', { seeds: 'srv:shop', thread: false }, process)
-      expect(await town.settled(a.start())).toEqual({ joined: false, size: 1 })
-      expect(warnings[0]).toMatch(/^ROLLCALL_ADDRESS the target "pod-1.shop" of the seed srv:shop is skipped/)
-    })
+    it.each([false, true])(
+      'among SRV targets is shown, and lets a member found a cluster only if it does not exist: %s',
+      async (isAbsent) => {
+        const { town, warnings, make } = setUp()
+        const process = town.process('a')
+        process.resolveSrv = async (_name, _signal, onSkipped) => {
+          onSkipped('pod-1.shop', isAbsent)
+          return [{ host: process.machine.address, port: 7390 }]
+        }
+        const a = make('a', { seeds: 'srv:shop', thread: false }, process)
+        expect(await town.settled(a.start())).toEqual({ joined: isAbsent, size: 1 })
+        expect(warnings[0]).toMatch(/^ROLLCALL_ADDRESS the target "pod-1.shop" of the seed srv:shop is skipped/)
+      },
+    )
   })
 
   describe('a seed without a port', () => {
