@@ -1,6 +1,7 @@
 /** Node can neither read nor clear `IPV6_V6ONLY`, so a socket bound to `::` keeps the system's default. */
 import { createSocket } from 'node:dgram'
-import { mapped, takeAsIs } from './ip.ts'
+import { mapped } from './ip.ts'
+import { takeAsIs } from './lookup.ts'
 import { readSystemFile } from './permissions.ts'
 import { closeSocket } from './spare-sockets.ts'
 

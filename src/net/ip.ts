@@ -42,11 +42,3 @@ export function mapped(address: string): string {
 export function isLinkLocal(address: string): boolean {
   return address.startsWith('169.254.') || /^fe[89ab][0-9a-f]:/.test(address)
 }
-
-/**
- * The `lookup` function for sockets. Node looks up the host of each datagram that is sent. Ours are IP addresses already: taken
- * as they are, datagrams leave within the call of `send`, in order and before a `close` that follows. Sends to anything else fail.
- */
-export function takeAsIs(host: string, _options: unknown, found: (error: null, address: string, family: number) => void): void {
-  found(null, host, host.includes(':') ? 6 : 4)
-}

@@ -6,7 +6,7 @@ import { createSocket, type Socket } from 'node:dgram'
 import { networkInterfaces } from 'node:os'
 import type { Address } from '../protocol/types.ts'
 import type { Multicast, MulticastHandlers, MulticastOptions } from '../surroundings.ts'
-import { takeAsIs } from './ip.ts'
+import { immediateHost, takeAsIs, withoutMark } from './lookup.ts'
 import { closeSocket, isBlocked } from './spare-sockets.ts'
 
 const LOOPBACK = '127.0.0.1'
@@ -87,11 +87,11 @@ class GroupSockets {
 
   send(datagramFrom: (source: string) => Uint8Array): void {
     const sent = (cause: Error | null): void => {
-      if (cause !== null) this.#failed(cause)
+      if (cause !== null) this.#failed(withoutMark(cause))
     }
     for (const [source, socket] of this.#senders) {
       if (!isBlocked(socket))
-        this.#attempt(() => socket.send(datagramFrom(source), this.#group.port, this.#group.host, sent))
+        this.#attempt(() => socket.send(datagramFrom(source), this.#group.port, immediateHost(this.#group.host), sent))
     }
   }
 
@@ -149,7 +149,7 @@ class GroupSockets {
       socket.on('error', (cause) => this.#failed(cause))
       socket.once('listening', () => this.#attempt(() => onBound(socket)))
       socket.unref()
-      socket.bind({ address: host, port, exclusive: true })
+      socket.bind({ address: immediateHost(host), port, exclusive: true })
     })
   }
 

@@ -9,7 +9,8 @@ import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
 import type { Address, Message } from '../protocol/types.ts'
 import { type BindOptions, CONNECTED_SEND_MS, CONNECTED_SENDS_LIMIT, type Transport, type TransportHandlers } from '../surroundings.ts'
 import { defaultsToIpv6Only } from './dual-stack.ts'
-import { canonicalIp, mapped, socketType, takeAsIs, unmapped } from './ip.ts'
+import { canonicalIp, mapped, socketType, unmapped } from './ip.ts'
+import { immediateHost, takeAsIs, withoutMark } from './lookup.ts'
 import { Paths } from './paths.ts'
 import { closeSocket, isBlocked, SpareSockets } from './spare-sockets.ts'
 
@@ -137,12 +138,12 @@ class UdpTransport implements Transport {
       if (cause === null || cause.code === 'ECANCELED') return
       // In Bun, once a port has refused a datagram, the next one fails, whoever it is for; the one after that is sent.
       if (cause.code === 'ECONNREFUSED' && refusals < REFUSALS_AT_MOST) this.#send(socket, to, bytes, refusals + 1)
-      else this.#sendFailed(to, cause)
+      else this.#sendFailed(to, withoutMark(cause))
     }
     try {
       // Deno does not tell the size of the queue.
       if (socket.getSendQueueSize?.() > SEND_QUEUE_LIMIT_BYTES) throw new SendQueueFullError()
-      socket.send(bytes, to.port, this.#overIpv6 ? mapped(to.host) : to.host, sent)
+      socket.send(bytes, to.port, immediateHost(this.#overIpv6 ? mapped(to.host) : to.host), sent)
     } catch (cause) {
       // Reported later, like any other failure: the sender must not be called back from within its own call.
       queueMicrotask(() => this.#sendFailed(to, cause))
@@ -340,7 +341,7 @@ export class ConnectedSend {
       socket.on('error', (cause: NodeJS.ErrnoException) => this.#failed(cause))
       socket.on('message', (answer) => handlers.answered(answer))
       socket.on('connect', () => this.#step(() => socket.send(bytes, sent)))
-      socket.bind({ address: from, port: 0, exclusive: true }, () => this.#step(() => socket.connect(to.port, to.host)))
+      socket.bind({ address: immediateHost(from), port: 0, exclusive: true }, () => this.#step(() => socket.connect(to.port, immediateHost(to.host))))
     }
   }
 

@@ -3,7 +3,8 @@
  * buffer and starts its own NAT flows. Peers accept them as they accept a member behind address translation.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
-import { socketType, takeAsIs } from './ip.ts'
+import { socketType } from './ip.ts'
+import { immediateHost, takeAsIs } from './lookup.ts'
 
 /** With Linux's default `wmem_max`, this many send buffers hold about 4,400 full datagrams. */
 export const SPARE_SOCKETS_LIMIT = 24
@@ -101,7 +102,7 @@ export class SpareSockets {
     socket.on('message', (bytes, source) => this.#handlers.received(bytes, source, socket))
     try {
       socket.unref()
-      socket.bind({ address: this.#host, port: 0, exclusive: true })
+      socket.bind({ address: immediateHost(this.#host), port: 0, exclusive: true })
     } catch {
       this.#release(socket)
     }

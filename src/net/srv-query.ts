@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import type { SrvRecord } from 'node:dns'
 import { isIP } from 'node:net'
-import { takeAsIs } from './ip.ts'
+import { takeAsIs } from './lookup.ts'
 import { closeSocket } from './spare-sockets.ts'
 
 const HEADER_BYTES = 12
