@@ -17,6 +17,7 @@ import type { DropReason } from '../wire/header.ts'
 import { keyReportOf } from '../wire/key-report.ts'
 import { KeyRing } from '../wire/key-ring.ts'
 import { KindTable } from '../wire/kinds.ts'
+import { AdvertisedName } from './advertised-name.ts'
 import { bind, isPortTaken } from './bind.ts'
 import { createEndpoint, type Endpoint } from './endpoint.ts'
 import { Joining } from './joining.ts'
@@ -49,6 +50,7 @@ export class Runtime implements Port {
   #serviceState: ServiceState = 'responsive'
   #transport: Transport | undefined
   #endpoint: Endpoint | undefined
+  #advertisedName: AdvertisedName | undefined
   /** Until when `start()` waits for a predecessor; undefined if it does not. */
   #predecessorDeadline: Instant | undefined
   #bindRetry: Timer | undefined
@@ -212,6 +214,12 @@ export class Runtime implements Port {
       dropped: (reason, from, isStray) => this.#onDropped(reason, from, isStray),
     })
     this.#endpoint = endpoint
+    this.#advertisedName = new AdvertisedName({
+      options: this.#options,
+      surroundings: this.#surroundings,
+      endpoint,
+      lifetime: this.#lifetime.signal,
+    })
     this.#emit({ type: 'bound', claim: endpoint.engine.self })
     const warning = mtuWarning(this.#options.mtu, address.host, this.#surroundings)
     if (warning !== undefined) this.#warnings.warn({ kind: 'mtu' }, () => warning)
@@ -239,10 +247,12 @@ export class Runtime implements Port {
       case 'seen': {
         const better = addressChoice.onSeen(event, engine.self.address)
         if (better !== undefined) driver.input((_, now) => engine.move(better, now))
+        if (!event.works) this.#advertisedName?.onUnreached()
         return
       }
       case 'unreached':
         addressChoice.onUnreached(event.seen)
+        this.#advertisedName?.onUnreached()
         return this.#warnings.warn({ kind: event.type }, () => addressChoice.unreachedError(engine.self.address))
       case 'limit':
       case 'namesake':
