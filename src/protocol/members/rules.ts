@@ -141,6 +141,8 @@ export class MemberRules {
   #warnedAs = -1
   /** When the latest suspicion of a peer began. */
   #suspectedAt = -Infinity
+  /** See {@link MemberRules.onUnknownToPeers}. */
+  readonly #unknownToPeers = new WeakSet<Entry>()
 
   constructor(parts: MemberRulesParts, self: Claim, now: Instant) {
     this.#parts = parts
@@ -251,7 +253,7 @@ export class MemberRules {
       if (entry.claim.state === 'alive' && isTold) this.#announce({ claim: inState(entry.claim, 'suspect'), accuser: own.accuser, refused }, now)
       this.#beginSuspicion(entry, own, now)
       // Others have declared it failed already: nobody is left to confirm the suspicion.
-      if (!saysLiving(entry.claim)) this.#parts.suspicions.hurry(entry)
+      if (!saysLiving(entry.claim) || this.#unknownToPeers.has(entry)) this.#parts.suspicions.hurry(entry)
     } else if (entry.claim.state === 'suspect') {
       const confirmed = this.#parts.suspicions.confirm(entry, own)
       confirms = confirmed !== undefined && !this.#parts.observes
@@ -282,12 +284,19 @@ export class MemberRules {
     }
   }
 
+  /** A list lacks that member, so nobody may be left to confirm a suspicion. Until its next ack, one lasts only the minimum. */
+  onUnknownToPeers(entry: Entry): void {
+    this.#unknownToPeers.add(entry)
+    this.#parts.suspicions.hurry(entry)
+  }
+
   /**
    * That very life has answered. If nobody has been told of the suspicion, the answer ends it; otherwise only a refutation does,
    * but this member no longer declares it failed.
    */
   answered(entry: Entry, now: Instant): void {
     onAck(entry)
+    this.#unknownToPeers.delete(entry)
     const isUnsaid = entry.claim.state === 'alive'
     if (lacksOnlyAnswer(entry) && !this.#isFull) {
       this.#showAgain(entry, 'join', now)

@@ -42,10 +42,20 @@ export function mergeList(
   // A member does not push its suspects. An observer does, since the reply shows it how they ended.
   for (const { name, verdict } of pushed)
     if (verdict === 'alive' || memberRules.observes) gossip.answer(source.address, name)
+  if (memberRules.observes) probeLacking(parts, lacking, now)
   if (isRepair) return
   const living = updates.filter(({ claim }) => saysLiving(claim))
   if (occasion === 'return') memberRules.suspectAllBut(new Set(living.map(({ claim }) => claim.name)), now)
   else if (occasion === 'join') join.onList(living, source, now)
+}
+
+/** An observer learns of departures from members. If all have been replaced, none of them knows those that it lists (R7). */
+function probeLacking({ memberRules, detector }: ListMergeParts, lacking: readonly Entry[], now: Instant): void {
+  for (const entry of lacking) {
+    if (entry.verdict === 'gone') continue
+    memberRules.onUnknownToPeers(entry)
+    detector.probeAsWitness(entry, now)
+  }
 }
 
 /** Returns the records that are older than this member's. */
