@@ -16,7 +16,7 @@
  * Codes such as G7 name the rules in src/docs/internals.
  */
 import type { ActivityListener } from './activity.ts'
-import { type Condition, type Counters, LATELY_FAILED_MS, newCounters } from './counters.ts'
+import { type Condition, type Counters, newCounters } from './counters.ts'
 import { Absences } from './detection/absences.ts'
 import { Detector, type DetectorParts } from './detection/detector.ts'
 import { LocalHealth } from './detection/local-health.ts'
@@ -44,6 +44,7 @@ import { Greetings, type GreetingParts } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
 import { Admission } from './members/admission.ts'
 import { type FormerMember, rememberFormer } from './members/former.ts'
+import { recentFailures } from './members/recent-failures.ts'
 import { ListedMembers, returnsOf, Roster } from './members/roster.ts'
 import { MemberRules, type MemberRulesParts } from './members/rules.ts'
 import { Suspicions } from './members/suspicion.ts'
@@ -274,7 +275,7 @@ export class Engine {
     let ended = 0
     for (const { claim } of left.values()) if (claim.state === 'failed' || saysEnded(claim)) ended++
     // The engine is woken at least each second, so this is the present time, near enough.
-    const failedLately = [...this.#parts.members.failedWithin(LATELY_FAILED_MS, this.#wakeUp.dueAt)]
+    const failedLately = recentFailures(this.#parts.members, this.#wakeUp.dueAt)
     return {
       incarnation: this.self.incarnation,
       localHealth: this.localHealth,
@@ -346,12 +347,12 @@ export class Engine {
 
   /**
    * Greets the addresses that the seeds stand for now. `allKnown` is false if looking up some failed: those need not be this
-   * member.
+   * member. `pending` are the last addresses of seeds that are being looked up again: they remain seeds, but are not contacted.
    */
-  greet(addresses: readonly Address[], allKnown: boolean, now: Instant): void {
+  greet(addresses: readonly Address[], allKnown: boolean, now: Instant, pending: readonly Address[] = []): void {
     this.#noticeStall(now)
     if (!this.#isActive) return
-    this.#parts.greetings.greet(addresses, now)
+    this.#parts.greetings.greet(addresses, now, pending)
     this.#parts.join.onSeedsResolved(allKnown, now)
   }
 
@@ -577,6 +578,7 @@ export class Engine {
     if (this.#absences.takeRejoin(now)) this.#joinAnew(now)
     this.#schedule.run(now)
     this.#parts.layers.reportChanges(now)
+    this.#parts.join.checkSeeds(now)
     if (this.hasPeers) this.#parts.join.checkPeers(now)
   }
 

@@ -21,6 +21,10 @@ import type { Warnings } from './warnings.ts'
 /** The interval at which silent seeds are checked for a closed port while `start()` waits. */
 const PORT_CHECK_MS = 250
 
+/** After so long without a peer, the result of a seeds function is reused for this share of that time. */
+const BACKOFF_AFTER_MS = 30_000
+const BACKOFF_SHARE = 0.1
+
 interface JoiningParts {
   readonly options: RuntimeOptions
   readonly surroundings: Surroundings
@@ -62,6 +66,7 @@ export class Joining {
   #portFallback: PortFallback | undefined
   /** Only saved peers stood between this member and founding the cluster, and none replied while `start()` waited. */
   #isFounder = false
+  #aloneSince: number | undefined
   #endpoint: Endpoint | undefined
   #wait: Wait | undefined
   #onSeeds: ((reply: SeedsReply) => void) | undefined
@@ -173,6 +178,7 @@ export class Joining {
 
   /** A peer has joined or changed. */
   onPeer(): void {
+    this.#aloneSince = undefined
     this.#savedPeers?.onPeer()
   }
 
@@ -182,9 +188,17 @@ export class Joining {
   }
 
   lookUpSeeds(): void {
-    this.#seeds.lookUpAll()
+    this.#seeds.lookUpAll(this.#backoffMs())
     for (const source of this.#sources) source.lookUp?.()
     if (this.#sources.length > 0) this.#contactSeeds()
+  }
+
+  /** A lone member has a seed round every few seconds, and its function may call an API with a rate limit. */
+  #backoffMs(): number {
+    const { surroundings, options } = this.#parts
+    if (this.#endpoint?.engine.hasPeers === true) return 0
+    const aloneMs = surroundings.now() - (this.#aloneSince ??= surroundings.now())
+    return aloneMs < BACKOFF_AFTER_MS ? 0 : Math.min(BACKOFF_SHARE * aloneMs, options.settings.seedIntervalMs)
   }
 
   /** Records why an address is silent, in case it is a seed and the join fails. */
@@ -273,7 +287,8 @@ export class Joining {
       const freshOnly = engine.join.isSettled && engine.hasPeers
       const addresses = this.#addresses(endpoint, freshOnly)
       const isComplete = this.#isComplete(bound)
-      engine.greet(this.#wait?.defersIpv6 === true ? withoutIpv6Twins(addresses) : addresses, isComplete, now)
+      const pending = freshOnly ? this.#seeds.pending(bound) : []
+      engine.greet(this.#wait?.defersIpv6 === true ? withoutIpv6Twins(addresses) : addresses, isComplete, now, pending)
       const hasNobodyToAsk = isComplete && addresses.length === 0 && this.#discovery?.isAvailable === false
       if (hasNobodyToAsk && this.#wait?.required === false) this.#continueWithoutSeed()
     })
@@ -306,13 +321,21 @@ export class Joining {
     } = endpoint
     const findOthers = (): readonly Address[] =>
       this.#addresses(endpoint).filter((address) => engine.seedOutcome(address) !== 'this member itself')
+    const isExpired = (address: Address): boolean =>
+      this.#savedPeers?.isExpired(address) === true &&
+      !this.#seeds.has(address) &&
+      engine.seedOutcome(address) === 'no answer'
     const isGivenUp = (address: Address): boolean =>
-      this.#portFallback?.isGivenUp(address, silentSeeds.refusals(address) > 0) === true
+      isExpired(address) || this.#portFallback?.isGivenUp(address, silentSeeds.refusals(address) > 0) === true
+    // The engine is about to take its own advertised address for this member.
+    const isOwn = (address: Address): boolean =>
+      !this.#parts.options.observe && sameAddress(address, engine.self.address)
     const isVacant = (address: Address): boolean =>
-      isGivenUp(address) || silentSeeds.isVacant(address, engine.seedOutcome(address))
+      !isOwn(address) && (isGivenUp(address) || silentSeeds.isVacant(address, engine.seedOutcome(address)))
     const others = findOthers()
     const continueIfVacant = (): void => {
-      if (required || !this.#isComplete(bound)) return
+      const mayContinue = !required || (this.#awaitsOnlySavedPeers && others.every(isExpired))
+      if (!mayContinue || !this.#isComplete(bound)) return
       // Addresses may have been added since the check began.
       if (others.every(isVacant) && findOthers().every(isVacant)) this.#continueWithoutSeed()
     }

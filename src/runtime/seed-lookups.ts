@@ -53,6 +53,7 @@ export class SeedLookUps {
   readonly #source: Sampler | undefined
   /** Rounds since the function was asked; undefined while it is not being asked. */
   #askedForRounds: number | undefined
+  #askedAt = -Infinity
   /** What was wrong with the last answer of the function. */
   #sourceFailure: string | undefined
   /** How many of the function's seeds are left for other rounds. */
@@ -88,6 +89,14 @@ export class SeedLookUps {
     const known = isNew ? this.#lookUps.filter(({ pending }) => !pending) : this.#lookUps
     return sendable(
       known.map((lookUp) => this.#withFallback(lookUp)),
+      bound,
+    )
+  }
+
+  /** The last addresses of the seeds that are being looked up again. */
+  pending(bound: Bound): readonly Address[] {
+    return sendable(
+      this.#lookUps.filter(({ pending }) => pending).map((lookUp) => this.#withFallback(lookUp)),
       bound,
     )
   }
@@ -141,15 +150,17 @@ export class SeedLookUps {
     return !isGiven && this.has(address)
   }
 
-  lookUpAll(): void {
-    if (this.#source === undefined) return this.#lookUpEach()
-    if (this.#askedForRounds !== undefined && ++this.#askedForRounds < SOURCE_PATIENCE) return
+  /** If the function was called within `reuseMs`, its last result stands. */
+  lookUpAll(reuseMs: number = 0): void {
+    if (this.#source === undefined || this.#surroundings.now() - this.#askedAt < reuseMs) return this.#lookUpEach()
+    if (this.#askedForRounds !== undefined && ++this.#askedForRounds < SOURCE_PATIENCE) return this.#lookUpEach()
     void this.#ask(this.#source)
   }
 
   /** Never rejects. */
   async #ask(source: Sampler): Promise<void> {
     this.#askedForRounds = 0
+    this.#askedAt = this.#surroundings.now()
     this.#surroundings.handedOver()
     try {
       this.#adopt(await source())

@@ -97,7 +97,7 @@ describe.each([{}, { keys: KEYS, thread: true }])('seedsFile with %o', (more) =>
 })
 
 describe('Saved peers', () => {
-  it('expire after a day, and are not contacted outside allow', async () => {
+  it('of any age are contacted by a lone member, but not outside allow', async () => {
     const surroundings = new FakeSurroundings()
     const saved = (host: string, ageMs: number) => ({
       address: { host, port: 1 },
@@ -113,7 +113,9 @@ describe('Saved peers', () => {
     const cluster = new Cluster({ cluster: 'shop', seedsFile: 'peers.json', allow: ['10.0.0.0/16'] }, surroundings)
     cluster.start().catch(() => {})
     await settle()
-    expect(new Set(surroundings.transports[0].sent.map(({ to }) => to.host))).toEqual(new Set(['10.0.0.1', '10.0.0.9']))
+    expect(new Set(surroundings.transports[0].sent.map(({ to }) => to.host))).toEqual(
+      new Set(['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.9']),
+    )
     await cluster.close()
   })
 

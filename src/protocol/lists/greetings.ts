@@ -40,6 +40,9 @@ export const ATTEMPTS_ONCE_JOINED = 3
 /** Milliseconds that a member back from an absence waits for a list: where all were absent together, nobody has a better one. */
 export const RETURN_MS = 10_000
 
+/** Without hairpin NAT, a hello to this member's advertised address does not come back. A predecessor there gets so long to reply. */
+const OWN_ADDRESS_WAIT_MS = 1000
+
 interface Greeting {
   readonly address: Address
   readonly purpose: Purpose
@@ -93,6 +96,8 @@ export class Greetings {
   #roundsAlone = 0
   /** In this round a seed was not this member: another answered, or nobody. */
   #isOtherSought = false
+  /** From then on, a silent seed at this member's advertised address counts as this member. */
+  #ownAddressAt: Instant | undefined
 
   constructor(parts: GreetingParts, now: Instant) {
     this.#parts = parts
@@ -118,11 +123,11 @@ export class Greetings {
   }
 
   /** Greets what the seeds' names stand for now, and forgets what they stood for before. Greetings of members go on. */
-  greet(addresses: readonly Address[], now: Instant): void {
+  greet(addresses: readonly Address[], now: Instant, pending: readonly Address[] = []): void {
     const before = this.#greetings
     this.#greetings = new Map([...before].filter(([, { ofSeed }]) => !ofSeed))
     const hasList = this.isSettled && !this.isBack(now)
-    for (const address of this.seeds.onLookup(addresses, now, hasList)) {
+    for (const address of this.seeds.onLookup(addresses, pending, now, hasList)) {
       const key = addressText(address)
       const held = before.get(key)
       // Look-ups come in one by one: an address already being asked is not asked again for each of them.
@@ -136,6 +141,7 @@ export class Greetings {
       const attempts = hasList && !this.seeds.isRetried(address) ? ATTEMPTS_ONCE_JOINED - 1 : 0
       this.#begin(address, hasList ? 'repair' : 'join', now, { wanted: this.isBack(now), ofSeed: true, attempts })
     }
+    this.#recogniseOwnAddress(now)
   }
 
   /** True if all that the seeds stand for turned out to be this member. */
@@ -247,6 +253,7 @@ export class Greetings {
   }
 
   duties(now: Instant): void {
+    this.#recogniseOwnAddress(now)
     this.seeds.checkOccupants(now)
     if (this.repairs.takeDue(now) && this.#mayRepair(now)) this.#repairBacklog(now)
     if (this.seeds.takeDue(now)) {
@@ -266,6 +273,21 @@ export class Greetings {
       this.#parts.budget.charge('handshake', now)
       this.#parts.writer.bare(session.partner.address, request)
     }
+  }
+
+  /** The open handshake with a seed at this member's advertised address. */
+  get #atOwnAddress(): Greeting | undefined {
+    const own = this.#greetings.size === 0 ? undefined : this.#parts.members.get(this.#parts.members.self)
+    const greeting = own && this.#greetings.get(addressText(own.claim.address))
+    return greeting?.ofSeed === true && greeting.state === 'asked' ? greeting : undefined
+  }
+
+  /** A later reply from there still counts. */
+  #recogniseOwnAddress(now: Instant): void {
+    const greeting = this.#atOwnAddress
+    if (greeting === undefined) return
+    this.#ownAddressAt ??= later(now, OWN_ADDRESS_WAIT_MS)
+    if (now >= this.#ownAddressAt) this.metSelf(greeting.nonce)
   }
 
   #mayRepair(now: Instant): boolean {
@@ -289,6 +311,7 @@ export class Greetings {
   earliest(): Instant | undefined {
     let earliest = Math.min(this.seeds.nextAt, this.repairs.nextAt)
     for (const greeting of this.#greetings.values()) if (greeting.state === 'asked') earliest = Math.min(earliest, greeting.askAgainAt)
+    if (this.#atOwnAddress !== undefined) earliest = Math.min(earliest, this.#ownAddressAt ?? Infinity)
     if (this.#session !== undefined) earliest = Math.min(earliest, this.#session.wakesAt)
     return earliest === Infinity ? undefined : (earliest as Instant)
   }

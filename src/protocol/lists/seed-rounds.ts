@@ -149,12 +149,19 @@ export class SeedRounds {
     this.#silence = hasLostSeed ? this.#nextSilence(now) : undefined
   }
 
-  /** Returns the addresses to contact. Without a current list, that is all of them. */
-  onLookup(addresses: readonly Address[], now: Instant, hasList: boolean): readonly Address[] {
-    this.#addresses = new Set(addresses.map(addressText))
+  /** Returns the addresses to contact. Without a current list, that is all but the `pending` ones. */
+  onLookup(
+    addresses: readonly Address[],
+    pending: readonly Address[],
+    now: Instant,
+    hasList: boolean,
+  ): readonly Address[] {
+    this.#addresses = new Set([...addresses, ...pending].map(addressText))
     for (const key of this.#replied) if (!this.#addresses.has(key)) this.#replied.delete(key)
     const entries = this.#parts.members.at(new Set(addresses.map(({ host }) => host)))
     this.#watch(entries)
+    // A lost seed that a failed or empty lookup has dropped is not back, so the early rounds go on until some seed replies.
+    this.#hadLostSeed &&= this.#hasLostSeed()
     this.#announce(addresses, entries, now)
     const wanted = hasList ? this.#withFewMembers(addresses, entries) : addresses
     if (this.#parts.budget.cpuWaitMs === 0 || wanted.length < 2) return wanted

@@ -1,6 +1,6 @@
 /** The option `seedsFile`: keeps the addresses of recent peers in a file, and supplies them as seeds. */
 import { reasonOf, RollcallError } from '../../errors.ts'
-import { type Address, addressText } from '../../protocol/types.ts'
+import { type Address, addressText, sameAddress } from '../../protocol/types.ts'
 import type { StoredFile, Surroundings, Timer } from '../../surroundings.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { RuntimeOptions } from '../port.ts'
@@ -19,6 +19,9 @@ import {
 
 /** Older addresses are likely to have been reassigned. */
 export const EXPIRY_MS: number = 24 * 3_600_000
+
+/** Nothing expires until the member has had peers for so long. After a shutdown all entries are old, and hosts boot one by one. */
+const EXPIRY_GRACE_MS = 600_000
 
 /** How old the saved time of a listed peer may get. This sets the write rate of a stable cluster. */
 const REFRESH_MS = 3_600_000
@@ -55,6 +58,7 @@ export class SavedPeers implements SeedSource {
   #isUpdateWanted = false
   #isComplete = false
   #round = 0
+  #hasPeersSince: number | undefined
 
   constructor(parts: SavedPeersParts) {
     this.#parts = parts
@@ -88,6 +92,13 @@ export class SavedPeers implements SeedSource {
     return unlisted
       .slice(0, UNLISTED_PER_ROUND)
       .map((_, index) => unlisted[(first + index) % unlisted.length] as Address)
+  }
+
+  /** Whether that saved peer is so old that `start()` should hardly wait for it. */
+  isExpired(address: Address): boolean {
+    return this.#peers.some(
+      (peer) => sameAddress(peer.address, address) && isExpired(peer, this.#parts.surroundings.wallClock()),
+    )
   }
 
   report(outcome: (address: Address) => string): readonly string[] {
@@ -194,8 +205,10 @@ export class SavedPeers implements SeedSource {
   #merge(read: readonly SavedPeer[]): void {
     const now = Math.floor(this.#parts.surroundings.wallClock())
     const listed = new Map(this.#parts.endpoint.engine.peerAddresses.map((address) => [addressText(address), address]))
-    // A time far in the future comes from a wrong clock, and would never expire.
-    const known = [...read, ...this.#peers].filter(({ seenAtMs }) => Math.abs(now - seenAtMs) < EXPIRY_MS)
+    const uptimeMs = this.#parts.surroundings.now()
+    this.#hasPeersSince = listed.size === 0 ? undefined : (this.#hasPeersSince ?? uptimeMs)
+    const mayExpire = uptimeMs - (this.#hasPeersSince ?? uptimeMs) >= EXPIRY_GRACE_MS
+    const known = [...read, ...this.#peers].filter((peer) => !mayExpire || !isExpired(peer, now))
     const candidates = [
       // Listed peers that are saved already come first, so that joins in a large cluster cause no write.
       ...known
@@ -227,4 +240,9 @@ export class SavedPeers implements SeedSource {
       () => new RollcallError('ROLLCALL_SEEDS_FILE', message, cause === undefined ? undefined : { cause }),
     )
   }
+}
+
+/** A time far in the future comes from a wrong clock, and would otherwise never expire. */
+function isExpired({ seenAtMs }: SavedPeer, now: number): boolean {
+  return Math.abs(now - seenAtMs) >= EXPIRY_MS
 }
