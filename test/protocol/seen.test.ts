@@ -1,7 +1,8 @@
 import { expect, it } from 'vitest'
 import type { Address, Message } from '../../src/protocol/types.ts'
 import { Member } from './member.ts'
-import { addressOf, claim, instance, LAN, NO_DIGEST, ofKind, packet, sequence, STRANGE, update } from './support.ts'
+import { addressOf, claim, CODEC, instance, LAN, NO_DIGEST, ofKind, packet, sequence, STRANGE, update } from './support.ts'
+import { World } from './world.ts'
 
 /** What the ack to a ping of `name` from there says of where that is. */
 function seenBy(a: Member, name: string, from: Address): Pick<Extract<Message, { kind: 'ack' }>, 'seen' | 'unreached'> {
@@ -33,4 +34,28 @@ it('V4 A member that has moved to where it does not answer is told so, though it
   expect(seenBy(a, 'b', addressOf('b'))).toEqual({})
   a.run(600)
   expect(seenBy(a, 'b', addressOf('b'))).toEqual({ seen: addressOf('b'), unreached: true })
+})
+
+it('V4 A rival for the name of this member is told that it did not ack at its address', () => {
+  const a = new Member(LAN, 'b')
+  a.gossip('b', update('a', { incarnation: 5000, address: addressOf('rival') }))
+  expect(seenBy(a, 'a', STRANGE)).toEqual({ seen: STRANGE })
+  a.run(2 * LAN.probeIntervalMs)
+  expect(seenBy(a, 'a', STRANGE)).toEqual({ seen: STRANGE, unreached: true })
+})
+
+it('V4 An address that only one peer reports as unreachable works for most', () => {
+  const complain = (bytes: Uint8Array): Uint8Array => {
+    const decoded = CODEC.decode(bytes)
+    if (!decoded.ok || decoded.packet.message.kind !== 'ack') return bytes
+    const { sender, message } = decoded.packet
+    return CODEC.encode({ sender, message: { ...message, seen: STRANGE, unreached: true }, updates: [] })
+  }
+  const world = new World()
+  const [a] = world.cluster({ names: ['a', 'b'] })
+  world.start('c', { seeds: [a.address], rewrites: complain })
+  world.run(20_000)
+  const reports = a.log.map(({ event }) => event).filter(({ type }) => type === 'seen')
+  expect(reports).not.toEqual([])
+  for (const report of reports) expect(report).toMatchObject({ works: 'for most', unreachedFrom: addressOf('c') })
 })

@@ -51,6 +51,23 @@ describe('A connection', () => {
     expect([b.received, a.lost, a.streams.stats.unreachablePeers]).toEqual([range(50), [], 0])
   })
 
+  it('counts the wait for the first retry on a slow path towards the time without progress', () => {
+    const { wire, a, b } = connect()
+    const inTransit = range(1000).map(() => [])
+    wire.disturb = (datagrams) => {
+      inTransit.push(datagrams)
+      return inTransit.shift()
+    }
+    a.write(b, 1)
+    wire.run(20_000)
+    expect(a.acknowledged).toEqual([0])
+    a.drops = () => true
+    a.write(b, 1)
+    // Only a retry notices it, and on this path they are 2 s apart.
+    wire.run(NO_PATH_MS + 1999)
+    expect(a.streams.stats.unreachablePeers).toBe(1)
+  })
+
   it.each([37, 333, 1777])('announces credit as soon as handlers catch up after %i ms', (stallMs) => {
     const { wire, a, b } = connect()
     b.stallHandlers()

@@ -424,6 +424,19 @@ describe('Once joined', () => {
     }
   })
 
+  it.each([
+    ['goes on when its partner refutes', 1, [C]],
+    ['ends when its partner restarts, since the new instance would reject the cookie', 2, []],
+  ])('R5 a repair %s', (_, life, retried) => {
+    const table = joined()
+    table.know('x')
+    table.greetings.compare(OTHER, C, at(20_000))
+    challenge(table, table.hellos()[0], 20_001)
+    expect(table.wants(20_001)).toHaveLength(1)
+    table.memberRules.take(update('x', { life, incarnation: 5000 }), at(20_002), false)
+    expect(table.wants(20_400).map(({ to }) => to)).toEqual(retried)
+  })
+
   it('R2 a source that falls silent is given up', () => {
     const table = joined()
     table.greetings.compare(OTHER, C, at(20_000))

@@ -100,12 +100,12 @@ describe('the checker of answers', () => {
     expect(heard(({ a }) => a.holds(claimOf('b', 'left', 2)).judges('b', 'gone'))).toEqual([])
   })
 
-  it('owes nothing to a process that another has followed since it sent that', () => {
+  it.each([1000, 0])('owes nothing to a process that another has followed since it sent that, %i ms later', (laterMs) => {
     const history = new History(answerChecker())
     const a = history.member('a').joins('b', 1).joins('c', 5)
     history.nowMs = 100_000
     history.member('b')
-    history.doing = { cause: () => ({ by: 'packet', number: 7, from: 'b', sentMs: 99_000 }) }
+    history.doing = { cause: () => ({ by: 'packet', number: 7, from: 'b', sentMs: 100_000 - laterMs }) }
     a.life.heard(claimOf('c', 'alive', 3), true)
     history.nowMs = 100_000 + PATIENCE_MS
     a.sends('ping')

@@ -31,6 +31,16 @@ describe('the checker of budgets', () => {
     expect(history.found).toEqual(['it sends more than 78 gossip packets within a second'])
   })
 
+  it.each([[0, WORST + 18], [5000, WORST]])('%i ms after sends were blocked, allows %i gossip packets within a second', (afterMs, most) => {
+    const { history, writer } = member()
+    history.faults.note('blocked', 0, 'a', 500)
+    history.wait(500 + afterMs)
+    for (let packet = 0; packet < most; packet++) writer.sends('gossip')
+    expect(history.found).toEqual([])
+    writer.sends('gossip')
+    expect(history.found).toEqual([`it sends more than ${most} gossip packets within a second`])
+  })
+
   it.each(LIMITED)('finds a flood of %s packets, which is more than %i within a second', (kind, most) => {
     const { history, writer } = member()
     for (let packet = 0; packet < most; packet++) writer.sends(kind)

@@ -109,6 +109,10 @@ describe('the checker of suspicions', () => {
     expect(endedAfter(LEAST_MS, { meanwhile: (history) => history.faults.note('pause', 9000, 'a', 12_000) })).toEqual([])
   })
 
+  it('does not subtract a pause of its predecessor that began in the millisecond of the restart', () => {
+    expect(endedAfter(LEAST_MS, { meanwhile: (history, { life }) => history.faults.note('pause', life.bornMs, 'a', life.bornMs + 4000) })).toEqual([])
+  })
+
   it('goes by the observer’s own clock', () => {
     const fast = (_: History, writer: Writer): void => void (writer.pace = 1.001)
     expect(endedAfter(LEAST_MS - 1, { meanwhile: fast })).toEqual([])
