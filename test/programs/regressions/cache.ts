@@ -4,7 +4,15 @@ import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFile
 import { join } from 'node:path'
 import type { Measures } from './observations.ts'
 
-const MEASURING_MODULES = ['measure.js', 'members.js', 'observations.js', 'senders.js', 'service.js', 'simulator.js']
+const MEASURING_MODULES = [
+  'measure.js',
+  'members.js',
+  'observations.js',
+  'requests.js',
+  'senders.js',
+  'service.js',
+  'simulator.js',
+]
 
 export class Cache {
   readonly #folder: string

@@ -70,6 +70,11 @@ export const CHOICES = {
   second: ['none', 'again', 'leave', 'crash', 'vanish', 'vanish', 'restart', 'mass-leave'],
   /** From the end of the fault. */
   secondAfterMs: [-1400, -200, 3000, 10_000, 10_000],
+
+  /** At the end, a member asks more often than its peer can answer, perhaps with a cheap `send()` for each request. */
+  overload: [...Array<'none'>(21).fill('none'), 'requests', 'with-sends', 'with-sends'],
+  /** Then it leaves with several requests open. requests.ts has their timeouts. */
+  openRequests: [...Array<'none'>(8).fill('none'), 'equal', 'rising', 'falling', 'with-poll'],
 } as const
 
 export type Condition = keyof typeof CHOICES
@@ -128,12 +133,15 @@ const THEMES: readonly Theme[] = [
 /** Every theme draws these, because their mildest values are rare in production. */
 const MEMBERS: Theme = { names: CHOICES.names, keys: CHOICES.keys, metadata: CHOICES.metadata }
 
+/** Every theme draws these too, because they come after its program and cannot disturb it. */
+const LAST_PHASES: Theme = { overload: CHOICES.overload, openRequests: CHOICES.openRequests }
+
 /** In a scenario with a theme, the chance that another condition is drawn at all. Otherwise it is at its mildest. */
 const VARIED = 0.1
 
 /** Every second seed has a theme. */
 export function draw(seed: number, fixed: Partial<Conditions> = {}): Conditions {
-  const theme = seed % 2 === 0 ? { ...MEMBERS, ...THEMES[(seed / 2) % THEMES.length] } : CHOICES
+  const theme = seed % 2 === 0 ? { ...MEMBERS, ...LAST_PHASES, ...THEMES[(seed / 2) % THEMES.length] } : CHOICES
   const drawn = CONDITIONS.map((name) => {
     const dice = new Dice(seed, 'regressions', name)
     return [name, dice.one<unknown>(theme[name] ?? (dice.chance(VARIED) ? CHOICES[name] : [MILDEST[name]]))]

@@ -57,6 +57,25 @@ describe('The comparison of two versions', { timeout: 360_000 }, () => {
     )
   })
 
+  it('finds that 0.7 sheds no load beside cheap messages, and drops replies at a leave', async () => {
+    const { code, out } = await compare('--base 0.6 --build 0.7 --scenarios 6')
+    expect(code, out).toBe(1)
+    expect(out.split('\n')).toEqual(
+      expect.arrayContaining([
+        'time to settle under overload',
+        'time to recover from overload',
+        'lost replies at a leave',
+      ]),
+    )
+  })
+
+  it('measures an overload of requests alone, and a leave with unequal timeouts', async () => {
+    const conditions = only({ overload: 'requests', openRequests: 'rising' })
+    const { out } = await compare(`--base 0.6 --build 0.7 --replay 1 ${conditions}`)
+    expect(out).toMatch(/^time to settle under overload +1000 ms +1000 ms$/m)
+    expect(out).toMatch(/^lost replies at a leave +0 +3 +worse$/m)
+  })
+
   it('passes with a trade that covers the loss, and fails once the trade no longer applies', async () => {
     const witness = { members: 6, sender: 'newcomer', call: 'send', receivers: 'all', ending: 'close' }
     const trade = {

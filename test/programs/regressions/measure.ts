@@ -5,6 +5,7 @@ import { firstHosts } from '../../../sim/scenario/scenario.ts'
 import type { Conditions } from './conditions.ts'
 import { memberOptions, votersOf } from './members.ts'
 import { FAILED_CHECK, type Measures, Observations, STORM } from './observations.ts'
+import { RequestPhases } from './requests.ts'
 import { type Roles, Service } from './service.ts'
 import { loadSimulation, startProcess } from './simulator.ts'
 
@@ -104,7 +105,18 @@ class Run {
     await sim.run(REST_MS)
     seen.add('packets at rest', sim.stats().network.sent - sent)
     seen.add('bytes at rest', sim.stats().network.sentBytes - sentBytes)
-    return seen.measures()
+    const measures = seen.measures()
+    return { ...measures, ...(await this.#playRequestPhases(loadMs)) }
+  }
+
+  async #playRequestPhases(loadMs: number): Promise<Measures> {
+    const sim = this.#sim
+    const { overload, openRequests, senderSliceMs, receiverSliceMs } = this.#conditions
+    if (overload === 'none' && openRequests === 'none') return {}
+    // Otherwise, the version that has settled sooner would meet more of the work slices.
+    if (senderSliceMs > 0 || receiverSliceMs > 0) await sim.run(Math.max(0, loadMs + WORK_MS - sim.now))
+    const [peer, caller] = sim.running
+    return caller === undefined ? {} : new RequestPhases(sim, caller, peer).play(this.#conditions)
   }
 
   #count(kind: string | undefined, bytes: number): void {

@@ -56,7 +56,10 @@ export class Service {
     this.#startedMs = sim.now
     seen.watch(cluster)
     this.#process.whenEnded(() => seen.ended(cluster))
-    cluster.on('message', ({ from, data, reply }) => this.#receive(from, data as Payload, reply))
+    cluster.on('message', ({ from, data, reply }) => {
+      // The other messages belong to requests.ts.
+      if (Array.isArray(data)) this.#receive(from, data as unknown as Payload, reply)
+    })
     if (conditions.call === 'publish' || conditions.call === 'mixed') this.#subscribe(host)
     if (roles.voters.includes(host)) this.#compete()
   }
