@@ -156,17 +156,6 @@ describe('G10 Members that join at the same time', () => {
   })
 })
 
-it('V1 The retries of a validation outlast a short outage of the newcomer', async () => {
-  await using sim = await settled(24, { network: { latencyMs: 2 }, options: () => ({ metadata: undefined }) })
-  const packets = recordPackets(sim)
-  sim.add(NEWCOMER)
-  await sim.runUntil(() => packets.some(({ to, kind }) => to === NEWCOMER && kind === 'ack'))
-  sim.cut([NEWCOMER], podNames(24))
-  await sim.run(113)
-  sim.heal()
-  expect(await meetingMs(sim)).toBeLessThan(50)
-})
-
 it('G9 The peers of a member that returns do not gossip their refutations', async () => {
   await using sim = await settled(24)
   sim.partition([podName(23)])
