@@ -29,7 +29,7 @@ async function main(settings: DemoSettings): Promise<void> {
   process.stdout.on('error', () => process.exit(1))
   process.on('exit', () => show.end())
   process.once('SIGINT', () => process.exit(130))
-  process.once('SIGTERM', () => process.exit(143))
+  process.on('SIGTERM', () => process.exit(143))
   process.exitCode = (await show.play()) ? 0 : 1
   clearTimeout(deadline)
   show.end()

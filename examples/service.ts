@@ -15,6 +15,7 @@ const cluster = new Cluster({
 cluster.on('join', (member) => console.log('join', member.name, member.address))
 cluster.on('leave', (member, reason) => console.log('leave', member.name, reason))
 cluster.on('warning', (warning) => console.warn(warning.message))
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short; a second Ctrl-C does
 for (const signal of ['SIGTERM', 'SIGINT']) process.once(signal, () => void cluster.leave())
 
 cluster.start().then(

@@ -41,6 +41,7 @@ const server = createServer((request, response) => {
 })
 server.listen(Number(HTTP_PORT))
 
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short; a second Ctrl-C does
 for (const signal of ['SIGTERM', 'SIGINT']) {
   process.once(signal, () => {
     isEnding = true

@@ -50,4 +50,5 @@ const server = createServer(async (incoming, outgoing) => {
 server.listen(Number(HTTP_PORT), '127.0.0.1', () => cluster.start().catch((error) => {
   if (error.code !== 'ROLLCALL_STATE') throw error // SIGTERM during the join is no failure
 }))
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', () => server.close(() => cluster.leave()))

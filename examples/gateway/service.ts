@@ -13,6 +13,7 @@ server.listen(metadata.http, '127.0.0.1', () => cluster.start().catch((error) =>
   if (error.code !== 'ROLLCALL_STATE') throw error // SIGTERM during the join is no failure
 }))
 
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
   await cluster.setMetadata({ ...metadata, draining: true }).catch(console.error) // gateways stop sending as the update reaches them
   await new Promise((answered) => server.close(answered)) // what still runs is finished

@@ -20,6 +20,7 @@ http.listen(Number(httpPort), '127.0.0.1', () => {
   console.log(`http://127.0.0.1:${http.address().port} is member ${cluster.self.address}`)
 })
 
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
   await io.close() // first, so that events from `disconnect` handlers still go out
   await cluster.leave()

@@ -13,6 +13,7 @@ app.addHook('preClose', async () => {
 })
 
 await app.listen({ host: HOST, port: Number(HTTP_PORT) })
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
   await cluster.leave() // first, because close() responds with 503 at once
   await app.close()

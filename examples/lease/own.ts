@@ -8,6 +8,7 @@ import { ownershipByLease } from './service.ts'
 const { NAME, PORT = '0', SEEDS } = process.env
 const cluster = new Cluster({ name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS })
 const ledger = ownershipByLease(cluster, ['m0', 'm1', 'm2'])
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', () => void cluster.leave())
 await cluster.start()
 

@@ -146,6 +146,7 @@ describe.each([
     await once(child, 'message')
     child.kill('SIGTERM')
     expect((await once(peer, 'leave'))[1]).toBe('left')
+    child.kill('SIGTERM') // a repeat is ignored
     await refusal(request)
     child.send('drained')
     expect(await slow).toBe('drained')
