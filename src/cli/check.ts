@@ -7,6 +7,7 @@ import { escaped } from '../characters.ts'
 import type { Member } from '../client/member.ts'
 import { newRing } from '../cluster/keys.ts'
 import { resolveOptions } from '../cluster/options.ts'
+import { ALLOW_NET, isNetDenial } from '../runtime/net-permission.ts'
 import { familyOf } from '../runtime/own-address.ts'
 import { sharedText } from '../runtime/seed-report.ts'
 import { sendAdvice } from '../runtime/send-warnings.ts'
@@ -270,7 +271,7 @@ export const check: Command = command({
   for (const seed of targets) {
     const { text } = seed
     const [examined] = await Promise.all([examineSeed(seed), surveyed])
-    if (typeof examined === 'string') tell(text, [{ about: 'port', state: 'wrong', says: examined, todo: seed.mistake?.remedy ?? 'correct the name, or use an IP address' }])
+    if (typeof examined === 'string') tell(text, [{ about: 'port', state: 'wrong', says: examined, todo: seed.mistake?.remedy ?? (isNetDenial(examined) ? ALLOW_NET : 'correct the name, or use an IP address') }])
     else {
       for (const [address, { findings, responder }] of examined) {
         tell(addressText(address) === text ? text : `${text}, ${addressText(address)}`, findings)

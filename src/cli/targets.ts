@@ -3,8 +3,10 @@ import { randomBytes } from 'node:crypto'
 import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import type { Address, Incarnation, Instance, Life } from '../protocol/types.ts'
+import { ALLOW_NET } from '../runtime/net-permission.ts'
 import { parseSeed, resolveSeed, type Seed, seedFault } from '../runtime/seeds.ts'
 import { UsageError } from './command.ts'
+import { type Output, printWrapped } from './text.ts'
 
 /** Of a name that stands for more, the first are a fair sample. */
 const MOST_ADDRESSES = 4
@@ -23,6 +25,14 @@ export async function addressesOf(seed: Seed): Promise<readonly Address[] | stri
   } catch (cause) {
     return `DNS lookup failed (${reasonOf(cause)})`
   }
+}
+
+/** True if Node denies the network. A survey would take the sockets that it cannot open for silent members. */
+export function reportNetDenial(errors: Output): boolean {
+  // Before Node 25, the network needs no permission.
+  const isDenied = process.permission?.has('net') === false && process.allowedNodeEnvironmentFlags.has('--allow-net')
+  if (isDenied) printWrapped(errors, [`No seed can be asked: ${ALLOW_NET}.`])
+  return isDenied
 }
 
 /** The identity under which a command sends its datagrams. */

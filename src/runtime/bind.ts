@@ -4,6 +4,7 @@ import type { Surroundings, Transport, TransportHandlers } from '../surroundings
 import { isHost } from '../wire/fields.ts'
 import { advertisedAddress, preferredAddress } from './families.ts'
 import { LoopbackPair } from './loopback-pair.ts'
+import { ALLOW_NET, withNetAdvice } from './net-permission.ts'
 import { familyOf } from './own-address.ts'
 import type { RuntimeOptions } from './port.ts'
 
@@ -15,6 +16,7 @@ const BIND_FAILURES: Readonly<Record<string, string>> = {
     ': no interface of this machine has this address; set host to one of its own, and advertise.host to the one that others see',
   EMFILE: ': this process is out of file descriptors; raise its limit (ulimit -n)',
   EACCES: ': this process may not take this port; set port to one above 1023',
+  ERR_ACCESS_DENIED: `: ${ALLOW_NET}`,
 }
 
 const FIRST_UNPRIVILEGED_PORT = 1024
@@ -123,9 +125,8 @@ async function hostAddresses(
   signal: AbortSignal,
 ): Promise<readonly [string, ...string[]]> {
   const [first, ...others] = await surroundings.resolve(host, signal).catch((cause: unknown) => {
-    throw new RollcallError('ROLLCALL_ADDRESS', `${option}: ${host} cannot be looked up (${reasonOf(cause)})`, {
-      cause,
-    })
+    const message = withNetAdvice(`${option}: ${host} cannot be looked up (${reasonOf(cause)})`)
+    throw new RollcallError('ROLLCALL_ADDRESS', message, { cause })
   })
   if (first === undefined) throw new RollcallError('ROLLCALL_ADDRESS', `${option}: ${host} has no address`)
   return [first, ...others]

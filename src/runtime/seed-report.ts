@@ -5,6 +5,7 @@ import type { Greetings } from '../protocol/lists/greetings.ts'
 import { type Address, addressText, type Claim, isLoopback } from '../protocol/types.ts'
 import type { Transport } from '../surroundings.ts'
 import { canSend } from './families.ts'
+import { withNetAdvice } from './net-permission.ts'
 import { type Family, familyOf, isLiteral } from './own-address.ts'
 import { type Seed, SEED_ADDRESSES_LIMIT } from './seeds.ts'
 
@@ -50,7 +51,7 @@ export function seedReport(
 
 function seedLine(result: SeedResult, outcome: Outcome, bound: Bound | undefined): string {
   const { seed, addresses, failure } = result
-  if (failure !== undefined) return `${seed.text}: ${failure}`
+  if (failure !== undefined) return `${seed.text}: ${withNetAdvice(failure)}`
   if (addresses === undefined) return `${seed.text}: the DNS lookup has not finished`
   const [first] = addresses
   if (first === undefined) return `${seed.text}: has no address`
@@ -155,7 +156,7 @@ export class SilentSeeds {
   readonly #refusals = new Map<string, number>()
 
   note(address: Address, finding: string): void {
-    this.#findings.set(addressText(address), finding)
+    this.#findings.set(addressText(address), withNetAdvice(finding))
   }
 
   /** A connected socket was told that nothing listens there. */

@@ -2,6 +2,7 @@
 import { reasonOf, RollcallError } from '../errors.ts'
 import { type Address, addressText } from '../protocol/types.ts'
 import type { Transport } from '../surroundings.ts'
+import { ALLOW_NET } from './net-permission.ts'
 
 const BLACKHOLE =
   'this machine may have a blackhole route there, as for a deleted pod; check the address and the routes'
@@ -16,6 +17,7 @@ const SEND_FAILURES: Readonly<Record<string, string>> = {
   EINVAL: `the address that this member is bound to cannot reach it; leave out the option host if that is a loopback address, or may change. Otherwise ${BLACKHOLE}`,
   EMSGSIZE: 'they are too large for the network interface; check its MTU and the option mtu',
   ENOBUFS: 'the send buffer is full; send less',
+  ERR_ACCESS_DENIED: ALLOW_NET,
 }
 
 const IPV6_ONLY =

@@ -6,7 +6,7 @@ import { blaming, type Command, command, time, whole } from '../command.ts'
 import { ARGUMENTS, PATIENCE_MS, SEEDS, seedsOf, sharedOf } from '../observer.ts'
 import { discoveredSeeds } from '../survey/discovered.ts'
 import { splitLines } from '../survey/sides.ts'
-import { seedOf } from '../targets.ts'
+import { reportNetDenial, seedOf } from '../targets.ts'
 import { duration, jsonText, print, printWrapped, widthOf, wrapped } from '../text.ts'
 import { advise, type Expectation } from './advice.ts'
 import { reportLines } from './report.ts'
@@ -50,6 +50,7 @@ export const keys: Command = command(
       discover,
       keys: ownKeys,
     } = blaming(`--discover ${values.discover}`, () => resolveOptions({ ...shared, discover: values.discover }))
+    if (reportNetDenial(errors)) return 'unreached'
     const patienceMs = values.patience ?? PATIENCE_MS
     const fingerprints = ownKeys.map(({ fingerprint }) => fingerprint)
     const expected: Expectation = { fingerprints, ignored: values.ignore, leastMembers: values.members ?? 1 }

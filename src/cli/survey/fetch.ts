@@ -7,7 +7,7 @@ import { sharedText } from '../../runtime/seed-report.ts'
 import type { Seed } from '../../runtime/seeds.ts'
 import { blaming } from '../command.ts'
 import { type ObserverValues, PATIENCE_MS, seedsOf, type Shared, sharedOf } from '../observer.ts'
-import { addressesOf, seedOf } from '../targets.ts'
+import { addressesOf, reportNetDenial, seedOf } from '../targets.ts'
 import { type Output, printWrapped } from '../text.ts'
 import type { Subject } from '../why/subject.ts'
 import { discoveredSeeds } from './discovered.ts'
@@ -31,6 +31,7 @@ export async function fetchSurvey(
   const { cluster, discover, keys } = blaming(`--discover ${values.discover}`, () =>
     resolveOptions({ ...shared, discover: values.discover }),
   )
+  if (reportNetDenial(errors)) return undefined
   const patienceMs = values.patience ?? PATIENCE_MS
   const discovered = discover === undefined ? [] : await discoveredSeeds(discover, shared, patienceMs)
   const seeds = await resolveAll([...given, ...discovered], report)

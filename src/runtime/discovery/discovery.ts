@@ -7,6 +7,7 @@ import { BeaconCodec, DISCOVERY_GROUPS, isFrom } from '../../wire/discovery.ts'
 import type { KeyRing } from '../../wire/key-ring.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { DiscoverScope, RuntimeOptions } from '../port.ts'
+import { ALLOW_NET, isNetDenial } from '../net-permission.ts'
 import { outcomesText, sharedText } from '../seed-report.ts'
 import type { SeedSource } from '../seed-source.ts'
 import { foreignWarning, isForeign, type Warnings } from '../warnings.ts'
@@ -188,7 +189,8 @@ export class Discovery implements SeedSource {
     const problem = this.#isAvailable
       ? `has found no other member (${sharedText(options.cluster, ring.fingerprints)}); if some are running, multicast to ${group} may be blocked`
       : `cannot use multicast to ${group} (${reason})`
-    return new RollcallError('ROLLCALL_NO_SEED', `discover "${scope}" ${problem}: use seeds instead`, { cause })
+    const remedy = isNetDenial(reason) ? ALLOW_NET : 'use seeds instead'
+    return new RollcallError('ROLLCALL_NO_SEED', `discover "${scope}" ${problem}: ${remedy}`, { cause })
   }
 
   #close(): void {
