@@ -291,9 +291,9 @@ export class Engine {
     }
   }
 
-  /** Whether a stall of this member's own can explain a removal that it learns of now. */
-  hasJustStalled(now: Instant): boolean {
-    return this.#absences.hasJustStalled(now)
+  /** What this member knows of itself that can explain a removal that it learns of now. */
+  removalClues(now: Instant): { readonly hasStalled: boolean; readonly jumpMs: number; readonly isShortOfCpu: boolean } {
+    return { hasStalled: this.#absences.hasJustStalled(now), jumpMs: this.#absences.recentJumpMs(now), isShortOfCpu: this.#overload.isShortOfCpu(now) }
   }
 
   /** Neither leaving nor hung. */

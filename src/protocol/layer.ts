@@ -62,6 +62,8 @@ export interface LayerContext<Event = unknown> {
   readonly wallClock: () => number
   /** As in `Surroundings`. */
   readonly cpuTime: () => number
+  /** Since when this process has had to wait for a CPU; undefined with CPU to spare. */
+  readonly budget: { readonly shortOfCpuSince: number | undefined }
   /** When a probe last got any reply, and whether so many have failed since that this member seems to be cut off. */
   readonly isolation: { readonly repliedAt: Instant; readonly isCutOff: boolean }
   readonly absences: Pick<Absences, 'ageMs'>

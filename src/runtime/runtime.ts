@@ -263,8 +263,10 @@ export class Runtime implements Port {
       case 'resumed':
         return this.#warnings.warn({ kind: event.type }, () => engineWarning(event, engine.self))
       case 'removed': {
-        const suggestsThread = !this.#options.thread && engine.hasJustStalled(this.#surroundings.now() as Instant)
-        return this.#warnings.warn({ kind: event.type }, () => removedWarning(event.silentMs, suggestsThread))
+        const clues = engine.removalClues(this.#surroundings.now() as Instant)
+        return this.#warnings.warn({ kind: event.type }, () =>
+          removedWarning(event.silentMs, clues, this.#options.thread === true),
+        )
       }
       case 'slow-path':
         return this.#warnings.warn({ kind: event.type }, () => profileWarning(event, this.#options.settings))

@@ -1,5 +1,6 @@
 /** Warnings to operators: how many are given, and what those say that come from datagrams and from the engine. */
 import { RollcallError } from '../errors.ts'
+import type { Engine } from '../protocol/engine.ts'
 import type { EngineEvent } from '../protocol/outbox.ts'
 import { type Address, addressText, type Claim, startOf } from '../protocol/types.ts'
 import type { Surroundings } from '../surroundings.ts'
@@ -104,10 +105,17 @@ export function unreadWarning(): RollcallError {
   return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: move slow work out of the loop')
 }
 
-export function removedWarning(silentMs: number, suggestsThread: boolean): RollcallError {
+const MORE_CPU = 'Raise its CPU limit or request, or run fewer processes on this host'
+
+export function removedWarning(silentMs: number, { hasStalled, jumpMs, isShortOfCpu }: ReturnType<Engine['removalClues']>, hasThread: boolean): RollcallError {
+  const warning = (why: string, remedy: string): RollcallError =>
+    new RollcallError('ROLLCALL_REMOVED', `peers had declared this member failed: ${why}, and it may have missed messages in the meantime. ${remedy}`)
+  // A jump that is short beside the silence is more likely a correction of the clock.
+  if (jumpMs > silentMs / 2) return warning(`its machine was probably suspended for ${(jumpMs / 1000).toFixed(1)} s`, 'Keep the machine awake, or stop the member before a suspend')
   const why = silentMs > 0 ? `it was stalled or isolated for ${(silentMs / 1000).toFixed(1)} s` : 'some could not reach it'
-  const remedy = suggestsThread ? '. If the service blocks its event loop, set thread: true to stay listed' : '. Check its network and CPU load'
-  return new RollcallError('ROLLCALL_REMOVED', `peers had declared this member failed: ${why}, and it may have missed messages in the meantime${remedy}`)
+  const threadAdvice = hasStalled && !hasThread ? 'If the service blocks its event loop, set thread: true to stay listed' : undefined
+  if (isShortOfCpu) return warning(why, `It has been short of CPU. ${MORE_CPU}. ${threadAdvice ?? 'Also check its network'}`)
+  return warning(why, threadAdvice ?? 'Check its network and CPU load')
 }
 
 /** The warning about an event of the engine that an operator should know of. `self` is this member. */
@@ -118,7 +126,7 @@ export function engineWarning(event: Extract<EngineEvent, { readonly type: 'limi
     case 'cut-off':
       return new RollcallError('ROLLCALL_CUT_OFF', `no peer has replied to this member for ${(event.silentMs / 1000).toFixed(1)} s: check its network, unless all peers were stopped`)
     case 'overload':
-      return new RollcallError('ROLLCALL_LIMIT', `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. Raise its CPU limit or request, or run fewer processes on this host`)
+      return new RollcallError('ROLLCALL_LIMIT', `this member has been overloaded for ${Math.round(event.forMs / 1000)} s: it waits about ${Math.round(event.cpuWaitMs)} ms for a CPU, so it holds back membership traffic and detects failures later. ${MORE_CPU}`)
     case 'resumed':
       return new RollcallError('ROLLCALL_REMOVED', `this member was removed as hung for ${(event.hungMs / 1000).toFixed(1)} s, because its event loop was blocked for longer than hungAfterMs. It is rejoining and may have missed messages; split up the blocking work, or raise hungAfterMs`)
     case 'duplicate':

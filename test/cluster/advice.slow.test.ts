@@ -69,6 +69,59 @@ describe.each(KEYS)('%s', (_title, keys) => {
     })
   })
 
+  describe.each([false, true])('after a removal, with thread: %s', (thread) => {
+    async function adviceAfter(fault) {
+      const { sim, warnings } = await running(4, () => ({ thread }))
+      sim.add(OPERATOR)
+      await fault(sim)
+      await sim.run(90_000)
+      const warning = warnings.find((text) => text.startsWith('ROLLCALL_REMOVED'))
+      return { warning, ...(await askWhy(sim, 'm0', ['m1'], keys.keys?.[0])) }
+    }
+
+    it('a suspend is named, and the service is not blamed', async () => {
+      const { warning, text, cause, fits } = await adviceAfter((sim) => sim.suspend('m0', 20_300))
+      expect(warning).toContain('suspended for 20.3 s')
+      expect(text).toContain('Its machine was suspended')
+      expect(warning + text).not.toMatch(/execSync|thread: true/)
+      expect([cause, fits]).toEqual(['stalled', ['frozen']])
+    })
+
+    it.each([
+      ['pause', ['frozen', 'waiting']],
+      ['disconnect', [expect.stringMatching(/slow|frozen/), 'dropped']],
+    ])('a shortage of CPU comes before the other causes of a %s', async (fault, expected) => {
+      const { warning, text, fits } = await adviceAfter(async (sim) => {
+        sim.busy('m0', 30_000, { lateMs: 120 })
+        await sim.run(9100)
+        sim[fault]('m0', 8300)
+      })
+      expect(warning.match(/CPU limit|thread|network/)[0]).toBe('CPU limit')
+      expect(text).toMatch(/1\. It was short of CPU[^]*1\. Raise its CPU limit/)
+      expect(fits.slice(0, 2)).toEqual(expected)
+    })
+
+    it('a shortage of CPU is named even if every wake-up is seconds late', async () => {
+      const { warning, text } = await adviceAfter((sim) => sim.busy('m0', 55_000, { lateMs: 900, datagramMs: 300 }))
+      expect(warning).toContain('short of CPU')
+      expect(text).toContain('1. It was short of CPU')
+    })
+
+    it('an earlier suspend or shortage is not blamed', async () => {
+      const { sim, warnings } = await running(4, () => ({ thread }))
+      sim.add(OPERATOR)
+      sim.suspend('m0', 9100)
+      sim.busy('m0', 30_000, { lateMs: 200 })
+      await sim.run(90_000)
+      sim.pause('m0', 9100)
+      await sim.run(20_000)
+      const [latest] = (await askWhy(sim, 'm0', ['m1'], keys.keys?.[0])).text.split('\n\n')
+      expect(warnings.at(-1)).toContain('stalled or isolated')
+      expect(warnings.at(-1) + latest).not.toMatch(/suspended|short of CPU/)
+      expect(latest).toContain('`suspicionFactor` on all members')
+    })
+  })
+
   it('the last replica is told once that its warning is normal', async () => {
     let seeds = ['10.0.0.1', '10.0.0.2']
     const { sim, warnings } = await running(2, () => ({ seeds: () => seeds }))

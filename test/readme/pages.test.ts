@@ -23,6 +23,11 @@ describe.each(PAGES)('%s', (path) => {
     expect(code.filter((block) => commandOf(block) === undefined).map(({ text }) => text)).toEqual([])
   })
 
+  it('advises a higher suspicionFactor only for all members', () => {
+    const advice = read(path).match(/(?:[Rr]aise|A higher) \[?`suspicionFactor`.{0,30}/g) ?? []
+    expect(advice.filter((text) => !text.includes('on all members'))).toEqual([])
+  })
+
   it('links to files and headings that exist', () => {
     const broken = linksOf(path).filter(({ file, anchor }) => {
       return !existsSync(join(ROOT, file)) || (anchor !== undefined && !anchorsOf(file).includes(anchor))

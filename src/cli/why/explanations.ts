@@ -25,7 +25,10 @@ export type Explanation =
   | 'never-arrived'
   | 'never-sent'
 
-export const EXPLANATIONS: Readonly<Record<Explanation, { readonly cause: string; readonly remedy: string }>> = {
+/** The text also names two special cases, which the JSON reports as `frozen` or `slow`. */
+export type Fit = Explanation | 'suspended' | 'starved'
+
+export const EXPLANATIONS: Readonly<Record<Fit, { readonly cause: string; readonly remedy: string }>> = {
   left: { cause: 'it left gracefully', remedy: 'none, if it was stopped on purpose' },
   exited: {
     cause: 'its process exited without leaving, as after an uncaught error or `process.exit()`',
@@ -49,7 +52,15 @@ export const EXPLANATIONS: Readonly<Record<Explanation, { readonly cause: string
   },
   frozen: {
     cause: 'its process was frozen, as by SIGSTOP, a paused VM, swapping or CPU throttling',
-    remedy: 'check what paused it and its CPU and memory limits, or raise `suspicionFactor`',
+    remedy: 'check what paused it and its CPU and memory limits, or raise `suspicionFactor` on all members',
+  },
+  suspended: {
+    cause: 'its machine was suspended: its clock jumped, and peers missed it meanwhile',
+    remedy: 'keep the machine awake, or stop the member before a suspend',
+  },
+  starved: {
+    cause: 'it was short of CPU, because of a CPU limit or an overloaded host',
+    remedy: 'raise its CPU limit or request, or run fewer processes on that host',
   },
   waiting: {
     cause: 'it waited in a synchronous call, such as `execSync()` or a read from a slow disk',

@@ -8,7 +8,7 @@ import { areApart, sidesText, splitLines } from '../survey/sides.ts'
 import type { Survey } from '../survey/survey.ts'
 import { counted, duration, namesText, paragraphs } from '../text.ts'
 import { type Explained, isBystander, stallTotals } from './causes.ts'
-import { type Explanation, EXPLANATIONS } from './explanations.ts'
+import { EXPLANATIONS, type Fit } from './explanations.ts'
 import { isAbout, narrowed, type Subject } from './subject.ts'
 import { type Finding, isIncident, type Verdict } from './verdict.ts'
 
@@ -103,7 +103,7 @@ function returnText({ name, address, returned, process, byPeers }: Explained, { 
   return process === 'ended' ? ` and returned as a new process.${successor}` : ', and has not returned.'
 }
 
-function explanationLines(fits: readonly Explanation[], measured?: string, seen?: string): readonly string[] {
+function explanationLines(fits: readonly Fit[], measured?: string, seen?: string): readonly string[] {
   const evidence = seen === undefined ? [] : [seen]
   const lead = (text: string): string => `Cause: ${measured === undefined ? text : `${measured}. ${capitalized(text)}`}`
   const [only, another] = fits.map((fit) => EXPLANATIONS[fit])
@@ -144,7 +144,7 @@ function ownEvidence({ byItself, fits }: Finding): string | undefined {
   if (latest.cause !== 'stalled') return `it kept running, but no peer replied to it for ${duration(latest.forMs ?? 0)}`
   const { forMs, cpuMs } = stallTotals(byItself)
   const stalled = `it stalled ${byItself.length > 1 ? `${byItself.length} times ` : ''}for ${duration(forMs)}`
-  if (cpuMs === undefined) return stalled
+  if (cpuMs === undefined || fits[0] === 'suspended') return stalled
   const isStarved = cpuMs < FULL_SHARE * forMs && fits[0] === 'busy'
   const share = isStarved ? ', so it also waited, for a core or for I/O' : ''
   return `${stalled}, and used ${duration(cpuMs)} of CPU meanwhile${share}`

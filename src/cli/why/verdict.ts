@@ -13,8 +13,9 @@ import {
 } from '../survey/observation.ts'
 import { MOST_SUBJECTS, type Survey } from '../survey/survey.ts'
 import { type Explained, explainRemovals, isBystander, stallFits } from './causes.ts'
+import { generalized, refinedFits } from './conditions.ts'
 import { endOf, isDuring } from './departures.ts'
-import type { Explanation } from './explanations.ts'
+import type { Explanation, Fit } from './explanations.ts'
 import { hostNameOf, isAbout, narrowed, type Subject } from './subject.ts'
 
 /** What a finding says about the subject, the most telling first. An `aside` is shown, but is never the verdict. */
@@ -28,7 +29,7 @@ export interface Finding {
   readonly ageMs: number
   readonly cause: IncidentCause
   /** The likeliest first. A single one is certain. Empty for a cause that this release does not know. */
-  readonly fits: readonly Explanation[]
+  readonly fits: readonly Fit[]
   readonly byPeers: readonly Observation[]
   /** The member's own incidents that explain it. */
   readonly byItself: readonly Observation[]
@@ -76,13 +77,15 @@ export function verdict(asked: Subject, survey: Survey): Verdict {
     ...refusalsOf(subject, survey, addresses, all).map((group) => refusalFinding(group, subject, survey, addresses)),
     ...handshakeFindings(subject, survey),
     ...suspicionFindings(subject, survey, removals),
-  ].sort((one, other) => RANKS[one.rank] - RANKS[other.rank] || byAge(one, other))
+  ]
+    .map((finding) => ({ ...finding, fits: refinedFits(finding, survey.accounts) }))
+    .sort((one, other) => RANKS[one.rank] - RANKS[other.rank] || byAge(one, other))
   const telling = findings.filter(({ rank }) => rank !== 'aside')
   const isUnknown = findings.length === 0 && places.length === 0
   return {
     subject,
     cause: telling.find(isIncident)?.cause ?? null,
-    fits: telling[0]?.fits ?? (isUnknown ? unknownFits(survey) : []),
+    fits: generalized(telling[0]?.fits ?? (isUnknown ? unknownFits(survey) : [])),
     findings,
     isUnknown,
     sickAccuser: sickAccuser(survey.accounts),

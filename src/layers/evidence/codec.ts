@@ -24,6 +24,12 @@ export const NAME_TAKEN = 'name-taken'
 /** When it was removed, that peer and the sender had keys with which they could not exchange packets. */
 export const KEYS_DIFFER = 'keys-differ'
 
+/** The sender's stall of the same time and length was a suspend of its machine. */
+export const SUSPENDED = 'suspended'
+
+/** A period in which the sender was short of CPU. */
+export const STARVED = 'starved'
+
 /** The time since which the sender has every removal. */
 export const HORIZON = 'horizon'
 

@@ -21,6 +21,7 @@ import {
   hostOf,
   MOST_ACCUSERS,
 } from './codec.ts'
+import { Conditions } from './conditions.ts'
 import { Trail } from './trail.ts'
 
 /** To all askers together. Each reply reads the whole history. */
@@ -31,6 +32,7 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
   readonly #context: LayerContext
   readonly #history: HistoryLayer
   readonly #trail = new Trail()
+  readonly #conditions = new Conditions()
   readonly #replies: TokenBucket
   readonly #clock: EvidenceClock
   readonly #startedAt: Instant
@@ -64,11 +66,15 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
   }
 
   onAbsence(absence: Absence, now: Instant): void {
-    if (absence.kind === 'stalled') this.#clock.onStall(absence.forMs, now)
+    if (absence.kind !== 'stalled') return
+    this.#clock.onStall(absence.forMs, now)
+    if (absence.isSuspend) this.#conditions.onSuspend(absence.forMs, now)
   }
 
   onWakeUp(_lateMs: number, now: Instant): void {
     this.#clock.onWakeUp(now)
+    const { shortOfCpuSince } = this.#context.budget
+    if (shortOfCpuSince !== undefined) this.#conditions.onShortage(shortOfCpuSince, now)
   }
 
   receive(message: EvidenceMessage, origin: Origin, now: Instant): void {
@@ -102,7 +108,8 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
    */
   #select({ name, host }: EvidenceRequest, now: Instant): readonly Evidence[] {
     const incidents = this.#history.log.records().map((record) => this.#evidenceOf(record))
-    const all = [...incidents, ...this.#trail.obstacles, this.#horizon(incidents)]
+    const conditions = this.#conditions.evidence(this.#context.memberRules.self.name)
+    const all = [...incidents, ...conditions, ...this.#trail.obstacles, this.#horizon(incidents)]
     const isSubject = (item: Evidence): boolean =>
       (name === '' && host === '') ||
       item.name === name ||

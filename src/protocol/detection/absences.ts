@@ -26,7 +26,7 @@ const SUSPENDS_LIMIT = 32
 /** One absence can be reported several times, as its evidence arrives. */
 export type Absence =
   /** This member did not run: it woke late, or peers have confirmed a suspend. */
-  | { readonly kind: 'stalled'; readonly forMs: number }
+  | { readonly kind: 'stalled'; readonly forMs: number; readonly isSuspend?: boolean }
   /** The wall clock jumped forward, and peers have not ruled out that members came and went meanwhile. */
   | { readonly kind: 'clock-jump'; readonly forMs: number }
   /** A peer removed this member, or had the time to. */
@@ -75,7 +75,9 @@ export class Absences implements Task {
   #accused: ClockReading
   #suspendedMs = 0
   /** The latest jump since then. An accusation before `until` confirms it. */
-  #jump: { readonly forMs: number; readonly at: Instant; readonly until: Instant } | undefined
+  #jump:
+    | { readonly forMs: number; readonly at: Instant; readonly until: Instant; readonly wasIsolated: boolean }
+    | undefined
   /** The jumps that were confirmed in time, oldest first. Bound: {@link SUSPENDS_LIMIT}. */
   readonly #suspends: { readonly forMs: number; readonly at: Instant }[] = []
   /** The latest jump that is long enough for a removal, until one follows. `wasHealthy`: no peer was suspected then. */
@@ -86,6 +88,8 @@ export class Absences implements Task {
   #setBackUntil = -Infinity
   #check: QuietCheck | undefined
   #longStallEndedAt = -Infinity
+  /** Unlike `#longJump`, it outlasts the removal. */
+  #lastLongJump = { forMs: 0, at: -Infinity }
   #mustRejoin = false
   #refutations = 0
   #removedAs: number
@@ -122,6 +126,12 @@ export class Absences implements Task {
   /** Whether a stall can explain an accusation that arrives now. */
   hasJustStalled(now: Instant): boolean {
     return now - this.#longStallEndedAt < REMOVAL_KNOWN_WITHIN * this.#parts.settings.probeIntervalMs
+  }
+
+  /** The length of a jump that can explain a removal that arrives now, or 0. It is no proof of a suspend. */
+  recentJumpMs(now: Instant): number {
+    const { forMs, at } = this.#lastLongJump
+    return now - at < REMOVAL_KNOWN_WITHIN * this.#parts.settings.probeIntervalMs ? forMs : 0
   }
 
   /** True once after a jump so long that the member list may be obsolete (W5). */
@@ -204,7 +214,7 @@ export class Absences implements Task {
         this.#setBackUntil = until
       return
     }
-    this.#jump = { forMs, at: now, until }
+    this.#jump = { forMs, at: now, until, wasIsolated: this.#isIsolated(now) }
     if (forMs >= this.#removalMs) this.#onLongJump(forMs, now)
     this.#mustRejoin ||= forMs >= ABSENCE_MS
     if (!wantsQuietCheck()) return report({ kind: 'clock-jump', forMs }, now)
@@ -220,7 +230,13 @@ export class Absences implements Task {
     const wasHealthy = earlier?.wasHealthy ?? members.peers.every(({ verdict }) => verdict !== 'suspect')
     const until = later(now, PROVEN_WITHIN * settings.probeIntervalMs)
     this.#longJump = { forMs: forMs + (earlier?.forMs ?? 0), until, wasHealthy }
+    if (!this.#isIsolated(now)) this.#lastLongJump = { forMs: this.#longJump.forMs, at: now }
     report({ kind: 'long-jump', forMs: this.#longJump.forMs, until: later(until, settings.probeTimeoutMs) }, now)
+  }
+
+  /** Peers accuse such a member anyway, so advice must not take its jump for a suspend. */
+  #isIsolated(now: Instant): boolean {
+    return this.#parts.isolation.isCutOff || this.#parts.reach.silentMs(now) > 0
   }
 
   /** Whether the network already explains an accusation. */
@@ -242,7 +258,7 @@ export class Absences implements Task {
     this.#jump = undefined
     if (jump === undefined || now >= jump.until) return
     if (this.#suspends.push(jump) > SUSPENDS_LIMIT) this.#suspends.shift()
-    this.#parts.report({ kind: 'stalled', forMs: jump.forMs }, now)
+    this.#parts.report({ kind: 'stalled', forMs: jump.forMs, isSuspend: !jump.wasIsolated }, now)
   }
 
   #onRemoved(now: Instant): void {

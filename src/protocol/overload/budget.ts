@@ -29,6 +29,8 @@ export class Budget {
   readonly #settings: Settings
   readonly #clocks: Record<Traffic, number>
   #cpuWaitMs = 0
+  /** Undefined with CPU to spare. Only advice depends on it. */
+  shortOfCpuSince: number | undefined
   #heldBackMs = 0
   #heldBackUntil = -Infinity
 

@@ -8,7 +8,7 @@ import { CpuWait } from './cpu-wait.ts'
 const WARN_AFTER_MS = 20_000
 
 /** The estimate falls to 0 whenever holding back has worked, so an episode ends only after so long without overload. */
-const OVER_AFTER_MS = 10_000
+export const OVER_AFTER_MS = 10_000
 
 interface Episode {
   readonly since: Instant
@@ -26,16 +26,24 @@ export class Overload {
   readonly #parts: OverloadParts
   readonly #cpuWait: CpuWait
   #episode: Episode | undefined
+  #shortAt = -Infinity
 
   constructor(parts: OverloadParts, measureWait: (lateMs: number) => number) {
     this.#parts = parts
     this.#cpuWait = new CpuWait(measureWait)
   }
 
+  /** Whether a shortage of CPU can explain a removal that arrives now. */
+  isShortOfCpu(now: Instant): boolean {
+    return now - this.#shortAt <= OVER_AFTER_MS
+  }
+
   onWakeUp(lateMs: number, now: Instant): void {
     const { budget, outbox } = this.#parts
     const cpuWaitMs = this.#cpuWait.onWakeUp(lateMs, now)
     budget.setCpuWait(cpuWaitMs, now)
+    budget.shortOfCpuSince = this.#cpuWait.shortSince
+    if (budget.shortOfCpuSince !== undefined) this.#shortAt = now
     if (cpuWaitMs === 0) return
     if (this.#episode === undefined || now - this.#episode.lastAt > OVER_AFTER_MS) {
       this.#episode = { since: now, heldBackBeforeMs: budget.heldBackMs, lastAt: now, isReported: false }

@@ -68,6 +68,17 @@ describe('A removal', () => {
     expect(why('api-3', accounts)).toMatchObject({ cause: 'no-reply', fits: ['dropped', 'rejected'] })
   })
 
+  it.each([
+    ['was there before the stall', 600, 24_500, true],
+    ['began after the stall', 600, 4000, false],
+    ['did not keep the stall from using a whole core', 8900, 24_500, false],
+  ])('with a shortage of CPU that %s', (_, cpuMs, ageMs, isNamed) => {
+    const own = account('api-3', stall(15_000, 9000, cpuMs), { cause: 'starved', ageMs, forMs: 10_000 })
+    const { text, incidents } = why('api-3', [account('api-1', removal(20_000)), own])
+    expect(text.includes('short of CPU')).toBe(isNamed)
+    expect(incidents.map(({ cause }) => cause)).toEqual(['stalled', 'no-reply'])
+  })
+
   it('counts for a host name only if no member has that name', () => {
     const witness = account('api-1', removal(9000, { name: 'web2-000001' }))
     expect(why('web2', [witness]).cause).toBe('no-reply')
