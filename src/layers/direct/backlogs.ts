@@ -3,17 +3,25 @@
  *
  * It must not wait like that for other requests. Their timeouts are what sheds load when a peer cannot keep up.
  *
- * The caller cannot see which handlers take the time. But behind one burst, all requests wait and are then answered together.
- * If one ends late while others remain, the queue is a standing one, and new requests do not wait until it is gone.
+ * The caller cannot see which handlers take the time, so it tells lasting overload from a burst by three signs: replies are
+ * late, one-way messages have been added since, and many requests are open. New requests then do not wait.
  */
+import type { Instant } from '../../protocol/types.ts'
 
 /** The default timeout of a request. */
 const LATE_MS = 1000
 
-/** How a request with the default timeout has ended. */
-interface Ending {
-  readonly tookMs: number
-  readonly isAnswered: boolean
+/** Fewer open requests are no growing queue. They may come from a few jobs that each await their reply. */
+const MANY_OPEN = 8
+
+/** Without any further late reply or timeout, a peer is taken to have caught up after this time. */
+const CAUGHT_UP_AFTER_MS = 10_000
+
+/** A request with the default timeout. */
+interface Request {
+  readonly name: string
+  readonly position: number
+  readonly sentAt: Instant
   /** Its timeout was extended. */
   readonly hasWaited: boolean
 }
@@ -26,6 +34,9 @@ interface Backlog {
   holdsRequests: boolean
   /** The open requests with the default timeout. */
   open: number
+  /** Until then the peer counts as late. */
+  lateUntil: number
+  /** One-way messages have been added while it was late. */
   isOverloaded: boolean
 }
 
@@ -34,27 +45,32 @@ export class Backlogs {
   readonly #backlogs = new Map<string, Backlog>()
 
   /** Returns whether it may wait. `position` is the number of messages on all channels that precede the request. */
-  onRequest(name: string, position: number, hasDefaultTimeout: boolean): boolean {
+  onRequest(name: string, position: number, hasDefaultTimeout: boolean, now: Instant): boolean {
     const backlog = this.#backlogs.get(name) ?? {
       written: 0,
       unmatched: 0,
       holdsRequests: false,
       open: 0,
+      lateUntil: -Infinity,
       isOverloaded: false,
     }
     const ahead = backlog.unmatched + Math.max(0, position - backlog.written)
+    backlog.isOverloaded = now < backlog.lateUntil && (backlog.isOverloaded || position > backlog.written)
     backlog.written = position + 1
     backlog.unmatched = Math.max(0, ahead - 1)
     this.#backlogs.set(name, backlog)
     if (hasDefaultTimeout) backlog.open++
-    return hasDefaultTimeout && ahead > 0 && !backlog.isOverloaded
+    return hasDefaultTimeout && ahead > 0 && !(backlog.isOverloaded && backlog.open > MANY_OPEN)
   }
 
-  onSettled(name: string, { tookMs, isAnswered, hasWaited }: Ending): void {
+  onSettled({ name, position, sentAt, hasWaited }: Request, isAnswered: boolean, now: Instant): void {
     const backlog = this.#backlogs.get(name)
     if (backlog === undefined || backlog.open === 0) return
-    if (--backlog.open === 0 || (isAnswered && tookMs <= LATE_MS)) backlog.isOverloaded = false
-    else if (hasWaited && tookMs > LATE_MS) backlog.isOverloaded = true
+    backlog.open--
+    const isLate = now - sentAt >= LATE_MS
+    const isLatest = position + 1 === backlog.written
+    if (isAnswered && (!isLate || isLatest)) backlog.lateUntil = -Infinity
+    else if (now < backlog.lateUntil || (isLate && hasWaited)) backlog.lateUntil = now + CAUGHT_UP_AFTER_MS
   }
 
   /**

@@ -170,7 +170,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
     }
     const position = this.#streams.written(name)
     const { timeoutMs } = message
-    const mayWait = this.backlogs.onRequest(name, position, timeoutMs === undefined)
+    const mayWait = this.backlogs.onRequest(name, position, timeoutMs === undefined, now)
     const unique =
       ((this.#parts.sequences.next() % NUMBER_HALF) * NUMBER_HALF + (message.id % NUMBER_HALF)) % WANTS_NOTICES
     const number = mayWait ? unique + WANTS_NOTICES : unique
@@ -205,11 +205,11 @@ export class StreamedMessages implements ChannelHandlers, Task {
   }
 
   #settle(id: number, request: OpenRequest, isAnswered: boolean, now: Instant): void {
-    const { name, number, sentAt, timeoutMs, hasWaited } = request
+    const { name, number, timeoutMs } = request
     this.#requests.delete(id)
     this.#ids.delete(number)
     this.awaited.settle(name, id)
-    if (timeoutMs === undefined) this.backlogs.onSettled(name, { tookMs: now - sentAt, isAnswered, hasWaited })
+    if (timeoutMs === undefined) this.backlogs.onSettled(request, isAnswered, now)
   }
 
   /** Returns whether any request is waiting. */

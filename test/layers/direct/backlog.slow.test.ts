@@ -107,7 +107,7 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
 
   it.each([
     ['a cheap send', 1, 0, true],
-    ['ten cheap sends', 10, 0, true],
+    ['40 cheap sends', 40, 0, true],
     ['a costly send', 1, 23, true],
     ['a cheap send, if the handler never replies', 1, 0, false],
   ])('runs under lasting overload, although each request follows %s', async (_title, sends, handlerMs, replies) => {
@@ -142,6 +142,30 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
       }
       expect((await sim.settle(Promise.all(calls))).at(-1)).toBe(262 * burst)
     }
+  })
+
+  it('does not run for requests during and after a burst that is spread over a second', async () => {
+    const { caller } = await start({ handlerMs: 5, options })
+    const calls = []
+    for (const step of range(60)) {
+      for (const index of range(step < 10 ? 100 : 0)) caller.send('m1', index)
+      calls.push(caller.ask('m1', 'count'))
+      await sim.run(97)
+    }
+    expect((await sim.settle(Promise.all(calls))).at(-1)).toBe(1000)
+  })
+
+  it('does not run for a few jobs that each send a batch and await a request', async () => {
+    const { caller } = await start({ handlerMs: 5, options })
+    const counts = []
+    async function job() {
+      for (const _ of range(5)) {
+        for (const index of range(80)) caller.send('m1', index)
+        counts.push(await caller.ask('m1', 'count'))
+      }
+    }
+    await sim.settle(Promise.all(range(4).map(job)))
+    expect(counts.at(-1)).toBe(1600)
   })
 
   it('runs behind requests on a saturated link, after the handlers have caught up', async () => {
