@@ -22,6 +22,8 @@ export class Authors {
   readonly #known = new BoundedMap<Instance, AuthorClaim & { readonly at: Instant }>(AUTHORS_LIMIT)
   /** In the order in which to ask for them. Bound: {@link UNIDENTIFIED_BYTES}. */
   readonly #held = new Map<Instance, { readonly since: Instant; readonly items: Broadcast[] }>()
+  /** Unlisted authors whose broadcasts the client holds for their `join`. Bound: the known ones. */
+  readonly #joining = new Set<Instance>()
   #heldBytes = 0
   #heldCount = 0
 
@@ -78,6 +80,7 @@ export class Authors {
       number,
       data,
     }
+    if (!isListed && !hasDeparted) this.#joining.add(instance)
     emit(isListed ? delivery : { ...delivery, unlisted: { claim, hasDeparted } })
   }
 
@@ -92,6 +95,18 @@ export class Authors {
   onPeer({ type, claim }: PeerEvent, now: Instant): void {
     if (type === 'leave') this.remember(claim, now, true)
     else this.identify({ claim, hasDeparted: false }, now)
+  }
+
+  /** The member table reports no changes of unlisted members, so it is polled. */
+  reportDepartures(): void {
+    for (const instance of this.#joining) {
+      const author = this.#known.get(instance)
+      if (author === undefined || this.#parts.members.member(author.claim) !== undefined) this.#joining.delete(instance)
+      else if (this.#hasDeparted(author)) {
+        this.#joining.delete(instance)
+        this.#parts.emit({ type: 'departed', instance })
+      }
+    }
   }
 
   expire(now: Instant): void {

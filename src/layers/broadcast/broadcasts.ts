@@ -240,7 +240,9 @@ export class Broadcasts implements Task {
 
   duties(now: Instant): void {
     if (now >= this.#sweepAt) this.#sweep(now)
-    if (this.#isActive) for (const task of this.#tasks) task.duties(now)
+    if (!this.#isActive) return
+    this.#authors.reportDepartures()
+    for (const task of this.#tasks) task.duties(now)
   }
 
   earliest(now: Instant): Instant | undefined {

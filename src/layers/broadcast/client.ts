@@ -125,6 +125,8 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
         return this.#onReply(event)
       case 'sent':
         return this.#broadcasts.get(event.id)?.resolve()
+      case 'departed':
+        return this.#deliveries.release(event.instance)
       case 'backlog':
         return this.#parts.warnings.warn({ kind: 'broadcast' }, () => backlogWarning(event.count))
       case 'lost':

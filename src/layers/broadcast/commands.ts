@@ -29,5 +29,7 @@ export type BroadcastEvent =
   | { readonly type: 'reply'; readonly id: number; readonly from: Author; readonly data: Uint8Array }
   /** A broadcast has been sent to its first recipients, or dropped. */
   | { readonly type: 'sent'; readonly id: number }
+  /** An author that was about to join has ended instead. */
+  | { readonly type: 'departed'; readonly instance: string }
   | { readonly type: 'backlog'; readonly count: number }
   | { readonly type: 'lost'; readonly loss: Loss; readonly count: number }

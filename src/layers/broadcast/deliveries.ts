@@ -70,8 +70,13 @@ export class Deliveries<M> {
     if (type === 'leave' && shown === undefined) this.#admissions.set(instance, undefined)
     if (shown?.type !== 'join') return
     this.#admissions.delete(instance)
-    for (const queued of this.#joining.all(([{ from }]) => from.instance === instance)) this.#enqueue(queued)
+    this.release(instance)
     for (const delivery of this.#hidden.all(({ from }) => from.instance === instance)) this.add(delivery)
+  }
+
+  /** That sender has joined or ended, so its broadcasts wait no longer. */
+  release(instance: string): void {
+    for (const queued of this.#joining.all(([{ from }]) => from.instance === instance)) this.#enqueue(queued)
   }
 
   /** This member will not stay for any join. Handlers must not run within leave(). */

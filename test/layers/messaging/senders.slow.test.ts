@@ -77,18 +77,22 @@ it.each([8, 50])('A newcomer that broadcasts beside a broken link is listed firs
   expect(listed).toEqual([true])
 })
 
-it('A broadcast that waits for the join of its sender is delivered if this member leaves', async () => {
-  await using sim = new Simulation({ seed: 1, members: 6, warm: true })
-  const received = []
-  sim.cluster('m5').on('message', ({ data, from }) => received.push([data, from.state]))
-  await sim.run(1234)
-  sim.add('job')
-  sim.cut(['job'], ['m5'])
-  await sim.runUntil(() => sim.cluster('job').size === 7)
-  await sim.run(100)
-  void sim.cluster('job').broadcast('hello')
-  await sim.run(137)
-  expect(received).toEqual([])
-  await sim.settle(sim.cluster('m5').leave())
-  expect(received).toEqual([['hello', 'left']])
-})
+it.each(['m5', 'job'])(
+  'A broadcast that waits at m5 for the join of its sender is delivered if %s leaves',
+  async (leaver) => {
+    await using sim = new Simulation({ seed: 1, members: 6, warm: true })
+    const received = []
+    sim.cluster('m5').on('message', ({ data, from }) => received.push([data, from.state]))
+    await sim.run(1234)
+    sim.add('job')
+    sim.cut(['job'], ['m5'])
+    await sim.runUntil(() => sim.cluster('job').size === 7)
+    await sim.run(100)
+    void sim.cluster('job').broadcast('hello')
+    await sim.run(137)
+    expect(received).toEqual([])
+    await sim.settle(sim.cluster(leaver).leave())
+    if (leaver === 'job') await sim.run(1100)
+    expect(received).toEqual([['hello', 'left']])
+  },
+)
