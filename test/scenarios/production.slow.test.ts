@@ -131,6 +131,17 @@ describe('Saved peers of over a day ago', () => {
     expect(packets.findLast(({ to }) => to === podName(2)).atMs - began).toSatisfy((ms) => ms > 540_000 && ms < 660_000)
   })
 
+  it('are no longer contacted by a member that has been alone for a day', async () => {
+    await using sim = await switchedOff(2)
+    sim.restart(podName(1))
+    await sim.run(1213)
+    sim.pause(podName(1), 24 * 3_600_000)
+    await sim.run(24 * 3_600_000 + 20_000)
+    const packets = recordPackets(sim)
+    await sim.run(60_000)
+    expect(packets.filter(({ to }) => to === podName(0))).toEqual([])
+  })
+
   it.each([false, true])('hardly delay the start of a lone member; required: %s', async (required) => {
     await using sim = await switchedOff(3, { service: ({ cluster }) => void cluster.start({ required }) })
     sim.restart(podName(1))
@@ -191,4 +202,20 @@ it('Two environments that have merged separate once one has another cluster name
   }
   await sim.run(90_000)
   expect(sim.hosts.map((host) => sim.cluster(host).size)).toEqual(Array(6).fill(3))
+})
+
+it('An observer of two separate groups still tolerates a brief outage of its path to one', async () => {
+  const [near, far] = [podNames(3), podNames(6).slice(3)]
+  await using sim = simulate([...near, ...far, 'gateway'], (host) => ({
+    observe: host === 'gateway',
+    seeds: [near[0], far[0]],
+  }))
+  sim.cut(near, far)
+  sim.cut(far, near)
+  await sim.run(41_311)
+  const removed = []
+  sim.cluster('gateway').on('leave', ({ name }) => removed.push(name))
+  sim.cut(['gateway'], far)
+  await sim.run(6000)
+  expect([removed, sim.cluster('gateway').size]).toEqual([[], 6])
 })

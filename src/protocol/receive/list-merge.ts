@@ -35,6 +35,7 @@ export function mergeList(
   const { memberRules, greetings, introductions, gossip, join } = parts
   const isRepair = occasion === 'repair'
   const pushes = isRepair && !greetings.isBack(now) && !introductions.isActive
+  const isNewSource = memberAt(source, parts) === undefined
   const stale = pull(parts, updates, source, isRepair, now)
   if (pushes) for (const { claim } of stale) gossip.answer(source.address, claim.name)
   // A peer that has not acked its introduction may have just left. If so, the source replies with the tombstone.
@@ -42,7 +43,7 @@ export function mergeList(
   // A member does not push its suspects. An observer does, since the reply shows it how they ended.
   for (const { name, verdict } of pushed)
     if (verdict === 'alive' || memberRules.observes) gossip.answer(source.address, name)
-  if (memberRules.observes) probeLacking(parts, lacking, now)
+  if (memberRules.observes && isNewSource) probeLacking(parts, lacking, now)
   if (isRepair) return
   const living = updates.filter(({ claim }) => saysLiving(claim))
   if (occasion === 'return') memberRules.suspectAllBut(new Set(living.map(({ claim }) => claim.name)), now)

@@ -58,10 +58,12 @@ export class SavedPeers implements SeedSource {
   #isUpdateWanted = false
   #isComplete = false
   #round = 0
+  readonly #startedAt: number
   #hasPeersSince: number | undefined
 
   constructor(parts: SavedPeersParts) {
     this.#parts = parts
+    this.#startedAt = parts.surroundings.now()
     parts.lifetime.addEventListener('abort', () => this.#pause?.cancel())
     this.#update()
   }
@@ -82,7 +84,11 @@ export class SavedPeers implements SeedSource {
 
   addresses(): readonly Address[] {
     const { engine, transport, allow } = this.#parts.endpoint
+    const { surroundings } = this.#parts
+    // A member that stays alone keeps its old entries for the next start, but tries them for only a day.
+    const triesAll = surroundings.now() - this.#startedAt < EXPIRY_MS
     const usable = this.#peers
+      .filter((peer) => triesAll || !isExpired(peer, surroundings.wallClock()))
       .map(({ address }) => address)
       .filter(({ host }) => canSend(transport.bound, host) && allow?.holds(host) !== false)
     if (!engine.join.isSettled || !engine.hasPeers) return usable
