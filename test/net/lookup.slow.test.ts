@@ -22,7 +22,7 @@ it.each(['close', 'exit'])(
     await left
     await expect.poll(() => received, { timeout: 10_000 }).toBe(500)
     expect(stdout).toBe('')
-    expect(JSON.stringify(await cluster.history()).includes('"exited"')).toBe(ending === 'exit')
+    expect(JSON.stringify(cluster.history()).includes('"exited"')).toBe(ending === 'exit')
   },
 )
 

@@ -86,7 +86,7 @@ describe('G7 A job that starts, sends and closes', () => {
           ...(metadata && { metadata: name === NEWCOMER ? metadata : undefined }),
         }),
         service: ({ name, cluster }) =>
-          void (name === NEWCOMER ? job(cluster) : cluster.on('message', () => reached.add(name))),
+          name === NEWCOMER ? void job(cluster) : void cluster.on('message', () => reached.add(name)),
       })
       sim.add(NEWCOMER)
       if (isSeedNear)

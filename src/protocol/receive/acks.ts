@@ -56,9 +56,10 @@ export class AckRouter {
     if (standing === 'verified') responder.ackCounterPing(ack, from, now)
     const proof = isDirect ? proofs.answered(sequence, target, now) : undefined
     if (proof !== undefined) this.#onValidated(proof, received, now)
-    else if (!detector.results.onAck(sequence, target, isDirect ? undefined : packet.sender.name, now))
-      return void counters.ignored.unexpected++
-    this.#readReports(ack, proof, received, now)
+    const helper = isDirect ? undefined : packet.sender.name
+    if (proof !== undefined || detector.results.onAck(sequence, target, helper, now))
+      this.#readReports(ack, proof, received, now)
+    else counters.ignored.unexpected++
   }
 
   /** An expected ack also says how its sender sees this member and the list. An unexpected one could be forged. */

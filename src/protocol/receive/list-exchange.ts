@@ -27,7 +27,10 @@ export function routeListMessage(
   const { sender, updates } = packet
   switch (message.kind) {
     case 'hello':
-      if (greetings.isBack(now)) return void counters.ignored.absent++
+      if (greetings.isBack(now)) {
+        counters.ignored.absent++
+        return
+      }
       addressReports.onHello(message, now)
       if (message.purpose === 'join') {
         greetings.seeds.onNewcomer(now)
@@ -35,8 +38,9 @@ export function routeListMessage(
       }
       return listServer.hello(message, from, now)
     case 'challenge':
-      if (!greetings.challenged(message, sender.name, now)) return void counters.ignored.unexpected++
-      return addressReports.onChallenge(message.seen, now)
+      if (greetings.challenged(message, sender.name, now)) addressReports.onChallenge(message.seen, now)
+      else counters.ignored.unexpected++
+      return
     case 'want':
       return countRefusal(listServer.want(message, sender, from, now), counters)
     case 'compare':

@@ -134,7 +134,7 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
     const { caller, publish } = await start({ options })
     for (const burst of [1, 2]) {
       await sim.settle(publish(250))
-      const calls = []
+      const calls: Promise<unknown>[] = []
       for (const _ of range(12)) {
         caller.send('m1', 'log line')
         calls.push(caller.ask('m1', 'count'))
@@ -146,7 +146,7 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
 
   it('does not run for requests during and after a burst that is spread over a second', async () => {
     const { caller } = await start({ handlerMs: 5, options })
-    const calls = []
+    const calls: Promise<unknown>[] = []
     for (const step of range(60)) {
       for (const index of range(step < 10 ? 100 : 0)) caller.send('m1', index)
       calls.push(caller.ask('m1', 'count'))
