@@ -36,8 +36,7 @@ export function mergeList(
   const isRepair = occasion === 'repair'
   const pushes = isRepair && !greetings.isBack(now) && !introductions.isActive
   const isNewSource = memberAt(source, parts) === undefined
-  const stale = pull(parts, updates, source, isRepair, now)
-  if (pushes) for (const { claim } of stale) gossip.answer(source.address, claim.name)
+  mergeRecords(parts, updates, source, { isRepair, pushes }, now)
   // A peer that has not acked its introduction may have just left. If so, the source replies with the tombstone.
   const pushed = pushes ? lacking : lacking.filter(({ claim }) => introductions.awaits(claim))
   // A member does not push its suspects. An observer does, since the reply shows it how they ended.
@@ -59,20 +58,19 @@ function probeLacking({ memberRules, detector }: ListMergeParts, lacking: readon
   }
 }
 
-/** Returns the records that are older than this member's. */
-function pull(
+/** With `pushes`, a stale record is answered with the current one. */
+function mergeRecords(
   parts: ListMergeParts,
   updates: readonly Update[],
   source: Source,
-  isRepair: boolean,
+  { isRepair, pushes }: { readonly isRepair: boolean; readonly pushes: boolean },
   now: Instant,
-): readonly Update[] {
-  const { members, memberRules, admission, proofs, intake, newcomers, codec } = parts
+): void {
+  const { members, memberRules, admission, proofs, intake, newcomers, gossip, codec } = parts
   const sender = memberAt(source, parts)
   const takesDiscoveries = sender !== undefined && newcomers.takesDiscoveriesFrom(source.address, now)
   const origin: ListOrigin = { name: source.name, address: source.address, isTrusted: !isRepair }
   const discovered: Update[] = []
-  const stale: Update[] = []
   for (const update of updates) {
     const { claim } = update
     const decision = admission.decide(claim, sender, now, origin)
@@ -85,13 +83,12 @@ function pull(
       proofs.ask(update, allowanceOf(update, codec), now, { isAhead, isKnownToOthers, isPaidAlone: true })
     else {
       const reception = memberRules.take(update, now, !isKnownToOthers && !isRoutine(claim, members.get(claim.name)))
-      if (reception === 'stale') stale.push(update)
-      else intake.verify(reception, claim, now)
+      if (reception !== 'stale') intake.verify(reception, claim, now)
+      else if (pushes) gossip.answer(source.address, claim.name)
     }
   }
   if (discovered.length > 0)
     newcomers.onDiscovered({ source, unvalidated: discovered, credit: AMPLIFICATION * bytesOf(discovered, codec) }, now)
-  return stale
 }
 
 /** The source advertises another address than it replied at. Its whole list pays for the pings there (V3). */
