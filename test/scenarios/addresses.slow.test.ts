@@ -386,7 +386,11 @@ describe('N9 Two services with the same options', () => {
     await sim.run(20_000)
     const { host } = sim.cluster('a1').self
     sim.vanish('a1')
+    let helloAt = 0
+    sim.on('packet', ({ kind }) => void (helloAt = kind === 'hello' ? sim.now : helloAt))
     await sim.run(20_000)
+    // Between two seed rounds: one that is under way has resolved the name before it moved.
+    while (sim.now - helloAt < 600) await sim.run(50)
     sim.addresses('b2', [host])
     sim.restart('b2')
     await sim.run(60_000)

@@ -144,6 +144,11 @@ export class Detector {
     return this.#prober.isProbing(entry.name) || (this.#witnessing.take(now) && this.#probeExtra('witness', entry, now))
   }
 
+  /** A seed's list lacks that member, and may lack all. So only the budget limits these probes. */
+  probeMissing(entry: Entry, now: Instant): void {
+    this.#probeExtra('witness', entry, now)
+  }
+
   /** It replaces any such probe from before a stall. */
   probeLast(entry: Entry, now: Instant): void {
     for (const probe of this.#prober.to(entry.name)) if (probe.cause === 'last') this.#prober.end(probe)

@@ -54,7 +54,7 @@ function probeLacking({ memberRules, detector }: ListMergeParts, lacking: readon
   for (const entry of lacking) {
     if (entry.verdict === 'gone') continue
     memberRules.onUnknownToPeers(entry)
-    detector.probeAsWitness(entry, now)
+    detector.probeMissing(entry, now)
   }
 }
 
