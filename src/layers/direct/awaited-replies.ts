@@ -3,7 +3,7 @@
  *
  * Handlers start in order, so only the latest request to each peer is awaited. Without a sign of progress it is not
  * awaited at all, because a handler need never reply. A request with a long timeout may be a long poll, about which
- * a quick reply to one with a shorter timeout says nothing. So those are awaited separately, at the peer's pace.
+ * a quick reply to another says nothing. It is awaited at the peer's pace, and the requests before it in their own right.
  */
 import type { Task } from '../../protocol/schedule.ts'
 import { type Instant, later } from '../../protocol/types.ts'
@@ -18,7 +18,7 @@ const LEAST_PATIENCE_MS = 25
 /** The least timeout of what may be a long poll. */
 const POLL_TIMEOUT_MS = 10_000
 
-/** The latest open request before the leave with a short timeout, or with a long one. */
+/** An open request before the leave: one of the last two, or the last with a short timeout. */
 interface Latest {
   readonly id: number
   readonly timeoutMs: number
@@ -27,7 +27,7 @@ interface Latest {
 }
 
 export class AwaitedReplies implements Task {
-  /** At most two for each peer, in their order. Key: name. Bound: the requests. */
+  /** At most three for each peer, in their order. Key: name. Bound: the requests. */
   readonly #latest = new Map<string, readonly Latest[]>()
   #isLeaving = false
 
@@ -40,14 +40,19 @@ export class AwaitedReplies implements Task {
     const before = this.#latest.get(name) ?? []
     // The progress so far counts for this one too.
     const latest = { id, timeoutMs, deadline: before.at(-1)?.deadline }
-    this.#latest.set(name, [...before.filter((each) => isLong(each) !== isLong(latest)), latest])
+    const kept = isLong(latest) ? before.filter((each) => !isLong(each) || each === before.at(-1)) : []
+    this.#latest.set(name, [...kept, latest])
   }
 
   /** That request was answered or given up. */
   settle(name: string, id: number): void {
     const before = this.#latest.get(name) ?? []
     if (before.at(-1)?.id === id) this.#latest.delete(name)
-    else if (before[0]?.id === id) this.#latest.set(name, before.slice(1))
+    else if (before.length > 1)
+      this.#latest.set(
+        name,
+        before.filter((each) => each.id !== id),
+      )
   }
 
   /** The peer's handlers are behind, and have reached that request or hold it in their queue. */
@@ -56,8 +61,10 @@ export class AwaitedReplies implements Task {
   }
 
   onReply(name: string, id: number, timeoutMs: number | undefined, latencyMs: number, now: Instant): void {
-    for (const latest of this.#latest.get(name) ?? []) {
-      const mayBePoll = isLong(latest) && latest.timeoutMs > (timeoutMs ?? 0)
+    const open = this.#latest.get(name) ?? []
+    for (const latest of open) {
+      // Several with the timeout of the answered one are more likely work of the same kind.
+      const mayBePoll = isLong(latest) && (latest === open.at(-1) || latest.timeoutMs > (timeoutMs ?? 0))
       const paceMs = mayBePoll ? Math.max(LEAST_PATIENCE_MS, LATENCIES * latencyMs) : Infinity
       extend(latest, id, later(now, Math.min(MOST_PATIENCE_MS, paceMs)))
     }

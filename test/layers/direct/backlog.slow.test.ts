@@ -219,15 +219,18 @@ it('The default timeout runs while a service with a thread is blocked', async ()
 })
 
 describe.each(KEYS)('A leave, %s,', (_, options) => {
-  it('is announced at once beside a long poll', async () => {
-    const { caller } = await start({ members: 3, options })
-    void caller.ask('m1', 'count')
-    caller.ask('m1', 'poll', { timeoutMs: 30_000 }).catch(() => {})
-    await sim.run(53)
-    void caller.leave()
-    await sim.run(10)
-    expect(sim.cluster('m2').member('m0')).toBeUndefined()
-  })
+  it.each([undefined, 30_000])(
+    'is announced at once beside a long poll, after a request with the timeout %s',
+    async (timeoutMs) => {
+      const { caller } = await start({ members: 3, options })
+      void caller.ask('m1', 'count', { timeoutMs })
+      caller.ask('m1', 'poll', { timeoutMs: 30_000 }).catch(() => {})
+      await sim.run(53)
+      void caller.leave()
+      await sim.run(10)
+      expect(sim.cluster('m2').member('m0')).toBeUndefined()
+    },
+  )
 
   it.each([
     [[5000, 5000, 5000, 5000], false],
