@@ -38,7 +38,7 @@ export async function measure(root: string, conditions: Conditions, seed: number
 
 async function simulate(root: string, conditions: Conditions, seed: number, checks: boolean): Promise<Measures> {
   const { members, thread, profile, suspicionFactor } = conditions
-  const seeds = firstHosts({ members }).slice(0, { one: 1, three: 3, all: members }[conditions.seeds])
+  const seeds = seedsOf(conditions)
   const sim = new (loadSimulation(root))({
     seed,
     members,
@@ -58,6 +58,10 @@ async function simulate(root: string, conditions: Conditions, seed: number, chec
   } finally {
     await sim[Symbol.asyncDispose]()
   }
+}
+
+function seedsOf({ members, seeds }: Conditions): string[] {
+  return firstHosts({ members }).slice(0, { one: 1, three: 3, all: members }[seeds])
 }
 
 function route(conditions: Conditions, longIf: Conditions['route']): LinkOptions {
@@ -100,13 +104,26 @@ class Run {
     for (const [unit, count] of Object.entries(this.#membership)) seen.add(unit, count)
     for (const [unit, count] of Object.entries(this.#features)) seen.add(`${unit} of features`, count)
     await this.#runWhile(() => !seen.isSettled && sim.now < quietMs + MOST_TAIL_MS)
-    const { sent, sentBytes } = sim.stats().network
-    if (sent > MOST_PACKETS) return { [STORM]: 1 }
-    await sim.run(REST_MS)
-    seen.add('packets at rest', sim.stats().network.sent - sent)
-    seen.add('bytes at rest', sim.stats().network.sentBytes - sentBytes)
+    if (sim.stats().network.sent > MOST_PACKETS) return { [STORM]: 1 }
+    await this.#rest()
     const measures = seen.measures()
     return { ...measures, ...(await this.#playRequestPhases(loadMs)) }
+  }
+
+  /** While a seed is down, the search for it is no idle traffic, and has its own measure. */
+  async #rest(): Promise<void> {
+    const [sim, seen] = [this.#sim, this.#seen]
+    const isSeedDown = seedsOf(this.#conditions).some((host) => !sim.running.includes(host))
+    const counts = { 'packets at rest': 0, 'bytes at rest': 0, 'packets in search of a seed': 0 }
+    sim.on('packet', ({ kind, bytes }) => {
+      if (isSeedDown && (kind === 'hello' || kind === 'challenge')) counts['packets in search of a seed']++
+      else {
+        counts['packets at rest']++
+        counts['bytes at rest'] += bytes.length
+      }
+    })
+    await sim.run(REST_MS)
+    for (const [name, count] of Object.entries(counts)) seen.add(name, count)
   }
 
   async #playRequestPhases(loadMs: number): Promise<Measures> {
