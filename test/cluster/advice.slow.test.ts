@@ -84,12 +84,12 @@ describe.each(KEYS)('%s', (_title, keys) => {
       expect(warning).toContain('suspended for 20.3 s')
       expect(text).toContain('Its machine was suspended')
       expect(warning + text).not.toMatch(/execSync|thread: true/)
-      expect([cause, fits]).toEqual(['stalled', ['frozen']])
+      expect([cause, fits]).toEqual(['stalled', ['frozen', 'waiting']])
     })
 
     it.each([
       ['pause', ['frozen', 'waiting']],
-      ['disconnect', [expect.stringMatching(/slow|frozen/), 'dropped']],
+      ['disconnect', ['dropped']],
     ])('a shortage of CPU comes before the other causes of a %s', async (fault, expected) => {
       const { warning, text, fits } = await adviceAfter(async (sim) => {
         sim.busy('m0', 30_000, { lateMs: 120 })

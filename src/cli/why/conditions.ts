@@ -31,10 +31,8 @@ export function refinedFits({ name, fits, byItself, byPeers }: Trouble, accounts
   return wasStarved ? ['starved', ...fits] : fits
 }
 
-/** Replaces each special case by the explanation that scripts know. */
-export function generalized(fits: readonly Fit[]): readonly Explanation[] {
-  const starved = fits.includes('frozen') ? 'frozen' : 'slow'
-  return [...new Set(fits.map((fit) => (fit === 'suspended' ? 'frozen' : fit === 'starved' ? starved : fit)))]
+export function isExplanation(fit: Fit): fit is Explanation {
+  return fit !== 'suspended' && fit !== 'starved'
 }
 
 function isStallFit(fit: Fit): boolean {

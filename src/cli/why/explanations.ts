@@ -25,7 +25,7 @@ export type Explanation =
   | 'never-arrived'
   | 'never-sent'
 
-/** The text also names two special cases, which the JSON reports as `frozen` or `slow`. */
+/** The text also names two conditions of the machine. The JSON keeps to the explanations that scripts know. */
 export type Fit = Explanation | 'suspended' | 'starved'
 
 export const EXPLANATIONS: Readonly<Record<Fit, { readonly cause: string; readonly remedy: string }>> = {

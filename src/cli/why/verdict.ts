@@ -13,7 +13,7 @@ import {
 } from '../survey/observation.ts'
 import { MOST_SUBJECTS, type Survey } from '../survey/survey.ts'
 import { type Explained, explainRemovals, isBystander, stallFits } from './causes.ts'
-import { generalized, refinedFits } from './conditions.ts'
+import { isExplanation, refinedFits } from './conditions.ts'
 import { endOf, isDuring } from './departures.ts'
 import type { Explanation, Fit } from './explanations.ts'
 import { hostNameOf, isAbout, narrowed, type Subject } from './subject.ts'
@@ -77,16 +77,14 @@ export function verdict(asked: Subject, survey: Survey): Verdict {
     ...refusalsOf(subject, survey, addresses, all).map((group) => refusalFinding(group, subject, survey, addresses)),
     ...handshakeFindings(subject, survey),
     ...suspicionFindings(subject, survey, removals),
-  ]
-    .map((finding) => ({ ...finding, fits: refinedFits(finding, survey.accounts) }))
-    .sort((one, other) => RANKS[one.rank] - RANKS[other.rank] || byAge(one, other))
+  ].sort((one, other) => RANKS[one.rank] - RANKS[other.rank] || byAge(one, other))
   const telling = findings.filter(({ rank }) => rank !== 'aside')
   const isUnknown = findings.length === 0 && places.length === 0
   return {
     subject,
     cause: telling.find(isIncident)?.cause ?? null,
-    fits: generalized(telling[0]?.fits ?? (isUnknown ? unknownFits(survey) : [])),
-    findings,
+    fits: telling[0]?.fits.filter(isExplanation) ?? (isUnknown ? unknownFits(survey) : []),
+    findings: findings.map((finding) => ({ ...finding, fits: refinedFits(finding, survey.accounts) })),
     isUnknown,
     sickAccuser: sickAccuser(survey.accounts),
   }
