@@ -4,7 +4,7 @@
  * It must not wait like that for other requests. Their timeouts are what sheds load when a peer cannot keep up.
  *
  * The caller cannot see which handlers take the time, so it tells lasting overload from a burst by three signs: replies are
- * late, one-way messages have been added since, and many requests are open. New requests then do not wait.
+ * late, the queue has grown since, and many requests are open. New requests then do not wait.
  */
 import type { Instant } from '../../protocol/types.ts'
 
@@ -13,6 +13,9 @@ const LATE_MS = 1000
 
 /** Fewer open requests are no growing queue. They may come from a few jobs that each await their reply. */
 const MANY_OPEN = 8
+
+/** The queue of more such jobs varies by less than this factor. */
+const GROWTH = 1 + 1 / MANY_OPEN
 
 /** Without any further late reply or timeout, a peer is taken to have caught up after this time. */
 const CAUGHT_UP_AFTER_MS = 10_000
@@ -26,6 +29,17 @@ interface Request {
   readonly hasWaited: boolean
 }
 
+/** A period of late replies. */
+interface Lateness {
+  until: number
+  /** The messages behind its first late request. */
+  readonly queued: number
+  /** The position of the latest request that the peer has reached. */
+  reached: number
+  /** The peer may still be working on requests that are no longer open. */
+  hasTimeouts: boolean
+}
+
 interface Backlog {
   /** The messages on the stream, up to and including the latest request. */
   written: number
@@ -34,10 +48,7 @@ interface Backlog {
   holdsRequests: boolean
   /** The open requests with the default timeout. */
   open: number
-  /** Until then the peer counts as late. */
-  lateUntil: number
-  /** One-way messages have been added while it was late. */
-  isOverloaded: boolean
+  lateness?: Lateness | undefined
 }
 
 export class Backlogs {
@@ -51,16 +62,13 @@ export class Backlogs {
       unmatched: 0,
       holdsRequests: false,
       open: 0,
-      lateUntil: -Infinity,
-      isOverloaded: false,
     }
     const ahead = backlog.unmatched + Math.max(0, position - backlog.written)
-    backlog.isOverloaded = now < backlog.lateUntil && (backlog.isOverloaded || position > backlog.written)
     backlog.written = position + 1
     backlog.unmatched = Math.max(0, ahead - 1)
     this.#backlogs.set(name, backlog)
     if (hasDefaultTimeout) backlog.open++
-    return hasDefaultTimeout && ahead > 0 && !(backlog.isOverloaded && backlog.open > MANY_OPEN)
+    return hasDefaultTimeout && ahead > 0 && !isOverloaded(backlog, now)
   }
 
   onSettled({ name, position, sentAt, hasWaited }: Request, isAnswered: boolean, now: Instant): void {
@@ -68,9 +76,17 @@ export class Backlogs {
     if (backlog === undefined || backlog.open === 0) return
     backlog.open--
     const isLate = now - sentAt >= LATE_MS
-    const isLatest = position + 1 === backlog.written
-    if (isAnswered && (!isLate || isLatest)) backlog.lateUntil = -Infinity
-    else if (now < backlog.lateUntil || (isLate && hasWaited)) backlog.lateUntil = now + CAUGHT_UP_AFTER_MS
+    if (now >= (backlog.lateness?.until ?? now)) backlog.lateness = undefined
+    if (isLate && hasWaited)
+      backlog.lateness ??= { until: now, queued: backlog.written - position, reached: position, hasTimeouts: false }
+    const { lateness } = backlog
+    if (lateness === undefined) return
+    if (isLate) lateness.until = now + CAUGHT_UP_AFTER_MS
+    if (isAnswered) lateness.reached = Math.max(lateness.reached, position)
+    else lateness.hasTimeouts = true
+    // Requests that timed out are withdrawn, so one timely reply among many open requests shows no recovery.
+    const hasCaughtUp = lateness.hasTimeouts ? !isLate && backlog.open <= MANY_OPEN : !isLate || backlog.open === 0
+    if (isAnswered && hasCaughtUp) backlog.lateness = undefined
   }
 
   /**
@@ -95,4 +111,9 @@ export class Backlogs {
   onLeave(name: string): void {
     this.#backlogs.delete(name)
   }
+}
+
+function isOverloaded({ lateness, open, written }: Backlog, now: Instant): boolean {
+  if (lateness === undefined || now >= lateness.until || open <= MANY_OPEN) return false
+  return written - lateness.reached > GROWTH * lateness.queued
 }

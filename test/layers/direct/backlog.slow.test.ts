@@ -148,24 +148,34 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
     const { caller } = await start({ handlerMs: 5, options })
     const calls: Promise<unknown>[] = []
     for (const step of range(60)) {
-      for (const index of range(step < 10 ? 100 : 0)) caller.send('m1', index)
+      for (const index of range(step < 10 ? 100 : 1)) caller.send('m1', index)
       calls.push(caller.ask('m1', 'count'))
       await sim.run(97)
     }
-    expect((await sim.settle(Promise.all(calls))).at(-1)).toBe(1000)
+    expect((await sim.settle(Promise.all(calls))).at(-1)).toBe(1050)
   })
 
-  it('does not run for a few jobs that each send a batch and await a request', async () => {
+  it.each([4, 16])('does not run for %i jobs that each send a batch and await a request', async (jobs) => {
     const { caller } = await start({ handlerMs: 5, options })
     const counts = []
     async function job() {
       for (const _ of range(5)) {
-        for (const index of range(80)) caller.send('m1', index)
+        for (const index of range(320 / jobs)) caller.send('m1', index)
         counts.push(await caller.ask('m1', 'count'))
       }
     }
-    await sim.settle(Promise.all(range(4).map(job)))
+    await sim.settle(Promise.all(range(jobs).map(job)))
     expect(counts.at(-1)).toBe(1600)
+  })
+
+  it('does not run behind a larger burst that follows one whose requests were all answered', async () => {
+    const { caller } = await start({ handlerMs: 5, options })
+    let total = 0
+    for (const count of [300, 600]) {
+      for (const index of range(count)) caller.send('m1', index)
+      const calls = range(20).map((index) => caller.ask('m1', 'count', index < 19 ? {} : { timeoutMs: 9000 }))
+      expect(await sim.settle(Promise.all(calls))).toEqual(Array(20).fill((total += count)))
+    }
   })
 
   it('runs behind requests on a saturated link, after the handlers have caught up', async () => {
