@@ -6,7 +6,7 @@ import { Fleet } from './fleet.ts'
 import { LIMIT, load, type Version } from './releases.ts'
 
 const SEEDS = 4
-/** A leave among distant peers and a start under loss vary by a third or more from seed to seed. */
+/** The times with distant peers, loss or many broken links vary by a third or more from seed to seed. */
 const SEEDS_IF_NOISY = 32
 
 /** A mean time is a regression if it exceeds both of these, and packets if they exceed the factor. */
@@ -25,7 +25,7 @@ async function means(version: Version, scenario, seeds: number) {
 
 describe('G7 This build is no worse than 0.7', LIMIT, () => {
   it.each(Object.entries(SCENARIOS))('when %s', async (title, scenario) => {
-    const seeds = /distant|round trips|start together/.test(title) ? SEEDS_IF_NOISY : SEEDS
+    const seeds = /distant|round trips|start together|four links|reach 20/.test(title) ? SEEDS_IF_NOISY : SEEDS
     const [old, current] = [await means('0.7', scenario, seeds), await means('current', scenario, seeds)]
     const limitMs = Math.max(MARGIN.factor * old.ms, old.ms + MARGIN.ms)
     const packetFactor = title.includes('leave at once') ? MASS_LEAVE_FACTOR : MARGIN.factor

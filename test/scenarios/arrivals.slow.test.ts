@@ -114,6 +114,16 @@ it('G7 A join and a leave at 1 Mbit/s get nobody removed', async () => {
   expect([[...reasons], sim.converged()]).toEqual([[`${NEWCOMER} left`], true])
 })
 
+it('D3 Members that leave together exchange only pings and acks', async () => {
+  await using sim = await settled(24, { network: { latencyMs: [5, 8] } })
+  const leavers = podNames(24).slice(6)
+  const packets = recordPackets(sim)
+  for (const name of leavers) sim.leave(name)
+  await sim.run(200)
+  const kinds = packets.filter(({ from }) => leavers.includes(from)).map(({ kind }) => kind)
+  expect([new Set(kinds), sim.converged()]).toEqual([new Set(['ping', 'ack']), true])
+})
+
 describe('G10 Members that join at the same time', () => {
   it.each([
     ['leave', 8],

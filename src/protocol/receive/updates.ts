@@ -177,7 +177,7 @@ export class UpdateIntake {
     const { reach, proofs, responder } = this.#parts
     const { claim } = entry
     if (claim.instance === packet.sender.instance && claim.state !== 'left') reach.heardFailedPeer(now)
-    if (standing !== 'departed') return
+    if (standing !== 'departed' || this.#areBothLeaving(claim)) return
     if (lacksOnlyAnswer(entry)) {
       // It has nothing to refute. But if its ping gets through, one to it may too.
       if (packet.message.kind === 'ping')
@@ -222,7 +222,13 @@ export class UpdateIntake {
   #echo(claim: Claim, address: Address | undefined, now: Instant): void {
     const { members, settings, gossip, memberRules, random } = this.#parts
     const isChosen = isAmongFew(random, settings.rules.witnesses, members.size)
-    if (address !== undefined && (memberRules.observes || isChosen)) gossip.tellItself(claim.name, address, now)
+    if (address === undefined || this.#areBothLeaving(claim)) return
+    if (memberRules.observes || isChosen) gossip.tellItself(claim.name, address, now)
+  }
+
+  /** In a mass leave, the members that stay are enough to expose a forged claim (D3). */
+  #areBothLeaving({ state }: Claim): boolean {
+    return state === 'left' && this.#parts.memberRules.self.state === 'left'
   }
 }
 
