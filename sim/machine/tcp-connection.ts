@@ -3,6 +3,7 @@ import type { Address } from '../../src/protocol/types.ts'
 import { HostCall, type Scheduler } from '../kernel/scheduler.ts'
 import { KeepAlive } from './tcp-keep-alive.ts'
 import { EMPTY, FIN, FULL, type Header, keyOf, MORE, PROBE, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
+import type { EndedConnection } from './tcp-time-wait.ts'
 import { type Ends, type EndStall, STALL_MS, type Stall, type StallOutcome, type TcpWatch } from './tcp-watch.ts'
 
 /** With all headers it fits paths of 1280 bytes. */
@@ -75,7 +76,7 @@ interface Segment {
 interface Stack {
   readonly surroundings: TcpSurroundings
   send(from: Address, to: Address, header: Header, bytes?: Uint8Array, refused?: () => void): string | undefined
-  remove(connection: TcpConnection): void
+  remove(connection: TcpConnection, ended: EndedConnection | undefined): void
 }
 
 /** The part of a write that the send buffer had no room for. It is still in the memory of the process. */
@@ -129,6 +130,8 @@ export class TcpConnection {
   readonly #inbox: (Uint8Array | undefined)[] = []
   #unreadBytes = 0
   #wasFull = false
+  /** The number of an RST that came before its turn. */
+  #resetAt = Infinity
   /** The segment that the watch was told is stalled. */
   #stall: { readonly number: number; readonly length: number; readonly end: EndStall } | undefined
   /** The other end while it has a stall, which ends on arrival here: the confirmation may come after a failure that the data causes. */
@@ -272,18 +275,21 @@ export class TcpConnection {
     return true
   }
 
-  /** Nothing of it remains. */
-  forget(): void {
+  /** Removes it from its machine, without telling the peer. */
+  forget(wasAborted: boolean = true): void {
     this.#endStall('abandoned')
     this.#isOver = true
     this.#writes.length = 0
     this.keepAlive.configure(undefined)
     this.#stack.surroundings.scheduler.cancel(this.#late)
-    this.#stack.remove(this)
+    const ended = { sentUpTo: this.#sentUpTo, receivedUpTo: this.#expected, wasAborted }
+    this.#stack.remove(this, this.#isOpen ? ended : undefined)
   }
 
   received({ flags, number, confirmed }: Header, bytes: Uint8Array): void {
-    if ((flags & RST) !== 0) return this.#fail(this.#isOpen ? 'ECONNRESET' : 'ECONNREFUSED')
+    if ((flags & RST) !== 0) return this.#receivedReset(number)
+    // A bare acknowledgement of a repeated SYN would stop the client's timer before it has a connection.
+    if ((flags & SYN) !== 0 && confirmed === 0 && !this.#isOpen) return this.#mend()
     const isNews = (flags & (SYN | FIN)) !== 0 || bytes.length > 0
     this.#confirmed(confirmed, !isNews && (flags & (FULL | PROBE)) === 0)
     if (this.#isOver) return
@@ -296,6 +302,30 @@ export class TcpConnection {
     if (this.#isOver) return
     if (!this.#isOpen && this.#expected > 0 && this.#sent[0]?.number !== 0) this.#opened()
     if (hasMore && !this.#isClosed) this.#tellReadable()
+    if (this.#expected >= this.#resetAt) this.#receivedReset(this.#resetAt)
+  }
+
+  /**
+   * `number` is the RST's place in the stream. Jitter lets it overtake data, such as an error reply, which a real path would deliver
+   * first. So it waits for that data, until the data must count as lost.
+   */
+  #receivedReset(number: number): void {
+    if (number > this.#expected && !this.#wasFull) {
+      const { name, scheduler } = this.#stack.surroundings
+      const waitMs = Math.max(LEAST_WAIT_MS, this.#tripMs ?? 0)
+      if (this.#resetAt !== number)
+        scheduler.schedule(new HostCall(name, () => this.#fail('ECONNRESET')), this.#nowMs + waitMs)
+      this.#resetAt = number
+    } else if (this.#hasPeerEnded && this.#hasQueuedFin && this.#unsentBytes === 0) {
+      // All data has arrived. The peer has only stopped waiting for the FIN.
+      this.forget(false)
+    } else {
+      this.#fail(this.#isOpen ? 'ECONNRESET' : 'ECONNREFUSED')
+    }
+  }
+
+  get #sentUpTo(): number {
+    return this.#next - this.#unsent.length
   }
 
   #tellReadable(): void {
@@ -332,7 +362,7 @@ export class TcpConnection {
 
   /** Returns whether there is something new to be read. */
   #take(number: number, flags: number, bytes: Uint8Array): boolean {
-    if (this.#isClosed && bytes.length > 0) {
+    if (this.#isClosed && bytes.length > 0 && number >= this.#expected) {
       this.#reset()
       return false
     }
@@ -359,7 +389,7 @@ export class TcpConnection {
   }
 
   #reset(): void {
-    this.#stack.send(this.local, this.remote, { flags: RST, id: this.id, number: 0, confirmed: 0 })
+    this.#stack.send(this.local, this.remote, { flags: RST, id: this.id, number: this.#sentUpTo, confirmed: 0 })
     this.forget()
   }
 
@@ -450,8 +480,8 @@ export class TcpConnection {
     this.#arrived(upTo)
     const { nowMs } = this.#stack.surroundings.scheduler
     const newest = this.#sent.findLast(({ number }) => number < upTo) as Segment
-    if (!newest.isAgain)
-      this.#tripMs = 0.875 * (this.#tripMs ?? nowMs - newest.sentMs) + 0.125 * (nowMs - newest.sentMs)
+    // Karn's rule. What has arrived behind a lost segment is acknowledged only with its retransmission, so that is no sample either.
+    if (!first.isAgain) this.#tripMs = 0.875 * (this.#tripMs ?? nowMs - newest.sentMs) + 0.125 * (nowMs - newest.sentMs)
     const before = this.#sent.length
     for (const { number, bytes } of this.#sent) if (number < upTo) this.#unsentBytes -= bytes.length
     this.#sent = this.#sent.filter(({ number }) => number >= upTo)
@@ -540,7 +570,7 @@ export class TcpConnection {
   }
 
   #forgetIfDone(): void {
-    if (this.#isClosed && this.#sent.length === 0 && this.#unsent.length === 0) this.forget()
+    if (this.#isClosed && this.#sent.length === 0 && this.#unsent.length === 0) this.forget(false)
   }
 }
 

@@ -21,7 +21,8 @@ import { HostCall } from '../kernel/scheduler.ts'
 import { isWildcard } from './bound.ts'
 import { LOOPBACK_MS, TcpConnection, type TcpEvents, type TcpSurroundings, type TcpUser } from './tcp-connection.ts'
 import { type ListenOptions, TcpListener } from './tcp-listener.ts'
-import { EMPTY, FIN, type Header, headerOf, keyOf, packetOf, payloadOf, PROBE, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
+import { EMPTY, type Header, headerOf, keyOf, packetOf, payloadOf, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
+import { type EndedConnection, replyTo, TimeWait } from './tcp-time-wait.ts'
 
 export { TCP_PORTS, type TcpConnection, type TcpUser }
 
@@ -34,11 +35,13 @@ export class TcpStack {
   readonly #listeners = new Set<TcpListener>()
   /** Key: both ends and the number. Bound: the connections that processes open, and those that others open to them. */
   readonly #connections = new Map<string, TcpConnection>()
+  readonly #timeWait: TimeWait
   #opened = 0
   #incoming = 0
 
   constructor(surroundings: TcpSurroundings) {
     this.surroundings = surroundings
+    this.#timeWait = new TimeWait(surroundings.scheduler)
   }
 
   /** Listens on a port, or on any free one for 0. Throws the system's error if it cannot be had. */
@@ -95,6 +98,7 @@ export class TcpStack {
   vanish(): void {
     this.#listeners.clear()
     for (const connection of this.#connections.values()) connection.forget()
+    this.#timeWait.clear()
   }
 
   /** The end on this machine of a connection of another, which has these addresses. */
@@ -102,22 +106,22 @@ export class TcpStack {
     return sources.map((host) => this.#connections.get(keyOf(remote, { host, port: local.port }, id))).find(Boolean)
   }
 
-  remove({ key }: TcpConnection): void {
-    this.#connections.delete(key)
+  remove({ key }: TcpConnection, ended: EndedConnection | undefined): void {
+    if (this.#connections.delete(key) && ended !== undefined) this.#timeWait.add(key, ended)
   }
 
   receive(from: Address, to: Address, packet: Uint8Array): void {
     const header = headerOf(packet)
     if (header === undefined) return
-    const { flags, id, number, confirmed } = header
+    const { flags, id, confirmed } = header
     const bytes = payloadOf(packet)
-    const known = this.#connections.get(keyOf(to, from, id))
+    const key = keyOf(to, from, id)
+    const known = this.#connections.get(key)
     if (known !== undefined) return known.received(header, bytes)
-    if ((flags & RST) !== 0) return
-    // It has ended here. The other side sends its end again until it hears that it has arrived.
-    if ((flags & FIN) !== 0) return void this.send(to, from, { flags: 0, id, number: 0, confirmed: number + 1 })
-    if ((flags & SYN) !== 0 && confirmed === 0) return this.#greeted(from, to, id)
-    if ((flags & (SYN | PROBE)) !== 0 || bytes.length > 0) this.send(to, from, { flags: RST, id, number: 0, confirmed: 0 })
+    const ended = this.#timeWait.get(key)
+    if (ended === undefined && (flags & SYN) !== 0 && confirmed === 0) return this.#greeted(from, to, id)
+    const reply = replyTo(header, bytes.length > 0, ended)
+    if (reply !== undefined) this.send(to, from, reply)
   }
 
   /** Returns the system's code if the machine cannot send there. */

@@ -136,6 +136,98 @@ describe('a connection', () => {
   })
 })
 
+describe('a retransmission', () => {
+  it('of the SYN leaves the client connected, or with a timer', () => {
+    const { world, client, processes } = pair()
+    world.network.linkAll({ latencyMs: 1, loss: 1 })
+    world.runTo(2_999)
+    world.network.linkAll({ latencyMs: 0.1 })
+    world.runTo(3_000.5)
+    processes[1].machine.vanish()
+    world.runTo(200_000)
+    expect(client.told).toEqual(['opened at 3000'])
+  })
+
+  it('does not take a past outage for the round trip', () => {
+    const { world, client, server } = pair()
+    const write = (text, loss) => {
+      world.network.linkAll({ latencyMs: 1, loss })
+      client.write(text)
+    }
+    world.runTo(10)
+    client.connection?.setNoDelay(true)
+    write('a', 1)
+    write('b', 0)
+    world.network.linkAll({ latencyMs: 1, loss: 1 })
+    world.runTo(20_000)
+    world.network.linkAll({ latencyMs: 1 })
+    world.runTo(40_000)
+    write('c', 1)
+    write('d', 0)
+    world.runTo(40_202)
+    expect(server.text).toBe('abcd')
+  })
+})
+
+describe('the end of a connection', () => {
+  it('is not undone by late duplicates of its segments', () => {
+    for (let seed = 1; seed <= 50; seed++) {
+      const { world, client, server } = pair({ latencyMs: 1, duplication: 1, reordering: { chance: 0.4, byMs: 9_000 } }, 80, seed)
+      while (client.told.length === 0) world.runTo(world.scheduler.nowMs + 7)
+      client.write('once')
+      while (server.text === '') world.runTo(world.scheduler.nowMs + 7)
+      const accepted = server.connection
+      accepted?.close()
+      world.runTo(100_000)
+      expect([server.text, server.connection === accepted, client.connection?.isOver]).toEqual(['once', true, false])
+    }
+  })
+
+  it.each([17, 90_017])('is no failure for a side that ends %i ms after the other has closed', (ms) => {
+    const { world, client, server } = pair()
+    world.runTo(10)
+    server.connection?.close()
+    world.runTo(10 + ms)
+    client.connection?.end()
+    world.runTo(2_000_000)
+    expect(client.told).toEqual(['opened at 2', 'end at 11'])
+  })
+
+  it('is a reset if the peer has lost its state', () => {
+    const { world, client, processes } = pair()
+    world.runTo(10)
+    processes[1].tcp.vanish()
+    client.connection?.end()
+    world.runTo(20)
+    expect(client.told).toEqual(['opened at 2', 'ECONNRESET at 12'])
+  })
+
+  it.each([
+    [{ latencyMs: 9 }, 'sorry', 19],
+    [{ loss: 1 }, '', 211],
+  ])('by a reset waits for earlier data on the link %j, but not for ever', (link, text, atMs) => {
+    const { world, client, server } = pair()
+    world.runTo(10)
+    world.network.linkAll(link)
+    server.write('sorry')
+    world.network.linkAll({ latencyMs: 1 })
+    server.connection?.close(true)
+    world.runTo(1_000)
+    expect(client).toMatchObject({ text, told: ['opened at 2', `ECONNRESET at ${atMs}`] })
+  })
+
+  it('by a reset does not wait for data that had no room', () => {
+    const { world, client, server } = pair()
+    client.reads = false
+    world.runTo(10)
+    server.write('x'.repeat(1_000_000))
+    world.runTo(100)
+    server.connection?.close(true)
+    world.runTo(1_000)
+    expect(client.told).toEqual(['opened at 2', 'ECONNRESET at 101'])
+  })
+})
+
 describe('a process', () => {
   it('that crashes leaves what it has written to its machine, which ends the connection', () => {
     const { world, client, server, processes } = pair()
