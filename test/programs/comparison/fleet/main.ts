@@ -27,8 +27,8 @@ requireTool('unshare', 'util-linux')
 requireTool('bridge', 'iproute2')
 for (const system of systems) {
   if (system === 'serf') requireTool('serf', 'serf')
-  else if (system !== 'rollcall' && !existsSync(join(system, 'dist/src/index.js')))
-    throw new Error(`${system} has no dist/src/index.js: name rollcall, serf or a built folder`)
+  else if (!['rollcall', 'node'].includes(system) && !existsSync(join(system, 'dist/src/index.js')))
+    throw new Error(`${system} has no dist/src/index.js: name rollcall, serf, node or a built folder`)
 }
 if (profile !== undefined) mkdirSync(profile, { recursive: true })
 

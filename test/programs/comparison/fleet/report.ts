@@ -24,7 +24,7 @@ export function warningIn(line: string): string | undefined {
     .slice(0, 110)
 }
 
-const row = (title: string, cells: readonly string[]): string =>
+export const row = (title: string, cells: readonly string[]): string =>
   title.padEnd(8) + cells.map((cell) => cell.padStart(10)).join('')
 
 export const HEAD = row('Phase', ['Right, s', 'Quiet, s', 'False', 'CPU, ms', 'Packets', 'kB', 'Rate', 'Harness'])

@@ -4,10 +4,10 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Fleet, SEEDS } from './fleet.ts'
 import { measure } from './measure.ts'
 import { createNetwork, setTrunk, unplug } from './network.ts'
-import { linesOf } from './report.ts'
+import { linesOf, row } from './report.ts'
 import { type Phase, settingsOf } from './settings.ts'
+import { startInTurn, timeBareStart } from './start.ts'
 
-const START_GAP_MS = 150
 const RESTART_GAP_MS = 500
 const IDLE_MS = 10_000
 
@@ -50,10 +50,6 @@ async function phase(title: string, act: () => unknown): Promise<void> {
   if (result.rightMs === null) process.exit(1)
 }
 
-async function startAll(): Promise<void> {
-  for (const host of hosts) await Promise.all([fleet.start(host, isProfiling && host === oldHost), sleep(START_GAP_MS)])
-}
-
 function kill(chosen: readonly number[]): Promise<unknown> {
   return Promise.all(chosen.map((host) => fleet.stop(host, 'SIGKILL')))
 }
@@ -91,7 +87,13 @@ const RUN: Readonly<Record<Phase, () => Promise<void>>> = {
   zone: () => phase('zone', () => vanish(victims(Math.floor(fleet.hosts.length / 3)))),
 }
 
-createNetwork(hosts)
-await phase('start', startAll)
-for (const name of settings.phases) await RUN[name]()
+if (system === 'node') {
+  const readyMs = await timeBareStart(settings.members)
+  const result = { system, run: Number(run), members: settings.members, phase: 'start', readyMs }
+  console.log(settings.json ? JSON.stringify(result) : row('start', [(readyMs / 1000).toFixed(1)]))
+} else {
+  createNetwork(hosts)
+  await phase('start', () => startInTurn(hosts.length, (host) => fleet.start(host, isProfiling && host === oldHost)))
+  for (const name of settings.phases) await RUN[name]()
+}
 process.exit()

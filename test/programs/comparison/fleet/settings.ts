@@ -8,6 +8,7 @@ export const USAGE = `node dist/test/programs/comparison/fleet/main.js [OPTION..
 
 A system is rollcall (this build), serf, or the folder of a built or installed rollcall. Default: rollcall serf.
 Each member has a pod's name, a key and about 100 bytes of metadata, which serf gets as tags.
+The system node has only a start, in which bare Node processes bind a socket.
 
   --members N       8 to 128 (64)
   --phases A,B      what follows the start; split includes the heal (${PHASES.join()})

@@ -1,5 +1,5 @@
 /**
- * Real processes use topics, presence, a lease and the thread together, beside members of 0.2, 0.3, 0.4 and 0.6, under kills, freezes,
+ * Real processes use topics, presence, a lease and the thread together, beside members of earlier releases, under kills, freezes,
  * blocked event loops, partitions, broken links and a slow uplink:
  * `node dist/test/programs/soak/layers/main.js [--seconds 1200] [--seed 1]`. It needs root, for a network namespace.
  */
@@ -24,6 +24,7 @@ const RELEASES = {
   e: 'current',
   f: '0.4',
   g: '0.6',
+  h: '0.7',
   'old-1': '0.2',
   'old-2': '0.2',
 } as const
