@@ -115,11 +115,17 @@ export class Scheduler {
   #order = new Float64Array(64)
   #nowMs = 0
   #scheduled = 0
+  #eventNumber = 0
   /** What runs now, or ran last: the cause of everything until something else runs. */
   doing: CauseSource = STARTED
 
   get nowMs(): number {
     return this.#nowMs
+  }
+
+  /** Identifies the event that runs now, or ran last. */
+  get eventNumber(): number {
+    return this.#eventNumber
   }
 
   /** How many tasks wait. */
@@ -171,6 +177,7 @@ export class Scheduler {
     this.#remove(task)
     this.#nowMs = task.dueMs
     this.doing = task
+    this.#eventNumber++
     task.run()
     return true
   }

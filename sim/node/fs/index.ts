@@ -138,7 +138,7 @@ function inTime(node: SimulatedNode, operation: Operation<unknown>, done: Done):
     if (call.takes === 'nothing') return void node.soon(() => goOn(made(node, operation, call)))
     const { tookMs, isDoneFirst } = node.host.process.disk.drawCall(call.takes === 'a sync')
     const early = isDoneFirst ? made(node, operation, call) : undefined
-    new Timeout(node, () => goOn(early ?? made(node, operation, call)), tookMs)
+    Timeout.forIo(node, () => goOn(early ?? made(node, operation, call)), tookMs)
   }
   goOn(() => operation.next())
   isNow = false

@@ -4,6 +4,7 @@ import { dirname, extname } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import type { SimulatedNode } from '../answers.ts'
 import { mainGlobal } from '../realms.ts'
+import { markOutsidePoll } from '../time/immediate.ts'
 import { type CommonJsHost, type CommonJsLoader, createCommonJsLoader, parseJson } from './commonjs.ts'
 import type { DynamicImport } from './compile.ts'
 import type { ModuleRequest } from './declarations.ts'
@@ -16,6 +17,8 @@ import { isTypeScript } from './typescript-paths.ts'
 
 /** Whether the namespace of a CommonJS module has an export named `module.exports`. */
 const EXPORTS_MODULE_EXPORTS = Number.parseInt(process.versions.node, 10) >= 23
+/** Then an ES module entry runs in an I/O callback. */
+const READS_MODULES_ASYNCHRONOUSLY = Number.parseInt(process.versions.node, 10) < 22
 
 export class Loader implements CommonJsHost {
   readonly global: object
@@ -40,6 +43,7 @@ export class Loader implements CommonJsHost {
 
   async runMain(): Promise<Record<string, unknown>> {
     const record = this.#record(this.#mainUrl)
+    if (!(record instanceof SourceRecord && READS_MODULES_ASYNCHRONOUSLY)) markOutsidePoll(this.#node)
     if (record instanceof SourceRecord) return this.#import(record)
     await record.evaluate()
     return record.namespace()

@@ -55,6 +55,9 @@ export function patchProcess(): void {
   answer(realProcess, 'setUncaughtExceptionCaptureCallback', (node, [callback]: [Lifecycle['capture'] | null]) => {
     lifecycleOf(node).capture = callback ?? undefined
   })
+  answer(realProcess, 'addUncaughtExceptionCaptureCallback', (node, [callback]: [() => unknown], _, original) =>
+    typeof callback === 'function' ? void lifecycleOf(node).addedCaptures.unshift(callback) : original(callback),
+  )
 }
 
 function isProgram({ host }: SimulatedNode): boolean {

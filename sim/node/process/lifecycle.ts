@@ -6,6 +6,7 @@ import type { NodeProcess } from '../../service/node.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { loadProgram } from '../modules/index.ts'
 import { explainSocketError } from '../socket-origins.ts'
+import { markOutsidePoll } from '../time/immediate.ts'
 import { createProcessObject } from './object.ts'
 
 const UNSETTLED_TOP_LEVEL_AWAIT = 13
@@ -18,12 +19,15 @@ export class Lifecycle implements NodeProcess {
   readonly object: NodeJS.Process
   /** Set by `process.setUncaughtExceptionCaptureCallback`. */
   capture: ((error: unknown) => void) | undefined
+  /** From `process.addUncaughtExceptionCaptureCallback`, the latest first. Bound: those that the process adds. */
+  readonly addedCaptures: ((error: unknown) => unknown)[] = []
   readonly #node: SimulatedNode
   readonly #events: EventEmitter
   #isLoading = false
   #isExiting = false
   #isCheckDue = false
-  #hasWorked = false
+  /** `beforeExit` was emitted, and the next check tells whether its listeners have left any work. */
+  #isLastCheck = false
 
   constructor(node: SimulatedNode) {
     this.#node = node
@@ -31,9 +35,9 @@ export class Lifecycle implements NodeProcess {
   }
 
   async load(entry: URL): Promise<unknown> {
-    this.#node.host.process.onIdle = () => this.#onIdle()
+    this.#node.host.process.onIdle = () => this.#checkSoon()
     this.#isLoading = true
-    this.#onIdle()
+    this.#checkSoon()
     try {
       return await loadProgram(this.#node, entry)
     } finally {
@@ -54,7 +58,11 @@ export class Lifecycle implements NodeProcess {
     if (promise !== undefined && this.#events.emit('unhandledRejection', cause, promise)) return true
     const error = promise === undefined ? cause : rejectionError(cause)
     this.#events.emit('uncaughtExceptionMonitor', error, origin)
-    if (this.capture === undefined) return this.#events.emit('uncaughtException', error, origin)
+    if (this.capture === undefined)
+      return (
+        this.addedCaptures.some((capture) => capture(error) === true) ||
+        this.#events.emit('uncaughtException', error, origin)
+      )
     this.capture(error)
     return true
   }
@@ -95,11 +103,6 @@ export class Lifecycle implements NodeProcess {
     return Number(this.object.exitCode ?? 0)
   }
 
-  #onIdle(): void {
-    this.#hasWorked = true
-    this.#checkSoon()
-  }
-
   /** In an event of its own, because pending promises may still start more work. */
   #checkSoon(): void {
     if (this.#isCheckDue) return
@@ -109,10 +112,11 @@ export class Lifecycle implements NodeProcess {
 
   #check(): void {
     this.#isCheckDue = false
+    const isLast = this.#isLastCheck
+    this.#isLastCheck = this.#node.host.process.idle
     if (!this.#node.host.process.idle) return
-    if (!this.#hasWorked)
-      return this.exit(this.object.exitCode ?? (this.#isLoading ? UNSETTLED_TOP_LEVEL_AWAIT : undefined))
-    this.#hasWorked = false
+    if (isLast) return this.exit(this.object.exitCode ?? (this.#isLoading ? UNSETTLED_TOP_LEVEL_AWAIT : undefined))
+    markOutsidePoll(this.#node)
     this.#checkSoon()
     this.#events.emit('beforeExit', this.#exitCode)
   }

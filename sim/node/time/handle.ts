@@ -3,12 +3,14 @@ import type { SimulatedNode } from '../answers.ts'
 /** Base of timeouts and immediates: keeps the process alive while it is both pending and referenced. */
 export abstract class TimerHandle {
   readonly #node: SimulatedNode
+  readonly #holdsUnreferenced: boolean
   #isReferenced = true
   #isPending = false
   #release: (() => void) | undefined
 
-  constructor(node: SimulatedNode) {
+  constructor(node: SimulatedNode, holdsUnreferenced: boolean = false) {
     this.#node = node
+    this.#holdsUnreferenced = holdsUnreferenced
   }
 
   /** Undocumented, but packages read it to see whether a timer is over. */
@@ -44,7 +46,7 @@ export abstract class TimerHandle {
   }
 
   #updateHold(): void {
-    if (this.#isPending && this.#isReferenced) {
+    if (this.#isPending && (this.#isReferenced || this.#holdsUnreferenced)) {
       this.#release ??= this.#node.hold()
     } else {
       this.#release?.()

@@ -3,6 +3,7 @@ import type { Timer } from '../../../src/surroundings.ts'
 import { inThisContext } from '../../service/outside.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { TimerHandle } from './handle.ts'
+import { markOutsidePoll } from './immediate.ts'
 import { perProcess } from '../patching.ts'
 
 /** Timers that were converted to a number. Bound: those that are pending. */
@@ -19,6 +20,12 @@ export class Timeout extends TimerHandle {
   #timer: Timer | undefined
   #id: number | undefined
   #isClosed = false
+  #isIo = false
+
+  /** Completes a simulated I/O operation after `ms`. */
+  static forIo(node: SimulatedNode, callback: () => void, ms: number): void {
+    new Timeout(node, callback, ms).#isIo = true
+  }
 
   constructor(node: SimulatedNode, callback: () => void, ms: number, repeats: boolean = false) {
     super(node)
@@ -26,6 +33,7 @@ export class Timeout extends TimerHandle {
     this.#ms = ms
     this.#fire = inThisContext(() => {
       this.#timer = undefined
+      if (!this.#isIo) markOutsidePoll(node)
       try {
         callback.call(this)
       } finally {

@@ -8,6 +8,9 @@ import { GLOBALS } from '../realms.ts'
 
 type Callback = (...given: readonly unknown[]) => void
 
+/** Whether `clearImmediate` also cancels a timeout. */
+const CLEARS_ANY_TIMER = Number.parseInt(process.versions.node, 10) < 24
+
 /** How undici calls the function behind all its timeouts of more than a second, and how often. */
 const [TICK, TICK_MS] = ['onTick', 499]
 
@@ -70,8 +73,8 @@ export function answerTimers(): void {
       })
     }
     replace(holder, 'clearImmediate', (original, self, [timer]) => {
-      if (timer instanceof Immediate || timer instanceof Timeout) timer.close()
-      else original.call(self, timer)
+      if (timer instanceof Immediate || (timer instanceof Timeout && CLEARS_ANY_TIMER)) timer.close()
+      else if (!(timer instanceof Timeout)) original.call(self, timer)
     })
   }
   patchTimerPromises()
