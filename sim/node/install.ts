@@ -1,6 +1,8 @@
 /** Puts all answers in their places, once for a program. */
+import { apiWatchers } from '../service/api-watch.ts'
 import { answerNode } from '../service/node.ts'
-import { checkBeforeRuns } from '../service/outside.ts'
+import { checkBeforeRuns, warnOutside } from '../service/outside.ts'
+import { NOT_SIMULATED } from '../service/warnings.ts'
 import { SimulatedNode } from './answers.ts'
 import { patchDiagnostics } from './builtins/diagnostics.ts'
 import { patchEnvironment } from './builtins/environment.ts'
@@ -80,6 +82,7 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchSettings()
   patchDiagnostics()
   patchWebAssembly()
+  for (const start of apiWatchers(globalThis, NOT_SIMULATED, warnOutside)) start()
   // Modules beside this one do not wait for what follows.
   syncNamedImports()
   await answerFetch()

@@ -7,11 +7,12 @@ import os from 'node:os'
 import tty from 'node:tty'
 import v8 from 'node:v8'
 import workerThreads from 'node:worker_threads'
+import { quietly } from '../service/api-watch.ts'
 import { checked, type Escape, PROCESSES_AND_THREADS } from '../service/escapes.ts'
 import { answer, presentNode } from './answers.ts'
 import { UMASK } from './fs/files.ts'
 import { patchConstructor } from './patching.ts'
-import { GLOBALS, mainGlobal, NodeModule } from './realms.ts'
+import { GLOBALS, NodeModule } from './realms.ts'
 
 export function patchRefusals(): void {
   const escapes: readonly Escape[] = [
@@ -40,7 +41,6 @@ export function patchRefusals(): void {
     ...named('v8', v8, ['setFlagsFromString', 'takeCoverage', 'stopCoverage', 'startCpuProfile', 'startHeapProfile']),
     ...named('os', os, ['setPriority']),
     ...named('crypto', crypto, ['setEngine', 'setFips']),
-    ...named('module', NodeModule, ['enableCompileCache', 'flushCompileCache']),
     ...named('trace_events', builtin('node:trace_events'), ['createTracing']),
     ...named('wasi', builtin('node:wasi'), ['WASI']),
   ]
@@ -78,16 +78,7 @@ function refuse([holder, names, what]: Escape, applies: (given: readonly unknown
 
 /** Empty if this version or thread of Node lacks the module. The user did not ask for it, so its experimental warning is dropped. */
 function builtin(name: string): object {
-  const { process } = mainGlobal
-  const { emitWarning } = process
-  process.emitWarning = () => {}
-  try {
-    return NodeModule.createRequire(process.execPath)(name) as object
-  } catch {
-    return {}
-  } finally {
-    process.emitWarning = emitWarning
-  }
+  return quietly(() => NodeModule.createRequire(process.execPath)(name) as object) ?? {}
 }
 
 /** They would make the real process write a report later. */
@@ -109,9 +100,11 @@ function refuseDatabaseFiles(): void {
   const what = 'a node:sqlite file'
   refuse([sqlite, ['Database', 'DatabaseSync'], what], ([path]) => path !== ':memory:')
   refuse([sqlite, ['backup'], what])
-  refuse([sqlite.DatabaseSync.prototype, ['exec', 'prepare'], what], ([sql]) => {
-    return typeof sql === 'string' && SQL_THAT_OPENS_FILES.test(sql.replace(SQL_LITERALS_AND_COMMENTS, ' '))
-  })
+  refuse([sqlite.DatabaseSync.prototype, ['exec', 'prepare'], what], ([sql]) => opensFiles(sql))
+}
+
+export function opensFiles(sql: unknown): boolean {
+  return typeof sql === 'string' && SQL_THAT_OPENS_FILES.test(sql.replace(SQL_LITERALS_AND_COMMENTS, ' '))
 }
 
 /** The garbage collector would call them at a real time and outside any host. The language allows that they are never called. */

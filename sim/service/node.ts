@@ -101,6 +101,10 @@ export function answerNode(by: ((host: NodeHost) => object) | undefined): void {
   make = by
 }
 
+export function simulatesNode(): boolean {
+  return make !== undefined
+}
+
 export function nodeOf(host: NodeHost): object | undefined {
   return make?.(host)
 }

@@ -18,7 +18,10 @@ import { syncBuiltinESMExports } from 'node:module'
 import { runInThisContext } from 'node:vm'
 import workerThreads from 'node:worker_threads'
 import { entersContext, makesContext } from '../kernel/settle.ts'
+import { apiWatchers } from './api-watch.ts'
 import { checked, type Escape, PROCESSES_AND_THREADS, WEB_CRYPTO } from './escapes.ts'
+import { simulatesNode } from './node.ts'
+import { NEED_NODE_SIMULATION, NOT_SIMULATED, warnOnce } from './warnings.ts'
 
 /** To whom code is attributed: a service in one life of its process. */
 export interface CodeOwner {
@@ -291,6 +294,34 @@ function used(what: string, message: string): boolean {
   return fails
 }
 
+/** By the file of Node that sets a real timer: the API that the user called. */
+const TIMER_USERS: Readonly<Record<string, string>> = {
+  'util/debounce': 'util.debounce',
+  'util/throttle': 'util.throttle',
+  'streams/fast-utf8-stream': 'fs.Utf8Stream',
+  'readline/emitKeypressEvents': 'readline.emitKeypressEvents',
+}
+
+/** Names the API if this is the stack of a timer that Node set with its own, unpatched functions. */
+export function timerUserIn(stack: string = ''): string | undefined {
+  return TIMER_USERS[/\(node:timers:.*\n.*node:internal\/([\w/-]+)/.exec(stack)?.[1] ?? '']
+}
+
+/** Warns of an escape that does not fail the run, if a host's code is running. */
+export function warnOutside(api: string, problem: string): void {
+  const owner = presentOwner()
+  if (owner !== undefined) runHandler(() => warnOnce(owner.name, api, problem))
+}
+
+let watchers: ReturnType<typeof apiWatchers> | undefined
+
+/** For services without `rollcall/sim/node`, which has watchers of its own. Returns the functions that undo it. */
+function watchApis(): (() => void)[] {
+  if (simulatesNode()) return []
+  watchers ??= apiWatchers(globalThis, [...NEED_NODE_SIMULATION, ...NOT_SIMULATED], warnOutside)
+  return watchers.map((start) => start())
+}
+
 /** With all frames that there are, as the line of the service may be far below. */
 export function errorHere(message: string): Error {
   const limit = Error.stackTraceLimit
@@ -337,7 +368,7 @@ const PLACES: readonly Place[] = [
  */
 function watchReadings(onReading: OnReading, replaceMicrotask: ReplaceMicrotask): () => void {
   const undo = [...PLACES.map((place) => replace(place, onReading)), ...replaceDate(onReading), replaceMicrotasks(replaceMicrotask)]
-  undo.push(...[...PROCESSES_AND_THREADS, WEB_CRYPTO].flatMap(refuseEscape))
+  undo.push(...[...PROCESSES_AND_THREADS, WEB_CRYPTO].flatMap(refuseEscape), ...watchApis())
   // Hosts are main threads even in a swarm's worker. A named import has one value for all code, so this cannot depend on the caller.
   undo.push(put(workerThreads, 'isMainThread', true), put(workerThreads, 'threadId', 0))
   // Named imports of Node's modules are copies, which this brings up to date.

@@ -22,7 +22,7 @@ import type { Machine } from '../machine/machine.ts'
 import type { VirtualProcess } from '../process/process.ts'
 import type { Host } from './host.ts'
 import { type NodeHost, nodeOf, type NodeProcess, type ProcessControl, processOf } from './node.ts'
-import { attributed, type CodeOwner, endProgram, errorHere, runAs, runWatchedAs, watchOutside, watchUncaught } from './outside.ts'
+import { attributed, type CodeOwner, endProgram, errorHere, runAs, runWatchedAs, timerUserIn, watchOutside, watchUncaught } from './outside.ts'
 import { sharedSurroundings } from './surroundings.ts'
 
 type ServiceFactory<M, S> = (host: Host<M> & DeprecatedHostCalls) => S | Promise<S>
@@ -294,6 +294,8 @@ export class HostedService<M, S> implements CodeOwner {
   }
 
   outside(what: string, cause: Error): void {
+    const api = timerUserIn(cause.stack)
+    if (api !== undefined) return this.#usedOutside(`${what} in ${api}`, cause, "cannot be simulated; use setTimeout(), which 'rollcall/sim/node' simulates")
     this.#usedOutside(what, cause, this.node === undefined
       ? "is not deterministic. Import 'rollcall/sim/node' first: it simulates Node's timers, clocks, random numbers, HTTP and more"
       : "cannot be simulated, or which a module took from Node before 'rollcall/sim/node' was imported")

@@ -4,7 +4,7 @@ import http from 'node:http'
 import net from 'node:net'
 import stream from 'node:stream'
 import { inspect } from 'node:util'
-import type { SimulatedNode } from '../answers.ts'
+import { answer, type SimulatedNode } from '../answers.ts'
 import { perProcess, presentProgram } from '../patching.ts'
 import { NodeModule } from '../realms.ts'
 
@@ -18,6 +18,14 @@ export function patchSettings(): void {
   const agents = NodeModule.createRequire(process.execPath)('_http_agent') as object
   isolate(agents, 'globalAgent', () => new http.Agent(GLOBAL_AGENT_OPTIONS))
   isolate(Error, 'prepareStackTrace', (shared) => shared)
+  disableCompileCache()
+}
+
+/** The cache only affects speed, and Node too may decline to enable it. */
+function disableCompileCache(): void {
+  const status: unknown = Object(Reflect.get(NodeModule, 'constants')).compileCacheStatus?.DISABLED
+  answer(NodeModule, 'enableCompileCache', () => ({ status, message: 'A simulated host has no compile cache' }))
+  for (const name of ['flushCompileCache', 'getCompileCacheDir']) answer(NodeModule, name, () => undefined)
 }
 
 function isolate(holder: object, name: string, initial: (shared: unknown) => unknown): void {

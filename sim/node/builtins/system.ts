@@ -36,6 +36,8 @@ function patchMachine(): void {
   answer(os, 'freemem', () => FREE_BYTES)
   answer(os, 'loadavg', () => [0, 0, 0])
   answer(os, 'availableParallelism', () => 1)
+  const navigator = Object.getPrototypeOf(Reflect.get(globalThis, 'navigator') ?? {}) as object
+  replaceGetter(navigator, 'hardwareConcurrency', (_, real) => (presentNode() === undefined ? real() : 1))
   answer(os, 'getPriority', () => 0)
   answer(os, 'uptime', (node) => node.now() / 1000)
   answer(os, 'cpus', (node) => [

@@ -11,6 +11,7 @@ import {
   bytesOf, decoded, direntOf, fileError, flagsOf, type Mode, modeOf, named, O_SYNC, type Options, optionsOf, type Path, pathTo, placeOf, type ReadOptions, setTimes, type StatOptions, statsOf,
   textOfPath, type Time, transferOf, type WriteOptions, writtenBy,
 } from './values.ts'
+import { checkRmdirOptions, inUserBuffer } from './versions.ts'
 import { abortError } from '../time/promises.ts'
 
 /** One call to the system. It `takes` nothing if it is about a real file. */
@@ -158,7 +159,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
       this.#readInto(descriptor, read, undefined)
       return read
     }))
-    return decoded(bytes, encoding)
+    return decoded(inUserBuffer(bytes, options), encoding)
   }
 
   *writeFile(path: Path | number, data: unknown, options?: Options<WriteOptions>): Operation<void> {
@@ -195,6 +196,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *rmdir(path: Path, options?: { readonly recursive?: boolean }): Operation<void> {
+    checkRmdirOptions(options)
     if (options?.recursive === true) return yield* this.rm(path, options)
     yield* this.#call('rmdir', [path], (place) => this.#disk.removeDirectory(place))
   }

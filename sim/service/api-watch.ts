@@ -1,0 +1,88 @@
+/** Observes the use of Node's APIs without changing what they do. */
+import { runInThisContext } from 'node:vm'
+import { checked } from './escapes.ts'
+import type { WatchedApis } from './warnings.ts'
+
+/** Under Jest, `process` is a copy. */
+const mainProcess = runInThisContext('process') as NodeJS.Process
+
+type OnUse = (values: readonly unknown[]) => void
+type Report = (api: string, problem: string) => void
+
+/** Drops the warnings about experimental or deprecated APIs that the user did not ask for. Undefined if `read` throws. */
+export function quietly<Value>(read: () => Value): Value | undefined {
+  const { emitWarning } = mainProcess
+  mainProcess.emitWarning = () => {}
+  try {
+    return read()
+  } catch {
+    return undefined
+  } finally {
+    mainProcess.emitWarning = emitWarning
+  }
+}
+
+/** Finds the APIs that this version of Node has. Each returned function starts to watch one, and returns its undo. */
+export function apiWatchers(root: object, groups: readonly WatchedApis[], report: Report): (() => () => void)[] {
+  return groups.flatMap(({ paths, problem, applies }) =>
+    paths.split(/\s+/).flatMap((path) => {
+      const isGetter = path.endsWith('?')
+      const keys = path.replace('?', '').split('.')
+      const name = keys.pop() as string
+      const holder = quietly(() => holderOf(root, keys, name))
+      if (holder === undefined) return []
+      // A lazy getter may replace itself, or warn, at its first read.
+      if (!isGetter) quietly(() => Reflect.get(holder, name) as unknown)
+      const api = path.replace(/^node:|\.prototype|\?$|(?<=^Temporal\.Now).*/g, '')
+      const onUse: OnUse = (values) => {
+        if (applies?.(values) ?? true) report(api, problem)
+      }
+      return [watcher(holder, name, isGetter ? observeReads(onUse) : observeCalls(onUse))]
+    }),
+  )
+}
+
+/** The object in the prototype chain that has the property. Throws if there is none. */
+function holderOf(root: object, keys: readonly string[], name: string): object {
+  let holder = root
+  for (const key of keys)
+    holder = (key.startsWith('node:') ? mainProcess.getBuiltinModule(key) : Reflect.get(holder, key)) as object
+  while (!Object.hasOwn(holder, name)) holder = Object.getPrototypeOf(holder) as object
+  return holder
+}
+
+/** Maps the value of a property to what its reader gets. */
+type Observe = (value: unknown, isRead: boolean) => unknown
+
+function observeReads(onUse: OnUse): Observe {
+  return (value, isRead) => {
+    if (isRead) onUse([value])
+    return value
+  }
+}
+
+function observeCalls(onUse: OnUse): Observe {
+  const proxies = new WeakMap<object, object>()
+  return (value) => {
+    if (typeof value !== 'function') return value
+    if (!proxies.has(value)) proxies.set(value, checked(value, onUse))
+    return proxies.get(value)
+  }
+}
+
+function watcher(holder: object, name: string, observe: Observe): () => () => void {
+  return () => {
+    const before = Object.getOwnPropertyDescriptor(holder, name)
+    if (before === undefined) return () => {}
+    function get(this: unknown): unknown {
+      return observe(before?.get?.call(this), true)
+    }
+    const patch: PropertyDescriptor = 'value' in before ? { value: observe(before.value, false) } : { get }
+    Reflect.defineProperty(holder, name, patch)
+    return () => {
+      // A mock that the test has installed meanwhile stays.
+      const now = Object.getOwnPropertyDescriptor(holder, name)
+      if (now?.value === patch.value && now?.get === patch.get) Reflect.defineProperty(holder, name, before)
+    }
+  }
+}
