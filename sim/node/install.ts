@@ -25,6 +25,8 @@ import { prepareRealm, syncNamedImports } from './realms.ts'
 import { patchRefusals } from './refusals.ts'
 import { patchResolvers } from './dns/resolvers.ts'
 import { patchSocketOrigins } from './socket-origins.ts'
+import { patchLocks } from './web/locks.ts'
+import { patchSessionStorage } from './web/storage.ts'
 import { answerSockets } from './tcp/index.ts'
 import { patchSystem } from './builtins/system.ts'
 import { refuseFakeTimers } from './time/fake-timers.ts'
@@ -82,6 +84,8 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchSettings()
   patchDiagnostics()
   patchWebAssembly()
+  patchLocks()
+  patchSessionStorage()
   for (const start of apiWatchers(globalThis, NOT_SIMULATED, warnOutside)) start()
   // Modules beside this one do not wait for what follows.
   syncNamedImports()
