@@ -25,6 +25,7 @@ import { prepareRealm, syncNamedImports } from './realms.ts'
 import { patchRefusals } from './refusals.ts'
 import { patchResolvers } from './dns/resolvers.ts'
 import { patchSocketOrigins } from './socket-origins.ts'
+import { patchSqlite } from './sqlite/index.ts'
 import { patchLocks } from './web/locks.ts'
 import { patchSessionStorage } from './web/storage.ts'
 import { answerSockets } from './tcp/index.ts'
@@ -74,6 +75,7 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchCompression()
   patchCryptography()
   patchSystem()
+  patchSqlite()
   patchRefusals()
   answerFiles()
   answerFolder()
