@@ -1,0 +1,78 @@
+/** Each case runs in a process of its own, because a warning comes only once. */
+import { execFileSync } from 'node:child_process'
+import { isBuiltin } from 'node:module'
+import util from 'node:util'
+import workerThreads from 'node:worker_threads'
+import zlib from 'node:zlib'
+import { expect, it } from 'vitest'
+import { entryFiles } from '../process/programs.ts'
+
+const save = entryFiles()
+const SIMULATE_NODE = "import 'rollcall/sim/node'"
+
+type Use = readonly [api: string, source: string, isAvailable?: boolean]
+const available = (uses: readonly Use[]): Use[] => uses.filter(([, , isAvailable = true]) => isAvailable)
+
+const SIMULATED = available([
+  ['Temporal.Now', 'Temporal.Now.instant(); Temporal.Now.plainDateISO()', 'Temporal' in globalThis],
+  ['Intl.DateTimeFormat.format', 'new Intl.DateTimeFormat().format()'],
+  ['os.uptime', 'uptime()'],
+  ['Performance.mark', "performance.mark('a')"],
+  ['navigator.locks.request', "navigator.locks.request('a', () => {})", 'locks' in workerThreads],
+  ['sessionStorage', 'sessionStorage.length', 'sessionStorage' in globalThis],
+  [
+    'sqlite.DatabaseSync.exec',
+    "new (get('node:sqlite').DatabaseSync)(':memory:').exec('SELECT date()')",
+    isBuiltin('node:sqlite'),
+  ],
+])
+const UNSIMULATED = available([
+  ['vm.createContext', "get('vm').createContext()"],
+  ['vm.Script.runInNewContext', "get('vm').runInNewContext('Date.now()')"],
+  ['worker_threads.setEnvironmentData', "get('worker_threads').setEnvironmentData('a', 1)"],
+  ['util.throttle', "get('util').throttle(() => {}, 1, 5)()", 'throttle' in util],
+  ['zlib.ZipEntry.createSync', "get('zlib').ZipEntry.createSync('a', Buffer.of(1))", 'ZipEntry' in zlib],
+])
+
+/** Plays two runs of two hosts, which must pass. Returns the APIs that the warnings name. */
+function warningsOf(prelude: string, uses: readonly Use[]): string[] {
+  const entry = save(`${prelude}
+    import { uptime } from 'node:os'
+    import { Simulation } from 'rollcall/sim'
+    const get = process.getBuiltinModule
+    process.on('warning', ({ code, message }) => code === 'SIMULATION_OUTSIDE' && console.log(message))
+    const service = () => { ${uses.map(([, source]) => source).join(';')} }
+    const before = uptime
+    for (const seed of [1, 2]) await new Simulation({ seed, members: 2, service }).run(100)
+    get('assert').equal(uptime, before)
+    get('vm').createContext()`)
+  const output = execFileSync(process.execPath, ['--no-warnings', entry], { encoding: 'utf8' })
+  return output.match(/(?<= used ).*?(?=, which)/g) ?? []
+}
+
+it('warns once of each escape without rollcall/sim/node', () => {
+  const uses = [...SIMULATED, ...UNSIMULATED]
+  expect(warningsOf('', uses)).toEqual(uses.map(([api]) => api))
+})
+
+it('warns only of what is not simulated with rollcall/sim/node', () => {
+  expect(warningsOf(SIMULATE_NODE, [...SIMULATED, ...UNSIMULATED])).toEqual(UNSIMULATED.map(([api]) => api))
+})
+
+it.each(['', SIMULATE_NODE])("does not warn of harmless uses, or of the test's own (%s)", (prelude) => {
+  expect(warningsOf(prelude, [['', 'new Intl.DateTimeFormat().format(0); globalThis.localStorage']])).toEqual([])
+})
+
+it.runIf(Number.parseInt(process.versions.node, 10) >= 25)('warns of ATTACH in a tag store', () => {
+  const source = "new (get('node:sqlite').DatabaseSync)(':memory:').createTagStore().run`ATTACH ':memory:' AS other`"
+  expect(warningsOf(SIMULATE_NODE, [['', source]])).toEqual(['a node:sqlite file'])
+})
+
+it('lets a recursive rmdir pass, and warns if this version of Node rejects it', () => {
+  const api = 'fs.rmdir with the recursive option'
+  const source =
+    "get('fs').mkdirSync('/data/a/b', { recursive: true }); get('fs').rmdirSync('/data/a', { recursive: true })"
+  expect(warningsOf(SIMULATE_NODE, [[api, source]])).toEqual(
+    Number.parseInt(process.versions.node, 10) >= 25 ? [api] : [],
+  )
+})
