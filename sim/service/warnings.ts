@@ -39,8 +39,9 @@ export const NEED_NODE_SIMULATION: readonly WatchedApis[] = [
     problem: `draws real random bytes. ${IMPORT}`,
   },
   {
-    paths: `node:crypto.generatePrimeSync node:crypto.encapsulate node:crypto.ECDH.prototype.generateKeys
-      node:crypto.DiffieHellman.prototype.generateKeys node:crypto.DiffieHellmanGroup.prototype.generateKeys`,
+    paths:
+      'node:crypto.generatePrimeSync node:crypto.encapsulate node:crypto.ECDH.prototype.generateKeys ' +
+      'node:crypto.DiffieHellman.prototype.generateKeys node:crypto.DiffieHellmanGroup.prototype.generateKeys',
     problem: 'draws real random bytes. Use fixed keys in simulations',
   },
   {
