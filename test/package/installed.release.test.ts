@@ -2,7 +2,7 @@ import { readdirSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { build } from 'rolldown'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
-import { ROOT } from '../repository.ts'
+import { read, ROOT } from '../repository.ts'
 import { LIMIT_MS, output, pack, Project, run } from './packed.ts'
 import {
   ARBITRARIES, BOTH_WAYS, LIFE_IN_COMMONJS, LIFE_IN_ESM, LIFE_OF_ONE, MISTAKES, SIMULATION_IN_COMMONJS, SIMULATION_IN_ESM,
@@ -72,7 +72,9 @@ describe('The types of the installed package', () => {
 
   beforeAll(async () => {
     for (const name of ['@types/node', 'fast-check']) project.link(name)
+    const entries = Object.keys(JSON.parse(read('package.json')).exports).filter((path) => !path.endsWith('.json'))
     const files = {
+      'entries.mts': entries.map((path, index) => `export * as entry${index} from 'rollcall${path.slice(1)}'`).join('\n'),
       'use.mts': TYPED_USE,
       'use.cts': TYPED_USE,
       'simulation.mts': TYPED_SIMULATION,
@@ -94,7 +96,7 @@ describe('The types of the installed package', () => {
     }
   }, LIMIT_MS)
 
-  it.each(['use.mts', 'use.cts', 'simulation.mts', 'scenarios.mts'])('compile in a strict program: %s', (file) => {
+  it.each(['entries.mts', 'use.mts', 'use.cts', 'simulation.mts', 'scenarios.mts'])('compile in a strict program: %s', (file) => {
     expect(errors.get(file) ?? []).toEqual([])
   })
 

@@ -73,19 +73,19 @@ describe('The tarball', () => {
     expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map)$/, '.ts'))))).toEqual([])
   })
 
-  it('holds every module that another one needs, and every declaration that its entries lead to', () => {
+  it('holds every module that another one needs, and exactly the declarations that its entries lead to', () => {
     const neededBy = (path: string): readonly string[] => {
       const ending = path.endsWith('.js') ? '.js' : '.d.ts'
       const needed = path === THREAD ? [] : [...read(path).matchAll(/(?:from |import\(|import )['"](\.[^'"]+)\.[jt]s['"]/g)].map((match) => match[1] as string)
       return needed.map((other) => posix.join(posix.dirname(path), other) + ending)
     }
     const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, { readonly types?: string }>> }
-    // Others are no loss: nobody can import them.
     const reached = new Set(Object.values(exports).flatMap(({ types }) => (types === undefined ? [] : [posix.normalize(types)])))
     for (const path of reached) if (paths.includes(path)) for (const other of neededBy(path)) reached.add(other)
     const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path)).flatMap(neededBy)
     expect(reached).toContain('dist/src/cluster/cluster.d.ts')
     expect([...reached, ...modules].filter((path) => !paths.includes(path))).toEqual([])
+    expect(paths.filter((path) => /^dist\/.*\.d\.ts$/.test(path) && !reached.has(path))).toEqual([])
   })
 
   it('holds the licence of the package that is embedded in the thread', () => {
