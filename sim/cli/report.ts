@@ -4,6 +4,7 @@ import { bounds, type Bounds } from '../../src/cluster/bounds.ts'
 import { toldOf } from './deprecated/json-output.ts'
 import { DISCOVERY_HINT } from './entry-file.ts'
 import type { UserCode } from './user-code.ts'
+import type { FaultKind } from '../kernel/faults.ts'
 import { DISCOVERY } from '../play/checks/program-convergence.ts'
 import type { History } from '../report/history.ts'
 import { shortened } from '../report/words.ts'
@@ -90,7 +91,7 @@ export class Timeline {
 export function runLines(run: Run, chart: readonly string[], width: number): readonly string[] {
   const { scenario, report: { outcome, faults, convergedAfterMs, ratio = 0, boundMs, endedAtMs, traceHash }, tookMs } = run
   const [opening = ''] = sentencesOf(scenario, run.output !== undefined)
-  const counts = Object.entries(faults).map(([kind, times]) => `${kind} ${grouped(times)}`)
+  const counts = Object.entries(faults).map(([kind, times]) => `${kind} (${counted(times, unitOf(kind as FaultKind))})`)
   const convergence = convergedAfterMs === undefined ? `not within the bound of ${duration(boundMs)}`
     : `${duration(convergedAfterMs)} after the last fault, ${Number((100 * ratio).toPrecision(2))}% of the bound of ${duration(boundMs)}`
   const paragraphs = [
@@ -105,6 +106,16 @@ export function runLines(run: Run, chart: readonly string[], width: number): rea
     wrapped(`${outcome.ok ? 'Passed: all checks held. ' : ''}Played ${duration(endedAtMs)} in ${duration(tookMs)}.\ntrace hash ${traceHash}`, width),
   ]
   return paragraphs.filter((lines) => lines.length > 0).flatMap((lines, index) => (index === 0 ? lines : ['', ...lines]))
+}
+
+const COUNTED_PER_PACKET: readonly FaultKind[] = [
+  'loss', 'burst', 'duplication', 'reordering', 'corruption', 'spike', 'slow-pair', 'bandwidth', 'mtu', 'cut', 'held',
+  'buffer', 'refused', 'stranger',
+]
+
+/** What the count of a {@link FaultKind} stands for. */
+function unitOf(kind: FaultKind): string {
+  return COUNTED_PER_PACKET.includes(kind) ? 'packet' : 'time'
 }
 
 /** Then nobody can notice anything of anybody. */

@@ -16,7 +16,7 @@ export const STATUSES: Readonly<Record<Status, { readonly code: number; readonly
   safety: { code: 1, when: 'a safety property was violated' },
   usage: { code: 2, when: 'invalid arguments; nothing ran' },
   unreached: { code: 1, when: 'no member replied, or a check failed' },
-  liveness: { code: 3, when: 'no convergence in time; keys: --wait expired' },
+  liveness: { code: 3, when: 'the members did not converge in time' },
   crash: { code: 4, when: 'an unexpected exception, or a worker crashed' },
   unproven: { code: 5, when: 'swarm: a fault never had an effect, or a bound is too loose' },
   hash: { code: 6, when: 'run: the trace hash differs from --trace-hash' },

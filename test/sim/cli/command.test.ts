@@ -55,6 +55,10 @@ describe('The help', () => {
     expect(new Set(SIMULATOR.statuses.map((status) => STATUSES[status].code)).size).toBe(SIMULATOR.statuses.length)
   })
 
+  it('mentions no flag of the keys command', async () => {
+    expect((await said('--help')).output).not.toContain('--wait')
+  })
+
   it.each(Object.keys(SIMULATOR.commands))('names every argument of %s with its form', async (command) => {
     const { status, output } = await said(`${command} --loss 5 --help`)
     expect(status).toBe('passed')

@@ -191,3 +191,8 @@ describe('The timeline', () => {
     expect(timeline.find(({ event }) => event === 'leave (failed)')).toMatchObject({ about: ['m3'], observers: 11 })
   })
 })
+
+it('prints each count of faults with its unit', async () => {
+  const { output } = await said('run --members 4 --crash 1@2s --partition 50/50@4s..8s --seed 7')
+  expect(output).toMatch(/^Faults: cut \(\d+ packets\), crash \(1 time\)/m)
+})
