@@ -17,10 +17,8 @@ async function moveShard(shard: string, owners: readonly { name: string }[]): Pr
   for (const member of [cluster, ...peers]) await member.leave()
 }
 
-// #region reshard
 await cluster.waitFor(3) // or the first member to start would take every shard
 for await (const { members, joined, left } of cluster.settled()) {
   console.log(joined.length, 'joined,', left.length, 'left')
   await moveShard('orders', ownersOf(members, 'orders', { count: 2, zone: ({ metadata }) => metadata.zone }))
 }
-// #endregion

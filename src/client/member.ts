@@ -68,7 +68,7 @@ export function changed<M>(member: Member<M>, change: Partial<Pick<Member<M>, 's
 /** A member that is gone but still remembered, frozen. */
 export interface DepartedMember {
   readonly name: string
-  /** Id of the life that is gone. */
+  /** The ID of the instance that is gone. */
   readonly instance: string
   readonly host: string
   readonly port: number

@@ -81,8 +81,8 @@ const HOLD_MS = 1e12
  * await cluster.start()
  * ```
  *
- * `M` is the type of the members' metadata, and `D` that of all that their services say to one another, answers included.
- * `P` is the type of presence values.
+ * `M` is the type of the members' metadata, and `D` that of all messages and replies.
+ * `P` is the type of presence values. Never pass a method's type parameter `Use`, which only keeps typed test stubs compiling.
  *
  * No event but `error`, `close` and `warning` is about this member itself. `members()` is this member plus the replay of all events so far, even inside a handler.
  */
@@ -195,8 +195,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   /**
-   * This member as peers see it. Its address can change while it runs, unless a specific `host` or `advertise.host`
-   * pins it.
+   * This member as peers see it. Its address can change while it runs, unless a specific `host`, or an IP address in
+   * `advertise.host`, pins it.
    */
   get self(): Member<M> {
     return this.#view.self
@@ -422,6 +422,9 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * `message` handler runs at most once; after a rejection it may or may not have run. With `local: true`, the name
    * may also be this member's own.
    *
+   * The reply has the type `D` of `Cluster<M, D>`, or what `readMessage` returns. Pass no type argument here: `Use` only
+   * keeps typed test stubs compiling.
+   *
    * Rejects with `ROLLCALL_TIMEOUT`, `ROLLCALL_NO_MEMBER` if the peer is not listed or leaves before replying,
    * `ROLLCALL_MESSAGE` for an invalid request or reply, the signal's reason, or `ROLLCALL_STATE` unless this member is
    * running and is no observer.
@@ -434,7 +437,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   /**
    * Sends a request to all peers, or to those that `to` selects. It takes what {@link Cluster.broadcast} takes. Yields
    * the replies as they arrive, until every peer has replied or left, or `timeoutMs` passes. An invalid reply is
-   * skipped, with a warning on the member that cannot send or read it.
+   * skipped, with a warning on the member that cannot send or read it. Replies are typed as for {@link Cluster.ask}.
    *
    * Throws at once what broadcast() rejects with; reading throws the signal's reason.
    */
@@ -494,7 +497,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     }
   }
 
-  /** Ends without a good-bye: the others will find this member failed. Resolves when the port is free. Cuts a leave() short. */
+  /** Closes without notifying peers, who will detect a failure. Resolves when the port is free. Cuts a leave() short. */
   async close(): Promise<void> {
     this.#beforeEnd('close')
     this.#port.post({ type: 'close' })

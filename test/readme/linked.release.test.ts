@@ -36,6 +36,9 @@ cache-3 reads user:1 6
 cache-1 reads user:2 6
 cache-2 reads user:2 6
 cache-3 reads user:2 6`,
+  reshard: `
+4 joined, 0 left
+orders is on west-2 and east-1`,
   versions: `
 all run, and write format 1
 api-1 is updated, and all write format 1

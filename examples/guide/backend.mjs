@@ -3,8 +3,8 @@
 import 'rollcall/sim/node'
 import { Simulation } from 'rollcall/sim'
 
-const db = { entry: new URL('../store/database.js', import.meta.url) }
-const service = () => ({ query: (path = '') => fetch(`http://db:5000/${path}`).then((response) => response.json()) })
+const db = { entry: new URL('./database.mjs', import.meta.url) }
+const service = () => ({ query: (path) => fetch(`http://db:5000/${path}`).then((response) => response.json()) })
 const sim = new Simulation({ seed: 1, members: 3, service, backends: { db } })
 
 await sim.run(1000)
