@@ -23,7 +23,7 @@ export interface ProfileSettings {
   readonly indirectProbes: number
   /** The minimum of a suspicion: this times max(1, log10(members)) probe intervals pass before the member is declared failed. */
   readonly suspicionFactor: number
-  /** Gossip packets per second, in the long run. */
+  /** Gossip packets per second, in the long run. The pings that announce a join or leave do not count. */
   readonly gossipPerSecond: number
   /** Gossip packets that may leave at once after a quiet time. */
   readonly gossipBurst: number
@@ -117,7 +117,7 @@ export const SETTING_RULES: Readonly<Record<keyof ProfileSettings, SettingRule>>
   probeTimeoutMs: milliseconds(5, 300_000, 500, 3000, 200, 60, 'above the round-trip times to be expected, below the probe interval'),
   indirectProbes: count('members', 0, 16, 3, 3, 3, 3, 'with three helpers and 5 % loss, one probe in 1,600 fails by chance (SWIM 3.1)'),
   suspicionFactor: count('factor', 0.1, 100, 2, 4, 2, 2, 'gives a healthy member time to learn of its suspicion and refute it, despite some lost packets'),
-  gossipPerSecond: count('packets/s', 1, 100_000, 60, 30, 120, 240, 'bounds the cost of joins, leaves and failures, however many there are'),
+  gossipPerSecond: count('packets/s', 1, 100_000, 60, 30, 120, 240, 'bounds the gossip about failures and metadata, however much there is'),
   gossipBurst: count('packets', 1, 10_000, 18, 18, 36, 36, 'one update can have all its sends at once in any cluster of up to some thousand members'),
   gossipFanOut: count('members', 1, 16, 3, 3, 3, 3, 'each round multiplies the members that know by about four, and three packets fit the burst six times'),
   gossipSpacingMs: milliseconds(1, 60_000, 20, 200, 5, 5, 'a little above the round-trip time: updates that arrive meanwhile are piggybacked'),
