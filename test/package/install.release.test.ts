@@ -7,6 +7,7 @@ import { HAS_SIGNALS } from '../platform.ts'
 import { blocksIn, expectTwoTerminals } from '../readme/programs.ts'
 import { repositoryFiles, ROOT } from '../repository.ts'
 import { LIMIT_MS, output, Project, run } from './packed.ts'
+import { NODE_24, NPM_12, pathWith } from './pinned-tools.ts'
 import { LIFE_IN_ESM, LIFE_OF_ONE } from './programs.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
@@ -73,6 +74,15 @@ describe.each([
     const { errors } = await run(project.folder, process.execPath, '--enable-source-maps', 'mistake.mjs')
     expect(errors).toMatch(/node_modules.rollcall.src.\S+\.ts:\d+/)
   })
+})
+
+it.runIf(process.platform === 'linux')('npm 12 installs a git URL with the setting that the manual names', async () => {
+  using project = new Project()
+  const url = `git+${pathToFileURL(clone.folder).href}`
+  const npm12 = [await pathWith(NODE_24, NPM_12), 'npm', '--prefer-offline', '--no-audit', '--no-fund']
+  expect((await run(project.folder, 'env', ...npm12, 'install', url)).errors).toContain('EALLOWGIT')
+  await output(project.folder, 'env', ...npm12, 'install', '--allow-git=root', url)
+  expect(await project.program('life.mjs', LIFE_IN_ESM)).toEqual(LIFE_OF_ONE)
 })
 
 it('pnpm installs a git URL with the flag that the manual names', async () => {

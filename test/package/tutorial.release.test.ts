@@ -35,7 +35,7 @@ describe.runIf(process.platform === 'linux').each([
   function openTerminal(script: string): () => void {
     const child = spawn('env', [path, 'sh', '-c', script], { cwd: folder, detached: true, stdio: 'ignore' })
     const interrupt = () => {
-      if (child.exitCode === null && child.signalCode === null) process.kill(-child.pid, 'SIGINT')
+      if (child.exitCode === null && child.signalCode === null) process.kill(-Number(child.pid), 'SIGINT')
     }
     onTestFinished(interrupt)
     return interrupt
