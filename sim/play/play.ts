@@ -16,7 +16,7 @@ import { OverloadRecovery } from './checks/overload.ts'
 import { FalseSuspicions } from './checks/suspicions.ts'
 import { refuseIf, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { withoutLog } from '../kernel/journal.ts'
-import { causeText } from '../../src/errors.ts'
+import { causeText, thrownText } from '../../src/errors.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { SimulatedPacket } from '../network/packets.ts'
 import { Simulation } from '../simulation/simulation.ts'
@@ -377,7 +377,7 @@ function failureOf(error: unknown, atMs: number): PlayFailure {
 
 /** A thrown value that is not an error has no stack. */
 function stackOf(thrown: unknown): Pick<PlayFailure, 'stack'> {
-  return isError(thrown) && thrown.stack !== undefined ? { stack: withoutLog(userStack(thrown)) } : {}
+  return isError(thrown) && thrown.stack !== undefined ? { stack: escapedLines(thrownText(thrown, (error) => withoutLog(userStack(error)))) } : {}
 }
 
 function kindOf(code: SimulationErrorCode): FailureKind {

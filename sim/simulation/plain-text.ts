@@ -1,6 +1,6 @@
 /** The user's values as text, for the trace and for the events of a failure. */
-import { causeText } from '../../src/errors.ts'
-import { isPlainObject } from '../../src/input/realm.ts'
+import { nestedMessages } from '../../src/errors.ts'
+import { isError, isPlainObject } from '../../src/input/realm.ts'
 
 const BRIEF_LENGTH = 60
 
@@ -20,11 +20,15 @@ export function brief(text: string): string {
   return text.length <= BRIEF_LENGTH ? text : `${text.slice(0, BRIEF_LENGTH).replace(/[\ud800-\udbff]$/, '')}…`
 }
 
-/** With its cause, since `fetch` says only that it failed. */
+/** With the errors within it, since `fetch` says only that it failed. */
 export function errorText(error: unknown): string {
   try {
     const { cause } = Object(error) as ErrorOptions
-    return cause === undefined ? causeText(error) : `${causeText(error)} (${causeText(cause)})`
+    const textOf = (thrown: unknown): string => (isError(thrown) ? thrown.message : String(thrown))
+    const nested = nestedMessages(error).map(({ message }) => message)
+    // That leaves out the causes of rollcall's own errors.
+    if (nested.length === 0 && cause !== undefined) nested.push(textOf(cause))
+    return nested.length === 0 ? textOf(error) : `${textOf(error)} (${nested.join('; ')})`
   } catch {
     // Anything can be thrown, such as an object without `toString`.
     return brief(plainText(error))
