@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { inspect } from 'node:util'
 import { type Argument, blaming, UsageError } from '../../src/cli/command.ts'
 import { isObject, problemList, problemsOf } from '../../src/checks.ts'
-import { causeText, thrownText } from '../../src/errors.ts'
+import { outerText, thrownText } from '../../src/errors.ts'
 import { Trace } from '../kernel/trace.ts'
 import type { History } from '../report/history.ts'
 import type { Called } from '../play/calls.ts'
@@ -35,7 +35,7 @@ export async function loaded(file: string, program?: RunOptions['program']): Pro
   const { default: exported } = await (import(pathToFileURL(path).href) as Promise<{ readonly default?: unknown }>).catch((error: unknown) => {
     if (Object(error).code === 'ERR_UNKNOWN_FILE_EXTENSION') throw refused(`Node ${process.versions.node} cannot load such a file. For TypeScript, use Node 22.18 or later, or compile it first`)
     // Of the stack, only what is the user's.
-    const why = thrownText(error).replace(/\n +at (?:\S+ )*\(?node:[^]*/, '')
+    const why = thrownText(error, ({ stack = '' }) => stack.replace(/\n +at (?:\S+ )*\(?node:[^]*/, ''))
     throw refused(`it cannot be loaded:\n${why}${error instanceof SyntaxError ? `\n\`node ${file}\` shows the line` : ''}`)
   })
   // As compilers write a default export for CommonJS.
@@ -95,9 +95,9 @@ const INCIDENTAL = /\b[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}\b|\b[\d.]+ ?m?s\b
  * Hash of what came of each call, and of all that services said and asked one another for, whatever the time and however often. It tells
  * whether a fault mattered to the service. Undefined if there was none of that.
  */
-export function serviceHash({ words, requests, hosts }: History, calls: readonly Called[]): string | undefined {
-  const came = calls.map(({ host, answer, error }, index) => `${index} ${host} ${error === undefined ? inspect(answer) : causeText(error)}`)
-  const lines = new Set([...came, ...[...words, ...requests].map((said) => `${hosts[said.host]?.name} ${said.words}`)].map((line) => line.replaceAll(INCIDENTAL, '')))
+export function serviceHash({ firstLines, requests, hosts }: History, calls: readonly Called[]): string | undefined {
+  const came = calls.map(({ host, answer, error }, index) => `${index} ${host} ${error === undefined ? inspect(answer) : outerText(error)}`)
+  const lines = new Set([...came, ...[...firstLines, ...requests].map((said) => `${hosts[said.host]?.name} ${said.words}`)].map((line) => line.replaceAll(INCIDENTAL, '')))
   const trace = new Trace()
   for (const line of [...lines].sort()) trace.command(0, line)
   return lines.size === 0 ? undefined : trace.hash

@@ -18,6 +18,8 @@ const SHARES = {
   member: 2,
   /** Refused, reset or timed out. */
   connection: 1,
+  'error-log': 2,
+  'warning-log': 1,
   log: 2,
   presence: 1,
   call: 1,
@@ -30,7 +32,7 @@ const SHARES = {
 export type EventKind = keyof typeof SHARES
 
 /** These go on all the time, so the last of them say little about a fault. Those next to it are kept as well. */
-const ROUTINE: ReadonlySet<EventKind> = new Set(['log', 'presence', 'call'])
+const ROUTINE: ReadonlySet<EventKind> = new Set(['error-log', 'warning-log', 'log', 'presence', 'call'])
 /** How many of those are kept on each side of a fault, and for how many faults. */
 const NEAR_FAULT = 2
 const FAULTS = 3

@@ -4,6 +4,7 @@
  * What the observers believe is an area, what is true is a line: blue under a line is a belief that is out of date.
  */
 import { KINDS, type Said, TRAFFIC_BIN_MS } from './history.ts'
+import type { Severity } from './log-line.ts'
 import { applicationLanes } from './lanes.ts'
 import type { Band, Picture, Samples, Seen } from './picture.ts'
 import { momentText } from '../scenario/sentences.ts'
@@ -312,7 +313,8 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
   const of = (all: readonly Said[], speaker: number): readonly Said[] => all.filter(({ host }) => host === speaker)
   const all = [...new Set([...said, ...losses, ...requests].map(({ host }) => host))].map((host) => ({ host, said: of(said, host), losses: of(losses, host), requests: of(requests, host) }))
   if (all.length === 0) return { svg: '', height: top }
-  const speakers = all.sort((one, other) => other.losses.length - one.losses.length || other.said.length - one.said.length || other.requests.length - one.requests.length)
+  const worst = (lines: readonly Said[]): number => lines.reduce((most, line) => Math.max(most, rankOf(line)), 0)
+  const speakers = all.sort((one, other) => other.losses.length - one.losses.length || worst(other.said) - worst(one.said) || other.said.length - one.said.length || other.requests.length - one.requests.length)
     .slice(0, MOST_SPEAKERS).sort((one, other) => one.host - other.host)
   const rest = all.length - speakers.length
   const isSaid = said.length + losses.length > 0
@@ -323,8 +325,10 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
   for (const speaker of speakers) {
     const lines = spoken(speaker, x, width, Math.min(MOST_LINES, Math.floor(SPOKEN_LINES / speakers.length)))
     out.push(text(x(0) - 7, y + 11.5, fitted(hosts[speaker.host]?.name ?? ''), 'name', 'end'))
-    for (const { line, at, isLoss, words, from } of lines) {
-      out.push(`<path class="said${isLoss ? ' lost' : ''}" d="M${short(at)} ${y + LINE * line + 2}v10"/>`, words === '' ? '' : text(from, y + LINE * line + 11, words, isLoss ? 'label loss' : 'soft'))
+    // The most important marks are drawn last, on top.
+    for (const { line, at, isLoss, severity, words, from } of lines.toReversed()) {
+      const emphasis = severity === 'normal' ? '' : ` ${severity}`
+      out.push(`<path class="said${isLoss ? ' lost' : emphasis}" d="M${short(at)} ${y + LINE * line + 2}v10"/>`, words === '' ? '' : text(from, y + LINE * line + 11, words, isLoss ? 'label loss' : `soft${emphasis}`))
     }
     // Requests alone are on the line of the name.
     y += LINE * Math.max(0.5, ...lines.map(({ line }) => line + 1))
@@ -347,13 +351,18 @@ interface Spoken {
   /** Where its mark is. */
   readonly at: number
   readonly isLoss: boolean
+  readonly severity: Severity
   /** Empty if there is no room for them. */
   readonly words: string
   /** Where the words begin. */
   readonly from: number
 }
 
-/** Finds a place for all that one service said: what was lost first, as it explains most. */
+function rankOf({ severity = 'normal' }: Said): number {
+  return ['normal', 'warning', 'error'].indexOf(severity)
+}
+
+/** Finds a place for all that one service said: what was lost first, as it explains most, then errors and warnings. */
 function spoken({ said, losses }: { readonly said: readonly Said[]; readonly losses: readonly Said[] }, x: (ms: number) => number, width: number, most: number): readonly Spoken[] {
   /** By line: what is taken, from and to. */
   const taken: (readonly [from: number, to: number])[][] = []
@@ -363,15 +372,25 @@ function spoken({ said, losses }: { readonly said: readonly Said[]; readonly los
     if (free !== undefined) (taken[free] ??= []).push([from, to])
     return free
   }
-  return [...losses, ...said].map((one, index): Spoken => {
+  // One pixel has no room for more than its latest lines.
+  const counts = new Map<string, number>()
+  const visible = said.toReversed().filter(({ atMs, severity }) => {
+    const key = `${Math.round(x(atMs))} ${severity}`
+    const count = (counts.get(key) ?? 0) + 1
+    counts.set(key, count)
+    return count <= most
+  }).reverse()
+  return [...losses, ...visible.sort((one, other) => rankOf(other) - rankOf(one))].map((one, index): Spoken => {
+    const { severity = 'normal' } = one
     const [at, isLoss, whole] = [x(one.atMs), index < losses.length, textWidth(one.words)]
+    const before = severity === 'normal' ? '' : cutTo(one.words, at - x(0) - 8)
     // Behind the mark, or before it, or as much as there is room for at the end.
-    for (const [words, from] of [[one.words, at + 5], [one.words, at - 5 - whole], [cutTo(one.words, width - at - 8), at + 5]] as const) {
+    for (const [words, from] of [[one.words, at + 5], [one.words, at - 5 - whole], [cutTo(one.words, width - at - 8), at + 5], [before, at - 5 - textWidth(before)]] as const) {
       const line = words === '' ? undefined : place(Math.min(at - 2, from), Math.max(at + 2, from + textWidth(words) + 4))
-      if (line !== undefined) return { line, at, isLoss, words, from }
+      if (line !== undefined) return { line, at, isLoss, severity, words, from }
     }
     // In a flood, the marks without room get a line of their own and do not strike through words.
-    return { line: place(at - 2, Math.min(width, at + 2)) ?? most, at, isLoss, words: '', from: at }
+    return { line: place(at - 2, Math.min(width, at + 2)) ?? most, at, isLoss, severity, words: '', from: at }
   })
 }
 

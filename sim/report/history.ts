@@ -13,6 +13,8 @@ import type { Scenario, Step } from '../scenario/scenario.ts'
 import { Application } from './application.ts'
 import { BusyPeriods } from './busy-periods.ts'
 import { Connections } from './connections.ts'
+import { parseLine, type Severity, summaryOf } from './log-line.ts'
+import { detached, Log, type PrintedLine } from './log.ts'
 
 /**
  * What an event says about a member. The last three are about the observer's own process: it runs a member, has ended, or runs
@@ -69,6 +71,8 @@ export interface Said {
   readonly atMs: number
   readonly host: number
   readonly words: string
+  /** Of a log line. */
+  readonly severity?: Severity
 }
 
 export class History {
@@ -77,10 +81,9 @@ export class History {
   readonly hosts: RecordedHost[] = []
   /** At most `MOST_STEPS`. */
   readonly steps: Step[] = []
-  /** What services said, in their order: at most `MOST_SAID`. */
-  readonly words: Said[] = []
-  /** How many lines came after those. */
-  unrecordedLines: number = 0
+  readonly log: Log = new Log()
+  /** The beginnings of the first `MOST_SAID` log lines, which a swarm hashes to tell outcomes apart. */
+  readonly firstLines: Said[] = []
   /** What they asked one another for: at most `MOST_REQUESTS`. */
   readonly requests: Said[] = []
   /** What their disks have lost when their power was cut: at most `MOST_SAID`. */
@@ -138,6 +141,11 @@ export class History {
     return this.#scheduler.nowMs
   }
 
+  /** A summary of each line of the log, for a terminal. */
+  get words(): readonly Said[] {
+    return this.log.lines(this.nowMs).map(({ atMs, host, text, isStderr }) => ({ atMs, host, words: summaryOf(parseLine(text, isStderr), text) }))
+  }
+
   /** Something is done to the cluster now. */
   did(step: Step): void {
     this.onStep?.(step)
@@ -176,9 +184,9 @@ export class History {
     if (kind !== 'update') this.#add(kind === 'leave' ? (reason ?? 'left') : kind, observer.number, subject)
   }
 
-  said({ number }: Machine, words: string): void {
-    if (this.words.length < MOST_SAID) this.words.push({ atMs: this.nowMs, host: number, words: words.slice(0, MOST_WORDS) })
-    else this.unrecordedLines++
+  said({ number }: Machine, line: PrintedLine, severity: Severity): void {
+    this.log.add({ ...line, atMs: this.nowMs, host: number }, severity)
+    if (this.firstLines.length < MOST_SAID) this.firstLines.push({ atMs: this.nowMs, host: number, words: detached(line.text.slice(0, MOST_WORDS)) })
   }
 
   /** Its words may still change. */

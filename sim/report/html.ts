@@ -7,6 +7,8 @@ import type { Step } from '../scenario/scenario.ts'
 import { counted, enumerated, momentText, scenarioLines, sentence } from '../scenario/sentences.ts'
 import { drawn, STEPS } from './drawing.ts'
 import type { Event, History, Said } from './history.ts'
+import { filterLog } from './log-filter.ts'
+import { logHtml } from './log-html.ts'
 import { page, type PageData } from './page.ts'
 import { type Picture, pictureOf, type Samples, sampled } from './picture.ts'
 import { DRAWING_STYLE, PAGE_STYLE } from './style.ts'
@@ -80,6 +82,7 @@ ${drawings.map(({ name, svg, width, height }) => `<div class="plot ${name}" tabi
 ${Views}
 ${TimeScale}
 ${page}
+;(${filterLog})(document)
 new Response(new Blob([Uint8Array.from(atob('${packed}'), (sign) => sign.charCodeAt(0))]).stream().pipeThrough(new DecompressionStream('deflate-raw')))
   .json().then((data) => page(window, data, Views, TimeScale))
 </script></html>
@@ -166,12 +169,6 @@ function applicationHtml({ application: { terms, marks, dropped }, hosts }: Hist
   const all = [...ofTerms, ...ofMarks].sort((one, other) => one.atMs - other.atMs)
   const rest = dropped === 0 ? '' : `; ${dropped} earlier ones are not shown`
   return listHtml(`Leases, topics, presence, connections and calls: ${counted(all.length, 'event')}${rest}`, all, hosts)
-}
-
-/** The drawing has no room for most lines, and the side bar shows only the latest. */
-function logHtml({ words: all, unrecordedLines, hosts }: History): string {
-  const rest = unrecordedLines === 0 ? '' : `; ${unrecordedLines} more were not recorded`
-  return listHtml(`Output: ${counted(all.length, 'line')}${rest}`, all, hosts)
 }
 
 function listHtml(summary: string, all: readonly Said[], hosts: History['hosts']): string {

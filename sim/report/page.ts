@@ -264,8 +264,9 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
   const drawSaid = (): void => {
     for (const [place, all] of [['#said', data.said], ['#asked', data.requests]] as const) {
       const until = all.findLastIndex(({ atMs }) => atMs <= nowMs) + 1
-      find(place).replaceChildren(...all.slice(Math.max(0, until - 4), until).reverse().map(({ atMs, host, words }) => {
+      find(place).replaceChildren(...all.slice(Math.max(0, until - 4), until).reverse().map(({ atMs, host, words, severity = 'normal' }) => {
         const line = document.createElement('p')
+        line.classList.toggle(severity, true)
         line.textContent = `${seconds(atMs, 2)}  ${nameOf(host)}: ${words}`
         return line
       }))

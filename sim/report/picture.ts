@@ -9,6 +9,7 @@ import { linkText } from '../scenario/sentences.ts'
 import type { Mark, Term } from './application.ts'
 import type { BusyPeriod } from './busy-periods.ts'
 import { type Event, type History, KINDS, type RecordedHost, type Said } from './history.ts'
+import { headlineOf, parseLine, summaryOf } from './log-line.ts'
 import { type Panels, panelsOf } from './panels.ts'
 import { Uptime } from './uptime.ts'
 import { type Fact, type Stretch, TimeScale, Views } from './views.ts'
@@ -52,7 +53,11 @@ export function pictureOf(history: History): Picture {
   const [endMs, events] = [Math.max(1, history.nowMs), history.events()]
   const facts = factsOf(history, endMs)
   const bands = bandsOf(history, events, endMs)
-  const { words: said, losses, requests } = history
+  const { losses, requests } = history
+  const said = history.log.lines(history.nowMs).map(({ atMs, host, text, isStderr }): Said => {
+    const line = parseLine(text, isStderr)
+    return { atMs, host, words: line.message === '' ? summaryOf(line, text) : headlineOf(line), severity: line.severity }
+  })
   const { terms, marks } = history.application
   const uptime = new Uptime(events)
   const memberless = [...hosts.keys()].filter((host) => !uptime.hadMember(host))

@@ -1,7 +1,7 @@
 /** How a report looks: colours with a contrast of at least 4.5 for text, in light and in dark, and fills that differ in lightness too. */
 
-const LIGHT = `--paper:#fcfbf8;--ink:#1c2126;--soft:#586069;--line:#cfcbc2;--alive:#7ba7c4;--busy:#e8c34f;--suspect:#b84a00;--gone:#ece8df;--split:#7a5195;--link:#857f70;--alarm:#a8320a`
-const DARK = `--paper:#14181c;--ink:#ebe8e1;--soft:#a3adb6;--line:#414950;--alive:#41718f;--busy:#8f8f3d;--suspect:#ffa436;--gone:#262d34;--split:#b58fd0;--link:#8b959d;--alarm:#ff8a5c`
+const LIGHT = `--paper:#fcfbf8;--ink:#1c2126;--soft:#586069;--line:#cfcbc2;--alive:#7ba7c4;--busy:#e8c34f;--suspect:#b84a00;--gone:#ece8df;--split:#7a5195;--link:#857f70;--alarm:#a8320a;--caution:#7a5a00`
+const DARK = `--paper:#14181c;--ink:#ebe8e1;--soft:#a3adb6;--line:#414950;--alive:#41718f;--busy:#8f8f3d;--suspect:#ffa436;--gone:#262d34;--split:#b58fd0;--link:#8b959d;--alarm:#ff8a5c;--caution:#e8c34f`
 
 /** Of the drawing, by the names of the colours. */
 const DRAWING = `
@@ -16,6 +16,7 @@ path.alive,path.busy,path.suspect,path.gone{shape-rendering:crispEdges}
 .band{stroke-width:4} .band.split{stroke:var(--split)} .band.link{stroke:var(--link)} .band.still{stroke-dasharray:3 2}
 circle{fill:var(--soft)} circle.failure{fill:var(--alarm)}
 .said{stroke:var(--split);stroke-width:3;fill:none} .said.lost{stroke:var(--alarm)} .asked{stroke:var(--link);fill:none} .asked.failed{stroke:var(--suspect);stroke-width:2} .truth{stroke-width:1.5} .truth.still{stroke-dasharray:2 3}
+.said.error{stroke:var(--alarm)} .said.warning{stroke:var(--caution)} svg text.error{fill:var(--alarm)} svg text.warning{fill:var(--caution)}
 .term{fill:var(--alive)} .stale,.mark{fill:var(--suspect)} .mark.presence,.mark.relay,.mark.call{fill:var(--alive)} .mark.stall{fill:var(--busy)}
 .curve{stroke-width:1.4} .under{stroke:var(--line)} .traffic{fill:var(--link);opacity:.75}
 `
@@ -42,6 +43,12 @@ p{margin:6px 0} header{margin-bottom:18px;max-width:78em} .soft{color:var(--soft
 summary{cursor:pointer;color:var(--soft)} ol{margin:2px 0 0;padding:0 0 0 16px;list-style:none;color:var(--soft)}
 code{font-size:12.5px;overflow-wrap:anywhere;user-select:all} pre{white-space:pre-wrap;overflow-wrap:anywhere;font-size:12px;margin:6px 0}
 .log{margin-top:32px} .failure{border-left:4px solid var(--alarm);padding-left:12px;margin:10px 0} pre.loss{color:var(--alarm)}
+.error{color:var(--alarm)} .warning{color:var(--caution)}
+.filters{display:flex;flex-wrap:wrap;gap:6px 18px;align-items:center} .filters input,.filters select,.filters button{font:inherit;max-width:60vw}
+#log-lines{max-height:70vh;overflow-y:auto;border:1px solid var(--line);font:12px/1.6 ui-monospace,Menlo,Consolas,'DejaVu Sans Mono',monospace}
+#log-lines>*{margin:0;border-left:4px solid transparent} #log-lines>[class]{border-color:currentColor} #log-lines>.error{background:var(--gone)}
+#log-lines p,#log-lines summary{display:block;white-space:pre-wrap;overflow-wrap:anywhere;padding:0 6px 0 14ch;text-indent:-12ch} #log-lines summary{color:inherit;position:relative}
+#log-lines summary::before{content:'▸';position:absolute;left:4px;text-indent:0} #log-lines [open]>summary::before{content:'▾'} #log-lines pre{margin:0;padding:2px 6px 8px min(14ch,10vw);color:var(--ink);font:inherit}
 main{display:grid;grid-template-columns:minmax(0,1fr) 300px;gap:28px;align-items:start}
 aside{position:sticky;top:14px;min-width:0;overflow-wrap:anywhere}
 .legend{font-size:12.5px;color:var(--soft);margin:0 0 10px} .legend span{white-space:nowrap;margin-right:14px}

@@ -50,6 +50,11 @@ export function fitted(words: string): string {
 /** What XML forbids even as a reference, and what reorders the text around it. Joiners and selectors stay, as emoji need them. */
 const UNPRINTABLE = /(?![\t\n])[\p{Cc}\p{Cs}\p{Bidi_Control}\ufffe\uffff]/gu
 
+/** For the content of an element. Quotation marks stay, as JSON is full of them. */
+export function escapedContent(words: string): string {
+  return words.replaceAll(UNPRINTABLE, spelledOut).replaceAll(/[&<>]/g, (sign) => `&#${sign.charCodeAt(0)};`)
+}
+
 export function escaped(words: string): string {
-  return words.replaceAll(UNPRINTABLE, spelledOut).replaceAll(/[&<>"]/g, (sign) => `&#${sign.charCodeAt(0)};`)
+  return escapedContent(words).replaceAll('"', '&#34;')
 }

@@ -20,6 +20,8 @@ import type { Machine } from '../machine/machine.ts'
 import type { NetworkCounters } from '../network/network.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { History } from '../report/history.ts'
+import { boundedLine, parseLine, summaryOf } from '../report/log-line.ts'
+import type { PrintedLine } from '../report/log.ts'
 import { runHandler } from '../service/outside.ts'
 import { Activities } from './activities.ts'
 import { plainText } from './plain-text.ts'
@@ -144,9 +146,19 @@ export class Observations<M> {
   }
 
   /** A line of a program's output. It is not traced, because stacks and paths in it differ between machines. */
-  printed(host: Machine, line: string): void {
-    this.#journal.note('log', host.name, 'prints', line, line)
-    this.#history.said(host, line)
+  printed(host: Machine, text: string, isStderr: boolean): void {
+    this.#log(host, 'prints', { text, isStderr })
+  }
+
+  /** A program starts. `unfinished` gives its output that no newline has ended yet. */
+  printing(host: Machine, unfinished: () => readonly PrintedLine[]): void {
+    this.#history.log.unfinished.set(host.number, unfinished)
+  }
+
+  #log(host: Machine, verb: string, line: PrintedLine): void {
+    const parsed = parseLine(line.text, line.isStderr)
+    this.#journal.note(parsed.severity === 'normal' ? 'log' : `${parsed.severity}-log`, host.name, verb, summaryOf(parsed, line.text), line.text)
+    this.#history.said(host, line, parsed.severity)
   }
 
   /** `how` as a verb, such as `crashed`. */
@@ -199,8 +211,7 @@ export class Observations<M> {
 
   said(host: Machine, words: string): void {
     this.did(host, `says ${words}`)
-    this.#journal.note('log', host.name, 'says', words, words)
-    this.#history.said(host, words)
+    this.#log(host, 'says', { text: boundedLine(words), isStderr: false })
   }
 
   /** What a service asks another for is for people, as the trace has the packets. The returned function is to be called with what came of it. */

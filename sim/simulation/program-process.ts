@@ -20,8 +20,8 @@ import { notingSeeds } from './options.ts'
 export class ProgramProcess<M> extends HostProcess<M> {
   declare readonly program: ResolvedProgram
   declare protected readonly service: HostedService<M, unknown>
-  readonly #stdout = new Output((line) => this.context.observations.printed(this.machine, line))
-  readonly #stderr = new Output((line) => this.context.observations.printed(this.machine, line))
+  readonly #stdout = new Output((line) => this.context.observations.printed(this.machine, line, false))
+  readonly #stderr = new Output((line) => this.context.observations.printed(this.machine, line, true))
   readonly #signals: SignalState = {
     signals: new Map(),
     canRaise: true,
@@ -101,6 +101,11 @@ export class ProgramProcess<M> extends HostProcess<M> {
 
   protected run(): void {
     this.context.observations.memberless(this.machine)
+    this.context.observations.printing(this.machine, () =>
+      [this.#stdout, this.#stderr]
+        .map((output) => ({ text: output.line, isStderr: output === this.#stderr }))
+        .filter(({ text }) => text !== ''),
+    )
     this.process.whenEnded(() => {
       this.#stdout.flush()
       this.#stderr.flush()

@@ -22,9 +22,13 @@ export class Queue<Item> {
     return first
   }
 
+  toArray(): Item[] {
+    return this.#items.slice(this.#head) as Item[]
+  }
+
   /** Removes and returns all items. */
   drain(): Item[] {
-    const items = this.#items.slice(this.#head) as Item[]
+    const items = this.toArray()
     this.#items = []
     this.#head = 0
     return items

@@ -53,7 +53,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
       }
       const contrast = (one, other) => Math.max(light(one) / light(other), light(other) / light(one))
       const fills = [['--alive', '--suspect'], ['--alive', '--gone'], ['--suspect', '--gone']].map(([one, other]) => [one + ' beside ' + other, 2.3 * contrast(one, other)])
-      return Object.fromEntries([...fills, ...['--ink', '--soft', '--alarm'].flatMap((text) => ['--paper', '--gone'].map((ground) => [text + ' on ' + ground, contrast(text, ground)]))])
+      return Object.fromEntries([...fills, ...['--ink', '--soft', '--alarm', '--caution'].flatMap((text) => ['--paper', '--gone'].map((ground) => [text + ' on ' + ground, contrast(text, ground)]))])
     })()`)
     expect(Object.entries(contrasts).filter(([, contrast]) => contrast < 4.5)).toEqual([])
   })
@@ -150,6 +150,63 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
       })()`)
       expect(seen, `${width} px`).toEqual({ overlaps: [], hasGaps: true, isClear: true })
     }
+  })
+
+  it.each(LOOKS)('shows log lines as text, and filters them, $width px wide in $scheme', async (look) => {
+    const markup = '</pre></script><script>throw 1</script><img src=x><!--'
+    await using sim = new Simulation({
+      seed: 1,
+      members: 2,
+      service: ({ name, log }) => {
+        log(JSON.stringify({ level: 50, order: `order-of-${name}`, markup, padding: 'x'.repeat(2000), msg: 'no owner' }))
+        log(JSON.stringify({ level: 'warn', message: 'slow' }))
+        log(markup)
+      },
+    })
+    await sim.run(1000)
+    const logs = join(folder, 'logs.html')
+    await sim.report(logs)
+    await chromium.open(logs, look)
+    const rows = `[...document.querySelector('#log-lines').children].filter((row) => row.offsetHeight > 0)`
+    const shown = () => chromium.evaluate<string[]>(`${rows}.map((row) => row.innerText.replace(/^.*? s  /, '').trim()).sort()`)
+    const focus = (selector: string) => chromium.evaluate(`document.querySelector('${selector}').focus()`)
+    expect(await shown()).toHaveLength(6)
+    expect(await chromium.evaluate(`new Set(${rows}.map((row) => getComputedStyle(row).color)).size`)).toBe(3)
+
+    await focus('#log-host')
+    await chromium.press('End', 35)
+    expect(await shown()).toEqual([`m1: ${markup}`, 'm1: ERROR no owner', 'm1: WARN slow'])
+    await focus('#log-problems')
+    await chromium.press(' ', 32, ' ')
+    expect(await shown()).toEqual(['m1: ERROR no owner', 'm1: WARN slow'])
+    await focus('#log-text')
+    for (const key of 'ORDER') await chromium.press(key, key.charCodeAt(0), key)
+    expect(await shown()).toEqual(['m1: ERROR no owner'])
+    await focus('#log-lines > :not([hidden]) summary')
+    await chromium.press('Enter', 13, '\r')
+    expect(await shown()).toEqual([expect.stringContaining(`"order":"order-of-m1","markup":"${markup}"`)])
+
+    expect(await chromium.evaluate('[document.images.length, document.scripts.length]')).toEqual([0, 1])
+    expect(await chromium.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
+    expect(chromium.exceptions).toEqual([])
+  })
+
+  it('starts at the end of a long log, and shows the rest on demand', async () => {
+    await using sim = new Simulation({
+      seed: 1,
+      members: 1,
+      service: ({ log }) => {
+        for (let line = 1; line <= 1200; line++) log(`line ${line}`)
+      },
+    })
+    await sim.run(1000)
+    const flood = join(folder, 'flood.html')
+    await sim.report(flood)
+    await chromium.open(flood, { width: 1280, scheme: 'light' })
+    const first = () => chromium.evaluate(`document.querySelector('#log-lines > :not([hidden])').textContent`)
+    expect(await first()).toMatch(/line 201$/)
+    await chromium.evaluate(`document.querySelector('#log-all').click()`)
+    expect(await first()).toMatch(/line 1$/)
   })
 
   it('of 50 members and ten minutes takes less than 1 MB', async () => {

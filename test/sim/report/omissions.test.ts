@@ -39,11 +39,11 @@ describe('A report', () => {
       seed: 1,
       members: 1,
       service: (host) => {
-        for (let line = 1; line <= 2005; line++) host.log(`<${line}>`)
+        for (let line = 1; line <= 16_389; line++) host.log(`<${line}>`)
       },
     })
     await sim.run(1000)
-    expect(reportHtml(sim.history)).toMatch(/5 more were not recorded[^]*m0: &#60;2000&#62;/)
+    expect(reportHtml(sim.history)).toMatch(/5 earlier lines dropped to stay within 2 MiB[^]*m0: &#60;16389&#62;/)
   })
 
   it('mentions the final heal, however many faults precede it', async () => {
