@@ -36,6 +36,8 @@ let last: string | undefined
 
 /** Must be called with the real timers. Neither the thread nor the pulse keeps the program alive. */
 export function watchLoops(patienceMs: number = PATIENCE_MS): void {
+  // Node's permission model may forbid threads. Only this diagnosis needs one.
+  if (process.permission?.has('worker') === false) return
   const everyMs = patienceMs / CHECKS
   new Worker(THREAD, { eval: true, execArgv: [], workerData: { state, name, everyMs, checks: CHECKS } }).unref()
   tellCalls((host) => {
@@ -43,8 +45,11 @@ export function watchLoops(patienceMs: number = PATIENCE_MS): void {
     last = host
     state[2] = host === undefined ? 0 : encoder.encodeInto(host, name).written
   })
-  setInterval(() => {
+  const pulse = (): void => {
     state[0] = ((state[0] as number) + 1) | 0
     state[1] = inspector.url() === undefined ? 0 : 1
-  }, everyMs / 2).unref()
+  }
+  // A breakpoint may come before the first interval ends.
+  pulse()
+  setInterval(pulse, everyMs / 2).unref()
 }

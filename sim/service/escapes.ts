@@ -25,7 +25,7 @@ export const PROCESSES_AND_THREADS: readonly Escape[] = [
   // These two also stop code that took its reference to one of the above before it was patched.
   [childProcess.ChildProcess.prototype, ['spawn'], 'a real process'],
   [synchronousSpawner(), ['spawn'], 'a real process'],
-  [workerThreads, ['Worker'], 'a real thread'],
+  [workerThreads, ['Worker'], "a real thread (if it is pino's, log to stdout without a transport)"],
 ]
 
 function synchronousSpawner(): object {

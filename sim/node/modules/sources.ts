@@ -11,6 +11,7 @@ import { loaderError } from './errors.ts'
 import { packageScope, readText } from './packages.ts'
 import { isTypeScript } from './typescript-paths.ts'
 import { type Compiled, compileTypeScript, type Format } from './typescript.ts'
+import { reportToWatchMode } from './watch-mode.ts'
 
 export type Code =
   | CommonJsCode
@@ -38,6 +39,8 @@ export function requireShared(id: string): object {
 
 export function codeOfFile(path: string): Code {
   return runHandler(() => {
+    // Before it is compiled, so that correcting a syntax error also starts a new run.
+    if (!files.has(path)) reportToWatchMode(path)
     const version = versionOf(path)
     const known = files.get(path)
     if (known?.version === version) return known.code

@@ -1,6 +1,6 @@
 /** Compiles a TypeScript file with what its project has installed: esbuild, that of tsx, TypeScript, or else Node itself. */
 import { basename, resolve } from 'node:path'
-import { NodeModule } from '../realms.ts'
+import { mainGlobal, NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
 import { readText } from './packages.ts'
 import type { Source } from './scripts.ts'
@@ -62,6 +62,8 @@ function emitOptions(project: CompilerOptions, format: Format): object {
 }
 
 function withEsbuild(text: string, path: string, format: Format, compilerOptions: object): string | undefined {
+  // esbuild starts a thread and a process, which Node's permission model may forbid.
+  if (['worker', 'child'].some((scope) => process.permission?.has(scope) === false)) return undefined
   const tsx = locate('tsx/package.json', path)
   // Under pnpm, only tsx itself can resolve its esbuild.
   const found = locate('esbuild', path) ?? (tsx && locate('esbuild', tsx))
@@ -110,6 +112,9 @@ function withNode(text: string, path: string): Compiled {
   const problem = `Node ${process.versions.node} cannot run the TypeScript file ${path}`
   if (strip === undefined || path.endsWith('x'))
     throw loaderError('ERR_UNKNOWN_FILE_EXTENSION', `${problem}: ${REMEDY}`, TypeError)
+  // Node warns that this function is experimental, though the user has not called it.
+  const { emitWarning } = mainGlobal.process
+  mainGlobal.process.emitWarning = () => {}
   try {
     return Reflect.get(process.features, 'typescript') === 'transform'
       ? { text: strip(text, { mode: 'transform', sourceMap: true }), origin: 'compiler' }
@@ -118,6 +123,8 @@ function withNode(text: string, path: string): Compiled {
     const { code = '', message } = cause as NodeJS.ErrnoException
     if (code === 'ERR_INVALID_TYPESCRIPT_SYNTAX') throw new SyntaxError(`${message} (${path})`, { cause })
     throw loaderError(code, `${problem} (${message}): ${REMEDY}`)
+  } finally {
+    mainGlobal.process.emitWarning = emitWarning
   }
 }
 

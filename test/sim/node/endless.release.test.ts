@@ -11,7 +11,8 @@ answersNode()
 it('A service that calls itself back without end is named', { timeout: 60_000 }, async () => {
   const again = (): void => randomBytes(1, again)
   await expect(hosts({ a: () => {}, b: again }).run(1000)).rejects.toMatchObject({
-    code: 'SIMULATION_STUCK', message: expect.stringContaining('b has scheduled 100000 immediate callbacks while no virtual time passed'),
+    code: 'SIMULATION_STUCK',
+    message: expect.stringContaining('b has scheduled 100000 immediate callbacks while no virtual time passed'),
   })
 })
 
@@ -26,6 +27,24 @@ it('A test script that throws while a run is under way fails, even if nobody awa
 })
 
 it('A service that loops without a pause ends the program, which names it', { timeout: 120_000 }, () => {
-  const { stderr, signal } = spawnSync(process.execPath, [join(ROOT, 'dist/test/sim/node/loop.js')], { encoding: 'utf8' })
-  expect({ stderr, signal }).toEqual({ stderr: 'SIMULATION_STUCK: b was called, and nothing else has run for 1 s\n', signal: 'SIGKILL' })
+  const { stderr, signal } = spawnSync(process.execPath, [join(ROOT, 'dist/test/sim/node/loop.js')], {
+    encoding: 'utf8',
+  })
+  expect({ stderr, signal }).toEqual({
+    stderr: 'SIMULATION_STUCK: b was called, and nothing else has run for 1 s\n',
+    signal: 'SIGKILL',
+  })
+})
+
+it('A halt under a debugger is no endless loop, even right after the start', { timeout: 120_000 }, () => {
+  const script = `import { watchLoops } from '${built('sim/node/watch.js').href}'
+    import { runAs } from '${built('sim/service/outside.js').href}'
+    watchLoops(100)
+    runAs({ name: 'm0' }, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000))`
+  const { status, stderr } = spawnSync(
+    process.execPath,
+    ['--inspect=127.0.0.1:0', '--input-type=module', '-e', script],
+    { encoding: 'utf8' },
+  )
+  expect(status, stderr).toBe(0)
 })

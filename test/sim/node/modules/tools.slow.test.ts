@@ -1,0 +1,67 @@
+/** Programs under Node's own options, in a project that has no compiler. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs'
+import module from 'node:module'
+import { tmpdir } from 'node:os'
+import { basename, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { expect, it, onTestFinished } from 'vitest'
+import { ROOT } from '../../../repository.ts'
+
+const built = (path: string) => JSON.stringify(pathToFileURL(join(ROOT, 'dist', path)))
+
+/** The first file is the entry. */
+async function simulate(files: Record<string, string>, flags: string[] = [], env = {}) {
+  const cwd = realpathSync(mkdtempSync(join(tmpdir(), 'rollcall-tools-')))
+  onTestFinished(() => rmSync(cwd, { recursive: true }))
+  const test = `import ${built('sim/node/index.js')}
+    import { Simulation } from ${built('sim/index.js')}
+    const sim = new Simulation({ seed: 1, members: 2, program: () => ({ entry: '${Object.keys(files)[0]}' }) })
+    console.log(await sim.run(1000).then(() => sim.process('m0').stdout, (error) => error.message))
+    process.emitWarning('of the test')`
+  for (const [name, text] of Object.entries({ ...files, 'test.mjs': test })) writeFileSync(join(cwd, name), text)
+  const child = spawn(process.execPath, [...flags, 'test.mjs'], {
+    cwd,
+    env: { ...process.env, NODE_PATH: '', ...env },
+    stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
+  })
+  const result = { stdout: '', stderr: '', watched: [] as string[] }
+  for (const name of ['stdout', 'stderr'] as const) child[name].on('data', (data) => (result[name] += data))
+  child.on('message', (message) =>
+    result.watched.push(...(message['watch:require'] ?? []).map((path) => basename(String(path)))),
+  )
+  await once(child, 'close')
+  return result
+}
+
+it("reports a program's files in watch mode only, even one that does not compile", async () => {
+  const files = {
+    'entry.mjs': `import './imported.mjs'; setTimeout(() => import('./broken.mjs'), 10)`,
+    'imported.mjs': `import './common.cjs'`,
+    'common.cjs': `require('./data.json')`,
+    'data.json': '{}',
+    'broken.mjs': 'const = 1',
+  }
+  const { watched } = await simulate(files, [], { WATCH_REPORT_DEPENDENCIES: '1' })
+  expect(watched).toEqual(expect.arrayContaining(Object.keys(files)))
+  expect((await simulate(files)).watched).toEqual([])
+})
+
+it('does not warn of type stripping, and leaves other warnings on', async () => {
+  const { stdout, stderr } = await simulate({ 'entry.mts': `console.log('stripped' as string)` })
+  expect(stdout).toContain('stripTypeScriptTypes' in module ? 'stripped' : 'install tsx')
+  expect(stderr).not.toContain('stripTypeScriptTypes')
+  expect(stderr).toContain('of the test')
+})
+
+it('runs a program without the permission to start threads', async () => {
+  const flag = process.allowedNodeEnvironmentFlags.has('--permission') ? '--permission' : '--experimental-permission'
+  const { stdout, stderr } = await simulate({ 'entry.mjs': `console.log('ran')` }, [flag, '--allow-fs-read=*'])
+  expect(stdout.trim(), stderr).toBe('ran')
+})
+
+it("gives the remedy for pino's thread", async () => {
+  const { stdout } = await simulate({ 'entry.cjs': `new (require('worker_threads').Worker)('', { eval: true })` })
+  expect(stdout).toMatch(/used a real thread.*pino.*transport/)
+})
