@@ -1,5 +1,4 @@
 /** The deployment example on simulated hosts. Run it with `node dist/examples/deploy-test.js`. */
-// #region program
 import 'rollcall/sim/node'
 import { Simulation } from 'rollcall/sim'
 
@@ -14,4 +13,3 @@ console.log('while draining:', response.status)
 
 await sim.run(10_000)
 console.log('exit code:', sim.process('m2').exitCode)
-// #endregion

@@ -1,5 +1,4 @@
 /** The fixed service never has two owners, and does fail over. Run it with `node dist/examples/lease/property.js`. */
-// #region property
 import 'rollcall/sim/node' // before the service
 import assert from 'node:assert/strict'
 import { checkProperty } from 'rollcall/sim'
@@ -20,4 +19,3 @@ const coverage = await checkProperty({
   sometimes: { failover: () => everOwned.size > 1 },
 })
 console.log(String(coverage))
-// #endregion

@@ -54,6 +54,9 @@ api-2 answers { jobs: 3 }`,
   broadcast: `
 cache-1 has { entries: 3 }
 job sent { flush: 'prices' }`,
+  'deploy-test': `
+while draining: 503
+exit code: 0`,
   cron: `
 the job has moved, and a late write is rejected`,
   pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
