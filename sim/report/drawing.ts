@@ -328,7 +328,7 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
     // The most important marks are drawn last, on top.
     for (const { line, at, isLoss, severity, words, from } of lines.toReversed()) {
       const emphasis = severity === 'normal' ? '' : ` ${severity}`
-      out.push(`<path class="said${isLoss ? ' lost' : emphasis}" d="M${short(at)} ${y + LINE * line + 2}v10"/>`, words === '' ? '' : text(from, y + LINE * line + 11, words, isLoss ? 'label loss' : `soft${emphasis}`))
+      out.push(`<path class="said${isLoss ? ' lost' : emphasis}" d="M${Math.round(at)} ${y + LINE * line + 2}v10"/>`, words === '' ? '' : text(from, y + LINE * line + 11, words, isLoss ? 'label loss' : `soft${emphasis}`))
     }
     // Requests alone are on the line of the name.
     y += LINE * Math.max(0.5, ...lines.map(({ line }) => line + 1))
@@ -340,7 +340,8 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
     out.push(`<path class="under" d="M${short(x(0))} ${y + 2}H${width}"/>`)
     y += 3
   }
-  return { svg: out.join(''), height: y + 6 }
+  // In a flood, most marks coincide.
+  return { svg: [...new Set(out)].join(''), height: y + 6 }
 }
 
 /** How a request ends that did not fail. */

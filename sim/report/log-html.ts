@@ -1,7 +1,8 @@
 /** The section of a report that lists the log lines. It is plain HTML, so it can be searched without a browser. */
+import { abridged } from '../kernel/long-lines.ts'
 import { counted } from '../scenario/sentences.ts'
 import type { History } from './history.ts'
-import { abridged, otherFields, parseLine, stackIn } from './log-line.ts'
+import { otherFields, parseLine, stackIn } from './log-line.ts'
 import { type LogLine, MAX_LOG_BYTES } from './log.ts'
 import { escaped, escapedContent } from './svg.ts'
 
@@ -20,7 +21,7 @@ export function logHtml({ log, hosts, nowMs }: History): string {
   const rest =
     dropped === 0
       ? ''
-      : `; ${counted(dropped, 'earlier line')} dropped to stay within ${MAX_LOG_BYTES / 1024 ** 2} MiB (${byHost})`
+      : `; ${counted(dropped, 'earlier line')} dropped to stay within ${MAX_LOG_BYTES / 1024 / 1024} MiB (${byHost})`
   return `<details class="log" id="log" open><summary>Output: ${counted(lines.length, 'line')}${rest}</summary>
 <p class="filters"><label>Host <select id="log-host"><option value="">all</option>${options.join('')}</select></label>
 <label>Text <input id="log-text" type="search"></label>

@@ -1,5 +1,5 @@
 /** Finds the level and the message of a log line: the JSON of pino, winston and bunyan, or plain text. */
-import { stripVTControlCharacters } from 'node:util'
+import { abridged, OMISSION } from '../kernel/long-lines.ts'
 
 export type Severity = 'error' | 'warning' | 'normal'
 
@@ -14,8 +14,6 @@ export interface ParsedLine {
 
 type Fields = Readonly<Record<string, unknown>>
 
-/** A longer line loses its middle. Loggers put the level at one end, and often the message at the other. */
-export const MAX_LINE_CHARACTERS = 131_072
 const SUMMARY_CHARACTERS = 360
 
 /** pino and bunyan number these 10 to 60. */
@@ -28,7 +26,6 @@ const LEVEL_IN_TEXT =
 const LEVEL_WITHIN_CHARACTERS = 80
 /** A summary has the level and message already, and stands beside the time and the host. */
 const REDUNDANT_FIELDS: ReadonlySet<string> = new Set(['level', 'time', 'timestamp', 'pid', 'hostname', 'v'])
-const OMISSION = / \[\d+ characters omitted\] /
 const LONG_INTEGER = /[:,[]-?\d{16}/
 
 /** A line on standard error counts as a warning unless it names its level. */
@@ -37,10 +34,9 @@ export function parseLine(text: string, isStderr: boolean): ParsedLine {
   const level = levelName(fields?.['level'] ?? fields?.['severity'])
   const message = fields === undefined ? '' : messageIn(fields)
   if (level !== '' || message !== '')
-    return { severity: severityOf(level, isStderr), level, message: stripVTControlCharacters(message), fields }
-  const plain = withoutColours(text)
-  const [named = ''] = LEVEL_IN_TEXT.exec(plain.slice(0, LEVEL_WITHIN_CHARACTERS)) ?? []
-  return { severity: severityOf(named, isStderr), level: '', message: plain, fields: undefined }
+    return { severity: severityOf(level, isStderr), level, message: withoutColours(message), fields }
+  const [named = ''] = LEVEL_IN_TEXT.exec(withoutColours(text.slice(0, LEVEL_WITHIN_CHARACTERS))) ?? []
+  return { severity: severityOf(named, isStderr), level: '', message: text, fields: undefined }
 }
 
 /** The level and the message, shortened. */
@@ -78,24 +74,8 @@ export function stackIn(fields: Fields): string | undefined {
   return typeof stack === 'string' ? stack : undefined
 }
 
-/** The line within its limit. `omitted` counts the characters that are missing from its middle already. */
-export function boundedLine(text: string, omitted: number = 0): string {
-  if (text.length + omitted <= MAX_LINE_CHARACTERS) return text
-  const [head, tail] = endsOf(text, MAX_LINE_CHARACTERS / 2)
-  return `${head} [${text.length + omitted - head.length - tail.length} characters omitted] ${tail}`
-}
-
-/** Keeps `most` characters from the two ends. */
-export function abridged(text: string, most: number): string {
-  return text.length <= most ? text : endsOf(text, most / 2).join(' … ')
-}
-
-function endsOf(text: string, length: number): readonly [head: string, tail: string] {
-  return [text.slice(0, length).replace(/[\ud800-\udbff]$/, ''), text.slice(-length).replace(/^[\udc00-\udfff]/, '')]
-}
-
 function withoutColours(text: string): string {
-  return text.replaceAll(/\p{Cc}\[[\d;]*m/gu, stripVTControlCharacters)
+  return text.replaceAll(/[^\P{Cc}\s]\[[\d;]*m/gu, '')
 }
 
 function fieldsOf(text: string): Fields | undefined {
@@ -117,7 +97,7 @@ function salvagedFields(text: string): Fields {
 
 function levelName(level: unknown): string {
   if (typeof level === 'number') return LEVELS[Math.min(Math.floor(level / 10), LEVELS.length) - 1] ?? String(level)
-  return typeof level === 'string' ? stripVTControlCharacters(level).slice(0, 20).toUpperCase() : ''
+  return typeof level === 'string' ? withoutColours(level).slice(0, 20).toUpperCase() : ''
 }
 
 function severityOf(level: string, isStderr: boolean): Severity {

@@ -1,5 +1,5 @@
 import { stripVTControlCharacters } from 'node:util'
-import { boundedLine, MAX_LINE_CHARACTERS } from '../report/log-line.ts'
+import { boundedLine, MAX_LINE_CHARACTERS } from '../kernel/long-lines.ts'
 
 const MAX_CHARACTERS = 1_048_576
 

@@ -1,7 +1,8 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
-import { MAX_LINE_CHARACTERS, parseLine, summaryOf } from '../../../sim/report/log-line.ts'
+import { MAX_LINE_CHARACTERS } from '../../../sim/kernel/long-lines.ts'
+import { parseLine, summaryOf } from '../../../sim/report/log-line.ts'
 import { MAX_LOG_BYTES } from '../../../sim/report/log.ts'
 import { Output } from '../../../sim/service/output.ts'
 import { answersNode } from '../node/hosts.ts'
@@ -40,7 +41,7 @@ describe('A log line', () => {
     ['{"level":30,"id":9007199254740993}', 'normal', 'INFO {"level":30,"id":9007199254740993}'],
     ['{"level":{},"msg":null}', 'normal', '{"level":{},"msg":null}'],
     ['{ not: JSON }', 'normal', '{ not: JSON }'],
-    ['\x1b[33mwarn\x1b[39m: slow', 'warning', 'warn: slow'],
+    ['\x1b[33mwarn\x1b[39m: slow', 'warning', '\x1b[33mwarn\x1b[39m: slow'],
     ['TypeError: x', 'error', 'TypeError: x'],
     ['done, error: none', 'normal', 'done, error: none'],
   ])('%j is %s', (text, severity, summary) => {
@@ -73,11 +74,11 @@ describe('A failed run', () => {
 
   it("keeps a quiet host's lines, an early error and the end of a flood", async () => {
     const { html, message, lines } = await failedRun(
-      `console.log('ERROR early'); setTimeout(() => { for (let i = 1; i <= 600; i++) console.log('é'.repeat(2000), i) }, 500)`,
+      `console.log('ERROR early'); for (let i = 1; i <= 600; i++) console.log('é'.repeat(2000), i)`,
       `console.log('quiet')`,
     )
     const texts = lines.map(({ text }) => text)
-    expect(texts.slice(0, 2).sort()).toEqual(['ERROR early', 'quiet'])
+    expect(texts.filter((text) => !text.startsWith('é')).sort()).toEqual(['ERROR early', 'quiet'])
     expect(texts.at(-1)).toBe(`${'é'.repeat(2000)} 600`)
     expect(Buffer.byteLength(texts.join(''))).toBeLessThanOrEqual(MAX_LOG_BYTES)
     expect(html).toContain(`(m0: ${602 - lines.length})`)

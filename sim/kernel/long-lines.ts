@@ -1,0 +1,22 @@
+/** Shortens lines of output in the middle. */
+
+/** A longer line loses its middle. Loggers put the level at one end, and often the message at the other. */
+export const MAX_LINE_CHARACTERS = 131_072
+/** What {@link boundedLine} leaves in its place. */
+export const OMISSION: RegExp = / \[\d+ characters omitted\] /
+
+/** The line within its limit. `omitted` counts the characters that are missing from its middle already. */
+export function boundedLine(text: string, omitted: number = 0): string {
+  if (text.length + omitted <= MAX_LINE_CHARACTERS) return text
+  const [head, tail] = endsOf(text, MAX_LINE_CHARACTERS / 2)
+  return `${head} [${text.length + omitted - head.length - tail.length} characters omitted] ${tail}`
+}
+
+/** Keeps `most` characters from the two ends. */
+export function abridged(text: string, most: number): string {
+  return text.length <= most ? text : endsOf(text, most / 2).join(' … ')
+}
+
+function endsOf(text: string, length: number): readonly [head: string, tail: string] {
+  return [text.slice(0, length).replace(/[\ud800-\udbff]$/, ''), text.slice(-length).replace(/^[\udc00-\udfff]/, '')]
+}
