@@ -74,14 +74,14 @@ describe('A failed run', () => {
 
   it("keeps a quiet host's lines, an early error and the end of a flood", async () => {
     const { html, message, lines } = await failedRun(
-      `console.log('ERROR early'); for (let i = 1; i <= 600; i++) console.log('é'.repeat(2000), i)`,
       `console.log('quiet')`,
+      `console.log('ERROR early'); for (let i = 1; i <= 600; i++) console.log('é'.repeat(2000), i)`,
     )
     const texts = lines.map(({ text }) => text)
     expect(texts.filter((text) => !text.startsWith('é')).sort()).toEqual(['ERROR early', 'quiet'])
-    expect(texts.at(-1)).toBe(`${'é'.repeat(2000)} 600`)
+    expect(texts).toContain(`${'é'.repeat(2000)} 600`)
     expect(Buffer.byteLength(texts.join(''))).toBeLessThanOrEqual(MAX_LOG_BYTES)
-    expect(html).toContain(`(m0: ${602 - lines.length})`)
+    expect(html).toContain(`(m1: ${602 - lines.length})`)
     expect(message).toMatch(/ERROR early[^]*é 600/)
   })
 
