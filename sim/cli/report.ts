@@ -23,7 +23,7 @@ export interface Run extends UserCode {
   /** Real time. */
   readonly tookMs: number
   /** What programs printed. Present only if hosts ran programs, whose settings the scenario does not know. */
-  readonly output?: Pick<History, 'hosts' | 'words'> | undefined
+  readonly output?: Pick<History, 'hosts' | 'words' | 'log'> | undefined
 }
 
 /**
@@ -144,9 +144,10 @@ const MOST_OUTPUT_LINES = 20
 function outputLines({ output }: Run, width: number): readonly string[] {
   if (output === undefined || output.words.length === 0) return []
   const { hosts, words: all } = output
+  const dropped = [...output.log.dropped.values()].reduce((sum, count) => sum + count, 0)
   const shown = all.slice(-MOST_OUTPUT_LINES)
   return [
-    shown.length === all.length ? 'Output:' : `Output, the last ${shown.length} of ${grouped(all.length)} recorded lines (--html has all):`,
+    shown.length === all.length + dropped ? 'Output:' : `Output, the last ${shown.length} of ${grouped(all.length)} recorded lines (--html has all${dropped === 0 ? '' : `; ${grouped(dropped)} were dropped`}):`,
     ...shown.flatMap(({ atMs, host, words }) => wrapped(`${seconds(atMs).padStart(9)}  ${hosts[host]?.name}: ${escapedLines(words)}`, width, 4)),
   ]
 }

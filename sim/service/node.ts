@@ -72,6 +72,8 @@ export interface NodeProcess {
   handle(cause: unknown, origin: string, promise: Promise<unknown> | undefined): boolean
   /** Lines to add to the message of an error that fails the run, such as where its socket was opened. */
   explain(cause: unknown): readonly string[]
+  /** Calls the `exit` listeners after an uncaught error, as Node does. Loggers flush there. */
+  crashed(): void
   /** Runs the exit listeners and ends the process. */
   exit(code?: number): void
 }

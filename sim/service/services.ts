@@ -284,7 +284,10 @@ export class HostedService<M, S> implements CodeOwner {
     }
     if (this.ended) return
     const { control } = this.#nodeHost
-    if (!control.isInterruptedStart(cause)) return this.#loop.fail(code, `${headline}: ${this.#explained(cause)}`, { cause })
+    if (!control.isInterruptedStart(cause)) {
+      this.#loop.fail(code, `${headline}: ${this.#explained(cause)}`, { cause })
+      return control.program === undefined ? undefined : this.nodeProcess?.crashed()
+    }
     control.write(2, `${causeText(cause)}\n`)
     this.nodeProcess?.exit(1)
   }

@@ -66,6 +66,11 @@ export class OutsideFiles {
     const isPath = typeof subject === 'string' || subject instanceof URL || isBytes(subject)
     const path = isPath ? posix.normalize(textOfPath(subject).replaceAll(sep, '/')) : ''
     const standard = STANDARD.get(isPath ? path : subject)
+    if (standard !== undefined && (name === 'write' || name === 'writev')) {
+      // Node's thread pool completes it even if the process exits in this turn, and pino relies on that.
+      const written = this.#standardCall(name, standard, others)
+      return () => written
+    }
     if (standard !== undefined) return () => this.#standardCall(name, standard, others)
     if (!onlyReads(name, others[0])) refuseReal(this.#node, name, isPath ? path : String(subject))
     if (name === 'close' && typeof subject === 'number' && !this.#opened.has(subject)) return () => fail('EBADF', name)

@@ -20,13 +20,18 @@ export function readText(path: string): string {
   return readFileSync(path, 'utf8').replace(/^\uFEFF/, '')
 }
 
+/** A search through parent directories may leave those that Node's permission model allows. */
+function exists(path: string): boolean {
+  return process.permission?.has('fs.read', path) !== false && existsSync(path)
+}
+
 export function isFile(path: string): boolean {
-  return existsSync(path) && statSync(path).isFile()
+  return exists(path) && statSync(path).isFile()
 }
 
 export function packageAt(directory: string): Package | undefined {
   const path = join(directory, 'package.json')
-  if (!packages.has(directory) && existsSync(path)) {
+  if (!packages.has(directory) && exists(path)) {
     try {
       const { name, type, main, exports, imports } = JSON.parse(readText(path)) as Package
       packages.set(directory, { directory, name, type, main, exports: exports ?? undefined, imports })

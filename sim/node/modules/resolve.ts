@@ -8,6 +8,7 @@ import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
 import { ancestors, isFile, type Package, packageAt, packageScope } from './packages.ts'
 import { isTypeScript, resolveFromTypeScript, sourceFile } from './typescript-paths.ts'
+import { reportToWatchMode } from './watch-mode.ts'
 
 const NODE_OPTIONS = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ')
 const USER_CONDITIONS = [...NODE_OPTIONS.matchAll(/(?:^| )(?:--conditions|-C)[= ](\S+)/g)].map(
@@ -54,6 +55,7 @@ export function resolveImport(specifier: string, parentUrl: string): string {
     // The target of `imports` or `exports` may name an output that has not been built.
     const unbuilt = isTypeScript(parentPath) ? sourceFile(path) : undefined
     if (unbuilt !== undefined) return pathToFileURL(unbuilt).href + url.search + url.hash
+    reportToWatchMode(path)
     const error = existsSync(path)
       ? loaderError(
           'ERR_UNSUPPORTED_DIR_IMPORT',

@@ -71,6 +71,12 @@ export class Lifecycle implements NodeProcess {
     return explainSocketError(cause)
   }
 
+  crashed(): void {
+    if (this.#isExiting) return
+    this.#isExiting = true
+    this.#node.host.call(() => this.#events.emit('exit', 1))
+  }
+
   exit(code?: unknown): void {
     const { host } = this.#node
     if (host.process.ended) return

@@ -90,3 +90,13 @@ describe('A failed run', () => {
     expect(lines).toMatchObject([{ text: 'waiting', isStderr: true }])
   })
 })
+
+it.each(['process.exit(1)', 'throw new Error()'])("A buffering logger's last lines survive %s", async (end) => {
+  const entry = save(`import fs from 'node:fs'
+    process.on('exit', () => fs.writeSync(1, 'buffered\\n'))
+    fs.write(1, 'in flight\\n', () => {})
+    ${end}`)
+  await using sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry }) })
+  await sim.run(1000).catch(() => {})
+  expect(sim.history.words.map(({ words }) => words)).toEqual(['in flight', 'buffered'])
+})

@@ -48,6 +48,11 @@ it("reports a program's files in watch mode only, even one that does not compile
   expect((await simulate(files)).watched).toEqual([])
 })
 
+it('reports a missing import in watch mode', async () => {
+  const { watched } = await simulate({ 'entry.mjs': `import './later.mjs'` }, [], { WATCH_REPORT_DEPENDENCIES: '1' })
+  expect(watched).toContain('later.mjs')
+})
+
 it('does not warn of type stripping, and leaves other warnings on', async () => {
   const { stdout, stderr } = await simulate({ 'entry.mts': `console.log('stripped' as string)` })
   expect(stdout).toContain('stripTypeScriptTypes' in module ? 'stripped' : 'install tsx')
