@@ -1,6 +1,6 @@
 /** Everything that `rollcall` throws or rejects with, except the reason of an aborted signal. */
 import { escaped, escapedLines } from './characters.ts'
-import { isError, isPlainObject } from './input/realm.ts'
+import { isError } from './input/realm.ts'
 
 /**
  * Why something was refused or ended.
@@ -112,7 +112,7 @@ export function messageOf(thrown: unknown): string {
 }
 
 /** More than this of a message helps nobody. */
-const MESSAGE_LIMIT = 500
+export const MESSAGE_LIMIT = 500
 
 /** Keys are taken out first: of one that is cut, the rest would no longer look like a key. */
 function inShort(text: string): string {
@@ -152,94 +152,4 @@ export function withoutWholeKeys(text: string): string {
 /** The name of a host can be as long, but has small letters, and hyphens in between. Of 10^9 keys less than one has no capital. */
 function mayBeKey(run: string): boolean {
   return /[A-Z]/.test(run) || /^(?:--|\/\/)?(?:0x)?[\da-f]+$/.test(run) || (run.replace('=', '').length === KEY_DIGITS && !run.includes('-'))
-}
-
-/** How many errors within an error are shown. */
-const MAX_NESTED = 20
-/** The messages of these errors already say as much of their cause as is safe to print. */
-const OWN_CODE = /^(?:ROLLCALL|SIMULATION)_/
-
-/**
- * The whole message of what the user's own code or system threw, with its causes and its aggregated and suppressed errors on further
- * lines. The first line stays its own, because shrinking tells failures apart by it. What strangers may have worded goes through
- * {@link messageOf}.
- */
-export function causeText(cause: unknown): string {
-  const lines = nestedMessages(cause).map(({ relation, message }) => `  [${relation}] ${message}`)
-  return [outerText(cause), ...lines].join('\n')
-}
-
-/** Those of the errors within an error, each on one line. */
-export function nestedMessages(thrown: unknown): readonly NestedMessage[] {
-  const { nested, omitted } = nestedErrors(thrown)
-  const all: NestedMessage[] = []
-  for (const [error, relation] of nested) {
-    const text = isOwn(error) ? nestedText(error).split('\n', 1).join() : nestedText(error)
-    // A wrapper often quotes its cause.
-    if (text === '' || (relation === 'cause' && outerText(thrown).includes(text))) continue
-    const line = text.slice(0, MESSAGE_LIMIT).trim().replace(/\s*\n\s*/g, ' ')
-    all.push({ relation, message: text.length > MESSAGE_LIMIT ? `${line}...` : line })
-  }
-  return omitted === 0 ? all : [...all, { relation: 'error', message: `and at least ${omitted} more` }]
-}
-
-/** The stacks of an error and of those within it, as `stackOf` gives them. */
-export function thrownText(thrown: unknown, stackOf: (error: Error) => string = ({ stack, message }) => stack ?? message): string {
-  const textOf = (error: unknown): string => readOr(() => (isError(error) && stackOf(error)) || nestedText(error), outerText(error))
-  return [textOf(thrown), ...[...nestedErrors(thrown).nested].map(([error, relation]) => `[${relation}] ${textOf(error)}`)].join('\n')
-}
-
-/** The message alone, without the errors within. */
-export function outerText(thrown: unknown): string {
-  return readOr(() => String(isError(thrown) ? thrown.message : thrown), 'the thrown value cannot be read')
-}
-
-/** A cause or a rejection is often plain data. */
-function nestedText(thrown: unknown): string {
-  return readOr(() => (isPlainObject(thrown) ? String(JSON.stringify(thrown)) : outerText(thrown)), outerText(thrown))
-}
-
-type Relation = 'cause' | 'error' | 'suppressed'
-
-interface NestedMessage {
-  readonly relation: Relation
-  readonly message: string
-}
-
-/** Each once, and the outer ones first. */
-function nestedErrors(thrown: unknown): { readonly nested: ReadonlyMap<unknown, Relation>; readonly omitted: number } {
-  const nested = new Map<unknown, Relation>([[thrown, 'error']])
-  let omitted = 0
-  for (const outer of nested.keys()) {
-    for (const [error, relation] of readOr(() => errorsWithin(outer), [])) {
-      if (error === undefined || nested.has(error)) continue
-      if (nested.size > MAX_NESTED) omitted++
-      else nested.set(error, relation)
-    }
-  }
-  nested.delete(thrown)
-  return { nested, omitted }
-}
-
-/** By their fields, because compilers bring a `SuppressedError` of their own. */
-function errorsWithin(outer: unknown): readonly (readonly [unknown, Relation])[] {
-  if (!isError(outer) || isOwn(outer)) return []
-  const { name, cause, errors, error, suppressed } = outer as Error & Readonly<Record<'errors' | 'error' | 'suppressed', unknown>>
-  // Validation libraries use `errors` for plain data.
-  const aggregated: unknown[] = Array.isArray(errors) ? errors.filter((each) => name === 'AggregateError' || isError(each)) : []
-  const disposal = 'suppressed' in outer ? [[error, 'error'], [suppressed, 'suppressed']] as const : []
-  return [...disposal, [cause, 'cause'], ...aggregated.map((each) => [each, 'error'] as const)]
-}
-
-function isOwn(error: unknown): boolean {
-  return readOr(() => OWN_CODE.test((error as RollcallError).code), false)
-}
-
-/** Anything can be thrown, such as an object whose getters throw. */
-function readOr<Value>(read: () => Value, otherwise: Value): Value {
-  try {
-    return read()
-  } catch {
-    return otherwise
-  }
 }

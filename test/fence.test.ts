@@ -124,6 +124,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'src/input/': ['src/checks.ts', 'src/errors.ts'],
   'src/deprecated.ts': ['src/checks.ts', 'src/errors.ts'],
   'src/errors.ts': ['src/input/', 'src/characters.ts'],
+  'src/thrown.ts': ['src/input/', 'src/errors.ts'],
   'src/surroundings.ts': ['src/protocol/'],
   'src/checks.ts': ['src/characters.ts', 'src/errors.ts'],
   // Where production's surroundings come in.

@@ -3,7 +3,7 @@
  * thread takes over.
  */
 import { Worker } from 'node:worker_threads'
-import { thrownText } from '../../src/errors.ts'
+import { thrownText } from '../../src/thrown.ts'
 import type { Examined, Job } from './worlds.ts'
 
 export interface ThreadOptions {

@@ -11,7 +11,7 @@
 import { types } from 'node:util'
 import { printed } from '../../src/checks.ts'
 import type { SimulationError, SimulationErrorCode, SimulationErrorOptions } from './errors.ts'
-import { causeText } from '../../src/errors.ts'
+import { causeText } from '../../src/thrown.ts'
 import type { Journal } from './journal.ts'
 import { type Cause, causeWords, type Scheduler, Task } from './scheduler.ts'
 import type { Settling } from './settle.ts'

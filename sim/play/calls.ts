@@ -2,7 +2,7 @@
  * The clients of a scenario: each step `call` has the user's code ask for something on a host. What comes of it is kept, so that it can be
  * compared in the end with what the services then hold.
  */
-import { causeText } from '../../src/errors.ts'
+import { causeText } from '../../src/thrown.ts'
 import { causesOf, isMisuse, SimulationError } from '../kernel/errors.ts'
 import { runHandler } from '../service/outside.ts'
 import { errorText } from '../simulation/plain-text.ts'

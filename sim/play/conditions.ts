@@ -1,6 +1,6 @@
 /** The user's conditions in one run. `play`, `checkProperty` and swarms all judge them here. */
 import { isThenable } from '../../src/checks.ts'
-import { causeText } from '../../src/errors.ts'
+import { causeText } from '../../src/thrown.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Called, Final } from './calls.ts'
 

@@ -9,16 +9,23 @@ const mainProcess = runInThisContext('process') as NodeJS.Process
 type OnUse = (values: readonly unknown[]) => void
 type Report = (api: string, problem: string) => void
 
-/** Drops the warnings about experimental or deprecated APIs that the user did not ask for. Undefined if `read` throws. */
-export function quietly<Value>(read: () => Value): Value | undefined {
+/** Drops the warnings about experimental or deprecated APIs that the user did not ask for. */
+export function withoutWarnings<Value>(read: () => Value): Value {
   const { emitWarning } = mainProcess
   mainProcess.emitWarning = () => {}
   try {
     return read()
-  } catch {
-    return undefined
   } finally {
     mainProcess.emitWarning = emitWarning
+  }
+}
+
+/** The same for an API that this version of Node may lack. Undefined if `read` throws. */
+export function quietly<Value>(read: () => Value): Value | undefined {
+  try {
+    return withoutWarnings(read)
+  } catch {
+    return undefined
   }
 }
 

@@ -1,5 +1,5 @@
 /** The user's values as text, for the trace and for the events of a failure. */
-import { nestedMessages } from '../../src/errors.ts'
+import { nestedMessages } from '../../src/thrown.ts'
 import { isError, isPlainObject } from '../../src/input/realm.ts'
 
 const BRIEF_LENGTH = 60

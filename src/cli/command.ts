@@ -4,7 +4,8 @@
  */
 import { parseArgs } from 'node:util'
 import { nearest, number, problemsOf } from '../checks.ts'
-import { causeText, withoutWholeKeys } from '../errors.ts'
+import { withoutWholeKeys } from '../errors.ts'
+import { causeText } from '../thrown.ts'
 import { parseDuration } from '../input/duration.ts'
 import type { Output } from './text.ts'
 

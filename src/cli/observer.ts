@@ -1,7 +1,7 @@
 /** What the commands that look at a running cluster have in common. They see its list without being on it: nobody lists an observer. */
 import { readFileSync } from 'node:fs'
 import { resolveOptions } from '../cluster/options.ts'
-import { causeText } from '../errors.ts'
+import { causeText } from '../thrown.ts'
 import { Cluster, type KeyInput } from '../index.ts'
 import { seedList } from '../input/address.ts'
 import { decodeText } from '../input/text.ts'

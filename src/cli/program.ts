@@ -1,6 +1,6 @@
 /** The program as a function of its words: finds the command, helps, and turns whatever is thrown into a message and a status. */
 import { createRequire } from 'node:module'
-import { thrownText } from '../errors.ts'
+import { thrownText } from '../thrown.ts'
 import { fixedWord } from '../input/text.ts'
 import { type Argument, type Command, type Console, notKnown, type Status, STATUSES, UsageError } from './command.ts'
 import { print, widthOf, wrapped } from './text.ts'

@@ -1,6 +1,7 @@
 /** Compiles a TypeScript file with what its project has installed: esbuild, that of tsx, TypeScript, or else Node itself. */
 import { basename, resolve } from 'node:path'
-import { mainGlobal, NodeModule } from '../realms.ts'
+import { withoutWarnings } from '../../service/api-watch.ts'
+import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
 import { readText } from './packages.ts'
 import type { Source } from './scripts.ts'
@@ -112,19 +113,16 @@ function withNode(text: string, path: string): Compiled {
   const problem = `Node ${process.versions.node} cannot run the TypeScript file ${path}`
   if (strip === undefined || path.endsWith('x'))
     throw loaderError('ERR_UNKNOWN_FILE_EXTENSION', `${problem}: ${REMEDY}`, TypeError)
-  // Node warns that this function is experimental, though the user has not called it.
-  const { emitWarning } = mainGlobal.process
-  mainGlobal.process.emitWarning = () => {}
   try {
-    return Reflect.get(process.features, 'typescript') === 'transform'
-      ? { text: strip(text, { mode: 'transform', sourceMap: true }), origin: 'compiler' }
-      : { text: strip(text, { mode: 'strip' }), origin: 'file' }
+    return withoutWarnings(() =>
+      Reflect.get(process.features, 'typescript') === 'transform'
+        ? { text: strip(text, { mode: 'transform', sourceMap: true }), origin: 'compiler' }
+        : { text: strip(text, { mode: 'strip' }), origin: 'file' },
+    )
   } catch (cause) {
     const { code = '', message } = cause as NodeJS.ErrnoException
     if (code === 'ERR_INVALID_TYPESCRIPT_SYNTAX') throw new SyntaxError(`${message} (${path})`, { cause })
     throw loaderError(code, `${problem} (${message}): ${REMEDY}`)
-  } finally {
-    mainGlobal.process.emitWarning = emitWarning
   }
 }
 
