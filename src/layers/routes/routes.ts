@@ -124,7 +124,7 @@ export class Routes implements Task {
   /** To be called at each retry. Looks for a relay that carries a payload of `bytes`, if the stall is due for that. */
   search(peer: Claim, stall: Stall, bytes: number, now: Instant): void {
     if (!stall.isSearchDue || !hasFeature(peer, FEATURES.relay) || this.#tokens.readyAt(now) > now) return
-    for (const relay of this.#chooseRelays(peer.name, stall)) {
+    for (const relay of this.#chooseRelays(peer.name, stall, now)) {
       if (this.#tokens.take(now)) this.#probe(peer, bytes, { relay, stall, bytes })
     }
     stall.onSearch()
@@ -167,7 +167,7 @@ export class Routes implements Task {
   }
 
   /** A relay that has worked comes first, as soon as there is one. Otherwise all take turns. */
-  #chooseRelays(name: string, stall: Stall): readonly string[] {
+  #chooseRelays(name: string, stall: Stall, now: Instant): readonly string[] {
     const { members, sequences } = this.#context
     const current = this.relayOf(name)
     const candidates = members.peers
@@ -179,8 +179,8 @@ export class Routes implements Task {
       this.#triedKnown.add(stall)
       return [known]
     }
-    const isWide = stall.searches >= NARROW_SEARCHES && members.get(name)?.verdict !== 'suspect'
-    const count = Math.min(candidates.length, isWide ? WIDE_SEARCH_RELAYS : 1)
+    const width = members.get(name)?.verdict === 'suspect' ? 1 : searchWidth(stall.searches, candidates.length)
+    const count = this.#tokens.count(Math.min(candidates.length, width), now)
     const first = this.#rotation ?? sequences.next()
     this.#rotation = first + count
     return Array.from({ length: count }, (_, index) => candidates[(first + index) % candidates.length] as string)
@@ -246,4 +246,11 @@ export class Routes implements Task {
     const entry = name === undefined ? undefined : this.#context.members.get(name)
     return entry?.isListed ? entry.shown?.address : undefined
   }
+}
+
+/** If the first wide search fails, few relays work. The rest are then tried once at the full rate, before topics give up. */
+function searchWidth(searches: number, candidates: number): number {
+  if (searches < NARROW_SEARCHES) return 1
+  const fullSearches = searches - NARROW_SEARCHES - 1
+  return fullSearches >= 0 && fullSearches * PROBE_BURST < candidates ? PROBE_BURST : WIDE_SEARCH_RELAYS
 }

@@ -1,6 +1,7 @@
 /** Broken links between members that stay listed, at the public API. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { range, WITH_KEYS } from '../topics/support.ts'
 
 async function started(members, options = {}, more = {}) {
@@ -363,4 +364,15 @@ it.each([1, 2, 3])('The only working relay is tried for all peers once one has f
   for (const name of hidden) sim.cluster('m0').send(name, 'hi')
   await sim.run(6000)
   expect(inboxes).toEqual(hidden.map(() => ['hi']))
+})
+
+it.each([13, 46, 79])('The only working relay among 100 is found within 15 s (member %i)', async (index) => {
+  const names = podNames(100)
+  const [sender, receiver] = names
+  await using sim = await started(names, {}, { options: ordinaryOptions, checks: false })
+  const received = inboxOf(sim.cluster(receiver))
+  for (const name of names) if (name !== receiver && name !== names[index]) sim.link(name, receiver, { mtu: 800 })
+  sim.cluster(sender).send(receiver, 'x'.repeat(3000))
+  await sim.run(15_000)
+  expect(received).toHaveLength(1)
 })
