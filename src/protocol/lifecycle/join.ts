@@ -122,18 +122,20 @@ export class Join {
 
   /** A seed's list has been merged into the member table. `living` is that list without its departed members. */
   onList(living: readonly Update[], source: Source, now: Instant): void {
-    const { members, settings, codec, roster } = this.#parts
+    const { members, settings, codec, roster, newcomers } = this.#parts
     const seed = living.find(({ claim }) => claim.name === source.name)
     if (seed !== undefined && this.#phase !== 'joined')
       this.#seed = { claim: seed.claim, awaitedUntil: later(now, settings.requestTimeoutMs) }
-    if (this.isSettled) return
+    if (this.isSettled && !this.#hasMissedMost(now)) return
     // A seed that advertises another address is being validated there, which takes one share of the list's bytes.
     const unvalidated = seed !== undefined && members.get(source.name) === undefined ? [seed] : []
-    this.#list = { source, unvalidated, credit: (AMPLIFICATION - unvalidated.length) * bytesOf(living, codec) }
+    const list = { source, unvalidated, credit: (AMPLIFICATION - unvalidated.length) * bytesOf(living, codec) }
     roster.trust(
       living.map(({ claim }) => claim),
       now,
     )
+    if (this.isSettled) return newcomers.introduceToList(list, now)
+    this.#list = list
     this.#settleName(now)
   }
 
@@ -177,6 +179,13 @@ export class Join {
     return until !== undefined && now < until && this.#parts.introductions.isActive ? until : undefined
   }
 
+  /** Whether most peers came from a later list, because the first was that of a seed which was starting itself. */
+  #hasMissedMost(now: Instant): boolean {
+    const { members, newcomers, detector } = this.#parts
+    const unmet = members.peers.filter(({ isWithheld }) => isWithheld)
+    return 2 * unmet.length > members.size && newcomers.takesReferrals(now) && !detector.conflict.isOpen
+  }
+
   get #isAddressAccepted(): boolean {
     return this.#parts.reach.isProven || this.#parts.memberRules.observes
   }
@@ -201,7 +210,7 @@ export class Join {
     greetings.markSettled(now)
     if (list !== undefined) {
       this.#ackDeadline = now + settings.requestTimeoutMs
-      newcomers.introduceToFirstList(list, now)
+      newcomers.introduceToList(list, now)
       if (!introductions.isActive) queue.gossipAll(now)
     }
     this.checkPeers(now)

@@ -47,7 +47,7 @@ export interface NewList {
 
 export class Newcomers {
   readonly #parts: NewcomersParts
-  /** Of the first list. Undefined before the join, and once a referred or discovered member has stayed silent. */
+  /** Of its list. Undefined before the join, and once a referred or discovered member has stayed silent. */
   #source: Source | undefined
   #isComparisonDue = false
 
@@ -66,7 +66,7 @@ export class Newcomers {
     return this.#source !== undefined && sameAddress(address, this.#source.address) && this.takesReferrals(now)
   }
 
-  introduceToFirstList(list: NewList, now: Instant): void {
+  introduceToList(list: NewList, now: Instant): void {
     this.#source = list.source
     this.#introduce(this.#parts.members.peers.map(peerOf), list, now)
   }

@@ -213,7 +213,8 @@ export class Greetings {
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
       // Neither gossip nor probes go to a seed that is unknown or has left, so waiting would not repair anything.
       const isUnlistedSeed = greeting.ofSeed && (this.#parts.members.get(sender) === undefined || this.#parts.members.left.has(sender))
-      const wanted = !this.isSettled || ((greeting.wanted || isUnlistedSeed) && !isMended) || this.repairs.isDue(message.digest, now)
+      const isDue = !this.#parts.introductions.isActive && this.repairs.isDue(message.digest, now)
+      const wanted = !this.isSettled || ((greeting.wanted || isUnlistedSeed) && !isMended) || isDue || this.#offersLongerList(greeting)
       if (wanted && this.#session === undefined) this.#converse(greeting, now)
       else if (this.isSettled && !this.isBack(now)) this.#forget(greeting.address)
       return true
@@ -237,6 +238,8 @@ export class Greetings {
     this.repairs.restartGap(now)
     this.#parts.mergeList(findings, { name: sender, address: partner.address, roundTripMs: partner.answeredWithinMs ?? 0 }, occasion, now)
     if (purpose === 'repair') this.repairs.onRepaired(this.#partner.digest, now)
+    const longer = [...this.#greetings.values()].find((greeting) => this.#offersLongerList(greeting))
+    if (longer !== undefined) this.#converse(longer, now)
     return true
   }
 
@@ -256,7 +259,7 @@ export class Greetings {
     this.#recogniseOwnAddress(now)
     this.seeds.checkOccupants(now)
     if (this.repairs.takeDue(now) && this.#mayRepair(now)) this.#repairBacklog(now)
-    if (this.seeds.takeDue(now)) {
+    if (now >= this.#nextRoundAt && this.seeds.takeDue(now)) {
       this.#countAlone()
       this.#parts.outbox.tell({ type: 'seek-seeds' })
     }
@@ -273,6 +276,16 @@ export class Greetings {
       this.#parts.budget.charge('handshake', now)
       this.#parts.writer.bare(session.partner.address, request)
     }
+  }
+
+  /** A round waits for the introductions. Until they end, all lists differ and a seed that has just started is busy. */
+  get #nextRoundAt(): number {
+    return this.#parts.introductions.isActive ? Infinity : this.seeds.nextAt
+  }
+
+  /** The first seed to reply may be starting itself, and know only a few members (R1). */
+  #offersLongerList({ purpose, reply }: Greeting): boolean {
+    return purpose === 'join' && reply !== undefined && reply.digest.count > 2 * this.#parts.members.size
   }
 
   /** The open handshake with a seed at this member's advertised address. */
@@ -309,7 +322,7 @@ export class Greetings {
   }
 
   earliest(): Instant | undefined {
-    let earliest = Math.min(this.seeds.nextAt, this.repairs.nextAt)
+    let earliest = Math.min(this.#nextRoundAt, this.repairs.nextAt)
     for (const greeting of this.#greetings.values()) if (greeting.state === 'asked') earliest = Math.min(earliest, greeting.askAgainAt)
     if (this.#atOwnAddress !== undefined) earliest = Math.min(earliest, this.#ownAddressAt ?? Infinity)
     if (this.#session !== undefined) earliest = Math.min(earliest, this.#session.wakesAt)

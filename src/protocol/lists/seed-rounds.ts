@@ -29,6 +29,9 @@ const SILENT_MS_PER_HANDSHAKE = 25
 /** Per round. Load balancers are few, and many silent seeds must not use up this member's sockets. */
 const ANNOUNCED_TO_LIMIT = 4
 
+/** For this long, a newcomer that has found a cluster takes a silent seed to be starting too, and spares it the announcements. */
+const SEED_START_MS = 2000
+
 /** A seed that is falsely reported gone has refuted that by then. */
 const REFUTED_WITHIN_MS = 500
 
@@ -273,10 +276,13 @@ export class SeedRounds {
    */
   #announce(addresses: readonly Address[], entries: readonly Entry[], now: Instant): void {
     const advertised = new Set(entries.map(({ shown, claim }) => addressText((shown ?? claim).address)))
+    const isNew = now - (this.#join.eagerSince ?? -Infinity) < SEED_START_MS
+    const sparesSilent = isNew && this.#parts.members.peers.length > FEW_MEMBERS
     for (const address of addresses) {
       const key = addressText(address)
       if (advertised.has(key) || this.#announcedTo.has(key) || this.#announcedTo.size >= ANNOUNCED_TO_LIMIT) continue
       this.#announcedTo.add(key)
+      if (sparesSilent && !this.#replied.has(key)) continue
       // With a fixed number, a round-robin balancer could lead each member to the same backend for ever.
       this.#parts.announce(address, 2 + below(this.#parts.nonces, 2), now)
     }

@@ -1,0 +1,60 @@
+/** A member joins while one of its two seeds is starting too, as in a rolling restart. */
+import { expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { ordinaryOptions, podNames } from '../ordinary.ts'
+
+const [STARTING, NEWCOMER, ...OLD] = podNames(52)
+const [RUNNING] = OLD
+
+/** The starting seed knows nobody, and nobody knows it. `sent` counts the packets of the newcomer. */
+async function cluster(seeds = [STARTING, RUNNING]) {
+  const options = (name) => ({
+    ...ordinaryOptions(name),
+    seeds: name === NEWCOMER ? seeds : name === STARTING ? [] : [RUNNING],
+  })
+  const sim = new Simulation({ seed: 1, members: OLD, warm: true, network: { latencyMs: 1 }, options })
+  await sim.run(1337)
+  sim.add(STARTING)
+  await sim.run(11)
+  const packets = []
+  sim.on('packet', ({ from, to, kind }) => void (from === NEWCOMER && packets.push({ to, kind })))
+  sim.add(NEWCOMER)
+  const sent = (kind, to) => packets.filter((packet) => packet.kind === kind && packet.to === (to ?? packet.to)).length
+  return Object.assign(sim, { sent })
+}
+
+it.each([
+  ['during the first download', 1.7],
+  ['after it', 13],
+])('R1 It introduces itself to the longer list of a seed that replies %s', async (_, latencyMs) => {
+  await using sim = await cluster()
+  sim.link(RUNNING, NEWCOMER, { latencyMs })
+  await sim.run(47)
+  expect(OLD.filter((name) => sim.cluster(name).member(NEWCOMER) === undefined)).toEqual([])
+  await sim.runUntil(() => sim.converged(), { withinMs: 5000 })
+})
+
+it('R4 It downloads no second list of about the same length while it introduces itself', async () => {
+  await using sim = await cluster(OLD.slice(0, 2))
+  sim.link(OLD[1], NEWCOMER, { latencyMs: 83 })
+  await sim.run(200)
+  expect([sim.sent('want', OLD[0]), sim.sent('want', OLD[1])]).toEqual([1, 0])
+})
+
+it('H3 It begins no seed round while it introduces itself', async () => {
+  await using sim = await cluster([OLD[0], OLD[1], STARTING])
+  sim.pause(STARTING, 60_000)
+  sim.link(OLD[7], NEWCOMER, { latencyMs: 61 })
+  sim.vanish(OLD[8])
+  await sim.run(900)
+  expect(sim.sent('hello', OLD[1])).toBe(1)
+  await sim.runUntil(() => sim.sent('gossip', STARTING) > 0, { withinMs: 5000 })
+})
+
+it('H4 It announces itself to a silent seed only after two seconds', async () => {
+  await using sim = await cluster()
+  sim.pause(STARTING, 60_000)
+  await sim.run(1900)
+  expect(sim.sent('gossip', STARTING)).toBe(0)
+  await sim.runUntil(() => sim.sent('gossip', STARTING) > 0, { withinMs: 2000 })
+})
