@@ -1,5 +1,6 @@
 /** Plays a scenario on one version. */
 import type { LinkOptions, Simulation, SimulationError } from '../../../sim/index.ts'
+import { profileSettings } from '../../../src/protocol/settings/settings.ts'
 import { Dice } from '../../../sim/scenario/dice.ts'
 import { firstHosts } from '../../../sim/scenario/scenario.ts'
 import type { Conditions } from './conditions.ts'
@@ -19,6 +20,8 @@ const MASS_LEAVE_MS = 3000
 /** After the last incident, a run goes on until it has settled, within these limits. */
 const LEAST_TAIL_MS = 6000
 const MOST_TAIL_MS = 70_000
+/** The last updates are piggybacked for some probe intervals, and `wan` has long ones. */
+const INTERVALS_BEFORE_REST = 6
 const REST_MS = 3000
 const MOST_PACKETS = 20_000
 
@@ -104,6 +107,8 @@ class Run {
     for (const [unit, count] of Object.entries(this.#membership)) seen.add(unit, count)
     for (const [unit, count] of Object.entries(this.#features)) seen.add(`${unit} of features`, count)
     await this.#runWhile(() => !seen.isSettled && sim.now < quietMs + MOST_TAIL_MS)
+    const { probeIntervalMs } = profileSettings(this.#conditions.profile)
+    await this.#runWhile(() => sim.now < quietMs + INTERVALS_BEFORE_REST * probeIntervalMs)
     if (sim.stats().network.sent > MOST_PACKETS) return { [STORM]: 1 }
     await this.#rest()
     const measures = seen.measures()
