@@ -2,7 +2,7 @@
 import type { Address } from '../../src/protocol/types.ts'
 import { HostCall, type Scheduler } from '../kernel/scheduler.ts'
 import { KeepAlive } from './tcp-keep-alive.ts'
-import { EMPTY, FIN, FULL, type Header, keyOf, MORE, PROBE, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
+import { BURST, EMPTY, FIN, FULL, type Header, keyOf, MORE, PROBE, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
 import type { EndedConnection } from './tcp-time-wait.ts'
 import { type Ends, type EndStall, STALL_MS, type Stall, type StallOutcome, type TcpWatch } from './tcp-watch.ts'
 
@@ -65,7 +65,7 @@ export interface TcpSurroundings {
 
 interface Segment {
   readonly number: number
-  readonly flags: number
+  flags: number
   bytes: Uint8Array
   readonly queuedMs: number
   sentMs: number
@@ -312,9 +312,8 @@ export class TcpConnection {
   #receivedReset(number: number): void {
     if (number > this.#expected && !this.#wasFull) {
       const { name, scheduler } = this.#stack.surroundings
-      const waitMs = Math.max(LEAST_WAIT_MS, this.#tripMs ?? 0)
       if (this.#resetAt !== number)
-        scheduler.schedule(new HostCall(name, () => this.#fail('ECONNRESET')), this.#nowMs + waitMs)
+        scheduler.schedule(new HostCall(name, () => this.#fail('ECONNRESET')), this.#nowMs + this.#timeoutMs)
       this.#resetAt = number
     } else if (this.#hasPeerEnded && this.#hasQueuedFin && this.#unsentBytes === 0) {
       // All data has arrived. The peer has only stopped waiting for the FIN.
@@ -322,6 +321,11 @@ export class TcpConnection {
     } else {
       this.#fail(this.#isOpen ? 'ECONNRESET' : 'ECONNREFUSED')
     }
+  }
+
+  /** The retransmission timeout, before any backoff. */
+  get #timeoutMs(): number {
+    return Math.max(LEAST_WAIT_MS, 3 * (this.#tripMs ?? 0))
   }
 
   get #sentUpTo(): number {
@@ -362,7 +366,7 @@ export class TcpConnection {
 
   /** Returns whether there is something new to be read. */
   #take(number: number, flags: number, bytes: Uint8Array): boolean {
-    if (this.#isClosed && bytes.length > 0 && number >= this.#expected) {
+    if (this.#isClosed && bytes.length > 0 && number >= this.#expected && (flags & BURST) === 0) {
       this.#reset()
       return false
     }
@@ -452,6 +456,7 @@ export class TcpConnection {
     while (this.#unsent.length > 0 && this.#sent.length < (this.#isOpen || this.#next === 1 ? this.#window : 0)) {
       if (this.#waitsForMore() || this.#fillsReceiver()) break
       const segment = this.#unsent.shift() as Segment
+      if (this.#isOpen && this.#sent.at(-1)?.sentMs === this.#nowMs) segment.flags |= BURST
       this.#sent.push(segment)
       if (this.#sent.length === 1) this.#wait()
       code = this.#transmit(segment)
@@ -480,15 +485,16 @@ export class TcpConnection {
     this.#arrived(upTo)
     const { nowMs } = this.#stack.surroundings.scheduler
     const newest = this.#sent.findLast(({ number }) => number < upTo) as Segment
-    // Karn's rule. What has arrived behind a lost segment is acknowledged only with its retransmission, so that is no sample either.
-    if (!first.isAgain) this.#tripMs = 0.875 * (this.#tripMs ?? nowMs - newest.sentMs) + 0.125 * (nowMs - newest.sentMs)
+    // What arrived behind a lost segment is acknowledged only with the retransmission, so a sample can span an outage.
+    const sampleMs = Math.min(nowMs - newest.sentMs, 2 * (this.#tripMs === undefined ? FIRST_WAIT_MS : this.#timeoutMs))
+    if (!newest.isAgain) this.#tripMs = 0.875 * (this.#tripMs ?? sampleMs) + 0.125 * sampleMs
     const before = this.#sent.length
     for (const { number, bytes } of this.#sent) if (number < upTo) this.#unsentBytes -= bytes.length
     this.#sent = this.#sent.filter(({ number }) => number >= upTo)
     this.#window = Math.min(WINDOW, this.#window + before - this.#sent.length)
     this.#repeated = 0
     this.#tries = 0
-    this.#waitMs = Math.max(LEAST_WAIT_MS, 3 * (this.#tripMs ?? 0))
+    this.#waitMs = this.#timeoutMs
     this.#wait()
     const [missing] = this.#sent
     if (missing !== undefined && missing.number < this.#mendedUpTo) this.#transmit(missing)
@@ -575,5 +581,5 @@ export class TcpConnection {
 }
 
 function isPartial({ flags, bytes }: Segment): boolean {
-  return flags === 0 && bytes.length < SEGMENT_BYTES
+  return (flags & (SYN | FIN)) === 0 && bytes.length < SEGMENT_BYTES
 }

@@ -14,6 +14,11 @@ export const MORE = 8
 export const FULL = 16
 /** A keep-alive probe. */
 export const PROBE = 32
+/**
+ * It left together with the segment before it. A real process would read both at once, so jitter between them must not make a
+ * socket that has closed after the first reset its peer.
+ */
+export const BURST = 64
 export const EMPTY: Uint8Array = new Uint8Array(0)
 
 /** Flags, the connection's number, the segment's, and up to which the other's have arrived. */

@@ -71,7 +71,8 @@ function observeReads(onUse: OnUse): Observe {
 function observeCalls(onUse: OnUse): Observe {
   const proxies = new WeakMap<object, object>()
   return (value) => {
-    if (typeof value !== 'function') return value
+    // The mocks of node:test, Vitest and Jest have this property.
+    if (typeof value !== 'function' || Reflect.get(value, 'mock') !== undefined) return value
     if (!proxies.has(value)) proxies.set(value, checked(value, onUse))
     return proxies.get(value)
   }

@@ -93,7 +93,7 @@ export const NOT_SIMULATED: readonly WatchedApis[] = [
     paths: 'localStorage?',
     problem: 'is a real file that all hosts and runs share. Keep the data in /data',
     // Packages such as debug probe for it, and without --localstorage-file there is none.
-    applies: ([storage]) => 'getItem' in Object(storage),
+    applies: ([storage]) => Object(storage).constructor?.name === 'Storage',
   },
   {
     paths: 'node:ffi.dlopen node:ffi.DynamicLibrary node:sqlite.DatabaseSync.prototype.loadExtension',

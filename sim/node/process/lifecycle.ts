@@ -28,6 +28,7 @@ export class Lifecycle implements NodeProcess {
   #isCheckDue = false
   /** `beforeExit` was emitted, and the next check tells whether its listeners have left any work. */
   #isLastCheck = false
+  #beforeExitEvent = -1
 
   constructor(node: SimulatedNode) {
     this.#node = node
@@ -35,7 +36,7 @@ export class Lifecycle implements NodeProcess {
   }
 
   async load(entry: URL): Promise<unknown> {
-    this.#node.host.process.onIdle = () => this.#checkSoon()
+    this.#node.host.process.onIdle = () => this.#onIdle()
     this.#isLoading = true
     this.#checkSoon()
     try {
@@ -74,6 +75,7 @@ export class Lifecycle implements NodeProcess {
   crashed(): void {
     if (this.#isExiting) return
     this.#isExiting = true
+    this.object.exitCode = 1
     this.#node.host.call(() => this.#events.emit('exit', 1))
   }
 
@@ -109,6 +111,12 @@ export class Lifecycle implements NodeProcess {
     return Number(this.object.exitCode ?? 0)
   }
 
+  /** A timer that a `beforeExit` listener clears or unreferences at once is no work. */
+  #onIdle(): void {
+    if (this.#node.host.process.scheduler.eventNumber !== this.#beforeExitEvent) this.#isLastCheck = false
+    this.#checkSoon()
+  }
+
   /** In an event of its own, because pending promises may still start more work. */
   #checkSoon(): void {
     if (this.#isCheckDue) return
@@ -122,6 +130,7 @@ export class Lifecycle implements NodeProcess {
     this.#isLastCheck = this.#node.host.process.idle
     if (!this.#node.host.process.idle) return
     if (isLast) return this.exit(this.object.exitCode ?? (this.#isLoading ? UNSETTLED_TOP_LEVEL_AWAIT : undefined))
+    this.#beforeExitEvent = this.#node.host.process.scheduler.eventNumber
     markOutsidePoll(this.#node)
     this.#checkSoon()
     this.#events.emit('beforeExit', this.#exitCode)

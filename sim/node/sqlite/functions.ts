@@ -1,5 +1,4 @@
 /** SQLite's time and random functions on a host's clock and seed. An unmodified database does the computing. */
-import { runHandler } from '../../service/outside.ts'
 import { presentNode } from '../answers.ts'
 import { fill } from '../crypto/randomness.ts'
 
@@ -33,15 +32,19 @@ const KEYWORDS = { current_date: 'date', current_time: 'time', current_timestamp
 export function sqlFunctions(prepare: (sql: string) => Statement): readonly SqlFunction[] {
   /** Bound: the functions above, times SQLite's limit on arguments. */
   const statements = new Map<string, Statement>()
-  const builtin = (name: string, args: readonly Value[]): Value =>
-    runHandler(() => {
-      const sql = `SELECT ${name}(${args.map(() => '?').join()}) AS value`
-      const statement = statements.get(sql) ?? prepare(sql)
-      statements.set(sql, statement)
+  // Taken before it is patched, since it runs for every row.
+  const get = Reflect.get(prepare('SELECT 1'), 'get')
+  const builtin = (name: string, args: readonly Value[]): Value => {
+    const key = `${name} ${args.length}`
+    let statement = statements.get(key)
+    if (statement === undefined) {
+      statement = prepare(`SELECT ${name}(${args.map(() => '?').join()}) AS value`)
       // A number would go back to SQLite as a REAL.
       statement.setReadBigInts(true)
-      return statement.get(...args)['value'] ?? null
-    })
+      statements.set(key, statement)
+    }
+    return get.call(statement, ...args)['value'] ?? null
+  }
   const time = (name: string, base: string): SqlFunction => ({
     name,
     deterministic: name === base,

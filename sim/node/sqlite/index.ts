@@ -15,8 +15,9 @@ interface Database {
   createTagStore?(): object
 }
 
-/** The first alternative skips string literals. */
-const SETS_TRUSTED_SCHEMA = /'[^']*'|(\bPRAGMA\s+(?:\w+\.)?trusted_schema\s*[=(]\s*)['"]?(?:0|off|false|no)\b['"]?/gi
+/** The first three alternatives skip string literals and comments. */
+const SETS_TRUSTED_SCHEMA =
+  /'[^']*'|--.*|\/\*[^]*?\*\/|(\bPRAGMA\s+(?:\S+\.)?['"`[]?trusted_schema['"`\]]?\s*[=(]\s*)['"]?(?:0|off|false|no)\b['"]?/gi
 
 /** Databases whose schema was declared untrusted before a host used them. */
 const untrusted = new WeakSet<Database>()
@@ -60,12 +61,14 @@ export function patchSqlite(): void {
     }
   }
   // An override must not replace the user's own function. One with a fixed number of arguments takes precedence anyway.
-  replace(prototype, 'function', (original, self, args) => {
-    const result: unknown = Reflect.apply(original, self, args)
-    const replaced = functions.find(({ name }) => name === String(args[0]).toLowerCase())
-    if (replaced !== undefined && Object(args[1]).varargs === true) remainingIn(self as Database).delete(replaced)
-    return result
-  })
+  for (const method of ['function', 'aggregate']) {
+    replace(prototype, method, (original, self, args) => {
+      const result: unknown = Reflect.apply(original, self, args)
+      const replaced = functions.find(({ name }) => name === String(args[0]).toLowerCase())
+      if (replaced !== undefined && Object(args[1]).varargs === true) remainingIn(self as Database).delete(replaced)
+      return result
+    })
+  }
   replace(prototype, 'open', (original, self, args) => {
     Reflect.apply(original, self, args)
     remaining.delete(self as Database)

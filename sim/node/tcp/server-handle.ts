@@ -5,6 +5,7 @@ import type { TcpConnection } from '../../machine/tcp-connection.ts'
 import type { TcpListener } from '../../machine/tcp-listener.ts'
 import type { SimulatedNode } from '../answers.ts'
 import type { PrivateParts } from '../private-parts.ts'
+import { holdWhileClosing } from '../time/immediate.ts'
 import { addressInfo, networkHost } from './addresses.ts'
 import { errno, statusOf } from './errors.ts'
 import { Handle } from './handle.ts'
@@ -45,6 +46,7 @@ export class ServerHandle extends Handle {
     if (this.#listener !== undefined) this.node.host.process.tcp.release(this.#listener)
     this.#listener = undefined
     this.updateHold()
+    holdWhileClosing(this.node)
     if (then !== undefined) this.defer(then)
   }
 

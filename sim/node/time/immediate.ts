@@ -89,6 +89,11 @@ export function markOutsidePoll(node: SimulatedNode): void {
   queueOf(node).lastEventOutsidePoll = node.host.process.scheduler.eventNumber
 }
 
+/** A closing handle keeps Node's loop alive for one more iteration, with its unreferenced immediates. */
+export function holdWhileClosing(node: SimulatedNode): void {
+  if (node.host.control.program !== undefined && !node.host.process.ended) queueOf(node).add(node.hold())
+}
+
 export class Immediate extends TimerHandle {
   constructor(node: SimulatedNode, callback: () => void) {
     super(node, queueOf(node).lastEventOutsidePoll !== node.host.process.scheduler.eventNumber)

@@ -9,6 +9,7 @@ import { LARGEST_PAYLOAD_BYTES } from '../../process/process.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { addressInfo, destinationHost, networkHost, sourceHost } from '../tcp/addresses.ts'
 import { errno, statusOf } from '../tcp/errors.ts'
+import { holdWhileClosing } from '../time/immediate.ts'
 
 const DEFAULT_BUFFER_BYTES = 212_992
 const MIN_BUFFER_BYTES = { receive: 2304, send: 4608 } as const
@@ -115,6 +116,7 @@ export class UdpHandle implements PortListener {
     this.#local = undefined
     boundHandles.get(this.node)?.delete(this)
     this.#updateHold()
+    holdWhileClosing(this.node)
   }
 
   /** Node receives exactly while the socket is bound. */

@@ -1,4 +1,4 @@
-/** Each simulated process starts with an empty `sessionStorage`. Node cannot create a second one, so this imitates it. */
+/** Each simulated process starts with a copy of the test's `sessionStorage`. Node cannot create a second one, so this imitates it. */
 import { quietly } from '../../service/api-watch.ts'
 import { runHandler } from '../../service/outside.ts'
 import { replace } from '../answers.ts'
@@ -79,12 +79,13 @@ export function patchSessionStorage(): void {
     })
   }
   // A mock that the test has assigned stays visible to the hosts.
-  perProcessGlobal('sessionStorage', () => (shared() === real ? createStorage(prototype) : undefined))
+  perProcessGlobal('sessionStorage', () => (shared() === real ? createStorage(prototype, real as object) : undefined))
 }
 
 /** Items are also properties, unless the prototype has that name. */
-function createStorage(prototype: object): object {
+function createStorage(prototype: object, initial: object): object {
   const items = new Items()
+  for (const [key, value] of Object.entries(initial)) items.setItem(key, value as string)
   const itemAt = (key: string | symbol): string | null =>
     typeof key === 'symbol' || key in prototype ? null : items.getItem(key)
   const storage = new Proxy(Object.create(prototype) as object, {

@@ -101,3 +101,11 @@ it("readFile fills the caller's buffer if this version of Node does", async () =
   })
   expect(simulated).toEqual(read('package.json'))
 })
+
+it.runIf('sessionStorage' in globalThis)(
+  'A host starts with the items that the test has put in sessionStorage',
+  async () => {
+    sessionStorage.setItem('token', 'x')
+    expect(await onHost(() => sessionStorage.getItem('token')).finally(() => sessionStorage.clear())).toBe('x')
+  },
+)

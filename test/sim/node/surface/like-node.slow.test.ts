@@ -35,10 +35,12 @@ describe('Unreferenced work', () => {
     'promised interval': 'timers.setInterval(1e6, 0, { ref: false }).next().then(work)',
     'promised immediate': 'timers.setImmediate(0, { ref: false }).then(work)',
     'cleared timeout': 'clearTimeout(setTimeout(work, 1))',
+    'closed server': `net.createServer().listen(0, '127.0.0.1', function () { this.close(work) })`,
+    'closed socket': `dgram.createSocket('udp4').bind(0, '127.0.0.1', function () { this.close(work) })`,
     'abort timeout': 'AbortSignal.timeout(1e6)',
   }
   compare(
-    `import timers from 'node:timers/promises'; import fs from 'node:fs'
+    `import timers from 'node:timers/promises'; import fs from 'node:fs'; import net from 'node:net'; import dgram from 'node:dgram'
     let n = 0; const work = () => log('work'); process.on('beforeExit', () => log('beforeExit'))
     const sweep = () => { log(n); if (++n < 5) setImmediate(sweep).unref() }`,
     {
@@ -52,6 +54,7 @@ describe('Unreferenced work', () => {
       'from a timer': 'await timers.setImmediate(); setTimeout(sweep, 1)',
       'from a promised timer': 'await timers.setImmediate(); await timers.setTimeout(1); sweep()',
       'from a real file': `fs.stat('.', sweep)`,
+      'from a closed server': `const server = net.createServer().listen(0, '127.0.0.1'); setTimeout(() => server.close(sweep), 5)`,
       'from the disk': `fs.stat('/data/none', sweep)`,
       'beside a referenced immediate': 'setImmediate(() => { setImmediate(work); sweep() })',
       'referenced again': 'setImmediate(() => setImmediate(work).unref().ref())',
@@ -120,6 +123,9 @@ describe.runIf(isBuiltin('node:sqlite'))('SQLite', () => {
         select('at = d FROM t')`,
       "the user's own functions": `db.function('date', { varargs: true }, () => 1); db.function('random', () => 2); select('date(), random()')
         db.function('time', { varargs: true }, () => 3); select('time()')`,
+      'a quoted pragma after a comment': `db.exec(\`-- don't trust it
+        PRAGMA "trusted_schema"=0; CREATE TABLE t (at DEFAULT (date('now'))); INSERT INTO t DEFAULT VALUES\`); select('count(*) FROM t')`,
+      "the user's own aggregate": `db.aggregate?.('random', { varargs: true, start: 0, step: (sum, n) => sum + n }); select('random(3)')`,
       'a closed database': `db.close(); select(1); db.open(); select(1)`,
     },
   )

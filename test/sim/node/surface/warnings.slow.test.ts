@@ -76,3 +76,9 @@ it('lets a recursive rmdir pass, and warns if this version of Node rejects it', 
     Number.parseInt(process.versions.node, 10) >= 25 ? [api] : [],
   )
 })
+
+it('A mock gives no warning', () => {
+  const prelude = `import { mock } from 'node:test'; mock.method(URL, 'createObjectURL', () => 'blob:1')
+    Object.defineProperty(globalThis, 'localStorage', { value: { getItem() {} }, configurable: true })`
+  expect(warningsOf(prelude, [['', 'URL.createObjectURL(); localStorage.getItem()']])).toEqual([])
+})

@@ -29,3 +29,11 @@ it.each([
   await sim.run(137)
   for (let count = 0; count < 40; count++) expect(await sim.call('m1', post)).toBe('reply')
 })
+
+it('A long reply arrives although the server closes without waiting for a short body', async () => {
+  const handler = (_, response) => response.setHeader('connection', 'close').end('x'.repeat(30_000))
+  await using sim = new Simulation({ seed: 1, members: 2, service: () => http.createServer(handler).listen(80) })
+  const post = () => fetch('http://m0/', { method: 'POST', body: Buffer.alloc(5000) }).then((reply) => reply.text())
+  await sim.run(137)
+  for (let count = 0; count < 20; count++) expect(await sim.call('m1', post)).toHaveLength(30_000)
+})
