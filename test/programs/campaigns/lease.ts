@@ -1,13 +1,20 @@
 /** `lease.js [scenarios]` plays generated lease scenarios. `lease.js timing` measures failover and handover in virtual time. */
 import { playGenerated } from '../../layers/lease/generated.ts'
 import { LeaseWorld } from '../../layers/lease/world.ts'
+import { ordinaryOptions, podNames } from '../../ordinary.ts'
 
 const TIMING_SEEDS = 100
 
 async function measure(fault: 'crash' | 'pause' | 'partition' | 'release' | 'leave'): Promise<void> {
   const times = []
   for (let seed = 1; seed <= TIMING_SEEDS; seed++) {
-    await using world = new LeaseWorld({ seed, members: ['a', 'b', 'c', 'x', 'y'], checks: false })
+    await using world = new LeaseWorld({
+      seed,
+      members: podNames(5),
+      voters: podNames(3),
+      options: ordinaryOptions,
+      checks: false,
+    })
     const { sim } = world
     const holder = await world.nextHolder()
     await sim.run(1000 + (1000 * seed) / TIMING_SEEDS)

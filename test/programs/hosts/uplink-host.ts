@@ -1,5 +1,6 @@
 /** A process of `uplink.ts`: `node uplink-host.js publisher|near|subscribers SETTINGS`. It answers each command with its counts. */
 import { Cluster, type ClusterOptionsInput } from '../../../src/index.ts'
+import { ordinaryOptions, podName, podNames } from '../../ordinary.ts'
 
 export interface Settings {
   readonly profile: ClusterOptionsInput['profile']
@@ -30,17 +31,25 @@ export interface Counts {
 }
 
 const FIRST_PORT = 7400
-const VOTERS = ['s0', 's1', 's2']
+const VOTERS = podNames(3)
 
 const [role = '', json = ''] = process.argv.slice(2)
 const { profile, host, seedHost, subscribers, members, messageBytes, messages = Infinity }: Settings = JSON.parse(json)
 const counts = { suspicions: 0, removals: 0, lostTerms: 0, gaps: 0, deliveredBytes: 0, deliveryMs: 0 }
 let publishedAt = 0
-const names = role === 'subscribers' ? Array.from({ length: subscribers }, (_, index) => `s${index}`) : [role]
+const names = role === 'subscribers' ? podNames(subscribers) : [podName(subscribers + Number(role === 'near'))]
 // A protocol thread for each subscriber would overload a small machine, and the test would measure that, not the uplink.
 const thread = role === 'publisher' && profile === 'fast'
 const clusters = names.map((name, index) =>
-  new Cluster({ name, profile, thread, host, port: FIRST_PORT + index, seeds: `${seedHost}:${FIRST_PORT}` })
+  new Cluster({
+    ...ordinaryOptions(name),
+    name,
+    profile,
+    thread,
+    host,
+    port: FIRST_PORT + index,
+    seeds: `${seedHost}:${FIRST_PORT}`,
+  })
     .on('suspect', () => counts.suspicions++)
     .on('leave', () => counts.removals++),
 )
