@@ -17,7 +17,9 @@ async function cluster(seeds = [STARTING, RUNNING]) {
   sim.add(STARTING)
   await sim.run(11)
   const packets = []
-  sim.on('packet', ({ from, to, kind }) => void (from === NEWCOMER && packets.push({ to, kind })))
+  sim.on('packet', ({ from, to, kind }) => {
+    if (from === NEWCOMER) packets.push({ to, kind })
+  })
   sim.add(NEWCOMER)
   const sent = (kind, to) => packets.filter((packet) => packet.kind === kind && packet.to === (to ?? packet.to)).length
   return Object.assign(sim, { sent })

@@ -71,7 +71,7 @@ function drawFaults(dice) {
 
 /** Plays one side on a socket with `allowHalfOpen`. Resolves with its problems once the socket has closed. */
 export async function converse(socket, conversation, side) {
-  const problems = []
+  const problems: string[] = []
   const expected = conversation.totals[peerOf(side)]
   socket.setNoDelay(conversation[side].noDelay)
   socket.on('error', ({ message }) => problems.push(message))
