@@ -53,10 +53,14 @@ it('H3 It begins no seed round while it introduces itself', async () => {
   await sim.runUntil(() => sim.sent('gossip', STARTING) > 0, { withinMs: 5000 })
 })
 
-it('H4 It announces itself to a silent seed only after two seconds', async () => {
+it.each([
+  ['at once with CPU to spare', false],
+  ['only after two seconds under overload', true],
+])('H4 It announces itself to a silent seed %s', async (_, isOverloaded) => {
   await using sim = await cluster()
   sim.pause(STARTING, 60_000)
+  if (isOverloaded) sim.busy(NEWCOMER, 60_000, { lateMs: 40, datagramMs: 10 })
   await sim.run(1900)
-  expect(sim.sent('gossip', STARTING)).toBe(0)
-  await sim.runUntil(() => sim.sent('gossip', STARTING) > 0, { withinMs: 2000 })
+  expect(sim.sent('gossip', STARTING) === 0).toBe(isOverloaded)
+  await sim.runUntil(() => sim.sent('gossip', STARTING) > 0, { withinMs: 10_000 })
 })

@@ -29,7 +29,7 @@ const SILENT_MS_PER_HANDSHAKE = 25
 /** Per round. Load balancers are few, and many silent seeds must not use up this member's sockets. */
 const ANNOUNCED_TO_LIMIT = 4
 
-/** For this long, a newcomer that has found a cluster takes a silent seed to be starting too, and spares it the announcements. */
+/** For this long, an overloaded newcomer takes a silent seed to be starting too, and spares it the announcements. */
 const SEED_START_MS = 2000
 
 /** A seed that is falsely reported gone has refuted that by then. */
@@ -277,7 +277,7 @@ export class SeedRounds {
   #announce(addresses: readonly Address[], entries: readonly Entry[], now: Instant): void {
     const advertised = new Set(entries.map(({ shown, claim }) => addressText((shown ?? claim).address)))
     const isNew = now - (this.#join.eagerSince ?? -Infinity) < SEED_START_MS
-    const sparesSilent = isNew && this.#parts.members.peers.length > FEW_MEMBERS
+    const sparesSilent = isNew && this.#parts.budget.cpuWaitMs > 0
     for (const address of addresses) {
       const key = addressText(address)
       if (advertised.has(key) || this.#announcedTo.has(key) || this.#announcedTo.size >= ANNOUNCED_TO_LIMIT) continue
