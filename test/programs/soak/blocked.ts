@@ -5,12 +5,13 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
+import { podName } from '../../ordinary.ts'
 import { machineMs } from '../../processes/clock.ts'
 import { startFastFleet, until } from './fast-fleet.ts'
 import type { Told } from './findings.ts'
 
 const LONGEST_BURST_MS = 10_000
-const HUNG = 'm7'
+const HUNG = podName(7)
 
 const { values } = parseArgs({
   options: {

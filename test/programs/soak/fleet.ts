@@ -1,5 +1,6 @@
 /** Members of one build, each in a process of its own. */
 import type { ClusterOptions, Incident } from '../../../src/index.ts'
+import { ordinaryOptions, podName } from '../../ordinary.ts'
 import type { Bursts } from '../../processes/blocking.ts'
 import { machineMs } from '../../processes/clock.ts'
 import { MemberProcess } from '../../processes/member-process.ts'
@@ -21,10 +22,7 @@ type Report =
 
 const CONDITION_EVERY_MS = 5000
 
-/**
- * How a process ends: by SIGKILL, by SIGSTOP, by itself, or by SIGKILL, which another's service notices at once and asks for it. Version 0.1 knows
- * neither of the last two.
- */
+/** How a process ends: by SIGKILL, by SIGSTOP, by itself, or by SIGKILL followed by a peer's `probe()`. */
 export const DEATHS = ['killed', 'frozen', 'ended', 'probed'] as const
 export type Death = (typeof DEATHS)[number]
 
@@ -55,7 +53,7 @@ function reportAll({ cluster, report, machineMs }: Context, conditionEveryMs: nu
 }
 
 export class Fleet {
-  /** The folder of the build. */
+  /** The folder of a build of 0.2 or later. */
   readonly build: string
   /** The latest report of each member, by name. */
   readonly residentBytes: Map<string, number> = new Map()
@@ -92,9 +90,9 @@ export class Fleet {
 
   /** Starts one more under a new name. Resolves when it has joined. */
   async start(): Promise<void> {
-    const name = `m${this.#started++}`
+    const name = podName(this.#started++)
     const seeds = [...this.#running.values()].flatMap(({ address }) => address || []).slice(0, SEEDS)
-    const member = new MemberProcess(name, this.build, { ...this.#options, seeds })
+    const member = new MemberProcess(name, this.build, { ...ordinaryOptions(name), ...this.#options, seeds })
     this.#running.set(name, member)
     member.onReport((report: Report) => this.#take(name, report))
     await this.#unlessEnded(name, Promise.all([member.run(reportAll, CONDITION_EVERY_MS), member.start()]))

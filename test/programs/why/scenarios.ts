@@ -3,11 +3,12 @@ import { Simulation } from '../../../sim/index.ts'
 import { Streams } from '../../../sim/kernel/random.ts'
 import type { Explanation } from '../../../src/cli/why/explanations.ts'
 import { below, fraction } from '../../../src/protocol/tools/random.ts'
+import { ordinaryMetadata, podName, podNames } from '../../ordinary.ts'
 import { askWhy, hostOf, OPERATOR, OPERATOR_OPTIONS } from './ask.ts'
 
 const KEY = Buffer.alloc(32, 'why').toString('base64')
 const OTHER_KEY = Buffer.alloc(32, 'not').toString('base64')
-const JOINER = 'joiner'
+const JOINER = podName(99)
 const HUNG_AFTER_MS = 6100
 
 interface Stage {
@@ -116,7 +117,7 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
       sim.at(sim.now + forMs, () => rotate([victim]))
     },
   },
-  'taken name': { is: ['name-taken'], joins: true, options: { name: 'm0' } },
+  'taken name': { is: ['name-taken'], joins: true, options: { name: podName(0) } },
   'wrong key': { is: ['wrong-key'], joins: true, options: { keys: OTHER_KEY } },
   'wrong cluster': { is: ['wrong-cluster'], joins: true, options: { cluster: 'staging' } },
   'not allowed': {
@@ -162,7 +163,7 @@ export async function play(seed: number) {
   const between = (least: number, most: number): number => least + fraction(random) * (most - least)
   const isLarge = below(random, 25) === 0
   const size = Math.max(fault.leastMembers ?? 0, isLarge ? 30 + below(random, 21) : 2 + below(random, 11))
-  const members = Array.from({ length: size }, (_, n) => `m${n}`)
+  const members = podNames(size)
   const victim = fault.joins ? JOINER : members[below(random, members.length)]!
   const peers = members.filter((host) => host !== victim)
   const zone =
@@ -181,7 +182,14 @@ export async function play(seed: number) {
     options: (host) =>
       host === OPERATOR
         ? OPERATOR_OPTIONS
-        : { keys: key, allow, thread: threaded.has(host), ...naming, ...(host === victim && fault.options) },
+        : {
+            keys: key,
+            metadata: ordinaryMetadata(host),
+            allow,
+            thread: threaded.has(host),
+            ...naming,
+            ...(host === victim && fault.options),
+          },
   })
   await sim.runUntil(() => sim.converged(), { withinMs: 60_000 })
   await sim.run(between(1000, 4000))

@@ -4,36 +4,28 @@
  * `node dist/test/programs/soak/layers/main.js [--seconds 1200] [--seed 1]`. It needs root, for a network namespace.
  */
 import type { ChildProcess } from 'node:child_process'
-import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
 import { loadavg } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { parseArgs } from 'node:util'
 import { Dice } from '../../../../sim/scenario/dice.ts'
 import { rootOf } from '../../../compatibility/builds.ts'
+import { ordinaryOptions } from '../../../ordinary.ts'
 import { Namespaces, obstacle, removeOnSignal } from '../../hosts/namespaces.ts'
 import { evidenceText, type Removal } from '../evidence.ts'
 import { endProblems, leaseProblems, memoryTrend, type Report, type Snapshot, type Term } from './reports.ts'
 
-/** The first three vote for the lease. */
-const RELEASES = {
-  a: 'current',
-  b: 'current',
-  c: '0.3',
-  d: 'current',
-  e: 'current',
-  f: '0.4',
-  g: '0.6',
-  h: '0.7',
-  'old-1': '0.2',
-  'old-2': '0.2',
-} as const
-const NAMES = Object.keys(RELEASES)
-const CURRENT = NAMES.filter((name) => RELEASES[name] === 'current')
-const WITH_TOPICS = NAMES.filter((name) => RELEASES[name] !== '0.2')
+/** By ordinal. Members are named like the pods of a StatefulSet, since voters need stable names. */
+const RELEASES = ['current', 'current', '0.3', 'current', 'current', '0.4', '0.6', '0.7', '0.2', '0.2'] as const
+const nameOf = (ordinal: number) => `checkout-reconciliation-${ordinal}`
+const NAMES = [...RELEASES.keys()].map(nameOf)
+const CURRENT = NAMES.filter((_, ordinal) => RELEASES[ordinal] === 'current')
+const WITH_TOPICS = NAMES.filter((_, ordinal) => RELEASES[ordinal] !== '0.2')
+const SEEDS = [0, 1, 8].map(nameOf)
+const VOTERS = [0, 1, 2].map(nameOf)
 /** Never restarted, so that their memory can be followed. The first has a thread. */
-const LONG_LIVED = ['a', 'e']
-const INLINE = ['e', 'f', 'old-1', 'old-2']
+const LONG_LIVED = [0, 4].map(nameOf)
+const INLINE = [4, 5, 8, 9].map(nameOf)
 const SPACE = 'soak'
 const RECOVERY_MS = 60_000
 /** By then, the removals that earlier faults have caused are over. */
@@ -49,7 +41,6 @@ const { values } = parseArgs({
 })
 const seconds = Number(values.seconds)
 const dice = new Dice(Number(values.seed), 'soak')
-const key = randomBytes(32).toString('base64')
 const hostOf = (name: string) => `127.0.0.${NAMES.indexOf(name) + 2}`
 
 class Soak {
@@ -97,13 +88,14 @@ class Soak {
     const options = {
       name,
       host: hostOf(name),
-      seeds: ['a', 'b', 'old-1'].map(hostOf),
-      keys: [key],
+      seeds: SEEDS.map(hostOf),
+      ...ordinaryOptions(name),
       ...(!INLINE.includes(name) && { thread: true }),
     }
     const child = this.#spaces.spawn(SPACE, '../soak/layers/member.js', [
-      rootOf(RELEASES[name]),
+      rootOf(RELEASES[NAMES.indexOf(name)]),
       JSON.stringify(options),
+      ...VOTERS,
     ])
     this.#processes.set(name, child)
     child.on('message', (report: Report) => {

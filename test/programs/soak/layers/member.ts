@@ -1,4 +1,4 @@
-/** A process of the soak: `member.js PACKAGE_ROOT OPTIONS`. It uses every feature that its release has, and reports what it sees. */
+/** A process of the soak: `member.js PACKAGE_ROOT OPTIONS VOTER...`. It uses every feature that its release has, and reports what it sees. */
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -18,7 +18,7 @@ interface Published {
   readonly padding: string
 }
 
-const [root, options] = process.argv.slice(2)
+const [root, options, ...voters] = process.argv.slice(2)
 const { Cluster }: typeof Rollcall = createRequire(join(root, 'package.json'))('rollcall')
 const cluster = new Cluster({ ...JSON.parse(options), leaveOn: ['SIGTERM'] })
 const report = (message: Report) => process.send?.(message)
@@ -66,7 +66,7 @@ async function publish(topic: Rollcall.Topic<Published>) {
 
 /** A term is reported from after its first successful read to before its latest, so a pause cannot lengthen it. */
 function compete() {
-  const lease = cluster.lease('soak', { voters: ['a', 'b', 'c'], leaseMs: 2000 })
+  const lease = cluster.lease('soak', { voters, leaseMs: 2000 })
   let term: Term | undefined
   setInterval(() => {
     const [untilMs, token, fromMs] = [machineMs(), lease.token, machineMs()]
