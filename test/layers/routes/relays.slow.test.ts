@@ -376,3 +376,17 @@ it.each([13, 46, 79])('The only working relay among 100 is found within 15 s (me
   await sim.run(15_000)
   expect(received).toHaveLength(1)
 })
+
+it('A search that has tried every member slows to eight probes in two seconds', async () => {
+  const names = podNames(51)
+  const [sender, receiver] = names
+  await using sim = await started(names, {}, { options: ordinaryOptions, checks: false })
+  for (const name of names) if (name !== receiver) sim.link(name, receiver, { mtu: 800 })
+  sim.cluster(sender).send(receiver, 'x'.repeat(3000))
+  await sim.run(15_300)
+  const forwarded = () => names.reduce((sum, name) => sum + streamsOf(sim, name).forwarded, 0)
+  const before = forwarded()
+  await sim.run(19_700)
+  expect(forwarded() - before).toBeGreaterThan(50)
+  expect(forwarded() - before).toBeLessThanOrEqual(80)
+})

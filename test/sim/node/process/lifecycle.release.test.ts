@@ -50,3 +50,12 @@ it.each(
     signal: real.signal ?? undefined,
   })
 })
+
+it('An exit listener sees the same exit code after an uncaught error as on Node', async () => {
+  const entry = save(`process.on('exit', (code) => console.log(code, process.exitCode)); process.exitCode = 5
+    setTimeout(() => { throw new Error('crash') }, 7)`)
+  const real = spawnSync(process.execPath, [entry], { env: {}, encoding: 'utf8' })
+  await using sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry }) })
+  await expect(sim.run(3000)).rejects.toThrow('crash')
+  expect(sim.process('m0').stdout).toBe(real.stdout)
+})
