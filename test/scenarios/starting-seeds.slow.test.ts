@@ -1,5 +1,5 @@
 /** A member joins while one of its two seeds is starting too, as in a rolling restart. */
-import { expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { ordinaryOptions, podNames } from '../ordinary.ts'
 
@@ -7,10 +7,11 @@ const [STARTING, NEWCOMER, ...OLD] = podNames(52)
 const [RUNNING] = OLD
 
 /** The starting seed knows nobody, and nobody knows it. `sent` counts the packets of the newcomer. */
-async function cluster(seeds = [STARTING, RUNNING]) {
+async function cluster(seeds = [STARTING, RUNNING], newcomerOptions = {}) {
   const options = (name) => ({
     ...ordinaryOptions(name),
     seeds: name === NEWCOMER ? seeds : name === STARTING ? [] : [RUNNING],
+    ...(name === NEWCOMER && newcomerOptions),
   })
   const sim = new Simulation({ seed: 1, members: OLD, warm: true, network: { latencyMs: 1 }, options })
   await sim.run(1337)
@@ -34,6 +35,37 @@ it.each([
   await sim.run(47)
   expect(OLD.filter((name) => sim.cluster(name).member(NEWCOMER) === undefined)).toEqual([])
   await sim.runUntil(() => sim.converged(), { withinMs: 5000 })
+})
+
+describe.each([1.7, 13])('N4 If only the list of a seed %d ms away has its name', (latencyMs) => {
+  const [holder, ...peers] = OLD.toReversed()
+  const instances = (sim) => new Set(peers.map((name) => sim.cluster(name).member(holder)?.instance))
+
+  it('the holder can object before most peers have replaced it', async () => {
+    await using sim = await cluster([STARTING, RUNNING], { name: holder })
+    const noticed = new Set()
+    sim.cluster(holder).on('warning', () => noticed.add(holder))
+    for (const name of peers) sim.cluster(name).on('leave', (member) => member.name === holder && noticed.add(name))
+    sim.link(RUNNING, NEWCOMER, { latencyMs })
+    await sim.runUntil(() => noticed.size > 0, { withinMs: 251 })
+    await sim.run(4.3)
+    expect([...noticed][0]).toBe(holder)
+    expect(noticed.size).toBeLessThan(peers.length / 2)
+    await sim.run(7919)
+    expect(sim.running).not.toContain(NEWCOMER)
+    expect(instances(sim)).toEqual(new Set([sim.cluster(holder).self.instance]))
+  })
+
+  it.each(['crash', 'vanish'])('it takes the name promptly and without a warning after a %s', async (fault) => {
+    await using sim = await cluster([STARTING, RUNNING], { name: holder })
+    const warnings = []
+    sim.cluster(NEWCOMER).on('warning', ({ code }) => warnings.push(code))
+    sim[fault](holder)
+    sim.link(RUNNING, NEWCOMER, { latencyMs })
+    await sim.run(251)
+    expect(instances(sim)).toEqual(new Set([sim.cluster(NEWCOMER).self.instance]))
+    expect(warnings).toEqual([])
+  })
 })
 
 it('R4 It downloads no second list of about the same length while it introduces itself', async () => {

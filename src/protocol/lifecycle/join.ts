@@ -122,11 +122,13 @@ export class Join {
 
   /** A seed's list has been merged into the member table. `living` is that list without its departed members. */
   onList(living: readonly Update[], source: Source, now: Instant): void {
-    const { members, settings, codec, roster, newcomers } = this.#parts
+    const { members, memberRules, settings, codec, roster, newcomers, queue } = this.#parts
     const seed = living.find(({ claim }) => claim.name === source.name)
     if (seed !== undefined && this.#phase !== 'joined')
       this.#seed = { claim: seed.claim, awaitedUntil: later(now, settings.requestTimeoutMs) }
     if (this.isSettled && !this.#hasMissedMost(now)) return
+    // Introductions would replace the name's holder everywhere before it can object (N4).
+    if (this.isSettled && living.some(({ claim }) => memberRules.isRival(claim))) return queue.gossipAll(now)
     // A seed that advertises another address is being validated there, which takes one share of the list's bytes.
     const unvalidated = seed !== undefined && members.get(source.name) === undefined ? [seed] : []
     const list = { source, unvalidated, credit: (AMPLIFICATION - unvalidated.length) * bytesOf(living, codec) }
@@ -181,9 +183,9 @@ export class Join {
 
   /** Whether most peers came from a later list, because the first was that of a seed which was starting itself. */
   #hasMissedMost(now: Instant): boolean {
-    const { members, newcomers, detector } = this.#parts
+    const { members, newcomers } = this.#parts
     const unmet = members.peers.filter(({ isWithheld }) => isWithheld)
-    return 2 * unmet.length > members.size && newcomers.takesReferrals(now) && !detector.conflict.isOpen
+    return 2 * unmet.length > members.size && newcomers.takesReferrals(now)
   }
 
   get #isAddressAccepted(): boolean {

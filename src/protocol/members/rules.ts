@@ -164,6 +164,11 @@ export class MemberRules {
     return instance === this.#self.instance || this.#former.includes(instance)
   }
 
+  /** Whether the claim is that of another running process with this member's name. */
+  isRival(claim: Claim): boolean {
+    return claim.name === this.#parts.members.self && namesakeRule(this.#self, claim) === 'ask'
+  }
+
   get announced(): boolean {
     return this.#announcedAt !== undefined
   }
@@ -400,7 +405,7 @@ export class MemberRules {
     if (order === 0 && !isClone) return 'known'
     // Before it is announced, a newcomer yields to any living holder, even one with a lower incarnation: that one was there
     // first.
-    if ((order > 0 || !this.announced) && namesakeRule(this.#self, claim) === 'ask') return 'namesake'
+    if ((order > 0 || !this.announced) && this.isRival(claim)) return 'namesake'
     if (order < 0) return 'stale'
     // An earlier change that is still being gossiped concerns all members.
     const isOnlyRefutation = !this.#parts.queue.has(claim.name)

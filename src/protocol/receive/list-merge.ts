@@ -58,7 +58,7 @@ function probeLacking({ memberRules, detector }: ListMergeParts, lacking: readon
   }
 }
 
-/** With `pushes`, a stale record is answered with the current one. */
+/** With `pushes`, a stale record is answered with the current one. Otherwise only a holder of this member's name is told (N4). */
 function mergeRecords(
   parts: ListMergeParts,
   updates: readonly Update[],
@@ -85,6 +85,7 @@ function mergeRecords(
       const reception = memberRules.take(update, now, !isKnownToOthers && !isRoutine(claim, members.get(claim.name)))
       if (reception !== 'stale') intake.verify(reception, claim, now)
       else if (pushes) gossip.answer(source.address, claim.name)
+      else if (memberRules.isRival(claim)) gossip.answer(claim.address, claim.name, claim.name)
     }
   }
   if (discovered.length > 0)
