@@ -226,7 +226,7 @@ class Soak {
       const finals = new Map(await Promise.all(NAMES.map(async (name) => [name, await this.#snapshot(name)] as const)))
       const problems = endProblems(new Map([...finals].filter(([name]) => WITH_TOPICS.includes(name))), this.#killed)
       for (const [name, { members, replies }] of finals)
-        if (members !== NAMES.join() || replies === 0)
+        if (members !== NAMES.toSorted().join() || replies === 0)
           problems.push(`${name} lists ${members}, and got ${replies} replies`)
       if (problems.length > 0 && performance.now() < deadline) continue
       this.problems.push(...problems)
