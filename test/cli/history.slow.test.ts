@@ -98,22 +98,49 @@ describe('The history', () => {
     expect(findings.filter(({ removal }) => removal?.returned?.isSameProcess === false)).toHaveLength(4)
   })
 
-  it.each([
-    [['crash', 'crash', 'vanish'], { outage: 2, 'crash-loop': 3 }],
-    [['crash', 'vanish', 'vanish'], { outage: 4, removal: 1 }],
-  ])('tells %j from an outage that follows at once', async (stops, sizes) => {
-    await using sim = await started(6, { name: undefined })
-    for (const stop of stops) {
-      sim[stop]('m2')
-      await sim.runUntil(() => sim.cluster('m0').size === 5)
+  describe.each([
+    ['fixed names', {}],
+    ['default names', { name: undefined }],
+  ])('with %s', (_, options) => {
+    const sizes = ({ entries }) => entries.map(({ kind, removals }) => `${kind} of ${removals.length}`)
+
+    async function restartOnceRemoved(sim, names, stop) {
+      for (const name of names) sim[stop](name)
+      await sim.runUntil(() => sim.cluster('m0').size === 6 - names.length)
       await sim.run(313)
-      sim.restart('m2')
+      for (const name of names) sim.restart(name)
       await sim.run(1130)
     }
-    for (const host of hosts(4, 6)) sim.vanish(host)
-    await sim.run(11_000)
-    const { entries } = await askHistory(sim, ['m0'])
-    expect(Object.fromEntries(entries.map(({ kind, removals }) => [kind, removals.length]))).toEqual(sizes)
+
+    it.each([
+      [['crash', 'crash', 'vanish']],
+      [['crash', 'vanish', 'vanish']],
+      [['vanish', 'vanish', 'vanish']],
+      [['crash', 'crash', 'crash', 'vanish']],
+    ])('tells %j from an outage that follows at once', async (stops) => {
+      await using sim = await started(6, options)
+      for (const stop of stops) await restartOnceRemoved(sim, ['m2'], stop)
+      for (const host of hosts(4, 6)) sim.vanish(host)
+      await sim.run(11_000)
+      expect(sizes(await askHistory(sim, ['m0']))).toEqual(['outage of 2', `crash-loop of ${stops.length}`])
+    })
+
+    it('keeps an outage of two hosts in turn apart from an earlier crash loop', async () => {
+      await using sim = await started(6, options)
+      await restart(sim, ['m2', 'm2', 'm2'], 'crash', 9100)
+      for (const host of ['m2', 'm3']) await restartOnceRemoved(sim, [host], 'vanish')
+      expect(sizes(await askHistory(sim, ['m0']))).toEqual(['outage of 2', 'crash-loop of 3'])
+    })
+
+    it('does not take repeated outages for crash loops', async () => {
+      await using sim = await started(6, options)
+      await restartOnceRemoved(sim, ['m4'], 'crash')
+      for (let outage = 0; outage < 3; outage++) {
+        await sim.run(21_300)
+        await restartOnceRemoved(sim, hosts(4, 6), 'vanish')
+      }
+      expect(sizes(await askHistory(sim, ['m0']))).toEqual([...Array(3).fill('outage of 2'), 'removal of 1'])
+    })
   })
 
   it('dates a removal alike at a witness that was suspended since', async () => {

@@ -30,8 +30,8 @@ const RESTART_MS = 300
 /** Each rule groups what the earlier ones have left. */
 const RULES: readonly Rule[] = [
   ['partition', (all) => groupedBy(all, ({ partition }) => partition)],
-  ['crash-loop', (all) => repeats(all.filter(isCrash), ({ name }) => name)],
-  ['crash-loop', (all) => repeats(all.filter(isCrash), ({ address }) => address)],
+  ['crash-loop', (all) => repeats(crashes(all), ({ name }) => name)],
+  ['crash-loop', (all) => repeats(crashes(all), ({ address }) => address)],
   ['deploy', (all) => series(all.filter(isRestart), DEPLOY_GAP_MS).filter(isRolling)],
   ['crash-loop', (all) => repeats(all.filter(isCrash), ({ name }) => hostNameOf(name)).filter(isOneByOne)],
   ['crash-loop', (all) => repeats(all.filter(mayBeCrash), ({ address }) => address).filter(isMostlyCrashes)],
@@ -74,6 +74,22 @@ export function isFailure({ seen }: Explained): boolean {
 
 function isCrash(removal: Explained): boolean {
   return ['port-closed', 'exited', 'replaced'].includes(removal.seen) && !hasSurvived(removal)
+}
+
+/** Includes the silent restarts that would otherwise count toward an unrelated outage. */
+function crashes(removals: readonly Explained[]): readonly Explained[] {
+  const silent = new Set(outages(removals).flatMap(unrelatedRestarts))
+  return removals.filter((each) => isCrash(each) || silent.has(each))
+}
+
+/** If some members of an outage were absent together, a restart that overlaps no absence may be a coincidence. */
+function unrelatedRestarts(outage: NonEmpty<Explained>): readonly Explained[] {
+  const alone = outage.filter((one) => !outage.some((other) => wereBothAbsent(one, other)))
+  return alone.length < outage.length ? alone.filter(mayBeCrash) : []
+}
+
+function wereBothAbsent(one: Explained, other: Explained): boolean {
+  return one.address !== other.address && one.ageMs >= endOf(other) && other.ageMs >= endOf(one)
 }
 
 /** Hosts limit their ICMP errors, so a crash soon after another can look like silence. */
