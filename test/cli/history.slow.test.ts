@@ -125,6 +125,15 @@ describe('The history', () => {
       expect(sizes(await askHistory(sim, ['m0']))).toEqual(['outage of 2', `crash-loop of ${stops.length}`])
     })
 
+    it('tells a slow and silent crash loop from an outage that follows at once', async () => {
+      await using sim = await started(6, options)
+      await restart(sim, ['m2', 'm2'], 'vanish', 17_300)
+      await restartOnceRemoved(sim, ['m2'], 'vanish')
+      for (const host of hosts(4, 6)) sim.vanish(host)
+      await sim.run(11_000)
+      expect(sizes(await askHistory(sim, ['m0']))).toEqual(['outage of 2', 'crash-loop of 3'])
+    })
+
     it('keeps an outage of two hosts in turn apart from an earlier crash loop', async () => {
       await using sim = await started(6, options)
       await restart(sim, ['m2', 'm2', 'm2'], 'crash', 9100)

@@ -37,15 +37,8 @@ const RULES: readonly Rule[] = [
   ['crash-loop', (all) => repeats(all.filter(mayBeCrash), ({ address }) => address).filter(isMostlyCrashes)],
   ['deploy', (all, survey) => leaves(all).filter((group) => wasReplaced(group, survey))],
   ['shutdown', leaves],
+  ['crash-loop', (all) => repeats(loneFailures(all), ({ address }) => address)],
   ['outage', outages],
-  [
-    'crash-loop',
-    (all) =>
-      repeats(
-        all.filter((each) => isFailure(each) && !hasSurvived(each)),
-        ({ address }) => address,
-      ),
-  ],
   ['flapping', (all) => repeats(all.filter(isFailure), ({ name }) => name)],
   ['removal', (all) => all.map((each) => [each])],
 ]
@@ -80,6 +73,14 @@ function isCrash(removal: Explained): boolean {
 function crashes(removals: readonly Explained[]): readonly Explained[] {
   const silent = new Set(outages(removals).flatMap(unrelatedRestarts))
   return removals.filter((each) => isCrash(each) || silent.has(each))
+}
+
+/** Processes that may have ended, and that no outage explains. */
+function loneFailures(removals: readonly Explained[]): readonly Explained[] {
+  const groups = outages(removals)
+  const explained = new Set(groups.flat())
+  for (const restart of groups.flatMap(unrelatedRestarts)) explained.delete(restart)
+  return removals.filter((each) => isFailure(each) && !hasSurvived(each) && !explained.has(each))
 }
 
 /** If some members of an outage were absent together, a restart that overlaps no absence may be a coincidence. */
