@@ -1,13 +1,14 @@
 /** Observes the use of Node's APIs without changing what they do. */
 import { runInThisContext } from 'node:vm'
 import { checked } from './escapes.ts'
+import type { Entry } from './guard/caller.ts'
 import type { WatchedApis } from './warnings.ts'
 
 /** Under Jest, `process` is a copy. */
 const mainProcess = runInThisContext('process') as NodeJS.Process
 
-type OnUse = (values: readonly unknown[]) => void
-type Report = (api: string, problem: string) => void
+type OnUse = (values: readonly unknown[], entry: Entry) => void
+type Report = (api: string, problem: string, entry: Entry) => void
 
 /** Drops the warnings about experimental or deprecated APIs that the user did not ask for. */
 export function withoutWarnings<Value>(read: () => Value): Value {
@@ -41,8 +42,8 @@ export function apiWatchers(root: object, groups: readonly WatchedApis[], report
       // A lazy getter may replace itself, or warn, at its first read.
       if (!isGetter) quietly(() => Reflect.get(holder, name) as unknown)
       const api = path.replace(/^node:|\.prototype|\?$|(?<=^Temporal\.Now).*/g, '')
-      const onUse: OnUse = (values) => {
-        if (applies?.(values) ?? true) report(api, problem)
+      const onUse: OnUse = (values, entry) => {
+        if (applies?.(values) ?? true) report(api, problem, entry)
       }
       return [watcher(holder, name, isGetter ? observeReads(onUse) : observeCalls(onUse))]
     }),
@@ -58,12 +59,12 @@ function holderOf(root: object, keys: readonly string[], name: string): object {
   return holder
 }
 
-/** Maps the value of a property to what its reader gets. */
-type Observe = (value: unknown, isRead: boolean) => unknown
+/** Maps the value of a property to what its reader gets. `getter` is given while the property is being read. */
+type Observe = (value: unknown, getter?: Entry) => unknown
 
 function observeReads(onUse: OnUse): Observe {
-  return (value, isRead) => {
-    if (isRead) onUse([value])
+  return (value, getter) => {
+    if (getter !== undefined) onUse([value], getter)
     return value
   }
 }
@@ -83,9 +84,9 @@ function watcher(holder: object, name: string, observe: Observe): () => () => vo
     const before = Object.getOwnPropertyDescriptor(holder, name)
     if (before === undefined) return () => {}
     function get(this: unknown): unknown {
-      return observe(before?.get?.call(this), true)
+      return observe(before?.get?.call(this), get)
     }
-    const patch: PropertyDescriptor = 'value' in before ? { value: observe(before.value, false) } : { get }
+    const patch: PropertyDescriptor = 'value' in before ? { value: observe(before.value) } : { get }
     Reflect.defineProperty(holder, name, patch)
     return () => {
       // A mock that the test has installed meanwhile stays.

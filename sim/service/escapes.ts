@@ -5,6 +5,7 @@
 import childProcess from 'node:child_process'
 import crypto from 'node:crypto'
 import workerThreads from 'node:worker_threads'
+import type { Entry } from './guard/caller.ts'
 
 /** Functions or classes of `holder`, and what a service that calls one has used, as a noun phrase. */
 export type Escape = readonly [holder: object, names: readonly string[], what: string]
@@ -43,15 +44,14 @@ function synchronousSpawner(): object {
 }
 
 /** The same function or class, except that `check` sees the arguments first and may throw. */
-export function checked(original: object, check: (given: readonly unknown[]) => void): object {
-  return new Proxy(original as () => unknown, {
-    apply: (target, self, given) => {
-      check(given)
-      return Reflect.apply(target, self, given) as unknown
-    },
-    construct: (target, given, maker) => {
-      check(given)
-      return Reflect.construct(target, given, maker) as object
-    },
-  })
+export function checked(original: object, check: (given: readonly unknown[], entry: Entry) => void): object {
+  function apply(target: () => unknown, self: unknown, given: unknown[]): unknown {
+    check(given, apply)
+    return Reflect.apply(target, self, given)
+  }
+  function construct(target: () => unknown, given: unknown[], maker: () => unknown): object {
+    check(given, construct)
+    return Reflect.construct(target, given, maker) as object
+  }
+  return new Proxy(original as () => unknown, { apply, construct })
 }

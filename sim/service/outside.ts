@@ -20,8 +20,9 @@ import workerThreads from 'node:worker_threads'
 import { entersContext, makesContext } from '../kernel/settle.ts'
 import { apiWatchers } from './api-watch.ts'
 import { checked, type Escape, PROCESSES_AND_THREADS, WEB_CRYPTO } from './escapes.ts'
+import { type Entry, isCalledByNode } from './guard/caller.ts'
 import { simulatesNode } from './node.ts'
-import { NEED_NODE_SIMULATION, NOT_SIMULATED, warnOnce } from './warnings.ts'
+import { hasWarned, NEED_NODE_SIMULATION, NOT_SIMULATED, warnOf } from './warnings.ts'
 
 /** To whom code is attributed: a service in one life of its process. */
 export interface CodeOwner {
@@ -307,10 +308,11 @@ export function timerUserIn(stack: string = ''): string | undefined {
   return TIMER_USERS[/\(node:timers:.*\n.*node:internal\/([\w/-]+)/.exec(stack)?.[1] ?? '']
 }
 
-/** Warns of an escape that does not fail the run, if a host's code is running. */
-export function warnOutside(api: string, problem: string): void {
+/** Warns of an escape that does not fail the run, if a host's code is running. `entry` is the API, if Node may have called it. */
+export function warnOutside(api: string, problem: string, entry?: Entry): void {
   const owner = presentOwner()
-  if (owner !== undefined) runHandler(() => warnOnce(owner.name, api, problem))
+  if (owner === undefined || hasWarned(api) || (entry !== undefined && isCalledByNode(entry))) return
+  runHandler(() => warnOf(owner.name, api, problem))
 }
 
 let watchers: ReturnType<typeof apiWatchers> | undefined

@@ -104,9 +104,12 @@ export const NOT_SIMULATED: readonly WatchedApis[] = [
 /** Bound: the names in the simulator's source. */
 const warned = new Set<string>()
 
-/** Warns once for each API in the real process. Must be called outside a host, whose own listeners would get it. */
-export function warnOnce(host: string, api: string, problem: string): void {
-  if (warned.has(api)) return
+export function hasWarned(api: string): boolean {
+  return warned.has(api)
+}
+
+/** Warns in the real process, and remembers the API. Must be called outside a host, whose own listeners would get it. */
+export function warnOf(host: string, api: string, problem: string): void {
   warned.add(api)
   mainProcess.emitWarning(`${host} used ${api}, which ${problem}.`, { code: 'SIMULATION_OUTSIDE' })
 }

@@ -63,6 +63,42 @@ it.each(['', SIMULATE_NODE])("does not warn of harmless uses, or of the test's o
   expect(warningsOf(prelude, [['', 'new Intl.DateTimeFormat().format(0); globalThis.localStorage']])).toEqual([])
 })
 
+const FETCH = `get('http').createServer((request, response) => request.pipe(response)).listen(80)
+  setTimeout(async () => {
+    const form = new FormData()
+    form.append('file', new File(['a'], 'a.txt'), 'b.txt')
+    for (const body of ['{}', form]) for await (const _ of (await fetch('http://m0/', { method: 'POST', body })).body);
+  }, 7)`
+const WEB_APIS = `const reader = new ReadableStream().getReader()
+  reader.closed.catch(() => {})
+  reader.releaseLock()
+  get('util').inspect(new Event('a'))`
+
+it.each([
+  [SIMULATE_NODE, FETCH],
+  [SIMULATE_NODE, WEB_APIS],
+  ['', WEB_APIS],
+])("does not take Node's own use of an API for the user's (%#)", (prelude, source) => {
+  expect(warningsOf(prelude, [['', source]])).toEqual([])
+})
+
+it("still warns of the user's use after Node's own", () => {
+  const later = ['', "setTimeout(() => get('vm').runInNewContext('1'), 83)"]
+  expect(warningsOf(SIMULATE_NODE, [['', FETCH], later])).toEqual(['vm.Script.runInNewContext'])
+})
+
+it.each([
+  'Promise.resolve({}).then(API)',
+  'process.nextTick(API, {})',
+  'queueMicrotask(API)',
+  "get('util').promisify(API)({}).catch(() => {})",
+  "new (get('events'))().on('a', API).emit('a', {})",
+  "const target = new EventTarget(); target.addEventListener('a', API); target.dispatchEvent(new Event('a'))",
+])('warns of a call that Node only passes on: %s', (source) => {
+  const use = ['', source.replace('API', "get('vm').createContext.bind(null, {}, {})")]
+  expect(warningsOf('', [use])).toEqual(['vm.createContext'])
+})
+
 it.runIf(Number.parseInt(process.versions.node, 10) >= 25)('warns of ATTACH in a tag store', () => {
   const source = "new (get('node:sqlite').DatabaseSync)(':memory:').createTagStore().run`ATTACH ':memory:' AS other`"
   expect(warningsOf(SIMULATE_NODE, [['', source]])).toEqual(['a node:sqlite file'])

@@ -1,0 +1,35 @@
+/** Decides whether Node or the user's code made a call. */
+
+/** A function that is running now. */
+export type Entry = (...values: never[]) => unknown
+
+/** Under a test runner, the frame that matters may be far below. */
+const FRAMES = 60
+
+/** One public function may call another, as `vm.runInNewContext` does. Their caller decides. */
+const PUBLIC_MODULE = /^node:(?!internal\/)/
+
+/** The event loop, an `EventTarget` and the anonymous wrapper of `util.promisify` call what the user gave them. */
+const CALLS_BACK = /^node:internal\/(?:process\/task_queues|timers|event_target|async_|util $)/
+
+/** Whether Node called `entry` for a purpose of its own, as its web streams call `vm.runInNewContext`. */
+export function isCalledByNode(entry: Entry): boolean {
+  const caller = framesBelow(entry).find((frame) => !PUBLIC_MODULE.test(frame)) ?? ''
+  return caller.startsWith('node:') && !CALLS_BACK.test(caller)
+}
+
+/** Each frame as "file function", without built-in functions and those that merely await the result. */
+function framesBelow(entry: Entry): readonly string[] {
+  const { prepareStackTrace, stackTraceLimit } = Error
+  Error.stackTraceLimit = FRAMES
+  Error.prepareStackTrace = (_, sites) => sites
+  try {
+    const trace: { stack?: readonly NodeJS.CallSite[] } = {}
+    Error.captureStackTrace(trace, entry)
+    return (trace.stack ?? [])
+      .filter((site) => !site.isAsync() && (site.isEval() || site.getFileName()))
+      .map((site) => `${site.getFileName()} ${site.getFunctionName() ?? ''}`)
+  } finally {
+    Object.assign(Error, { prepareStackTrace, stackTraceLimit })
+  }
+}
