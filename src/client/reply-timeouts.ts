@@ -4,6 +4,7 @@ import type { Surroundings, Timer } from '../surroundings.ts'
 const TICK_MS = 50
 
 interface Wait {
+  readonly id: number | undefined
   readonly expire: () => void
   timer: Timer | undefined
   /** The total of all stalls when its timer was armed. */
@@ -29,7 +30,7 @@ export interface ReplyTimeout extends Timer {
  */
 export class ReplyTimeouts {
   readonly #surroundings: Pick<Surroundings, 'now' | 'timer'>
-  readonly #drain: () => void
+  readonly #drain: (ids: readonly number[]) => void
   /** Bound: the service's own calls, as for the two below. */
   readonly #open = new Set<Wait>()
   /** Due since before the current read of the socket began, and since after that. */
@@ -39,16 +40,16 @@ export class ReplyTimeouts {
   #observedAt = 0
   #stalledMs = 0
 
-  /** `drain` has the socket read empty, and then {@link ReplyTimeouts.onDrained} called. */
-  constructor(surroundings: Pick<Surroundings, 'now' | 'timer'>, drain: () => void) {
+  /** `drain` has the socket read empty, and then {@link ReplyTimeouts.onDrained} called. It gets the ids of the waits that are due. */
+  constructor(surroundings: Pick<Surroundings, 'now' | 'timer'>, drain: (ids: readonly number[]) => void) {
     this.#surroundings = surroundings
     this.#drain = drain
   }
 
   /** The timer keeps the process alive, because a caller is waiting. */
-  start(timeoutMs: number, expire: () => void): ReplyTimeout {
+  start(timeoutMs: number, expire: () => void, id?: number): ReplyTimeout {
     if (this.#open.size === 0) this.#tick()
-    const wait: Wait = { expire, timer: undefined, stalledMs: 0, extensionLeftMs: timeoutMs, postponedTo: 0 }
+    const wait: Wait = { id, expire, timer: undefined, stalledMs: 0, extensionLeftMs: timeoutMs, postponedTo: 0 }
     const dueAt = this.#surroundings.now() + timeoutMs
     this.#open.add(wait)
     this.#arm(wait, timeoutMs)
@@ -96,7 +97,7 @@ export class ReplyTimeouts {
 
   #drainDue(): void {
     this.#draining = this.#due.splice(0)
-    if (this.#draining.length > 0) this.#drain()
+    if (this.#draining.length > 0) this.#drain(this.#draining.flatMap(({ id }) => id ?? []))
   }
 
   #close(wait: Wait): void {

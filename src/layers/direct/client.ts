@@ -24,7 +24,8 @@ import { NOTICE_INTERVAL_MS, QueuedRequests } from './queued-requests.ts'
 import { type ReplyTimeout, ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
-import { type StallCause, TIMEOUT_ADVICE } from '../streams/stall-cause.ts'
+import type { StallCause } from '../streams/stall-cause.ts'
+import { timeoutCause, timeoutError } from './timeout.ts'
 
 /** Options of `Cluster.ask`. */
 export interface AskOptions {
@@ -52,10 +53,6 @@ const DEPARTED_LIMIT = 256
 const OWN_NAME =
   "that is this member's own name; pass { local: true } to reach its own handler, or compare the name with cluster.self.name"
 
-const NO_LOCAL_REPLY = 'that is this member, whose service is slow or does not call reply() when it gets this "message"'
-const NO_PEER_REPLY =
-  'it may have crashed, it may be slow, or its service does not call reply() when it gets this "message"'
-
 /** `isLocal` marks this member's request to itself, whose `number` is the id of the call. */
 type MessageEvent = Extract<DirectEvent, { type: 'message' }> & { readonly isLocal?: boolean }
 type AnswerEvent = Extract<DirectEvent, { type: 'reply' }>
@@ -67,6 +64,8 @@ interface Asked<D> {
   readonly timeout: ReplyTimeout
   /** The member has left, and its reply may still be in transit. */
   hasLeft: boolean
+  /** Known only once its timeout is due. */
+  isAcknowledged: boolean
 }
 
 export class DirectClient<M, D> implements Client<M, DirectEvent> {
@@ -103,7 +102,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     this.#queuedRequests = new QueuedRequests(parts.surroundings, (name, number) =>
       parts.post({ type: 'queued', name, number }),
     )
-    this.timeouts = new ReplyTimeouts(parts.surroundings, () => parts.post({ type: 'drained' }, true))
+    this.timeouts = new ReplyTimeouts(parts.surroundings, (ids) => parts.post({ type: 'drained', ids }, true))
     this.#early = new Early(parts.surroundings, ({ from }) => this.losses.onUnhandled(from.name, 'hidden'))
   }
 
@@ -153,14 +152,13 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const id = this.#nextId++
     const timeoutMs = deadlineMs ?? ASK_TIMEOUT_MS
     const request: Outbound = { type: 'ask', id, name, timeoutMs: deadlineMs, ...payload }
-    const timeout = this.timeouts.start(timeoutMs, () =>
-      answer.reject(
-        asked.hasLeft
-          ? goneWithoutReply(name, 'left')
-          : timedOut(name, timeoutMs, isLocal ? NO_LOCAL_REPLY : peerAdvice(this.#stalls.get(name))),
-      ),
-    )
-    const asked: Asked<D> = { name, answer, timeout, hasLeft: false }
+    const expire = (): void => {
+      if (asked.hasLeft) return answer.reject(goneWithoutReply(name, 'left'))
+      const cause = isLocal ? 'local' : timeoutCause(view.peer(name), this.#stalls.get(name), asked.isAcknowledged)
+      answer.reject(timeoutError(name, timeoutMs, cause))
+    }
+    const timeout = this.timeouts.start(timeoutMs, expire, id)
+    const asked: Asked<D> = { name, answer, timeout, hasLeft: false, isAcknowledged: false }
     this.#asked.set(id, asked)
     answer.onSettled = () => {
       this.#asked.delete(id)
@@ -217,8 +215,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       case 'replies-ended':
         return this.#onRepliesEnded(event.name)
       case 'drained':
-        this.#stalls = new Map(event.stalls)
-        return this.timeouts.onDrained()
+        return this.#onDrained(event)
       case 'released':
         return this.#queue.release(event.name, event.bytes)
       case 'lost':
@@ -254,6 +251,15 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       this.#departed.set(shown.previous.instance, shown.previous)
     if (shown?.type === 'join')
       for (const event of this.#early.all(({ from }) => from.instance === claim.instance)) this.#onMessage(event)
+  }
+
+  #onDrained({ stalls, acknowledged }: Extract<DirectEvent, { type: 'drained' }>): void {
+    this.#stalls = new Map(stalls)
+    for (const id of acknowledged) {
+      const asked = this.#asked.get(id)
+      if (asked !== undefined) asked.isAcknowledged = true
+    }
+    this.timeouts.onDrained()
   }
 
   #onNotPlain({ name, notPlain, call }: Extract<DirectEvent, { type: 'not-plain' }>): void {
@@ -426,15 +432,6 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       return { cause }
     }
   }
-}
-
-function peerAdvice(stall: StallCause | undefined): string {
-  return stall === undefined ? NO_PEER_REPLY : TIMEOUT_ADVICE[stall]
-}
-
-function timedOut(name: string, timeoutMs: number, causes: string): RollcallError {
-  const problem = `${JSON.stringify(name)} has not replied within ${timeoutMs} ms`
-  return new RollcallError('ROLLCALL_TIMEOUT', `${problem}: ${causes}`)
 }
 
 function goneWithoutReply(name: string, reason: LeaveReason): RollcallError {

@@ -27,8 +27,8 @@ export type DirectCommand =
   | { readonly type: 'queued'; readonly name: string; readonly number: number }
   /** This member's request to itself is due. Comes back as an event. */
   | { readonly type: 'local'; readonly id: number }
-  /** Comes back as an event, behind the replies that were read before it. */
-  | { readonly type: 'drained' }
+  /** Comes back as an event, behind the replies that were read before it. `ids` are the requests that are due to time out. */
+  | { readonly type: 'drained'; readonly ids: readonly number[] }
 
 export type DirectEvent =
   /** `number` and `toAll` identify the request, if it is one. */
@@ -51,8 +51,12 @@ export type DirectEvent =
   | { readonly type: 'replies-ended'; readonly name: string }
   /** Messages of 0.2 peers were dropped on their way to a blocked service. `name` is the latest sender. */
   | { readonly type: 'overrun'; readonly name: string; readonly count: number }
-  /** `stalls` are the peers that do not acknowledge their stream. */
-  | { readonly type: 'drained'; readonly stalls: readonly (readonly [name: string, cause: StallCause])[] }
+  /** `stalls` are the peers that do not acknowledge their stream. `acknowledged` are those of the command's ids that a peer has. */
+  | {
+      readonly type: 'drained'
+      readonly stalls: readonly (readonly [name: string, cause: StallCause])[]
+      readonly acknowledged: readonly number[]
+    }
   | { readonly type: 'released' | 'oversize-reply'; readonly name: string; readonly bytes: number }
   /** Messages from `send()` will never be acknowledged. There is no name if this member is ending. */
   | { readonly type: 'lost'; readonly name: string | undefined; readonly count: number }

@@ -83,6 +83,10 @@ export class StreamedMessages implements ChannelHandlers, Task {
     this.#abandoned.set(request.name, (this.#abandoned.get(request.name) ?? new Set<Uint8Array>()).add(request.frame))
   }
 
+  isAcknowledged(id: number): boolean {
+    return this.#requests.get(id)?.isAcknowledged === true
+  }
+
   notifyQueued(name: string, number: number): void {
     this.#streams.notifyQueued(name, number % NUMBER_HALF)
   }

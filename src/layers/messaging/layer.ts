@@ -90,7 +90,11 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
       case 'local':
         return this.#context.emit(command)
       case 'drained':
-        return this.#context.emit({ ...command, stalls: this.#context.layer(STREAMS).stalls })
+        return this.#context.emit({
+          type: 'drained',
+          stalls: this.#context.layer(STREAMS).stalls,
+          acknowledged: command.ids.filter((id) => this.#streamed.isAcknowledged(id)),
+        })
       default:
         command satisfies never
     }

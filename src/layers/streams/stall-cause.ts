@@ -15,10 +15,3 @@ export const STALL_ADVICE: Readonly<Record<StallCause, string>> = {
     'small datagrams reach it but large ones are lost; check the MTU of the path, which must carry packets of 1,280 bytes',
   blocked: 'its event loop is blocked; split up the blocking work there',
 }
-
-/** The same for a request, which can time out before a crashed peer has been removed. */
-export const TIMEOUT_ADVICE: Readonly<Record<StallCause, string>> = {
-  ...STALL_ADVICE,
-  silent:
-    'nothing is received from it, so its process may have crashed; if it runs, check its event loop, and that firewalls let UDP pass both ways',
-}

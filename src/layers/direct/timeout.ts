@@ -1,0 +1,41 @@
+/** Explains a request's timeout by what the caller knows. */
+import type { Member } from '../../client/member.ts'
+import { RollcallError } from '../../errors.ts'
+import { STALL_ADVICE, type StallCause } from '../streams/stall-cause.ts'
+
+export type TimeoutCause =
+  | StallCause
+  /** The member asked itself. */
+  | 'local'
+  /** The peer has the request, and is alive. */
+  | 'unanswered'
+  | 'unknown'
+
+const ADVICE: Readonly<Record<TimeoutCause, string>> = {
+  ...STALL_ADVICE,
+  // A request can time out before a crashed peer has been removed.
+  silent:
+    'nothing is received from it, so its process may have crashed; if it runs, check its event loop, and that firewalls let UDP pass both ways',
+  local:
+    'that is this member; its "message" handler is missing, is slow or does not call reply(), or its readMessage refuses the request',
+  unanswered:
+    'it has received the request and is listed as alive; its "message" handler is missing, is slow or does not call reply(), ' +
+    'its readMessage refuses the request, or its admit or readMetadata hides this member; check its warnings',
+  unknown: 'it may have crashed, it may be slow, or its service does not call reply() when it gets this "message"',
+}
+
+/** `stall` is set if the peer has ignored several retransmissions, which is later evidence than its acknowledgement. */
+export function timeoutCause(
+  peer: Member | undefined,
+  stall: StallCause | undefined,
+  isAcknowledged: boolean,
+): TimeoutCause {
+  if (stall !== undefined) return stall
+  if (!isAcknowledged || peer?.state !== 'alive') return 'unknown'
+  return peer.busy === true ? 'blocked' : 'unanswered'
+}
+
+export function timeoutError(name: string, timeoutMs: number, cause: TimeoutCause): RollcallError {
+  const problem = `${JSON.stringify(name)} has not replied within ${timeoutMs} ms`
+  return new RollcallError('ROLLCALL_TIMEOUT', `${problem}: ${ADVICE[cause]}`)
+}
