@@ -206,6 +206,8 @@ export interface Surroundings {
   readonly watch?: ClusterWatch | undefined
   /** Is told of leases, topic gaps, presence changes and relays, for the simulator's reports. Absent in production. */
   readonly onActivity?: ActivityListener | undefined
+  /** Receives a warning that has neither a handler nor a subscriber. Absent in the simulator, which records all warnings. */
+  readonly unheardWarning?: ((code: string, message: string) => void) | undefined
   /** Receives what a user's handler threw, which never goes back into the protocol. */
   uncaught(error: unknown): void
 }

@@ -66,6 +66,7 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     immediate: undefined,
     afterMicrotasks: undefined,
     onActivity: process.onActivity,
+    unheardWarning: undefined,
     uncaught: (error) => service.uncaught(error),
   }
 }

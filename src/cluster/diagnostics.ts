@@ -36,6 +36,10 @@ const CHANNELS: Readonly<Record<DiagnosticsMessage['type'], Channel>> = {
 
 const debug = debuglog('rollcall')
 
+export function hasSubscribers(type: Notice['type']): boolean {
+  return CHANNELS[type].hasSubscribers
+}
+
 /** `self` is the member that tells it. */
 export function publish(self: Member, notice: Notice): void {
   const to = CHANNELS[notice.type]

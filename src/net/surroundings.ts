@@ -61,6 +61,10 @@ export function realSurroundings(): Surroundings & Threads {
       // A tick that a microtask has queued waits for all other microtasks.
       void Promise.resolve().then(() => process.nextTick(callback))
     },
+    unheardWarning(code, message) {
+      // As text: under Jest, Node would refuse an Error of the test's realm.
+      process.emitWarning(message, { type: 'RollcallWarning', code })
+    },
     uncaught(error) {
       // Thrown from a microtask of its own, it reaches the process like any uncaught error, and none of our callers.
       queueMicrotask(() => {

@@ -1,0 +1,68 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel'
+import { afterEach, beforeEach, expect, it, onTestFinished, vi } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { Cluster } from '../../src/index.ts'
+import { ordinaryOptions, podName } from '../ordinary.ts'
+
+let emitWarning
+beforeEach(() => void (emitWarning = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})))
+afterEach(() => emitWarning.mockRestore())
+
+const codes = () => emitWarning.mock.calls.map(([, { code }]) => code)
+
+/** Warns at its start that `hungAfterMs` has no effect. */
+function misconfigured(options = {}) {
+  const name = podName(0)
+  const cluster = new Cluster({
+    name,
+    host: '127.0.0.1',
+    port: 0,
+    hungAfterMs: 5000,
+    ...ordinaryOptions(name),
+    ...options,
+  })
+  onTestFinished(() => cluster.close())
+  return cluster
+}
+
+it('passes a warning that nobody hears to the process, with its code', async () => {
+  await misconfigured().start()
+  const message = expect.stringMatching(/^hungAfterMs has no effect/)
+  expect(emitWarning.mock.calls).toEqual([[message, { type: 'RollcallWarning', code: 'ROLLCALL_OPTIONS' }]])
+})
+
+it('does so once per code and cluster', async () => {
+  for (const cluster of [misconfigured(), misconfigured()]) {
+    await cluster.start()
+    cluster.send('nobody', 1, 'an extra argument')
+    cluster.on('message', ({ reply }) => reply(Symbol('cannot be sent')))
+    await cluster.ask(cluster.self.name, 1, { local: true }).catch(() => {})
+  }
+  expect(codes()).toEqual(['ROLLCALL_OPTIONS', 'ROLLCALL_MESSAGE', 'ROLLCALL_OPTIONS', 'ROLLCALL_MESSAGE'])
+})
+
+it('leaves it to a handler for as long as there is one', async () => {
+  const cluster = misconfigured()
+  const handler = vi.fn()
+  cluster.once('warning', handler)
+  await cluster.start()
+  expect([handler.mock.calls.length, codes()]).toEqual([1, []])
+  cluster.send('nobody', 1, 'an extra argument')
+  expect(codes()).toEqual(['ROLLCALL_OPTIONS'])
+})
+
+it('leaves it to a subscriber of the diagnostics channel', async () => {
+  const subscriber = vi.fn()
+  subscribe('rollcall:warning', subscriber)
+  onTestFinished(() => unsubscribe('rollcall:warning', subscriber))
+  await misconfigured().start()
+  expect([subscriber.mock.calls.length, codes()]).toEqual([1, []])
+})
+
+it.each([undefined, () => {}])('never does so for a simulated member (service: %s)', async (service) => {
+  const sim = new Simulation({ seed: 1, members: 2, options: () => ({ hungAfterMs: 5000 }), service })
+  const handler = vi.fn()
+  sim.cluster('m0').on('warning', handler)
+  await sim.run(317)
+  expect([handler.mock.calls.length, codes()]).toEqual([1, []])
+})
