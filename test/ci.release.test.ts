@@ -46,6 +46,30 @@ it('runs every test file whole in a tier: release tests by name, and the others 
   expect([...named, ...filesOf('test:all')].toSorted()).toEqual(tests)
 })
 
+it('runs each quick and slow file exactly once in the default tier', () => {
+  const { calls } = wholeRun()
+  const scripts = calls.match(/(?<=^npm (?:run )?)test\S*/gm) ?? []
+  const named = calls.match(/\S+\.test\.ts/g) ?? []
+  const files = [...scripts.flatMap(filesOf), ...named]
+  expect(files.filter((path, index) => files.indexOf(path) !== index)).toEqual([])
+  expect(files).toEqual(expect.arrayContaining(filesOf('test:all')))
+})
+
+it('can run any test file through test:only, as its steps do', () => {
+  expect(filesOf('test:only').toSorted()).toEqual(repositoryFiles().filter((path) => /\.test\.\w+$/.test(path)))
+  const { scripts } = JSON.parse(read('package.json'))
+  for (const call of wholeRun().calls.match(/^npx vitest .*/gm)) expect(call).toContain(scripts['test:only'])
+})
+
+it.each([
+  ['echo "(node:1) [SIMULATION_OUTSIDE] Warning: m1 used" >&2', 1],
+  ['echo "stderr | a.test.ts"', 1],
+  ['exit 3', 1],
+  ['echo "Tests 5 passed"', 0],
+])('ends npm test after `%s` with status %i', (behaviour, status) => {
+  expect(ci(['npm test'], behaviour).status).toBe(status)
+})
+
 it('checks types, lint, format and the last release by default', () => {
   const { calls } = wholeRun()
   expect(calls).toContain('npm ci\nnpm run typecheck\nnpm run lint\nnpm run format -- --check\n')
@@ -70,7 +94,7 @@ it('has every quick test in test:quick, and also the convergence properties in n
 
 it('checks all that npm run record rewrites before any other test', () => {
   const [first = ''] = wholeRun().calls.match(/^.*\b(?:vitest|test)\b.*$/m) ?? []
-  expect(first.match(/(?<= test\/)\S+/g)?.toSorted()).toEqual(RECORDED.toSorted())
+  expect(first.match(/(?<= test\/)\S+\.test\.ts/g)?.toSorted()).toEqual(RECORDED.toSorted())
 })
 
 it('checks the same files as git lists, although the tests find them without git', () => {
@@ -106,6 +130,8 @@ it('fails for a skipped test', () => {
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   for (const name of ['.ci', 'node_modules']) symlinkSync(join(ROOT, name), join(cwd, name))
   mkdirSync(join(cwd, 'test'))
+  for (const path of ['test/vitest.config.ts', 'test/fixed-seed.ts', 'test/full.ts'])
+    cpSync(join(ROOT, path), join(cwd, path))
   writeFileSync(join(cwd, 'test/x.release.test.ts'), "import { it } from 'vitest'; it.skip('idle', () => {})")
   const { status, stderr } = spawnSync('bash', ['-c', 'source .ci/steps; release_tests test'], {
     cwd,

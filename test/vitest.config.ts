@@ -1,6 +1,5 @@
 /** The test suites of package.json. `--mode NAME` selects one, and `npm test` gets the first. */
-import { defineConfig, type TestUserConfig } from 'vitest/config'
-import { IS_FULL } from './full.ts'
+import { defaultExclude, defineConfig, type TestUserConfig } from 'vitest/config'
 
 /** The tests that compare a recorded file with what the code produces now. */
 export const RECORDED: readonly string[] = [
@@ -19,22 +18,23 @@ const PROVOKED_WARNINGS = [
 ]
 
 const QUICK = '**/!(*.slow|*.release).test.ts'
-const FIXED_SEED = 'test/fixed-seed.ts'
+
+/** The slow files of `npm test`: the convergence properties, the contract on the simulator, and one example on real sockets. */
+const ESSENTIAL = [
+  'properties/agreement.slow.test.ts',
+  'properties/bounds.slow.test.ts',
+  'scenarios/convergence.slow.test.ts',
+  'contract/virtual.slow.test.ts',
+  'examples/lease-udp.slow.test.ts',
+]
 
 export const SUITES: Readonly<Record<string, TestUserConfig>> = {
-  test: {
-    include: [
-      QUICK,
-      // The convergence properties, and one example on real sockets.
-      'properties/agreement.slow.test.ts',
-      'properties/bounds.slow.test.ts',
-      'scenarios/convergence.slow.test.ts',
-      'examples/lease-udp.slow.test.ts',
-    ],
-    setupFiles: [FIXED_SEED],
-  },
-  quick: { include: [QUICK], setupFiles: [FIXED_SEED] },
-  all: { include: ['**/!(*.release).test.ts'], setupFiles: IS_FULL ? [] : [FIXED_SEED] },
+  test: { include: [QUICK, ...ESSENTIAL] },
+  quick: { include: [QUICK] },
+  slow: { include: ['**/*.slow.test.ts'], exclude: [...defaultExclude, ...ESSENTIAL, ...RECORDED] },
+  all: { include: ['**/!(*.release).test.ts'] },
+  // Release tests need a process each.
+  only: { include: ['**/*.test.ts'], isolate: true, reporters: ['default'] },
   record: { include: [...RECORDED], isolate: true, update: true, env: { UPDATE_TABLES: '1' } },
   scenarios: {
     include: ['scenarios/named/*.test.ts'],
@@ -52,6 +52,7 @@ export default defineConfig(({ mode }) => {
       dir: 'test',
       testTimeout: 60_000,
       hookTimeout: 60_000,
+      setupFiles: ['test/fixed-seed.ts'],
       isolate: false,
       maxWorkers: '100%',
       reporters: ['minimal'],

@@ -88,8 +88,8 @@ export const GUARANTEE_TESTS = {
   'Keys exclude outsiders and rotate without downtime': [
     ['contract/edge-cases.ts', 'keep out those who have none'],
     ['scenarios/keys.slow.test.ts', 'loses no member, fires no suspect, and refuses no packet'],
-    ['cluster/key-source.test.ts', 'sends and receives nothing before the first read'],
-    ['cluster/key-source.test.ts', 'keeps the keys, warns and recovers'],
+    ['cluster/key-source.slow.test.ts', 'sends and receives nothing before the first read'],
+    ['cluster/key-source.slow.test.ts', 'keeps the keys, warns and recovers'],
     ['compatibility/keys.release.test.ts', 'Five processes rotate a key through a file under load'],
   ],
   'Saved peers survive a crash': [

@@ -174,7 +174,7 @@ const PASTS: Readonly<Partial<Record<CheckerName, Pasts>>> = {
   broadcasts: { breaks: tells('b', 'b'), holds: tells('b') },
 }
 
-/** Covered by ../mutants/messages.test.ts and ../thread.test.ts. */
+/** Covered by ../mutants/messages.slow.test.ts and ../thread.test.ts. */
 const AT_THE_API = new Set(['at-most-once', 'order', 'delivery', 'topics', 'hung', 'message-progress', 'presence-progress', 'lease-progress'])
 
 /** Of several checkers of one name, the first. The others have tests of their own. */
