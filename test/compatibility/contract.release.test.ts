@@ -61,6 +61,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.5': [],
   '0.6': [],
   '0.7': [],
+  '0.8': [],
 }
 
 /** The suites import nothing else of the package. */

@@ -32,6 +32,9 @@ const SINCE_0_5 = `${COMMON}
   // @ts-expect-error
   lease.on('holder', (term: LeaseTerm) => use(term))`
 
+const SINCE_0_7 = `${SINCE_0_5}
+    await cluster.ask('a', 1, { local: true })`
+
 export const DOUBLES = {
   '0.3': `${COMMON}
     type Count = number | undefined
@@ -85,6 +88,6 @@ export const DOUBLES = {
 
   '0.5': SINCE_0_5,
   '0.6': SINCE_0_5,
-  '0.7': `${SINCE_0_5}
-    await cluster.ask('a', 1, { local: true })`,
+  '0.7': SINCE_0_7,
+  '0.8': SINCE_0_7,
 } as const

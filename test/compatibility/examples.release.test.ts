@@ -87,6 +87,17 @@ const SINCE_0_5 = {
 
 const SINCE_0_6 = { ...SINCE_0_5, 'call-history.js': /^$/, 'guide/bounds.js': /(?:detects in \d[^]*){3}/ }
 
+const SINCE_0_7 = {
+  ...SINCE_0_6,
+  'guide/concurrent.js': /^3 replies after \d/,
+  'guide/follow.js': /(?:join m[12]\n){2}leave m2 failed\n/,
+  'guide/partition.js': /after the split:\n  m0 lists m0 m1\n[^]*after the heal:\n(?:  m\d lists m0 m1 m2 m3 m4\n){5}/,
+  'guide/partition-events.js': /m0 removes m2 \(failed\)[^]*m0 adds m2/,
+  'guide/partition-service.js': /before: \[ 'm\d' \]\nleaders while split: \[ 'm[01]', 'm[234]' \]/,
+}
+
+const { 'guide/backend.js': BACKEND, ...KEPT_IN_0_8 } = SINCE_0_7
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -102,15 +113,15 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.4': CHANGED_IN_0_4,
   '0.5': { ...SINCE_0_5, 'guide/counter-property.mjs': /passed 5 runs/ },
   '0.6': SINCE_0_6,
+  '0.7': SINCE_0_7,
   // The last release lists all of its programs, because the default tier of CI runs no other's.
-  '0.7': {
-    ...SINCE_0_6,
-    'guide/concurrent.js': /^3 replies after \d/,
-    'guide/follow.js': /(?:join m[12]\n){2}leave m2 failed\n/,
-    'guide/partition.js':
-      /after the split:\n  m0 lists m0 m1\n[^]*after the heal:\n(?:  m\d lists m0 m1 m2 m3 m4\n){5}/,
-    'guide/partition-events.js': /m0 removes m2 \(failed\)[^]*m0 adds m2/,
-    'guide/partition-service.js': /before: \[ 'm\d' \]\nleaders while split: \[ 'm[01]', 'm[234]' \]/,
+  '0.8': {
+    ...KEPT_IN_0_8,
+    'guide/backend.mjs': BACKEND,
+    'guide/property.mjs': /10 runs passed/,
+    'guide/server-test.mjs': /^before: 3 members\nafter: 2 members\n$/,
+    'guide/settled.js': /\d joined, 0 left\norders is on [a-d]\n$/,
+    'guide/typed-reply.js': /^3 jobs\n$/,
   },
 }
 
@@ -142,6 +153,10 @@ for (const release of since('0.3')) {
 
 for (const release of since('0.6')) {
   rewrite(join(projects[release], 'dist/examples/call-history.js'), /faults:/, 'runs: 10, faults:')
+}
+
+for (const release of since('0.8')) {
+  rewrite(join(projects[release], 'examples/guide/property.mjs'), /faults:/, 'runs: 10, faults:')
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {

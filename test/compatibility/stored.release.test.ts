@@ -195,6 +195,21 @@ describe.each(since('0.7'))('The moving partitions of %s', LIMIT, (release) => {
   })
 })
 
+describe.each(since('0.8'))('The scenarios with ordinary members of %s', LIMIT, (release) => {
+  it('open whole, and one with metadata replays', async () => {
+    const { worldOf } = load(release, './dist/sim/cli/worlds.js')
+    const texts = Array.from({ length: 200 }, (_, index) =>
+      load(release, 'rollcall/sim').scenarioText(worldOf({ ordinaryMembers: true }, { seed: index + 1 })),
+    )
+    for (const text of texts) expectOpensWhole(text, text)
+    const [shortest] = texts.filter((text) => text.includes('"metadataBytes"')).toSorted((a, b) => a.length - b.length)
+    const file = join(folder, `ordinary-${release}.json`)
+    writeFileSync(file, shortest)
+    const now = await simulate('current', 'run --scenario', file)
+    expect(now).toMatchObject({ scenario: JSON.parse(shortest), report: { outcome: { ok: true } } })
+  })
+})
+
 describe.each(since('0.5'))('The scenarios of a swarm of %s', LIMIT, (release) => {
   const old = load(release, 'rollcall/sim')
   const { worldOf } = load(release, './dist/sim/cli/worlds.js')
