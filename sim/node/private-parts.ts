@@ -82,5 +82,10 @@ export function privateParts(): PrivateParts {
   if (!http.createServer().listeners('listening').some(({ name }) => name === SLOW_REQUESTS)) missing.push(`the listener ${SLOW_REQUESTS} of http.Server`)
   if (!('_normalizeArgs' in net)) missing.push('net._normalizeArgs')
   if (missing.length === 0) return parts
+  // These report a version of Node too.
+  const runtime = ['Bun', 'Deno'].find((name) => name.toLowerCase() in process.versions)
+  if (runtime !== undefined) {
+    throw new SimulationError('SIMULATION_NODE', `rollcall/sim/node needs Node, because it replaces internals that ${runtime} lacks: run this program or test with node instead of ${runtime.toLowerCase()}`)
+  }
   throw new SimulationError('SIMULATION_NODE', `rollcall/sim/node cannot work with Node ${process.version}, which lacks ${missing.join(', ')}`)
 }

@@ -51,6 +51,20 @@ it('Signals never come to a simulated host, so a service may listen to them', as
   expect(process.listenerCount('SIGTERM')).toBe(before)
 })
 
+it.each(['Bun', 'Deno'])('%s is told that Node is needed, and not which internals it lacks', (runtime) => {
+  const { _listen2: listen } = net.Server.prototype
+  Reflect.deleteProperty(net.Server.prototype, '_listen2')
+  process.versions[runtime.toLowerCase()] = '1.5.0'
+  try {
+    expect(privateParts).toThrow(expect.objectContaining({
+      code: 'SIMULATION_NODE', message: expect.stringMatching(new RegExp(`^rollcall/sim/node needs Node, [^_]* ${runtime} [^_]*$`)),
+    }))
+  } finally {
+    delete process.versions[runtime.toLowerCase()]
+    Object.assign(net.Server.prototype, { _listen2: listen })
+  }
+})
+
 it('A Node that lacks what the answers need is refused with the names of that', () => {
   const { _listen2: listen } = net.Server.prototype as unknown as { readonly _listen2: unknown }
   Reflect.deleteProperty(net.Server.prototype, '_listen2')
