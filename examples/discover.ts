@@ -6,4 +6,7 @@ const cluster = new Cluster({ cluster: 'shop', discover: 'machine', leaveOn: ['S
 cluster.on('join', (member) => console.log('join', member.name))
 cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
 // #endregion

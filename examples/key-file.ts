@@ -6,4 +6,7 @@ import { Cluster } from 'rollcall'
 const cluster = new Cluster({ seeds: process.env['SEEDS'], keys: () => readFile('rollcall.key') })
 cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
 // #endregion

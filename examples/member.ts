@@ -10,4 +10,7 @@ cluster.on('warning', (warning) => console.warn(warning.message))
 
 await cluster.start()
 console.log(name, 'is running')
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
 // #endregion

@@ -23,5 +23,9 @@ const cluster = new Cluster<Status>({
 })
 
 cluster.on('join', (member) => console.log(member.name, 'is', member.metadata.status))
+cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
 console.log('listening on', cluster.self.address)
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process

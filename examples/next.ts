@@ -11,6 +11,12 @@ async function start(): Promise<Cluster> {
     thread: true,
     leaveOn: ['SIGTERM', 'SIGINT'],
   })
+  cluster.on('warning', (warning) => console.warn(warning.message))
+  void cluster.closed.then((error) => {
+    if (error === undefined) return
+    console.error(error)
+    process.exit(1) // Next.js would only log a rejection
+  })
   await cluster.start()
   return cluster
 }

@@ -9,6 +9,11 @@ import { Cluster } from 'rollcall'
 const WORKERS = 3
 const { PORT = 7390, SLOT, NODE_APP_INSTANCE } = process.env
 
+function fail(error = new Error()) {
+  console.error(error)
+  process.exit(1) // PM2 would only log a rejection, and show the worker as online
+}
+
 if (processes.isPrimary) {
   let isEnding = false
   const start = (slot = 0) => processes.fork({ SLOT: slot }).on('exit', () => isEnding || start(slot))
@@ -29,6 +34,7 @@ if (processes.isPrimary) {
   })
   const log = (text = '') => console.log(new Date().toISOString(), cluster.self.name, text)
   cluster.on('leave', ({ name }, reason) => log(`sees ${name} leave: ${reason}`))
+  cluster.on('warning', (warning) => console.warn(warning.message))
 
   const lease = cluster.lease('job', { voters: slots.map((other) => `worker-${other}`) })
   lease.on('gain', async ({ token, signal }) => {
@@ -39,9 +45,7 @@ if (processes.isPrimary) {
 
   log(`is process ${process.pid}`)
   // In a reload, the old worker has the port and the name until PM2 stops it.
-  await cluster.start({ waitForPredecessorMs: 30_000 }).catch((error) => {
-    console.error(error)
-    process.exit(1) // PM2 would only log the rejection, and show the worker as online
-  })
+  await cluster.start({ waitForPredecessorMs: 30_000 }).catch(fail)
+  void cluster.closed.then((error) => error && fail(error))
   await cluster.waitFor(WORKERS).then(() => log('sees all'), () => {}) // rejects if it leaves first
 }

@@ -11,6 +11,7 @@ const cluster = new Cluster({
   metadata: { role: 'gateway', http: Number(HTTP_PORT), weight: 0, draining: false },
   readMetadata: (raw) => Object.assign({ role: '', http: 0, weight: 1, draining: false }, raw),
 })
+cluster.on('warning', (warning) => console.warn(warning.message))
 const running = new Map() // how many requests each service has at the moment
 let turn = 0
 
@@ -52,3 +53,6 @@ server.listen(Number(HTTP_PORT), '127.0.0.1', () => cluster.start().catch((error
 }))
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', () => server.close(() => cluster.leave()))
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process

@@ -5,6 +5,7 @@ import { Cluster } from 'rollcall'
 const { NAME, PORT, HTTP_PORT, SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
 const metadata = { role: 'api', http: Number(HTTP_PORT), weight: 1, draining: false }
 const cluster = new Cluster({ name: NAME, host: '127.0.0.1', port: Number(PORT), seeds: SEEDS.split(','), metadata })
+cluster.on('warning', (warning) => console.warn(warning.message))
 
 const server = createServer((request, response) => {
   setTimeout(() => response.end(`${NAME} answers ${request.url}\n`), 20) // some work
@@ -19,3 +20,6 @@ process.once('SIGTERM', async () => {
   await new Promise((answered) => server.close(answered)) // what still runs is finished
   await cluster.leave()
 })
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process

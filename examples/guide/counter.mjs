@@ -7,6 +7,9 @@ import { Cluster, ownersOf } from 'rollcall'
 const { NAME, HOST, PORT, SEEDS, HTTP_PORT = 8080 } = process.env
 const cluster = new Cluster({ name: NAME, host: HOST, port: PORT, seeds: SEEDS, leaveOn: ['SIGINT', 'SIGTERM'] })
 cluster.on('warning', (warning) => console.warn(warning.message))
+void cluster.closed.then((error) => {
+  if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+})
 
 // Sharding: each key is counted by its owner.
 const counts = new Map()

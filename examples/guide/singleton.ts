@@ -5,6 +5,7 @@ import { Cluster } from 'rollcall'
 
 const [name, port, ...seeds] = process.argv.slice(2)
 const cluster = new Cluster({ name, host: '127.0.0.1', port: Number(port), seeds, leaveOn: ['SIGINT'] })
+cluster.on('warning', (warning) => console.warn(warning.message))
 const lease = cluster.lease('billing', { voters: ['a', 'b', 'c'], leaseMs: 2000 })
 lease.on('gain', async ({ token, signal }) => {
   while (!signal.aborted) {
@@ -13,4 +14,7 @@ lease.on('gain', async ({ token, signal }) => {
   }
 })
 await cluster.start()
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
 // #endregion

@@ -8,6 +8,7 @@ import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 
 const [httpPort, port, ...seeds] = process.argv.slice(2)
 const cluster = new Cluster({ host: '127.0.0.1', port: Number(port), seeds })
+cluster.on('warning', (warning) => console.warn(warning.message))
 const http = createServer()
 const io = new Server(http, { adapter: createAdapter(cluster, ClusterAdapterWithHeartbeat) })
 
@@ -25,4 +26,7 @@ process.once('SIGTERM', async () => {
   await io.close() // first, so that events from `disconnect` handlers still go out
   await cluster.leave()
 })
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
 // #endregion

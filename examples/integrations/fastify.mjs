@@ -6,6 +6,7 @@ import routes from './routes.mjs'
 
 const { HOST = '127.0.0.1', HTTP_PORT = 3000, PORT, SEEDS } = process.env
 const cluster = new Cluster({ host: HOST, port: PORT, seeds: SEEDS })
+cluster.on('warning', (warning) => console.warn(warning.message))
 const app = Fastify().decorate('cluster', cluster).register(routes)
 app.addHook('preClose', async () => {
   app.server.keepAliveTimeout = 1 // or drained connections delay the exit
@@ -21,4 +22,7 @@ process.once('SIGTERM', async () => {
 await cluster.start().catch((error) => {
   if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
 })
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
 // #endregion

@@ -7,6 +7,7 @@ import { ownershipByLease } from './service.ts'
 
 const { NAME, PORT = '0', SEEDS } = process.env
 const cluster = new Cluster({ name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS })
+cluster.on('warning', (warning) => console.warn(warning.message))
 const ledger = ownershipByLease(cluster, ['m0', 'm1', 'm2'])
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', () => void cluster.leave())
@@ -18,5 +19,7 @@ setInterval(() => {
   owned = !owned
   console.log(owned ? 'owns the ledger' : 'no longer owns it')
 }, 5)
-await cluster.closed
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
 process.exit()

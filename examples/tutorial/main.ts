@@ -21,4 +21,7 @@ const pool = createPool(cluster) // before start(), so that it sees every join
 createServer((_request, response) => response.end(JSON.stringify([...pool]))).listen(httpPort, HOST)
 await cluster.start()
 console.log(NAME, 'is running')
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
 // #endregion

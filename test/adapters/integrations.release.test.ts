@@ -9,7 +9,7 @@ import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
-import { blocksIn } from '../readme/programs.ts'
+import { blocksIn, freePort } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
 
@@ -117,10 +117,9 @@ async function launch(program, env = {}) {
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })
   onTestFinished(() => void child.kill('SIGKILL'))
-  const ended = Promise.all([once(child, 'exit'), text(child.stderr)]).then(([[code, signal], errors]) => ({
-    status: code ?? signal,
-    errors,
-  }))
+  let errors = ''
+  child.stderr.on('data', (part) => (errors += part))
+  const ended = once(child, 'close').then(([code, signal]) => ({ status: code ?? signal, errors }))
   expect(await Promise.race([once(child, 'message'), ended])).toContain('initialising')
   await once(placeholder.close(), 'close')
   // Like a load balancer, this agent keeps its connections open.
@@ -129,7 +128,7 @@ async function launch(program, env = {}) {
     const [response] = await once(get({ host: HOST, port, path, agent }), 'response')
     return text(response)
   }
-  return { peer, child, ended, request }
+  return { peer, child, ended, request, logged: () => errors }
 }
 
 describe.each([
@@ -160,6 +159,17 @@ describe.each([
     await once(silent, 'message')
     child.kill('SIGTERM')
     expect(await ended).toEqual({ status, errors: '' })
+  })
+
+  it('logs a seed at which nobody runs, and keeps serving', async () => {
+    const seed = `${HOST}:${await freePort()}`
+    const { child, ended, request, logged } = await launch(program, { SEEDS: seed })
+    child.send('continue')
+    await expect.poll(logged, { timeout: 20_000 }).toContain(seed)
+    expect(await request('/')).toBe('running')
+    child.kill('SIGTERM')
+    // Node's fallback for a warning without a handler would print the code.
+    expect(await ended).toEqual({ status, errors: expect.not.stringContaining('ROLLCALL_NO_SEED') })
   })
 
   it.each([

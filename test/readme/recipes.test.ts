@@ -1,0 +1,45 @@
+/** Users copy the recipes as they are, so none may hide a warning, or the error that closed its cluster. */
+import { describe, expect, it } from 'vitest'
+import { read, repositoryFiles } from '../repository.ts'
+import { PAGES } from './pages.ts'
+import { blocksIn } from './programs.ts'
+
+/** The first two start their own processes to play a scene, and the simulator runs the others. */
+const NOT_DEPLOYED = ['demo/service.ts', 'pool.ts', 'guide/server.mjs', 'postgres/service.mjs', 'store/server.ts']
+
+/** A service is configured from outside, or runs until a signal. Other examples play a scene and end. */
+function isService(code) {
+  const uncommented = code.replaceAll(/\/\/ .*/g, '')
+  return /(?:new|extends) Cluster\b/.test(uncommented) && /process\.(?:env|argv)|leaveOn/.test(uncommented)
+}
+
+const examples = repositoryFiles()
+  .filter((path) => /^examples\/.*\.(?:ts|mjs)$/.test(path) && !NOT_DEPLOYED.includes(path.slice('examples/'.length)))
+  .map((path) => ({ path, code: read(path) }))
+// Blocks in `js` and `ts` are quoted from the examples.
+const blocks = PAGES.flatMap((path) =>
+  blocksIn(read(path))
+    .filter(({ language }) => language === 'typescript')
+    .map(({ text }) => ({ path, code: text })),
+)
+const recipes = [...examples, ...blocks].filter(({ code }) => isService(code))
+
+it('finds the recipes of the manual', () => {
+  const known = ['integrations/fastify.mjs', 'integrations/chat.mjs', 'guide/singleton.ts', 'guide/production.ts']
+  expect(recipes.map(({ path }) => path)).toEqual(
+    expect.arrayContaining([...known.map((path) => `examples/${path}`), 'src/docs/integrations.md']),
+  )
+})
+
+describe.each(recipes)('The recipe in $path', ({ code }) => {
+  it('logs warnings', () => {
+    expect(code).toMatch(/\.on\('warning', \(warning\) => console\.warn\(.*warning\.message/)
+  })
+
+  it('fails if its cluster closes with an error', () => {
+    const [, awaited, passed, rest = ''] =
+      /(?:const (\w+) = await \w+\.closed|\.closed\.then\(\((\w+)\) =>)([^]*)/.exec(code) ?? []
+    const error = awaited ?? passed
+    expect(rest).toMatch(new RegExp(`throw ${error}|fail\\(${error}\\)|console\\.error\\(${error}[^]*process\\.exit`))
+  })
+})
