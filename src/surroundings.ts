@@ -169,6 +169,8 @@ export interface Surroundings {
   advertisable(host: string): readonly string[]
   /** Whether that address is one of this machine's own at present, other than loopback. */
   owns(host: string): boolean
+  /** Only error messages depend on it. Never true in the simulator, whose runs are the same on every platform. */
+  readonly isWindows?: boolean | undefined
   /** The MTU between the processes of this machine. */
   readonly loopbackMtu?: number | undefined
   /** That of the interface with this address, if the system tells. */

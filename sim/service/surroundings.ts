@@ -57,6 +57,7 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     storedFile: (location) => process.storedFile(location),
     advertisable: (host) => process.advertisable(host),
     owns: (host) => process.owns(host),
+    isWindows: false,
     loopbackMtu: process.loopbackMtu,
     interfaceMtu: undefined,
     hostName: () => process.hostName(),

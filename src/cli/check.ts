@@ -20,7 +20,7 @@ import type { Seed } from '../runtime/seeds.ts'
 import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
 import { type Command, command } from './command.ts'
-import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
+import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, SHARED_FLAGS_REMEDY, sharedOf } from './observer.ts'
 import { fetchSides } from './survey/fetch.ts'
 import { type Sides, sidesText, splitLines } from './survey/sides.ts'
 import { addressesOf, newSender, seedOf } from './targets.ts'
@@ -155,9 +155,10 @@ async function examine(address: Address, shared: Shared, patienceMs: number): Pr
   const answer = await greeter.greet(patienceMs)
   if (answer === undefined) {
     const own = sharedText(shared.cluster ?? 'default', rings[0]?.fingerprints ?? [])
+    const quiet = surroundings.isWindows === true ? 'Windows and some firewalls' : 'some firewalls'
     return { findings: [{
       about: 'port', state: 'wrong', says: `no reply within ${duration(patienceMs)}`,
-      todo: `check that a member runs there, since Windows and some firewalls do not report a closed port. Then check that member's log for a warning about a refused datagram. If there is one, the cluster name or keys differ (here: ${own}), or its allow option excludes this machine. If there is none, UDP is blocked, the address is wrong, or the member is stalled. The warning appears at most once a minute, so it may name another sender`,
+      todo: `${SHARED_FLAGS_REMEDY} (here: ${own}). Check that a member runs there, since ${quiet} do not report a closed port. Then check that member's log for a warning about a refused datagram. If there is one, the cluster name or keys differ, or its allow option excludes this machine. If there is none, UDP is blocked, the address is wrong, or the member is stalled. The warning appears at most once a minute, so it may name another sender`,
     }] }
   }
   if (!('guess' in answer)) return { findings: [answer] }

@@ -6,10 +6,11 @@ import { Cluster, type KeyInput } from '../index.ts'
 import { seedList } from '../input/address.ts'
 import { decodeText } from '../input/text.ts'
 import type { DiscoverScope } from '../runtime/port.ts'
+import { SHARED_OPTIONS_REMEDY, sharedText } from '../runtime/seed-report.ts'
 import { type Argument, blaming, type Console, time, UsageError, type Values } from './command.ts'
 import { observerHost } from './observer-host.ts'
 import { seedOf } from './targets.ts'
-import { print, widthOf, wrapped } from './text.ts'
+import { print, printWrapped, widthOf, wrapped } from './text.ts'
 
 export const SEEDS = {
   form: '<host>[:<port>] ...',
@@ -59,6 +60,16 @@ export function sharedOf({ cluster: flag, 'key-file': file }: ObserverValues): S
   })
 }
 
+/** The commands' counterpart of {@link SHARED_OPTIONS_REMEDY}. */
+export const SHARED_FLAGS_REMEDY = 'give the members’ cluster name with --cluster, and their key in ROLLCALL_KEY or --key-file'
+
+/** For a command that got no reply. */
+export function silenceAdvice(shared: Shared): string {
+  const { cluster, keys } = resolveOptions(shared)
+  const tried = sharedText(cluster, keys.map(({ fingerprint }) => fingerprint))
+  return `Members ignore a wrong cluster name or key (tried: ${tried}), so ${SHARED_FLAGS_REMEDY}.`
+}
+
 /** An observer that has the list; undefined if nobody gave one. Its warnings go to `errors`. */
 export async function observing(values: ObserverValues, operands: readonly string[], { errors }: Pick<Console, 'errors'>): Promise<Cluster | undefined> {
   const discover = values.discover as DiscoverScope | undefined
@@ -72,11 +83,13 @@ export async function observing(values: ObserverValues, operands: readonly strin
   cluster.on('warning', ({ code, message }) => {
     // Services go on trying. This command does not.
     const told = code === 'ROLLCALL_NO_SEED' ? message.replace(/^[^:]*(?=:\n)/, 'no member has sent its list') : message
-    print(errors, wrapped(told, widthOf(errors), 2))
+    print(errors, wrapped(told.replace(SHARED_OPTIONS_REMEDY, SHARED_FLAGS_REMEDY), widthOf(errors), 2))
   })
   try {
     const { joined } = await cluster.start({ joinTimeoutMs: values.patience ?? PATIENCE_MS })
     if (joined) return cluster
+    // Only the warning about a silent seed has the remedy.
+    if (discover?.trim()) printWrapped(errors, [silenceAdvice(shared)])
   } catch (error) {
     print(errors, wrapped(causeText(error), widthOf(errors), 2))
   }

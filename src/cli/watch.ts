@@ -5,6 +5,7 @@ import type { Member } from '../client/member.ts'
 import type { MemberEvent } from '../client/view.ts'
 import type { IncidentCause } from '../layers/history/incident.ts'
 import { BoundedMap } from '../protocol/tools/bounded-map.ts'
+import { changesText } from './changes.ts'
 import { type Command, command } from './command.ts'
 import { metadataText } from './live.ts'
 import { ARGUMENTS, observing, SEEDS } from './observer.ts'
@@ -56,13 +57,14 @@ export const watch: Command = command({
   return 'passed'
 })
 
-/** Such as `suspect  api-2  10.0.0.2:7390  by api-1`. */
-function eventText(event: MemberEvent, observer: Cluster, cause: IncidentCause | undefined): string {
+/** Such as `suspect  api-2  10.0.0.2:7390  by api-1`. `isNarrow`: an update omits the address and the padding, to leave room for its changes. */
+function eventText(event: MemberEvent, observer: Cluster, cause: IncidentCause | undefined, isNarrow = false): string {
   const { type, member } = event
   const what = type === 'leave' ? `${type} (${event.reason})` : type
   const more = type === 'suspect' ? `by ${accuserText(event.accuser, observer)}` : type === 'join' && member.returns > 0 ? `returned ${member.returns === 1 ? 'once' : counted(member.returns, 'time')}` : ''
-  const said = type === 'join' || type === 'update' ? metadataText(member) : ''
-  return [what.padEnd(16), escaped(member.name), member.address, cause ?? blockedText(event, observer), more, said].filter((part) => part !== '').join('  ')
+  const said = type === 'update' ? changesText(event.previous, member) : type === 'join' ? metadataText(member) : ''
+  const subject = isNarrow && type === 'update' ? [what, escaped(member.name)] : [what.padEnd(16), escaped(member.name), member.address]
+  return [...subject, cause ?? blockedText(event, observer), more, said].filter((part) => part !== '').join('  ')
 }
 
 /** Of a leave, unless its reason already says it. */
@@ -120,7 +122,7 @@ class LiveTable implements Disposable {
     else if (event.type === 'leave') this.#troubles.set(name, { what: cause ?? (hungOf(event, this.#cluster) ? 'hung' : event.reason), atMs, gone: event.member })
     else if (event.type !== 'update') this.#troubles.delete(name)
     if (cause !== undefined) this.#removals.set(name, { what: cause, atMs })
-    this.#happened.push({ atMs, text: eventText(event, this.#cluster, cause), showsAge: cause !== undefined })
+    this.#happened.push({ atMs, text: eventText(event, this.#cluster, cause, true), showsAge: cause !== undefined })
     if (this.#happened.length > MOST_KEPT) this.#happened.shift()
     this.#draw()
   }

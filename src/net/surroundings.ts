@@ -43,6 +43,7 @@ export function realSurroundings(): Surroundings & Threads {
       const present = readOr(interfaces, {})
       return external(present, 'IPv4').includes(host) || external(present, 'IPv6').includes(host)
     },
+    isWindows: process.platform === 'win32',
     loopbackMtu: LOOPBACK_MTU,
     interfaceMtu: (host) => interfaceMtu(host, readOr(interfaces, {})),
     hostName: () => readOr(hostname, 'member'),

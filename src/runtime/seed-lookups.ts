@@ -228,7 +228,7 @@ export class SeedLookUps {
   report(outcome: (address: Address) => string, bound: Bound | undefined, shared: string): readonly string[] {
     const lines = [
       ...[...this.#skipWarnings()].map(({ message }) => message),
-      ...seedReport(this.results, outcome, bound, shared),
+      ...seedReport(this.results, outcome, bound, shared, this.#surroundings.isWindows === true),
     ]
     if (this.#sourceFailure !== undefined) return [`the seeds function failed: ${this.#sourceFailure}`, ...lines]
     if (this.#omitted > 0)

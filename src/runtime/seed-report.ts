@@ -34,6 +34,7 @@ export function seedReport(
   outcome: Outcome,
   bound: Bound | undefined,
   shared: string,
+  isWindows: boolean,
 ): readonly string[] {
   const tried: Outcome = (address) =>
     bound === undefined || canSend(bound, address.host) ? outcome(address) : `not tried (${familyOf(address.host)})`
@@ -46,7 +47,7 @@ export function seedReport(
   )
   if (bound !== undefined) lines.push(...familyHint(bound, results))
   const isSilent = results.some((result) => outcomesOf(result).includes(SILENT))
-  return isSilent ? [...lines, silenceHint(shared), ...boundHint(bound, results)] : lines
+  return isSilent ? [...lines, silenceHint(shared, isWindows), ...boundHint(bound, results)] : lines
 }
 
 function seedLine(result: SeedResult, outcome: Outcome, bound: Bound | undefined): string {
@@ -185,9 +186,13 @@ export function sharedText(cluster: string, fingerprints: readonly string[]): st
   return `cluster ${JSON.stringify(cluster)}, ${fingerprints.length === 0 ? 'no key' : `key ${fingerprints.join(' and ')}`}`
 }
 
+/** The commands replace this with the names of their flags. */
+export const SHARED_OPTIONS_REMEDY = 'give this member the same options cluster and keys as the seed'
+
 /** A member drops what does not belong to its cluster without an answer, so only the seed can say why. */
-function silenceHint(shared: string): string {
-  return `where there is no answer, no member runs there yet (Windows does not report a closed port), the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): check the seed's own warnings`
+function silenceHint(shared: string, isWindows: boolean): string {
+  const closedPort = isWindows ? ' (Windows does not report a closed port)' : ''
+  return `where there is no answer, no member runs there yet${closedPort}, the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): ${SHARED_OPTIONS_REMEDY}, and check the seed's own warnings`
 }
 
 /** The command that asks silent seeds what has arrived from this member, which advertises `own`. */

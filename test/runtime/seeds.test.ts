@@ -239,7 +239,7 @@ describe('The look-up of seeds', () => {
 })
 
 const SHARED = 'cluster "default", no key'
-const HINT = `where there is no answer, no member runs there yet (Windows does not report a closed port), the address is wrong, UDP is blocked, or the seed refuses this member (${SHARED}): check the seed's own warnings`
+const HINT = `where there is no answer, no member runs there yet, the address is wrong, UDP is blocked, or the seed refuses this member (${SHARED}): give this member the same options cluster and keys as the seed, and check the seed's own warnings`
 
 describe('The report on seeds', () => {
   it('has a line for each as it was written: what came of each address, why the look-up failed, or that it hangs', async () => {

@@ -1,9 +1,9 @@
 /** The command `keys`. */
 import { resolveOptions } from '../../cluster/options.ts'
 import { MOST_MEMBERS } from '../../protocol/members/rules.ts'
-import { mistakeWarnings, sharedText } from '../../runtime/seed-report.ts'
+import { mistakeWarnings } from '../../runtime/seed-report.ts'
 import { blaming, type Command, command, time, whole } from '../command.ts'
-import { ARGUMENTS, PATIENCE_MS, SEEDS, seedsOf, sharedOf } from '../observer.ts'
+import { ARGUMENTS, PATIENCE_MS, SEEDS, seedsOf, sharedOf, silenceAdvice } from '../observer.ts'
 import { discoveredSeeds } from '../survey/discovered.ts'
 import { splitLines } from '../survey/sides.ts'
 import { reportNetDenial, seedOf } from '../targets.ts'
@@ -67,7 +67,7 @@ export const keys: Command = command(
     }
 
     if (found.members.length === 0) {
-      const remedy = `Check the address and the cluster name, and that the key file holds the members’ active key (here: ${sharedText(cluster, fingerprints)}).`
+      const remedy = `Check the address, and that the key file holds the members’ active key. ${silenceAdvice(shared)}`
       print(errors, wrapped(`No member has sent its list. ${remedy}`, widthOf(errors)))
       return 'unreached'
     }

@@ -19,6 +19,8 @@ export async function discoveredSeeds(
   for (let first = 0; first < Math.max(1, all.length); first++) {
     const keys = [...all.slice(first), ...all.slice(0, first)]
     await using observer = new Cluster({ ...shared, keys, discover, observe: true })
+    // A key that finds nobody is expected here, and the command reports it if none does.
+    observer.on('warning', () => {})
     await observer.start({ joinTimeoutMs })
     if (observer.size > 0)
       return observer

@@ -3,10 +3,9 @@ import { escaped } from '../../characters.ts'
 import { resolveOptions } from '../../cluster/options.ts'
 import { realSurroundings } from '../../net/surroundings.ts'
 import type { Address } from '../../protocol/types.ts'
-import { sharedText } from '../../runtime/seed-report.ts'
 import type { Seed } from '../../runtime/seeds.ts'
 import { blaming } from '../command.ts'
-import { type ObserverValues, PATIENCE_MS, seedsOf, type Shared, sharedOf } from '../observer.ts'
+import { type ObserverValues, PATIENCE_MS, seedsOf, type Shared, sharedOf, silenceAdvice } from '../observer.ts'
 import { addressesOf, reportNetDenial, seedOf } from '../targets.ts'
 import { type Output, printWrapped } from '../text.ts'
 import type { Subject } from '../why/subject.ts'
@@ -23,8 +22,16 @@ export async function fetchSurvey(
   values: ObserverValues,
   operands: readonly string[],
   errors: Output,
-  subject?: Subject,
 ): Promise<Survey | undefined> {
+  return (await prepareSurvey(values, operands, errors))?.()
+}
+
+/** Finds the seeds once, for any number of surveys like {@link fetchSurvey}. Undefined if Node denies the network. */
+export async function prepareSurvey(
+  values: ObserverValues,
+  operands: readonly string[],
+  errors: Output,
+): Promise<((subject?: Subject) => Promise<Survey | undefined>) | undefined> {
   const report = (text: string): void => printWrapped(errors, [escaped(text)])
   const given = seedsOf(operands, values.discover).map(seedOf)
   const shared = sharedOf(values)
@@ -35,13 +42,12 @@ export async function fetchSurvey(
   const patienceMs = values.patience ?? PATIENCE_MS
   const discovered = discover === undefined ? [] : await discoveredSeeds(discover, shared, patienceMs)
   const seeds = await resolveAll([...given, ...discovered], report)
-  const found = await survey(seeds, { cluster, keys, patienceMs, surroundings: realSurroundings() }, subject)
-  if (found.listed.length > 0) return found
-  const fingerprints = keys.map(({ fingerprint }) => fingerprint)
-  report(
-    `No seed has replied (tried: ${sharedText(cluster, fingerprints)}). Give a healthy member as a seed, with its --cluster, and its key in ROLLCALL_KEY or --key-file.`,
-  )
-  return undefined
+  return async (subject) => {
+    const found = await survey(seeds, { cluster, keys, patienceMs, surroundings: realSurroundings() }, subject)
+    if (found.listed.length > 0) return found
+    report(`No seed has replied. Give a healthy member as a seed. ${silenceAdvice(shared)}`)
+    return undefined
+  }
 }
 
 export async function fetchSides(seeds: readonly Seed[], shared: Shared, patienceMs: number): Promise<Sides> {

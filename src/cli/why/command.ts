@@ -3,13 +3,13 @@ import { escaped } from '../../characters.ts'
 import { withoutWholeKeys } from '../../errors.ts'
 import { type Command, command, UsageError } from '../command.ts'
 import { ARGUMENTS, SEEDS } from '../observer.ts'
-import { fetchSurvey } from '../survey/fetch.ts'
+import { prepareSurvey } from '../survey/fetch.ts'
 import { remembersMs } from '../survey/observation.ts'
 import { splitLines } from '../survey/sides.ts'
-import { jsonText, print, printWrapped, widthOf, wrapped } from '../text.ts'
+import { jsonText, paragraphs, print, printWrapped, widthOf, wrapped } from '../text.ts'
 import { reportedIncidents, reportLines, surveyLines } from './report.ts'
 import { parseSubject, type Subject } from './subject.ts'
-import { verdict } from './verdict.ts'
+import { inquire, suffixMatches } from './suffix.ts'
 
 export const why: Command = command(
   {
@@ -17,25 +17,29 @@ export const why: Command = command(
     example: 'api-3 10.0.0.1',
     operands: {
       form: `<name>|<address> ${SEEDS.form}`,
-      what: `a member’s name, the host name in a default name, or an IP address with or without a port; then the ${SEEDS.what}`,
+      what: `a member’s name or a unique suffix of it, the host name in a default name, or an IP address with or without a port; then the ${SEEDS.what}`,
     },
     table: ARGUMENTS,
   },
   async (values, { output, errors }, [first, ...seeds]) => {
-    const subject = subjectOf(first)
-    const survey = await fetchSurvey(values, seeds, errors, subject)
-    if (survey === undefined) return 'unreached'
-    const found = verdict(subject, survey)
+    const asked = subjectOf(first)
+    const surveyOf = await prepareSurvey(values, seeds, errors)
+    const inquiry = surveyOf && (await inquire(asked, surveyOf))
+    if (inquiry === undefined) return 'unreached'
+    const { subject, survey, verdict: found } = inquiry
+    const notice = subject.name === asked.name ? [] : [escaped(`Taking ${asked.name} to mean ${subject.name}.`)]
     if (values.json) {
       const { accounts, sides } = survey
       const { cause, fits, isUnknown } = found
       const incidents = reportedIncidents(found, Date.now())
-      printWrapped(errors, [...splitLines(sides ?? []), ...surveyLines(survey)])
+      const matches = suffixMatches(survey, found)
+      const candidates = matches.length > 1 ? matches : undefined
+      printWrapped(errors, [...notice, ...splitLines(sides ?? []), ...surveyLines(survey)])
       print(output, [
-        jsonText({ cause, incidents, fits, known: !isUnknown, remembersMs: remembersMs(accounts), sides }),
+        jsonText({ cause, incidents, fits, known: !isUnknown, remembersMs: remembersMs(accounts), sides, candidates }),
       ])
     } else {
-      const lines = reportLines(subject, survey, found)
+      const lines = paragraphs([notice, reportLines(subject, survey, found)])
       print(output, output.isTTY === true ? wrapped(lines.join('\n'), widthOf(output), 2) : lines)
     }
     return survey.accounts.length > 0 ? 'passed' : 'unreached'

@@ -10,10 +10,14 @@ import { counted, duration, namesText, paragraphs } from '../text.ts'
 import { type Explained, isBystander, stallTotals } from './causes.ts'
 import { EXPLANATIONS, type Fit } from './explanations.ts'
 import { isAbout, narrowed, type Subject } from './subject.ts'
+import { suffixMatches } from './suffix.ts'
 import { type Finding, isIncident, type Verdict } from './verdict.ts'
 
 /** A member that flaps has hundreds. */
 const MOST_FINDINGS = 5
+
+/** A short suffix may match a whole fleet. */
+const MOST_CANDIDATES = 20
 
 /** Below this share of a core, a busy process was also kept waiting. */
 const FULL_SHARE = 0.6
@@ -181,7 +185,10 @@ function removalEvidence(observations: readonly Observation[]): string {
   }
 }
 
-function quietLines(subject: Subject, survey: Survey, { isUnknown, fits, findings }: Verdict): readonly string[] {
+function quietLines(subject: Subject, survey: Survey, verdict: Verdict): readonly string[] {
+  const { isUnknown, fits, findings } = verdict
+  const candidates = suffixMatches(survey, verdict)
+  if (candidates.length > 1) return candidateLines(subject, candidates)
   const asked = namesText(survey.accounts.map(({ name }) => name))
   const listed = survey.listed.filter((member) => isAbout(subject, member)).map(({ name }) => name)
   const state = listed.length > 0 ? `${namesText(listed)} ${listed.length > 1 ? 'are' : 'is'} listed` : undefined
@@ -195,6 +202,15 @@ function quietLines(subject: Subject, survey: Survey, { isUnknown, fits, finding
     `Nothing from ${subject.name} has arrived at ${asked}.`,
     ...(hasOtherPorts ? [`Other ports of that host have been seen. Ask about ${subject.host} to see them.`] : []),
     ...explanationLines(fits),
+  ]
+}
+
+function candidateLines({ name }: Subject, candidates: readonly string[]): readonly string[] {
+  const omitted = candidates.length - MOST_CANDIDATES
+  return [
+    `No member is named ${name}, but ${counted(candidates.length, 'name')} end with it. Give one of them, or a longer suffix:`,
+    ...candidates.slice(0, MOST_CANDIDATES).map((candidate) => `  ${candidate}`),
+    ...(omitted > 0 ? [`  and ${omitted} more; --json has all`] : []),
   ]
 }
 

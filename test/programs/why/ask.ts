@@ -5,7 +5,7 @@ import { historyLines } from '../../../src/cli/history/report.ts'
 import { survey } from '../../../src/cli/survey/survey.ts'
 import { reportLines } from '../../../src/cli/why/report.ts'
 import { parseSubject, type Subject } from '../../../src/cli/why/subject.ts'
-import { verdict } from '../../../src/cli/why/verdict.ts'
+import { inquire } from '../../../src/cli/why/suffix.ts'
 import { resolveOptions } from '../../../src/cluster/options.ts'
 
 /** The host that runs the command. Its own member must stay out of the cluster, with {@link OPERATOR_OPTIONS}. */
@@ -30,9 +30,8 @@ export async function askHistory(sim: Simulation, seeds: readonly string[], key?
 }
 
 export async function askWhy(sim: Simulation, about: string, seeds: readonly string[], key?: string) {
-  const subject = parseSubject(about)!
   const began = sim.now
-  const found = await surveyOf(sim, seeds, key, subject)
-  const result = verdict(subject, found)
+  const inquiry = await inquire(parseSubject(about)!, (each) => surveyOf(sim, seeds, key, each))
+  const { subject, survey: found, verdict: result } = inquiry!
   return { ...result, survey: found, tookMs: sim.now - began, text: reportLines(subject, found, result).join('\n') }
 }
