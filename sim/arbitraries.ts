@@ -2,13 +2,13 @@
  * `rollcall/sim/arbitraries`: scenarios and their parts for property tests with fast-check, which users install themselves. They
  * shrink as usual with fast-check: to fewer members, fewer steps, hosts with lower numbers, shorter times, no options.
  */
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Field, number, objectOf, optional, problemsOf } from '../src/checks.ts'
 import type { ProtocolOptions } from '../src/cluster/options.ts'
 import type { Profile } from '../src/protocol/settings/settings.ts'
 // From the entry point, so that users' declarations can name its types even if they import only this module.
 import type { LinkOptions } from './index.ts'
-import { refuseIf } from './kernel/errors.ts'
+import { refuseIf, SimulationError } from './kernel/errors.ts'
 import { FAULT_KINDS, type FaultKind } from './kernel/faults.ts'
 import type { Moment } from './kernel/moments.ts'
 import { chosenIncident, chosenScenario, planFor } from './scenario/chosen.ts'
@@ -64,6 +64,24 @@ const CONSTRAINTS: Readonly<Record<keyof ScenarioConstraints, Field>> = {
 function fieldsOf<Name extends keyof typeof CONSTRAINT_FIELDS>(...names: readonly Name[]): Record<Name, Field> {
   return Object.fromEntries(names.map((name) => [name, CONSTRAINT_FIELDS[name]])) as Record<Name, Field>
 }
+
+/** Older versions reject or silently ignore options that are passed to them here. */
+const OLDEST_MAJOR = 3
+
+const USED = ['array', 'constant', 'constantFrom', 'dictionary', 'integer', 'nat', 'oneof', 'option', 'record', 'tuple'] as const
+
+/** package.json accepts every version, because npm would otherwise refuse to install the library beside the others. */
+function requireUsableFastCheck(exported: Readonly<Record<string, unknown>>): void {
+  const version = typeof exported['__version'] === 'string' ? exported['__version'] : 'of an unknown version'
+  const missing = USED.filter((name) => typeof exported[name] !== 'function')
+  const isOld = Number.parseInt(version, 10) < OLDEST_MAJOR
+  if (!isOld && missing.length === 0) return
+  const cause = isOld ? 'is too old' : `does not export ${missing.join(', ')}`
+  const remedy = 'Install fast-check 3, 4 or 5, or use checkProperty from rollcall/sim, which needs no fast-check.'
+  throw new SimulationError('SIMULATION_OPTIONS', `rollcall/sim/arbitraries cannot use fast-check ${version}, which ${cause}. ${remedy}`)
+}
+
+requireUsableFastCheck(fc)
 
 const fraction = fc.nat(4095).map((numerator) => numerator / 4096)
 

@@ -1,13 +1,13 @@
 /** Both ways to install, from an unbuilt repository into an empty folder. npm fetches the dependencies itself. */
 import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
 import { HAS_SIGNALS } from '../platform.ts'
 import { blocksIn, expectTwoTerminals } from '../readme/programs.ts'
-import { repositoryFiles, ROOT } from '../repository.ts'
+import { read, repositoryFiles, ROOT } from '../repository.ts'
 import { LIMIT_MS, output, Project, run } from './packed.ts'
-import { NODE_24, NPM_12, pathWith } from './pinned-tools.ts'
+import { pathWithManagers } from './pinned-tools.ts'
 import { LIFE_IN_ESM, LIFE_OF_ONE } from './programs.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
@@ -76,16 +76,40 @@ describe.each([
   })
 })
 
-it.runIf(process.platform === 'linux')('npm 12 installs a git URL with the setting that the manual names', async () => {
-  using project = new Project()
-  const url = `git+${pathToFileURL(clone.folder).href}`
-  const npm12 = [await pathWith(NODE_24, NPM_12), 'npm', '--prefer-offline', '--no-audit', '--no-fund']
-  expect((await run(project.folder, 'env', ...npm12, 'install', url)).errors).toContain('EALLOWGIT')
-  await output(project.folder, 'env', ...npm12, 'install', '--allow-git=root', url)
-  expect(await project.program('life.mjs', LIFE_IN_ESM)).toEqual(LIFE_OF_ONE)
+describe.runIf(process.platform === 'linux')("The manual's command for a git URL", () => {
+  const blocks = blocksIn(read('src/docs/deployment.md')).filter(({ text }) => text.includes('git+file:'))
+  const shell = async (project, script) =>
+    output(
+      project.folder,
+      'env',
+      await pathWithManagers(),
+      'sh',
+      '-ec',
+      script.replace('../rollcall', `../${basename(clone.folder)}`),
+    )
+
+  it.each([
+    ['npm install', 'echo allow-git=root > .npmrc; npm ci'],
+    ['pnpm add', 'pnpm install --frozen-lockfile'],
+  ])(
+    'works with the current %s, and so does a later install in CI',
+    { timeout: 3 * LIMIT_MS },
+    async (command, later) => {
+      using project = new Project()
+      await shell(project, blocks.find(({ text }) => text.includes(command)).text)
+      await shell(project, `rm -r node_modules; export CI=true; ${later}`)
+      project.write('member.mjs', example('process.argv').program)
+      await expectTwoTerminals(readme, join(project.folder, 'member.mjs'))
+    },
+  )
+
+  it('needs its flag for npm', async () => {
+    using project = new Project()
+    await expect(shell(project, 'npm install "git+file://$PWD/../rollcall"')).rejects.toThrow('EALLOWGIT')
+  })
 })
 
-it('pnpm installs a git URL with the flag that the manual names', async () => {
+it('pnpm 10 installs a git URL with the flag that the manual names', async () => {
   using project = new Project()
   const commit = await output(clone.folder, 'git', 'rev-parse', 'HEAD')
   const url = `git+${pathToFileURL(clone.folder).href}#${commit.trim()}`

@@ -60,6 +60,26 @@ const loaded = import('rollcall/sim/arbitraries').then(
 console.log(JSON.stringify(await loaded))
 `
 
+/** Throws unless every arbitrary generates, every scenario is valid, and a failing one shrinks. */
+export const USE_OF_ARBITRARIES = `
+import assert from 'node:assert/strict'
+import * as fc from 'fast-check'
+import { parseScenario, play } from 'rollcall/sim'
+import { linkOptions, scenario, settings, step } from 'rollcall/sim/arbitraries'
+
+const parts = fc.record({ seed: fc.nat(), members: fc.constant(3), settings: settings(['lan']), network: linkOptions(), steps: fc.constant([]) })
+await fc.assert(fc.property(fc.oneof(scenario(), parts), (one) => void parseScenario(one)))
+await fc.assert(fc.property(step(['a', 'b'], { lengthAtMostMs: 730 }), ({ atMs }) => atMs < 60_000))
+let smallest
+const isShort = (one) => {
+  if (one.steps.length >= 2) smallest = one
+  return one !== smallest
+}
+await assert.rejects(async () => fc.assert(fc.property(scenario(), isShort), { seed: 1 }), /Property failed/)
+assert.deepEqual([smallest.members, smallest.steps.length], [3, 2])
+assert.deepEqual((await play(smallest)).outcome, { ok: true })
+`
+
 /** The library's types as a user meets them, in a strict program that checks the declarations of its packages too. */
 export const TYPED_USE = `
 import { bounds, Cluster, NameConflictError, prometheusText, RollcallError } from 'rollcall'
@@ -205,7 +225,7 @@ export async function main(): Promise<SimulationStats> {
 
 /** The types of scenarios, and of what draws them. */
 export const TYPED_SCENARIOS = `
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { describeScenario, drawScenario, failsLike, parseScenario, play, replayCommand, scenarioText, shrink } from 'rollcall/sim'
 import type { DrawConstraints, JsonData, Outcome, PlayOptions, PlayReport, Scenario, Shrunk, Step } from 'rollcall/sim'
 import { scenario, step, type ScenarioConstraints } from 'rollcall/sim/arbitraries'

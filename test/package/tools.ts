@@ -9,6 +9,7 @@ import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { ROOT } from '../repository.ts'
 import { type Ended, pack, Project, run } from './packed.ts'
+import { current } from './pinned-tools.ts'
 
 const DONE = 'joined, heard and left'
 
@@ -122,7 +123,7 @@ const restricted = (...words: readonly string[]): readonly string[] => node('24'
 
 const WITH_THREAD: readonly Omit<Tool, 'files'>[] = [
   { title: 'node:cluster', steps: [here('forked.mjs')] },
-  { title: 'Bun', steps: [npx('bun@1.5.0', 'thread.mjs')] },
+  { title: 'Bun', steps: [npx(current('bun'), 'thread.mjs')] },
   { title: 'Deno', steps: [deno('thread.mjs')], prints: DONE_WITHOUT_PROMPT },
   { title: 'Deno, with delays', steps: [deno('delayed-thread.mjs')], prints: DONE_WITHOUT_PROMPT },
   { title: 'Jest', steps: [jest('jest-thread')], prints: /1 passed/ },
@@ -133,7 +134,7 @@ const WITH_THREAD: readonly Omit<Tool, 'files'>[] = [
   { title: 'ncc', steps: [npx('@vercel/ncc@0.45.0', 'build', 'thread.mjs', '--out', deployed('ncc')), here(deployed('ncc/index.mjs'))] },
   {
     title: 'bun build',
-    steps: [npx('bun@1.5.0', 'build', 'thread.mjs', '--target=bun', '--outdir', deployed('bun')), npx('bun@1.5.0', '--no-install', deployed('bun/thread.js'))],
+    steps: [npx(current('bun'), 'build', 'thread.mjs', '--target=bun', '--outdir', deployed('bun')), npx(current('bun'), '--no-install', deployed('bun/thread.js'))],
   },
   { title: 'permission granted', steps: [restricted('--allow-worker', 'thread.mjs')] },
   { title: 'the error without permission', steps: [restricted('refused.mjs')], prints: /ROLLCALL_THREAD.*--allow-worker/ },
@@ -166,6 +167,12 @@ const TOOLS: readonly Tool[] = [
     ],
   },
   { title: 'Vitest', files: { 'vitest/cache.test.js': TESTS }, steps: [npx('vitest@4.1.12', 'run', '--dir', 'vitest')], prints: /2 passed/ },
+  {
+    title: 'Vitest, the current one',
+    files: { 'vitest/cache.test.js': TESTS },
+    steps: [['npx', '--yes', '--package', nodePackage('24'), '--package', current('vitest'), 'vitest', 'run', '--dir', 'vitest']],
+    prints: /2 passed/,
+  },
   {
     title: 'Jest',
     files: { 'jest/package.json': '{ "type": "module", "jest": { "transform": {} } }', 'jest/cache.test.js': TESTS_OF_JEST },
@@ -203,7 +210,7 @@ const TOOLS: readonly Tool[] = [
     files: { 'main.mjs': IMPORTED },
     steps: webpack('./main.mjs', 'webpack'),
   },
-  { title: 'Bun', files: { 'main.mjs': IMPORTED }, steps: [npx('bun@1.5.0', 'main.mjs')] },
+  { title: 'Bun', files: { 'main.mjs': IMPORTED }, steps: [npx(current('bun'), 'main.mjs')] },
   { title: 'Deno', files: { 'main.mjs': IMPORTED }, steps: [deno('main.mjs')], prints: DONE_WITHOUT_PROMPT },
   { title: 'Deno, with delays', files: { 'delayed.mjs': delayed(IMPORTED) }, steps: [deno('delayed.mjs')], prints: DONE_WITHOUT_PROMPT },
   { title: 'Deno, a prompt is noticed', files: { 'prompt.mjs': 'try { Deno.env.toObject() } catch {}' }, steps: [deno('prompt.mjs')], prints: /Deno requests/ },

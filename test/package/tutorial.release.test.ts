@@ -8,7 +8,7 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { blocksIn, freePort } from '../readme/programs.ts'
 import { read } from '../repository.ts'
 import { LIMIT_MS, output, pack, Project } from './packed.ts'
-import { NODE_20, NODE_24, NPM_12, pathWith } from './pinned-tools.ts'
+import { CURRENT, current, NODE_20, NODE_24, NODE_TYPES, pathWith } from './pinned-tools.ts'
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
 
@@ -23,7 +23,7 @@ async function freeTcpPort(): Promise<number> {
 }
 
 describe.runIf(process.platform === 'linux').each([
-  { major: 24, node: NODE_24, tools: [NPM_12], vitest: '5.1.2', needsTsx: false },
+  { major: 24, node: NODE_24, tools: [current('npm')], vitest: CURRENT.vitest, needsTsx: false },
   { major: 20, node: NODE_20, tools: [], vitest: '4.1.12', needsTsx: true },
 ])('The tutorial on Node $major', ({ major, node, tools, vitest, needsTsx }) => {
   const parent = new Project()
@@ -45,7 +45,7 @@ describe.runIf(process.platform === 'linux').each([
     for (const name of ['rollcall', 'service']) mkdirSync(join(parent.folder, name))
     await pack(join(parent.folder, 'rollcall'))
     path = await pathWith(node, ...tools)
-    const versions = { typescript: '7.1.2', vitest, '@types/node': '24.19.5' }
+    const versions = { typescript: CURRENT.typescript, vitest, '@types/node': NODE_TYPES }
     await shell(setup.replaceAll(/\S+/g, (word) => (word in versions ? `${word}@${versions[word]}` : word)))
     if (needsTsx) await shell('npm install -D tsx@4.23.16')
     const names = [...page.matchAll(/Save this as `(.*?)`/g)].map(([, name]) => name)
