@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url'
 import { drawScenario, parseScenario, type Host, type PlayOptions, type Scenario } from '../../../sim/index.ts'
 import { type FeatureService, featureService } from './features.ts'
 import { LIFECYCLE_CASES } from './lifecycle.ts'
+import { START_CASES } from './starts.ts'
 
 export interface Case {
   readonly name: string
@@ -69,7 +70,7 @@ const OPTIONS: Readonly<Record<string, PlayOptions<unknown>>> = {
 const DRAWN = [1, 2, 3]
 
 /** Key: name. */
-export const CASES: ReadonlyMap<string, Case> = new Map([...writtenCases(), ...drawnCases(), ...LIFECYCLE_CASES].map((one) => [one.name, one]))
+export const CASES: ReadonlyMap<string, Case> = new Map([...writtenCases(), ...drawnCases(), ...LIFECYCLE_CASES, ...START_CASES].map((one) => [one.name, one]))
 
 function writtenCases(): readonly Case[] {
   const names = readdirSync(SCENARIOS).filter((file) => file.endsWith('.json')).map((file) => file.slice(0, -'.json'.length)).sort()
