@@ -171,6 +171,8 @@ export interface Surroundings {
   owns(host: string): boolean
   /** Only error messages depend on it. Never true in the simulator, whose runs are the same on every platform. */
   readonly isWindows?: boolean | undefined
+  /** The member belongs to one of rollcall's commands, which have flags for options and do not keep trying. Only messages depend on it. */
+  readonly isCommand?: boolean | undefined
   /** The MTU between the processes of this machine. */
   readonly loopbackMtu?: number | undefined
   /** That of the interface with this address, if the system tells. */

@@ -58,6 +58,7 @@ export function sharedSurroundings(process: VirtualProcess, service: CodeOwner):
     advertisable: (host) => process.advertisable(host),
     owns: (host) => process.owns(host),
     isWindows: false,
+    isCommand: false,
     loopbackMtu: process.loopbackMtu,
     interfaceMtu: undefined,
     hostName: () => process.hostName(),

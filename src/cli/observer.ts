@@ -5,8 +5,9 @@ import { causeText } from '../thrown.ts'
 import { Cluster, type KeyInput } from '../index.ts'
 import { seedList } from '../input/address.ts'
 import { decodeText } from '../input/text.ts'
+import { realSurroundings } from '../net/surroundings.ts'
 import type { DiscoverScope } from '../runtime/port.ts'
-import { SHARED_OPTIONS_REMEDY, sharedText } from '../runtime/seed-report.ts'
+import { SHARED_FLAGS_REMEDY, sharedText } from '../runtime/joining/seed-report.ts'
 import { type Argument, blaming, type Console, time, UsageError, type Values } from './command.ts'
 import { observerHost } from './observer-host.ts'
 import { seedOf } from './targets.ts'
@@ -60,9 +61,6 @@ export function sharedOf({ cluster: flag, 'key-file': file }: ObserverValues): S
   })
 }
 
-/** The commands' counterpart of {@link SHARED_OPTIONS_REMEDY}. */
-export const SHARED_FLAGS_REMEDY = 'give the members’ cluster name with --cluster, and their key in ROLLCALL_KEY or --key-file'
-
 /** For a command that got no reply. */
 export function silenceAdvice(shared: Shared): string {
   const { cluster, keys } = resolveOptions(shared)
@@ -79,12 +77,8 @@ export async function observing(values: ObserverValues, operands: readonly strin
   blaming(seeds.join(' '), () => resolveOptions({ seeds }))
   // Discovery uses IPv4.
   const host = discover?.trim() ? undefined : await observerHost(seeds.map(seedOf))
-  const cluster = new Cluster({ observe: true, host, port: 0, seeds, discover, ...shared })
-  cluster.on('warning', ({ code, message }) => {
-    // Services go on trying. This command does not.
-    const told = code === 'ROLLCALL_NO_SEED' ? message.replace(/^[^:]*(?=:\n)/, 'no member has sent its list') : message
-    print(errors, wrapped(told.replace(SHARED_OPTIONS_REMEDY, SHARED_FLAGS_REMEDY), widthOf(errors), 2))
-  })
+  const cluster = new Cluster({ observe: true, host, port: 0, seeds, discover, ...shared }, { ...realSurroundings(), isCommand: true })
+  cluster.on('warning', ({ message }) => print(errors, wrapped(message, widthOf(errors), 2)))
   try {
     const { joined } = await cluster.start({ joinTimeoutMs: values.patience ?? PATIENCE_MS })
     if (joined) return cluster

@@ -1,4 +1,4 @@
-/** The promise of `start()`. The runtime decides when the wait is over (src/runtime/joining.ts). */
+/** The promise of `start()`. The runtime decides when the wait is over (src/runtime/joining/joining.ts). */
 import type { DeprecatedStarted } from '../deprecated.ts'
 import { RollcallError } from '../errors.ts'
 import type { Surroundings } from '../surroundings.ts'

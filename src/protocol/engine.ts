@@ -40,7 +40,7 @@ import { FollowUp } from './lifecycle/follow-up.ts'
 import { Heal } from './lifecycle/heal.ts'
 import { Join } from './lifecycle/join.ts'
 import { Newcomers } from './lifecycle/newcomers.ts'
-import { Greetings, type GreetingParts } from './lists/greetings.ts'
+import { Greetings, type GreetingParts, type SeedStatus } from './lists/greetings.ts'
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
 import { Admission } from './members/admission.ts'
 import { type FormerMember, rememberFormer } from './members/former.ts'
@@ -361,9 +361,8 @@ export class Engine {
     this.#parts.greetings.repairs.expectMerge(now)
   }
 
-  /** What came of greeting a seed, as text for people. */
-  seedOutcome(address: Address): string {
-    return this.#parts.greetings.outcome(address)
+  seedStatus(address: Address): SeedStatus {
+    return this.#parts.greetings.status(address)
   }
 
   /** Whether anybody, even this member, has replied at an address of the latest lookup of the seeds. */

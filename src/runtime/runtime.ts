@@ -20,7 +20,7 @@ import { KindTable } from '../wire/kinds.ts'
 import { AdvertisedName } from './advertised-name.ts'
 import { bind, isPortTaken } from './bind.ts'
 import { createEndpoint, type Endpoint } from './endpoint.ts'
-import { Joining } from './joining.ts'
+import { Joining } from './joining/joining.ts'
 import { familyOf, isPublic, publicError } from './own-address.ts'
 import { mtuWarning } from './path-limits.ts'
 import { type PlainError, startFailure, toPlain } from './plain-error.ts'
@@ -29,7 +29,7 @@ import { profileWarning } from './profile-warning.ts'
 import { ipv6OnlyWarning, sendWarning } from './send-warnings.ts'
 import { type RuntimeStats, TrafficCounters } from './traffic.ts'
 import { VacatedAddresses } from './vacated.ts'
-import { engineWarning, FOREIGN, foreignWarning, isForeign, removedWarning, Warnings } from './warnings.ts'
+import { engineWarning, foreignWarning, isForeign, removedWarning, Warnings } from './warnings.ts'
 
 /** Short, because the member is absent from its predecessor's exit until the next attempt. */
 const BIND_RETRY_MS = 50
@@ -184,7 +184,7 @@ export class Runtime implements Port {
   #onOpenFailed(error: unknown): void {
     const remainingMs = (this.#predecessorDeadline ?? -Infinity) - this.#surroundings.now()
     if (this.#hasEnded || remainingMs <= 0 || !isPortTaken(error)) return this.#fail(startFailure(error))
-    this.#joining.stopTimeout()
+    this.#joining.wait?.stopTimeout()
     const { unref } = this.#options
     this.#bindRetry = this.#surroundings.timer(Math.min(BIND_RETRY_MS, remainingMs), () => void this.#open(), { unref })
   }
@@ -232,18 +232,19 @@ export class Runtime implements Port {
     this.#joining.onBound(endpoint)
   }
 
-  #onEngineEvent(event: EngineEvent, { engine, driver, addressChoice }: Endpoint): void {
+  #onEngineEvent(event: EngineEvent, endpoint: Endpoint): void {
+    const { engine, driver, addressChoice } = endpoint
     switch (event.type) {
       case 'joined':
-        return this.#joining.onJoined()
+        return this.#joining.onJoined(endpoint)
       case 'join':
       case 'update':
-        this.#joining.onPeer()
+        this.#joining.seeds.onPeer()
         return this.#emit(event)
       case 'seek-seeds':
-        return this.#joining.lookUpSeeds()
+        return this.#joining.seeds.lookUp(endpoint)
       case 'alone':
-        return this.#joining.onAlone()
+        return this.#joining.seeds.onAlone()
       case 'seen': {
         const better = addressChoice.onSeen(event, engine.self.address)
         if (better !== undefined) driver.input((_, now) => engine.move(better, now))
@@ -271,7 +272,7 @@ export class Runtime implements Port {
       case 'slow-path':
         return this.#warnings.warn({ kind: event.type }, () => profileWarning(event, this.#options.settings))
       case 'predecessor':
-        return event.isAwaited ? this.#joining.stopTimeout() : this.#joining.startTimeout()
+        return event.isAwaited ? this.#joining.wait?.stopTimeout() : this.#joining.wait?.startTimeout()
       case 'announced':
         return this.#releaseCommands()
       case 'conflict':
@@ -287,7 +288,7 @@ export class Runtime implements Port {
 
   #onDropped(reason: DropReason, from: Address, isStray: boolean): void {
     if (!isForeign(reason)) return
-    this.#joining.note(from, FOREIGN[reason])
+    this.#joining.wait?.note(from, { type: 'foreign', reason })
     if (isStray) return
     this.#inTurn(() =>
       this.#warnings.warn({ kind: reason }, () => foreignWarning(reason, from, this.#ring.fingerprints)),
@@ -302,7 +303,7 @@ export class Runtime implements Port {
     const { to, cause } = trouble
     const about = reasonOf(cause)
     this.#counters.failedSends++
-    this.#joining.note(to, `cannot be sent to (${about})`)
+    this.#joining.wait?.note(to, { type: 'unsendable', reason: about })
     if (this.#vacated.onSendFailed(to, this.#endpoint?.engine)) return
     this.#inTurn(() =>
       this.#warnings.warn({ kind: 'send', about }, () => sendWarning(to, cause, this.#transport?.bound)),
@@ -348,7 +349,7 @@ export class Runtime implements Port {
     this.#joining.endWait()
     this.#emitLast(lastEvents)
     this.#emit({ type: 'ended', reason, spread })
-    const [closing, saving] = [this.#transport?.close() ?? Promise.resolve(), this.#joining.flush()]
+    const [closing, saving] = [this.#transport?.close() ?? Promise.resolve(), this.#joining.seeds.flush()]
     void (saving?.then(() => closing) ?? closing).then(() => this.#emit({ type: 'closed' }))
   }
 }

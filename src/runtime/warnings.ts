@@ -93,14 +93,6 @@ export function foreignWarning(reason: ForeignReason, from: Address, fingerprint
   }
 }
 
-/** What of a seed's datagrams is foreign, for the report about seeds. */
-export const FOREIGN: Readonly<Record<ForeignReason, string>> = {
-  cluster: 'belongs to another cluster',
-  sealed: 'encrypts its packets, and this member has no keys',
-  unsealed: 'does not encrypt its packets, and this member requires encryption',
-  seal: 'has other keys',
-}
-
 export function unreadWarning(): RollcallError {
   return new RollcallError('ROLLCALL_OVERFLOW', 'a reader of events() is too slow, and misses messages: move slow work out of the loop')
 }

@@ -1,6 +1,6 @@
 import { describe, expect, it, vi } from 'vitest'
 import { Cluster } from '../../src/cluster/cluster.ts'
-import { SeedLookUps } from '../../src/runtime/seed-lookups.ts'
+import { SeedLookUps } from '../../src/runtime/joining/seed-lookups.ts'
 import { parseSeed, type Seed } from '../../src/runtime/seeds.ts'
 import { FakeSurroundings, FakeTransport, settle, systemError } from './fakes.ts'
 import { Town } from './virtual-clusters.ts'

@@ -70,7 +70,7 @@ describe('R1 Engines that join', () => {
     const world = new World()
     const b = world.start('b', { seeds: [addressOf('a')] })
     world.run(20_000)
-    expect([b.story, b.engine.seedOutcome(addressOf('a'))]).toEqual([[], 'no answer'])
+    expect([b.story, b.engine.seedStatus(addressOf('a'))]).toEqual([[], 'silent'])
     world.start('a')
     world.run(3000)
     expect(b.story).toEqual(['join a', 'joined'])
@@ -89,7 +89,7 @@ describe('R1 Engines that join', () => {
     const world = new World()
     const a = world.start('a', { seeds: [addressOf('a')] })
     world.run(100)
-    expect([a.story, a.engine.seedOutcome(addressOf('a'))]).toEqual([['joined'], 'this member itself'])
+    expect([a.story, a.engine.seedStatus(addressOf('a'))]).toEqual([['joined'], 'self'])
   })
 
   it('are not alone where a seed could not be looked up', () => {
@@ -98,7 +98,7 @@ describe('R1 Engines that join', () => {
     world.run(0)
     a.input((engine) => engine.greet([addressOf('a')], false, at(0)))
     world.run(2000)
-    expect([a.story, a.engine.seedOutcome(addressOf('a'))]).toEqual([[], 'this member itself'])
+    expect([a.story, a.engine.seedStatus(addressOf('a'))]).toEqual([[], 'self'])
   })
 
   it('speak for themselves when waiting for a list is over', () => {

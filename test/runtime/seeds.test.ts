@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
-import { SeedLookUps } from '../../src/runtime/seed-lookups.ts'
-import { tellsLoopbackAbroad } from '../../src/runtime/seed-report.ts'
+import { SeedLookUps } from '../../src/runtime/joining/seed-lookups.ts'
+import { tellsLoopbackAbroad } from '../../src/runtime/joining/seed-report.ts'
 import type { SeedSample } from '../../src/runtime/seed-sample.ts'
 import { DEFAULT_PORT, parseSeed, type Seed } from '../../src/runtime/seeds.ts'
 import { type Address, addressText } from '../../src/protocol/types.ts'
@@ -175,7 +175,7 @@ describe('The look-up of seeds', () => {
     const lookUps = new SeedLookUps(surroundings, [parseSeed('a') as Seed], () => {})
     lookUps.lookUpAll()
     await settle()
-    expect(lookUps.report(() => '', DUAL, SHARED)).toEqual(['a: cannot be looked up (no such call)'])
+    expect(lookUps.report(() => ({ type: 'silent' }), DUAL, SHARED)).toEqual(['a: cannot be looked up (no such call)'])
   })
 
   it('leaves out addresses that the socket cannot send to, and warns where a seed has no others', async () => {
@@ -191,8 +191,8 @@ describe('The look-up of seeds', () => {
       'the seed six at [fd00::2]:7390 has IPv6 addresses only, and this member is bound to an IPv4 address, 0.0.0.0:7390; set host to "::" for both'])
     expect([...lookUps.troubles({ host: '10.0.0.9', port: 1 }, six)]).toEqual([])
     expect([lookUps.complete(four), lookUps.complete(six)]).toEqual([false, true])
-    expect(lookUps.report(() => 'answered', four, SHARED)).toEqual([
-      'both: 10.0.0.1:7390 answered, [fd00::1]:7390 not tried (IPv6)', 'six at [fd00::2]:7390: has IPv6 addresses only, and this member is bound to an IPv4 address',
+    expect(lookUps.report(() => ({ type: 'self' }), four, SHARED)).toEqual([
+      'both: 10.0.0.1:7390 this member itself, [fd00::1]:7390 not tried (IPv6)', 'six at [fd00::2]:7390: has IPv6 addresses only, and this member is bound to an IPv4 address',
       'this member is bound to an IPv4 address, so it cannot reach a seed that listens on IPv6 only: set host to "::" for both'])
   })
 
@@ -201,7 +201,7 @@ describe('The look-up of seeds', () => {
     lookUps.lookUpAll()
     await answer(asked[0], '127.0.0.1')
     const six = { host: '::1', port: 7002 }
-    expect(lookUps.report(() => 'no answer', six, SHARED)).toEqual(['127.0.0.1:7001: has IPv4 addresses only, and this member is bound to an IPv6 address'])
+    expect(lookUps.report(() => ({ type: 'silent' }), six, SHARED)).toEqual(['127.0.0.1:7001: has IPv4 addresses only, and this member is bound to an IPv6 address'])
     expect([...lookUps.troubles(six, six)].map(({ warning }) => warning.message)).toEqual([expect.stringContaining('the same host, "127.0.0.1" or "::1"')])
   })
 
@@ -250,8 +250,8 @@ describe('The report on seeds', () => {
     await fail(asked[2], systemError('ENOTFOUND'))
     await fail(asked[3], 'no reason')
     await answer(asked[5])
-    expect(lookUps.report(({ host }) => (host === '10.0.0.2' ? 'no answer' : 'answered'), DUAL, SHARED)).toEqual([
-      'peers:1: 10.0.0.1:1 answered, 10.0.0.2:1 no answer', '[::1]:2: answered', 'fails: cannot be looked up (ENOTFOUND)',
+    expect(lookUps.report(({ host }) => ({ type: host === '10.0.0.2' ? 'silent' : 'self' }), DUAL, SHARED)).toEqual([
+      'peers:1: 10.0.0.1:1 this member itself, 10.0.0.2:1 no answer', '[::1]:2: this member itself', 'fails: cannot be looked up (ENOTFOUND)',
       'odd: cannot be looked up (no reason)', 'hangs: the DNS lookup has not finished', 'empty: has no address', HINT,
     ])
   })
@@ -260,7 +260,7 @@ describe('The report on seeds', () => {
     const { lookUps, asked } = rig('a')
     lookUps.lookUpAll()
     await answer(asked[0], seed)
-    expect(lookUps.report(() => 'no answer', { host: '127.0.0.1', port: 1 }, SHARED).join().includes('option host')).toBe(isNamed)
+    expect(lookUps.report(() => ({ type: 'silent' }), { host: '127.0.0.1', port: 1 }, SHARED).join().includes('option host')).toBe(isNamed)
   })
 
   it('says why a look-up failed until it works again', async () => {
@@ -270,7 +270,7 @@ describe('The report on seeds', () => {
     lookUps.lookUpAll()
     expect(lookUps.report(() => '', DUAL, SHARED)).toEqual(['a: cannot be looked up (ENOTFOUND)'])
     await answer(asked[1], '10.0.0.1')
-    expect(lookUps.report(() => 'no answer', DUAL, SHARED)).toEqual(['a: 10.0.0.1:7390 no answer', HINT])
+    expect(lookUps.report(() => ({ type: 'silent' }), DUAL, SHARED)).toEqual(['a: 10.0.0.1:7390 no answer', HINT])
   })
 })
 

@@ -1,7 +1,7 @@
 /** The command `keys`. */
 import { resolveOptions } from '../../cluster/options.ts'
 import { MOST_MEMBERS } from '../../protocol/members/rules.ts'
-import { mistakeWarnings } from '../../runtime/seed-report.ts'
+import { mistakeWarnings } from '../../runtime/joining/seed-report.ts'
 import { blaming, type Command, command, time, whole } from '../command.ts'
 import { ARGUMENTS, PATIENCE_MS, SEEDS, seedsOf, sharedOf, silenceAdvice } from '../observer.ts'
 import { discoveredSeeds } from '../survey/discovered.ts'

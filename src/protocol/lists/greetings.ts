@@ -43,6 +43,9 @@ export const RETURN_MS = 10_000
 /** Without hairpin NAT, a hello to this member's advertised address does not come back. A predecessor there gets so long to reply. */
 const OWN_ADDRESS_WAIT_MS = 1000
 
+/** What has come of the handshake with a seed. One that has `replied` has yet to send its list. */
+export type SeedStatus = 'silent' | 'replied' | 'self'
+
 interface Greeting {
   readonly address: Address
   readonly purpose: Purpose
@@ -115,11 +118,10 @@ export class Greetings {
     return [...this.#greetings.values()].filter(({ state }) => state !== 'self').length
   }
 
-  /** What came of greeting an address, for people. */
-  outcome(address: Address): 'no answer' | 'replied, but its list did not arrive' | 'this member itself' {
+  status(address: Address): SeedStatus {
     const state = this.#greetings.get(addressText(address))?.state
-    if (state === 'self') return 'this member itself'
-    return state === 'answered' ? 'replied, but its list did not arrive' : 'no answer'
+    if (state === 'self') return 'self'
+    return state === 'answered' ? 'replied' : 'silent'
   }
 
   /** Greets what the seeds' names stand for now, and forgets what they stood for before. Greetings of members go on. */

@@ -8,8 +8,8 @@ import type { KeyRing } from '../../wire/key-ring.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { DiscoverScope, RuntimeOptions } from '../port.ts'
 import { ALLOW_NET, isNetDenial } from '../net-permission.ts'
-import { outcomesText, sharedText } from '../seed-report.ts'
-import type { SeedSource } from '../seed-source.ts'
+import { type OutcomeOf, outcomesText, sharedText } from '../joining/seed-report.ts'
+import type { AddressSource } from '../joining/address-source.ts'
 import { foreignWarning, isForeign, type Warnings } from '../warnings.ts'
 import { Exchange } from './exchange.ts'
 
@@ -30,7 +30,7 @@ interface DiscoveryParts {
   readonly onChange: () => void
 }
 
-export class Discovery implements SeedSource {
+export class Discovery implements AddressSource {
   readonly #parts: DiscoveryParts
   readonly #codec: BeaconCodec
   readonly #exchange: Exchange
@@ -86,7 +86,7 @@ export class Discovery implements SeedSource {
     return this.#exchange.seeds(this.#now)
   }
 
-  report(outcome: (address: Address) => string): readonly string[] {
+  report(outcome: OutcomeOf): readonly string[] {
     const found = outcomesText(this.addresses(), outcome)
     if (found === '') return [this.#nobodyFound().message]
     return [`discovered ${found}; a firewall must also admit each member's own UDP port, which the option port sets`]

@@ -4,8 +4,8 @@ import { type Address, addressText, sameAddress } from '../../protocol/types.ts'
 import type { StoredFile, Surroundings, Timer } from '../../surroundings.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { RuntimeOptions } from '../port.ts'
-import { outcomesText } from '../seed-report.ts'
-import type { SeedSource } from '../seed-source.ts'
+import { type OutcomeOf, outcomesText } from '../joining/seed-report.ts'
+import type { AddressSource } from '../joining/address-source.ts'
 import { canSend } from '../families.ts'
 import type { Warnings } from '../warnings.ts'
 import {
@@ -45,7 +45,7 @@ interface SavedPeersParts {
   readonly onChange: () => void
 }
 
-export class SavedPeers implements SeedSource {
+export class SavedPeers implements AddressSource {
   readonly #parts: SavedPeersParts
   #file: StoredFile | undefined
   /** Listed peers first, then the most recently seen. Bound: {@link SAVED_PEERS_LIMIT}. */
@@ -107,7 +107,7 @@ export class SavedPeers implements SeedSource {
     )
   }
 
-  report(outcome: (address: Address) => string): readonly string[] {
+  report(outcome: OutcomeOf): readonly string[] {
     if (!this.#isComplete) return ['seedsFile: has not been read yet']
     return [`seedsFile: ${outcomesText(this.addresses(), outcome) || 'has no recent peer'}`]
   }

@@ -246,7 +246,7 @@ describe('R1 A seed that is this member itself', () => {
     const table = rig()
     const [toB, toC] = greet(table, 0, B, C)
     table.greetings.metSelf(toB?.message.nonce as Nonce)
-    expect([table.greetings.outcome(B), table.greetings.onlySelf]).toEqual(['this member itself', false])
+    expect([table.greetings.status(B), table.greetings.onlySelf]).toEqual(['self', false])
     table.greetings.metSelf(toC?.message.nonce as Nonce)
     expect([table.greetings.onlySelf, table.hellos(9000)]).toEqual([true, []])
     table.greetings.markSettled(at(9000))
@@ -259,7 +259,7 @@ describe('R1 A seed that is this member itself', () => {
     table.greetings.markSettled(at(0))
     table.greetings.compare({ ...NO_DIGEST, count: 5 }, B, at(20_000))
     table.greetings.metSelf(table.hellos()[0]?.message.nonce as Nonce)
-    expect([table.greetings.outcome(B), table.hellos(60_000)]).toEqual(['no answer', []])
+    expect([table.greetings.status(B), table.hellos(60_000)]).toEqual(['silent', []])
   })
 
   it('is another after all once that answers, as anybody can send a hello back', () => {
@@ -290,9 +290,9 @@ describe('What came of a seed', () => {
   it('is `no answer`, then `answered, but its list did not come`', () => {
     const table = rig()
     const [hello] = greet(table, 0, B)
-    expect([table.greetings.outcome(B), table.greetings.outcome(C)]).toEqual(['no answer', 'no answer'])
+    expect([table.greetings.status(B), table.greetings.status(C)]).toEqual(['silent', 'silent'])
     challenge(table, hello, 10)
-    expect(table.greetings.outcome(B)).toBe('replied, but its list did not arrive')
+    expect(table.greetings.status(B)).toBe('replied')
   })
 })
 
@@ -328,7 +328,7 @@ describe('Once joined', () => {
     const [hello] = greet(table, 20_000, B)
     expect(challenge(table, hello, 20_001, table.members.digest(at(20_001)))).toBe(true)
     expect([table.wants(20_001), table.greetings.earliest()]).toEqual([[], undefined])
-    expect(table.greetings.outcome(B)).toBe('no answer')
+    expect(table.greetings.status(B)).toBe('silent')
   })
 
   it('H3 a seed is greeted anew each time, also one that answered before and was not needed', () => {
@@ -420,7 +420,7 @@ describe('Once joined', () => {
       table.greetings.compare(OTHER, address, at(nowMs))
       challenge(table, table.hellos()[0], nowMs + 1)
       giveList(table, table.wants(nowMs + 1)[0], nowMs + 2)
-      expect(table.greetings.outcome(address)).toBe('no answer')
+      expect(table.greetings.status(address)).toBe('silent')
     }
   })
 

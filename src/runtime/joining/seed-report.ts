@@ -1,16 +1,35 @@
 /** What warnings and errors say about seeds. */
-import { printed } from '../checks.ts'
-import { RollcallError } from '../errors.ts'
-import type { Greetings } from '../protocol/lists/greetings.ts'
-import { type Address, addressText, type Claim, isLoopback } from '../protocol/types.ts'
-import type { Transport } from '../surroundings.ts'
-import { canSend } from './families.ts'
-import { withNetAdvice } from './net-permission.ts'
-import { type Family, familyOf, isLiteral } from './own-address.ts'
-import { type Seed, SEED_ADDRESSES_LIMIT } from './seeds.ts'
+import { printed } from '../../checks.ts'
+import { RollcallError } from '../../errors.ts'
+import type { SeedStatus } from '../../protocol/lists/greetings.ts'
+import { type Address, addressText, type Claim, isLoopback } from '../../protocol/types.ts'
+import type { Surroundings, Transport } from '../../surroundings.ts'
+import { canSend } from '../families.ts'
+import { withNetAdvice } from '../net-permission.ts'
+import { type Family, familyOf, isLiteral } from '../own-address.ts'
+import { type Seed, SEED_ADDRESSES_LIMIT } from '../seeds.ts'
+import type { ForeignReason } from '../warnings.ts'
 
 type Bound = Transport['bound']
-type Outcome = (address: Address) => string
+
+/** Who reads the text. */
+export type Audience = Pick<Surroundings, 'isWindows' | 'isCommand'>
+
+/** Why a seed is silent. */
+export type SeedFinding =
+  /** ICMP port unreachable. */
+  | { readonly type: 'refused' }
+  | { readonly type: 'foreign'; readonly reason: ForeignReason }
+  /** `reason` is the system's. */
+  | { readonly type: 'unsendable'; readonly reason: string }
+
+/** What came of contacting an address. `unbound`: this member has no socket yet. `other-family`: its socket cannot send there. */
+export type SeedOutcome = { readonly type: SeedStatus | 'unbound' | 'other-family' } | SeedFinding
+
+export type OutcomeOf = (address: Address) => SeedOutcome
+
+/** How the wait of `start()` has ended without a list. */
+export type WaitEnding = { readonly type: 'continued' } | { readonly type: 'failed'; readonly afterMs: number }
 
 export interface SeedResult {
   readonly seed: Seed
@@ -31,14 +50,16 @@ const ITEMS_LIMIT = 4
  */
 export function seedReport(
   results: readonly SeedResult[],
-  outcome: Outcome,
+  outcome: OutcomeOf,
   bound: Bound | undefined,
   shared: string,
-  isWindows: boolean,
+  audience: Audience,
 ): readonly string[] {
-  const tried: Outcome = (address) =>
-    bound === undefined || canSend(bound, address.host) ? outcome(address) : `not tried (${familyOf(address.host)})`
-  const outcomesOf = ({ addresses = [] }: SeedResult): readonly string[] => [...new Set(addresses.map(tried))]
+  const tried: OutcomeOf = (address) =>
+    bound === undefined || canSend(bound, address.host) ? outcome(address) : { type: 'other-family' }
+  const outcomesOf = ({ addresses = [] }: SeedResult): readonly string[] => [
+    ...new Set(addresses.map((address) => outcomeText(address, tried))),
+  ]
   const lines = abridged(
     results,
     LINES_LIMIT,
@@ -46,11 +67,11 @@ export function seedReport(
     (result) => result.failure ?? outcomesOf(result).join(),
   )
   if (bound !== undefined) lines.push(...familyHint(bound, results))
-  const isSilent = results.some((result) => outcomesOf(result).includes(SILENT))
-  return isSilent ? [...lines, silenceHint(shared, isWindows), ...boundHint(bound, results)] : lines
+  const isSilent = results.some(({ addresses }) => addresses?.some((address) => tried(address).type === 'silent'))
+  return isSilent ? [...lines, silenceHint(shared, audience), ...boundHint(bound, results)] : lines
 }
 
-function seedLine(result: SeedResult, outcome: Outcome, bound: Bound | undefined): string {
+function seedLine(result: SeedResult, outcome: OutcomeOf, bound: Bound | undefined): string {
   const { seed, addresses, failure } = result
   if (failure !== undefined) return `${seed.text}: ${withNetAdvice(failure)}`
   if (addresses === undefined) return `${seed.text}: the DNS lookup has not finished`
@@ -58,14 +79,45 @@ function seedLine(result: SeedResult, outcome: Outcome, bound: Bound | undefined
   if (first === undefined) return `${seed.text}: has no address`
   if (bound !== undefined && isApart(addresses, bound)) return `${resolvedText(result)}: ${apartText(bound)}`
   const isAsWritten = addresses.length === 1 && addressText(first) === seed.text
-  return `${seed.text}: ${isAsWritten ? outcome(first) : outcomesText(addresses, outcome)}`
+  return `${seed.text}: ${isAsWritten ? outcomeText(first, outcome) : outcomesText(addresses, outcome)}`
 }
 
 /** `10.0.0.1:7390 no answer, 10.0.0.2:7390 has other keys` */
-export function outcomesText(addresses: readonly Address[], outcome: Outcome): string {
-  return abridged(addresses, ITEMS_LIMIT, (address) => `${addressText(address)} ${outcome(address)}`, outcome).join(
-    ', ',
-  )
+export function outcomesText(addresses: readonly Address[], outcome: OutcomeOf): string {
+  const textOf = (address: Address): string => outcomeText(address, outcome)
+  return abridged(addresses, ITEMS_LIMIT, (address) => `${addressText(address)} ${textOf(address)}`, textOf).join(', ')
+}
+
+/** What of a seed's datagrams is foreign. */
+const FOREIGN: Readonly<Record<ForeignReason, string>> = {
+  cluster: 'belongs to another cluster',
+  sealed: 'encrypts its packets, and this member has no keys',
+  unsealed: 'does not encrypt its packets, and this member requires encryption',
+  seal: 'has other keys',
+}
+
+function outcomeText(address: Address, outcomeOf: OutcomeOf): string {
+  const outcome = outcomeOf(address)
+  switch (outcome.type) {
+    case 'silent':
+      return 'no answer'
+    case 'replied':
+      return 'replied, but its list did not arrive'
+    case 'self':
+      return 'this member itself'
+    case 'unbound':
+      return 'no handshake attempted yet'
+    case 'other-family':
+      return `not tried (${familyOf(address.host)})`
+    case 'refused':
+      return 'refuses: nothing listens at this port'
+    case 'foreign':
+      return FOREIGN[outcome.reason]
+    case 'unsendable':
+      return withNetAdvice(`cannot be sent to (${outcome.reason})`)
+    default:
+      return outcome satisfies never
+  }
 }
 
 /** The seed as it was written, followed by its addresses if it is a name. */
@@ -143,42 +195,16 @@ export function unreachableSeedError({ name, address }: Claim): RollcallError {
   return new RollcallError('ROLLCALL_NO_SEED', message)
 }
 
-/** What the engine says of an address that was greeted in vain. */
-const SILENT: ReturnType<Greetings['outcome']> = 'no answer'
+/** `lines` are those of the sources of seeds. */
+export function noListError(ending: WaitEnding, lines: readonly string[], audience: Audience): RollcallError {
+  return new RollcallError('ROLLCALL_NO_SEED', `${noListText(ending, audience)}:\n  ${lines.join('\n  ')}`)
+}
 
-/** Refusals after which nobody is there: a port may refuse once while its process starts. */
-const REFUSALS_PROVE = 2
-
-/** Why seeds do not answer, as far as that is found out while `start()` waits. */
-export class SilentSeeds {
-  /** Key: address text. Bound: the addresses of the seeds; {@link note} is called for no others. */
-  readonly #findings = new Map<string, string>()
-  /** Key: address text; how often it refused. Bound: the same. */
-  readonly #refusals = new Map<string, number>()
-
-  note(address: Address, finding: string): void {
-    this.#findings.set(addressText(address), withNetAdvice(finding))
-  }
-
-  /** A connected socket was told that nothing listens there. */
-  refused(address: Address): void {
-    this.note(address, 'refuses: nothing listens at this port')
-    this.#refusals.set(addressText(address), this.refusals(address) + 1)
-  }
-
-  refusals(address: Address): number {
-    return this.#refusals.get(addressText(address)) ?? 0
-  }
-
-  /** Whether nobody is there. `told` is what the engine says of greeting it: somebody may have come since it refused. */
-  isVacant(address: Address, told: string): boolean {
-    return told === SILENT && this.refusals(address) >= REFUSALS_PROVE
-  }
-
-  /** What came of greeting an address: what the engine told, or more if there was no answer. */
-  outcome(address: Address, told: string): string {
-    return told === SILENT ? (this.#findings.get(addressText(address)) ?? told) : told
-  }
+function noListText(ending: WaitEnding, { isCommand }: Audience): string {
+  if (ending.type === 'failed') return `no seed sent its member list within ${ending.afterMs} ms`
+  return isCommand
+    ? 'no member has sent its list'
+    : 'no seed has sent its member list yet, and this member keeps trying'
 }
 
 /** What of this member must be the same at all others: `cluster "default", key 3f9a0b1c`. */
@@ -186,13 +212,15 @@ export function sharedText(cluster: string, fingerprints: readonly string[]): st
   return `cluster ${JSON.stringify(cluster)}, ${fingerprints.length === 0 ? 'no key' : `key ${fingerprints.join(' and ')}`}`
 }
 
-/** The commands replace this with the names of their flags. */
-export const SHARED_OPTIONS_REMEDY = 'give this member the same options cluster and keys as the seed'
+export const SHARED_FLAGS_REMEDY =
+  'give the members’ cluster name with --cluster, and their key in ROLLCALL_KEY or --key-file'
+const SHARED_OPTIONS_REMEDY = 'give this member the same options cluster and keys as the seed'
 
 /** A member drops what does not belong to its cluster without an answer, so only the seed can say why. */
-function silenceHint(shared: string, isWindows: boolean): string {
+function silenceHint(shared: string, { isWindows, isCommand }: Audience): string {
+  const remedy = isCommand ? SHARED_FLAGS_REMEDY : SHARED_OPTIONS_REMEDY
   const closedPort = isWindows ? ' (Windows does not report a closed port)' : ''
-  return `where there is no answer, no member runs there yet${closedPort}, the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): ${SHARED_OPTIONS_REMEDY}, and check the seed's own warnings`
+  return `where there is no answer, no member runs there yet${closedPort}, the address is wrong, UDP is blocked, or the seed refuses this member (${shared}): ${remedy}, and check the seed's own warnings`
 }
 
 /** The command that asks silent seeds what has arrived from this member, which advertises `own`. */
@@ -200,9 +228,9 @@ export function whyHint(
   own: Address,
   bound: Bound,
   addresses: readonly Address[],
-  outcome: Outcome,
+  outcome: OutcomeOf,
 ): readonly string[] {
-  const seeds = addresses.filter((address) => outcome(address) === SILENT).slice(0, ITEMS_LIMIT)
+  const seeds = addresses.filter((address) => outcome(address).type === 'silent').slice(0, ITEMS_LIMIT)
   const [first] = seeds
   if (first === undefined) return []
   const operands = [sourceAddress(own, bound, first), ...seeds].map(shellWord).join(' ')

@@ -1,12 +1,13 @@
-import type { Address } from '../protocol/types.ts'
+import type { Address } from '../../protocol/types.ts'
+import type { OutcomeOf } from './seed-report.ts'
 
 /** Supplies addresses to contact besides those of the option `seeds`. */
-export interface SeedSource {
+export interface AddressSource {
   /** Called in each seed round. */
-  lookUp?(): void
+  lookUp(): void
   addresses(): readonly Address[]
   /** False while its first addresses may still come. */
   readonly isComplete: boolean
   /** Its lines in the message of a failed join. */
-  report(outcome: (address: Address) => string): readonly string[]
+  report(outcome: OutcomeOf): readonly string[]
 }

@@ -1,15 +1,16 @@
 /** Resolves the option `seeds` in each seed round. */
-import { reasonOf, type RollcallError } from '../errors.ts'
-import { type Address, sameAddress } from '../protocol/types.ts'
-import type { Surroundings, Timer, Transport } from '../surroundings.ts'
-import { canSend } from './families.ts'
-import { isLiteral } from './own-address.ts'
+import { reasonOf, type RollcallError } from '../../errors.ts'
+import { type Address, sameAddress } from '../../protocol/types.ts'
+import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
+import { canSend } from '../families.ts'
+import { isLiteral } from '../own-address.ts'
 import {
   apartWarning,
   crowdedWarning,
   isApart,
   loopbackWarning,
   mistakeWarnings,
+  type OutcomeOf,
   seedReport,
   type SeedResult,
   skippedEntryWarning,
@@ -17,14 +18,14 @@ import {
   sourceWarning,
   tellsLoopbackAbroad,
 } from './seed-report.ts'
-import { SEEDS_LIMIT, type SeedSample } from './seed-sample.ts'
-import { lacksPort, parseSeed, resolveSeed, type Seed, SEED_ADDRESSES_LIMIT } from './seeds.ts'
-import type { WarningCause } from './warnings.ts'
+import { SEEDS_LIMIT, type SeedSample } from '../seed-sample.ts'
+import { lacksPort, parseSeed, resolveSeed, type Seed, SEED_ADDRESSES_LIMIT } from '../seeds.ts'
+import type { WarningCause } from '../warnings.ts'
 
 type Bound = Transport['bound']
 
 /** Calls the `seeds` function. */
-type Sampler = () => Promise<SeedSample>
+export type Sampler = () => Promise<SeedSample>
 
 /** A function that has not answered for so many rounds is asked anew: it may wait for ever for what did not exist when it was asked. */
 const SOURCE_PATIENCE = 4
@@ -225,10 +226,10 @@ export class SeedLookUps {
   }
 
   /** See {@link seedReport}. */
-  report(outcome: (address: Address) => string, bound: Bound | undefined, shared: string): readonly string[] {
+  report(outcome: OutcomeOf, bound: Bound | undefined, shared: string): readonly string[] {
     const lines = [
       ...[...this.#skipWarnings()].map(({ message }) => message),
-      ...seedReport(this.results, outcome, bound, shared, this.#surroundings.isWindows === true),
+      ...seedReport(this.results, outcome, bound, shared, this.#surroundings),
     ]
     if (this.#sourceFailure !== undefined) return [`the seeds function failed: ${this.#sourceFailure}`, ...lines]
     if (this.#omitted > 0)

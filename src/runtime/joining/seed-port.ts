@@ -1,11 +1,11 @@
 /** Decides whether seeds without a port are also contacted at this member's own port. */
-import { RollcallError } from '../errors.ts'
-import { type Address, addressText } from '../protocol/types.ts'
-import type { Surroundings, Timer } from '../surroundings.ts'
-import type { RuntimeOptions } from './port.ts'
-import { DEFAULT_PORT } from './seeds.ts'
-import { stallTimer } from './stall-timer.ts'
-import type { Warnings } from './warnings.ts'
+import { RollcallError } from '../../errors.ts'
+import { type Address, addressText } from '../../protocol/types.ts'
+import type { Surroundings, Timer } from '../../surroundings.ts'
+import type { RuntimeOptions } from '../port.ts'
+import { DEFAULT_PORT } from '../seeds.ts'
+import { stallTimer } from '../stall-timer.ts'
+import type { Warnings } from '../warnings.ts'
 
 /** The least silence at a port. It covers a few lost handshakes. */
 const SILENCE_MS = 1000

@@ -1,0 +1,136 @@
+/**
+ * Finding the cluster: hands the engine the seeds of each round, for as long as the member runs.
+ *
+ * | File           | Its job                                       |
+ * |----------------|-----------------------------------------------|
+ * | seed-set.ts    | merges the sources of addresses               |
+ * | start-wait.ts  | decides when `start()` stops waiting          |
+ * | seed-report.ts | words the warnings and errors about the seeds |
+ */
+import { seedlessObserverWarning } from '../../deprecated.ts'
+import type { Endpoint } from '../endpoint.ts'
+import type { RuntimeEvent, SeedsReply } from '../port.ts'
+import type { SeedSample } from '../seed-sample.ts'
+import { SeedSet, type SeedSetParts } from './seed-set.ts'
+import { StartWait, type StartWaitParts } from './start-wait.ts'
+
+interface JoiningParts
+  extends
+    Pick<SeedSetParts, 'options' | 'surroundings' | 'ring' | 'warnings' | 'lifetime'>,
+    Pick<StartWaitParts, 'fail' | 'serviceState'> {
+  readonly emit: (event: RuntimeEvent) => void
+}
+
+export class Joining {
+  readonly seeds: SeedSet
+  readonly #parts: JoiningParts
+  /** Only saved peers stood between this member and founding the cluster, and none replied while `start()` waited. */
+  #isFounder = false
+  #endpoint: Endpoint | undefined
+  #wait: StartWait | undefined
+  #onSeeds: ((reply: SeedsReply) => void) | undefined
+
+  constructor(parts: JoiningParts) {
+    this.#parts = parts
+    this.seeds = new SeedSet({
+      ...parts,
+      callSeedsFunction: () => this.#requestSeeds(),
+      isRequired: () => this.#wait?.isRequired === true,
+      onChange: () => this.#contactSeeds(),
+    })
+  }
+
+  /** See `Cluster.joined`. A member whose seeds are all itself founds the cluster, which an observer cannot. */
+  get joined(): boolean {
+    if (!this.seeds.isGiven) return true
+    const engine = this.#endpoint?.engine
+    if (engine === undefined) return false
+    const { join } = engine
+    if (engine.hasPeers) return join.isReached
+    return this.#isFounder || (this.seeds.isOwnSeed && join.isSettled) || (join.isAlone && !this.#parts.options.observe)
+  }
+
+  /** Defined while `start()` waits. */
+  get wait(): Pick<StartWait, 'startTimeout' | 'stopTimeout' | 'note'> | undefined {
+    return this.#wait
+  }
+
+  beginWait(timeoutMs: number, isRequired: boolean): void {
+    const parts: StartWaitParts = {
+      ...this.#parts,
+      seeds: this.seeds,
+      isJoined: () => this.joined,
+      contactSeeds: () => this.#contactSeeds(),
+      continueAlone: (endpoint) => this.#continueAlone(endpoint),
+      finish: (joined) => this.#finishWait(joined),
+    }
+    this.#wait = new StartWait(parts, timeoutMs, isRequired)
+  }
+
+  endWait(): void {
+    this.#wait?.end()
+    this.#wait = undefined
+  }
+
+  /** The socket is bound: starts the engine. */
+  onBound(endpoint: Endpoint): void {
+    const { options, warnings } = this.#parts
+    this.#endpoint = endpoint
+    if (options.observe && !this.seeds.isGiven) warnings.warn({ kind: 'no-seed' }, seedlessObserverWarning)
+    this.#wait?.onBound(endpoint)
+    this.seeds.onBound(endpoint)
+    this.#startEngine(endpoint)
+    this.#wait?.onEngineStarted(endpoint)
+  }
+
+  /** The engine's join is complete. */
+  onJoined({ engine }: Endpoint): void {
+    const observesNobody = this.#parts.options.observe && this.seeds.isGiven && engine.join.isAlone
+    if (!observesNobody) this.#finishWait(true)
+  }
+
+  /** The seeds function has answered. */
+  onSeeds(reply: SeedsReply): void {
+    this.#parts.surroundings.handedOver()
+    this.#onSeeds?.(reply)
+  }
+
+  #startEngine({ engine, driver }: Endpoint): void {
+    const { options, surroundings } = this.#parts
+    const hasSeeds = this.seeds.isGiven
+    const known = surroundings.acquaint?.(engine.self)
+    if (known === undefined) return driver.input((_, now) => engine.start(now, { hasSeeds }))
+    const startAmong = (): void =>
+      driver.input((_, now) => engine.startAmong(known.claims, now, { hasSeeds, former: known.former }))
+    surroundings.timer(0, startAmong, { unref: options.unref })
+  }
+
+  #requestSeeds(): Promise<SeedSample> {
+    return new Promise((resolve, reject) => {
+      this.#onSeeds = (reply) => ('seeds' in reply ? resolve(reply) : reject(new Error(reply.failure)))
+      this.#parts.emit({ type: 'seeds-wanted' })
+    })
+  }
+
+  #contactSeeds(): void {
+    const endpoint = this.#endpoint
+    endpoint?.driver.input((engine, now) => {
+      const replacement = endpoint.addressChoice.replacement(engine.self.address)
+      if (replacement !== undefined) engine.move(replacement, now)
+      const round = this.seeds.review(endpoint)
+      engine.greet(this.#wait?.select(round.addresses) ?? round.addresses, round.isComplete, now, round.pending)
+      this.#wait?.onRound(round)
+    })
+  }
+
+  #continueAlone(endpoint: Endpoint): void {
+    endpoint.driver.input((engine, now) => engine.settleForNow(now))
+    this.#isFounder = this.seeds.awaitsOnlySavedPeers(endpoint)
+  }
+
+  #finishWait(joined: boolean): void {
+    if (this.#wait === undefined) return
+    this.endWait()
+    this.#parts.emit({ type: 'started', joined })
+  }
+}

@@ -1,0 +1,207 @@
+/** The addresses to contact, from the option `seeds`, discovery and saved peers, and whether this member may found a cluster. */
+import { type Address, sameAddress } from '../../protocol/types.ts'
+import type { Surroundings } from '../../surroundings.ts'
+import type { KeyRing } from '../../wire/key-ring.ts'
+import { Discovery } from '../discovery/discovery.ts'
+import type { Endpoint } from '../endpoint.ts'
+import type { RuntimeOptions } from '../port.ts'
+import { SavedPeers } from '../saved-peers/saved-peers.ts'
+import type { Warnings } from '../warnings.ts'
+import type { AddressSource } from './address-source.ts'
+import { type Sampler, SeedLookUps } from './seed-lookups.ts'
+import { PortFallback } from './seed-port.ts'
+import { aloneWarning, type OutcomeOf, sharedText } from './seed-report.ts'
+
+/** After so long without a peer, the result of a seeds function is reused for this share of that time. */
+const BACKOFF_AFTER_MS = 30_000
+const BACKOFF_SHARE = 0.1
+
+export interface SeedSetParts {
+  readonly options: RuntimeOptions
+  readonly surroundings: Surroundings
+  readonly ring: KeyRing
+  readonly warnings: Warnings
+  /** Aborted when the runtime ends. */
+  readonly lifetime: AbortSignal
+  readonly callSeedsFunction: Sampler
+  /** Whether `start()` waits with `required`. */
+  readonly isRequired: () => boolean
+  /** There may be other addresses now. */
+  readonly onChange: () => void
+}
+
+/** What one lookup has yielded: see `Engine.greet`. */
+export interface SeedRound {
+  readonly addresses: readonly Address[]
+  readonly pending: readonly Address[]
+  readonly isComplete: boolean
+}
+
+export class SeedSet {
+  /** Whether any option supplies seeds. */
+  readonly isGiven: boolean
+  readonly #parts: SeedSetParts
+  readonly #lookUps: SeedLookUps
+  readonly #hasConfiguredSeeds: boolean
+  /** Bound: one for each option that supplies seeds. */
+  readonly #sources: AddressSource[] = []
+  #discovery: Discovery | undefined
+  #savedPeers: SavedPeers | undefined
+  #portFallback: PortFallback | undefined
+  #aloneSince: number | undefined
+
+  constructor(parts: SeedSetParts) {
+    const { seeds, discover, seedsFile } = parts.options
+    const source = seeds === 'dynamic' ? parts.callSeedsFunction : seeds
+    this.#parts = parts
+    this.#hasConfiguredSeeds = seeds === 'dynamic' || seeds.length > 0
+    this.isGiven = this.#hasConfiguredSeeds || discover !== undefined || seedsFile !== undefined
+    this.#lookUps = new SeedLookUps(parts.surroundings, source, parts.onChange, parts.lifetime)
+  }
+
+  /** The seeds function has been called, and has not answered yet. */
+  get isAsking(): boolean {
+    return this.#lookUps.isAsking
+  }
+
+  /**
+   * Without configured seeds a member is its own, so it founds the cluster if its sources yield nobody else. Discovery must
+   * have worked for that to mean anything, and `required` asks it for an existing cluster.
+   */
+  get isOwnSeed(): boolean {
+    if (this.#hasConfiguredSeeds || this.#parts.options.observe) return false
+    return this.#discovery === undefined || (this.#discovery.isAvailable && !this.#parts.isRequired())
+  }
+
+  get isDiscoveryUnavailable(): boolean {
+    return this.#discovery?.isAvailable === false
+  }
+
+  onBound(endpoint: Endpoint): void {
+    const { options, lifetime, onChange } = this.#parts
+    const { engine, transport } = endpoint
+    this.#portFallback = new PortFallback({
+      ...this.#parts,
+      defaults: () => this.#lookUps.defaults(transport.bound),
+      hasReplied: (address) => engine.hasSeedReplied(address),
+      isGuess: (address) => this.#lookUps.isGuess(address) && !this.#isSupplied(address),
+      isSelf: (address) => engine.seedStatus(address) === 'self',
+      onBegin: onChange,
+    })
+    if (lifetime.aborted) return
+    const { discover: scope, seedsFile: location } = options
+    const parts = { ...this.#parts, endpoint }
+    if (scope !== undefined) this.#sources.push((this.#discovery = new Discovery({ ...parts, scope })))
+    if (location !== undefined) this.#sources.push((this.#savedPeers = new SavedPeers({ ...parts, location })))
+  }
+
+  /** A peer has joined or changed. */
+  onPeer(): void {
+    this.#aloneSince = undefined
+    this.#savedPeers?.onPeer()
+  }
+
+  /** Many rounds have led only to this member. */
+  onAlone(): void {
+    if (this.#discovery !== undefined) this.#discovery.onAlone()
+    else if (this.#hasConfiguredSeeds)
+      this.#parts.warnings.warn({ kind: 'seeds' }, () => aloneWarning(this.#lookUps.results))
+  }
+
+  /** A seed's port is closed. */
+  onRefused(hasRefused: (address: Address) => boolean): void {
+    this.#portFallback?.onRefused(hasRefused)
+  }
+
+  /** Undefined unless something is still being saved. Never rejects. */
+  flush(): Promise<void> | undefined {
+    return this.#savedPeers?.flush()
+  }
+
+  /** Begins a seed round. */
+  lookUp(endpoint: Endpoint): void {
+    this.#lookUps.lookUpAll(this.#backoffMs(endpoint))
+    for (const source of this.#sources) source.lookUp()
+    if (this.#sources.length > 0) this.#parts.onChange()
+  }
+
+  /** Warns of what is wrong with the seeds, and returns what to contact now. */
+  review(endpoint: Endpoint): SeedRound {
+    const { engine } = endpoint
+    const { bound } = endpoint.transport
+    for (const { warning, ...cause } of this.#lookUps.troubles(engine.self.address, bound))
+      this.#parts.warnings.warn(cause, () => warning)
+    this.#lookUps.fallbackPort = this.#portFallback?.review()
+    // An address from the last round may belong to another service by now. A member with peers can wait for fresh ones.
+    const freshOnly = engine.join.isSettled && engine.hasPeers
+    return {
+      addresses: this.addresses(endpoint, freshOnly),
+      pending: freshOnly ? this.#lookUps.pending(bound) : [],
+      isComplete: this.isComplete(endpoint),
+    }
+  }
+
+  addresses(endpoint: Endpoint, freshOnly: boolean = false): readonly Address[] {
+    const addresses = [...this.#lookUps.addresses(endpoint.transport.bound, freshOnly)]
+    const supplied = this.#sources.flatMap((source) => source.addresses())
+    if (this.isOwnSeed) supplied.push(this.#localAddress(endpoint))
+    for (const address of supplied) if (!addresses.some((other) => sameAddress(other, address))) addresses.push(address)
+    return addresses
+  }
+
+  has(address: Address): boolean {
+    return this.#lookUps.has(address) || this.#isSupplied(address)
+  }
+
+  /** False while a lookup is missing or has failed, so that there may be further addresses. */
+  isComplete({ transport }: Endpoint): boolean {
+    return this.#lookUps.complete(transport.bound) && this.#sources.every((source) => source.isComplete)
+  }
+
+  /** Saved peers are only hints: their absence must not keep a member from founding a cluster that it would found without them. */
+  awaitsOnlySavedPeers({ engine, transport: { bound } }: Endpoint): boolean {
+    if (this.#savedPeers === undefined || this.#parts.options.observe) return false
+    if (!this.#hasConfiguredSeeds) return this.isOwnSeed && (this.#discovery?.addresses().length ?? 0) === 0
+    const configured = this.#lookUps.addresses(bound)
+    const areAllSelf = configured.length > 0 && configured.every((address) => engine.seedStatus(address) === 'self')
+    return areAllSelf && this.#lookUps.complete(bound)
+  }
+
+  /** Whether that is only a saved peer, and so old that `start()` should hardly wait for it. */
+  isExpired(address: Address): boolean {
+    return this.#savedPeers?.isExpired(address) === true && !this.#lookUps.has(address)
+  }
+
+  /** See {@link PortFallback.isGivenUp}. */
+  isFailedGuess(address: Address, hasRefused: boolean): boolean {
+    return this.#portFallback?.isGivenUp(address, hasRefused) === true
+  }
+
+  /** The lines of the message of a failed join. `endpoint` is undefined before the socket is bound. */
+  report(outcome: OutcomeOf, endpoint: Endpoint | undefined): readonly string[] {
+    const { options, ring } = this.#parts
+    const shared = sharedText(options.cluster, ring.fingerprints)
+    const configured = this.#hasConfiguredSeeds ? this.#lookUps.report(outcome, endpoint?.transport.bound, shared) : []
+    return [...configured, ...this.#sources.flatMap((source) => source.report(outcome))]
+  }
+
+  /** A lone member has a seed round every few seconds, and its function may call an API with a rate limit. */
+  #backoffMs({ engine }: Endpoint): number {
+    const { surroundings, options } = this.#parts
+    if (engine.hasPeers) return 0
+    const aloneMs = surroundings.now() - (this.#aloneSince ??= surroundings.now())
+    return aloneMs < BACKOFF_AFTER_MS ? 0 : Math.min(BACKOFF_SHARE * aloneMs, options.settings.seedIntervalMs)
+  }
+
+  /** Whether discovery or the saved peers have that address. */
+  #isSupplied(address: Address): boolean {
+    return this.#sources.some((source) => source.addresses().some((other) => sameAddress(other, address)))
+  }
+
+  /** Where this member reaches itself. Behind NAT that is not the advertised address. */
+  #localAddress({ engine, transport: { bound } }: Endpoint): Address {
+    if (bound.host !== '0.0.0.0' && bound.host !== '::') return bound
+    const { host } = engine.self.address
+    return { host: this.#parts.surroundings.owns(host) ? host : '127.0.0.1', port: bound.port }
+  }
+}

@@ -1,0 +1,84 @@
+/** Finds out why seeds do not reply while `start()` waits. Only connected sockets see ICMP port unreachable. */
+import { type Address, addressText, sameAddress } from '../../protocol/types.ts'
+import { CONNECTED_SENDS_LIMIT } from '../../surroundings.ts'
+import type { Endpoint } from '../endpoint.ts'
+import type { SeedFinding, SeedOutcome } from './seed-report.ts'
+import type { SeedSet } from './seed-set.ts'
+
+/** Refusals after which nobody is there: a port may refuse once while its process starts. */
+const REFUSALS_PROVE = 2
+
+export class SilentSeeds {
+  readonly #seeds: SeedSet
+  readonly #endpoint: Endpoint
+  readonly #observes: boolean
+  /** Key: address text. Bound: the addresses of the seeds. */
+  readonly #findings = new Map<string, SeedFinding>()
+  /** Key: address text; how often it refused. Bound: the same. */
+  readonly #refusals = new Map<string, number>()
+
+  constructor(seeds: SeedSet, endpoint: Endpoint, observes: boolean) {
+    this.#seeds = seeds
+    this.#endpoint = endpoint
+    this.#observes = observes
+  }
+
+  /** Ignores addresses that are no seeds. */
+  note(address: Address, finding: SeedFinding): void {
+    if (this.#seeds.has(address)) this.#findings.set(addressText(address), finding)
+  }
+
+  outcome(address: Address): SeedOutcome {
+    const status = this.#endpoint.engine.seedStatus(address)
+    return (status === 'silent' ? this.#findings.get(addressText(address)) : undefined) ?? { type: status }
+  }
+
+  /** Tries the ports of the other seeds, unless one has replied. `onVacant` gets those seeds whenever it finds nobody at any. */
+  checkPorts(onVacant: (seeds: readonly Address[]) => void): void {
+    const { engine, driver } = this.#endpoint
+    const others = this.#others()
+    const isVacant = (address: Address): boolean => this.#isVacant(address)
+    const reportIfVacant = (): void => {
+      // Addresses may have been added since the check began.
+      if (others.every(isVacant) && this.#others().every(isVacant)) onVacant(others)
+    }
+    const isAnswered = others.some((address) => engine.seedStatus(address) !== 'silent')
+    const leastRefusedFirst = others.toSorted((one, other) => this.#refusalsOf(one) - this.#refusalsOf(other))
+    for (const address of leastRefusedFirst.slice(0, isAnswered ? 0 : CONNECTED_SENDS_LIMIT)) {
+      driver.checkPort(address, () => {
+        this.#onRefused(address)
+        reportIfVacant()
+      })
+    }
+    if (others.some((address) => this.#isGivenUp(address))) reportIfVacant()
+  }
+
+  #others(): readonly Address[] {
+    const endpoint = this.#endpoint
+    return this.#seeds.addresses(endpoint).filter((address) => endpoint.engine.seedStatus(address) !== 'self')
+  }
+
+  #onRefused(address: Address): void {
+    this.#findings.set(addressText(address), { type: 'refused' })
+    this.#refusals.set(addressText(address), this.#refusalsOf(address) + 1)
+    this.#seeds.onRefused((other) => this.#refusalsOf(other) > 0)
+  }
+
+  #refusalsOf(address: Address): number {
+    return this.#refusals.get(addressText(address)) ?? 0
+  }
+
+  /** Somebody may have come since the port refused. */
+  #isVacant(address: Address): boolean {
+    const { engine } = this.#endpoint
+    // The engine is about to take its own advertised address for this member.
+    if (!this.#observes && sameAddress(address, engine.self.address)) return false
+    const isClosed = engine.seedStatus(address) === 'silent' && this.#refusalsOf(address) >= REFUSALS_PROVE
+    return isClosed || this.#isGivenUp(address)
+  }
+
+  #isGivenUp(address: Address): boolean {
+    const isExpired = this.#seeds.isExpired(address) && this.#endpoint.engine.seedStatus(address) === 'silent'
+    return isExpired || this.#seeds.isFailedGuess(address, this.#refusalsOf(address) > 0)
+  }
+}

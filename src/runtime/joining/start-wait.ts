@@ -1,0 +1,189 @@
+/** The wait of `start()`: its timeout, and the checks that end it early. */
+import type { RollcallError } from '../../errors.ts'
+import type { ServiceState } from '../../protocol/service-state.ts'
+import type { Address } from '../../protocol/types.ts'
+import type { Surroundings, Timer } from '../../surroundings.ts'
+import type { Endpoint } from '../endpoint.ts'
+import { withoutIpv6Twins } from '../families.ts'
+import type { RuntimeOptions } from '../port.ts'
+import { stallTimer } from '../stall-timer.ts'
+import type { Warnings } from '../warnings.ts'
+import {
+  noListError,
+  type OutcomeOf,
+  type SeedFinding,
+  unreachableSeedError,
+  type WaitEnding,
+  whyHint,
+} from './seed-report.ts'
+import type { SeedRound, SeedSet } from './seed-set.ts'
+import { SilentSeeds } from './silent-seeds.ts'
+
+/** The interval at which silent seeds are checked. */
+const CHECK_MS = 250
+
+export interface StartWaitParts {
+  readonly options: RuntimeOptions
+  readonly surroundings: Surroundings
+  readonly warnings: Warnings
+  readonly seeds: SeedSet
+  readonly serviceState: () => ServiceState
+  readonly isJoined: () => boolean
+  readonly contactSeeds: () => void
+  /** No list has come, and the member goes on without one. */
+  readonly continueAlone: (endpoint: Endpoint) => void
+  readonly finish: (joined: boolean) => void
+  readonly fail: (reason: RollcallError) => void
+}
+
+export class StartWait {
+  readonly isRequired: boolean
+  readonly #parts: StartWaitParts
+  readonly #timeoutMs: number
+  #endpoint: Endpoint | undefined
+  #silentSeeds: SilentSeeds | undefined
+  /** Undefined while a predecessor has the port or the name, and after the end. */
+  #timeout: Timer | undefined
+  #nextCheck: Timer | undefined
+  #hasEnded = false
+  /** The timeout expired before the socket was bound. */
+  #isOverdue = false
+  /**
+   * Until the first check, a seed at both loopback addresses is contacted over IPv4 alone. If it sent its list from another
+   * address than it advertises, it would be listed only after `start()` has resolved.
+   */
+  #defersIpv6 = true
+
+  constructor(parts: StartWaitParts, timeoutMs: number, isRequired: boolean) {
+    this.#parts = parts
+    this.#timeoutMs = timeoutMs
+    this.isRequired = isRequired
+    this.startTimeout()
+  }
+
+  /** Does nothing if the timeout is running. */
+  startTimeout(): void {
+    const { surroundings, options } = this.#parts
+    const expire = (): void => this.#inTurn(() => this.#onTimeout())
+    const isPaused = (): boolean => this.#awaitsService
+    this.#timeout ??= stallTimer(surroundings, this.#timeoutMs, expire, { unref: options.unref, isPaused })
+  }
+
+  /** Time spent waiting for a predecessor does not count against the seeds. */
+  stopTimeout(): void {
+    this.#timeout?.cancel()
+    this.#timeout = undefined
+    this.#isOverdue = false
+  }
+
+  end(): void {
+    this.#hasEnded = true
+    this.stopTimeout()
+    this.#nextCheck?.cancel()
+  }
+
+  onBound(endpoint: Endpoint): void {
+    this.#endpoint = endpoint
+    this.#silentSeeds = new SilentSeeds(this.#parts.seeds, endpoint, this.#parts.options.observe)
+    this.startTimeout()
+  }
+
+  onEngineStarted(endpoint: Endpoint): void {
+    if (this.#isOverdue) endpoint.driver.input(() => this.#continueWithoutSeed())
+    this.#checkLater(endpoint)
+  }
+
+  /** Records why an address is silent, in case it is a seed and the join fails. */
+  note(address: Address, finding: SeedFinding): void {
+    this.#silentSeeds?.note(address, finding)
+  }
+
+  /** Those of the seeds that may be contacted yet. */
+  select(addresses: readonly Address[]): readonly Address[] {
+    return this.#defersIpv6 ? withoutIpv6Twins(addresses) : addresses
+  }
+
+  /** The seeds have been contacted. */
+  onRound({ addresses, isComplete }: SeedRound): void {
+    const hasNobodyToAsk = isComplete && addresses.length === 0 && this.#parts.seeds.isDiscoveryUnavailable
+    if (hasNobodyToAsk && !this.isRequired) this.#continueWithoutSeed()
+  }
+
+  /** A protocol thread runs while the service is blocked, but gets no seeds from its function, and reads nothing once it is hung. */
+  get #awaitsService(): boolean {
+    const state = this.#parts.serviceState()
+    return state === 'hung' || (state === 'busy' && this.#parts.seeds.isAsking)
+  }
+
+  #onTimeout(): void {
+    const { seeds, isJoined, fail } = this.#parts
+    const endpoint = this.#endpoint
+    const mayFound = endpoint !== undefined && seeds.awaitsOnlySavedPeers(endpoint)
+    if (!this.isRequired || isJoined() || mayFound) this.#continueWithoutSeed()
+    else fail(this.#notJoined({ type: 'failed', afterMs: this.#timeoutMs }))
+  }
+
+  #checkLater(endpoint: Endpoint): void {
+    if (this.#hasEnded) return
+    const { surroundings, options } = this.#parts
+    const check = (): void => endpoint.driver.input(() => this.#check(endpoint))
+    this.#nextCheck = surroundings.timer(CHECK_MS, check, { unref: options.unref })
+  }
+
+  #check(endpoint: Endpoint): void {
+    if (this.#defersIpv6) this.#contactDeferredSeeds(endpoint)
+    this.#silentSeeds?.checkPorts((vacant) => this.#onVacant(vacant, endpoint))
+    this.#checkLater(endpoint)
+  }
+
+  #contactDeferredSeeds(endpoint: Endpoint): void {
+    this.#defersIpv6 = false
+    const addresses = this.#parts.seeds.addresses(endpoint)
+    if (withoutIpv6Twins(addresses).length < addresses.length) this.#parts.contactSeeds()
+  }
+
+  /** Nobody is there yet, so the first of several members with one list of seeds starts at once. */
+  #onVacant(vacant: readonly Address[], endpoint: Endpoint): void {
+    const { seeds } = this.#parts
+    const mayFound = seeds.awaitsOnlySavedPeers(endpoint) && vacant.every((address) => seeds.isExpired(address))
+    if ((!this.isRequired || mayFound) && seeds.isComplete(endpoint)) this.#continueWithoutSeed()
+  }
+
+  /** Ends the wait but not the search. Before the socket is bound, `start()` still waits for that. */
+  #continueWithoutSeed(): void {
+    if (this.#timeout === undefined) return
+    this.#isOverdue = true
+    if (this.#endpoint === undefined) return
+    const { continueAlone, isJoined, warnings, finish } = this.#parts
+    continueAlone(this.#endpoint)
+    // Peers may have found this member meanwhile, as they do when all its other seeds are gone.
+    if (!isJoined())
+      warnings.warn({ kind: this.#isUnreached ? 'unreached' : 'no-seed' }, () => this.#notJoined({ type: 'continued' }))
+    finish(isJoined())
+  }
+
+  /** It has a list, so what keeps it from joining is that peers cannot reach it. */
+  get #isUnreached(): boolean {
+    return this.#endpoint?.engine.join.isSettled === true && !this.#parts.options.observe
+  }
+
+  #notJoined(ending: WaitEnding): RollcallError {
+    const { seeds, options, surroundings } = this.#parts
+    const endpoint = this.#endpoint
+    const outcome: OutcomeOf = (address) => this.#silentSeeds?.outcome(address) ?? { type: 'unbound' }
+    if (endpoint === undefined) return noListError(ending, seeds.report(outcome, endpoint), surroundings)
+    const { engine, transport, addressChoice } = endpoint
+    const { unreachableSeed } = engine.join
+    if (unreachableSeed !== undefined) return unreachableSeedError(unreachableSeed)
+    if (this.#isUnreached) return addressChoice.unreachedError(engine.self.address)
+    const hint = options.observe
+      ? []
+      : whyHint(engine.self.address, transport.bound, seeds.addresses(endpoint), outcome)
+    return noListError(ending, [...seeds.report(outcome, endpoint), ...hint], surroundings)
+  }
+
+  #inTurn(action: () => void): void {
+    if (this.#endpoint === undefined) action()
+    else this.#endpoint.driver.input(action)
+  }
+}
