@@ -463,8 +463,7 @@ export class Engine {
   #depart(deadline: Instant, flushUntil: Instant, now: Instant): void {
     if (this.#departure !== undefined) return
     // Nobody lists an observer. And while a newcomer asks who has its name, its good-bye would be about the name's holder.
-    const asksWhoseName = !this.#parts.memberRules.announced && this.#parts.detector.conflict.isOpen
-    if (this.#parts.memberRules.observes || asksWhoseName) return this.#parts.outbox.tell({ type: 'departed', spread: true })
+    if (this.#parts.memberRules.observes || this.#parts.join.awaitsName) return this.#parts.outbox.tell({ type: 'departed', spread: true })
     this.#parts.layers.onDepart(now)
     this.#parts.memberRules.depart(now, this.#parts.layers.leaveBits)
     this.#departure = new Departure(this.#parts, Math.max(0, deadline - now), now, (patienceMs) => (this.#parts.layers.lingers(patienceMs) ? flushUntil : undefined))

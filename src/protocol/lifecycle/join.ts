@@ -4,7 +4,7 @@
  * | Phase         | What happens                                         | Until                                        |
  * |---------------|------------------------------------------------------|----------------------------------------------|
  * | seeking       | ../lists/greetings.ts asks the seeds for a list (R1) | one arrives, or all seeds are this member    |
- * | settling-name | any other holder of this name is probed (N3)         | there is none, as is usual, or it is silent  |
+ * | settling-name | the name's holder is probed, and no peer listed (N3) | there is none, as is usual, or it is silent  |
  * | introducing   | it pings each peer on the list with its claim (G7)   | peers have reached it at its address (V5)    |
  * | joined        | silent peers are still retried                       |                                              |
  *
@@ -62,7 +62,7 @@ export class Join {
   /** The wait for a list has timed out, and this member announces itself once its name is settled. */
   #announcesWithoutList = false
   /** Kept while the name is being settled. */
-  #list: NewList | undefined
+  #list: (NewList & { readonly claims: readonly Claim[] }) | undefined
   /** Who sent the list, and until when `joined` waits for it to be listed. */
   #seed: { readonly claim: Claim; readonly awaitedUntil: Instant } | undefined
   /** Until when `joined` waits for further acks, once the first has arrived, and at the latest. */
@@ -80,6 +80,11 @@ export class Join {
   /** Whether this member has its name and its first list, which is empty for the first member of a cluster. */
   get isSettled(): boolean {
     return this.#phase === 'introducing' || this.#phase === 'joined'
+  }
+
+  /** Whether another process may still hold this member's name, so that it cannot announce itself yet. */
+  get awaitsName(): boolean {
+    return !this.#parts.memberRules.announced && this.#parts.detector.conflict.isOpen
   }
 
   /** Whether peers have reached this member at its address, or need not: it observes them, or knows of none. */
@@ -132,13 +137,13 @@ export class Join {
     // A seed that advertises another address is being validated there, which takes one share of the list's bytes.
     const unvalidated = seed !== undefined && members.get(source.name) === undefined ? [seed] : []
     const list = { source, unvalidated, credit: (AMPLIFICATION - unvalidated.length) * bytesOf(living, codec) }
-    roster.trust(
-      living.map(({ claim }) => claim),
-      now,
-    )
-    if (this.isSettled) return newcomers.introduceToList(list, now)
-    this.#list = list
-    this.#settleName(now)
+    const claims = living.map(({ claim }) => claim)
+    if (!this.isSettled) {
+      this.#list = { ...list, claims }
+      return this.#settleName(now)
+    }
+    roster.trust(claims, now)
+    newcomers.introduceToList(list, now)
   }
 
   /** No list has arrived in time. The search goes on, but others can join this member meanwhile. */
@@ -204,7 +209,8 @@ export class Join {
   }
 
   #introduce(now: Instant): void {
-    const { memberRules, greetings, newcomers, introductions, queue, settings } = this.#parts
+    const { memberRules, greetings, newcomers, introductions, queue, settings, roster } = this.#parts
+    if (this.#list !== undefined) roster.trust(this.#list.claims, now)
     const list = memberRules.observes || memberRules.self.state === 'left' ? undefined : this.#list
     this.#phase = 'introducing'
     this.#list = undefined

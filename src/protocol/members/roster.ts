@@ -12,7 +12,8 @@
  *                          displaced, as another process acks at its address: `leave`
  * ```
  *
- * The peers on a joining member's first list need no ack: see {@link Roster.trust}.
+ * The peers on a joining member's first list need no ack: see {@link Roster.trust}. While a newcomer's own name is unsettled, no
+ * peer would accept its messages, so all stay withheld.
  */
 import type { Detector } from '../detection/detector.ts'
 import { isReplyTo, retryOf, type Sequences } from '../detection/sequences.ts'
@@ -78,6 +79,7 @@ export interface RosterParts {
   readonly members: MemberTable
   readonly memberRules: Pick<MemberRules, 'self' | 'observes'>
   readonly detector: Pick<Detector, 'probeNow'>
+  readonly join: { readonly awaitsName: boolean }
   readonly sequences: Sequences
   readonly writer: PacketWriter
   readonly budget: Budget
@@ -203,7 +205,7 @@ export class Roster {
 
   /** A peer has acked. */
   onAck(entry: Entry, ack: Ack, now: Instant): void {
-    if (this.#withheld.size === 0) return
+    if (this.#withheld.size === 0 || this.#parts.join.awaitsName) return
     const withheld = this.#withheld.get(entry)
     if (withheld === undefined) return this.#onListedAck(entry, ack)
     const claim = entry.shown as Claim
@@ -216,7 +218,8 @@ export class Roster {
   }
 
   duties(now: Instant): void {
-    const { detector, settings, budget, replyTimes } = this.#parts
+    const { detector, settings, budget, replyTimes, join } = this.#parts
+    if (this.#withheld.size === 0 || join.awaitsName) return
     while (budget.allows('validation', now)) {
       const name = this.#probes.takeDue(now)
       if (name === undefined) return
@@ -237,7 +240,8 @@ export class Roster {
 
   earliest(now: Instant): Instant | undefined {
     const dueAt = this.#probes.earliest()
-    return dueAt === undefined ? undefined : (Math.max(dueAt, this.#parts.budget.readyAt('validation', now)) as Instant)
+    if (dueAt === undefined || this.#parts.join.awaitsName) return undefined
+    return Math.max(dueAt, this.#parts.budget.readyAt('validation', now)) as Instant
   }
 
   #ping(entry: Entry, withheld: Withheld, now: Instant): void {
