@@ -105,6 +105,13 @@ export interface StoredFile {
   replace(text: string): Promise<void>
 }
 
+/** What the earlier lookups of one SRV name have found of its targets. */
+export interface KnownTargets {
+  /** Takes all present records. Returns the hosts of the targets that need no lookup now. */
+  recall(records: readonly { readonly name: string; readonly port: number }[]): ReadonlyMap<string, readonly string[]>
+  remember(target: string, hosts: readonly string[]): void
+}
+
 export interface Timer {
   /** Safe to call twice, and after the timer has fired. */
   cancel(): void
@@ -159,7 +166,7 @@ export interface Surroundings {
    */
   resolve(host: string, signal?: AbortSignal): Promise<readonly string[]>
   /** The addresses of the targets of a name's SRV records, each with its record's port. `onSkipped` gets each target without one, and whether the DNS says that it has none. Rejects with the resolver's error. */
-  resolveSrv(name: string, signal?: AbortSignal, onSkipped?: (target: string, isAbsent: boolean) => void): Promise<readonly Address[]>
+  resolveSrv(name: string, signal?: AbortSignal, onSkipped?: (target: string, isAbsent: boolean) => void, known?: KnownTargets): Promise<readonly Address[]>
   /** `location` is a path or the text of a file URL. Throws if it cannot name a local file. */
   storedFile(location: string): StoredFile
   /**

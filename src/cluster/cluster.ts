@@ -306,8 +306,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * Binds the socket and looks for the others. Resolves with whether it has found them; if not, it goes on trying.
    * Handlers, `seeds` and `keys` functions and lease jobs run in the async context of this call.
    *
-   * Resolves once it has a full member list (its joins fire first) and a peer has reached it; at once if it has no seed but itself, or
-   * with `discover` after half a second without a peer; or with `joined: false` and a warning: after `joinTimeoutMs`, or as soon
+   * Resolves once it has a full member list (its joins fire first) and a peer has reached it; at once if it has no seed but itself
+   * (within a second if that is a load balancer), or with `discover` after half a second without a peer; or with `joined: false` and a warning: after `joinTimeoutMs`, or as soon
    * as every seed's port is known to be closed.
    *
    * Rejects with `ROLLCALL_ADDRESS` or `ROLLCALL_NAME_TAKEN` (for a held port or name, after `waitForPredecessorMs`), `ROLLCALL_NO_SEED` (only if `required`),
@@ -572,6 +572,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
         this.#settled.onStarted()
         for (const client of this.#clients) client.onStarted?.()
         return this.#takeStart()?.resolve(withMembersAlias({ joined: event.joined, size: this.size }))
+      case 'joined-changed':
+        return this.#listeners.waits.changed()
       case 'self':
         return this.#showSelf(memberOf(event.claim, event.claim.state, this.#shownMetadata))
       case 'metadata-posted':

@@ -2,12 +2,13 @@
 import type { SrvRecord } from 'node:dns'
 import { setMaxListeners } from 'node:events'
 import type { Address } from '../protocol/types.ts'
+import type { KnownTargets } from '../surroundings.ts'
 import { canonicalIp } from './ip.ts'
 import { isNegative, isReply, NameServers } from './name-servers.ts'
 import { candidates, readHosts, readSearchRules } from './resolver-config.ts'
 import { TruncatedError } from './srv-query.ts'
 
-/** Each target takes two more queries in every seed round, and a few members are enough to join. */
+/** Each new target takes two more queries, and a few members are enough to join. */
 const SRV_TARGETS_LIMIT = 64
 
 /** How long the other targets may take once one has an address. */
@@ -18,6 +19,7 @@ export async function resolveSrv(
   name: string,
   signal?: AbortSignal,
   onSkipped?: (target: string, isAbsent: boolean) => void,
+  known?: KnownTargets,
 ): Promise<readonly Address[]> {
   signal?.throwIfAborted()
   const servers = new NameServers()
@@ -25,8 +27,15 @@ export async function resolveSrv(
   if (signal !== undefined) setMaxListeners(0, signal)
   signal?.addEventListener('abort', close)
   try {
-    const records = choose(await findRecords(servers, name))
-    return await resolveTargets(servers, records, onSkipped)
+    const all = await findRecords(servers, name)
+    const records = choose(all)
+    const recalled = known?.recall(all) ?? new Map<string, readonly string[]>()
+    const due = new Set(records.map((record) => record.name).filter((target) => !recalled.has(target)))
+    const resolved = await resolveTargets(servers, due, recalled.size > 0, onSkipped)
+    for (const [target, hosts] of resolved) known?.remember(target, hosts)
+    return records.flatMap(({ name: target, port }) =>
+      (resolved.get(target) ?? recalled.get(target) ?? []).map((host) => ({ host, port })),
+    )
   } finally {
     signal?.removeEventListener('abort', close)
     close()
@@ -80,21 +89,24 @@ function choose(records: readonly SrvRecord[]): readonly SrvRecord[] {
     .map(({ record }) => record)
 }
 
+/** Returns the hosts of each target. `hasAddress`: that of another target is known already. */
 async function resolveTargets(
   servers: NameServers,
-  records: readonly SrvRecord[],
+  targets: ReadonlySet<string>,
+  hasAddress: boolean,
   onSkipped?: (target: string, isAbsent: boolean) => void,
-): Promise<readonly Address[]> {
+): Promise<ReadonlyMap<string, readonly string[]>> {
   const listedHosts = readHostsIfAllowed()
   const failed = new Set<string>()
-  let deadline: NodeJS.Timeout | undefined
+  // Answers that arrived during a stall are read first.
+  const setDeadline = (): NodeJS.Timeout => setTimeout(() => setImmediate(() => servers.close()), STRAGGLER_MS)
+  let deadline = hasAddress ? setDeadline() : undefined
   const query = async (target: string, method: 'resolve4' | 'resolve6'): Promise<readonly string[]> => {
     const hosts = await servers.addresses(`${target}.`, method).catch((failure) => {
       if (!isNegative(failure)) failed.add(target)
       return []
     })
-    // Answers that arrived during a stall are read first.
-    if (hosts.length > 0) deadline ??= setTimeout(() => setImmediate(() => servers.close()), STRAGGLER_MS)
+    if (hosts.length > 0) deadline ??= setDeadline()
     return hosts
   }
   const resolve = async (target: string): Promise<readonly string[]> => {
@@ -102,13 +114,14 @@ async function resolveTargets(
     if (known.length > 0) return known
     return (await Promise.all([query(target, 'resolve4'), query(target, 'resolve6')])).flat()
   }
-  const targets = [...new Set(records.map(({ name }) => name))]
-  const hostsOf = new Map(await Promise.all(targets.map(async (target) => [target, await resolve(target)] as const)))
+  const entryOf = async (target: string): Promise<[string, readonly string[]]> => [
+    target,
+    (await resolve(target)).map((host) => canonicalIp(host) ?? host),
+  ]
+  const hostsOf = new Map(await Promise.all([...targets].map(entryOf)))
   clearTimeout(deadline)
   for (const [target, hosts] of hostsOf) if (hosts.length === 0) onSkipped?.(target, !failed.has(target))
-  return records.flatMap(({ name, port }) =>
-    (hostsOf.get(name) ?? []).map((host) => ({ host: canonicalIp(host) ?? host, port })),
-  )
+  return hostsOf
 }
 
 function readHostsIfAllowed(): (name: string) => readonly string[] {

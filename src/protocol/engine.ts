@@ -64,7 +64,7 @@ import { type ServiceState, ServiceStatus } from './service-state.ts'
 import type { Settings } from './settings/settings.ts'
 import { hexDigits, type Randomness, sample } from './tools/random.ts'
 import {
-  type Address, type Claim, type Codec, type Cookies, type Instance, type Instant, later, type Packet, saysBusy, saysEnded, saysHung,
+  type Address, addressText, type Claim, type Codec, type Cookies, type Instance, type Instant, later, type Packet, saysBusy, saysEnded, saysHung,
   type Sequence, type Update,
 } from './types.ts'
 
@@ -101,6 +101,9 @@ const NEVER = Infinity as Instant
 
 /** The end of a leave's timeout is kept for the announcement, or one slow peer with queued messages would use it all up. */
 const LEAVE_RESERVE_MS = 100
+
+/** If a balancer picks one of two backends at random, so many flows miss the other one time in 64. */
+const BALANCER_FLOWS = 6
 
 /** No name: an observer is not on its own list, and a member may have the same name. */
 const NOBODY = ''
@@ -242,6 +245,14 @@ export class Engine {
     return this.#parts.members.peers.map(({ shown }) => (shown as Claim).address)
   }
 
+  /** The addresses, as text, at which a peer is known to be running, or this member. None before it has a list and peers. */
+  get memberAddresses(): ReadonlySet<string> {
+    const { members, greetings, join } = this.#parts
+    if (!join.isSettled || !this.hasPeers) return new Set()
+    const alive = members.peers.filter(({ verdict }) => verdict === 'alive').map(({ shown }) => shown as Claim)
+    return new Set([...[this.self, ...alive].map(({ address }) => addressText(address)), ...greetings.seeds.aliases])
+  }
+
   /** The instances of all peers, listed or departed. */
   get knownInstances(): readonly Instance[] {
     const { peers, failed, left } = this.#parts.members
@@ -354,6 +365,12 @@ export class Engine {
     if (!this.#isActive) return
     this.#parts.greetings.greet(addresses, now, pending)
     this.#parts.join.onSeedsResolved(allKnown, now)
+  }
+
+  /** That seed has answered as this member, but may be a load balancer. Announcements from fresh ports reach its other backends (H4). */
+  searchBehind(seed: Address, now: Instant): void {
+    this.#parts.join.onBalancer(now)
+    this.#announceTo(seed, BALANCER_FLOWS, now)
   }
 
   /** An unlisted member may lead to another group, so lists are compared without waiting for gossip to settle. */

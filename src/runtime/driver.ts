@@ -49,7 +49,11 @@ export interface DriverParts {
   readonly unref: boolean
   /** Called when a datagram was dropped and counted. A stray one is no sign of wrong options (strays.ts). */
   readonly dropped: (reason: DropReason, from: Address, isStray: boolean) => void
+  /** Called when `allow` has dropped a datagram of this cluster. */
+  readonly excluded?: ((from: Address) => void) | undefined
   readonly tell: (event: EngineEvent) => void
+  /** Called when an input and all that it has caused are done. */
+  readonly afterInput?: (() => void) | undefined
 }
 
 export class Driver {
@@ -103,6 +107,7 @@ export class Driver {
       this.#turning = false
       this.#arm()
     }
+    if (!this.#stopped) this.#parts.afterInput?.()
   }
 
   /**
@@ -117,8 +122,9 @@ export class Driver {
   datagram(from: Address, bytes: Uint8Array): void {
     if (this.#stopped) return
     if (this.#allow?.holds(from.host) === false) {
-      const isStray = this.#codec.isOfAnotherCluster(bytes) && this.#strays.isStray(bytes, this.#now())
-      this.#drop('address', bytes.length, isStray)
+      const isOfAnotherCluster = this.#codec.isOfAnotherCluster(bytes)
+      this.#drop('address', bytes.length, isOfAnotherCluster && this.#strays.isStray(bytes, this.#now()))
+      if (!isOfAnotherCluster) this.#parts.excluded?.(from)
       return this.#noteRefusal(from, bytes, 'not-allowed')
     }
     const decoded = this.#codec.decode(bytes)

@@ -29,7 +29,10 @@ export interface Endpoint {
   readonly allow: AllowList | undefined
 }
 
-interface EndpointParts extends Pick<DriverParts, 'transport' | 'surroundings' | 'counters' | 'tell' | 'dropped'> {
+interface EndpointParts extends Pick<
+  DriverParts,
+  'transport' | 'surroundings' | 'counters' | 'tell' | 'afterInput' | 'dropped' | 'excluded'
+> {
   readonly codec: WireCodec
   readonly layers: readonly LayerDefinition[]
   /** The address to advertise. */

@@ -82,7 +82,7 @@ export type RuntimeEvent =
   | { readonly type: 'metadata-set'; readonly incarnation: Incarnation | undefined }
   /** One for each `forget`, in order. */
   | { readonly type: 'forgotten'; readonly existed: boolean }
-  | { readonly type: 'seeds-wanted' | 'turn' | 'leaving' }
+  | { readonly type: 'seeds-wanted' | 'joined-changed' | 'turn' | 'leaving' }
   | { readonly type: 'warning'; readonly warning: PlainError }
   /** Nothing is sent or received any more. `spread`: enough peers know of the leave. */
   | { readonly type: 'ended'; readonly reason: PlainError | undefined; readonly spread: boolean }

@@ -211,6 +211,8 @@ export class Runtime implements Port {
       layers: this.#layers,
       waitsForNameUntil: this.#predecessorDeadline,
       tell: (event) => this.#onEngineEvent(event, endpoint),
+      afterInput: () => this.#joining.afterInput(),
+      excluded: (from) => this.#joining.wait?.onExcluded(from),
       dropped: (reason, from, isStray) => this.#onDropped(reason, from, isStray),
     })
     this.#endpoint = endpoint

@@ -5,7 +5,7 @@ import { hostAmbiguity } from '../input/address.ts'
 import { isCloudQuery } from '../input/cloud-query.ts'
 import { hasVariable } from '../input/list.ts'
 import type { Address } from '../protocol/types.ts'
-import type { Surroundings } from '../surroundings.ts'
+import type { KnownTargets, Surroundings } from '../surroundings.ts'
 import { isLiteral } from './own-address.ts'
 
 /** The port of members and seeds for which none is given. */
@@ -106,10 +106,11 @@ export function resolveSeed(
   { host, port, isSrv, overridesPort, mistake }: Seed,
   signal?: AbortSignal,
   onSkipped?: (target: string, isAbsent: boolean) => void,
+  known?: KnownTargets,
 ): Promise<readonly Address[]> {
   if (mistake !== undefined) return Promise.reject(new Error(`it ${mistake.cause}`))
   if (!isSrv) return surroundings.resolve(host, signal).then((hosts) => hosts.map((each) => ({ host: each, port })))
-  const targets = surroundings.resolveSrv(host, signal, onSkipped)
+  const targets = surroundings.resolveSrv(host, signal, onSkipped, known)
   return overridesPort ? targets.then((addresses) => addresses.map((target) => ({ host: target.host, port }))) : targets
 }
 

@@ -8,6 +8,8 @@ import { createServer } from 'node:net'
 import { afterAll, beforeAll, expect, it, vi } from 'vitest'
 import { reasonOf } from '../../src/errors.ts'
 import { resolveSrv } from '../../src/net/srv.ts'
+import { SrvTargets } from '../../src/runtime/joining/member-names.ts'
+import { parseSeed } from '../../src/runtime/seeds.ts'
 import { systemError } from '../cluster/fakes.ts'
 import { restoreSystem } from './system.ts'
 
@@ -96,6 +98,30 @@ function portsOf(zone: Zone, suffix = '', signal?: AbortSignal) {
   zones.set(label, zone)
   return resolveSrv(`${label}.test${suffix}`, signal).then((found) => found.map(({ port }) => port), reasonOf)
 }
+
+it.concurrent.each([16, 90])('looks up few of %i targets that are members, and each in its turn', async (count) => {
+  const label = `zone${zones.size}`
+  const ports = Array.from({ length: count }, (_, index) => 7001 + index)
+  const asked: string[] = []
+  zones.set(label, ({ type, name }) => (type === A && asked.push(name), { ports }))
+  const members = new Set(ports.map((port) => `127.0.0.1:${port}`))
+  const known = new SrvTargets(parseSeed(`srv:${label}.test.`), () => members)
+  const round = async () => {
+    expect(await resolveSrv(`${label}.test.`, undefined, undefined, known)).toHaveLength(Math.min(count, 64))
+    return asked.splice(0)
+  }
+  const seen = new Set(await round())
+  while (seen.size < count) for (const name of await round()) seen.add(name)
+  if (count > 64) return expect((await round()).length).toBeLessThan(16)
+  const rounds = []
+  for (let index = 0; index < 6; index++) rounds.push(await round())
+  expect(rounds.map(({ length }) => length)).toEqual([3, 3, 3, 3, 3, 3])
+  expect(new Set(rounds.flat())).toEqual(seen)
+  members.delete('127.0.0.1:7009')
+  expect([await round(), await round()]).toEqual(Array(2).fill(expect.arrayContaining([`${label}.n7009.test`])))
+  members.clear()
+  expect(await round()).toHaveLength(count)
+})
 
 function losingOne(): Zone {
   let count = 0

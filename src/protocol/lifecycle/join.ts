@@ -12,7 +12,7 @@
  * the same time are not on the list, and newcomers.ts finds those.
  */
 import type { Detector } from '../detection/detector.ts'
-import type { ProofOfLife } from '../detection/proof-of-life.ts'
+import type { Allowance, ProofOfLife } from '../detection/proof-of-life.ts'
 import type { Reach } from '../detection/reach.ts'
 import type { Introductions } from '../gossip/introductions.ts'
 import type { GossipQueue } from '../gossip/queue.ts'
@@ -24,7 +24,7 @@ import type { MemberRules } from '../members/rules.ts'
 import type { MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { Settings } from '../settings/settings.ts'
-import { AMPLIFICATION, type Claim, type Codec, type Instant, later, type Update } from '../types.ts'
+import { type Address, AMPLIFICATION, type Claim, type Codec, type Instant, later, type Update } from '../types.ts'
 import type { Newcomers, NewList } from './newcomers.ts'
 
 /**
@@ -43,7 +43,7 @@ export interface JoinParts {
   readonly roster: Pick<Roster, 'trust' | 'awaitsAck'>
   readonly detector: Pick<Detector, 'conflict'>
   readonly proofs: Pick<ProofOfLife, 'size'>
-  readonly greetings: Pick<Greetings, 'seeds' | 'onlySelf' | 'isAlone' | 'markSettled'>
+  readonly greetings: Pick<Greetings, 'seeds' | 'onlySelf' | 'isAlone' | 'markSettled' | 'greetOnce' | 'awaitsList'>
   readonly layers: Pick<Layers, 'reportChanges'>
   readonly introductions: Introductions
   readonly newcomers: Newcomers
@@ -61,6 +61,8 @@ export class Join {
   #areAllSeedsKnown = false
   /** The wait for a list has timed out, and this member announces itself once its name is settled. */
   #announcesWithoutList = false
+  /** A load balancer has led this member to itself, so it takes its list from whoever responds to its announcements (H4). */
+  #isBehindBalancer = false
   /** Kept while the name is being settled. */
   #list: (NewList & { readonly claims: readonly Claim[] }) | undefined
   /** Who sent the list, and until when `joined` waits for it to be listed. */
@@ -152,6 +154,19 @@ export class Join {
     if (!this.#announcesWithoutList) this.#announce(now, false)
   }
 
+  /** A seed that has answered as this member may lead to others too. */
+  onBalancer(now: Instant): void {
+    this.#isBehindBalancer = true
+    this.onTimeout(now)
+  }
+
+  /** A peer has pinged this instance from that address. */
+  onPing(from: Address, allowance: Allowance, now: Instant): void {
+    const { greetings } = this.#parts
+    if (this.#phase === 'seeking' && this.#isBehindBalancer && !greetings.awaitsList)
+      allowance.bytes -= greetings.greetOnce(from, allowance.bytes, now, 'join')
+  }
+
   /** An introduction has been acked. If that releases further pings, their acks are awaited too. */
   onAck(now: Instant): void {
     const { introductions, settings } = this.#parts
@@ -161,7 +176,8 @@ export class Join {
 
   /** Ends `seeking` if all seeds are this member. */
   checkSeeds(now: Instant): void {
-    if (this.#phase === 'seeking' && this.#areAllSeedsKnown && this.#parts.greetings.onlySelf) this.#settleName(now)
+    if (this.#phase !== 'seeking' || !this.#areAllSeedsKnown) return
+    if (this.#parts.greetings.onlySelf && !this.#parts.greetings.awaitsList) this.#settleName(now)
   }
 
   /** Ends `settling-name` if the name's holder has turned out to be gone. */

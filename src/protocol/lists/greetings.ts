@@ -15,7 +15,7 @@ import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { hexDigits } from '../tools/random.ts'
 import {
-  type Address, addressText, type Claim, type Digest, type Instance, type Instant, later, type Message, type Nonce, type Purpose, sameAddress, type Update,
+  type Address, addressText, type Claim, type Digest, type Instance, type Instant, later, type Life, type Message, type Nonce, type Purpose, sameAddress, type Update,
 } from '../types.ts'
 import { ComparisonClient } from './comparison-client.ts'
 import { ListClient } from './list-client.ts'
@@ -156,6 +156,11 @@ export class Greetings {
     return isSelf
   }
 
+  /** Whether a member that is no seed has been asked for its list. */
+  get awaitsList(): boolean {
+    return [...this.#greetings.values()].some(({ ofSeed, purpose }) => !ofSeed && purpose === 'join')
+  }
+
   /** True while this member knows of nobody else and all that its seeds stand for is itself. Asking them anew does not change that. */
   get isAlone(): boolean {
     return this.isSettled && this.#parts.members.peers.length === 0 && (this.#roundsAlone > 0 || (this.onlySelf && !this.#isOtherSought))
@@ -173,10 +178,10 @@ export class Greetings {
   }
 
   /** Greets whoever is there, once, and at most with so many bytes: each then learns where the other sees it. Returns how many it took. */
-  greetOnce(address: Address, mostBytes: number, now: Instant): number {
-    const bytes = this.#parts.writer.weigh({ kind: 'hello', nonce: '0'.repeat(16) as Nonce, purpose: 'repair', to: address })
+  greetOnce(address: Address, mostBytes: number, now: Instant, purpose: Purpose = 'repair'): number {
+    const bytes = this.#parts.writer.weigh({ kind: 'hello', nonce: '0'.repeat(16) as Nonce, purpose, to: address })
     if (bytes > mostBytes) return 0
-    this.#begin(address, 'repair', now, { wanted: false, ofSeed: false, attempts: ATTEMPTS_ONCE_JOINED - 1 })
+    this.#begin(address, purpose, now, { wanted: false, ofSeed: false, attempts: ATTEMPTS_ONCE_JOINED - 1 })
     return bytes
   }
 
@@ -205,12 +210,13 @@ export class Greetings {
   }
 
   /** False if no unanswered hello had that nonce. */
-  challenged(message: Challenge, sender: string, now: Instant): boolean {
+  challenged(message: Challenge, life: Life, now: Instant): boolean {
+    const sender = life.name
     for (const greeting of this.#greetings.values()) {
       // Copies of its own hellos must not keep a newcomer from its seeds: an answer counts for more.
       if (greeting.nonce !== message.nonce || greeting.state === 'answered' || (greeting.member ?? sender) !== sender) continue
       greeting.state = 'answered'
-      if (greeting.ofSeed) this.seeds.onReply(greeting.address, sender)
+      if (greeting.ofSeed) this.seeds.onReply(greeting.address, life)
       greeting.reply = { sender, listed: this.#parts.members.get(sender)?.shown?.instance, cookie: message.cookie, digest: message.digest }
       const isMended = greeting.purpose === 'repair' && this.#parts.members.agrees(message.digest)
       // Neither gossip nor probes go to a seed that is unknown or has left, so waiting would not repair anything.

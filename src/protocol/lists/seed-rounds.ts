@@ -6,7 +6,7 @@ import type { Entry, MemberTable } from '../members/table.ts'
 import { quietBeforeRepairMs } from '../settings/formulas.ts'
 import type { Settings } from '../settings/settings.ts'
 import { below, fraction, type Random, sample } from '../tools/random.ts'
-import { type Address, addressText, type Instant, later } from '../types.ts'
+import { type Address, addressText, type Instant, later, type Life } from '../types.ts'
 
 /** Request timeouts between the rounds of a member without peers. */
 const ALONE_TIMEOUTS = 10
@@ -77,6 +77,8 @@ export class SeedRounds {
   readonly #replied = new Set<string>()
   /** The name that advertises a seed address, or has replied there. Key: address text. Bound: {@link WATCHED_LIMIT}. */
   readonly #occupants = new Map<string, string>()
+  /** The member that has last replied at a seed address. Key: address text. Bound: the addresses. */
+  readonly #repliers = new Map<string, Life>()
   #hadLostSeed = false
   #hasFailedProbe = false
   /** How many seeds that are members this round contacts. */
@@ -115,6 +117,14 @@ export class SeedRounds {
 
   hasReplied(address: Address): boolean {
     return this.#replied.has(addressText(address))
+  }
+
+  /** The seed addresses at which a peer has replied that advertises another one, such as its address in the other family. */
+  get aliases(): readonly string[] {
+    return [...this.#repliers].flatMap(([key, life]) => {
+      const { verdict, shown } = this.#parts.members.member(life) ?? {}
+      return verdict === 'alive' && shown !== undefined && addressText(shown.address) !== key ? key : []
+    })
   }
 
   /** Whether a silent seed gets more than one handshake in a round. A known one may be silent because so many contact it. */
@@ -161,22 +171,28 @@ export class SeedRounds {
   ): readonly Address[] {
     this.#addresses = new Set([...addresses, ...pending].map(addressText))
     for (const key of this.#replied) if (!this.#addresses.has(key)) this.#replied.delete(key)
+    for (const key of this.#repliers.keys()) if (!this.#addresses.has(key)) this.#repliers.delete(key)
     const entries = this.#parts.members.at(new Set(addresses.map(({ host }) => host)))
     this.#watch(entries)
     // A lost seed that a failed or empty lookup has dropped is not back, so the early rounds go on until some seed replies.
     this.#hadLostSeed &&= this.#hasLostSeed()
-    this.#announce(addresses, entries, now)
-    const wanted = hasList ? this.#withFewMembers(addresses, entries) : addresses
+    // A few such addresses may be load balancers. More are second addresses of the members, and count as their own.
+    const { aliases } = this
+    const seconds = aliases.length > ANNOUNCED_TO_LIMIT ? aliases : []
+    this.#announce(addresses, entries, seconds, now)
+    const wanted = hasList ? this.#withFewMembers(addresses, entries, seconds) : addresses
     if (this.#parts.budget.cpuWaitMs === 0 || wanted.length < 2) return wanted
     // The budget may not last for a whole round, so each begins elsewhere.
     const first = below(this.#parts.nonces, wanted.length)
     return [...wanted.slice(first), ...wanted.slice(0, first)]
   }
 
-  /** `name` is undefined if that seed is this member. */
-  onReply(address: Address, name: string | undefined): void {
+  /** `sender` is undefined if that seed is this member. */
+  onReply(address: Address, sender: Life | undefined): void {
     const key = addressText(address)
+    const name = sender?.name
     if (this.#addresses.has(key)) this.#replied.add(key)
+    if (this.#addresses.has(key) && sender !== undefined) this.#repliers.set(key, sender)
     if (name === undefined) this.#occupants.delete(key)
     else if (this.#addresses.has(key) && this.#addresses.size <= WATCHED_LIMIT) this.#occupants.set(key, name)
     if (!this.#hasLostSeed()) this.#silence = undefined
@@ -241,13 +257,18 @@ export class SeedRounds {
     return isNew || members.peers.length <= FEW_MEMBERS || fraction(nonces) * members.peers.length < FEW_MEMBERS
   }
 
-  #withFewMembers(addresses: readonly Address[], entries: readonly Entry[]): readonly Address[] {
+  #withFewMembers(
+    addresses: readonly Address[],
+    entries: readonly Entry[],
+    seconds: readonly string[],
+  ): readonly Address[] {
     // After a refusal, another process may have the address.
     const listed = entries.flatMap(({ shown, verdict, suspicion }) =>
       shown && verdict !== 'gone' && !suspicion?.wasRefused && this.has(shown.address)
         ? addressText(shown.address)
         : [],
     )
+    listed.push(...seconds)
     const limit = this.#memberSeeds
     if (listed.length <= limit) return addresses
     for (const key of sample(this.#parts.nonces, listed, limit - this.#chosen.size, () => true)) this.#chosen.add(key)
@@ -274,8 +295,11 @@ export class SeedRounds {
    * An address that no member advertises may be a load balancer, which pins all handshakes from one port to one backend, even a dead
    * one. Announcements from fresh ports reach other backends, which then validate this member.
    */
-  #announce(addresses: readonly Address[], entries: readonly Entry[], now: Instant): void {
-    const advertised = new Set(entries.map(({ shown, claim }) => addressText((shown ?? claim).address)))
+  #announce(addresses: readonly Address[], entries: readonly Entry[], seconds: readonly string[], now: Instant): void {
+    const advertised = new Set([
+      ...entries.map(({ shown, claim }) => addressText((shown ?? claim).address)),
+      ...seconds,
+    ])
     const isNew = now - (this.#join.eagerSince ?? -Infinity) < SEED_START_MS
     const sparesSilent = isNew && this.#parts.budget.cpuWaitMs > 0
     for (const address of addresses) {

@@ -38,7 +38,7 @@ export function routeListMessage(
       }
       return listServer.hello(message, from, now)
     case 'challenge':
-      if (greetings.challenged(message, sender.name, now)) addressReports.onChallenge(message.seen, now)
+      if (greetings.challenged(message, sender, now)) addressReports.onChallenge(message.seen, now)
       else counters.ignored.unexpected++
       return
     case 'want':

@@ -6,6 +6,7 @@ import type { Reach } from '../detection/reach.ts'
 import type { Gossip } from '../gossip/gossip.ts'
 import { asksForPlainAck } from '../gossip/introduction.ts'
 import type { Introductions } from '../gossip/introductions.ts'
+import type { Join } from '../lifecycle/join.ts'
 import type { Greetings } from '../lists/greetings.ts'
 import { lacksOnlyAnswer, type MemberRules } from '../members/rules.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
@@ -27,6 +28,7 @@ export interface ResponderParts {
   readonly gossip: Gossip
   readonly writer: PacketWriter
   readonly greetings: Greetings
+  readonly join: Pick<Join, 'onPing'>
   readonly counters: Counters
 }
 
@@ -39,7 +41,7 @@ export class Responder {
 
   onPing(ping: Ping, received: Received, now: Instant): void {
     const { sender } = received.packet
-    const { members, memberRules, reach, detector, writer } = this.#parts
+    const { members, memberRules, reach, detector, writer, join } = this.#parts
     if (ping.target !== memberRules.self.name || ping.targetInstance !== memberRules.self.instance)
       return this.#onMisdirected(ping, received, now)
     reach.asked(now)
@@ -51,6 +53,7 @@ export class Responder {
     if (received.standing === 'verified' && asksForPlainAck(ping.digest) && !isSuspect)
       return writer.bare(received.from, ack)
     this.#ack(ack, received, now)
+    join.onPing(received.from, received.allowance, now)
   }
 
   /** The third packet of an introduction. */

@@ -26,6 +26,7 @@ export class Joining {
   readonly #parts: JoiningParts
   /** Only saved peers stood between this member and founding the cluster, and none replied while `start()` waited. */
   #isFounder = false
+  #wasJoined: boolean
   #endpoint: Endpoint | undefined
   #wait: StartWait | undefined
   #onSeeds: ((reply: SeedsReply) => void) | undefined
@@ -38,6 +39,7 @@ export class Joining {
       isRequired: () => this.#wait?.isRequired === true,
       onChange: () => this.#contactSeeds(),
     })
+    this.#wasJoined = this.joined
   }
 
   /** See `Cluster.joined`. A member whose seeds are all itself founds the cluster, which an observer cannot. */
@@ -51,7 +53,7 @@ export class Joining {
   }
 
   /** Defined while `start()` waits. */
-  get wait(): Pick<StartWait, 'startTimeout' | 'stopTimeout' | 'note'> | undefined {
+  get wait(): Pick<StartWait, 'startTimeout' | 'stopTimeout' | 'note' | 'onExcluded'> | undefined {
     return this.#wait
   }
 
@@ -89,6 +91,13 @@ export class Joining {
     if (!observesNobody) this.#finishWait(true)
   }
 
+  /** No engine event marks every change of {@link Joining.joined}, so it is compared after each input. */
+  afterInput(): void {
+    if (this.joined === this.#wasJoined) return
+    this.#wasJoined = !this.#wasJoined
+    this.#parts.emit({ type: 'joined-changed' })
+  }
+
   /** The seeds function has answered. */
   onSeeds(reply: SeedsReply): void {
     this.#parts.surroundings.handedOver()
@@ -118,7 +127,8 @@ export class Joining {
       const replacement = endpoint.addressChoice.replacement(engine.self.address)
       if (replacement !== undefined) engine.move(replacement, now)
       const round = this.seeds.review(endpoint)
-      engine.greet(this.#wait?.select(round.addresses) ?? round.addresses, round.isComplete, now, round.pending)
+      const { addresses, isComplete, pending } = this.#wait?.select(round, endpoint) ?? round
+      engine.greet(addresses, isComplete, now, pending)
       this.#wait?.onRound(round)
     })
   }

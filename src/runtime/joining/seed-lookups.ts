@@ -3,11 +3,15 @@ import { reasonOf, type RollcallError } from '../../errors.ts'
 import { type Address, sameAddress } from '../../protocol/types.ts'
 import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
 import { canSend } from '../families.ts'
+import { type MemberAddresses, reusable, SrvTargets } from './member-names.ts'
 import { isLiteral } from '../own-address.ts'
 import {
   apartWarning,
   crowdedWarning,
+  HANGING_REMEDY,
+  hangingText,
   isApart,
+  lostNamesWarning,
   loopbackWarning,
   mistakeWarnings,
   type OutcomeOf,
@@ -36,6 +40,12 @@ const BATCH_MS = 50
 
 interface LookUp extends SeedResult {
   pending: boolean
+  /** When the last lookup began. */
+  askedAt: number
+  /** Since when a name fails that has resolved before. */
+  lostAt?: number | undefined
+  /** For an SRV seed. */
+  targets?: SrvTargets
   /** An SRV target that did not resolve in the last lookup. */
   skippedTarget?: string | undefined
   /** The lookup of some target has failed, so a member may be there. */
@@ -43,7 +53,7 @@ interface LookUp extends SeedResult {
 }
 
 /**
- * Looks up the seeds, each on its own and each time anew: names move to other addresses, and a look-up that hangs or fails must
+ * Looks up the seeds, each on its own and again in each round (but see member-names.ts): names move to other addresses, and a look-up that hangs or fails must
  * not hold up the others. A seed has only one look-up in progress, because the system runs only a few at a time. If the seeds come
  * from a function, each round begins with it; while it fails, those it gave last are used.
  */
@@ -67,6 +77,8 @@ export class SeedLookUps {
   #lookUps: readonly LookUp[]
   readonly #answered: () => void
   readonly #signal: AbortSignal | undefined
+  /** As of the present round. */
+  #members: MemberAddresses = new Set()
   #answersInRound = 0
   #batchTimer: Timer | undefined
 
@@ -137,6 +149,11 @@ export class SeedLookUps {
     return this.#askedForRounds !== undefined
   }
 
+  /** Its last call has failed, or has not answered for several rounds. */
+  get isFunctionFailing(): boolean {
+    return this.#sourceFailure !== undefined
+  }
+
   /** Whether a seed stands for that address at present. */
   has(address: Address): boolean {
     return this.#lookUps.some((lookUp) =>
@@ -151,11 +168,31 @@ export class SeedLookUps {
     return !isGiven && this.has(address)
   }
 
-  /** If the function was called within `reuseMs`, its last result stands. */
-  lookUpAll(reuseMs: number = 0): void {
-    if (this.#source === undefined || this.#surroundings.now() - this.#askedAt < reuseMs) return this.#lookUpEach()
-    if (this.#askedForRounds !== undefined && ++this.#askedForRounds < SOURCE_PATIENCE) return this.#lookUpEach()
+  /** If the function was called within `reuseMs`, its last result stands. So do most names that lead to `members`. */
+  lookUpAll(reuseMs: number = 0, members: MemberAddresses = new Set()): void {
+    this.#members = members
+    const sinceMs = this.#surroundings.now() - this.#askedAt
+    if (this.#source === undefined || sinceMs < reuseMs) return this.#lookUpEach()
+    if (this.#askedForRounds !== undefined) {
+      if (++this.#askedForRounds < SOURCE_PATIENCE) return this.#lookUpEach()
+      this.#sourceFailure = hangingText(sinceMs)
+      this.#lookUpEach()
+      this.#answered()
+    }
     void this.#ask(this.#source)
+  }
+
+  /** Repeats the call of the function if that has failed, and otherwise the lookups that have. False if there is nothing to repeat. */
+  retryFailed(): boolean {
+    if (this.#source !== undefined && this.isFunctionFailing && !this.isAsking) {
+      void this.#ask(this.#source)
+      return true
+    }
+    const failed = this.#lookUps.filter(
+      ({ seed, failure, pending }) => failure !== undefined && !pending && !seed.mistake,
+    )
+    this.#start(failed)
+    return failed.length > 0
   }
 
   /** Never rejects. */
@@ -193,8 +230,16 @@ export class SeedLookUps {
   }
 
   #lookUpEach(): void {
+    const idle = this.#lookUps.filter(({ pending }) => !pending)
+    const names = this.#members.size === 0 ? [] : idle.filter(({ seed }) => !seed.isSrv && !isLiteral(seed.host))
+    const oldestFirst = names.toSorted((one, other) => one.askedAt - other.askedAt)
+    const spared = reusable(oldestFirst, (lookUp) => this.#withFallback(lookUp).addresses ?? [], this.#members)
+    this.#start(idle.filter((lookUp) => !spared.has(lookUp)))
+  }
+
+  #start(lookUps: readonly LookUp[]): void {
     this.#answersInRound = 0
-    for (const lookUp of this.#lookUps) if (!lookUp.pending) void this.#lookUp(lookUp)
+    for (const lookUp of lookUps) void this.#lookUp(lookUp)
   }
 
   /** The seeds, and what they stand for at present. */
@@ -202,11 +247,18 @@ export class SeedLookUps {
     return this.#lookUps.map((lookUp) => this.#withFallback(lookUp))
   }
 
-  /** What is wrong with the seeds at present that an operator should know of, by kind. */
-  *troubles(own: Address, bound: Bound): Generator<WarningCause & { readonly warning: RollcallError }> {
+  /** What is wrong with the seeds at present that an operator should know of, by kind. A name may fail for `graceMs`, as in a restart. */
+  *troubles(
+    own: Address,
+    bound: Bound,
+    graceMs: number = 0,
+  ): Generator<WarningCause & { readonly warning: RollcallError }> {
     for (const warning of mistakeWarnings(this.#lookUps.map(({ seed }) => seed)))
       yield { kind: 'seed-mistake', about: warning.message, once: true, warning }
     if (this.#sourceFailure !== undefined) yield { kind: 'seeds', warning: sourceWarning(this.#sourceFailure) }
+    const now = this.#surroundings.now()
+    const lost = this.#lookUps.filter(({ lostAt }) => lostAt !== undefined && now - lostAt >= graceMs)
+    if (lost.length > 0) yield { kind: 'seed-lost', warning: lostNamesWarning(lost) }
     for (const warning of this.#skipWarnings()) yield { kind: 'seed-skipped', about: warning.code, warning }
     if (tellsLoopbackAbroad(own, this.addresses(bound))) yield { kind: 'loopback', warning: loopbackWarning(own) }
     // All members may have the same addresses of both families as seeds: then some are not meant for this one.
@@ -232,6 +284,7 @@ export class SeedLookUps {
       ...seedReport(this.results, outcome, bound, shared, this.#surroundings),
     ]
     if (this.#sourceFailure !== undefined) return [`the seeds function failed: ${this.#sourceFailure}`, ...lines]
+    if (this.isAsking && lines.length === 0) return [`the seeds function has not answered yet; ${HANGING_REMEDY}`]
     if (this.#omitted > 0)
       return [
         `each round tries another sample of the seeds function's list; the latest left out ${this.#omitted}`,
@@ -243,17 +296,23 @@ export class SeedLookUps {
   /** Never rejects. */
   async #lookUp(lookUp: LookUp): Promise<void> {
     lookUp.pending = true
+    lookUp.askedAt = this.#surroundings.now()
     let skippedTarget: string | undefined
     let hasUnknownTarget = false
     try {
-      const addresses = await resolveSeed(this.#surroundings, lookUp.seed, this.#signal, (target, isAbsent) => {
+      const onSkipped = (target: string, isAbsent: boolean): void => {
         skippedTarget ??= target
         hasUnknownTarget ||= !isAbsent
-      })
+      }
+      const { seed } = lookUp
+      const known = seed.isSrv && (lookUp.targets ??= new SrvTargets(seed, () => this.#members))
+      const addresses = await resolveSeed(this.#surroundings, seed, this.#signal, onSkipped, known)
       lookUp.surplus = Math.max(0, addresses.length - SEED_ADDRESSES_LIMIT)
       lookUp.addresses = addresses.slice(0, SEED_ADDRESSES_LIMIT)
       lookUp.failure = undefined
+      lookUp.lostAt = undefined
     } catch (cause) {
+      if (lookUp.addresses !== undefined) lookUp.lostAt = lookUp.askedAt
       lookUp.addresses = undefined
       lookUp.failure = `cannot be looked up (${reasonOf(cause)})`
     }
@@ -278,5 +337,5 @@ function sendable(results: readonly SeedResult[], bound: Bound): readonly Addres
 }
 
 function newLookUp(seed: Seed): LookUp {
-  return { seed, pending: false, addresses: undefined, surplus: 0, failure: undefined }
+  return { seed, pending: false, askedAt: -Infinity, addresses: undefined, surplus: 0, failure: undefined }
 }

@@ -10,6 +10,9 @@ import type { Warnings } from '../warnings.ts'
 /** The least silence at a port. It covers a few lost handshakes. */
 const SILENCE_MS = 1000
 
+/** Once a peer is found at the own port, so many seeds are still tried at the default one in each round. */
+const DEFAULTS_PER_ROUND = 3
+
 interface FallbackParts {
   readonly options: RuntimeOptions
   readonly surroundings: Surroundings
@@ -48,6 +51,13 @@ export class PortFallback {
     if (!this.#isNeeded()) return undefined
     if (this.#silence === undefined && this.#parts.defaults().length > 0) this.#afterSilence(() => this.#begin())
     return this.#hasBegun ? this.#port : undefined
+  }
+
+  /** The addresses at the default port that wait for a later round. */
+  skipped(round: number): readonly Address[] {
+    const defaults = this.#port === undefined || this.#found === undefined ? [] : this.#parts.defaults()
+    const first = (round * DEFAULTS_PER_ROUND) % defaults.length
+    return defaults.filter((_, index) => (index - first + defaults.length) % defaults.length >= DEFAULTS_PER_ROUND)
   }
 
   /** A port is closed. If all default ports are, there is no reply to wait for. */

@@ -19,6 +19,8 @@ export type Audience = Pick<Surroundings, 'isWindows' | 'isCommand'>
 export type SeedFinding =
   /** ICMP port unreachable. */
   | { readonly type: 'refused' }
+  /** This member's option `allow` drops its replies. */
+  | { readonly type: 'not-allowed' }
   | { readonly type: 'foreign'; readonly reason: ForeignReason }
   /** `reason` is the system's. */
   | { readonly type: 'unsendable'; readonly reason: string }
@@ -110,7 +112,9 @@ function outcomeText(address: Address, outcomeOf: OutcomeOf): string {
     case 'other-family':
       return `not tried (${familyOf(address.host)})`
     case 'refused':
-      return 'refuses: nothing listens at this port'
+      return 'refuses: no process listens at this port, or a firewall rejects the packets'
+    case 'not-allowed':
+      return "is excluded by this member's own option allow, which drops its replies; add it there"
     case 'foreign':
       return FOREIGN[outcome.reason]
     case 'unsendable':
@@ -159,6 +163,21 @@ export function sourceWarning(failure: string): RollcallError {
   )
 }
 
+export const HANGING_REMEDY = 'check what it calls, and give that call a timeout'
+
+export function hangingText(forMs: number): string {
+  return `it has not answered for ${Math.round(forMs / 1000)} s (${HANGING_REMEDY})`
+}
+
+/** Names that have resolved before. */
+export function lostNamesWarning(results: readonly SeedResult[]): RollcallError {
+  const seeds = abridged(results, ITEMS_LIMIT, ({ seed, failure }) => `${seed.text} ${failure}`).join('; ')
+  return new RollcallError(
+    'ROLLCALL_ADDRESS',
+    `a seed's name has stopped resolving: ${seeds}. New members cannot join through it; check its DNS records, or remove it from the seeds`,
+  )
+}
+
 export function skippedEntryWarning(fault: string): RollcallError {
   return new RollcallError(
     'ROLLCALL_OPTIONS',
@@ -190,9 +209,17 @@ function isUnexpectedlyLoopback({ seed, addresses = [] }: SeedResult): boolean {
   return !isMeant && addresses.some(({ host }) => isLoopback(host))
 }
 
-export function unreachableSeedError({ name, address }: Claim): RollcallError {
-  const message = `the seed ${JSON.stringify(name)} has sent its member list, but does not reply at the address that it advertises, ${addressText(address)}; check its options host and advertise`
+/** `isAllowed`: by this member's option `allow`. */
+export function unreachableSeedError({ name, address }: Claim, isAllowed: boolean): RollcallError {
+  const problem = isAllowed
+    ? `does not reply at the address that it advertises, ${addressText(address)}; check its options host and advertise`
+    : `advertises ${addressText(address)}, which this member's own option allow excludes; add it there`
+  const message = `the seed ${JSON.stringify(name)} has sent its member list, but ${problem}`
   return new RollcallError('ROLLCALL_NO_SEED', message)
+}
+
+export function excludedText(from: Address): string {
+  return `this member's own option allow has dropped packets from ${addressText(from)}; add that address if it is a seed's`
 }
 
 /** `lines` are those of the sources of seeds. */

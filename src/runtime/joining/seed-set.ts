@@ -1,5 +1,5 @@
 /** The addresses to contact, from the option `seeds`, discovery and saved peers, and whether this member may found a cluster. */
-import { type Address, sameAddress } from '../../protocol/types.ts'
+import { type Address, addressText, isLoopback, sameAddress } from '../../protocol/types.ts'
 import type { Surroundings } from '../../surroundings.ts'
 import type { KeyRing } from '../../wire/key-ring.ts'
 import { Discovery } from '../discovery/discovery.ts'
@@ -49,6 +49,7 @@ export class SeedSet {
   #savedPeers: SavedPeers | undefined
   #portFallback: PortFallback | undefined
   #aloneSince: number | undefined
+  #round = 0
 
   constructor(parts: SeedSetParts) {
     const { seeds, discover, seedsFile } = parts.options
@@ -118,9 +119,15 @@ export class SeedSet {
     return this.#savedPeers?.flush()
   }
 
+  /** Repeats the lookups that have failed. False if there is none. */
+  retryFailed(): boolean {
+    return this.#lookUps.retryFailed()
+  }
+
   /** Begins a seed round. */
   lookUp(endpoint: Endpoint): void {
-    this.#lookUps.lookUpAll(this.#backoffMs(endpoint))
+    this.#round++
+    this.#lookUps.lookUpAll(this.#backoffMs(endpoint), endpoint.engine.memberAddresses)
     for (const source of this.#sources) source.lookUp()
     if (this.#sources.length > 0) this.#parts.onChange()
   }
@@ -129,13 +136,15 @@ export class SeedSet {
   review(endpoint: Endpoint): SeedRound {
     const { engine } = endpoint
     const { bound } = endpoint.transport
-    for (const { warning, ...cause } of this.#lookUps.troubles(engine.self.address, bound))
+    const { seedIntervalMs } = this.#parts.options.settings
+    for (const { warning, ...cause } of this.#lookUps.troubles(engine.self.address, bound, seedIntervalMs))
       this.#parts.warnings.warn(cause, () => warning)
     this.#lookUps.fallbackPort = this.#portFallback?.review()
     // An address from the last round may belong to another service by now. A member with peers can wait for fresh ones.
     const freshOnly = engine.join.isSettled && engine.hasPeers
+    const skipped = new Set(freshOnly ? this.#portFallback?.skipped(this.#round).map(addressText) : [])
     return {
-      addresses: this.addresses(endpoint, freshOnly),
+      addresses: this.addresses(endpoint, freshOnly).filter((address) => !skipped.has(addressText(address))),
       pending: freshOnly ? this.#lookUps.pending(bound) : [],
       isComplete: this.isComplete(endpoint),
     }
@@ -159,12 +168,21 @@ export class SeedSet {
   }
 
   /** Saved peers are only hints: their absence must not keep a member from founding a cluster that it would found without them. */
-  awaitsOnlySavedPeers({ engine, transport: { bound } }: Endpoint): boolean {
+  awaitsOnlySavedPeers(endpoint: Endpoint): boolean {
     if (this.#savedPeers === undefined || this.#parts.options.observe) return false
     if (!this.#hasConfiguredSeeds) return this.isOwnSeed && (this.#discovery?.addresses().length ?? 0) === 0
-    const configured = this.#lookUps.addresses(bound)
-    const areAllSelf = configured.length > 0 && configured.every((address) => engine.seedStatus(address) === 'self')
-    return areAllSelf && this.#lookUps.complete(bound)
+    return this.#ownSeeds(endpoint).length > 0
+  }
+
+  /** If all configured seeds have answered as this member: those that may be load balancers, and so lead to others too. */
+  balancers(endpoint: Endpoint): readonly Address[] {
+    return this.#ownSeeds(endpoint).filter((address) => this.isElsewhere(address, endpoint))
+  }
+
+  /** Whether that address is neither this machine's nor the one that this member advertises. */
+  isElsewhere(address: Address, { engine }: Endpoint): boolean {
+    const { host } = address
+    return !isLoopback(host) && !sameAddress(address, engine.self.address) && !this.#parts.surroundings.owns(host)
   }
 
   /** Whether that is only a saved peer, and so old that `start()` should hardly wait for it. */
@@ -185,9 +203,20 @@ export class SeedSet {
     return [...configured, ...this.#sources.flatMap((source) => source.report(outcome))]
   }
 
-  /** A lone member has a seed round every few seconds, and its function may call an API with a rate limit. */
+  /** The configured seeds, if all have answered as this member. Otherwise none. */
+  #ownSeeds({ engine, transport: { bound } }: Endpoint): readonly Address[] {
+    const configured = this.#lookUps.addresses(bound)
+    const areAllSelf = configured.every((address) => engine.seedStatus(address) === 'self')
+    return areAllSelf && this.#lookUps.complete(bound) ? configured : []
+  }
+
+  /**
+   * A lone member has a seed round every few seconds, and its function may call an API with a rate limit. Nobody contacts an
+   * observer, so that backs off only while its function fails.
+   */
   #backoffMs({ engine }: Endpoint): number {
     const { surroundings, options } = this.#parts
+    if (options.observe && !this.#lookUps.isFunctionFailing) this.#aloneSince = undefined
     if (engine.hasPeers) return 0
     const aloneMs = surroundings.now() - (this.#aloneSince ??= surroundings.now())
     return aloneMs < BACKOFF_AFTER_MS ? 0 : Math.min(BACKOFF_SHARE * aloneMs, options.settings.seedIntervalMs)

@@ -29,8 +29,11 @@ export class SilentSeeds {
   }
 
   outcome(address: Address): SeedOutcome {
-    const status = this.#endpoint.engine.seedStatus(address)
-    return (status === 'silent' ? this.#findings.get(addressText(address)) : undefined) ?? { type: status }
+    const { engine, allow } = this.#endpoint
+    const status = engine.seedStatus(address)
+    if (status !== 'silent') return { type: status }
+    if (allow?.holds(address.host) === false) return { type: 'not-allowed' }
+    return this.#findings.get(addressText(address)) ?? { type: status }
   }
 
   /** Tries the ports of the other seeds, unless one has replied. `onVacant` gets those seeds whenever it finds nobody at any. */

@@ -9,6 +9,7 @@ import type { RuntimeOptions } from '../port.ts'
 import { stallTimer } from '../stall-timer.ts'
 import type { Warnings } from '../warnings.ts'
 import {
+  excludedText,
   noListError,
   type OutcomeOf,
   type SeedFinding,
@@ -21,6 +22,13 @@ import { SilentSeeds } from './silent-seeds.ts'
 
 /** The interval at which silent seeds are checked. */
 const CHECK_MS = 250
+
+/** In so many checks a member announces itself through a balancer that has led it to itself. At the next, it founds the cluster. */
+const BALANCER_SEARCHES = 2
+
+/** A failed lookup is repeated in every third check, six times at most. That covers the default timeout. */
+const CHECKS_PER_RETRY = 3
+const MOST_RETRIES = 6
 
 export interface StartWaitParts {
   readonly options: RuntimeOptions
@@ -53,6 +61,13 @@ export class StartWait {
    * address than it advertises, it would be listed only after `start()` has resolved.
    */
   #defersIpv6 = true
+  /** The latest sender that `allow` has dropped. */
+  #excluded: Address | undefined
+  #checks = 0
+  #retries = 0
+  #balancerSearches = 0
+  /** Until then, a seed on another machine that answers as this member does not prove that it is alone. */
+  #hasSearchedBalancers = false
 
   constructor(parts: StartWaitParts, timeoutMs: number, isRequired: boolean) {
     this.#parts = parts
@@ -98,9 +113,20 @@ export class StartWait {
     this.#silentSeeds?.note(address, finding)
   }
 
-  /** Those of the seeds that may be contacted yet. */
-  select(addresses: readonly Address[]): readonly Address[] {
-    return this.#defersIpv6 ? withoutIpv6Twins(addresses) : addresses
+  /** A seed may reply from another address than it was contacted at. */
+  onExcluded(from: Address): void {
+    this.#excluded = from
+  }
+
+  /** What the engine may know of a round yet. */
+  select(round: SeedRound, endpoint: Endpoint): SeedRound {
+    const { addresses, isComplete } = round
+    const isDoubtful = (address: Address): boolean => this.#parts.seeds.isElsewhere(address, endpoint)
+    return {
+      ...round,
+      addresses: this.#defersIpv6 ? withoutIpv6Twins(addresses) : addresses,
+      isComplete: isComplete && (this.#hasSearchedBalancers || !addresses.some(isDoubtful)),
+    }
   }
 
   /** The seeds have been contacted. */
@@ -118,6 +144,10 @@ export class StartWait {
   #onTimeout(): void {
     const { seeds, isJoined, fail } = this.#parts
     const endpoint = this.#endpoint
+    if (endpoint !== undefined && this.#balancers(endpoint).length > 0) {
+      this.#endBalancerSearch()
+      return endpoint.driver.input(() => this.#onTimeout())
+    }
     const mayFound = endpoint !== undefined && seeds.awaitsOnlySavedPeers(endpoint)
     if (!this.isRequired || isJoined() || mayFound) this.#continueWithoutSeed()
     else fail(this.#notJoined({ type: 'failed', afterMs: this.#timeoutMs }))
@@ -132,6 +162,8 @@ export class StartWait {
 
   #check(endpoint: Endpoint): void {
     if (this.#defersIpv6) this.#contactDeferredSeeds(endpoint)
+    if (++this.#checks % CHECKS_PER_RETRY === 0) this.#retryLookUps(endpoint)
+    this.#searchBalancers(endpoint)
     this.#silentSeeds?.checkPorts((vacant) => this.#onVacant(vacant, endpoint))
     this.#checkLater(endpoint)
   }
@@ -142,9 +174,32 @@ export class StartWait {
     if (withoutIpv6Twins(addresses).length < addresses.length) this.#parts.contactSeeds()
   }
 
+  /** A sidecar or a DNS record may be ready long before the next seed round. */
+  #retryLookUps({ engine }: Endpoint): void {
+    if (!engine.join.isSettled && this.#retries < MOST_RETRIES && this.#parts.seeds.retryFailed()) this.#retries++
+  }
+
+  /** Those that are still to be searched. */
+  #balancers(endpoint: Endpoint): readonly Address[] {
+    return this.#hasSearchedBalancers || endpoint.engine.join.isSettled ? [] : this.#parts.seeds.balancers(endpoint)
+  }
+
+  #searchBalancers(endpoint: Endpoint): void {
+    const balancers = this.#balancers(endpoint)
+    if (balancers.length === 0) return
+    if (this.#balancerSearches++ === BALANCER_SEARCHES) return this.#endBalancerSearch()
+    for (const balancer of balancers) endpoint.driver.input((engine, now) => engine.searchBehind(balancer, now))
+  }
+
+  #endBalancerSearch(): void {
+    this.#hasSearchedBalancers = true
+    this.#parts.contactSeeds()
+  }
+
   /** Nobody is there yet, so the first of several members with one list of seeds starts at once. */
   #onVacant(vacant: readonly Address[], endpoint: Endpoint): void {
     const { seeds } = this.#parts
+    if (this.#balancers(endpoint).length > 0) return
     const mayFound = seeds.awaitsOnlySavedPeers(endpoint) && vacant.every((address) => seeds.isExpired(address))
     if ((!this.isRequired || mayFound) && seeds.isComplete(endpoint)) this.#continueWithoutSeed()
   }
@@ -172,14 +227,16 @@ export class StartWait {
     const endpoint = this.#endpoint
     const outcome: OutcomeOf = (address) => this.#silentSeeds?.outcome(address) ?? { type: 'unbound' }
     if (endpoint === undefined) return noListError(ending, seeds.report(outcome, endpoint), surroundings)
-    const { engine, transport, addressChoice } = endpoint
+    const { engine, transport, addressChoice, allow } = endpoint
     const { unreachableSeed } = engine.join
-    if (unreachableSeed !== undefined) return unreachableSeedError(unreachableSeed)
+    if (unreachableSeed !== undefined)
+      return unreachableSeedError(unreachableSeed, allow?.holds(unreachableSeed.address.host) !== false)
     if (this.#isUnreached) return addressChoice.unreachedError(engine.self.address)
     const hint = options.observe
       ? []
       : whyHint(engine.self.address, transport.bound, seeds.addresses(endpoint), outcome)
-    return noListError(ending, [...seeds.report(outcome, endpoint), ...hint], surroundings)
+    const excluded = this.#excluded === undefined || seeds.has(this.#excluded) ? [] : [excludedText(this.#excluded)]
+    return noListError(ending, [...seeds.report(outcome, endpoint), ...excluded, ...hint], surroundings)
   }
 
   #inTurn(action: () => void): void {

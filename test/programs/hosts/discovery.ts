@@ -4,7 +4,7 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 import type { Report } from './member.ts'
-import { Namespaces, obstacle, removeOnSignal } from './namespaces.ts'
+import { type Namespaces, runCases } from './namespaces.ts'
 
 const WITHIN_MS = 2000
 const LAUNCH_MS = 20_000
@@ -179,26 +179,4 @@ const CASES: Record<string, (spaces: Namespaces) => Promise<void>> = {
   },
 }
 
-async function runCases(word: string) {
-  removeOnSignal()
-  for (const [number, [name, run]] of Object.entries(CASES)
-    .filter(([title]) => title.includes(word))
-    .entries()) {
-    console.log(name)
-    const spaces = new Namespaces(number)
-    try {
-      spaces.add('a')
-      spaces.add('b')
-      await run(spaces)
-    } catch (error) {
-      console.log(`  FAILED: ${String(error)}`)
-      process.exitCode = 1
-    } finally {
-      await spaces.close()
-    }
-  }
-}
-
-const reason = obstacle()
-if (reason === undefined) await runCases(process.argv[2] ?? '')
-else throw new Error(`This check cannot run: ${reason}`)
+await runCases(CASES, process.argv[2])

@@ -86,6 +86,28 @@ export function obstacle(): string | undefined {
   }
 }
 
+/** Runs the cases whose title has that word. Each begins with the unconnected hosts `a` and `b`. */
+export async function runCases(cases: Record<string, (spaces: Namespaces) => Promise<void>>, word = ''): Promise<void> {
+  const reason = obstacle()
+  if (reason !== undefined) throw new Error(`This check cannot run: ${reason}`)
+  removeOnSignal()
+  const chosen = Object.entries(cases).filter(([title]) => title.includes(word))
+  for (const [number, [title, run]] of chosen.entries()) {
+    console.log(title)
+    const spaces = new Namespaces(number)
+    try {
+      spaces.add('a')
+      spaces.add('b')
+      await run(spaces)
+    } catch (error) {
+      console.log(`  FAILED: ${String(error)}`)
+      process.exitCode = 1
+    } finally {
+      await spaces.close()
+    }
+  }
+}
+
 export function removeOnSignal(): void {
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, cleanUp)
 }

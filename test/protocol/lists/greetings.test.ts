@@ -4,7 +4,7 @@ import { ATTEMPTS_ONCE_JOINED, Greetings } from '../../../src/protocol/lists/gre
 import { BACKLOG_REPAIR_GAP_MS } from '../../../src/protocol/lists/repair-schedule.ts'
 import type { Findings, Source } from '../../../src/protocol/lists/session.ts'
 import type { Address, Digest, Nonce } from '../../../src/protocol/types.ts'
-import { addressOf, at, NO_DIGEST, ofKind, seeded, type Tables, tables, type TransmitOf, update } from '../support.ts'
+import { addressOf, at, claim, NO_DIGEST, ofKind, seeded, type Tables, tables, type TransmitOf, update } from '../support.ts'
 
 type Hello = TransmitOf<'hello'>
 type Want = TransmitOf<'want'> | TransmitOf<'compare'>
@@ -57,7 +57,7 @@ function challenge(table: Rig, hello: Hello | undefined, nowMs: number, digest: 
 }
 
 function challengeOn(table: Rig, nonce: Nonce, nowMs: number, digest: Digest = NO_DIGEST): boolean {
-  return table.greetings.challenged({ kind: 'challenge', nonce, cookie: COOKIE, digest }, 'x', at(nowMs))
+  return table.greetings.challenged({ kind: 'challenge', nonce, cookie: COOKIE, digest }, claim('x'), at(nowMs))
 }
 
 /** The whole list of a source, of one name, in one page; to who compares, that there is nobody else. */

@@ -1,0 +1,96 @@
+/** What the seeds of a running member cost, and when it warns of them. */
+import { isIP } from 'node:net'
+import { describe, expect, it } from 'vitest'
+import { Cluster } from '../../src/index.ts'
+import { systemError } from '../cluster/fakes.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
+import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
+
+const SERVICE = 'shop.prod.svc'
+const ROUND_MS = 30_000
+
+/** Pods with an address in each family. `zone.lookUp` may be replaced, and `zone.asked` has the names that were looked up. */
+async function fleet(count: number, options) {
+  const town = new Town()
+  const names = podNames(count)
+  const processes = names.map((name) => town.process(name))
+  const hostsOf = ({ machine }) => machine.addresses.map(({ host }) => host)
+  const zone = {
+    asked: [],
+    lookUp: (name, process) => (name === SERVICE ? processes.flatMap(hostsOf) : process.lookUp(name)),
+  }
+  const warnings = []
+  const clusters = processes.map((process, index) => {
+    const ipv6 = `fd00::${index + 1}`
+    town.world.network.readdress(process.machine, [process.machine.address, ipv6])
+    process.resolve = async (host) => {
+      process.handedOver()
+      if (isIP(host) !== 0) return [host]
+      zone.asked.push(host)
+      return zone.lookUp(host, process)
+    }
+    const name = names[index]
+    const cluster = new Cluster({ name, cluster: 'shop', ...ordinaryOptions(name), ...options(names) }, process)
+    cluster.on('warning', ({ code, message }) => warnings.push(`${code} ${message}`))
+    return cluster
+  })
+  await town.settled(Promise.all(clusters.map((cluster) => cluster.start())))
+  await town.run(41_213)
+  expect(clusters.map(({ size }) => size)).toEqual(Array(count).fill(count))
+  zone.asked.length = 0
+  warnings.length = 0
+  return { town, clusters, zone, warnings }
+}
+
+describe('H3 An idle member among 24', () => {
+  it.each([
+    ['a headless service', () => ({ seeds: [SERVICE] }), 1],
+    ['a dual-stack headless service', () => ({ host: '::', seeds: [SERVICE] }), 1],
+    ['a headless service without its port', () => ({ port: 7946, seeds: [SERVICE] }), 1],
+    ['the names of all pods', (names) => ({ seeds: names }), 3],
+    ['a function with the names of all dual-stack pods', (names) => ({ host: '::', seeds: () => names }), 3],
+    ['saved peers', (names) => ({ seeds: names.slice(0, 1), seedsFile: 'peers.json' }), 1],
+    ['multicast', () => ({ discover: 'lan' }), 0],
+  ])('sends about 2 packets a second, and looks up few names, with %s', async (_, options, lookUps) => {
+    const { town, clusters, zone, warnings } = await fleet(24, options)
+    const packets = await town.packetsIn(2 * ROUND_MS, clusters)
+    expect(packets / 24 / 60).toBeLessThan(2.7)
+    expect(zone.asked.length / 24 / 2).toBeLessThanOrEqual(lookUps + 0.5)
+    expect(warnings).toEqual([])
+  })
+})
+
+it("H3 looks up a departed member's name in every round, and so finds it at a new address", async () => {
+  const { town, clusters, zone } = await fleet(12, (names) => ({ seeds: names }))
+  await town.settled(clusters[7].leave())
+  const moved = town.make(podName(7), { cluster: 'shop', ...ordinaryOptions(podName(7)) }, 'elsewhere')
+  zone.lookUp = (name, process) => process.lookUp(name === podName(7) ? 'elsewhere' : name).slice(0, 1)
+  await town.settled(moved.start())
+  await town.settled(moved.waitFor(12), 6000)
+})
+
+describe('A running member', () => {
+  it("warns once a minute while its seed's name does not resolve, but not for a restart", async () => {
+    const { town, zone, warnings } = await fleet(2, () => ({ seeds: [SERVICE] }))
+    const { lookUp } = zone
+    const failFor = async (ms: number) => {
+      zone.lookUp = () => Promise.reject(systemError('ENOTFOUND'))
+      await town.run(ms)
+      zone.lookUp = lookUp
+      await town.run(61_213)
+    }
+    await failFor(ROUND_MS - 787)
+    expect(warnings).toEqual([])
+    await failFor(2 * ROUND_MS + 1213)
+    const warning = expect.stringMatching(/^ROLLCALL_ADDRESS .*stopped resolving: shop\.prod\.svc .*ENOTFOUND/)
+    expect(warnings).toEqual([warning, warning])
+  })
+
+  it('warns that its seeds function hangs', async () => {
+    let hangs = false
+    const { town, warnings } = await fleet(2, (names) => ({ seeds: () => (hangs ? new Promise(() => {}) : names) }))
+    hangs = true
+    await town.run(5 * ROUND_MS + 1213)
+    expect(warnings[0]).toMatch(/the seeds function failed: it has not answered for \d+ s/)
+  })
+})
