@@ -66,7 +66,7 @@ const BANS: readonly Ban[] = [
   {
     what: 'back doors to the above; one file replaces clocks there, to notice what a simulated service uses of them',
     pattern: new RegExp(`${GLOBAL}(?:globalThis\\b|global[.[]|process\\.getBuiltinModule)`),
-    example: 'globalThis.setTimeout(then)', within: SHIPPED, except: [...REAL, ANSWERS, 'sim/service/outside.ts', 'src/cluster/simulated.ts'],
+    example: 'globalThis.setTimeout(then)', within: SHIPPED, except: [...REAL, ANSWERS, 'sim/service/guard/watch.ts', 'src/cluster/simulated.ts'],
   },
   {
     what: 'randomness of the machine: random numbers are handed in by purpose',

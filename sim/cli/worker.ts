@@ -1,7 +1,7 @@
 /** The script of each worker thread of a swarm. Its `workerData` says what worlds are drawn from, and whose service is played. */
 import { parentPort, workerData } from 'node:worker_threads'
 import type { RunOptions } from '../play/options.ts'
-import { tellCalls } from '../service/outside.ts'
+import { tellCalls } from '../service/owner.ts'
 import { inlineReplayer, type ReplayRequest } from './replayer.ts'
 import { silence } from './service.ts'
 import { loadUserCode, replayArguments } from './user-code.ts'

@@ -6,7 +6,7 @@
  */
 import type { Timer } from '../../src/surroundings.ts'
 import type { NodeHost } from '../service/node.ts'
-import { inThisContext, presentOwner } from '../service/outside.ts'
+import { inThisContext, presentOwner } from '../service/owner.ts'
 
 /** How many processes there were so far, in all simulations. */
 let lives = 0

@@ -1,7 +1,8 @@
 /** Puts all answers in their places, once for a program. */
 import { apiWatchers } from '../service/api-watch.ts'
 import { answerNode } from '../service/node.ts'
-import { checkBeforeRuns, warnOutside } from '../service/outside.ts'
+import { warnOutside } from '../service/guard/warn.ts'
+import { checkBeforeRuns } from '../service/guard/watch.ts'
 import { NOT_SIMULATED } from '../service/warnings.ts'
 import { SimulatedNode } from './answers.ts'
 import { patchDiagnostics } from './builtins/diagnostics.ts'

@@ -8,7 +8,7 @@ import http from 'node:http'
 import net from 'node:net'
 import { isError } from '../../src/input/realm.ts'
 import { userFrames } from '../kernel/errors.ts'
-import { errorHere } from '../service/outside.ts'
+import { errorHere } from '../service/guard/caller.ts'
 import { answer } from './answers.ts'
 
 interface Origin {

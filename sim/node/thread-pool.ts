@@ -1,6 +1,6 @@
 /** Work that Node gives to its thread pool takes no virtual time, and completes in the order in which it was started. */
 import { waitForRealWork } from '../kernel/settle.ts'
-import { runHandler } from '../service/outside.ts'
+import { runHandler } from '../service/owner.ts'
 import type { SimulatedNode } from './answers.ts'
 
 /** Runs a computation on the real thread pool while the simulation waits. The promise settles in a virtual event. */

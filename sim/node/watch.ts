@@ -5,7 +5,7 @@
  */
 import inspector from 'node:inspector'
 import { Worker } from 'node:worker_threads'
-import { tellCalls } from '../service/outside.ts'
+import { tellCalls } from '../service/owner.ts'
 
 /** Far longer than any code takes that comes to an end. */
 const PATIENCE_MS = 30_000

@@ -4,7 +4,7 @@
  */
 import { causeText } from '../../src/thrown.ts'
 import { causesOf, isMisuse, SimulationError } from '../kernel/errors.ts'
-import { runHandler } from '../service/outside.ts'
+import { runHandler } from '../service/owner.ts'
 import { errorText } from '../simulation/plain-text.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { JsonData } from '../scenario/scenario.ts'

@@ -1,34 +1,11 @@
 /** Observes the use of Node's APIs without changing what they do. */
-import { runInThisContext } from 'node:vm'
 import { checked } from './escapes.ts'
 import type { Entry } from './guard/caller.ts'
+import { mainProcess, quietly } from './main-process.ts'
 import type { WatchedApis } from './warnings.ts'
-
-/** Under Jest, `process` is a copy. */
-const mainProcess = runInThisContext('process') as NodeJS.Process
 
 type OnUse = (values: readonly unknown[], entry: Entry) => void
 type Report = (api: string, problem: string, entry: Entry) => void
-
-/** Drops the warnings about experimental or deprecated APIs that the user did not ask for. */
-export function withoutWarnings<Value>(read: () => Value): Value {
-  const { emitWarning } = mainProcess
-  mainProcess.emitWarning = () => {}
-  try {
-    return read()
-  } finally {
-    mainProcess.emitWarning = emitWarning
-  }
-}
-
-/** The same for an API that this version of Node may lack. Undefined if `read` throws. */
-export function quietly<Value>(read: () => Value): Value | undefined {
-  try {
-    return withoutWarnings(read)
-  } catch {
-    return undefined
-  }
-}
 
 /** Finds the APIs that this version of Node has. Each returned function starts to watch one, and returns its undo. */
 export function apiWatchers(root: object, groups: readonly WatchedApis[], report: Report): (() => () => void)[] {

@@ -3,7 +3,7 @@
  * is called when the process starts; its timers and handlers end with the process; an error that it throws fails the run.
  *
  * - {@link Services}: all of them, by host.
- * - {@link HostedService}: one, with the `Host` that it is given. What its code does is attributed to it (outside.ts).
+ * - {@link HostedService}: one, with the `Host` that it is given. What its code does is attributed to it (owner.ts).
  * - {@link sharedSurroundings}: what the cluster beside it is given, so that its handlers there are attributed to it too.
  */
 import { setMaxListeners } from 'node:events'
@@ -23,7 +23,11 @@ import type { Machine } from '../machine/machine.ts'
 import type { VirtualProcess } from '../process/process.ts'
 import type { Host } from './host.ts'
 import { type NodeHost, nodeOf, type NodeProcess, type ProcessControl, processOf } from './node.ts'
-import { attributed, type CodeOwner, endProgram, errorHere, runAs, runWatchedAs, timerUserIn, watchOutside, watchUncaught } from './outside.ts'
+import { attributed, runWatchedAs } from './attributed.ts'
+import { errorHere, timerUserIn } from './guard/caller.ts'
+import { watchOutside } from './guard/watch.ts'
+import { type CodeOwner, runAs } from './owner.ts'
+import { endProgram, watchUncaught } from './uncaught.ts'
 import { sharedSurroundings } from './surroundings.ts'
 
 type ServiceFactory<M, S> = (host: Host<M> & DeprecatedHostCalls) => S | Promise<S>

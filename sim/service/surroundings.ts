@@ -3,7 +3,7 @@ import type { Surroundings, Transport, TransportHandlers } from '../../src/surro
 import type { Threads } from '../../src/thread/link.ts'
 import type { Checkers } from '../checks/checkers.ts'
 import type { VirtualProcess } from '../process/process.ts'
-import { type CodeOwner, nestedRunnerHere, runAs, runnerHere } from './outside.ts'
+import { type CodeOwner, nestedRunnerHere, runAs, runnerHere } from './owner.ts'
 
 type Complete = Required<Surroundings> & { readonly startThread: NonNullable<Threads['startThread']> }
 

@@ -2,10 +2,6 @@
  * Escapes that give a process warning instead of failing the run, because released versions let them pass.
  * test/sim/node/surface has the classification of all of Node's APIs.
  */
-import { runInThisContext } from 'node:vm'
-
-/** Under Jest, `process` is a copy. */
-const mainProcess = runInThisContext('process') as NodeJS.Process
 
 export interface WatchedApis {
   /** Paths from a global or a built-in module, separated by spaces. A path that ends in `?` is a getter. */
@@ -100,16 +96,3 @@ export const NOT_SIMULATED: readonly WatchedApis[] = [
     problem: 'runs native code outside the simulation. Replace it with a stub if it uses time, randomness or I/O',
   },
 ]
-
-/** Bound: the names in the simulator's source. */
-const warned = new Set<string>()
-
-export function hasWarned(api: string): boolean {
-  return warned.has(api)
-}
-
-/** Warns in the real process, and remembers the API. Must be called outside a host, whose own listeners would get it. */
-export function warnOf(host: string, api: string, problem: string): void {
-  warned.add(api)
-  mainProcess.emitWarning(`${host} used ${api}, which ${problem}.`, { code: 'SIMULATION_OUTSIDE' })
-}

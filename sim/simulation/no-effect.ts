@@ -1,6 +1,6 @@
 /** Warns of commands whose arguments are valid but inject nothing. A test with one would pass without testing. */
 import { printed } from '../../src/checks.ts'
-import { runHandler } from '../service/outside.ts'
+import { runHandler } from '../service/owner.ts'
 
 type Group = readonly string[]
 

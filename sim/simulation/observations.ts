@@ -23,7 +23,7 @@ import type { History } from '../report/history.ts'
 import { boundedLine } from '../kernel/long-lines.ts'
 import { parseLine, summaryOf } from '../report/log-line.ts'
 import type { PrintedLine } from '../report/log.ts'
-import { runHandler } from '../service/outside.ts'
+import { runHandler } from '../service/owner.ts'
 import { Activities } from './activities.ts'
 import { plainText } from './plain-text.ts'
 

@@ -1,6 +1,6 @@
 import type { Machine } from '../../sim/machine/machine.ts'
 import { VirtualProcess } from '../../sim/process/process.ts'
-import type { CodeOwner } from '../../sim/service/outside.ts'
+import type { CodeOwner } from '../../sim/service/owner.ts'
 import { sharedSurroundings } from '../../sim/service/surroundings.ts'
 import { Cluster, type ClusterOptions } from '../../src/index.ts'
 import { sample } from '../full.ts'

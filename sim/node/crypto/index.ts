@@ -1,6 +1,6 @@
 /** `node:crypto` and Web Crypto on simulated hosts. Node does the computing; secret keys come from the seed. */
 import crypto, { type KeyObject, type webcrypto } from 'node:crypto'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import { SUBTLE, SUBTLE_METHODS } from '../../service/escapes.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { traceOpenSslRandomness } from './openssl-randomness.ts'

@@ -1,7 +1,7 @@
 /** `Math.random` and the random bytes of `node:crypto` come from the seed of the run. Each life of each host has a stream of its own. */
 import crypto from 'node:crypto'
 import { fraction53 } from '../../kernel/random.ts'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import type { Callback } from '../thread-pool.ts'
 import { GLOBALS } from '../realms.ts'

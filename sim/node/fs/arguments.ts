@@ -1,6 +1,6 @@
 /** Recognises the paths and descriptors that Node rejects before it makes any system call. */
 import fs from 'node:fs'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import { type FileCall, OPENED } from './files.ts'
 
 const ONLY_DESCRIPTOR: ReadonlySet<FileCall> = new Set(OPENED)

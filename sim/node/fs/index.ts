@@ -7,7 +7,7 @@
  */
 import fs from 'node:fs'
 import { pipeline } from 'node:stream/promises'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { hasInvalidTarget } from './arguments.ts'
 import { FileHandle } from './handle.ts'

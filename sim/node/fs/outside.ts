@@ -6,7 +6,7 @@ import fs from 'node:fs'
 import { posix, sep } from 'node:path'
 import { StringDecoder } from 'node:string_decoder'
 import { isBytes } from '../../../src/input/realm.ts'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import {
   bytesOf,

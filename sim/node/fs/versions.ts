@@ -1,6 +1,6 @@
 /** Options of `node:fs` that only some versions of Node accept. Released simulators let them pass, so misuse only warns. */
 import fs from 'node:fs'
-import { warnOutside } from '../../service/outside.ts'
+import { warnOutside } from '../../service/guard/warn.ts'
 
 const REJECTS_RECURSIVE_RMDIR = Number.parseInt(process.versions.node, 10) >= 25
 const READS_INTO_BUFFERS = readsIntoBuffers()

@@ -1,7 +1,7 @@
 /** Makes stacks name the files of programs, and follow their source maps. */
 import type { SourceMap } from 'node:module'
 import { fileURLToPath } from 'node:url'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import { GLOBALS, NodeModule } from '../realms.ts'
 import { type ModuleScript, scripts } from './scripts.ts'
 import { linesOf, sourceMapOf } from './source-maps.ts'

@@ -1,6 +1,6 @@
 /** Compiles a TypeScript file with what its project has installed: esbuild, that of tsx, TypeScript, or else Node itself. */
 import { basename, resolve } from 'node:path'
-import { withoutWarnings } from '../../service/api-watch.ts'
+import { withoutWarnings } from '../../service/main-process.ts'
 import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
 import { readText } from './packages.ts'

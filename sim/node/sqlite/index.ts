@@ -2,8 +2,8 @@
  * Overrides SQLite's time and random functions in a database when a host first uses it. That covers one which a service's
  * module has opened, and leaves the test's own databases alone.
  */
-import { quietly } from '../../service/api-watch.ts'
-import { warnOutside } from '../../service/outside.ts'
+import { quietly } from '../../service/main-process.ts'
+import { warnOutside } from '../../service/guard/warn.ts'
 import { answer, presentNode, replace } from '../answers.ts'
 import { mainGlobal } from '../realms.ts'
 import { opensFiles } from '../refusals.ts'

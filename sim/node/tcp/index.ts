@@ -9,7 +9,7 @@
 import net from 'node:net'
 import { PassThrough } from 'node:stream'
 import tls from 'node:tls'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import type { PrivateParts, PrivateServer, PrivateSocket } from '../private-parts.ts'
 import { recordOrigin } from '../socket-origins.ts'

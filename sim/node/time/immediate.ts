@@ -3,7 +3,7 @@
  * message would then never end. So the iterations of an unbroken loop take longer and longer: work that is split into a few thousand steps
  * is done within milliseconds, and a long wait costs one event for each virtual millisecond.
  */
-import { inThisContext } from '../../service/outside.ts'
+import { inThisContext } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { TimerHandle } from './handle.ts'
 import { perProcess } from '../patching.ts'

@@ -1,6 +1,6 @@
 /** What `setTimeout` and `setInterval` return on a simulated host, and how they read their delay. */
 import type { Timer } from '../../../src/surroundings.ts'
-import { inThisContext } from '../../service/outside.ts'
+import { inThisContext } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { TimerHandle } from './handle.ts'
 import { markOutsidePoll } from './immediate.ts'

@@ -1,6 +1,6 @@
 /** `node:dgram` on simulated hosts. Sockets are Node's own, with their argument checks, events and errors; only the handle is replaced. */
 import dgram from 'node:dgram'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { patchConstructor } from '../patching.ts'
 import { privateState } from '../private-state.ts'

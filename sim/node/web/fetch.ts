@@ -4,7 +4,7 @@
  */
 import net from 'node:net'
 import { Duplex } from 'node:stream'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { patchBodies, withEncodedForm } from './bodies.ts'
 import { toldFetch } from './requests.ts'

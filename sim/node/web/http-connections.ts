@@ -3,7 +3,7 @@
  * orders idle connections by memory address. On simulated hosts the list uses the host's clock and the order of arrival.
  */
 import type http from 'node:http'
-import { runHandler } from '../../service/outside.ts'
+import { runHandler } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { SLOW_REQUESTS } from '../private-parts.ts'
 import { privateState } from '../private-state.ts'

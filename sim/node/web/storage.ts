@@ -1,6 +1,6 @@
 /** Each simulated process starts with a copy of the test's `sessionStorage`. Node cannot create a second one, so this imitates it. */
-import { quietly } from '../../service/api-watch.ts'
-import { runHandler } from '../../service/outside.ts'
+import { quietly } from '../../service/main-process.ts'
+import { runHandler } from '../../service/owner.ts'
 import { replace } from '../answers.ts'
 import { perProcessGlobal } from '../process/globals.ts'
 

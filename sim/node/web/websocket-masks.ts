@@ -4,7 +4,8 @@
  */
 import crypto from 'node:crypto'
 import type net from 'node:net'
-import { errorHere, runHandler } from '../../service/outside.ts'
+import { errorHere } from '../../service/guard/caller.ts'
+import { runHandler } from '../../service/owner.ts'
 import { answer, replace } from '../answers.ts'
 
 const KEY: Buffer = Buffer.from('mask')

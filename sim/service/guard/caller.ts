@@ -33,3 +33,27 @@ function framesBelow(entry: Entry): readonly string[] {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   }
 }
+
+/** With all frames that there are, as the line of the service may be far below. */
+export function errorHere(message: string): Error {
+  const limit = Error.stackTraceLimit
+  Error.stackTraceLimit = FRAMES
+  try {
+    return new Error(message)
+  } finally {
+    Error.stackTraceLimit = limit
+  }
+}
+
+/** By the file of Node that sets a real timer: the API that the user called. */
+const TIMER_USERS: Readonly<Record<string, string>> = {
+  'util/debounce': 'util.debounce',
+  'util/throttle': 'util.throttle',
+  'streams/fast-utf8-stream': 'fs.Utf8Stream',
+  'readline/emitKeypressEvents': 'readline.emitKeypressEvents',
+}
+
+/** Names the API if this is the stack of a timer that Node set with its own, unpatched functions. */
+export function timerUserIn(stack: string = ''): string | undefined {
+  return TIMER_USERS[/\(node:timers:.*\n.*node:internal\/([\w/-]+)/.exec(stack)?.[1] ?? '']
+}

@@ -38,7 +38,7 @@ it('A service that loops without a pause ends the program, which names it', { ti
 
 it('A halt under a debugger is no endless loop, even right after the start', { timeout: 120_000 }, () => {
   const script = `import { watchLoops } from '${built('sim/node/watch.js').href}'
-    import { runAs } from '${built('sim/service/outside.js').href}'
+    import { runAs } from '${built('sim/service/owner.js').href}'
     watchLoops(100)
     runAs({ name: 'm0' }, () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3000))`
   const { status, stderr } = spawnSync(

@@ -1,0 +1,108 @@
+/** Whose code is running. All that a service does, at once or after any number of awaits, is attributed to it ({@link runAs}). */
+import { AsyncLocalStorage, AsyncResource } from 'node:async_hooks'
+import { entersContext, makesContext } from '../kernel/settle.ts'
+
+/** To whom code is attributed: a service in one life of its process. */
+export interface CodeOwner {
+  /** The name of its host. */
+  readonly name: string
+  /** What answers Node's own functions for this code, if `rollcall/sim/node` is loaded: then it may use them. */
+  readonly node: object | undefined
+  /** It used something that the simulator does not control. */
+  outside(what: string, cause: Error): void
+  /** It threw something that nobody caught, or `promise` rejected without a handler. `origin` defaults to `uncaughtException`. */
+  uncaught(cause: unknown, origin?: NodeJS.UncaughtExceptionOrigin, promise?: Promise<unknown>): void
+  /** It made `made` promises and the like without pause, so that nothing else can run. Must call `endProgram`. */
+  endless(made: number, cause: Error): never
+}
+
+/** A handler of the test that a run calls, and all that it does later: attributed to no service. */
+const HANDLER = 'handler'
+
+/** The type of the resources of {@link nestedRunnerHere}, which are not the service's doing. */
+export const CONTEXT_COPY = 'SIMULATEDCONTEXT'
+
+const owners = new AsyncLocalStorage<CodeOwner | typeof HANDLER | undefined>()
+
+/** Whose code runs now; undefined if it is that of the test. */
+export function presentOwner(): CodeOwner | undefined {
+  const owner = owners.getStore()
+  return owner === HANDLER ? undefined : owner
+}
+
+/** How many resources and promises services have made since one was last called. */
+let made = 0
+
+/** Counts one more, and returns the total. */
+export function countResource(): number {
+  return ++made
+}
+
+let onCall: ((host: string | undefined) => void) | undefined
+
+/** Tells whose code is called from now on, and when no run with services is in progress any more. */
+export function tellCalls(by: (host: string | undefined) => void): void {
+  onCall = by
+}
+
+export function tellCallsEnded(): void {
+  onCall?.(undefined)
+}
+
+/** Runs `then`, and attributes to this service all that it does, now and later. */
+export function runAs<Answer>(owner: CodeOwner, then: () => Answer): Answer {
+  made = 0
+  onCall?.(owner.name)
+  return owners.run(owner, then)
+}
+
+/** Gives what does the same as {@link runAs}, each time in the async context of now: see {@link inThisContext}. */
+export function runnerHere(owner: CodeOwner): (then: () => void) => void {
+  const context = owners.run(owner, () => new AsyncResource('SIMULATED'))
+  return (then) => {
+    made = 0
+    onCall?.(owner.name)
+    entersContext()
+    context.runInAsyncScope(then)
+  }
+}
+
+/**
+ * Like {@link runnerHere}, for use within a call of the service, whose count of promises goes on. Each action gets a copy of the
+ * context, as in src/net/context.ts.
+ */
+export function nestedRunnerHere(owner: CodeOwner): (then: () => void) => void {
+  const newResource = (): AsyncResource => new AsyncResource(CONTEXT_COPY)
+  const context = owners.run(owner, newResource)
+  return (then) => {
+    entersContext()
+    makesContext()
+    const copy = context.runInAsyncScope(newResource)
+    entersContext()
+    copy.runInAsyncScope(then)
+  }
+}
+
+/** Runs a handler of the test. What it does is attributed to no service, even if one has caused the call. */
+export function runHandler<Answer>(then: () => Answer): Answer {
+  return owners.run(HANDLER, then)
+}
+
+/** Runs code of the simulator as the test's own, even if the test calls it from within `sim.call()`. */
+export function runAsTest<Answer>(then: () => Answer): Answer {
+  return presentOwner() === undefined ? then() : owners.run(undefined, then)
+}
+
+/** Whether this code belongs to a handler of the test: then a run is under way, and lets time pass. */
+export function isInHandler(): boolean {
+  return owners.getStore() === HANDLER
+}
+
+/**
+ * The same function, to be called later in the async context of now: what an `AsyncLocalStorage` holds here it holds there too, as
+ * with the callbacks of Node's timers. `AsyncResource.bind` does the same, but takes 13 µs on Node 20, and this 0.2.
+ */
+export function inThisContext(then: () => void): () => void {
+  const context = new AsyncResource('SIMULATED')
+  return () => context.runInAsyncScope(then)
+}
