@@ -163,8 +163,8 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** The simulator from top to bottom. Each part may import only the parts after it. */
 const SIM_ORDER = [
-  'arbitraries.ts', 'index.ts', 'cli', 'node', 'search', 'play', 'simulation', 'report', 'scenario', 'service', 'process',
-  'checks', 'network', 'machine', 'kernel',
+  'arbitraries.ts', 'index.ts', 'cli', 'node', 'search', 'play', 'simulation', 'report', 'record', 'scenario', 'service',
+  'process', 'checks', 'network', 'machine', 'kernel',
 ]
 
 /** Simulated programs run the real code of `leaveOn`, on their own `process`. */

@@ -40,12 +40,12 @@ const HOST_FAULTS: readonly PropertyFault[] = [
 
 /** By name. */
 export function backendCoverage<S, M>({ options, sim }: Run<S, M>): Readonly<Record<string, BackendCoverage>> {
-  const { history } = sim
+  const { record } = sim
   return Object.fromEntries(
     (applicationOf(options).backends ?? []).map(({ name, crashes }) => {
-      const steps = history.steps.filter((step) => namedIn(step).some(({ host }) => host === name))
+      const steps = record.steps.filter((step) => namedIn(step).some(({ host }) => host === name))
       const faults = HOST_FAULTS.filter((fault) => steps.some((step) => FAULT_OF_STEP[step.do] === fault))
-      return [name, { faults, reliesOnDisk: crashes && history.diskWriters.has(name) }]
+      return [name, { faults, reliesOnDisk: crashes && record.diskWriters.has(name) }]
     }),
   )
 }

@@ -46,13 +46,13 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     sometimes: Object.fromEntries(names.map((name) => [name, conditions.occurred.has(name) ? 1 : 0])),
     hints: Object.fromEntries(conditions.hints),
     addresses: Object.fromEntries(
-      [...sim.history.connections].map(([address, { accepted }]) => [address, accepted > 0]),
+      [...sim.record.connections].map(([address, { accepted }]) => [address, accepted > 0]),
     ),
     // A partition is counted as a cut too, but says nothing about one-way cuts.
     faults: PROPERTY_FAULTS.filter((fault) => (fault === 'cut' ? reachedStep(fault, run) : occurred(fault, run))),
-    wroteToDisk: [...sim.history.diskWriters].some((host) => scenario.backends?.includes(host) !== true),
+    wroteToDisk: [...sim.record.diskWriters].some((host) => scenario.backends?.includes(host) !== true),
     longestOutageMs: longestOutageMs(run),
-    runsWithBrokenConnection: sim.history.connections.broken > 0 ? 1 : 0,
+    runsWithBrokenConnection: sim.record.connections.broken > 0 ? 1 : 0,
     backends: backendCoverage(run),
   }
 }
@@ -65,9 +65,9 @@ export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
 }
 
 function reachedStep<S, M>(kind: Step['do'], { scenario, report, sim }: Run<S, M>): boolean {
-  // A step that waits may never be carried out. For a program, the history has a leave as a signal.
+  // A step that waits may never be carried out. For a program, the record has a leave as a signal.
   const wasDone =
-    sim.history.steps.some((step) => step.do === kind) || (kind === 'leave' && sim.history.signals.length > 0)
+    sim.record.steps.some((step) => step.do === kind) || (kind === 'leave' && sim.record.signals.length > 0)
   return scenario.steps.some((step) => step.do === kind && (isTimed(step) ? step.atMs <= report.endedAtMs : wasDone))
 }
 

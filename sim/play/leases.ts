@@ -1,16 +1,18 @@
 /** Plays the steps that compete for a lease. It uses only the public API, and reports what it sees to the checkers. */
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { Lease } from '../../src/layers/lease/lease.ts'
-import { firstHosts, isLeaseStep, type LeaseStep, type LeaseVoting, type Step } from '../scenario/scenario.ts'
+import { firstHosts, isLeaseStep, type LeaseStep, type LeaseVoting, type Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 
 export class Leases<S, M> {
   readonly #sim: Simulation<S, M>
   /** Key: name. Bound: one per step. */
   readonly #votings: ReadonlyMap<string, LeaseVoting>
+  readonly #names: Scenario['names']
   readonly #watched = new WeakSet<Lease>()
 
-  constructor(sim: Simulation<S, M>, steps: readonly Step[]) {
+  constructor(sim: Simulation<S, M>, { steps, names }: Pick<Scenario, 'steps' | 'names'>) {
+    this.#names = names
     this.#sim = sim
     this.#votings = new Map(steps.filter(isLeaseStep).map(({ lease }) => [nameOf(lease), lease]))
   }
@@ -46,7 +48,7 @@ export class Leases<S, M> {
   }
 
   #votersOf({ voters }: LeaseVoting): readonly string[] {
-    return firstHosts({ members: voters, names: this.#sim.history.scenario?.names })
+    return firstHosts({ members: voters, names: this.#names })
   }
 }
 

@@ -1,14 +1,15 @@
 /** Measures the outages of a run from the steps that were carried out. */
+import { applyBarrierChange, changesBarriers } from '../checks/barrier-changes.ts'
 import { Barriers } from '../network/barriers.ts'
 import { endsProcess, isTimed, type Step } from '../scenario/scenario.ts'
 import type { Run } from './run.ts'
 
 /** The longest time for which a link was blocked, or a host was stalled, disconnected, or down before a restart. */
 export function longestOutageMs<S, M>({ scenario, sim, report }: Run<S, M>): number {
-  const endMs = sim.history.quietMs ?? report.endedAtMs
-  // The history does not record these.
+  const endMs = sim.record.quietMs ?? report.endedAtMs
+  // The record does not list these as steps.
   const disconnects = scenario.steps.filter((step) => step.do === 'disconnect' && isTimed(step))
-  const steps = [...sim.history.steps, ...disconnects].filter(({ atMs }) => atMs <= endMs)
+  const steps = [...sim.record.steps, ...disconnects].filter(({ atMs }) => atMs <= endMs)
   return Math.round(Math.max(longestBarrierMs(steps, sim.hosts, endMs), ...otherOutagesMs(steps, endMs)))
 }
 
@@ -18,13 +19,10 @@ function longestBarrierMs(steps: readonly Step[], hosts: readonly string[], endM
   hosts.forEach(() => barriers.add())
   const numbered = (names: readonly string[]): readonly number[] => names.map((name) => hosts.indexOf(name))
   const links = hosts.flatMap((_from, from) => hosts.map((_to, to) => ({ from, to, blockedMs: 0 })))
-  const changes = steps.filter((step) => step.do === 'partition' || step.do === 'cut' || step.do === 'heal')
+  const changes = steps.filter(changesBarriers)
   let longestMs = 0
   for (const [index, step] of changes.entries()) {
-    if (step.do === 'partition') barriers.partition(step.groups.map(numbered))
-    else if (step.do === 'cut') barriers.cut(numbered(step.from), numbered(step.to))
-    else if (step.groups === undefined || step.groups.length === 0) barriers.healAll()
-    else barriers.healBetween(step.groups.map(numbered))
+    applyBarrierChange(barriers, step, numbered)
     const forMs = (changes[index + 1]?.atMs ?? endMs) - step.atMs
     for (const link of links) {
       link.blockedMs = barriers.blocked(link.from, link.to) ? link.blockedMs + forMs : 0

@@ -19,6 +19,7 @@ import { withoutLog } from '../kernel/journal.ts'
 import { causeText, thrownText } from '../../src/thrown.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { SimulatedPacket } from '../network/packets.ts'
+import { isStep } from '../record/run-record.ts'
 import { Simulation } from '../simulation/simulation.ts'
 import { Calls, PATIENCE_MS } from './calls.ts'
 import { Clients } from './clients.ts'
@@ -111,7 +112,9 @@ export async function runScenario<S, M>(
   })
   sim.history.scenario = scenario
   sim.checks?.paths.apply({ do: 'network', options: network ?? {} })
-  sim.history.onStep = (step) => sim.checks?.paths.apply(changesPaths(step) ? step : undefined)
+  sim.record.watch((entry) => {
+    if (isStep(entry)) sim.checks?.paths.apply(changesPaths(entry) ? entry : undefined)
+  })
   sim.history.runsPrograms = program !== undefined
   if ((options.service ?? program ?? options.backends) !== undefined) sim.history.replayArguments = undefined
   for (const [host, ms] of Object.entries(scenario.startMs ?? {})) sim.delayStart(host, ms)
@@ -156,7 +159,7 @@ async function playThrough<S, M>(
   chosenCalmMs: () => number,
 ): Promise<void> {
   const { backends = [], clients, calmMs = 0 } = scenario
-  const traffic = new Traffic(sim, service === undefined ? scenario.steps : [], backends)
+  const traffic = new Traffic(sim, service === undefined ? scenario : { ...scenario, steps: [] })
   const exits = new Exits(sim, (host) => backends.includes(host) || program?.(host) !== undefined)
   const supervisor = program && new Supervisor(sim, (host) => (backends.includes(host) ? undefined : program(host)), measured, exits)
   const endings = program === undefined ? new Endings(sim, scenario) : undefined
@@ -174,7 +177,7 @@ async function playThrough<S, M>(
   const carryOut = (step: Step): void => {
     measured.detections.before(step)
     if (step.do === 'leave' && supervisor?.manages(step.host) === true) sim.signal(step.host, 'SIGTERM')
-    else sim.withoutWarnings(() => perform(sim, { calls, holds, replays, traffic }, step))
+    else perform(sim, { calls, holds, replays, traffic }, step)
     if (step.do === 'add' || step.do === 'restart') traffic.listen(step.host)
     exits.after(step)
     foreign.after(step)
@@ -191,7 +194,7 @@ async function playThrough<S, M>(
     else waiting.begin(step)
   }
   await runTo(sim, measured.quietFromMs)
-  sim.history.quietMs = sim.now
+  sim.record.quietMs = sim.now
   sim.summarize(() => endFaults(sim, scenario), 'all faults end')
   if (sim.awaitsStart) await sim.runUntil(() => !sim.awaitsStart, { withinMs: LONGEST_MS })
   await (supervisor?.finish(calmMs) ?? finish(sim, measured, () => Math.max(calmMs, chosenCalmMs()), checkEndings))
@@ -207,7 +210,7 @@ async function finish<S, M>(sim: Simulation<S, M>, measured: Measurement<S, M>, 
   const { tookMs } = await converge(sim, measured.boundMs)
   await checkEndings()
   measured.convergedAfterMs = tookMs
-  sim.history.agreedMs = sim.now
+  sim.record.agreedMs = sim.now
   await stayConverged(sim, calmMs())
   await checkEndings()
 }
@@ -231,55 +234,8 @@ interface Lasting<S, M> {
  */
 function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }: Lasting<S, M>, step: Step): void {
   switch (step.do) {
-    case 'partition':
-      return sim.partition(...step.groups)
-    case 'cut':
-      return sim.cut(step.from, step.to)
     case 'hold':
       return holds.begin(step)
-    case 'heal':
-      return sim.heal(...(step.groups ?? []))
-    case 'link':
-      return sim.link(step.from, step.to, step.options)
-    case 'network':
-      return step.uplink === undefined ? sim.network(step.options) : sim.uplink(step.uplink, step.options)
-    case 'crash':
-      return sim.crash(step.host)
-    case 'exit':
-      return sim.exit(step.host)
-    case 'vanish':
-      return sim.vanish(step.host)
-    case 'leave':
-      return sim.leave(step.host)
-    case 'add':
-      return sim.add(step.host)
-    case 'restart':
-      return sim.restart(step.host, { newAddress: step.newAddress })
-    case 'pause':
-      return step.suspend === true ? sim.suspend(step.host, step.forMs) : sim.pause(step.host, step.forMs)
-    case 'block':
-      return sim.block(step.host, step.forMs)
-    case 'block-service':
-      return step.sliceMs === undefined ? sim.blockService(step.host, step.forMs) : sim.work(step.host, step.forMs, step.sliceMs)
-    case 'busy':
-      return sim.busy(step.host, step.forMs, { lateMs: step.lateMs, datagramMs: step.datagramMs })
-    case 'full-disk':
-      return sim.fillDisk(step.host, step.forMs)
-    case 'slow-disk':
-      return sim.slowDisk(step.host, step.forMs, step.byMs)
-    case 'leap':
-      return sim.leapWallClock(step.host, step.byMs)
-    case 'drift':
-      return sim.driftClock(step.host, step.perMillion)
-    case 'addresses':
-      return sim.addresses(step.host, step.addresses)
-    case 'disconnect':
-      if (step.reset === true) sim.reset(step.host)
-      return step.reset === true && step.forMs === 0 ? undefined : sim.disconnect(step.host, step.forMs)
-    case 'translate':
-      return sim.translate(step.host, step.router, step.ports)
-    case 'forward':
-      return sim.forward(step.address, step.hosts)
     case 'metadata':
       return setMetadata(sim, step.host, step.metadata)
     case 'broadcast':
@@ -294,7 +250,7 @@ function perform<S, M>(sim: Simulation<S, M>, { calls, holds, replays, traffic }
     case 'replay':
       return replays.begin(step)
     default:
-      return step satisfies never
+      return sim.carryOut(step)
   }
 }
 
@@ -328,7 +284,7 @@ class Holds<S, M> {
 
   begin(step: Extract<Step, { readonly do: 'hold' }>): void {
     const { from, to, forMs } = step
-    this.#sim.history.did(step)
+    this.#sim.record.add(step)
     const hold: Hold = { from: new Set(from), to: new Set(to) }
     this.#holds.add(hold)
     this.#sim.at(this.#sim.now + forMs, () => {

@@ -54,7 +54,7 @@ export class Replays<S, M> {
   }
 
   begin(step: Extract<Step, { readonly do: 'replay' }>): void {
-    this.#sim.history.did(step)
+    this.#sim.record.add(step)
     this.#untilMs = step.atMs + step.forMs
     this.#everyMs = 1000 / step.perSecond
   }

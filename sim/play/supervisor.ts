@@ -38,7 +38,7 @@ export class Supervisor<S, M> {
     await sim.run(Math.max(0, agreedMs + leastCalmMs - sim.now))
     await this.#converge()
     this.#measured.convergedAfterMs = Math.max(0, agreedMs - this.#measured.quietFromMs)
-    sim.history.agreedMs = agreedMs
+    sim.record.agreedMs = agreedMs
   }
 
   async #recover(): Promise<void> {
@@ -51,7 +51,7 @@ export class Supervisor<S, M> {
   #hasRecovered(): boolean {
     const sim = this.#sim
     const lacksMember = (host: string): boolean => this.manages(host) && sim.memberOf(host) === undefined
-    return !sim.running.some(lacksMember) && sim.history.connections.stalled === 0
+    return !sim.running.some(lacksMember) && sim.record.connections.stalled === 0
   }
 
   async #converge(): Promise<void> {

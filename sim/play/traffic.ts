@@ -8,7 +8,7 @@ import {
   isLeaseStep,
   isTraffic,
   type LeaseStep,
-  type Step,
+  type Scenario,
   type TrafficStep,
 } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -31,11 +31,11 @@ export class Traffic<S, M> {
   readonly #backends: readonly string[]
   #updates = 0
 
-  constructor(sim: Simulation<S, M>, steps: readonly Step[], backends: readonly string[]) {
+  constructor(sim: Simulation<S, M>, { steps, names, backends = [] }: Pick<Scenario, 'steps' | 'names' | 'backends'>) {
     this.#sim = sim
     this.#backends = backends
     this.#kinds = new Set(steps.flatMap((step) => (isTraffic(step) ? kindOf(step) : isLeaseStep(step) ? 'lease' : [])))
-    this.#leases = new Leases(sim, steps)
+    this.#leases = new Leases(sim, { steps, names })
     for (const host of sim.hosts) this.listen(host)
   }
 

@@ -1,7 +1,7 @@
 /**
- * What a report needs to know of a run, kept while it goes on: who saw whom and why, which processes ran, what was done to the
- * cluster, and how much was sent. A few numbers for each event, so it is kept in every run, and anybody can ask for a report of
- * a run that has just failed. Nothing here acts on the run.
+ * What a report needs to know of a run, kept while it goes on: who saw whom and why, which processes ran, and how much
+ * was sent. A few numbers for each event, so it is kept in every run, and anybody can ask for a report of
+ * a run that has just failed. What was done to the cluster comes from the run's record. No verdict reads anything here.
  */
 import type { Member } from '../../src/client/member.ts'
 import type { LeaveReason } from '../../src/protocol/outbox.ts'
@@ -9,10 +9,11 @@ import type { Scheduler } from '../kernel/scheduler.ts'
 import type { MembershipKind } from '../kernel/trace.ts'
 import { type Asked, askedWords, type Loss } from '../kernel/journal.ts'
 import type { Machine } from '../machine/machine.ts'
-import type { Scenario, Step } from '../scenario/scenario.ts'
+import type { RecordedStep } from '../record/command.ts'
+import type { RunRecord, SignalEntry } from '../record/run-record.ts'
+import type { Scenario } from '../scenario/scenario.ts'
 import { Application } from './application.ts'
 import { BusyPeriods } from './busy-periods.ts'
-import { Connections } from './connections.ts'
 import { parseLine, type Severity, summaryOf } from './log-line.ts'
 import { detached, Log, type PrintedLine } from './log.ts'
 
@@ -46,7 +47,7 @@ const WIDTH = 6
  */
 const MOST_MOMENTS = 500_000
 const MOST_EVENTS = 5_000_000
-/** How many steps are kept. Nobody could tell more apart. */
+/** How many steps are shown, and how many signals. Nobody could tell more apart. */
 const MOST_STEPS = 1000
 /** How many things said by services are kept, how many requests, and characters of each. A service that polls makes thousands. */
 const MOST_SAID = 2000
@@ -79,8 +80,6 @@ export class History {
   readonly seed: number
   /** By number. Those whose process has not started yet are missing. */
   readonly hosts: RecordedHost[] = []
-  /** At most `MOST_STEPS`. */
-  readonly steps: Step[] = []
   readonly log: Log = new Log()
   /** The beginnings of the first `MOST_SAID` log lines, which a swarm hashes to tell outcomes apart. */
   readonly firstLines: Said[] = []
@@ -88,13 +87,8 @@ export class History {
   readonly requests: Said[] = []
   /** What their disks have lost when their power was cut: at most `MOST_SAID`. */
   readonly losses: Said[] = []
-  /** The names of the hosts that wrote to their disks. */
-  readonly diskWriters: Set<string> = new Set()
-  /** The signals that programs were sent: at most `MOST_STEPS`. */
-  readonly signals: Said[] = []
   readonly busy: BusyPeriods = new BusyPeriods()
   readonly application: Application = new Application()
-  readonly connections: Connections = new Connections()
   /** How processes have ended, in the order of those events. */
   readonly endings: string[] = []
   /** By bin: the bytes that all members sent. At most `MOST_BINS`. */
@@ -111,12 +105,7 @@ export class History {
   backends: readonly string[] = []
   /** Whether the scenario is played with programs. */
   runsPrograms: boolean = false
-  /** When its last fault was over. */
-  quietMs: number | undefined
-  /** When all agreed after that. */
-  agreedMs: number | undefined
-  /** Is given every step, also beyond `MOST_STEPS`. */
-  onStep: ((step: Step) => void) | undefined
+  readonly #record: RunRecord
   readonly #scheduler: Pick<Scheduler, 'nowMs' | 'doing'>
   /** `WIDTH` numbers for all that one observer says at one time for one reason, at most `MOST_MOMENTS` times. */
   readonly #moments: number[] = []
@@ -132,9 +121,10 @@ export class History {
   /** From here on events are missing, as there were too many; infinite if none is. */
   fullMs: number = Infinity
 
-  constructor(seed: number, scheduler: Pick<Scheduler, 'nowMs' | 'doing'>) {
+  constructor(seed: number, scheduler: Pick<Scheduler, 'nowMs' | 'doing'>, record: RunRecord) {
     this.seed = seed
     this.#scheduler = scheduler
+    this.#record = record
   }
 
   get nowMs(): number {
@@ -146,10 +136,20 @@ export class History {
     return this.log.lines(this.nowMs).map(({ atMs, host, text, isStderr }) => ({ atMs, host, words: summaryOf(parseLine(text, isStderr), text) }))
   }
 
-  /** Something is done to the cluster now. */
-  did(step: Step): void {
-    this.onStep?.(step)
-    if (this.steps.length < MOST_STEPS) this.steps.push(step)
+  get steps(): readonly RecordedStep[] {
+    return this.#record.steps.slice(0, MOST_STEPS)
+  }
+
+  get signals(): readonly SignalEntry[] {
+    return this.#record.signals.slice(0, MOST_STEPS)
+  }
+
+  get quietMs(): number | undefined {
+    return this.#record.quietMs
+  }
+
+  get agreedMs(): number | undefined {
+    return this.#record.agreedMs
   }
 
   started({ number, name, address }: Machine, cluster: string, observes: boolean): void {
@@ -164,10 +164,6 @@ export class History {
     this.hosts[number] ??= { name, cluster: '', observes: true }
     this.#byName.set(name, number)
     this.#add('memberless', number, number)
-  }
-
-  signalled({ number }: Machine, signal: string): void {
-    if (this.signals.length < MOST_STEPS) this.signals.push({ atMs: this.nowMs, host: number, words: signal })
   }
 
   /** `how` as a verb, such as `crashed`. */

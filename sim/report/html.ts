@@ -181,7 +181,7 @@ function listHtml(summary: string, all: readonly Said[], hosts: History['hosts']
 function storyHtml({ seed, hosts, backends, steps, signals, scenario, replayArguments, runsPrograms, isProperty, fullMs }: History): string {
   const done = [
     ...steps.map((step) => ({ atMs: step.atMs, text: sentence(step) })),
-    ...signals.map(({ atMs, host, words }) => ({ atMs, text: `At ${momentText(atMs)}, ${hosts[host]?.name} gets ${words}.` })),
+    ...signals.map(({ atMs, host, signal }) => ({ atMs, text: `At ${momentText(atMs)}, ${host} gets ${signal}.` })),
   ].sort((one, other) => one.atMs - other.atMs)
   const others = hosts.filter(({ name, cluster }) => cluster !== '' || !backends.includes(name))
   const [opening = '', ...lines] = scenario === undefined ? [`Seed ${seed}: ${counted(others.length, others.some(({ cluster }) => cluster === '') ? 'host' : 'member')}.`, ...done.map(({ text }) => text)] : scenarioLines(scenario, runsPrograms)

@@ -2,6 +2,7 @@
  * What there is to see in a run, before anybody draws it: what was true, which hosts were parted for long, what was done and for how
  * long that lasted, and at each step of time how many see whom.
  */
+import { applyBarrierChange, changesBarriers } from '../checks/barrier-changes.ts'
 import { Barriers, sidesOf } from '../network/barriers.ts'
 import { needsFinalHeal } from '../scenario/final-heal.ts'
 import type { Step } from '../scenario/scenario.ts'
@@ -129,13 +130,8 @@ function factsOf({ steps, hosts }: History, endMs: number): readonly Fact[] {
   let sides: readonly number[] = hosts.map(() => 0)
   const moments = [...new Set([0, ...steps.map(({ atMs }) => atMs), ...stills.map(({ toMs }) => toMs)])].filter((ms) => ms <= endMs)
   return moments.sort((one, other) => one - other).flatMap((fromMs, index) => {
-    const now = steps.filter((step) => step.atMs === fromMs && (step.do === 'partition' || step.do === 'cut' || step.do === 'heal'))
-    for (const step of now) {
-      if (step.do === 'partition') barriers.partition(step.groups.map(numbered))
-      else if (step.do === 'cut') barriers.cut(numbered(step.from), numbered(step.to))
-      else if (step.do === 'heal' && (step.groups ?? []).length > 0) barriers.healBetween((step.groups ?? []).map(numbered))
-      else barriers.healAll()
-    }
+    const now = steps.filter((step) => step.atMs === fromMs).filter(changesBarriers)
+    for (const step of now) applyBarrierChange(barriers, step, numbered)
     if (now.length > 0) sides = sidesOf(hosts.length, (one, other) => !barriers.blocked(one, other) && !barriers.blocked(other, one))
     const still = stills.filter((one) => one.fromMs <= fromMs && fromMs < one.toMs).map(({ host }) => host)
     return index === 0 || now.length > 0 || stills.some((one) => one.fromMs === fromMs || one.toMs === fromMs) ? [{ fromMs, sides, still }] : []
@@ -214,11 +210,24 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
       case 'drift':
         if (step.perMillion !== 0) add('link', `${step.host} clock drifts`, until((later) => later.do === 'drift' && later.host === step.host))
         break
-      default: // What ends and begins processes is told by their ends and beginnings.
+      case 'crash':
+      case 'exit':
+      case 'vanish':
+      case 'leave':
+      case 'restart':
+        // The ends and starts of the processes are drawn.
+        break
+      case 'heal':
+      case 'addresses':
+      case 'translate':
+      case 'forward':
+        break
+      default:
+        step satisfies never
     }
   }
-  for (const { atMs, host, words } of signals) {
-    bands.push({ kind: 'point', label: `got ${words}`, what: words, fromMs: atMs, toMs: atMs, hosts: [host] })
+  for (const { atMs, host, signal } of signals) {
+    bands.push({ kind: 'point', label: `got ${signal}`, what: signal, fromMs: atMs, toMs: atMs, hosts: [numberOf(host)] })
   }
   const quiet = scenario !== undefined && needsFinalHeal(scenario) ? 'healed, no more faults' : 'no more faults'
   if (quietMs <= endMs) bands.push({ kind: 'quiet', label: quiet, what: quiet, fromMs: quietMs, toMs: quietMs, hosts: [] })

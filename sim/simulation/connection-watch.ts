@@ -4,6 +4,7 @@ import type { Journal } from '../kernel/journal.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { Ends, EndStall, Stall, TcpWatch } from '../machine/tcp-watch.ts'
 import type { Network } from '../network/network.ts'
+import type { Connections } from '../record/connections.ts'
 import type { History } from '../report/history.ts'
 import { durationText } from '../report/words.ts'
 
@@ -27,23 +28,25 @@ export class ConnectionWatch implements TcpWatch {
   readonly #machine: Machine
   readonly #network: Network
   readonly #journal: Journal
+  readonly #connections: Connections
   readonly #history: History
 
-  constructor(machine: Machine, network: Network, journal: Journal, history: History) {
+  constructor(machine: Machine, network: Network, journal: Journal, connections: Connections, history: History) {
     this.#machine = machine
     this.#network = network
     this.#journal = journal
+    this.#connections = connections
     this.#history = history
   }
 
   connected(ends: Ends): void {
-    this.#history.connections.count(this.#peerOf(ends), 'accepted')
+    this.#connections.count(this.#peerOf(ends), 'accepted')
   }
 
   failed(ends: Ends, code: string, wasOpen: boolean): void {
-    if (wasOpen) this.#history.connections.broken++
+    if (wasOpen) this.#connections.broken++
     const peer = this.#peerOf(ends)
-    if (code === 'ECONNREFUSED' && ends.listeningPort === undefined) this.#history.connections.count(peer, 'refused')
+    if (code === 'ECONNREFUSED' && ends.listeningPort === undefined) this.#connections.count(peer, 'refused')
     this.#noteFailure(
       `TCP connection ${ends.listeningPort === undefined ? 'to' : 'from'} ${peer}`,
       FAILURES[code] ?? code,
@@ -51,7 +54,7 @@ export class ConnectionWatch implements TcpWatch {
   }
 
   unresolved(name: string): void {
-    this.#history.connections.count(name, 'refused')
+    this.#connections.count(name, 'refused')
     this.#noteFailure(`host name ${JSON.stringify(name)}`, 'does not resolve')
   }
 
@@ -64,9 +67,9 @@ export class ConnectionWatch implements TcpWatch {
     // The end of a wait for the process is known at once, and one line says it all.
     if (of === 'connect' || of === 'send')
       this.#journal.note('stall', name, what, `stalls${preview}`, `${name} ${what}`, sinceMs)
-    this.#history.connections.stalled++
+    this.#connections.stalled++
     return (outcome, bytesBehind) => {
-      this.#history.connections.stalled--
+      this.#connections.stalled--
       const { nowMs } = this.#history
       const behind = bytesBehind > 0 ? ` (and ${bytesBehind} bytes behind it)` : ''
       const detail = `${outcome === 'delivered' ? success : outcome} after a stall of ${durationText(nowMs - sinceMs)}${preview}${behind}`

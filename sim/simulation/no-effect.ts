@@ -7,17 +7,6 @@ type Group = readonly string[]
 export class NoEffectWarnings {
   /** Each is given once in a simulation. Bound: the problems below, for each method. */
   readonly #given = new Set<string>()
-  #isMuted = false
-
-  mute(commands: () => void): void {
-    const wasMuted = this.#isMuted
-    this.#isMuted = true
-    try {
-      commands()
-    } finally {
-      this.#isMuted = wasMuted
-    }
-  }
 
   partition(groups: readonly Group[], hostCount: number): void {
     const named = groups.flat().length
@@ -49,7 +38,7 @@ export class NoEffectWarnings {
 
   #warn(method: string, problem: string, given: readonly unknown[]): void {
     const message = `${method}() ${problem}`
-    if (this.#isMuted || this.#given.has(message)) return
+    if (this.#given.has(message)) return
     this.#given.add(message)
     const got = given.length === 0 ? '' : `; got ${given.map((one) => printed(one)).join(', ')}`
     // As the test's own warning, even if a service has given the command.

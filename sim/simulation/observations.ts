@@ -19,6 +19,7 @@ import type { Journal, Loss } from '../kernel/journal.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { NetworkCounters } from '../network/network.ts'
 import type { Moment } from '../kernel/moments.ts'
+import type { RunRecord } from '../record/run-record.ts'
 import type { History } from '../report/history.ts'
 import { boundedLine } from '../kernel/long-lines.ts'
 import { parseLine, summaryOf } from '../report/log-line.ts'
@@ -74,6 +75,7 @@ export class Observations<M> {
   readonly #journal: Journal
   readonly #loop: Loop
   readonly #settling: Settling
+  readonly #record: RunRecord
   readonly #history: History
   readonly #activities: Activities
   /** Bound: as many as the user registered. */
@@ -84,12 +86,13 @@ export class Observations<M> {
   readonly #leaves: Record<LeaveReason, number> = { left: 0, failed: 0, replaced: 0 }
   #isClosed = false
 
-  constructor(scheduler: Scheduler, trace: Trace, journal: Journal, loop: Loop, settling: Settling, history: History) {
+  constructor(scheduler: Scheduler, trace: Trace, journal: Journal, loop: Loop, settling: Settling, record: RunRecord, history: History) {
     this.#scheduler = scheduler
     this.#trace = trace
     this.#journal = journal
     this.#loop = loop
     this.#settling = settling
+    this.#record = record
     this.#history = history
     this.#activities = new Activities(journal, history)
   }
@@ -113,7 +116,7 @@ export class Observations<M> {
   /** A host has just done something. What it goes on to do then has the same cause as before, whatever the handlers have commanded. */
   reached(host: string, moment: Moment, file: string | undefined): void {
     const { doing } = this.#scheduler
-    if (moment === 'write') this.#history.diskWriters.add(host)
+    if (moment === 'write') this.#record.diskWriters.add(host)
     for (const handler of this.#ofMoments) this.guard(() => handler(host, moment, file))
     this.#scheduler.doing = doing
   }

@@ -7,18 +7,20 @@
  * - `machine`: one machine with its clocks, ports and disk, and one life of a process on it.
  * - `simulated-hosts.ts`: which processes run on which machine, each with a cluster and a service (`service`).
  * - `stranger.ts`: somebody on the network who is no member.
- * - `report`: what is kept of a run, and how it is drawn.
+ * - `commands.ts`: records each command and carries it out.
+ * - `record`: what was done in a run. Verdicts read it.
+ * - `report`: what else is kept of a run, and how it is drawn.
  * - `observations.ts` tells what happened, `agreement.ts` whether all members see the same, `checks` whether a rule was broken.
  */
 import { isPlainObject } from '../../src/input/realm.ts'
-import { isIPv6 } from 'node:net'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { CallOrStub, StubArgument } from '../../src/input/normalize.ts'
 import type { FormerMember } from '../../src/protocol/members/former.ts'
 import type { Surroundings } from '../../src/surroundings.ts'
 import type { TestedCluster } from '../service/host.ts'
 import { Agreement, agreesPerSide } from './agreement.ts'
-import { checkArguments, refuseLoop } from './arguments.ts'
+import { type Call, checkArguments, refuseLoop } from './arguments.ts'
+import { Commands } from './commands.ts'
 import { asPredicate } from './invariant.ts'
 import { Checkers } from '../checks/checkers.ts'
 import { SimulationError, type SimulationErrorCode, type SimulationErrorOptions } from '../kernel/errors.ts'
@@ -30,7 +32,7 @@ import { Streams } from '../kernel/random.ts'
 import { Scheduler } from '../kernel/scheduler.ts'
 import { Settling } from '../kernel/settle.ts'
 import { type LineHandler, Trace } from '../kernel/trace.ts'
-import { checkedDrift, checkedLeap } from '../machine/clock.ts'
+import { checkedDrift } from '../machine/clock.ts'
 import type { LoadOptions } from '../machine/load.ts'
 import type { Machine } from '../machine/machine.ts'
 import { GRANTED_BUFFER_BYTES } from '../process/standstill.ts'
@@ -43,10 +45,12 @@ import { checkedVerdict, type PacketHandler, type SimulatedPacket } from '../net
 import { NoEffectWarnings } from './no-effect.ts'
 import { type DatagramHandler, type JoinHandler, type LeaveHandler, type MomentHandler, Observations, type SimulationStats, type SuspectHandler } from './observations.ts'
 import { checkedMs, checkOptions, type SimulationOptions } from './options.ts'
+import type { Command } from '../record/command.ts'
+import { RunRecord } from '../record/run-record.ts'
 import { History } from '../report/history.ts'
 import { writeReport } from '../report/html.ts'
 import { runChart } from '../report/chart.ts'
-import type { JsonData, Step } from '../scenario/scenario.ts'
+import type { JsonData } from '../scenario/scenario.ts'
 import { isInHandler, runAsTest } from '../service/owner.ts'
 import type { ProcessStatus } from '../service/program.ts'
 import type { HostMember } from './host-member.ts'
@@ -77,7 +81,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   readonly seed: number
   /** @internal Undefined if the checks are off. */
   readonly checks: Checkers | undefined
-  /** @internal What a report is made of. */
+  /** @internal What was done in the run. */
+  readonly record: RunRecord = new RunRecord()
+  /** @internal What a report is made of. No verdict reads it. */
   readonly history: History
   readonly #scheduler = new Scheduler()
   readonly #settling = new Settling()
@@ -92,6 +98,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   readonly #services: Services<M, S>
   readonly #hosts: SimulatedHosts<M>
   readonly #agreement: Agreement
+  readonly #commands: Commands<M>
   #begun = false
   #disposed = false
   #wasAborted = false
@@ -106,12 +113,12 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     this.#loop = new Loop(this.#scheduler, this.#settling, this.#journal)
     this.#network = new Network(this.seed, this.#scheduler, this.#trace, this.#faults, options.network ?? {})
     this.#network.silentPorts = options.silentPorts === true
-    this.history = new History(this.seed, this.#scheduler)
+    this.history = new History(this.seed, this.#scheduler, this.record)
     this.history.backends = Object.keys(options.backends ?? {})
     this.#network.watch((from, _to, { length }) => {
       if (from.number >= 0) this.history.sent(length)
     })
-    this.#observations = new Observations(this.#scheduler, this.#trace, this.#journal, this.#loop, this.#settling, this.history)
+    this.#observations = new Observations(this.#scheduler, this.#trace, this.#journal, this.#loop, this.#settling, this.record, this.history)
     this.checks = options.checks === false ? undefined : new Checkers(this.#scheduler, this.#loop, this.#faults, this.#network)
     const world = {
       streams: this.#streams,
@@ -123,13 +130,24 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
       uncaught: (cause: unknown, host: string) => this.#observations.uncaught(cause, host),
       moment: (host: string, moment: Moment, file: string | undefined) => this.#observations.reached(host, moment, file),
       did: (host: Machine, words: string, bytes?: Uint8Array) => this.#observations.did(host, words, bytes),
-      watchTcp: (host: Machine) => new ConnectionWatch(host, this.#network, this.#journal, this.history),
+      watchTcp: (host: Machine) => new ConnectionWatch(host, this.#network, this.#journal, this.record.connections, this.history),
       onActivity: this.#observations.onActivity,
       checks: this.checks,
     }
     this.#services = new Services(this.#streams, this.#loop, this.#journal, options.service, this.#observations, hasPrograms(options))
     this.#hosts = new SimulatedHosts<M>(world, this.#observations, this.#services, options)
     this.#agreement = new Agreement(this.#hosts.members)
+    this.#commands = new Commands({
+      scheduler: this.#scheduler,
+      settling: this.#settling,
+      network: this.#network,
+      faults: this.#faults,
+      journal: this.#journal,
+      record: this.record,
+      observations: this.#observations,
+      hosts: this.#hosts,
+      hasBegun: () => this.#begun,
+    })
   }
 
   /** Virtual milliseconds since the members started. */
@@ -333,9 +351,10 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     this.#journal.summarize(commands, summary)
   }
 
-  /** @internal For the steps of a scenario, which the generator or shrinking may leave without effect. */
-  withoutWarnings(commands: () => void): void {
-    this.#noEffect.mute(commands)
+  /** @internal Records a command and carries it out. Its arguments must be valid, as those of a parsed scenario are. */
+  carryOut(command: Command): void {
+    this.#change()
+    this.#commands.carryOut(command)
   }
 
   /** @internal The error of a run in which something does not hold: with the seed, the time and the last events. */
@@ -400,63 +419,52 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   release(test: (packet: SimulatedPacket) => boolean = () => true): number {
     checkArguments('release', { test })
     const released = this.#network.release(test)
-    this.#command('release', `${released} packets`)
+    this.#change()
+    this.#commands.record({ do: 'release', packets: released })
     return released
   }
 
   /** Separates the groups from one another and from the rest. Replaces an earlier partition. Datagrams in flight arrive. */
   partition(...groups: readonly (readonly string[])[]): void {
     checkArguments('partition', { groups })
-    const hosts = groups.map((group) => this.#hosts.machines(group))
+    this.carryOut({ do: 'partition', groups })
     this.#noEffect.partition(groups, this.#hosts.all.length)
-    this.#command('partition', groupsText(groups), { do: 'partition', groups })
-    this.#network.partition(hosts)
   }
 
   /** Blocks every link from one of `from` to one of `to`. The other direction stays as it is. Datagrams in flight arrive. */
   cut(from: readonly string[], to: readonly string[]): void {
     checkArguments('cut', { from, to })
-    const [senders, receivers] = [this.#hosts.machines(from), this.#hosts.machines(to)]
+    this.#hosts.machines([...from, ...to])
     refuseLoop('cut', from, to)
     this.#noEffect.cut(from, to)
-    this.#command('cut', `${from.join(' ')} -> ${to.join(' ')}`, { do: 'cut', from, to })
-    this.#network.cut(senders, receivers)
+    this.carryOut({ do: 'cut', from, to })
   }
 
   /** Undoes all partitions and cuts or, if groups are given, those between each two of the groups. Link options stay as set. */
   heal(...groups: readonly (readonly string[])[]): void {
     checkArguments('heal', { groups })
-    const hosts = groups.map((group) => this.#hosts.machines(group))
+    this.carryOut({ do: 'heal', groups })
     this.#noEffect.heal(groups)
-    this.#command('heal', groupsText(groups), { do: 'heal', groups })
-    if (groups.length === 0) this.#network.healAll()
-    else this.#network.healBetween(hosts)
   }
 
   /** Sets how one directed link behaves. What is not given is as for the whole network. Replaces the options given before. */
   link(from: string, to: string, options: LinkOptions): void {
-    const [sender, receiver] = [this.#hosts.named(from).machine, this.#hosts.named(to).machine]
-    checkArguments('link', { options })
+    this.#hosts.named(from)
+    this.#checkOn(to, 'link', { options })
     refuseLoop('link', [from], [to])
-    this.#change()
-    this.#network.link(sender, receiver, options)
-    this.#command('link', `${from} -> ${to} ${JSON.stringify(options)}`, { do: 'link', from, to, options })
+    this.carryOut({ do: 'link', from, to, options })
   }
 
   /** Gives a host one rate and one queue for all that it sends to other hosts, ahead of the links. Empty options remove the limit. */
   uplink(name: string, options: UplinkOptions): void {
-    const { machine } = this.#hosts.named(name)
-    checkArguments('uplink', { options })
-    this.#command('uplink', `${name} ${JSON.stringify(options)}`, { do: 'network', uplink: name, options })
-    this.#network.uplink(machine, options)
+    this.#checkOn(name, 'uplink', { options })
+    this.carryOut({ do: 'network', uplink: name, options })
   }
 
   /** Sets how links without options of their own behave. What is not given has its default. Replaces the options given before. */
   network(options: LinkOptions): void {
     checkArguments('network', { options })
-    this.#change()
-    this.#network.linkAll(options)
-    this.#command('network', JSON.stringify(options), { do: 'network', options })
+    this.carryOut({ do: 'network', options })
   }
 
   /**
@@ -465,17 +473,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * that had one of them loses it, and gets a new one if it was its last of that family on that network.
    */
   addresses(name: string, addresses: readonly HostAddress[]): void {
-    const host = this.#hosts.named(name)
-    checkArguments('addresses', { addresses })
-    this.#command('addresses', `${name} ${JSON.stringify(addresses)}`)
-    const before = host.machine.configured
-    const isReused = this.#network.readdress(host.machine, addresses)
-    const after = host.machine.configured
-    const isMoved = this.#begun && host.running && before.some(({ host: old }) => !after.some((own) => own.host === old))
-    if (isMoved) this.#faults.note('readdressed', this.now, name)
-    if (isReused) this.#faults.note('address-reuse', this.now, name)
-    if (addresses.some((one) => typeof one !== 'string')) this.#faults.note('own-network', this.now, name)
-    if (after.some((own) => isIPv6(own.host))) this.#faults.note('ipv6', this.now, name)
+    this.#checkOn(name, 'addresses', { addresses })
+    this.carryOut({ do: 'addresses', host: name, addresses })
   }
 
   /**
@@ -483,25 +482,15 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * host has just sent still arrives, but the reply does not.
    */
   reset(name: string): void {
-    const { machine } = this.#hosts.named(name)
+    this.carryOut({ do: 'disconnect', host: name, forMs: 0, reset: true })
     this.#noEffect.oneHost('reset', arguments)
-    this.#command('reset the connections of', name, { do: 'disconnect', host: name, forMs: 0, reset: true })
-    const sever = (): void => {
-      if (machine.tcp?.sever() === true) this.#faults.noteReset()
-    }
-    // A `moment` handler runs inside the host's write, where no socket can report an error yet.
-    this.#scheduler.schedule(new Appointment(this.#settling, sever), this.now)
   }
 
   /** For this time a host has no network and none of its addresses, as with a cable pulled out. Its process runs on. */
   disconnect(name: string, forMs: number): void {
-    const host = this.#hosts.named(name)
-    checkArguments('disconnect', { forMs })
+    this.#checkOn(name, 'disconnect', { forMs })
     this.#noEffect.amounts('disconnect', { forMs })
-    this.#command('disconnect', `${name} for ${forMs} ms`)
-    const reconnect = this.#network.disconnect(host.machine)
-    this.#scheduler.schedule(new Appointment(this.#settling, reconnect), this.now + forMs)
-    this.#faults.note('disconnected', this.now, name, this.now + forMs)
+    this.carryOut({ do: 'disconnect', host: name, forMs })
   }
 
   /**
@@ -510,11 +499,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * ports of the host: `{ 7390: 7390 }`. Hosts behind one router reach one another directly.
    */
   translate(name: string, router?: string, ports: Readonly<Record<string, number>> = {}): void {
-    const host = this.#hosts.named(name)
-    checkArguments('translate', { router, ports })
-    this.#command('translate', `${name} ${router ?? 'no more'} ${JSON.stringify(ports)}`)
-    this.#network.translate(host.machine, router, ports)
-    if (router !== undefined) this.#faults.note('translation', this.now, name)
+    this.#checkOn(name, 'translate', { router, ports })
+    this.carryOut({ do: 'translate', host: name, router, ports })
   }
 
   /**
@@ -523,10 +509,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    */
   forward(address: string, hosts: readonly string[]): void {
     checkArguments('forward', { address, hosts })
-    const machines = this.#hosts.machines(hosts)
-    this.#command('forward', `${address} -> ${hosts.join(' ')}`)
-    this.#network.forward(address, machines)
-    this.#faults.note('forwarding', this.now)
+    this.carryOut({ do: 'forward', address, hosts })
   }
 
   /**
@@ -543,7 +526,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
       changed: () => this.#change(),
       guard: (then) => void this.#observations.guard(then),
     })
-    this.#command('stranger', stranger.address)
+    this.#commands.record({ do: 'stranger', address: stranger.address })
     return stranger
   }
 
@@ -552,10 +535,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * process that is crashed by one of its own handlers finishes that turn, but nobody hears it.
    */
   crash(name: string): void {
-    const host = this.#hosts.named(name)
+    this.carryOut({ do: 'crash', host: name })
     this.#noEffect.oneHost('crash', arguments)
-    this.#command('crash', name, { do: 'crash', host: name })
-    host.end('crashed')
   }
 
   /**
@@ -563,10 +544,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * as after {@link Simulation.crash}.
    */
   exit(name: string): void {
-    const host = this.#hosts.named(name)
+    this.carryOut({ do: 'exit', host: name })
     this.#noEffect.oneHost('exit', arguments)
-    this.#command('exit', name, { do: 'exit', host: name })
-    host.end('exited')
   }
 
   /**
@@ -574,49 +553,26 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * `rollcall/sim/node`.
    */
   vanish(name: string): void {
-    const host = this.#hosts.named(name)
+    this.carryOut({ do: 'vanish', host: name })
     this.#noEffect.oneHost('vanish', arguments)
-    this.#command('vanish', name, { do: 'vanish', host: name })
-    // First, so that its kernel does not end the connections of the process.
-    this.#observations.lost(host.machine, host.machine.vanish())
-    host.end('vanished')
   }
 
   /** Starts a new process on this host, with the same options. One that still runs is ended first, without a word. */
   restart(name: string, options: { readonly newAddress?: boolean | undefined } = {}): void {
-    const host = this.#hosts.named(name)
-    checkArguments('restart', { options })
-    if (host.running) this.#journal.disturbed(`restart ${name}`)
-    this.#command('restart', options.newAddress === true ? `${name} at a new address` : name, { do: 'restart', host: name, ...options })
-    this.#faults.note('restart', this.now)
-    host.end('restarted')
-    if (options.newAddress === true) {
-      this.#faults.note('new-address', this.now)
-      this.#network.move(host.machine)
-    }
-    host.machine.present = true
-    host.renew()
-    if (host.machine.addresses.length === 0) this.#faults.note('late-network', this.now, name)
-    if (this.#begun) host.start()
+    this.#checkOn(name, 'restart', { options })
+    this.carryOut({ do: 'restart', host: name, newAddress: options.newAddress })
   }
 
   /** Sets the wall clock of a host, in milliseconds since 1970. It goes on from there; no other clock changes. */
   setWallClock(name: string, ms: number): void {
-    const { machine } = this.#hosts.named(name)
-    checkArguments('setWallClock', { ms })
-    this.#command('set the wall clock of', `${name} to ${ms} ms`)
-    machine.clock.setWall(ms)
-    this.#faults.note(this.#begun ? 'clock-jump' : 'clock-offset', this.now, name)
+    this.#checkOn(name, 'setWallClock', { ms })
+    this.carryOut({ do: 'set-wall-clock', host: name, ms })
   }
 
   /** Moves the wall clock of a host by this many milliseconds, back if they are negative. No other clock changes. */
   leapWallClock(name: string, byMs: number): void {
-    const { machine } = this.#hosts.named(name)
-    checkedLeap(machine.clock, byMs)
+    this.carryOut({ do: 'leap', host: name, byMs })
     this.#noEffect.amounts('leapWallClock', { byMs })
-    this.#command('leap the wall clock of', `${name} by ${byMs} ms`, { do: 'leap', host: name, byMs })
-    machine.clock.leapWall(byMs)
-    this.#faults.note('clock-jump', this.now, name)
   }
 
   /**
@@ -624,19 +580,16 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * stays. The timers of a host follow its own clocks.
    */
   driftClock(name: string, perMillion: number): void {
-    const host = this.#hosts.named(name)
+    this.#hosts.named(name)
     checkedDrift(perMillion)
-    this.#command('drift', `${name} by ${perMillion} millionths`, { do: 'drift', host: name, perMillion })
-    host.drift(perMillion)
+    this.carryOut({ do: 'drift', host: name, perMillion })
   }
 
   /** The process stands still for this time, then resumes as Node does: late timers first, then 32 datagrams a turn. */
   pause(name: string, forMs: number): void {
-    const host = this.#hosts.named(name)
-    checkArguments('pause', { forMs })
+    this.#checkOn(name, 'pause', { forMs })
     this.#noEffect.amounts('pause', { forMs })
-    this.#command('pause', `${name} for ${forMs} ms`, { do: 'pause', host: name, forMs })
-    host.pause(forMs)
+    this.carryOut({ do: 'pause', host: name, forMs })
   }
 
   /**
@@ -644,11 +597,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * while the wall clock goes on, so no timer is late afterwards. A restart resumes the machine early.
    */
   suspend(name: string, forMs: number): void {
-    const host = this.#hosts.named(name)
-    checkArguments('suspend', { forMs })
+    this.#checkOn(name, 'suspend', { forMs })
     this.#noEffect.amounts('suspend', { forMs })
-    this.#command('suspend', `${name} for ${forMs} ms`, { do: 'pause', host: name, forMs, suspend: true })
-    host.suspend(forMs)
+    this.carryOut({ do: 'pause', host: name, forMs, suspend: true })
   }
 
   /**
@@ -656,11 +607,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * waiting datagrams are sent, and those received meanwhile are read.
    */
   block(name: string, forMs: number): void {
-    const host = this.#hosts.named(name)
-    checkArguments('block', { forMs })
+    this.#checkOn(name, 'block', { forMs })
     this.#noEffect.amounts('block', { forMs })
-    this.#command('block', `${name} for ${forMs} ms`, { do: 'block', host: name, forMs })
-    host.block(forMs)
+    this.carryOut({ do: 'block', host: name, forMs })
   }
 
   /**
@@ -668,11 +617,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * `busy`, and remove it only after `hungAfterMs`. For an inline member this is a {@link Simulation.pause}.
    */
   blockService(name: string, forMs: number): void {
-    const host = this.#hosts.named(name)
-    checkArguments('blockService', { forMs })
+    this.#checkOn(name, 'blockService', { forMs })
     this.#noEffect.amounts('blockService', { forMs })
-    this.#command('block the service of', `${name} for ${forMs} ms`, { do: 'block-service', host: name, forMs })
-    host.blockService(forMs)
+    this.carryOut({ do: 'block-service', host: name, forMs })
   }
 
   /**
@@ -680,11 +627,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * Slices of up to half a probe timeout excuse no removal.
    */
   work(name: string, forMs: number, sliceMs: number): void {
-    const host = this.#hosts.named(name)
-    checkArguments('work', { forMs, sliceMs })
+    this.#checkOn(name, 'work', { forMs, sliceMs })
     this.#noEffect.amounts('work', { forMs })
-    this.#command('work', `${name} in slices of ${sliceMs} ms for ${forMs} ms`, { do: 'block-service', host: name, forMs, sliceMs })
-    host.work(forMs, sliceMs)
+    this.carryOut({ do: 'block-service', host: name, forMs, sliceMs })
   }
 
   /**
@@ -692,29 +637,23 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * `datagramMs` (default: 1) for each datagram. What comes meanwhile waits in the socket's buffer.
    */
   busy(name: string, forMs: number, load: LoadOptions = {}): void {
-    const host = this.#hosts.named(name)
-    checkArguments('busy', { forMs, load })
+    this.#checkOn(name, 'busy', { forMs, load })
     this.#noEffect.amounts('busy', { forMs })
-    this.#command('busy', `${name} for ${forMs} ms ${JSON.stringify(load)}`, { do: 'busy', host: name, forMs, ...load })
-    host.busy(forMs, load)
+    this.carryOut({ do: 'busy', host: name, forMs, lateMs: load.lateMs, datagramMs: load.datagramMs })
   }
 
   /** For this time the disk of a host has no room for more: writes fail with `ENOSPC`. See `rollcall/sim/node`. */
   fillDisk(name: string, forMs: number): void {
-    const host = this.#hosts.named(name)
-    checkArguments('fillDisk', { forMs })
+    this.#checkOn(name, 'fillDisk', { forMs })
     this.#noEffect.amounts('fillDisk', { forMs })
-    this.#command('fill the disk of', `${name} for ${forMs} ms`, { do: 'full-disk', host: name, forMs })
-    host.disk.fill(forMs)
+    this.carryOut({ do: 'full-disk', host: name, forMs })
   }
 
   /** For this time each sync of files takes `byMs` longer on a host. See `rollcall/sim/node`. */
   slowDisk(name: string, forMs: number, byMs: number): void {
-    const host = this.#hosts.named(name)
-    checkArguments('slowDisk', { forMs, byMs })
+    this.#checkOn(name, 'slowDisk', { forMs, byMs })
     this.#noEffect.amounts('slowDisk', { forMs, byMs })
-    this.#command('slow down the disk of', `${name} by ${byMs} ms for ${forMs} ms`, { do: 'slow-disk', host: name, forMs, byMs })
-    host.disk.slow(forMs, byMs)
+    this.carryOut({ do: 'slow-disk', host: name, forMs, byMs })
   }
 
   /**
@@ -722,28 +661,20 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * end the process. `SIGSTOP` suspends it until `SIGCONT`. Does nothing if no process runs.
    */
   signal(name: string, signal: `SIG${string}`): void {
-    const host = this.#hosts.named(name)
-    checkArguments('signal', { signal })
-    this.#command('signal', `${name} ${signal}`)
-    this.history.signalled(host.machine, signal)
-    host.current.signal(signal)
+    this.#checkOn(name, 'signal', { signal })
+    this.carryOut({ do: 'signal', host: name, signal })
   }
 
   /** The member leaves, then its process ends. A program that listens to `SIGTERM` is sent that instead. Does nothing if no process runs. */
   leave(name: string): void {
-    const host = this.#hosts.named(name)
+    this.carryOut({ do: 'leave', host: name })
     this.#noEffect.oneHost('leave', arguments)
-    this.#command('leave', name, { do: 'leave', host: name })
-    host.current.leave()
   }
 
   /** Adds a host with a member on it, which starts at once, or with the others. In a partition the host belongs to the rest. */
   add(name: string): void {
     checkArguments('add', { name })
-    this.#change()
-    const host = this.#hosts.add(name)
-    this.#command('add', name, { do: 'add', host: name })
-    if (this.#begun) host.start()
+    this.carryOut({ do: 'add', host: name })
   }
 
   /** Bound, it may serve as any callback, and then ignores its argument. `this: never` keeps calls from using this signature. */
@@ -824,12 +755,10 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     this.#hosts.start()
   }
 
-  /** `step` is for the report; a command that nobody would look for there has none. */
-  #command(command: string, about: string, step?: Done): void {
-    this.#change()
-    if (step !== undefined) this.history.did({ atMs: this.now, ...step })
-    if (DISTURBING.has(command)) this.#journal.disturbed(`${command} ${about}`)
-    this.#observations.commanded(command, about)
+  /** An unknown host is reported before the other arguments. */
+  #checkOn(name: string, call: Call, given: Readonly<Record<string, unknown>>): void {
+    this.#hosts.named(name)
+    checkArguments(call, given)
   }
 
   #change(): void {
@@ -837,15 +766,6 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     this.#settling.touch()
   }
 }
-
-/** The commands that may spoil what services are doing. One that restarts a process that runs is another. */
-const DISTURBING: ReadonlySet<string> = new Set([
-  'partition', 'cut', 'disconnect', 'crash', 'exit', 'vanish', 'leave', 'pause', 'suspend', 'block', 'busy', 'fill the disk of', 'slow down the disk of',
-  'block the service of', 'signal', 'reset the connections of',
-])
-
-/** A step that is carried out now. */
-type Done = Step extends infer One ? (One extends Step ? Omit<One, 'atMs'> : never) : never
 
 /** How long `runUntil`, `settle` and `call` wait by default. */
 const DEFAULT_WITHIN_MS = 60_000
@@ -862,7 +782,3 @@ type Listened<M> =
   | ['packet', PacketHandler]
   | ['trace', LineHandler]
   | ['moment', MomentHandler]
-
-function groupsText(groups: readonly (readonly string[])[]): string {
-  return groups.length === 0 ? 'everything' : groups.map((group) => group.join(' ')).join(' | ')
-}

@@ -3,17 +3,14 @@ import { DATAGRAM_LIMIT } from '../../../src/wire/limits.ts'
 import type { LatencyOptions } from '../../kernel/latency.ts'
 import { Barriers } from '../../network/barriers.ts'
 import { HEADERS_BYTES, type LinkOptions } from '../../network/link-options.ts'
+import { applyBarrierChange, type BarrierChange, changesBarriers } from '../barrier-changes.ts'
 
 /** `broken` drops all datagrams, or all large ones. `poor` drops or delays some, so that no time can be promised. */
 export type Quality = 'good' | 'poor' | 'broken'
 
-type Hosts = readonly string[]
-
 /** The steps of a scenario that change a path. */
 export type PathCommand =
-  | { readonly do: 'partition'; readonly groups: readonly Hosts[] }
-  | { readonly do: 'heal'; readonly groups?: readonly Hosts[] | undefined }
-  | { readonly do: 'cut'; readonly from: Hosts; readonly to: Hosts }
+  | BarrierChange
   | { readonly do: 'link'; readonly from: string; readonly to: string; readonly options: LinkOptions }
   | { readonly do: 'network'; readonly uplink?: string | undefined; readonly options: LinkOptions }
   | { readonly do: 'replay'; readonly atMs: number; readonly forMs: number }
@@ -45,15 +42,10 @@ export class Paths {
     const numbers = (hosts: readonly string[]): number[] => hosts.map((host) => this.#numberOf(host))
     this.revision++
     if (step === undefined) return
-    if (step.do === 'partition') this.#barriers.partition(step.groups.map(numbers))
-    else if (step.do === 'cut') this.#barriers.cut(numbers(step.from), numbers(step.to))
+    if (changesBarriers(step)) applyBarrierChange(this.#barriers, step, numbers)
     else if (step.do === 'link') this.#links.set(this.#linkKey(step.from, step.to), step.options)
     else if (step.do === 'replay') this.replayUntilMs = step.atMs + step.forMs
-    else if (step.do === 'heal') {
-      const { groups = [] } = step
-      if (groups.length === 0) this.#barriers.healAll()
-      else this.#barriers.healBetween(groups.map(numbers))
-    } else if (step.do === 'network') {
+    else if (step.do === 'network') {
       if (step.uplink === undefined) this.#default = step.options
       else if (step.options.bytesPerSecond === undefined) this.#limitedUplinks.delete(step.uplink)
       else this.#limitedUplinks.add(step.uplink)

@@ -37,7 +37,8 @@ export class Exits<S, M> {
   }
 
   #wasSignalled(name: string): boolean {
-    const { signals, hosts } = this.#sim.history
-    return signals.some(({ host, atMs }) => hosts[host]?.name === name && atMs >= (this.#restartedMs.get(name) ?? 0))
+    return this.#sim.record.signals.some(
+      ({ host, atMs }) => host === name && atMs >= (this.#restartedMs.get(name) ?? 0),
+    )
   }
 }

@@ -25,7 +25,7 @@ it('counts accepted and refused connections by the destination that the user kno
       net.connect(port, host).on('error', () => {})
   })
   await sim.run(100)
-  expect(Object.fromEntries(sim.history.connections)).toEqual({
+  expect(Object.fromEntries(sim.record.connections)).toEqual({
     'db:5432': { accepted: 2, refused: 0 },
     'db:1': { accepted: 0, refused: 1 },
     '127.0.0.1:6379': { accepted: 0, refused: 1 },

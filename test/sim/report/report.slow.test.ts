@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { play, Simulation } from '../../../sim/index.ts'
 import type { Machine } from '../../../sim/machine/machine.ts'
+import { RunRecord } from '../../../sim/record/run-record.ts'
 import { History } from '../../../sim/report/history.ts'
 import { reportHtml, reportSvg } from '../../../sim/report/html.ts'
 import { pictureOf, sampled } from '../../../sim/report/picture.ts'
@@ -75,7 +76,7 @@ describe('The report of a run', () => {
 
   it('has room for what comes after a start of many members, who hear of all others in one moment', () => {
     const scheduler = { nowMs: 0, doing: { cause: () => ({ by: 'start' }) } } as unknown as ConstructorParameters<typeof History>[1] & { nowMs: number }
-    const history = new History(1, scheduler)
+    const history = new History(1, scheduler, new RunRecord())
     const machines = Array.from({ length: 1000 }, (_, number) => ({ number, name: `m${number}`, address: `10.0.0.${number}` }) as Machine)
     const members = machines.map(({ address: host }) => ({ host }) as Member)
     for (const machine of machines) history.started(machine, 'default', false)

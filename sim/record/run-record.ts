@@ -1,0 +1,54 @@
+/** What was done in a run, and the other facts that its verdicts read. The report draws on it too. */
+import type { Entry, RecordedStep } from './command.ts'
+import { Connections } from './connections.ts'
+
+/** Later entries reach the watchers, but are not kept. */
+const MAX_ENTRIES = 100_000
+
+export type SignalEntry = Extract<Entry, { readonly do: 'signal' }>
+
+export class RunRecord {
+  /** The names of the hosts that wrote to their disks. */
+  readonly diskWriters: Set<string> = new Set()
+  readonly connections: Connections = new Connections()
+  /** When the last fault of a scenario was over. */
+  quietMs: number | undefined
+  /** When all members agreed after that. */
+  agreedMs: number | undefined
+  readonly #entries: Entry[] = []
+  readonly #watchers: ((entry: Entry) => void)[] = []
+
+  add(entry: Entry): void {
+    if (this.#entries.length < MAX_ENTRIES) this.#entries.push(entry)
+    for (const watcher of this.#watchers) watcher(entry)
+  }
+
+  /** Calls back with each later entry. */
+  watch(watcher: (entry: Entry) => void): void {
+    this.#watchers.push(watcher)
+  }
+
+  /** The entries that a scenario can express, each with the time at which it was carried out. */
+  get steps(): readonly RecordedStep[] {
+    return this.#entries.filter(isStep)
+  }
+
+  get signals(): readonly SignalEntry[] {
+    return this.#entries.filter((entry) => entry.do === 'signal')
+  }
+}
+
+type OtherEntry = Exclude<Entry, { readonly do: RecordedStep['do'] }>
+
+const NOT_STEPS: Readonly<Record<OtherEntry['do'], true>> = {
+  signal: true,
+  'set-wall-clock': true,
+  release: true,
+  stranger: true,
+}
+
+export function isStep(entry: Entry): entry is Exclude<Entry, OtherEntry> {
+  if (entry.do === 'addresses' || entry.do === 'translate' || entry.do === 'forward') return false
+  if (entry.do === 'disconnect') return entry.reset === true
+  return !Object.hasOwn(NOT_STEPS, entry.do)
+}
