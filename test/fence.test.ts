@@ -64,9 +64,9 @@ const BANS: readonly Ban[] = [
     example: 'setImmediate(then)', within: SHIPPED, except: [...REAL, 'sim/kernel/settle.ts'],
   },
   {
-    what: 'back doors to the above; one file replaces clocks there, to notice what a simulated service uses of them',
+    what: 'back doors to the above; the guard replaces clocks there, to notice what a simulated service uses of them',
     pattern: new RegExp(`${GLOBAL}(?:globalThis\\b|global[.[]|process\\.getBuiltinModule)`),
-    example: 'globalThis.setTimeout(then)', within: SHIPPED, except: [...REAL, ANSWERS, 'sim/service/guard/watch.ts', 'src/cluster/simulated.ts'],
+    example: 'globalThis.setTimeout(then)', within: SHIPPED, except: [...REAL, ANSWERS, 'sim/service/guard/guards.ts', 'sim/service/guard/watch.ts', 'src/cluster/simulated.ts'],
   },
   {
     what: 'randomness of the machine: random numbers are handed in by purpose',

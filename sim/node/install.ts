@@ -1,9 +1,7 @@
 /** Puts all answers in their places, once for a program. */
-import { apiWatchers } from '../service/api-watch.ts'
 import { answerNode } from '../service/node.ts'
-import { warnOutside } from '../service/guard/warn.ts'
+import { warningGuards } from '../service/guard/warn.ts'
 import { checkBeforeRuns } from '../service/guard/watch.ts'
-import { NOT_SIMULATED } from '../service/warnings.ts'
 import { SimulatedNode } from './answers.ts'
 import { patchDiagnostics } from './builtins/diagnostics.ts'
 import { patchEnvironment } from './builtins/environment.ts'
@@ -89,7 +87,7 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchWebAssembly()
   patchLocks()
   patchSessionStorage()
-  for (const start of apiWatchers(globalThis, NOT_SIMULATED, warnOutside)) start()
+  for (const start of warningGuards('node')) start()
   // Modules beside this one do not wait for what follows.
   syncNamedImports()
   await answerFetch()

@@ -1,7 +1,7 @@
 /** `node:crypto` and Web Crypto on simulated hosts. Node does the computing; secret keys come from the seed. */
 import crypto, { type KeyObject, type webcrypto } from 'node:crypto'
 import { runHandler } from '../../service/owner.ts'
-import { SUBTLE, SUBTLE_METHODS } from '../../service/escapes.ts'
+import { SUBTLE, SUBTLE_METHODS } from '../../service/guard/apis.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { traceOpenSslRandomness } from './openssl-randomness.ts'
 import { fill } from './randomness.ts'

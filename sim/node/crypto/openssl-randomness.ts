@@ -3,7 +3,7 @@
  * as their results do not affect it. Each leaves a line in the trace, so that a comparison of two runs can name it as the cause.
  */
 import crypto, { type KeyObject } from 'node:crypto'
-import { SUBTLE } from '../../service/escapes.ts'
+import { SUBTLE } from '../../service/guard/apis.ts'
 import { UNSEEDED } from '../../simulation/twice.ts'
 import { answer } from '../answers.ts'
 

@@ -2,11 +2,11 @@
  * Overrides SQLite's time and random functions in a database when a host first uses it. That covers one which a service's
  * module has opened, and leaves the test's own databases alone.
  */
+import { opensFiles } from '../../service/guard/apis.ts'
 import { quietly } from '../../service/main-process.ts'
 import { warnOutside } from '../../service/guard/warn.ts'
 import { answer, presentNode, replace } from '../answers.ts'
 import { mainGlobal } from '../realms.ts'
-import { opensFiles } from '../refusals.ts'
 import { type SqlFunction, sqlFunctions, type Statement } from './functions.ts'
 
 interface Database {

@@ -4,13 +4,12 @@
  */
 import crypto from 'node:crypto'
 import type net from 'node:net'
-import { errorHere } from '../../service/guard/caller.ts'
+import { errorHere, isCalledByNode } from '../../service/guard/caller.ts'
 import { runHandler } from '../../service/owner.ts'
 import { answer, replace } from '../answers.ts'
 
 const KEY: Buffer = Buffer.from('mask')
 const SMALLEST_POOL_BYTES = 8192
-const POOL_REFILL = /generateMask \(node:internal\/deps\/undici/
 const UPGRADE = /^GET .*\r\n(?:.+\r\n)*upgrade: websocket\r\n/i
 
 /** Keeps a refill of the pool from consuming the random numbers of whichever host happens to cause it. */
@@ -18,7 +17,9 @@ export function patchMaskPool(): void {
   answer<unknown, unknown[]>(crypto, 'randomFillSync', (_, args, __, original) => {
     const size = args[2]
     const isRefill =
-      typeof size === 'number' && size >= SMALLEST_POOL_BYTES && POOL_REFILL.test(errorHere('').stack ?? '')
+      typeof size === 'number' &&
+      size >= SMALLEST_POOL_BYTES &&
+      isCalledByNode({ kind: 'random bytes', trace: errorHere('') })
     return isRefill ? runHandler(() => original(...args)) : original(...args)
   })
 }

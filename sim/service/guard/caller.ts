@@ -12,10 +12,35 @@ const PUBLIC_MODULE = /^node:(?!internal\/)/
 /** The event loop, an `EventTarget` and the anonymous wrapper of `util.promisify` call what the user gave them. */
 const CALLS_BACK = /^node:internal\/(?:process\/task_queues|timers|event_target|async_|util $)/
 
-/** Whether Node called `entry` for a purpose of its own, as its web streams call `vm.runInNewContext`. */
-export function isCalledByNode(entry: Entry): boolean {
-  const caller = framesBelow(entry).find((frame) => !PUBLIC_MODULE.test(frame)) ?? ''
-  return caller.startsWith('node:') && !CALLS_BACK.test(caller)
+/**
+ * Frames of Node under which a resource is harmless: Node prints, copies or computes, and is done before it returns; or it goes
+ * on after an uncaught error that a listener has handled. A function called as a method has its other name behind its own, as in
+ * `syncBufferWrapper [as gzipSync]`.
+ */
+const HARMLESS =
+  /node:internal\/(?:console\/|structured_clone)|(?<!a)[sS]ync\w*\]? \(node:(?:zlib|internal\/crypto)|at process\.\S+ \(node:internal\/process\/execution/
+
+/** Node's own WebSocket fills a pool of masks with real random bytes. They are replaced on the wire, so they never reach the run. */
+const WEBSOCKET_MASKS = /generateMask \(node:internal\/deps\/undici/
+
+export type Call =
+  /** Of an API that warns. Its direct caller decides. */
+  | { readonly kind: 'api'; readonly entry: Entry }
+  /** One that would fail the run. Node often makes it for the user, so only known frames in its trace excuse it. */
+  | { readonly kind: 'resource' | 'random bytes'; readonly trace: Error }
+
+/** Whether Node made the call for a purpose of its own, as its web streams call `vm.runInNewContext`. */
+export function isCalledByNode(call: Call): boolean {
+  switch (call.kind) {
+    case 'api': {
+      const caller = framesBelow(call.entry).find((frame) => !PUBLIC_MODULE.test(frame)) ?? ''
+      return caller.startsWith('node:') && !CALLS_BACK.test(caller)
+    }
+    case 'resource':
+      return HARMLESS.test(call.trace.stack ?? '')
+    case 'random bytes':
+      return WEBSOCKET_MASKS.test(call.trace.stack ?? '')
+  }
 }
 
 /** Each frame as "file function", without built-in functions and those that merely await the result. */

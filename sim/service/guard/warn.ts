@@ -1,15 +1,21 @@
 /** Warns once of each API that escapes the simulation without failing the run. */
 import { mainProcess } from '../main-process.ts'
 import { presentOwner, runHandler } from '../owner.ts'
+import type { Scope } from './apis.ts'
 import { type Entry, isCalledByNode } from './caller.ts'
+import { findGuards, type Guard } from './guards.ts'
 
 /** Bound: the names in the simulator's source. */
 const warned = new Set<string>()
 
+export function warningGuards(scope: Scope): readonly Guard[] {
+  return findGuards(scope, 'warn', ({ api, text, entry }) => warnOutside(api, text, entry))
+}
+
 /** Warns if a host's code is running. `entry` is the API, if Node may have called it. */
 export function warnOutside(api: string, problem: string, entry?: Entry): void {
   const owner = presentOwner()
-  if (owner === undefined || warned.has(api) || (entry !== undefined && isCalledByNode(entry))) return
+  if (owner === undefined || warned.has(api) || (entry !== undefined && isCalledByNode({ kind: 'api', entry }))) return
   warned.add(api)
   // Outside the host, whose own listeners would get it.
   runHandler(() =>

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { fileURLToPath } from 'node:url'
 import { expect, it } from 'vitest'
-import { NOT_SIMULATED } from '../../../../sim/service/warnings.ts'
+import { GUARDED_APIS } from '../../../../sim/service/guard/apis.ts'
 import { read } from '../../../repository.ts'
 import { ALIASES, CLASSIFICATION } from './classification.ts'
 
@@ -45,7 +45,8 @@ it('calls nothing harmless that the simulator has to replace', () => {
 })
 
 it('has a watcher and a line in the manual for each API that is said to warn', () => {
-  const watched = NOT_SIMULATED.flatMap(({ paths }) => paths.split(/\W+/))
+  const warnings = GUARDED_APIS.filter(({ action, scope }) => action === 'warn' && scope !== 'plain')
+  const watched = warnings.flatMap(({ paths }) => paths.split(/\W+/))
   const documented = read('sim/docs/node.md').split(/\W+/)
   const warned = Object.values(CLASSIFICATION).flatMap((verdicts) => verdicts.warned?.split(/\s+/) ?? [])
   expect(warned.filter((name) => !watched.includes(name) || !documented.includes(name))).toEqual([])

@@ -1,0 +1,283 @@
+/** The APIs of Node by which a service could leave the simulation. test/sim/node/surface classifies all the others. */
+import crypto from 'node:crypto'
+
+/**
+ * What a service's call causes:
+ * - `fail`: the run fails, and the call goes ahead. For calls that have no effect, and make no resource for `async_hooks` to report.
+ * - `refuse`: the run fails, and the call throws. For calls that `async_hooks` reports too late or not at all.
+ * - `warn`: a process warning. For calls that released versions let pass.
+ */
+export type Action = 'fail' | 'refuse' | 'warn'
+
+/** Services without `rollcall/sim/node`, or with it. */
+export type Scope = 'plain' | 'node'
+
+export interface GuardedApis {
+  readonly action: Action
+  readonly scope: Scope | 'all'
+  /**
+   * Separated by white space. Each starts at a global, a built-in module or `binding:NAME`, and ends in `?` if it is a getter.
+   * Those that this version of Node lacks are skipped.
+   */
+  readonly paths: string
+  /** For a warning, the rest of "m0 used API, which ...", with the remedy. Otherwise what was used; by default the API's name. */
+  readonly text?: string
+  /** Whether a call with these arguments, or a read of this value, escapes. Default: always. */
+  readonly applies?: (values: readonly unknown[]) => boolean
+}
+
+/** The prototype of `crypto.subtle`. */
+export const SUBTLE: object = Object.getPrototypeOf(crypto.subtle) as object
+export const SUBTLE_METHODS: readonly string[] = Object.keys(SUBTLE)
+
+export const CLOCK = 'a real clock'
+export const RANDOM_BYTES = 'real random bytes'
+
+const SQLITE_FILE = 'a node:sqlite file'
+const IMPORT = "Import 'rollcall/sim/node' first"
+const SQL_TIME_OR_RANDOM =
+  /\bcurrent_(?:date|time)|\brandom(?:blob)?\s*\(|'(?:now|subsec|subsecond)'|(?:date|time|julianday|unixepoch)\s*\(\s*(?:'%[^']*'\s*)?\)/i
+const SQL_LITERALS_AND_COMMENTS = /'[^']*'|"[^"]*"|--.*|\/\*[^]*?\*\//g
+const SQL_THAT_OPENS_FILES = /(?:^|;)\s*(?:ATTACH|VACUUM\b[^;]*\bINTO)\b/i
+
+export const GUARDED_APIS: readonly GuardedApis[] = [
+  { action: 'fail', scope: 'plain', paths: 'Math.random', text: 'real random numbers' },
+  {
+    action: 'fail',
+    scope: 'plain',
+    paths: 'Date.now performance.__proto__.now process.hrtime process.uptime process.hrtime.bigint',
+    text: CLOCK,
+  },
+  {
+    action: 'fail',
+    scope: 'plain',
+    paths: within(
+      'node:crypto',
+      'randomBytes randomFill randomFillSync randomInt randomUUID generateKeySync generateKeyPairSync',
+    ),
+    text: RANDOM_BYTES,
+  },
+  {
+    action: 'fail',
+    scope: 'plain',
+    paths: within('crypto.__proto__', 'getRandomValues randomUUID'),
+    text: RANDOM_BYTES,
+  },
+
+  {
+    action: 'refuse',
+    scope: 'all',
+    paths: within('node:child_process', 'exec execFile execFileSync execSync fork spawn spawnSync'),
+    text: 'a real process',
+  },
+  // These two also stop code that took its reference to one of the above before it was patched.
+  {
+    action: 'refuse',
+    scope: 'all',
+    paths: 'node:child_process.ChildProcess.prototype.spawn binding:spawn_sync.spawn',
+    text: 'a real process',
+  },
+  {
+    action: 'refuse',
+    scope: 'all',
+    paths: 'node:worker_threads.Worker',
+    text: "a real thread (if it is pino's, log to stdout without a transport)",
+  },
+  // Importing and exporting keys need not use the thread pool, so the hook judges those.
+  {
+    action: 'refuse',
+    scope: 'plain',
+    paths: within('node:crypto.subtle.__proto__', SUBTLE_METHODS.filter((name) => !name.endsWith('portKey')).join(' ')),
+    text: 'cryptography outside the run',
+  },
+
+  {
+    action: 'refuse',
+    scope: 'node',
+    paths: within('node:cluster', 'fork setupPrimary setupMaster'),
+    text: 'a real process',
+  },
+  { action: 'refuse', scope: 'node', paths: 'node:http2.performServerHandshake', text: 'HTTP/2' },
+  {
+    action: 'refuse',
+    scope: 'node',
+    paths: `node:inspector.Session.prototype.connect node:inspector.Session.prototype.connectToMainThread
+      node:inspector.open node:inspector.close node:inspector.waitForDebugger
+      node:inspector/promises.open node:inspector/promises.close node:inspector/promises.waitForDebugger`,
+    text: 'the inspector',
+  },
+  {
+    action: 'refuse',
+    scope: 'node',
+    paths: within(
+      'process',
+      `abort reallyExit execve _kill _debugProcess _debugEnd setuid seteuid setgid setegid setgroups initgroups
+      report.writeReport finalization.register finalization.registerBeforeExit`,
+    ),
+  },
+  {
+    action: 'refuse',
+    scope: 'node',
+    paths: within(
+      'node:v8',
+      `writeHeapSnapshot getHeapSnapshot setHeapSnapshotNearHeapLimit setHeapProfileNearHeapLimit
+      setFlagsFromString takeCoverage stopCoverage startCpuProfile startHeapProfile`,
+    ),
+  },
+  {
+    action: 'refuse',
+    scope: 'node',
+    paths:
+      'node:os.setPriority node:crypto.setEngine node:crypto.setFips node:trace_events.createTracing node:wasi.WASI',
+  },
+  {
+    action: 'refuse',
+    scope: 'node',
+    paths: 'node:tty.ReadStream node:tty.WriteStream',
+    text: 'a real terminal',
+    // Node itself opens the standard streams this way, for whoever uses them first.
+    applies: ([descriptor]) => Number(descriptor) > 2,
+  },
+  // SQLite opens files without `node:fs`, so only databases in memory are allowed.
+  {
+    action: 'refuse',
+    scope: 'node',
+    paths: 'node:sqlite.Database node:sqlite.DatabaseSync',
+    text: SQLITE_FILE,
+    applies: ([path]) => path !== ':memory:',
+  },
+  { action: 'refuse', scope: 'node', paths: 'node:sqlite.backup', text: SQLITE_FILE },
+  {
+    action: 'refuse',
+    scope: 'node',
+    paths: within('node:sqlite.DatabaseSync.prototype', 'exec prepare'),
+    text: SQLITE_FILE,
+    applies: ([sql]) => opensFiles(sql),
+  },
+
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths: `Temporal.Now.instant Temporal.Now.zonedDateTimeISO Temporal.Now.plainDateTimeISO Temporal.Now.plainDateISO
+      Temporal.Now.plainTimeISO Performance.prototype.mark Performance.prototype.measure Performance.prototype.timeOrigin?
+      Performance.prototype.eventLoopUtilization Event.prototype.timeStamp? node:os.uptime
+      node:perf_hooks.eventLoopUtilization node:perf_hooks.monitorEventLoopDelay`,
+    text: `reads a real clock. ${IMPORT}`,
+  },
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths: 'Intl.DateTimeFormat.prototype.format Intl.DateTimeFormat.prototype.formatToParts',
+    text: `reads a real clock when it is given no date. ${IMPORT}`,
+    applies: ([date]) => date === undefined,
+  },
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths: 'node:crypto.randomUUIDv7 node:crypto.pseudoRandomBytes node:crypto.prng node:crypto.rng',
+    text: `draws real random bytes. ${IMPORT}`,
+  },
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths:
+      'node:crypto.generatePrimeSync node:crypto.encapsulate node:crypto.ECDH.prototype.generateKeys ' +
+      'node:crypto.DiffieHellman.prototype.generateKeys node:crypto.DiffieHellmanGroup.prototype.generateKeys',
+    text: 'draws real random bytes. Use fixed keys in simulations',
+  },
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths: 'node:crypto.argon2 node:crypto.decapsulate',
+    text: `completes in real time. ${IMPORT}`,
+    applies: (args) => typeof args.at(-1) === 'function',
+  },
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths: 'WebAssembly.compile WebAssembly.instantiate',
+    text: `completes in real time. ${IMPORT}`,
+  },
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths: 'node:sqlite.DatabaseSync.prototype.exec node:sqlite.DatabaseSync.prototype.prepare',
+    text: `gives SQL the real clock and real random numbers. ${IMPORT}`,
+    applies: ([sql]) => typeof sql === 'string' && SQL_TIME_OR_RANDOM.test(sql),
+  },
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths: 'node:sqlite.DatabaseSync.prototype.createTagStore File.prototype.lastModified?',
+    text: `can depend on a real clock. ${IMPORT}`,
+  },
+  {
+    action: 'warn',
+    scope: 'plain',
+    paths: 'navigator.locks.request sessionStorage?',
+    text: `all hosts share. ${IMPORT}`,
+  },
+
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: 'node:util.throttle',
+    text: 'reads a real clock. Limit the rate with setTimeout()',
+  },
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: 'node:vm.createContext node:vm.Script.prototype.runInNewContext',
+    text: "creates a context with the real Date and Math.random. Pass in the host's if the code uses them",
+  },
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: `node:zlib.ZipEntry.create node:zlib.ZipEntry.createSync node:zlib.ZipEntry.createStream
+      node:zlib.ZipEntry.createSymlink`,
+    text: 'reads a real clock. Pass { modified: new Date() }',
+    applies: ([, , options]) => Object(options).modified === undefined,
+  },
+  { action: 'warn', scope: 'all', paths: 'URL.createObjectURL', text: 'draws real random bytes. Pass the Blob itself' },
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: 'WebAssembly.compileStreaming WebAssembly.instantiateStreaming',
+    text: 'completes in real time. Read the bytes, and call WebAssembly.instantiate()',
+  },
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: `node:process.report.getReport node:v8.getCppHeapStatistics node:v8.queryObjects
+      node:v8.GCProfiler.prototype.start node:vm.measureMemory`,
+    text: 'measures the real process. Do not let the run depend on the result',
+  },
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: 'node:http.setGlobalProxyFromEnv node:worker_threads.setEnvironmentData node:zlib.setMaxZipContentSize',
+    text: 'affects all hosts and later runs. Call it in the test instead',
+  },
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: 'localStorage?',
+    text: 'is a real file that all hosts and runs share. Keep the data in /data',
+    // Packages such as debug probe for it, and without --localstorage-file there is none.
+    applies: ([storage]) => Object(storage).constructor?.name === 'Storage',
+  },
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: 'node:ffi.dlopen node:ffi.DynamicLibrary node:sqlite.DatabaseSync.prototype.loadExtension',
+    text: 'runs native code outside the simulation. Replace it with a stub if it uses time, randomness or I/O',
+  },
+]
+
+function within(holder: string, names: string): string {
+  return names.replaceAll(/\S+/g, (name) => `${holder}.${name}`)
+}
+
+export function opensFiles(sql: unknown): boolean {
+  return typeof sql === 'string' && SQL_THAT_OPENS_FILES.test(sql.replace(SQL_LITERALS_AND_COMMENTS, ' '))
+}

@@ -1,0 +1,85 @@
+/** Finds the table's APIs in this version of Node, and wraps them. */
+import { mainProcess, quietly } from '../main-process.ts'
+import { type Action, GUARDED_APIS, type GuardedApis, type Scope } from './apis.ts'
+import type { Entry } from './caller.ts'
+import { checked, patch, type Undo, type Wrap } from './patch.ts'
+
+/** Called when any code uses a guarded API, before that has an effect. It may throw. */
+export type OnUse = (use: { readonly api: string; readonly text: string; readonly entry: Entry }) => void
+
+/** Starts to guard one API. Code that took its reference earlier keeps the original, and is not seen. */
+export type Guard = () => Undo
+
+/**
+ * Loads the modules that the paths name, and looks up the object that has each API. A guard keeps that object, even if fake timers
+ * replace `Date` later.
+ */
+export function findGuards(scope: Scope, action: Action, onUse: OnUse): readonly Guard[] {
+  return GUARDED_APIS.filter(
+    (apis) => apis.action === action && (apis.scope === scope || apis.scope === 'all'),
+  ).flatMap((apis) => apis.paths.split(/\s+/).flatMap((path) => guardOf(path, apis, onUse) ?? []))
+}
+
+function guardOf(path: string, { action, text, applies }: GuardedApis, onUse: OnUse): Guard | undefined {
+  const isGetter = path.endsWith('?')
+  const keys = path.replace('?', '').split('.')
+  const name = keys.pop() as string
+  const holder = quietly(() => holderOf(keys, name))
+  if (holder === undefined) return undefined
+  // A lazy getter may replace itself, or warn, at its first read.
+  if (!isGetter) quietly(() => Reflect.get(holder, name) as unknown)
+  const property = Object.getOwnPropertyDescriptor(holder, name)
+  if (!property?.configurable && !property?.writable) return undefined
+  const api = path.replace(/^node:|\.prototype|\?$|(?<=^Temporal\.Now).*/g, '')
+  const check: Check = (values, entry) => {
+    if (applies?.(values) ?? true) onUse({ api, text: text ?? api, entry })
+  }
+  const wrap = isGetter ? checkReads(check) : checkCalls(check, action)
+  return () => patch(holder, name, wrap)
+}
+
+/** The object in the prototype chain that has the property. Throws if there is none. */
+function holderOf(keys: readonly string[], name: string): object {
+  let holder = keys.reduce<object>((parent, key) => childOf(parent, key) as object, globalThis)
+  while (!Object.hasOwn(holder, name)) holder = Object.getPrototypeOf(holder) as object
+  return holder
+}
+
+function childOf(parent: object, key: string): unknown {
+  if (key.startsWith('node:')) return mainProcess.getBuiltinModule(key)
+  if (key.startsWith('binding:')) return binding(key.slice('binding:'.length))
+  // The flag --disable-proto removes the getter.
+  return key === '__proto__' ? Object.getPrototypeOf(parent) : Reflect.get(parent, key)
+}
+
+/** Throws under Node's permission model. */
+function binding(name: string): object {
+  const { noDeprecation } = process
+  // With --pending-deprecation, the user would be warned of a call that is not theirs.
+  Reflect.set(process, 'noDeprecation', true)
+  try {
+    return (process as unknown as { binding(name: string): object }).binding(name)
+  } finally {
+    Reflect.set(process, 'noDeprecation', noDeprecation)
+  }
+}
+
+type Check = (values: readonly unknown[], entry: Entry) => void
+
+function checkReads(check: Check): Wrap {
+  return (value, getter) => {
+    if (getter !== undefined) check([value], getter)
+    return value
+  }
+}
+
+function checkCalls(check: Check, action: Action): Wrap {
+  const proxies = new WeakMap<object, object>()
+  return (value) => {
+    if (typeof value !== 'function') return value
+    // The mocks of node:test, Vitest and Jest have this property.
+    if (action === 'warn' && Reflect.get(value, 'mock') !== undefined) return value
+    if (!proxies.has(value)) proxies.set(value, checked(value, check))
+    return proxies.get(value)
+  }
+}
