@@ -31,7 +31,7 @@ export async function resolveSrv(
     const records = choose(all)
     const recalled = known?.recall(all) ?? new Map<string, readonly string[]>()
     const due = new Set(records.map((record) => record.name).filter((target) => !recalled.has(target)))
-    const resolved = await resolveTargets(servers, due, recalled.size > 0, onSkipped)
+    const resolved = await resolveTargets(servers, due, onSkipped)
     for (const [target, hosts] of resolved) known?.remember(target, hosts)
     return records.flatMap(({ name: target, port }) =>
       (resolved.get(target) ?? recalled.get(target) ?? []).map((host) => ({ host, port })),
@@ -89,24 +89,22 @@ function choose(records: readonly SrvRecord[]): readonly SrvRecord[] {
     .map(({ record }) => record)
 }
 
-/** Returns the hosts of each target. `hasAddress`: that of another target is known already. */
+/** Returns the hosts of each target. */
 async function resolveTargets(
   servers: NameServers,
   targets: ReadonlySet<string>,
-  hasAddress: boolean,
   onSkipped?: (target: string, isAbsent: boolean) => void,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const listedHosts = readHostsIfAllowed()
   const failed = new Set<string>()
-  // Answers that arrived during a stall are read first.
-  const setDeadline = (): NodeJS.Timeout => setTimeout(() => setImmediate(() => servers.close()), STRAGGLER_MS)
-  let deadline = hasAddress ? setDeadline() : undefined
+  let deadline: NodeJS.Timeout | undefined
   const query = async (target: string, method: 'resolve4' | 'resolve6'): Promise<readonly string[]> => {
     const hosts = await servers.addresses(`${target}.`, method).catch((failure) => {
       if (!isNegative(failure)) failed.add(target)
       return []
     })
-    if (hosts.length > 0) deadline ??= setDeadline()
+    // Answers that arrived during a stall are read first.
+    if (hosts.length > 0) deadline ??= setTimeout(() => setImmediate(() => servers.close()), STRAGGLER_MS)
     return hosts
   }
   const resolve = async (target: string): Promise<readonly string[]> => {

@@ -231,7 +231,7 @@ export class Engine {
   }
 
   /** How far this member's own join has come. */
-  get join(): Pick<Join, 'isSettled' | 'isReached' | 'isAlone' | 'unreachableSeed'> {
+  get join(): Pick<Join, 'isSettled' | 'isReached' | 'isAlone' | 'unreachableSeed' | 'nameHolder'> {
     return this.#parts.join
   }
 
@@ -240,7 +240,11 @@ export class Engine {
     return this.#parts.members.peers.length > 0
   }
 
-  /** The addresses of those members. */
+  get hasOnlyWithheldPeers(): boolean {
+    return this.hasPeers && this.#parts.roster.peers.length === 0
+  }
+
+  /** The addresses of the peers in the table. */
   get peerAddresses(): readonly Address[] {
     return this.#parts.members.peers.map(({ shown }) => (shown as Claim).address)
   }
@@ -459,17 +463,18 @@ export class Engine {
    * when that has spread, or after `timeoutMs`.
    */
   leave(timeoutMs: number, now: Instant): void {
-    const { layers, service } = this.#parts
+    const { layers, service, join } = this.#parts
     // This call can overtake the watchdog's report that the loop has resumed.
     if (service.isHung) this.setServiceState('responsive', now)
     layers.onLeave(now)
     const deadline = later(now, timeoutMs)
     const flushUntil = later(deadline, -Math.min(LEAVE_RESERVE_MS, timeoutMs / 4))
-    if (!layers.hasUnsent) return this.#depart(deadline, flushUntil, now)
+    const waitsUntil = (at: Instant): Instant => Math.min(flushUntil, layers.hasUnsent ? NEVER : join.awaitsPeersUntil(at)) as Instant
+    if (!layers.hasUnsent && join.awaitsPeersUntil(now) <= now) return this.#depart(deadline, flushUntil, now)
     const flush: Task = {
-      earliest: (at) => (layers.hasUnsent ? flushUntil : at),
+      earliest: waitsUntil,
       duties: (at) => {
-        if (layers.hasUnsent && at < flushUntil) return
+        if (at < waitsUntil(at)) return
         this.#schedule.remove([flush])
         this.#depart(deadline, flushUntil, at)
       },

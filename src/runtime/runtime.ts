@@ -211,7 +211,7 @@ export class Runtime implements Port {
       layers: this.#layers,
       waitsForNameUntil: this.#predecessorDeadline,
       tell: (event) => this.#onEngineEvent(event, endpoint),
-      afterInput: () => this.#joining.afterInput(),
+      afterInput: () => this.#joining.afterInput(endpoint),
       excluded: (from) => this.#joining.wait?.onExcluded(from),
       dropped: (reason, from, isStray) => this.#onDropped(reason, from, isStray),
     })
@@ -324,7 +324,7 @@ export class Runtime implements Port {
   }
 
   #leave(timeoutMs: number): void {
-    this.#joining.endWait()
+    this.#joining.stop()
     this.#releaseCommands()
     this.#emit({ type: 'leaving' })
     // Before the socket is bound no peer knows this member, so there is none to notify.
@@ -348,7 +348,7 @@ export class Runtime implements Port {
     this.#bindRetry?.cancel()
     const lastEvents = this.#endpoint?.driver.finish() ?? []
     this.#lifetime.abort('the cluster is closed')
-    this.#joining.endWait()
+    this.#joining.stop()
     this.#emitLast(lastEvents)
     this.#emit({ type: 'ended', reason, spread })
     const [closing, saving] = [this.#transport?.close() ?? Promise.resolve(), this.#joining.seeds.flush()]

@@ -1,6 +1,7 @@
 /** What the seeds of a running member cost, and when it warns of them. */
 import { isIP } from 'node:net'
 import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
 import { Cluster } from '../../src/index.ts'
 import { systemError } from '../cluster/fakes.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
@@ -69,21 +70,58 @@ it("H3 looks up a departed member's name in every round, and so finds it at a ne
   await town.settled(moved.waitFor(12), 6000)
 })
 
+it('H4 merges two groups through six balancers, although those are sampled', async () => {
+  const names = podNames(6)
+  const roots = [names[0], names[3]]
+  const balancersOf = (name) => [1, 2, 3, 4, 5, 6].map((last) => `10.96.${Number(names.indexOf(name) >= 3)}.${last}`)
+  const options = (name) => ({
+    ...ordinaryOptions(name),
+    seedIntervalMs: 5000,
+    seeds: roots.includes(name) ? [] : balancersOf(name),
+  })
+  const sim = new Simulation({ seed: 1, members: names, options })
+  for (const root of roots) for (const balancer of balancersOf(root)) sim.forward(balancer, [root])
+  await sim.run(21_713)
+  for (const balancer of roots.flatMap(balancersOf)) sim.forward(balancer, roots)
+  await sim.runUntil(() => sim.converged(), { withinMs: 11_000 })
+})
+
+it('H3 finds a host that returns at the default port, among many at another', async () => {
+  const { town, clusters } = await fleet(12, () => ({ port: 7946, seeds: [SERVICE] }))
+  await town.settled(clusters[7].leave())
+  const returned = town.make(podName(7), { cluster: 'shop', ...ordinaryOptions(podName(7)) })
+  await town.settled(returned.start())
+  await town.settled(returned.waitFor(12), ROUND_MS + 1000)
+})
+
 describe('A running member', () => {
   it("warns once a minute while its seed's name does not resolve, but not for a restart", async () => {
-    const { town, zone, warnings } = await fleet(2, () => ({ seeds: [SERVICE] }))
+    const { town, zone, warnings } = await fleet(2, (names) => ({ seeds: [names[0], SERVICE] }))
     const { lookUp } = zone
     const failFor = async (ms: number) => {
-      zone.lookUp = () => Promise.reject(systemError('ENOTFOUND'))
+      zone.lookUp = (name, process) =>
+        name === SERVICE ? Promise.reject(systemError('ENOTFOUND')) : lookUp(name, process)
       await town.run(ms)
       zone.lookUp = lookUp
       await town.run(61_213)
     }
     await failFor(ROUND_MS - 787)
     expect(warnings).toEqual([])
-    await failFor(2 * ROUND_MS + 1213)
+    await failFor(3 * ROUND_MS - 787)
     const warning = expect.stringMatching(/^ROLLCALL_ADDRESS .*stopped resolving: shop\.prod\.svc .*ENOTFOUND/)
     expect(warnings).toEqual([warning, warning])
+  })
+
+  it('does not warn of a slow seeds function', async () => {
+    const town = new Town()
+    const [seed] = await town.members(1)
+    const process = town.process('timers')
+    const slowly = (resolve) => process.timer(4300, () => (process.handedOver(), resolve([seed.self.address])))
+    const cluster = town.make('slow', { profile: 'local', seeds: () => new Promise(slowly) })
+    const warnings = []
+    cluster.on('warning', ({ message }) => warnings.push(message))
+    expect(await town.settled(cluster.start({ joinTimeoutMs: 9000 }))).toMatchObject({ joined: true })
+    expect(warnings).toEqual([])
   })
 
   it('warns that its seeds function hangs', async () => {

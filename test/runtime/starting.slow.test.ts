@@ -110,6 +110,54 @@ it('N3 a process whose name is taken emits no join', async () => {
   expect(cluster.stats().joins).toBe(0)
 })
 
+describe('H4 A pod that a balancer leads to itself', () => {
+  async function starting(start = {}) {
+    const members = podNames(4)
+    const options = (name) => name === NEWCOMER && { seeds: [BALANCER] }
+    const sim = simulation(members, options, { warm: true, start, network: { latencyMs: 5 } })
+    await sim.run(1217)
+    sim.add(NEWCOMER)
+    sim.forward(BALANCER, [NEWCOMER, ...members])
+    return sim
+  }
+
+  it('finds the others with a short name and no key', async () => {
+    const sim = new Simulation({ seed: 1, members: 3, options: () => ({ seeds: [BALANCER] }), warm: true })
+    await sim.run(1217)
+    sim.add('m3')
+    sim.forward(BALANCER, ['m3', 'm0', 'm1', 'm2'])
+    await sim.runUntil(() => sim.cluster('m3').state === 'running', { withinMs: 23 })
+    expect(sim.cluster('m3').size).toBe(4)
+  })
+
+  it('finds the others within a short joinTimeoutMs', async () => {
+    expect(await started(await starting({ joinTimeoutMs: 173 }), NEWCOMER)).toMatchObject({ joined: true, size: 5 })
+  })
+
+  it.each([7, 13, 19, 23, 29, 37])('is not taken for failed if it leaves after %i ms', async (afterMs) => {
+    const sim = await starting()
+    const reasons = new Set()
+    sim.on('leave', (_host, _member, reason) => reasons.add(reason))
+    await sim.run(afterMs)
+    sim.leave(NEWCOMER)
+    await sim.run(9137)
+    expect([...reasons].filter((reason) => reason !== 'left')).toEqual([])
+  })
+})
+
+it('N3 says that the name is not settled yet, if start() ends before that', async () => {
+  const members = podNames(3)
+  const sim = simulation(members, () => ({}), { warm: true, start: { joinTimeoutMs: 317 } })
+  await sim.run(1217)
+  sim.vanish(members[2])
+  sim.restart(members[2], { newAddress: true })
+  expect(await started(sim, members[2])).toMatchObject({ joined: false, size: 1 })
+  expect(sim.service(members[2]).warnings).toEqual([
+    expect.stringMatching(/still has a process named .* at 10\.0\.0\.3:7390/),
+  ])
+  await sim.runUntil(() => sim.service(members[2]).sizeWhenJoined === 3, { withinMs: 2000 })
+})
+
 describe('H4 A single replica', () => {
   it.each([{}, { required: true }, { required: true, joinTimeoutMs: 137 }])(
     'behind a balancer founds the cluster within a second (%o)',

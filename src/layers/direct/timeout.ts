@@ -20,7 +20,8 @@ const ADVICE: Readonly<Record<TimeoutCause, string>> = {
     'that is this member; its "message" handler is missing, is slow or does not call reply(), or its readMessage refuses the request',
   unanswered:
     'it has received the request and is listed as alive; its "message" handler is missing, is slow or does not call reply(), ' +
-    'its readMessage refuses the request, or its admit or readMetadata hides this member; check its warnings',
+    'its readMessage refuses the request, or its admit or readMetadata hides this member; check its warnings. ' +
+    'Otherwise its reply has not got through',
   unknown: 'it may have crashed, it may be slow, or its service does not call reply() when it gets this "message"',
 }
 

@@ -12,7 +12,7 @@
  * the same time are not on the list, and newcomers.ts finds those.
  */
 import type { Detector } from '../detection/detector.ts'
-import type { Allowance, ProofOfLife } from '../detection/proof-of-life.ts'
+import type { ProofOfLife } from '../detection/proof-of-life.ts'
 import type { Reach } from '../detection/reach.ts'
 import type { Introductions } from '../gossip/introductions.ts'
 import type { GossipQueue } from '../gossip/queue.ts'
@@ -43,7 +43,7 @@ export interface JoinParts {
   readonly roster: Pick<Roster, 'trust' | 'awaitsAck'>
   readonly detector: Pick<Detector, 'conflict'>
   readonly proofs: Pick<ProofOfLife, 'size'>
-  readonly greetings: Pick<Greetings, 'seeds' | 'onlySelf' | 'isAlone' | 'markSettled' | 'greetOnce' | 'awaitsList'>
+  readonly greetings: Pick<Greetings, 'seeds' | 'onlySelf' | 'isAlone' | 'markSettled' | 'askForList' | 'awaitsList'>
   readonly layers: Pick<Layers, 'reportChanges'>
   readonly introductions: Introductions
   readonly newcomers: Newcomers
@@ -61,8 +61,10 @@ export class Join {
   #areAllSeedsKnown = false
   /** The wait for a list has timed out, and this member announces itself once its name is settled. */
   #announcesWithoutList = false
-  /** A load balancer has led this member to itself, so it takes its list from whoever responds to its announcements (H4). */
-  #isBehindBalancer = false
+  /** When it last announced itself through a load balancer. It then takes its list from whoever responds (H4). */
+  #searchedAt: Instant | undefined
+  /** Each search pays for one handshake with an unverified address, so forged pings cannot multiply those (A1). */
+  #mayAskForList = false
   /** Kept while the name is being settled. */
   #list: (NewList & { readonly claims: readonly Claim[] }) | undefined
   /** Who sent the list, and until when `joined` waits for it to be listed. */
@@ -87,6 +89,11 @@ export class Join {
   /** Whether another process may still hold this member's name, so that it cannot announce itself yet. */
   get awaitsName(): boolean {
     return !this.#parts.memberRules.announced && this.#parts.detector.conflict.isOpen
+  }
+
+  /** The other process, while {@link Join.awaitsName} holds. */
+  get nameHolder(): Claim | undefined {
+    return this.awaitsName ? this.#parts.detector.conflict.rival : undefined
   }
 
   /** Whether peers have reached this member at its address, or need not: it observes them, or knows of none. */
@@ -156,15 +163,24 @@ export class Join {
 
   /** A seed that has answered as this member may lead to others too. */
   onBalancer(now: Instant): void {
-    this.#isBehindBalancer = true
+    this.#searchedAt = now
+    this.#mayAskForList = true
     this.onTimeout(now)
   }
 
+  /** Until when peers may list this member although it knows none of them, so that it could not tell them of a leave. */
+  awaitsPeersUntil(now: Instant): number {
+    if (this.#phase !== 'seeking' || this.#searchedAt === undefined) return now
+    const { greetings, settings } = this.#parts
+    return greetings.awaitsList ? Infinity : Math.max(now, this.#searchedAt + settings.requestTimeoutMs)
+  }
+
   /** A peer has pinged this instance from that address. */
-  onPing(from: Address, allowance: Allowance, now: Instant): void {
+  onPing(from: Address, now: Instant): void {
     const { greetings } = this.#parts
-    if (this.#phase === 'seeking' && this.#isBehindBalancer && !greetings.awaitsList)
-      allowance.bytes -= greetings.greetOnce(from, allowance.bytes, now, 'join')
+    if (!this.#mayAskForList || this.#phase !== 'seeking' || greetings.awaitsList) return
+    this.#mayAskForList = false
+    greetings.askForList(from, now)
   }
 
   /** An introduction has been acked. If that releases further pings, their acks are awaited too. */

@@ -178,11 +178,16 @@ export class Greetings {
   }
 
   /** Greets whoever is there, once, and at most with so many bytes: each then learns where the other sees it. Returns how many it took. */
-  greetOnce(address: Address, mostBytes: number, now: Instant, purpose: Purpose = 'repair'): number {
-    const bytes = this.#parts.writer.weigh({ kind: 'hello', nonce: '0'.repeat(16) as Nonce, purpose, to: address })
+  greetOnce(address: Address, mostBytes: number, now: Instant): number {
+    const bytes = this.#parts.writer.weigh({ kind: 'hello', nonce: '0'.repeat(16) as Nonce, purpose: 'repair', to: address })
     if (bytes > mostBytes) return 0
-    this.#begin(address, purpose, now, { wanted: false, ofSeed: false, attempts: ATTEMPTS_ONCE_JOINED - 1 })
+    this.#begin(address, 'repair', now, { wanted: false, ofSeed: false, attempts: ATTEMPTS_ONCE_JOINED - 1 })
     return bytes
+  }
+
+  /** Asks a member that is no seed for the first list. */
+  askForList(address: Address, now: Instant): void {
+    this.#begin(address, 'join', now, { wanted: true, ofSeed: false })
   }
 
   /** True while this member is back from an absence and no list is in yet: what it knows is stale. */

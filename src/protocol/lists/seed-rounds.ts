@@ -176,11 +176,11 @@ export class SeedRounds {
     this.#watch(entries)
     // A lost seed that a failed or empty lookup has dropped is not back, so the early rounds go on until some seed replies.
     this.#hadLostSeed &&= this.#hasLostSeed()
-    // A few such addresses may be load balancers. More are second addresses of the members, and count as their own.
+    // A few such addresses may be load balancers. More are second addresses of the members, and are sampled like their own.
     const { aliases } = this
     const seconds = aliases.length > ANNOUNCED_TO_LIMIT ? aliases : []
-    this.#announce(addresses, entries, seconds, now)
     const wanted = hasList ? this.#withFewMembers(addresses, entries, seconds) : addresses
+    this.#announce(wanted, entries, now)
     if (this.#parts.budget.cpuWaitMs === 0 || wanted.length < 2) return wanted
     // The budget may not last for a whole round, so each begins elsewhere.
     const first = below(this.#parts.nonces, wanted.length)
@@ -295,11 +295,8 @@ export class SeedRounds {
    * An address that no member advertises may be a load balancer, which pins all handshakes from one port to one backend, even a dead
    * one. Announcements from fresh ports reach other backends, which then validate this member.
    */
-  #announce(addresses: readonly Address[], entries: readonly Entry[], seconds: readonly string[], now: Instant): void {
-    const advertised = new Set([
-      ...entries.map(({ shown, claim }) => addressText((shown ?? claim).address)),
-      ...seconds,
-    ])
+  #announce(addresses: readonly Address[], entries: readonly Entry[], now: Instant): void {
+    const advertised = new Set(entries.map(({ shown, claim }) => addressText((shown ?? claim).address)))
     const isNew = now - (this.#join.eagerSince ?? -Infinity) < SEED_START_MS
     const sparesSilent = isNew && this.#parts.budget.cpuWaitMs > 0
     for (const address of addresses) {

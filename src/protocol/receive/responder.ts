@@ -53,7 +53,7 @@ export class Responder {
     if (received.standing === 'verified' && asksForPlainAck(ping.digest) && !isSuspect)
       return writer.bare(received.from, ack)
     this.#ack(ack, received, now)
-    join.onPing(received.from, received.allowance, now)
+    join.onPing(received.from, now)
   }
 
   /** The third packet of an introduction. */

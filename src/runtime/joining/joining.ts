@@ -1,16 +1,18 @@
 /**
  * Finding the cluster: hands the engine the seeds of each round, for as long as the member runs.
  *
- * | File           | Its job                                       |
- * |----------------|-----------------------------------------------|
- * | seed-set.ts    | merges the sources of addresses               |
- * | start-wait.ts  | decides when `start()` stops waiting          |
- * | seed-report.ts | words the warnings and errors about the seeds |
+ * | File               | Its job                                           |
+ * |--------------------|---------------------------------------------------|
+ * | seed-set.ts        | merges the sources of addresses                   |
+ * | start-wait.ts      | decides when `start()` stops waiting              |
+ * | balancer-search.ts | looks behind a seed that has led to this member   |
+ * | seed-report.ts     | words the warnings and errors about the seeds     |
  */
 import { seedlessObserverWarning } from '../../deprecated.ts'
 import type { Endpoint } from '../endpoint.ts'
 import type { RuntimeEvent, SeedsReply } from '../port.ts'
 import type { SeedSample } from '../seed-sample.ts'
+import { BalancerSearch } from './balancer-search.ts'
 import { SeedSet, type SeedSetParts } from './seed-set.ts'
 import { StartWait, type StartWaitParts } from './start-wait.ts'
 
@@ -24,6 +26,7 @@ interface JoiningParts
 export class Joining {
   readonly seeds: SeedSet
   readonly #parts: JoiningParts
+  readonly #balancerSearch: BalancerSearch
   /** Only saved peers stood between this member and founding the cluster, and none replied while `start()` waited. */
   #isFounder = false
   #wasJoined: boolean
@@ -39,6 +42,7 @@ export class Joining {
       isRequired: () => this.#wait?.isRequired === true,
       onChange: () => this.#contactSeeds(),
     })
+    this.#balancerSearch = new BalancerSearch({ ...parts, seeds: this.seeds, onEnd: () => this.#contactSeeds() })
     this.#wasJoined = this.joined
   }
 
@@ -61,6 +65,7 @@ export class Joining {
     const parts: StartWaitParts = {
       ...this.#parts,
       seeds: this.seeds,
+      balancerSearch: this.#balancerSearch,
       isJoined: () => this.joined,
       contactSeeds: () => this.#contactSeeds(),
       continueAlone: (endpoint) => this.#continueAlone(endpoint),
@@ -69,9 +74,10 @@ export class Joining {
     this.#wait = new StartWait(parts, timeoutMs, isRequired)
   }
 
-  endWait(): void {
-    this.#wait?.end()
-    this.#wait = undefined
+  /** The member leaves or ends. */
+  stop(): void {
+    this.#endWait()
+    this.#balancerSearch.cancel()
   }
 
   /** The socket is bound: starts the engine. */
@@ -92,8 +98,11 @@ export class Joining {
   }
 
   /** No engine event marks every change of {@link Joining.joined}, so it is compared after each input. */
-  afterInput(): void {
+  afterInput(endpoint: Endpoint): void {
+    this.#balancerSearch.review(endpoint)
     if (this.joined === this.#wasJoined) return
+    // Whoever waits for it acts on the list next.
+    if (this.#wait !== undefined || endpoint.engine.hasOnlyWithheldPeers) return
     this.#wasJoined = !this.#wasJoined
     this.#parts.emit({ type: 'joined-changed' })
   }
@@ -127,8 +136,8 @@ export class Joining {
       const replacement = endpoint.addressChoice.replacement(engine.self.address)
       if (replacement !== undefined) engine.move(replacement, now)
       const round = this.seeds.review(endpoint)
-      const { addresses, isComplete, pending } = this.#wait?.select(round, endpoint) ?? round
-      engine.greet(addresses, isComplete, now, pending)
+      const areAllKnown = round.isComplete && !this.#balancerSearch.doubts(round, endpoint)
+      engine.greet(this.#wait?.select(round.addresses) ?? round.addresses, areAllKnown, now, round.pending)
       this.#wait?.onRound(round)
     })
   }
@@ -140,7 +149,12 @@ export class Joining {
 
   #finishWait(joined: boolean): void {
     if (this.#wait === undefined) return
-    this.endWait()
+    this.#endWait()
     this.#parts.emit({ type: 'started', joined })
+  }
+
+  #endWait(): void {
+    this.#wait?.end()
+    this.#wait = undefined
   }
 }

@@ -34,6 +34,9 @@ export type Sampler = () => Promise<SeedSample>
 /** A function that has not answered for so many rounds is asked anew: it may wait for ever for what did not exist when it was asked. */
 const SOURCE_PATIENCE = 4
 
+/** One that has been silent for so long counts as failing. */
+const HANGING_MS = 30_000
+
 /** Acting on an answer walks all seeds. So only the first few of a round are reported one by one, and the rest in batches. */
 const UNBATCHED_ANSWERS = 8
 const BATCH_MS = 50
@@ -42,8 +45,8 @@ interface LookUp extends SeedResult {
   pending: boolean
   /** When the last lookup began. */
   askedAt: number
-  /** Since when a name fails that has resolved before. */
-  lostAt?: number | undefined
+  /** The first and the latest of the failed lookups of a name that has resolved before. */
+  lost?: { readonly since: number; readonly until: number } | undefined
   /** For an SRV seed. */
   targets?: SrvTargets
   /** An SRV target that did not resolve in the last lookup. */
@@ -65,6 +68,7 @@ export class SeedLookUps {
   /** Rounds since the function was asked; undefined while it is not being asked. */
   #askedForRounds: number | undefined
   #askedAt = -Infinity
+  #unansweredSince = Infinity
   /** What was wrong with the last answer of the function. */
   #sourceFailure: string | undefined
   /** How many of the function's seeds are left for other rounds. */
@@ -149,7 +153,7 @@ export class SeedLookUps {
     return this.#askedForRounds !== undefined
   }
 
-  /** Its last call has failed, or has not answered for several rounds. */
+  /** Its last call has failed, or has not answered for a long time. */
   get isFunctionFailing(): boolean {
     return this.#sourceFailure !== undefined
   }
@@ -171,12 +175,12 @@ export class SeedLookUps {
   /** If the function was called within `reuseMs`, its last result stands. So do most names that lead to `members`. */
   lookUpAll(reuseMs: number = 0, members: MemberAddresses = new Set()): void {
     this.#members = members
-    const sinceMs = this.#surroundings.now() - this.#askedAt
-    if (this.#source === undefined || sinceMs < reuseMs) return this.#lookUpEach()
-    if (this.#askedForRounds !== undefined) {
-      if (++this.#askedForRounds < SOURCE_PATIENCE) return this.#lookUpEach()
-      this.#sourceFailure = hangingText(sinceMs)
-      this.#lookUpEach()
+    const now = this.#surroundings.now()
+    if (this.#source === undefined || now - this.#askedAt < reuseMs) return this.#lookUpEach()
+    if (this.#askedForRounds === undefined) this.#unansweredSince = now
+    else if (++this.#askedForRounds < SOURCE_PATIENCE) return this.#lookUpEach()
+    else if (now - this.#unansweredSince >= HANGING_MS) {
+      this.#sourceFailure = hangingText(now - this.#unansweredSince)
       this.#answered()
     }
     void this.#ask(this.#source)
@@ -256,8 +260,9 @@ export class SeedLookUps {
     for (const warning of mistakeWarnings(this.#lookUps.map(({ seed }) => seed)))
       yield { kind: 'seed-mistake', about: warning.message, once: true, warning }
     if (this.#sourceFailure !== undefined) yield { kind: 'seeds', warning: sourceWarning(this.#sourceFailure) }
-    const now = this.#surroundings.now()
-    const lost = this.#lookUps.filter(({ lostAt }) => lostAt !== undefined && now - lostAt >= graceMs)
+    const isLost = ({ pending, lost }: LookUp): boolean =>
+      !pending && lost !== undefined && lost.until - lost.since >= graceMs
+    const lost = this.#lookUps.filter(isLost)
     if (lost.length > 0) yield { kind: 'seed-lost', warning: lostNamesWarning(lost) }
     for (const warning of this.#skipWarnings()) yield { kind: 'seed-skipped', about: warning.code, warning }
     if (tellsLoopbackAbroad(own, this.addresses(bound))) yield { kind: 'loopback', warning: loopbackWarning(own) }
@@ -310,9 +315,10 @@ export class SeedLookUps {
       lookUp.surplus = Math.max(0, addresses.length - SEED_ADDRESSES_LIMIT)
       lookUp.addresses = addresses.slice(0, SEED_ADDRESSES_LIMIT)
       lookUp.failure = undefined
-      lookUp.lostAt = undefined
+      lookUp.lost = undefined
     } catch (cause) {
-      if (lookUp.addresses !== undefined) lookUp.lostAt = lookUp.askedAt
+      const since = lookUp.addresses === undefined ? lookUp.lost?.since : lookUp.askedAt
+      lookUp.lost = since === undefined ? undefined : { since, until: lookUp.askedAt }
       lookUp.addresses = undefined
       lookUp.failure = `cannot be looked up (${reasonOf(cause)})`
     }

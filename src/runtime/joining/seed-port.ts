@@ -4,13 +4,14 @@ import { type Address, addressText } from '../../protocol/types.ts'
 import type { Surroundings, Timer } from '../../surroundings.ts'
 import type { RuntimeOptions } from '../port.ts'
 import { DEFAULT_PORT } from '../seeds.ts'
+import type { MemberAddresses } from './member-names.ts'
 import { stallTimer } from '../stall-timer.ts'
 import type { Warnings } from '../warnings.ts'
 
 /** The least silence at a port. It covers a few lost handshakes. */
 const SILENCE_MS = 1000
 
-/** Once a peer is found at the own port, so many seeds are still tried at the default one in each round. */
+/** Once a peer is found at the own port, so many of the members' hosts are still tried at the default one in each round. */
 const DEFAULTS_PER_ROUND = 3
 
 interface FallbackParts {
@@ -53,9 +54,11 @@ export class PortFallback {
     return this.#hasBegun ? this.#port : undefined
   }
 
-  /** The addresses at the default port that wait for a later round. */
-  skipped(round: number): readonly Address[] {
-    const defaults = this.#port === undefined || this.#found === undefined ? [] : this.#parts.defaults()
+  /** The addresses at the default port that wait for a later round, of hosts that have a member at the own one. */
+  skipped(round: number, members: MemberAddresses): readonly Address[] {
+    const port = this.#port
+    if (port === undefined || this.#found === undefined) return []
+    const defaults = this.#parts.defaults().filter(({ host }) => members.has(addressText({ host, port })))
     const first = (round * DEFAULTS_PER_ROUND) % defaults.length
     return defaults.filter((_, index) => (index - first + defaults.length) % defaults.length >= DEFAULTS_PER_ROUND)
   }

@@ -218,6 +218,14 @@ export function unreachableSeedError({ name, address }: Claim, isAllowed: boolea
   return new RollcallError('ROLLCALL_NO_SEED', message)
 }
 
+export function unsettledNameError({ name, address }: Claim): RollcallError {
+  return new RollcallError(
+    'ROLLCALL_NO_SEED',
+    `a seed has sent its member list, but that still has a process named ${JSON.stringify(name)} at ${addressText(address)}. ` +
+      'This member can join only once that has failed to answer a probe; raise joinTimeoutMs above probeIntervalMs',
+  )
+}
+
 export function excludedText(from: Address): string {
   return `this member's own option allow has dropped packets from ${addressText(from)}; add that address if it is a seed's`
 }

@@ -50,6 +50,8 @@ export class SeedSet {
   #portFallback: PortFallback | undefined
   #aloneSince: number | undefined
   #round = 0
+  /** Address texts that this round leaves out. */
+  #skipped: ReadonlySet<string> = new Set()
 
   constructor(parts: SeedSetParts) {
     const { seeds, discover, seedsFile } = parts.options
@@ -126,8 +128,9 @@ export class SeedSet {
 
   /** Begins a seed round. */
   lookUp(endpoint: Endpoint): void {
-    this.#round++
-    this.#lookUps.lookUpAll(this.#backoffMs(endpoint), endpoint.engine.memberAddresses)
+    const members = endpoint.engine.memberAddresses
+    this.#skipped = new Set(this.#portFallback?.skipped(this.#round++, members).map(addressText))
+    this.#lookUps.lookUpAll(this.#backoffMs(endpoint), members)
     for (const source of this.#sources) source.lookUp()
     if (this.#sources.length > 0) this.#parts.onChange()
   }
@@ -142,9 +145,8 @@ export class SeedSet {
     this.#lookUps.fallbackPort = this.#portFallback?.review()
     // An address from the last round may belong to another service by now. A member with peers can wait for fresh ones.
     const freshOnly = engine.join.isSettled && engine.hasPeers
-    const skipped = new Set(freshOnly ? this.#portFallback?.skipped(this.#round).map(addressText) : [])
     return {
-      addresses: this.addresses(endpoint, freshOnly).filter((address) => !skipped.has(addressText(address))),
+      addresses: this.addresses(endpoint, freshOnly).filter((address) => !this.#skipped.has(addressText(address))),
       pending: freshOnly ? this.#lookUps.pending(bound) : [],
       isComplete: this.isComplete(endpoint),
     }

@@ -8,12 +8,14 @@ import { withoutIpv6Twins } from '../families.ts'
 import type { RuntimeOptions } from '../port.ts'
 import { stallTimer } from '../stall-timer.ts'
 import type { Warnings } from '../warnings.ts'
+import type { BalancerSearch } from './balancer-search.ts'
 import {
   excludedText,
   noListError,
   type OutcomeOf,
   type SeedFinding,
   unreachableSeedError,
+  unsettledNameError,
   type WaitEnding,
   whyHint,
 } from './seed-report.ts'
@@ -22,9 +24,6 @@ import { SilentSeeds } from './silent-seeds.ts'
 
 /** The interval at which silent seeds are checked. */
 const CHECK_MS = 250
-
-/** In so many checks a member announces itself through a balancer that has led it to itself. At the next, it founds the cluster. */
-const BALANCER_SEARCHES = 2
 
 /** A failed lookup is repeated in every third check, six times at most. That covers the default timeout. */
 const CHECKS_PER_RETRY = 3
@@ -35,6 +34,7 @@ export interface StartWaitParts {
   readonly surroundings: Surroundings
   readonly warnings: Warnings
   readonly seeds: SeedSet
+  readonly balancerSearch: Pick<BalancerSearch, 'isRunning' | 'end'>
   readonly serviceState: () => ServiceState
   readonly isJoined: () => boolean
   readonly contactSeeds: () => void
@@ -65,9 +65,6 @@ export class StartWait {
   #excluded: Address | undefined
   #checks = 0
   #retries = 0
-  #balancerSearches = 0
-  /** Until then, a seed on another machine that answers as this member does not prove that it is alone. */
-  #hasSearchedBalancers = false
 
   constructor(parts: StartWaitParts, timeoutMs: number, isRequired: boolean) {
     this.#parts = parts
@@ -118,15 +115,9 @@ export class StartWait {
     this.#excluded = from
   }
 
-  /** What the engine may know of a round yet. */
-  select(round: SeedRound, endpoint: Endpoint): SeedRound {
-    const { addresses, isComplete } = round
-    const isDoubtful = (address: Address): boolean => this.#parts.seeds.isElsewhere(address, endpoint)
-    return {
-      ...round,
-      addresses: this.#defersIpv6 ? withoutIpv6Twins(addresses) : addresses,
-      isComplete: isComplete && (this.#hasSearchedBalancers || !addresses.some(isDoubtful)),
-    }
+  /** Those of the seeds that may be contacted yet. */
+  select(addresses: readonly Address[]): readonly Address[] {
+    return this.#defersIpv6 ? withoutIpv6Twins(addresses) : addresses
   }
 
   /** The seeds have been contacted. */
@@ -142,10 +133,10 @@ export class StartWait {
   }
 
   #onTimeout(): void {
-    const { seeds, isJoined, fail } = this.#parts
+    const { seeds, balancerSearch, isJoined, fail } = this.#parts
     const endpoint = this.#endpoint
-    if (endpoint !== undefined && this.#balancers(endpoint).length > 0) {
-      this.#endBalancerSearch()
+    if (endpoint !== undefined && balancerSearch.isRunning) {
+      balancerSearch.end()
       return endpoint.driver.input(() => this.#onTimeout())
     }
     const mayFound = endpoint !== undefined && seeds.awaitsOnlySavedPeers(endpoint)
@@ -163,7 +154,6 @@ export class StartWait {
   #check(endpoint: Endpoint): void {
     if (this.#defersIpv6) this.#contactDeferredSeeds(endpoint)
     if (++this.#checks % CHECKS_PER_RETRY === 0) this.#retryLookUps(endpoint)
-    this.#searchBalancers(endpoint)
     this.#silentSeeds?.checkPorts((vacant) => this.#onVacant(vacant, endpoint))
     this.#checkLater(endpoint)
   }
@@ -179,27 +169,10 @@ export class StartWait {
     if (!engine.join.isSettled && this.#retries < MOST_RETRIES && this.#parts.seeds.retryFailed()) this.#retries++
   }
 
-  /** Those that are still to be searched. */
-  #balancers(endpoint: Endpoint): readonly Address[] {
-    return this.#hasSearchedBalancers || endpoint.engine.join.isSettled ? [] : this.#parts.seeds.balancers(endpoint)
-  }
-
-  #searchBalancers(endpoint: Endpoint): void {
-    const balancers = this.#balancers(endpoint)
-    if (balancers.length === 0) return
-    if (this.#balancerSearches++ === BALANCER_SEARCHES) return this.#endBalancerSearch()
-    for (const balancer of balancers) endpoint.driver.input((engine, now) => engine.searchBehind(balancer, now))
-  }
-
-  #endBalancerSearch(): void {
-    this.#hasSearchedBalancers = true
-    this.#parts.contactSeeds()
-  }
-
   /** Nobody is there yet, so the first of several members with one list of seeds starts at once. */
   #onVacant(vacant: readonly Address[], endpoint: Endpoint): void {
-    const { seeds } = this.#parts
-    if (this.#balancers(endpoint).length > 0) return
+    const { seeds, balancerSearch } = this.#parts
+    if (balancerSearch.isRunning) return
     const mayFound = seeds.awaitsOnlySavedPeers(endpoint) && vacant.every((address) => seeds.isExpired(address))
     if ((!this.isRequired || mayFound) && seeds.isComplete(endpoint)) this.#continueWithoutSeed()
   }
@@ -228,7 +201,8 @@ export class StartWait {
     const outcome: OutcomeOf = (address) => this.#silentSeeds?.outcome(address) ?? { type: 'unbound' }
     if (endpoint === undefined) return noListError(ending, seeds.report(outcome, endpoint), surroundings)
     const { engine, transport, addressChoice, allow } = endpoint
-    const { unreachableSeed } = engine.join
+    const { unreachableSeed, nameHolder } = engine.join
+    if (nameHolder !== undefined) return unsettledNameError(nameHolder)
     if (unreachableSeed !== undefined)
       return unreachableSeedError(unreachableSeed, allow?.holds(unreachableSeed.address.host) !== false)
     if (this.#isUnreached) return addressChoice.unreachedError(engine.self.address)
