@@ -1,15 +1,13 @@
 /** Measures the outages of a run from the steps that were carried out. */
 import { applyBarrierChange, changesBarriers } from '../checks/barrier-changes.ts'
 import { Barriers } from '../network/barriers.ts'
-import { endsProcess, isTimed, type Step } from '../scenario/scenario.ts'
+import { endsProcess, type Step } from '../scenario/scenario.ts'
 import type { Run } from './run.ts'
 
 /** The longest time for which a link was blocked, or a host was stalled, disconnected, or down before a restart. */
-export function longestOutageMs<S, M>({ scenario, sim, report }: Run<S, M>): number {
+export function longestOutageMs<S, M>({ sim, report }: Run<S, M>): number {
   const endMs = sim.record.quietMs ?? report.endedAtMs
-  // The record does not list these as steps.
-  const disconnects = scenario.steps.filter((step) => step.do === 'disconnect' && isTimed(step))
-  const steps = [...sim.record.steps, ...disconnects].filter(({ atMs }) => atMs <= endMs)
+  const steps = sim.record.steps.filter(({ atMs }) => atMs <= endMs)
   return Math.round(Math.max(longestBarrierMs(steps, sim.hosts, endMs), ...otherOutagesMs(steps, endMs)))
 }
 

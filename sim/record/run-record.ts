@@ -48,7 +48,5 @@ const NOT_STEPS: Readonly<Record<OtherEntry['do'], true>> = {
 }
 
 export function isStep(entry: Entry): entry is Exclude<Entry, OtherEntry> {
-  if (entry.do === 'addresses' || entry.do === 'translate' || entry.do === 'forward') return false
-  if (entry.do === 'disconnect') return entry.reset === true
   return !Object.hasOwn(NOT_STEPS, entry.do)
 }

@@ -118,10 +118,11 @@ const NOUNS: Readonly<Partial<Record<Step['do'], readonly [one: string, many: st
   partition: ['a partition', 'partitions'], cut: ['a cut', 'cuts'], hold: ['held packets', 'times held packets'], crash: ['a crash', 'crashes'], exit: ['an exit', 'exits'],
   vanish: ['a lost machine', 'lost machines'], leave: ['a leave', 'leaves'], restart: ['a restart', 'restarts'], pause: ['a pause', 'pauses'],
   block: ['a blocked process', 'blocked processes'], busy: ['a busy machine', 'busy machines'], add: ['an added member', 'added members'],
-  'block-service': ['a blocked service', 'blocked services'],
+  'block-service': ['a blocked service', 'blocked services'], disconnect: ['a disconnect', 'disconnects'],
 }
 
-function titleOf({ hosts, steps, signals }: History, { memberless, backends }: Picture): string {
+function titleOf({ hosts, steps: all, signals }: History, { memberless, backends }: Picture): string {
+  const steps = all.filter((step) => step.do !== 'disconnect' || step.reset !== true)
   const added = steps.filter((step) => step.do === 'add').length
   const kinds = [...new Set(steps.map((step) => step.do))].flatMap((kind) => {
     const [one, many] = NOUNS[kind] ?? []

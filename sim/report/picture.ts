@@ -125,16 +125,22 @@ function factsOf({ steps, hosts }: History, endMs: number): readonly Fact[] {
   const numbered = (names: readonly string[]): readonly number[] => names.flatMap((name) => numbers.get(name) ?? [])
   const stills = steps.flatMap((step) => (step.do === 'pause' || step.do === 'block' || (step.do === 'block-service' && step.sliceMs === undefined)
     ? [{ fromMs: step.atMs, toMs: step.atMs + step.forMs, host: numbers.get(step.host) ?? 0 }] : []))
+  const disconnects = steps.flatMap((step) => (step.do === 'disconnect' && step.forMs > 0
+    ? [{ fromMs: step.atMs, toMs: step.atMs + step.forMs, host: numbers.get(step.host) ?? 0 }] : []))
   const barriers = new Barriers()
   for (const _ of hosts) barriers.add()
   let sides: readonly number[] = hosts.map(() => 0)
-  const moments = [...new Set([0, ...steps.map(({ atMs }) => atMs), ...stills.map(({ toMs }) => toMs)])].filter((ms) => ms <= endMs)
+  const moments = [...new Set([0, ...steps.map(({ atMs }) => atMs), ...[...stills, ...disconnects].map(({ toMs }) => toMs)])].filter((ms) => ms <= endMs)
   return moments.sort((one, other) => one - other).flatMap((fromMs, index) => {
     const now = steps.filter((step) => step.atMs === fromMs).filter(changesBarriers)
     for (const step of now) applyBarrierChange(barriers, step, numbered)
-    if (now.length > 0) sides = sidesOf(hosts.length, (one, other) => !barriers.blocked(one, other) && !barriers.blocked(other, one))
-    const still = stills.filter((one) => one.fromMs <= fromMs && fromMs < one.toMs).map(({ host }) => host)
-    return index === 0 || now.length > 0 || stills.some((one) => one.fromMs === fromMs || one.toMs === fromMs) ? [{ fromMs, sides, still }] : []
+    const hostsIn = (periods: typeof stills): readonly number[] => periods.filter((one) => one.fromMs <= fromMs && fromMs < one.toMs).map(({ host }) => host)
+    const hasEdgeIn = (periods: typeof stills): boolean => periods.some((one) => one.fromMs === fromMs || one.toMs === fromMs)
+    const changesSides = now.length > 0 || hasEdgeIn(disconnects)
+    const offline = new Set(hostsIn(disconnects))
+    const reaches = (from: number, to: number): boolean => !offline.has(from) && !barriers.blocked(from, to)
+    if (changesSides) sides = sidesOf(hosts.length, (one, other) => reaches(one, other) && reaches(other, one))
+    return index === 0 || changesSides || hasEdgeIn(stills) ? [{ fromMs, sides, still: hostsIn(stills) }] : []
   })
 }
 
@@ -200,6 +206,17 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
         break
       case 'disconnect':
         if (step.reset === true) add('point', 'connections reset', step.atMs, step.host)
+        else add('split', 'disconnected', step.atMs + step.forMs, step.host)
+        break
+      case 'addresses':
+        // Those of the start are no change, and would give every host a row of its own.
+        if (step.atMs > 0) add('point', 'readdressed', step.atMs, step.host)
+        break
+      case 'translate':
+        add('point', step.router === undefined ? 'no longer behind NAT' : 'behind NAT', step.atMs, step.host)
+        break
+      case 'forward':
+        add('point', brief(`${step.address} → ${step.hosts.length === 0 ? 'nowhere' : hostsText(step.hosts)}`))
         break
       case 'add':
         add('point', 'added', step.atMs, step.host)
@@ -218,9 +235,7 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
         // The ends and starts of the processes are drawn.
         break
       case 'heal':
-      case 'addresses':
-      case 'translate':
-      case 'forward':
+        // It ends the bands of partitions and cuts.
         break
       default:
         step satisfies never

@@ -19,7 +19,8 @@ export async function mistakeIn<S, M>(run: Run<S, M>, options: RunOptions<S, M>)
   const refusal = refusalIn(run)
   if (refusal === undefined || !isAboutArgument(refusal)) return refusal
   const { network, clocks, ...scenario } = run.scenario
-  if ((network ?? clocks) === undefined && run.sim.record.steps.every(isHarmless)) return refusal
+  const { steps, signals } = run.sim.record
+  if ((network ?? clocks) === undefined && steps.every(isHarmless) && signals.length === 0) return refusal
   const withoutFaults = await runScenario({ ...scenario, steps: scenario.steps.filter(isHarmless) }, options)
   return refusalIn(withoutFaults)?.code === refusal.code ? refusal : undefined
 }

@@ -81,6 +81,20 @@ describe('A mistake in the test', () => {
     expect(error).toMatchObject({ code: 'PROPERTY_FAILED', message: expect.stringContaining('replay:') })
   })
 
+  it('is not a bad host that the service supplies after a disconnect', async () => {
+    const forgetful = ({ cluster }) => {
+      const state = { leader: 'm0' }
+      cluster.on('leave', () => Object.assign(state, { leader: 'nobody' }))
+      return state
+    }
+    const error = await failure({
+      service: forgetful,
+      replay: { seed: 1, members: 2, warm: true, steps: [{ atMs: 137, do: 'disconnect', host: 'm1', forMs: 20_300 }] },
+      finally: { uses: (sim) => sim.call(sim.service('m0').leader, () => true) },
+    })
+    expect(error.code).toBe('PROPERTY_FAILED')
+  })
+
   it('is only a warning if other calls succeed', async () => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     onTestFinished(() => warn.mockRestore())
@@ -99,6 +113,15 @@ describe('A mistake in the test', () => {
 
 describe('With Node simulated', () => {
   answersNode()
+
+  it('a bad host that a program supplies after a SIGTERM is no mistake of the test', async () => {
+    const error = await failure({
+      program: programOf("process.on('SIGTERM', () => process.stdout.write('nobody'))"),
+      replay: { seed: 1, members: 2, steps: [{ atMs: 137, do: 'leave', host: 'm1' }] },
+      invariants: { named: (sim) => sim.process(sim.process('m1').stdout || 'm0').running },
+    })
+    expect(error.code).toBe('PROPERTY_FAILED')
+  })
 
   it('an unsupported API stops the search, and the message leads to its caller', async () => {
     const error = await failure({ service: () => spawnSync(process.execPath, ['--version']) })

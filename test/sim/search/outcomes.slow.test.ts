@@ -41,6 +41,8 @@ describe('Coverage', () => {
     [300, [hit(100, 'pause', { forMs: 5000 }), hit(400, 'restart')]],
     [850, [hit(100, 'crash'), hit(200, 'pause', { forMs: 5000 }), hit(950, 'restart')]],
     [450, [hit(100, 'disconnect', { forMs: 450 })]],
+    [470, [hit(0, 'disconnect', { forMs: 470, upon: { event: 'join', delayMs: 13, withinMs: 3000 } })]],
+    [430, [hit(100, 'disconnect', { forMs: 430, reset: true })]],
     [0, [hit(100, 'crash')]],
   ])('has a longest outage of %i ms', async (longestOutageMs, steps) => {
     expect(await replay(steps)).toMatchObject({ longestOutageMs })
