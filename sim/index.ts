@@ -46,7 +46,7 @@ export type { RunOptions } from './play/options.ts'
 export type { Constraints } from './scenario/constraints.ts'
 export type { MemberChoice } from './search/options.ts'
 export type { TestedCluster } from './service/host.ts'
-export type { DatagramHandler, JoinHandler, LeaveHandler, MomentHandler, SuspectHandler } from './simulation/observations.ts'
+export type { DatagramHandler, JoinHandler, LeaveHandler, MomentHandler, SuspectHandler, WarningHandler } from './simulation/observations.ts'
 
 // The parts of the messages that `DatagramCodec` reads and writes.
 export type { HolderReport } from '../src/layers/lease/codec.ts'

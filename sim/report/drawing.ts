@@ -318,7 +318,7 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
     .slice(0, MOST_SPEAKERS).sort((one, other) => one.host - other.host)
   const rest = all.length - speakers.length
   const isSaid = said.length + losses.length > 0
-  const head = `${isSaid ? 'Service logs' : 'Requests of the services'}${rest === 0 ? '' : `; ${rest} more ${isSaid ? 'logged less' : 'made fewer'}`}`
+  const head = `${isSaid ? 'Logs and warnings' : 'Requests of the services'}${rest === 0 ? '' : `; ${rest} more ${isSaid ? 'logged less' : 'made fewer'}`}`
   const about = width < 600 && isSaid ? 'below: requests' : `${isSaid ? 'below: requests, ' : ''}orange if they failed`
   const out = [text(x(0), top + 21, head, 'head'), requests.length > 0 ? text(x(0) + headingWidth(head), top + 21, about, 'soft') : '']
   let y = top + 30

@@ -4,10 +4,12 @@
  * a run that has just failed. What was done to the cluster comes from the run's record. No verdict reads anything here.
  */
 import type { Member } from '../../src/client/member.ts'
+import type { RollcallError } from '../../src/errors.ts'
 import type { LeaveReason } from '../../src/protocol/outbox.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 import type { MembershipKind } from '../kernel/trace.ts'
 import { type Asked, askedWords, type Loss } from '../kernel/journal.ts'
+import { boundedLine } from '../kernel/long-lines.ts'
 import type { Machine } from '../machine/machine.ts'
 import type { RecordedStep } from '../record/command.ts'
 import type { RunRecord, SignalEntry } from '../record/run-record.ts'
@@ -131,9 +133,10 @@ export class History {
     return this.#scheduler.nowMs
   }
 
-  /** A summary of each line of the log, for a terminal. */
+  /** A summary of each line that services printed, for a terminal. */
   get words(): readonly Said[] {
-    return this.log.lines(this.nowMs).map(({ atMs, host, text, isStderr }) => ({ atMs, host, words: summaryOf(parseLine(text, isStderr), text) }))
+    const printed = this.log.lines(this.nowMs).filter(({ warningCode }) => warningCode === undefined)
+    return printed.map(({ atMs, host, text, isStderr }) => ({ atMs, host, words: summaryOf(parseLine(text, isStderr), text) }))
   }
 
   get steps(): readonly RecordedStep[] {
@@ -183,6 +186,10 @@ export class History {
   said({ number }: Machine, line: PrintedLine, severity: Severity): void {
     this.log.add({ ...line, atMs: this.nowMs, host: number }, severity)
     if (this.firstLines.length < MOST_SAID) this.firstLines.push({ atMs: this.nowMs, host: number, words: detached(line.text.slice(0, MOST_WORDS)) })
+  }
+
+  warned({ number }: Machine, { code, message }: RollcallError): void {
+    this.log.add({ text: boundedLine(message), isStderr: false, warningCode: code, atMs: this.nowMs, host: number }, 'warning')
   }
 
   /** Its words may still change. */

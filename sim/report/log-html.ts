@@ -2,8 +2,8 @@
 import { abridged } from '../kernel/long-lines.ts'
 import { counted } from '../scenario/sentences.ts'
 import type { History } from './history.ts'
-import { otherFields, parseLine, stackIn } from './log-line.ts'
-import { type LogLine, MAX_LOG_BYTES } from './log.ts'
+import { otherFields, stackIn } from './log-line.ts'
+import { type LogLine, MAX_LOG_BYTES, parseLogLine } from './log.ts'
 import { escaped, escapedContent } from './svg.ts'
 
 /** A longer message is shown whole on demand. */
@@ -22,7 +22,8 @@ export function logHtml({ log, hosts, nowMs }: History): string {
     dropped === 0
       ? ''
       : `; ${counted(dropped, 'earlier line')} dropped to stay within ${MAX_LOG_BYTES / 1024 / 1024} MiB (${byHost})`
-  return `<details class="log" id="log" open><summary>Output: ${counted(lines.length, 'line')}${rest}</summary>
+  const title = lines.some(({ warningCode }) => warningCode !== undefined) ? 'Output and warnings' : 'Output'
+  return `<details class="log" id="log" open><summary>${title}: ${counted(lines.length, 'line')}${rest}</summary>
 <p class="filters"><label>Host <select id="log-host"><option value="">all</option>${options.join('')}</select></label>
 <label>Text <input id="log-text" type="search"></label>
 <label><input id="log-problems" type="checkbox"> Only warnings and errors</label> <output id="log-count" class="soft"></output>
@@ -32,8 +33,9 @@ ${lines.map((line) => rowHtml(line, nameOf(line.host))).join('\n')}
 </div></details>`
 }
 
-function rowHtml({ atMs, host, text, isStderr }: LogLine, nameHtml: string): string {
-  const parsed = parseLine(text, isStderr)
+function rowHtml(line: LogLine, nameHtml: string): string {
+  const { atMs, host, text, isStderr } = line
+  const parsed = parseLogLine(line)
   const { severity, level, message, fields } = parsed
   const label = level === '' && isStderr ? 'stderr' : level
   const shown = abridged(message || otherFields(parsed, text), ROW_CHARACTERS)

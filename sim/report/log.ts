@@ -1,6 +1,6 @@
-/** The latest log lines of all hosts, within a bound in bytes. */
+/** The latest log lines and members' warnings of all hosts, within a bound in bytes. */
 import { Queue } from '../../src/protocol/tools/queue.ts'
-import type { Severity } from './log-line.ts'
+import { type ParsedLine, parseLine, type Severity } from './log-line.ts'
 
 export const MAX_LOG_BYTES: number = 2 * 1024 * 1024
 /** A shorter line counts as this much, since each one takes memory here and a row in the page. */
@@ -14,6 +14,13 @@ export interface PrintedLine {
 export interface LogLine extends PrintedLine {
   readonly atMs: number
   readonly host: number
+  /** Present if the line is a warning of the host's member, and nothing that its service printed. */
+  readonly warningCode?: string
+}
+
+export function parseLogLine({ text, isStderr, warningCode }: LogLine): ParsedLine {
+  if (warningCode === undefined) return parseLine(text, isStderr)
+  return { severity: 'warning', level: warningCode, message: text, fields: undefined }
 }
 
 interface Share {

@@ -10,7 +10,8 @@ import { linkText } from '../scenario/sentences.ts'
 import type { Mark, Term } from './application.ts'
 import type { BusyPeriod } from './busy-periods.ts'
 import { type Event, type History, KINDS, type RecordedHost, type Said } from './history.ts'
-import { headlineOf, parseLine, summaryOf } from './log-line.ts'
+import { headlineOf, summaryOf } from './log-line.ts'
+import { parseLogLine } from './log.ts'
 import { type Panels, panelsOf } from './panels.ts'
 import { Uptime } from './uptime.ts'
 import { type Fact, type Stretch, TimeScale, Views } from './views.ts'
@@ -36,7 +37,7 @@ export interface Picture extends Panels {
   readonly facts: readonly Fact[]
   readonly bands: readonly Band[]
   readonly busy: readonly BusyPeriod[]
-  /** What services said, and what their disks have lost. */
+  /** What services said, their members' warnings, and what their disks have lost. */
   readonly said: readonly Said[]
   readonly losses: readonly Said[]
   readonly requests: readonly Said[]
@@ -55,8 +56,9 @@ export function pictureOf(history: History): Picture {
   const facts = factsOf(history, endMs)
   const bands = bandsOf(history, events, endMs)
   const { losses, requests } = history
-  const said = history.log.lines(history.nowMs).map(({ atMs, host, text, isStderr }): Said => {
-    const line = parseLine(text, isStderr)
+  const said = history.log.lines(history.nowMs).map((logged): Said => {
+    const { atMs, host, text } = logged
+    const line = parseLogLine(logged)
     return { atMs, host, words: line.message === '' ? summaryOf(line, text) : headlineOf(line), severity: line.severity }
   })
   const { terms, marks } = history.application

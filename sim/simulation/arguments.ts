@@ -14,7 +14,7 @@ import { UPLINK_FIELDS } from '../network/uplink.ts'
 import { SIGNALS } from '../process/signals.ts'
 
 /** The events of {@link Simulation.on}. */
-const EVENTS: readonly string[] = ['join', 'update', 'suspect', 'recover', 'leave', 'datagram', 'packet', 'trace', 'moment']
+const EVENTS: readonly string[] = ['join', 'update', 'suspect', 'recover', 'leave', 'datagram', 'packet', 'trace', 'moment', 'warning']
 
 /** A valid name for a new host. */
 export const newName: Check = single(nameFault)

@@ -34,6 +34,8 @@ export type JoinHandler<M> = (observer: string, member: Member<M>) => void
 export type LeaveHandler<M> = (observer: string, member: Member<M>, reason: LeaveReason) => void
 /** Called when the member on the host `observer` suspects a peer. */
 export type SuspectHandler<M> = (observer: string, member: Member<M>, accuser: string) => void
+/** Called when the member on the host `observer` emits a warning. */
+export type WarningHandler = (observer: string, warning: RollcallError) => void
 /** With the reason of a `leave`, the accuser of a `suspect`, and nothing otherwise. */
 type AnyHandler<M> = (observer: string, member: Member<M>, detail: never) => void
 
@@ -82,6 +84,7 @@ export class Observations<M> {
   readonly #handlers: Readonly<Record<MembershipKind, AnyHandler<M>[]>> = { join: [], leave: [], update: [], suspect: [], recover: [] }
   /** The same. */
   readonly #ofMoments: MomentHandler[] = []
+  readonly #ofWarnings: WarningHandler[] = []
   readonly #counts: Record<MembershipKind, number> = { join: 0, leave: 0, update: 0, suspect: 0, recover: 0 }
   readonly #leaves: Record<LeaveReason, number> = { left: 0, failed: 0, replaced: 0 }
   #isClosed = false
@@ -111,6 +114,10 @@ export class Observations<M> {
 
   onMoment(handler: MomentHandler): void {
     this.#ofMoments.push(handler)
+  }
+
+  onWarning(handler: WarningHandler): void {
+    this.#ofWarnings.push(handler)
   }
 
   /** A host has just done something. What it goes on to do then has the same cause as before, whatever the handlers have commanded. */
@@ -180,6 +187,8 @@ export class Observations<M> {
   warned(observer: Machine, warning: RollcallError): void {
     this.#trace.own(this.#scheduler.nowMs, observer.number, 'warning', warning.code)
     this.#journal.note('warning', observer.name, 'warning', warning.message, warning.message)
+    this.#history.warned(observer, warning)
+    for (const handler of this.#ofWarnings) this.guard(() => handler(observer.name, warning))
   }
 
   /** The service of a host does something that neither datagrams nor events show: see {@link Trace.service}. */

@@ -43,7 +43,7 @@ import type { HostAddress } from '../network/routes.ts'
 import type { UplinkOptions } from '../network/uplink.ts'
 import { checkedVerdict, type PacketHandler, type SimulatedPacket } from '../network/packets.ts'
 import { NoEffectWarnings } from './no-effect.ts'
-import { type DatagramHandler, type JoinHandler, type LeaveHandler, type MomentHandler, Observations, type SimulationStats, type SuspectHandler } from './observations.ts'
+import { type DatagramHandler, type JoinHandler, type LeaveHandler, type MomentHandler, Observations, type SimulationStats, type SuspectHandler, type WarningHandler } from './observations.ts'
 import { checkedMs, checkOptions, type SimulationOptions } from './options.ts'
 import type { Command } from '../record/command.ts'
 import { RunRecord } from '../record/run-record.ts'
@@ -384,6 +384,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   on(event: 'suspect', handler: SuspectHandler<M>): this
   on(event: 'join' | 'update' | 'suspect' | 'recover', handler: JoinHandler<M>): this
   on(event: 'leave', handler: LeaveHandler<M>): this
+  /** The warnings of all members. The report lists them too. */
+  on(event: 'warning', handler: WarningHandler): this
   on(event: 'datagram', handler: DatagramHandler): this
   on(event: 'trace', handler: LineHandler): this
   /**
@@ -408,6 +410,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
         return this
       case 'moment':
         observations.onMoment(handler)
+        return this
+      case 'warning':
+        observations.onWarning(handler)
         return this
       default:
         observations.on(event, handler)
@@ -782,3 +787,4 @@ type Listened<M> =
   | ['packet', PacketHandler]
   | ['trace', LineHandler]
   | ['moment', MomentHandler]
+  | ['warning', WarningHandler]

@@ -66,7 +66,7 @@ describe('The arguments of a simulation', () => {
     ['always', [() => true], 'name must be a string; got a function\n  test must be a function; got undefined'],
     ['at', [-1, () => {}], `ms ${ms}; got -1`],
     ['at', [5], 'then must be a function; got undefined'],
-    ['on', ['leaves', () => {}], 'event must be one of "join", "update", "suspect", "recover", "leave", "datagram", "packet", "trace", "moment"; got "leaves"'],
+    ['on', ['leaves', () => {}], 'event must be one of "join", "update", "suspect", "recover", "leave", "datagram", "packet", "trace", "moment", "warning"; got "leaves"'],
     ['on', ['join'], 'handler must be a function; got undefined'],
     ['release', ['all'], 'test must be a function; got "all"'],
     ['partition', ['m0', 'm1'], 'groups[0] must be an array of names of hosts; got "m0"\n  groups[1] must be an array of names of hosts; got "m1"'],
