@@ -83,7 +83,10 @@ export class Commands<M> {
         network.link(hosts.named(command.from).machine, hosts.named(command.to).machine, command.options)
         return undefined
       case 'network': {
-        if (command.uplink === undefined) return void network.linkAll(command.options)
+        if (command.uplink === undefined) {
+          network.linkAll(command.options)
+          return undefined
+        }
         const { machine } = hosts.named(command.uplink)
         return () => network.uplink(machine, command.options)
       }

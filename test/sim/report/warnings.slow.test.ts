@@ -25,8 +25,8 @@ describe('The report', () => {
   it('lists warnings among the log lines, by host and time', async () => {
     const service = ({ log }) => (log('starting'), { log })
     await using sim = refusing('port is required', { service })
-    const warnings = []
-    sim.on('warning', (_, warning) => warnings.push({ atMs: sim.now, ...warning, message: warning.message }))
+    const warnings: { atMs: number; code: string; message: string }[] = []
+    sim.on('warning', (_, { code, message }) => warnings.push({ atMs: sim.now, code, message }))
     await sim.run(3170)
     await sim.call(strict, ({ log }) => log('lists nobody'))
     const rows = reportHtml(sim.history).match(/<p[^>]* data-host="2">.*/g)

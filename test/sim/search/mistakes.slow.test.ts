@@ -90,7 +90,7 @@ describe('A mistake in the test', () => {
     const error = await failure({
       service: forgetful,
       replay: { seed: 1, members: 2, warm: true, steps: [{ atMs: 137, do: 'disconnect', host: 'm1', forMs: 20_300 }] },
-      finally: { uses: (sim) => sim.call(sim.service('m0').leader, () => true) },
+      invariants: { leads: (sim) => sim.process(sim.services.get('m0')?.leader ?? 'm0').running },
     })
     expect(error.code).toBe('PROPERTY_FAILED')
   })
