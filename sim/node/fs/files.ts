@@ -8,8 +8,8 @@ import { sep } from 'node:path'
 import { type Disk, DiskDirectory, type DiskEntry, DiskError, DiskFile, type DiskPath } from '../../machine/disk.ts'
 import type { SimulatedNode } from '../answers.ts'
 import {
-  bytesOf, decoded, direntOf, fileError, flagsOf, type Mode, modeOf, named, O_SYNC, type Options, optionsOf, type Path, pathTo, placeOf, type ReadOptions, setTimes, type StatOptions, statsOf,
-  textOfPath, type Time, transferOf, type WriteOptions, writtenBy,
+  bytesOf, decoded, direntOf, fileError, flagsOf, type Mode, modeOf, named, O_SYNC, type Options, optionsOf, type Path, pathTo, placeOf, positionOf, readBy, type ReadOptions, setTimes, type StatOptions, statsOf,
+  textOfPath, type Time, type WriteOptions, writtenBy,
 } from './values.ts'
 import { checkRmdirOptions, inUserBuffer } from './versions.ts'
 import { abortError } from '../time/promises.ts'
@@ -49,7 +49,7 @@ const CHUNK_BYTES = 524_288
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
 
 /** The functions that only read. Of real files hosts can use no others. */
-export const READING = ['access', 'exists', 'lstat', 'readFile', 'readdir', 'readlink', 'realpath', 'stat'] as const
+export const READING = ['access', 'exists', 'lstat', 'readFile', 'readdir', 'readlink', 'realpath', 'stat', 'statfs'] as const
 export const WRITING = [
   'appendFile', 'chmod', 'chown', 'copyFile', 'lchown', 'lutimes', 'mkdir', 'mkdtemp', 'rename', 'rm', 'rmdir', 'truncate', 'unlink', 'utimes', 'writeFile',
 ] as const
@@ -58,7 +58,7 @@ export const OPENED = ['close', 'fchmod', 'fchown', 'fdatasync', 'fstat', 'fsync
 
 export type FileCall = 'open' | (typeof READING)[number] | (typeof WRITING)[number] | (typeof OPENED)[number]
 
-function endIfAborted(signal: AbortSignal | undefined): void {
+export function endIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw abortError(signal)
 }
 
@@ -86,10 +86,10 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     this.#first = FIRST_DESCRIPTOR + MOST_OPEN * Math.max(0, node.host.process.machine.number)
   }
 
-  *open(path: Path, flags?: string | number | null, mode: Mode = 0o666): Operation<number> {
+  *open(path: Path, flags?: string | number | null, mode?: Mode | null): Operation<number> {
     const given = flagsOf(flags)
     return yield* this.#call('open', [path], (place) => {
-      const entry = (given & O_CREAT) === 0 ? this.#disk.find(place) : this.#disk.create(place, modeOf(mode) & ~UMASK, (given & O_EXCL) !== 0)
+      const entry = (given & O_CREAT) === 0 ? this.#disk.find(place) : this.#disk.create(place, modeOf(mode ?? 0o666) & ~UMASK, (given & O_EXCL) !== 0)
       if (entry instanceof DiskDirectory && ((given & O_ACCMODE) !== O_RDONLY || (given & O_CREAT) !== 0)) throw new DiskError('EISDIR')
       if (entry instanceof DiskFile && (given & O_TRUNC) !== 0 && entry.contents.bytes.length > 0) this.#disk.resize(entry, 0)
       let descriptor = this.#first
@@ -106,15 +106,16 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *read(descriptor: number, ...given: readonly unknown[]): Operation<number> {
-    const { buffer, offset, length, position } = transferOf(given)
-    return yield* this.#call('read', [], () => this.#readInto(descriptor, new Uint8Array(buffer.buffer, buffer.byteOffset + offset, length), position))
+    const { bytes, position } = readBy(given)
+    return yield* this.#call('read', [], () => this.#readInto(descriptor, bytes, position))
   }
 
   *readv(descriptor: number, buffers: readonly NodeJS.ArrayBufferView[], position?: number | null): Operation<number> {
     return yield* this.#call('read', [], () => {
+      const start = positionOf(position)
       let read = 0
       for (const { buffer, byteOffset, byteLength } of buffers) {
-        read += this.#readInto(descriptor, new Uint8Array(buffer, byteOffset, byteLength), typeof position === 'number' ? position + read : undefined)
+        read += this.#readInto(descriptor, new Uint8Array(buffer, byteOffset, byteLength), start === undefined ? undefined : start + read)
       }
       return read
     })
@@ -127,7 +128,8 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *writev(descriptor: number, buffers: readonly NodeJS.ArrayBufferView[], position?: number | null): Operation<number> {
-    return yield* this.write(descriptor, Buffer.concat(buffers.map(bytesOf)), { position })
+    const bytes = Buffer.concat(buffers.map(bytesOf))
+    return yield* this.write(descriptor, bytes, 0, bytes.length, position)
   }
 
   /** What is written while it goes on may still be lost. */
@@ -163,18 +165,18 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *writeFile(path: Path | number, data: unknown, options?: Options<WriteOptions>): Operation<void> {
-    const { flag = 'w', mode, flush = false, encoding, signal } = optionsOf(options)
+    const { flag, mode, flush, encoding, signal } = optionsOf(options)
     endIfAborted(signal)
-    const bytes = typeof data === 'string' ? Buffer.from(data, encoding === 'buffer' ? undefined : encoding ?? undefined) : bytesOf(data)
+    const bytes = typeof data === 'string' ? Buffer.from(data, (encoding || 'utf8') as BufferEncoding) : bytesOf(data)
     const files = this
-    yield* this.#within(path, flag, mode, function* (descriptor) {
-      for (let written = 0; written < bytes.length; endIfAborted(signal)) written += yield* files.write(descriptor, bytes.subarray(written, written + CHUNK_BYTES))
+    yield* this.#within(path, flag || 'w', mode, function* (descriptor) {
+      for (let written = 0; written < bytes.length; endIfAborted(signal)) written += yield* files.write(descriptor, bytes, written, CHUNK_BYTES)
       if (flush) yield* files.fsync(descriptor)
     })
   }
 
   appendFile(path: Path | number, data: unknown, options?: Options<WriteOptions>): Operation<void> {
-    return this.writeFile(path, data, { flag: 'a', ...optionsOf(options) })
+    return this.writeFile(path, data, { ...optionsOf(options), flag: optionsOf(options).flag || 'a' })
   }
 
   *copyFile(from: Path, to: Path, mode: number = 0): Operation<void> {
@@ -219,7 +221,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
 
   /** With `recursive` it tells the first directory that it has made. */
   *mkdir(path: Path, options?: Mode | { readonly recursive?: boolean; readonly mode?: Mode } | null): Operation<string | undefined> {
-    const { recursive = false, mode: given = 0o777 } = typeof options === 'object' ? options ?? {} : { mode: options }
+    const { recursive = false, mode: given = 0o777 } = typeof options === 'number' || typeof options === 'string' ? { mode: options } : options || {}
     const mode = modeOf(given) & ~UMASK
     return yield* this.#call('mkdir', [path], (place) => {
       if (!recursive) return void this.#disk.makeDirectory(place, mode)
@@ -272,8 +274,17 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     return yield* this.#call('fstat', [], () => statsOf(this.#openAs(descriptor, 'fstat').entry, options))
   }
 
-  *access(path: Path): Operation<void> {
-    yield* this.#call('access', [path], (place) => this.#disk.find(place))
+  /** The disk has no size. */
+  statfs(): Operation<never> {
+    return this.#node.host.refuse('fs.statfs below /data')
+  }
+
+  /** The only user is root, who may read and write everything. */
+  *access(path: Path, mode?: number | null): Operation<void> {
+    yield* this.#call('access', [path], (place) => {
+      const entry = this.#disk.find(place)
+      if (((mode ?? 0) & fs.constants.X_OK) !== 0 && entry instanceof DiskFile && (entry.mode & 0o111) === 0) throw fileError('EACCES', 'access', textOfPath(path))
+    })
   }
 
   *exists(path: Path): Operation<boolean> {
@@ -322,7 +333,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *utimes(path: Path, read: Time, modified: Time): Operation<void> {
-    yield* this.#call('utime', [path], (place) => setTimes(this.#disk.find(place), read, modified))
+    yield* this.#call('utime', [path], (place) => setTimes(this.#disk.find(place), read, modified, this.#nowMs))
   }
 
   lutimes(path: Path, read: Time, modified: Time): Operation<void> {
@@ -330,7 +341,11 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *futimes(descriptor: number, read: Time, modified: Time): Operation<void> {
-    yield* this.#call('futime', [], () => setTimes(this.#openAs(descriptor, 'futime').entry, read, modified))
+    yield* this.#call('futime', [], () => setTimes(this.#openAs(descriptor, 'futime').entry, read, modified, this.#nowMs))
+  }
+
+  get #nowMs(): number {
+    return this.#node.host.process.machine.clock.wall()
   }
 
   /** A call to the system. `make` is given the places of the paths, which its error names. */
@@ -391,7 +406,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     const read = opened.entry.contents.bytes.subarray(from, from + into.length)
     into.set(read)
     if (position === undefined) opened.position += read.length
-    opened.entry.readMs = this.#node.host.process.machine.clock.wall()
+    opened.entry.readMs = this.#nowMs
     return read.length
   }
 

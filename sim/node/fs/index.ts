@@ -5,45 +5,63 @@
  * The `Sync` form of a function makes its calls to the system at once. For the others each takes some time, in which others go on and the
  * process may end.
  */
+import { EventEmitter } from 'node:events'
 import fs from 'node:fs'
-import { pipeline } from 'node:stream/promises'
 import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
-import { hasInvalidTarget } from './arguments.ts'
-import { FileHandle } from './handle.ts'
+import { hasInvalidTarget, validateOptions } from './arguments.ts'
+import { openDirectory } from './directory.ts'
+import { type Form, normalized } from './forms.ts'
+import { type Ask, FileHandle } from './handle.ts'
 import { OutsideFiles } from './outside.ts'
-import { optionsOf, transferOf, type WriteOptions } from './values.ts'
-import { type FileCall, Files, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
+import { type Done, invalidType, optionsOf, type Path, type WriteOptions } from './values.ts'
+import { endIfAborted, type FileCall, Files, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
 import { Timeout } from '../time/timeout.ts'
-
-type Done = (error: unknown, ...results: readonly unknown[]) => void
 
 /** They write, or would need another disk than the simulated one. */
 const REFUSED = ['cp', 'lchmod', 'link', 'mkdtempDisposable', 'mkstemp', 'symlink', 'watch', 'watchFile']
 /** The same, but real files are none of our business. */
-const REFUSED_HERE = ['glob', 'openAsBlob', 'opendir', 'statfs']
+const REFUSED_HERE = ['glob', 'openAsBlob']
 
 /** Those of a process, from its first call on. */
 const known = new WeakMap<SimulatedNode, { readonly disk: Files; readonly outside: OutsideFiles }>()
 
-/** Key: function. What reads real files. */
-const real = new Map<FileCall, (...given: readonly unknown[]) => unknown>()
+/** `opendir` is built on `readdir`. */
+type Call = FileCall | 'opendir'
+
+/** Node's own synchronous functions. */
+const real = new Map<Call, (...given: readonly unknown[]) => unknown>()
+
+function callReal(name: Call, given: readonly unknown[]): unknown {
+  return real.get(name)?.(...given)
+}
 
 export function answerFiles(): void {
-  for (const name of ['open', ...READING, ...WRITING, ...OPENED] as const) {
+  for (const name of ['open', 'opendir', ...READING, ...WRITING, ...OPENED] as const) {
     const twin = Reflect.get(fs, `${name}Sync`) as (...given: readonly unknown[]) => unknown
     real.set(name, twin.bind(fs))
-    answer<unknown, unknown[]>(fs, `${name}Sync`, (node, given) => atOnce(node, operationOf(node, name, given)))
+    answer<unknown, unknown[]>(fs, `${name}Sync`, (node, given) => atOnce(node, operationOf(node, name, argumentsOf(name, 'sync', given))))
     answer<unknown, unknown[]>(fs, name, (node, given) => callingBack(node, name, given))
-    answer<unknown, unknown[]>(fs.promises, name, async (node, [subject, ...given]) => {
-      const ask = async (asked: FileCall, ...others: readonly unknown[]): Promise<unknown> => {
+    answer<unknown, unknown[]>(fs.promises, name, async (node, [subject, ...given], _, original) => {
+      if (subject instanceof FileHandle && (name === 'readFile' || name === 'writeFile' || name === 'appendFile')) return Reflect.apply(subject[name], subject, given)
+      // This form takes no descriptor, so Node rejects it.
+      if (typeof subject === 'number') return original(subject, ...given)
+      const ask = async (asked: Call, ...others: readonly unknown[]): Promise<unknown> => {
         node.refuseOthers('an open file')
-        const [path, data, options] = others
-        if ((asked === 'writeFile' || asked === 'appendFile') && isInPieces(data)) return writePieces(path, data, { flag: asked === 'appendFile' ? 'a' : 'w', ...optionsOf(options as object) })
-        return promised(node, operationOf(node, asked, others))
+        const passed = argumentsOf(asked, 'promise', others)
+        if ((asked === 'writeFile' || asked === 'appendFile') && isInPieces(passed[1])) return writePieces(ask, asked, passed)
+        return promised(node, operationOf(node, asked, passed))
       }
-      const result = await ask(name, subject instanceof FileHandle ? subject.fd : subject, ...given)
+      const result = await ask(name, subject, ...given)
       return name === 'open' ? new FileHandle(result as number, ask) : result
+    })
+  }
+  for (const name of ['openAsBlob', 'openAsBlobSync']) {
+    // Node's own blob would read the file later, in real time. It is created only for its errors.
+    answer<unknown, [path: unknown, options?: { readonly type?: string }]>(fs, name, (node, [path, options], _, original) => {
+      const opened = runHandler(() => original(path, options))
+      const read = (): Blob => new Blob([atOnce(node, operationOf(node, 'readFile', [path])) as Buffer<ArrayBuffer>], { type: options?.type || '' })
+      return name === 'openAsBlob' ? Promise.resolve(opened).then(read) : read()
     })
   }
   for (const name of ['createReadStream', 'createWriteStream'] as const) {
@@ -67,14 +85,38 @@ function isInPieces(data: unknown): data is Iterable<unknown> {
   return typeof data === 'object' && data !== null && !ArrayBuffer.isView(data) && (Symbol.iterator in data || Symbol.asyncIterator in data)
 }
 
-function writePieces(path: unknown, pieces: Iterable<unknown>, { flag, ...options }: WriteOptions): Promise<void> {
-  const place = typeof path === 'number' ? { fd: path, autoClose: false } : { flags: flag as string }
-  return pipeline(pieces, fs.createWriteStream(typeof path === 'number' ? '' : path as string, { ...options, ...place } as object))
+/** Closes the descriptor only if it has opened it. */
+async function writePieces(ask: Ask, name: 'writeFile' | 'appendFile', [target, pieces, options]: readonly unknown[]): Promise<void> {
+  validateOptions(name, [target, '', options], callReal)
+  const { flag, mode, flush, encoding, signal } = optionsOf(options as WriteOptions)
+  endIfAborted(signal)
+  // A stream may fail while the file is being opened. The loop then throws its error.
+  if (pieces instanceof EventEmitter) pieces.once('error', () => {})
+  const descriptor = typeof target === 'number' ? target : await ask('open', target, flag || (name === 'appendFile' ? 'a' : 'w'), mode)
+  try {
+    endIfAborted(signal)
+    for await (const piece of pieces as AsyncIterable<string>) {
+      await ask('writeFile', descriptor, ArrayBuffer.isView(piece) ? piece : Buffer.from(piece, (encoding || 'utf8') as BufferEncoding), signal && { signal })
+    }
+    if (flush === true) await ask('fsync', descriptor)
+  } finally {
+    if (descriptor !== target) await ask('close', descriptor)
+  }
 }
 
-function operationOf(node: SimulatedNode, name: FileCall, given: readonly unknown[]): Operation<unknown> {
+function argumentsOf(name: Call, form: Form, given: readonly unknown[]): readonly unknown[] {
+  return name === 'opendir' ? given : normalized(name, form, given)
+}
+
+/** Invalid arguments throw at once. `given` is normalized. */
+function operationOf(node: SimulatedNode, name: Call, given: readonly unknown[]): Operation<unknown> {
+  if (name === 'opendir') {
+    if (hasInvalidTarget('readdir', given)) runHandler(() => callReal(name, given))
+    return openDirectory(node, given[0] as Path, given[1], (options) => operationOf(node, 'readdir', [given[0], options]))
+  }
   // Node's own function throws here, except that `exists` returns false.
-  if (hasInvalidTarget(name, given)) return completed(runHandler(() => real.get(name)?.(...given)))
+  if (hasInvalidTarget(name, given)) return completed(runHandler(() => callReal(name, given)))
+  validateOptions(name, given, callReal)
   let files = known.get(node)
   if (files === undefined) known.set(node, (files = { disk: new Files(node), outside: new OutsideFiles(node) }))
   const isNameless = given[0] === '' && !READING.some((reading) => reading === name)
@@ -88,19 +130,23 @@ function* completed(result: unknown): Operation<unknown> {
 }
 
 function* outsideOperation(files: OutsideFiles, name: FileCall, given: readonly unknown[]): Operation<unknown> {
-  return yield { takes: 'nothing', make: files.prepare(name, given, (...passed) => real.get(name)?.(...passed)) }
+  return yield { takes: 'nothing', make: files.prepare(name, given, (...passed) => callReal(name, passed)) }
 }
 
-function callingBack(node: SimulatedNode, name: FileCall, given: readonly unknown[]): void {
+function callingBack(node: SimulatedNode, name: Call, given: readonly unknown[]): void {
   const last = given.findLastIndex((each) => typeof each === 'function')
-  const done = (given[last] ?? (() => {})) as Done
-  const [subject, ...others] = last === -1 ? given : given.slice(0, last)
-  if (name === 'exists') return inTime(node, operationOf(node, name, [subject]), (_, isThere) => done(isThere === true))
-  const transfer = name === 'read' ? transferOf(others) : undefined
-  const passed = transfer === undefined ? others : [transfer.buffer, transfer]
+  // Only `close` may go without a callback.
+  if (last === -1 && (name !== 'close' || given[1] !== undefined)) throw invalidType('cb', 'function', name === 'close' ? given[1] : undefined)
+  const done = (given[last] ?? throwIfFailed) as Done
+  const passed = argumentsOf(name, 'callback', last === -1 ? given : given.slice(0, last))
+  if (name === 'exists') return inTime(node, operationOf(node, name, [passed[0]]), (_, isThere) => done(isThere === true))
   // Who reads or writes is also told which buffer that was.
-  const told = ['read', 'readv', 'write', 'writev'].includes(name) ? [passed[0]] : []
-  inTime(node, operationOf(node, name, [subject, ...passed]), (error, result) => (error === null ? done(null, ...(result === undefined ? [] : [result]), ...told) : done(error)))
+  const told = ['read', 'readv', 'write', 'writev'].includes(name) ? [passed[1]] : []
+  inTime(node, operationOf(node, name, passed), (error, result) => (error === null ? done(null, ...(result === undefined ? [] : [result]), ...told) : done(error)))
+}
+
+function throwIfFailed(error: unknown): void {
+  if (error !== null) throw error as Error
 }
 
 function promised(node: SimulatedNode, operation: Operation<unknown>): Promise<unknown> {

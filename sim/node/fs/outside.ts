@@ -111,7 +111,7 @@ export class OutsideFiles {
         return this.#print(descriptor, Buffer.concat((first as readonly unknown[]).map(bytesOf)))
       case 'writeFile':
       case 'appendFile': {
-        const encoding = optionsOf(second as object).encoding as BufferEncoding
+        const encoding = (optionsOf(second as object).encoding || 'utf8') as BufferEncoding
         return void this.#print(descriptor, typeof first === 'string' ? Buffer.from(first, encoding) : bytesOf(first))
       }
       default:

@@ -2,11 +2,13 @@
 import fs from 'node:fs'
 import { parse, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
-import { getSystemErrorMap } from 'node:util'
+import { getSystemErrorMap, inspect } from 'node:util'
 import { isBytes } from '../../../src/input/realm.ts'
 import { DISK_FOLDER, DiskDirectory, type DiskEntry, DiskFile, type DiskPath } from '../../machine/disk.ts'
 
 export type Path = string | URL | Uint8Array
+
+export type Done = (error?: unknown, ...results: readonly unknown[]) => void
 
 type Encoding = BufferEncoding | 'buffer' | null | undefined
 
@@ -34,7 +36,7 @@ export interface StatOptions {
 export type Mode = number | string
 
 export function modeOf(mode: Mode): number {
-  return typeof mode === 'string' ? Number.parseInt(mode, 8) : mode
+  return (typeof mode === 'string' ? Number.parseInt(mode, 8) : mode) & 0o7777
 }
 
 /** In seconds, unless it is a date. */
@@ -81,6 +83,10 @@ export function bytesOf(data: unknown): Buffer {
   throw wrong(TypeError, 'ERR_INVALID_ARG_TYPE', `The data must be a string, a Buffer, a TypedArray or a DataView. Received ${String(data)}`)
 }
 
+export function invalidType(name: string, type: string, given: unknown): Error {
+  return wrong(TypeError, 'ERR_INVALID_ARG_TYPE', `The "${name}" argument must be of type ${type}. Received ${inspect(given, { depth: -1 })}`)
+}
+
 /** An error of who calls. */
 function wrong(kind: ErrorConstructor, code: string, message: string): Error {
   return Object.assign(new kind(message), { code })
@@ -88,42 +94,40 @@ function wrong(kind: ErrorConstructor, code: string, message: string): Error {
 
 /** Bytes as somebody wants to read them. */
 export function decoded(bytes: Buffer, encoding: Encoding): Buffer | string {
-  return encoding === undefined || encoding === null || encoding === 'buffer' ? bytes : bytes.toString(encoding)
+  return encoding ? bytes.toString(encoding as BufferEncoding) : bytes
 }
 
 /** The name of a file as somebody wants to read it: as text, unless they say otherwise. */
 export function named(name: string, encoding: Encoding): Buffer | string {
-  return decoded(Buffer.from(name), encoding ?? 'utf8')
+  return decoded(Buffer.from(name), encoding === 'buffer' ? undefined : encoding || 'utf8')
 }
 
 interface Transfer {
-  readonly buffer: NodeJS.ArrayBufferView
-  readonly offset: number
-  readonly length: number
+  /** The part of the caller's buffer that is read into, or what is written. */
+  readonly bytes: Buffer
   /** Undefined for the place where the last read or write has ended. */
   readonly position: number | undefined
 }
 
 /** How much a read without a buffer takes at the most. */
-const READ_BYTES = 16_384
+export const READ_BYTES = 16_384
 
-/** From what comes behind the descriptor: `buffer, offset, length, position`, or `buffer, options`, or options alone. */
-export function transferOf([first, second, size, place]: readonly unknown[]): Transfer {
-  const given = ArrayBuffer.isView(first) ? { buffer: first, ...(typeof second === 'object' ? second : { offset: second, length: size, position: place }) } : first
-  const { buffer = Buffer.alloc(READ_BYTES), offset, length, position } = (given ?? {}) as { readonly [key in keyof Transfer]?: Transfer[key] | null } & { readonly buffer?: Transfer['buffer'] }
-  const from = offset ?? 0
-  const at = position === undefined || position === null ? -1 : Number(position)
-  const most = buffer.byteLength - from
-  if (most < 0 || (length ?? 0) > most) throw wrong(RangeError, 'ERR_OUT_OF_RANGE', `The value of "length" is out of range. It must be <= ${most}. Received ${length}`)
-  return { buffer, offset: from, length: length ?? most, position: at < 0 ? undefined : at }
+/** Anything but an index into the file, such as -1 or null, means the current position. */
+export function positionOf(given: unknown): number | undefined {
+  return Number.isSafeInteger(given) && (given as number) >= 0 ? (given as number) : undefined
 }
 
-/** The same for a write, which may also be `text, position, encoding`. */
-export function writtenBy(given: readonly unknown[]): { readonly bytes: Buffer; readonly position: number | undefined } {
-  const [data, place, encoding] = given
-  if (typeof data === 'string') return { bytes: Buffer.from(data, encoding as BufferEncoding), position: typeof place === 'number' ? place : undefined }
-  const { buffer, offset, length, position } = transferOf([bytesOf(data), ...given.slice(1)])
-  return { bytes: bytesOf(buffer).subarray(offset, offset + length), position }
+/** From the normalized arguments behind the descriptor: `buffer, offset, length, position`. */
+export function readBy([buffer, offset, length, position]: readonly unknown[]): Transfer {
+  const bytes = bytesOf(buffer).subarray(offset as number, (offset as number) + (length as number))
+  return { bytes, position: positionOf(typeof position === 'bigint' ? Number(position) : position) }
+}
+
+/** The same for a write, which may also be `text, position, encoding`. It takes no bigint, and an unknown encoding means UTF-8. */
+export function writtenBy(given: readonly unknown[]): Transfer {
+  const [data, place, encoding, position] = given
+  if (typeof data !== 'string') return { bytes: readBy(given).bytes, position: positionOf(position) }
+  return { bytes: Buffer.from(data, Buffer.isEncoding(encoding as string) ? encoding as BufferEncoding : 'utf8'), position: positionOf(place) }
 }
 
 /** An error of the system, as Node tells it. */
@@ -149,7 +153,8 @@ export function pipeStats(options?: StatOptions): object {
   return makeStats(fs.constants.S_IFIFO | 0o600, 0, 0, { atime: 0, mtime: 0, ctime: 0, birthtime: 0 }, options)
 }
 
-function makeStats(mode: number, ino: number, size: number, times: Readonly<Record<string, number>>, { bigint = false }: StatOptions = {}): object {
+function makeStats(mode: number, ino: number, size: number, times: Readonly<Record<string, number>>, options?: StatOptions): object {
+  const bigint = options?.bigint === true
   const numbers = { dev: 1, mode, nlink: 1, uid: 0, gid: 0, rdev: 0, blksize: 4096, ino, size, blocks: Math.ceil(size / 512) }
   const all = [
     ...Object.entries(numbers), ...Object.entries(times).map(([name, ms]) => [`${name}Ms`, ms] as const),
@@ -171,8 +176,9 @@ export function direntOf(name: Buffer | string, entry: DiskEntry, path: string):
   return new Dirent(name, entry instanceof DiskDirectory ? DIRECTORY_TYPE : FILE_TYPE, path)
 }
 
-export function setTimes(entry: DiskEntry, read: Time, modified: Time): void {
-  const [readMs, modifiedMs] = [read, modified].map((time) => (typeof time === 'object' ? time.getTime() : 1000 * Number(time))) as [number, number]
-  entry.readMs = readMs
-  entry.modifiedMs = modifiedMs
+/** A negative number means now. */
+export function setTimes(entry: DiskEntry, read: Time, modified: Time, nowMs: number): void {
+  const msOf = (time: Time): number => (typeof time === 'object' ? time.getTime() : typeof time === 'number' && time < 0 ? nowMs : 1000 * Number(time))
+  entry.readMs = msOf(read)
+  entry.modifiedMs = msOf(modified)
 }

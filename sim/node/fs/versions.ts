@@ -1,8 +1,15 @@
-/** Options of `node:fs` that only some versions of Node accept. Released simulators let them pass, so misuse only warns. */
+/** Options of `node:fs` that only some versions of Node accept. Where released simulators let one pass, misuse only warns. */
 import fs from 'node:fs'
 import { warnOutside } from '../../service/guard/warn.ts'
 
-const REJECTS_RECURSIVE_RMDIR = Number.parseInt(process.versions.node, 10) >= 25
+const MAJOR = Number.parseInt(process.versions.node, 10)
+
+/** Whether `handle.read` accepts a bigint and rejects an invalid position. Before, it ignored both. */
+export const HANDLES_VALIDATE_POSITIONS: boolean = MAJOR >= 21
+/** Whether `stat` may know `throwIfNoEntry`, as `statSync` does. */
+export const ASYNC_STAT_MAY_FIND_NOTHING: boolean = MAJOR >= 24
+
+const REJECTS_RECURSIVE_RMDIR = MAJOR >= 25
 const READS_INTO_BUFFERS = readsIntoBuffers()
 
 function readsIntoBuffers(): boolean {

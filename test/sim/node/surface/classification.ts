@@ -116,9 +116,9 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
   fs: {
     harmless: 'Dir Dirent Stats unwatchFile',
     simulated: `access appendFile chmod chown close copyFile exists fchmod fchown fdatasync fstat fsync ftruncate futimes lchown
-      lstat lutimes mkdir mkdtemp open read readFile readdir readlink readv realpath rename rm rmdir stat truncate unlink utimes
+      lstat lutimes mkdir mkdtemp open opendir read readFile readdir readlink readv realpath rename rm rmdir stat truncate unlink utimes
       write writeFile writev *ReadStream *WriteStream Utf8Stream`,
-    refused: 'cp glob lchmod link mkdtempDisposable mkstemp openAsBlob opendir statfs symlink watch watchFile',
+    refused: 'cp glob lchmod link mkdtempDisposable mkstemp openAsBlob statfs symlink watch watchFile',
   },
   http: {
     harmless: 'METHODS STATUS_CODES maxHeaderSize validateHeader* isValidHeader* websocketMask websocketUnmask',
