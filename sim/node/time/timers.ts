@@ -4,43 +4,13 @@ import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import { Immediate } from './immediate.ts'
 import { patchTimerPromises } from './promises.ts'
 import { delayOf, Timeout, timeoutWithId } from './timeout.ts'
+import { patchUndiciTick, UndiciTick } from './undici-tick.ts'
 import { GLOBALS } from '../realms.ts'
 
 type Callback = (...given: readonly unknown[]) => void
 
 /** Whether `clearImmediate` also cancels a timeout. */
 const CLEARS_ANY_TIMER = Number.parseInt(process.versions.node, 10) < 24
-
-/** How undici calls the function behind all its timeouts of more than a second, and how often. */
-const [TICK, TICK_MS] = ['onTick', 499]
-
-/**
- * A copy of undici from npm has one timer for such timeouts, whoever makes the requests. It goes on in the real world alone: if a host had
- * it, it would end with that host, for all others too.
- */
-class SharedTick {
-  readonly #start: () => NodeJS.Timeout
-  #timer: NodeJS.Timeout | undefined
-
-  constructor(start: () => NodeJS.Timeout) {
-    this.#start = start
-    this.refresh()
-  }
-
-  refresh(): this {
-    if (presentNode() === undefined) this.#timer = this.#timer?.refresh() ?? this.#start()
-    return this
-  }
-
-  unref(): this {
-    this.#timer?.unref()
-    return this
-  }
-
-  close(): void {
-    this.#timer?.close()
-  }
-}
 
 export function answerTimers(): void {
   for (const holder of [...GLOBALS, timers]) {
@@ -49,13 +19,7 @@ export function answerTimers(): void {
       'setTimeout',
       (node, then, [ms, ...given]) => new Timeout(node, calls(then, given), delayOf(node, ms)),
     )
-    replace(holder, 'setTimeout', (original, self, given) => {
-      const [then, ms] = given
-      const start = (): NodeJS.Timeout => Reflect.apply(original, self, given) as NodeJS.Timeout
-      return ms === TICK_MS && typeof then === 'function' && then.name === TICK
-        ? new SharedTick(() => start().unref())
-        : start()
-    })
+    patchUndiciTick(holder)
     patchSetter(
       holder,
       'setInterval',
@@ -65,7 +29,7 @@ export function answerTimers(): void {
     for (const name of ['clearTimeout', 'clearInterval']) {
       replace(holder, name, (original, self, [timer]) => {
         const node = presentNode()
-        if (timer instanceof Timeout || timer instanceof SharedTick) timer.close()
+        if (timer instanceof Timeout || timer instanceof UndiciTick) timer.close()
         // Ids belong to a process, so one from a host must never cancel a real timer.
         else if (node !== undefined && (typeof timer === 'number' || typeof timer === 'string'))
           timeoutWithId(node, timer)?.close()

@@ -9,6 +9,7 @@ import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { patchBodies, withEncodedForm } from './bodies.ts'
 import { toldFetch } from './requests.ts'
 import { hasReadLast } from '../tcp/index.ts'
+import { warnOfSharedTimeouts } from '../time/undici-tick.ts'
 import { patchMaskPool, remaskFrames } from './websocket-masks.ts'
 import { GLOBALS, mainGlobal } from '../realms.ts'
 
@@ -93,7 +94,13 @@ function poolOfEach(shared: Dispatcher): Dispatcher {
     get: (_, name) => {
       const pool = present()
       const value: unknown = Reflect.get(pool, name, pool)
-      return typeof value === 'function' && name !== 'constructor' ? (value.bind(pool) as unknown) : value
+      if (typeof value !== 'function' || name === 'constructor') return value
+      return (...given: readonly unknown[]): unknown => {
+        // In a service, `request()` of npm's undici comes here too, and may bring timeouts of its own.
+        const { headersTimeout, bodyTimeout } = Object(given[0]) as Readonly<Record<string, unknown>>
+        if (headersTimeout || bodyTimeout) warnOfSharedTimeouts()
+        return Reflect.apply(value, pool, given)
+      }
     },
   })
 }

@@ -218,3 +218,17 @@ describe.each([undefined, () => ({})])('Signals without a program (service: %s)'
     expect(() => sim.signal('m0', 'SIGNO')).toThrow('SIGTERM')
   })
 })
+
+it("The timer behind undici's timeouts runs in each program, also after a restart", async () => {
+  await using sim = running(`let count = 0
+    const timer = setTimeout(function onTick() { if (++count < 3) timer.refresh() }, 499)
+    timer.unref()
+    setInterval(() => {}, 1000)
+    export const ticks = () => count`)
+  await sim.run(1100)
+  sim.restart('m1')
+  await sim.run(700)
+  const counts = []
+  for (const host of ['m0', 'm1', 'm2']) counts.push(await sim.call(host, ({ ticks }) => ticks()))
+  expect(counts).toEqual([3, 1, 3])
+})

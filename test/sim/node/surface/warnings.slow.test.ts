@@ -88,6 +88,15 @@ it("still warns of the user's use after Node's own", () => {
 })
 
 it.each([
+  'setTimeout(function onTick() {}, 499).refresh()',
+  `globalThis[Symbol.for('undici.globalDispatcher.1')]
+    .dispatch({ origin: 'http://m0', path: '/', method: 'GET', headersTimeout: 3000 },
+      { onConnect() {}, onHeaders() {}, onData() {}, onComplete() {}, onError() {} })`,
+])("warns once that undici's timeouts do not fire in a service (%#)", (source) => {
+  expect(warningsOf(SIMULATE_NODE, [['', source]])).toEqual(['a timeout of undici'])
+})
+
+it.each([
   'Promise.resolve({}).then(API)',
   'process.nextTick(API, {})',
   'queueMicrotask(API)',

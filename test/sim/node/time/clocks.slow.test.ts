@@ -2,7 +2,7 @@ import crypto, { randomUUID } from 'node:crypto'
 import { hostname } from 'node:os'
 import timers from 'node:timers'
 import { scheduler, setInterval as ticks, setTimeout as sleep } from 'node:timers/promises'
-import { describe, expect, it } from 'vitest'
+import { describe, expect, it, vi } from 'vitest'
 import { answersNode, hosts } from '../hosts.ts'
 
 answersNode()
@@ -89,7 +89,8 @@ describe('On a simulated host', () => {
   })
 })
 
-it('The one timer behind all timeouts of undici never fires in a run: no host may have what belongs to all', async () => {
+it('The one timer behind all timeouts of undici never fires in a service: no host may have what belongs to all', async () => {
+  using _warnings = vi.spyOn(process, 'emitWarning').mockReturnValue()
   let ticks = 0
   function onTick(): void {
     ticks++
