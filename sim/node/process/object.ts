@@ -6,6 +6,7 @@ import { StringDecoder } from 'node:string_decoder'
 import { fileURLToPath } from 'node:url'
 import type { ResolvedProgram } from '../../service/node.ts'
 import type { SimulatedNode } from '../answers.ts'
+import { createEnv } from './env.ts'
 
 const INIT_PID = 1
 
@@ -63,11 +64,6 @@ function programProperties(node: SimulatedNode, { entry, env, argv }: ResolvedPr
     connected: undefined,
     channel: undefined,
   }
-}
-
-function createEnv(given: ResolvedProgram['env']): NodeJS.ProcessEnv {
-  const variables = Object.fromEntries(Object.entries(given).filter(([, value]) => value !== undefined))
-  return new Proxy(variables, { set: (target, name, value) => Reflect.set(target, name, String(value)) })
 }
 
 function createOutput(node: SimulatedNode, fd: 1 | 2): Writable {
