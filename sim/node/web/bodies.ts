@@ -10,6 +10,7 @@ const BOUNDARIES = 1e11
 
 export function patchBodies(): void {
   answer<Blob, []>(Blob.prototype, 'stream', (_, __, blob) => streamOf(blob))
+  answer<Blob, []>(Blob.prototype, 'textStream', (_, __, blob) => streamOf(blob).pipeThrough(new TextDecoderStream()))
   // The undici of Node 22 keeps the original File class, so the files that it creates would carry the real time.
   for (const method of ['append', 'set']) {
     answer<unknown, unknown[]>(FormData.prototype, method, (_, args, __, original) => {
