@@ -115,7 +115,9 @@ export class ProbeSender {
 
   #chooseHelpers(target: string, count: number): readonly Entry[] {
     const { members, helperRandom } = this.#parts
-    const mayHelp = (peer: Entry): boolean => peer.name !== target && peer.verdict === 'alive'
+    // The remembered helper may have had this member's own name.
+    const mayHelp = ({ name, verdict }: Entry): boolean =>
+      name !== target && name !== members.self && verdict === 'alive'
     const helpers = [...sample(helperRandom, members.peers, count, mayHelp)]
     // If only a few reach the target, random choices would find them now and then, and suspect it in between.
     const known = members.get(this.#reachedVia.get(target) ?? '')
