@@ -23,6 +23,7 @@ const QUICK = '**/!(*.slow|*.release).test.ts'
 const ESSENTIAL = [
   'properties/agreement.slow.test.ts',
   'properties/bounds.slow.test.ts',
+  'properties/deployments.slow.test.ts',
   'scenarios/convergence.slow.test.ts',
   'contract/virtual.slow.test.ts',
   'examples/lease-udp.slow.test.ts',

@@ -108,6 +108,7 @@ const EXERCISED = including({
   wroteToDisk: ifPresent(flag),
   longestOutageMs: ifPresent(amount),
   runsWithBrokenConnection: ifPresent(count),
+  wasKilled: ifPresent(flag),
   backends: ifPresent(byName(including({ faults: arrayOf(text, 'faults'), reliesOnDisk: flag }))),
 })
 

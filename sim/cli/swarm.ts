@@ -3,6 +3,7 @@ import { mkdirSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { availableParallelism } from 'node:os'
 import { faultKinds, type PropertyFault } from '../scenario/constraints.ts'
+import { namesDeployments } from '../scenario/deploy/turns.ts'
 import { defaultGenerator, type GeneratorName, GENERATORS } from '../search/generator.ts'
 import { fixedWord } from '../../src/input/text.ts'
 import { runCampaign, Tally } from './campaign.ts'
@@ -48,7 +49,7 @@ const ARGUMENTS = {
     read: (text: string) => drawable({ constraints: { lengthAtMostMs: time(text) } }).constraints.lengthAtMostMs,
   },
   kinds: {
-    form: '<kind>,<kind>...', what: 'the kinds of faults that scenarios may have, thorough or harsh; all by default', example: 'loss,crash',
+    form: '<kind>,<kind>...', what: 'the kinds of faults that scenarios may have, thorough or harsh; all but deploy and blackout by default', example: 'loss,crash',
     read: (text: string) => drawable({ kinds: expandSets(text.split(',')) as PropertyFault[] }).kinds,
   },
   with: {
@@ -88,8 +89,11 @@ export function swarmOver(script: URL, preset: Pick<Worlds, 'ordinaryMembers'> =
     const runsPrograms = options?.program !== undefined
     const constraints = values.length === undefined ? own : { ...own, lengthAtMostMs: values.length }
     const { replays = options === undefined ? 40 : 10, patience = options === undefined ? 600_000 : 120_000 } = values
-    const { generator = defaultGenerator(options) } = values
-    const worlds: Worlds = { members: values.members, kinds: values.kinds ?? constraints?.faults, ...code, runsPrograms, constraints, isProperty, generator, ...preset }
+    const kinds = values.kinds ?? constraints?.faults
+    const asksForDeployments = kinds !== undefined && namesDeployments(kinds)
+    const { generator = asksForDeployments ? 'targeted' : defaultGenerator(options) } = values
+    if (asksForDeployments && generator !== 'targeted') throw new UsageError('--generator must be targeted for the kinds deploy and blackout')
+    const worlds: Worlds = { members: values.members, kinds, ...code, runsPrograms, constraints, isProperty, generator, ...preset }
     if (code.service !== undefined) blaming(`--service ${code.service}`, () => worldOf(worlds, { seed: 1 }, options))
     const total = seeds[1] - seeds[0] + 1
     const subject = options === undefined ? 'protocol' : 'service'

@@ -1,5 +1,6 @@
 /** What runs have exercised of the user's code, and whether that is enough for a pass to mean something. */
 import { PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
+import { allDownAtMs, graceMsOf } from '../scenario/deploy/running.ts'
 import { LONG_OUTAGE_MS } from '../scenario/harsh/long-outage.ts'
 import { isTimed, type Step } from '../scenario/scenario.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'
@@ -34,6 +35,8 @@ export interface Exercised {
   readonly runsWithBrokenConnection?: number | undefined
   /** By name. */
   readonly backends?: Readonly<Record<string, BackendCoverage>> | undefined
+  /** Set if a process was killed at the end of its grace period. */
+  readonly wasKilled?: true | undefined
 }
 
 export const NOTHING_EXERCISED: Exercised = { sometimes: {}, hints: {}, addresses: {}, faults: [] }
@@ -54,14 +57,30 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     longestOutageMs: longestOutageMs(run),
     runsWithBrokenConnection: sim.record.connections.broken > 0 ? 1 : 0,
     backends: backendCoverage(run),
+    wasKilled: wasKilled(run) || undefined,
   }
+}
+
+function wasKilled<S, M>({ sim: { record } }: Run<S, M>): boolean {
+  return (
+    record.steps.some((step) => graceMsOf(step) !== undefined) &&
+    record.signals.some(({ signal }) => signal === 'SIGKILL')
+  )
 }
 
 export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
   if (fault === 'long-outage') return longestOutageMs(run) >= LONG_OUTAGE_MS
+  if (fault === 'blackout') return (allDownAtMs(run.scenario) ?? Infinity) <= run.report.endedAtMs
+  if (fault === 'deploy') return isDeployment(run)
   if (fault === 'partition' || fault === 'leave' || fault === 'add') return reachedStep(fault, run)
   const { faults, resets = 0 } = run.report.stats
   return (fault === 'reset' ? resets : faults[fault]) > 0
+}
+
+/** The graceful stops of a blackout do not count, unless there is only one member to roll over. */
+function isDeployment<S, M>({ scenario, report }: Run<S, M>): boolean {
+  const firstMs = scenario.steps.find((step) => graceMsOf(step) !== undefined)?.atMs ?? Infinity
+  return firstMs <= report.endedAtMs && (scenario.members === 1 || allDownAtMs(scenario) === undefined)
 }
 
 function reachedStep<S, M>(kind: Step['do'], { scenario, report, sim }: Run<S, M>): boolean {
@@ -84,6 +103,7 @@ export function combined(one: Exercised, other: Exercised): Exercised {
     longestOutageMs: Math.max(one.longestOutageMs ?? 0, other.longestOutageMs ?? 0),
     runsWithBrokenConnection: (one.runsWithBrokenConnection ?? 0) + (other.runsWithBrokenConnection ?? 0),
     backends: merged(one.backends ?? {}, other.backends ?? {}, combinedBackend),
+    wasKilled: one.wasKilled ?? other.wasKilled,
   }
 }
 
@@ -182,7 +202,12 @@ export function untriedLines(exercised: Exercised, requested: readonly SearchFau
 
 /** What makes a pass misleading: one sentence with a remedy for each cause. */
 export function warningLines(exercised: Exercised): readonly string[] {
-  return [...refusalLines(exercised), ...powerLines(exercised), ...unsettledLines(exercised)]
+  return [...refusalLines(exercised), ...powerLines(exercised), ...unsettledLines(exercised), ...killLines(exercised)]
+}
+
+function killLines({ wasKilled }: Exercised): readonly string[] {
+  const remedy = 'Its SIGTERM handler should leave the cluster, and then exit or close what keeps the process alive.'
+  return wasKilled === true ? [`A process was killed at the end of its grace period. ${remedy}`] : []
 }
 
 function powerLines({ faults, wroteToDisk, backends = {} }: Exercised): readonly string[] {

@@ -24,6 +24,7 @@ import { Simulation } from '../simulation/simulation.ts'
 import { Calls, PATIENCE_MS } from './calls.ts'
 import { Clients } from './clients.ts'
 import { Conditions } from './conditions.ts'
+import { GracefulRestarts } from './graceful-restarts.ts'
 import { applyInternal, internalOptions } from './internal.ts'
 import type { InternalScenario } from '../scenario/internal.ts'
 import { PLAY_FIELDS, type RunOptions } from './options.ts'
@@ -176,7 +177,7 @@ async function playThrough<S, M>(
   const [holds, replays] = [new Holds(sim, scenario), new Replays(sim, scenario)]
   const carryOut = (step: Step): void => {
     measured.detections.before(step)
-    if (step.do === 'leave' && supervisor?.manages(step.host) === true) sim.signal(step.host, 'SIGTERM')
+    if (step.do === 'leave' && step.graceMs === undefined && supervisor?.manages(step.host) === true) sim.signal(step.host, 'SIGTERM')
     else perform(sim, { calls, holds, replays, traffic }, step)
     if (step.do === 'add' || step.do === 'restart') traffic.listen(step.host)
     exits.after(step)
@@ -185,7 +186,8 @@ async function playThrough<S, M>(
     if (!('host' in step && backends.includes(step.host))) endings?.after(step)
     measured.detections.after()
   }
-  const waiting = new WaitingSteps(sim, scenario, carryOut)
+  const restarts = new GracefulRestarts(sim, carryOut)
+  const waiting = new WaitingSteps(sim, scenario, (step) => restarts.begin(step))
   if (clients !== undefined && call !== undefined) new Clients(sim, calls, scenario, clients).start()
   for (const [index, step] of scenario.steps.entries()) {
     if (step.atMs > 0 || !LAYOUT.has(step.do)) await runTo(sim, step.atMs)
@@ -194,6 +196,10 @@ async function playThrough<S, M>(
     else waiting.begin(step)
   }
   await runTo(sim, measured.quietFromMs)
+  if (restarts.isPending) {
+    await restarts.finish()
+    measured.quietFromMs = sim.now
+  }
   sim.record.quietMs = sim.now
   sim.summarize(() => endFaults(sim, scenario), 'all faults end')
   if (sim.awaitsStart) await sim.runUntil(() => !sim.awaitsStart, { withinMs: LONGEST_MS })

@@ -77,7 +77,7 @@ const CALM_ROUNDS = 20
 
 /** Measures a play of a scenario while it goes on, and makes the report. */
 export class Measurement<S, M> {
-  readonly quietFromMs: number
+  quietFromMs: number
   readonly detections: Detections<S, M>
   convergedAfterMs: number | undefined
   readonly #sim: Simulation<S, M>

@@ -5,6 +5,7 @@
  */
 import { callable, type Field, number, objectOf, optional, problemsOf } from '../../src/checks.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
+import { allDownAtMs, graceMsOf } from '../scenario/deploy/running.ts'
 import type { InternalScenario } from '../scenario/internal.ts'
 import { scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import type { RunOptions } from './options.ts'
@@ -93,8 +94,11 @@ export async function shrinkWithin(
   const needsSeed = seedRunsInTheEnd(scenario)
   // Without a running seed, members are promised to find only those that they have met.
   const canMeet = (candidate: Scenario): boolean => seedRunsInTheEnd(candidate) || (!needsSeed && candidate.warm === scenario.warm)
+  // A deployment keeps a member running, and a service may rely on that.
+  const needsSurvivor = scenario.steps.some((step) => graceMsOf(step) !== undefined) && allDownAtMs(scenario) === undefined
+  const hasSurvivor = (candidate: Scenario): boolean => !needsSurvivor || allDownAtMs(candidate) === undefined
   // Options may depend on each other.
-  const isFair = (candidate: Scenario): boolean => isAllowed(candidate) && canMeet(candidate) && scenarioProblems(candidate).length === 0
+  const isFair = (candidate: Scenario): boolean => isAllowed(candidate) && canMeet(candidate) && hasSurvivor(candidate) && scenarioProblems(candidate).length === 0
   /** The texts of all scenarios that were tried. Bound: the plays. */
   const tried = new Set<string>([scenarioText(scenario)])
   let smallest = scenario
@@ -296,6 +300,11 @@ function* fewerOptions(start: Scenario): Walk {
     if (added?.do === 'add' && added.as !== undefined) {
       const plain = withStep(current, index, { atMs: added.atMs, do: 'add', host: added.host })
       if (yield plain) current = plain
+    }
+    const deployed = current.steps[index]
+    if (deployed?.do === 'restart' && deployed.graceMs !== undefined && deployed.newAddress === true) {
+      const inPlace = withStep(current, index, { ...deployed, newAddress: undefined })
+      if (yield inPlace) current = inPlace
     }
     const triggered = current.steps[index]
     if (triggered?.upon !== undefined) {

@@ -63,8 +63,11 @@ export function describeCommand(command: Command | CompletedCommand): Descriptio
     case 'crash':
     case 'exit':
     case 'vanish':
-    case 'leave':
       return disturbing(command.do, command.host)
+    case 'leave':
+      return command.graceMs === undefined
+        ? disturbing('leave', command.host)
+        : disturbing('stop', `${command.host} within ${command.graceMs} ms`)
     case 'signal':
       return disturbing('signal', `${command.host} ${command.signal}`)
     case 'add':

@@ -15,7 +15,7 @@ import { parseLogLine } from './log.ts'
 import { type Panels, panelsOf } from './panels.ts'
 import { Uptime } from './uptime.ts'
 import { type Fact, type Stretch, TimeScale, Views } from './views.ts'
-import { hostsText } from './words.ts'
+import { durationText, hostsText } from './words.ts'
 
 /** Something that was done to the cluster, with what undid it. */
 export interface Band {
@@ -229,10 +229,15 @@ function bandsOf({ steps, hosts, endings, signals, scenario, quietMs = Infinity,
       case 'drift':
         if (step.perMillion !== 0) add('link', `${step.host} clock drifts`, until((later) => later.do === 'drift' && later.host === step.host))
         break
+      case 'leave': {
+        if (step.graceMs === undefined) break
+        const isEnd = ({ kind, observer, atMs }: Event): boolean => kind === KINDS.indexOf('end') && observer === numberOf(step.host) && atMs >= step.atMs
+        add('link', `stopping, ${durationText(step.graceMs)} of grace`, events.find(isEnd)?.atMs ?? endMs, step.host)
+        break
+      }
       case 'crash':
       case 'exit':
       case 'vanish':
-      case 'leave':
       case 'restart':
         // The ends and starts of the processes are drawn.
         break

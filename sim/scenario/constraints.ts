@@ -27,15 +27,19 @@ export const THOROUGH_FAULTS: readonly PropertyFault[] = [
   'clock-jump',
 ]
 
-/** What `faults: 'harsh'` adds to the thorough kinds. Only targeted scenarios have them. */
-const HARSH_KINDS = ['reset', 'long-outage'] as const
+/** Only targeted scenarios have these. */
+const TARGETED_KINDS = ['reset', 'long-outage', 'deploy', 'blackout'] as const
 
 /** Any kind of fault that a search can inject. This union is open: later releases may add kinds. */
-export type SearchFault = PropertyFault | 'reset' | 'long-outage'
+export type SearchFault = PropertyFault | 'reset' | 'long-outage' | 'deploy' | 'blackout'
 
-export const SEARCH_FAULTS: readonly SearchFault[] = [...PROPERTY_FAULTS, ...HARSH_KINDS]
+export const SEARCH_FAULTS: readonly SearchFault[] = [...PROPERTY_FAULTS, ...TARGETED_KINDS]
 
-export const HARSH_FAULTS: readonly SearchFault[] = [...THOROUGH_FAULTS, ...HARSH_KINDS]
+/** Together, these select the harsh shapes of scenarios. A stored swarm lists them. */
+export const HARSH_SHAPE_FAULTS: readonly SearchFault[] = [...THOROUGH_FAULTS, 'reset', 'long-outage']
+
+/** What `faults: 'harsh'` stands for. It has no `blackout`, since a store in memory may rightly assume a survivor. */
+export const HARSH_FAULTS: readonly SearchFault[] = [...HARSH_SHAPE_FAULTS, 'deploy']
 
 /** The words that stand for several kinds. */
 export const FAULT_SETS: ReadonlyMap<string, readonly SearchFault[]> = new Map([
@@ -54,7 +58,7 @@ export function includesSet(faults: readonly SearchFault[], set: readonly Search
 }
 
 export function isPropertyFault(fault: SearchFault): fault is PropertyFault {
-  return !HARSH_KINDS.some((kind) => kind === fault)
+  return !TARGETED_KINDS.some((kind) => kind === fault)
 }
 
 /** Faults that need two members. */
@@ -66,7 +70,7 @@ export type FaultChoice = 'thorough' | readonly (PropertyFault | 'thorough')[]
 /** A {@link FaultChoice} that may also have `'harsh'` and its kinds. This union is open: later releases may add to it. */
 export type SearchFaults = 'thorough' | 'harsh' | readonly (SearchFault | 'thorough' | 'harsh')[]
 
-/** The kinds under which these faults are counted, in the same order. A leave, a new host and the harsh kinds have none. */
+/** The kinds under which these faults are counted, in the same order. A leave, a new host and the targeted kinds have none. */
 export function faultKinds(faults: readonly SearchFault[]): readonly FaultKind[] {
   const kinds = faults
     .filter(isPropertyFault)

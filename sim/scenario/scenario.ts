@@ -126,10 +126,15 @@ export type Step = { readonly atMs: number; readonly upon?: Trigger | undefined 
   | { readonly do: 'link'; readonly from: string; readonly to: string; readonly options: LinkOptions }
   /** How every link without options of its own behaves from now on. With `uplink`, only that host's uplink changes. */
   | { readonly do: 'network'; readonly options: LinkOptions; readonly uplink?: string | undefined }
-  | { readonly do: 'crash' | 'exit' | 'vanish' | 'leave'; readonly host: string; readonly after?: Aim | undefined }
+  /**
+   * With `graceMs`, a `leave` stops the process as an orchestrator does. One that listens for `SIGTERM` gets it, and any other leaves.
+   * It is killed if it has not ended after that time.
+   */
+  | { readonly do: 'crash' | 'exit' | 'vanish' | 'leave'; readonly host: string; readonly graceMs?: number | undefined; readonly after?: Aim | undefined }
   /** One more host. With `as`, its member takes the name of that other host, as when two are deployed under one name. */
   | { readonly do: 'add'; readonly host: string; readonly as?: string | undefined }
-  | { readonly do: 'restart'; readonly host: string; readonly newAddress?: boolean | undefined; readonly after?: Aim | undefined }
+  /** With `graceMs`, a running process is stopped as by such a `leave`, and the next one starts when it has ended. */
+  | { readonly do: 'restart'; readonly host: string; readonly newAddress?: boolean | undefined; readonly graceMs?: number | undefined; readonly after?: Aim | undefined }
   /** The process stands still, or its sends and receives are blocked while its timers run. With `suspend`, a pause stops the monotonic clock too. */
   | { readonly do: 'pause' | 'block'; readonly host: string; readonly forMs: number; readonly suspend?: boolean | undefined; readonly after?: Aim | undefined }
   /** The service's event loop is blocked, while the protocol thread runs, if there is one. With `sliceMs` it runs once after each slice. */

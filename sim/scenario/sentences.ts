@@ -151,11 +151,11 @@ function clause(step: Step): string {
     case 'vanish':
       return `the machine of ${step.host} vanishes`
     case 'leave':
-      return `${step.host} leaves`
+      return step.graceMs === undefined ? `${step.host} leaves` : `${step.host} is told to stop, with a grace period of ${lengthText(step.graceMs)}`
     case 'add':
       return `${step.host} is added${step.as === undefined ? '' : ` under the name of ${step.as}`}`
     case 'restart':
-      return `${step.host} restarts${step.newAddress === true ? ' at another address' : ''}`
+      return `${step.host} restarts${step.newAddress === true ? ' at another address' : ''}${step.graceMs === undefined ? '' : ' once its process has ended'}`
     case 'pause':
       return `${step.host} is ${step.suspend === true ? 'suspended' : 'paused'} for ${lengthText(step.forMs)}`
     case 'block-service':

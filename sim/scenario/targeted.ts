@@ -2,7 +2,7 @@
  * Generates the scenarios of property tests. A swarm has thousands of runs, so `drawScenario` can leave each fault to chance. A test has
  * a few dozen, so here most scenarios contain every requested fault, and an outage that lasts until the failure detector reacts. Long
  * scenarios have one such outage of each kind (`outages.ts`); short ones have faults at any distance from each other (`chain.ts`).
- * A harsh search mixes in three more shapes (`harsh/`).
+ * A harsh search mixes in three more shapes (`harsh/`), and deployments (`deploy/`).
  */
 import { suspicionSpan } from '../../src/protocol/settings/formulas.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
@@ -12,7 +12,7 @@ import type { LinkOptions } from '../network/link-options.ts'
 import { type Application, assemble } from './assemble.ts'
 import { chainable, drawChain } from './chain.ts'
 import {
-  HARSH_FAULTS,
+  HARSH_SHAPE_FAULTS,
   includesSet,
   isPropertyFault,
   PROPERTY_FAULTS,
@@ -20,6 +20,8 @@ import {
   type SearchFault,
   THOROUGH_FAULTS,
 } from './constraints.ts'
+import { drawDeployment } from './deploy/deployments.ts'
+import { deploymentTurn } from './deploy/turns.ts'
 import { Dice } from './dice.ts'
 import { drawClock, linkFaults } from './environment.ts'
 import { backendFaults, resets } from './harsh/connections.ts'
@@ -28,6 +30,7 @@ import { drawLongOutage } from './harsh/long-outage.ts'
 import { drawMovingPartition } from './harsh/moving-partition.ts'
 import { type Cast, omitting } from './harsh/steps.ts'
 import { drawAimed, INCIDENTS, namesake, seedThatRuns } from './incidents.ts'
+import { drawNewcomers, sharedWithNewcomers } from './newcomers.ts'
 import { MAX_IN_TURN, OUTAGES, outages, REPEATED, startTime, type TargetedPlan } from './outages.ts'
 import type { Plan } from './plan.ts'
 import { endMs, firstHosts, type Scenario, type Step } from './scenario.ts'
@@ -45,6 +48,10 @@ export interface Target extends Application, Workload {
   readonly without?: FaultKind | undefined
   /** Whether members may compete for a lease, as in a test of rollcall itself. */
   readonly testsLease?: boolean | undefined
+  /** Whether a deployment may add hosts although `add` is not among the faults. */
+  readonly mayGrow?: boolean | undefined
+  /** False asks for the usual scenario of a seed that also has a deployment. */
+  readonly isDeployment?: boolean | undefined
 }
 
 /** The share of scenarios with a given fault. The rest show bugs that this fault would hide. */
@@ -79,10 +86,12 @@ export function targetedScenario(seed: number, target: Target): Scenario {
   const full = planFor(seed, target)
   const { backends = [], calls = [], clients, runsPrograms = false, testsLease = false, faults, without } = target
   const cast = { backends, runsPrograms, testsLease, payloads: clients === undefined ? calls : [] }
+  const turn = target.isDeployment === false ? undefined : deploymentTurn(seed, faults)
+  if (turn !== undefined) return deployment(full, cast, target, turn)
   const isShort = isShortSeed(seed) && chainable(full).length > 0
   const draft = harshFaults(full, cast, target) ?? (isShort ? shortFaults : longFaults)(full, without)
   const scenario = completed(draft, target)
-  const isHarsh = includesSet(faults, HARSH_FAULTS)
+  const isHarsh = includesSet(faults, HARSH_SHAPE_FAULTS)
   const hasResets = faults.includes('reset') && (!isHarsh || new Dice(seed, 'include', 'reset').chance(WITH_RESETS))
   // These come first, so that one which waits for a call is ready when the call is made.
   const steps = [
@@ -90,11 +99,23 @@ export function targetedScenario(seed: number, target: Target): Scenario {
     ...(isHarsh && draft.calmMs === undefined ? omitting(without, backendFaults(draft.plan, cast, scenario)) : []),
     ...scenario.steps,
   ]
-  return { ...scenario, steps: steps.sort((one, other) => one.atMs - other.atMs) }
+  steps.sort((one, other) => one.atMs - other.atMs)
+  return { ...scenario, steps: sharedWithNewcomers(draft.plan, steps) }
+}
+
+/** It has no other faults than those that it draws itself. */
+function deployment(full: TargetedPlan, cast: Cast, target: Target, turn: number): Scenario {
+  const plan = { ...full, faults: target.faults.filter(isPropertyFault), kinds: new Set<FaultKind>() }
+  const { network, steps } = drawDeployment(plan, cast, target, turn)
+  const draft = { network, steps: omitting(target.without, steps) }
+  const asked = target.clients === undefined ? { ...target, calls: [] } : target
+  return assemble({ ...plan, lengthMs: endMs(draft) + 2000 * plan.scale }, draft, asked)
 }
 
 function completed({ plan, steps: main, calmMs }: Draft, target: Target): Scenario {
-  const incidents = [...main, ...addedHosts(plan), ...drawAimed(plan)]
+  const newcomers = drawNewcomers(plan, target)
+  const added = newcomers.filter((step) => step.do === 'add').length
+  const incidents = [...main, ...newcomers, ...namesake(plan, added), ...drawAimed(plan)]
   const network = faultyLinks(plan)
   // Calls and link faults go on through the recovery from the last outage.
   const whole = {
@@ -129,7 +150,7 @@ function harshFaults(full: TargetedPlan, cast: Cast, { faults, without }: Target
   const shape = faults.some(isPropertyFault) ? HARSH_SHAPES.at((full.seed - 1) % HARSH_SHAPES.length) : 'long-outage'
   const outage = shape === 'long-outage' && faults.includes(shape) ? drawLongOutage(full, cast) : undefined
   const draw = shape === 'episodes' ? drawEpisodes : shape === 'moving' ? drawMovingPartition : undefined
-  const steps = outage?.steps ?? (includesSet(faults, HARSH_FAULTS) ? draw?.(full, cast) : undefined) ?? []
+  const steps = outage?.steps ?? (includesSet(faults, HARSH_SHAPE_FAULTS) ? draw?.(full, cast) : undefined) ?? []
   if (steps.length === 0) return undefined
   const plan = { ...full, lengthMs: Math.min(full.latestStartMs, endMs({ steps })) }
   const others = randomIncidents(
@@ -215,12 +236,6 @@ function randomIncidents(plan: TargetedPlan, done: readonly PropertyFault[]): re
     // Healing a one-way cut would also open the partition, so cuts last until the next full heal.
     return steps.filter((step) => step.do !== 'heal')
   })
-}
-
-function addedHosts(plan: TargetedPlan): readonly Step[] {
-  if (!plan.faults.includes('add')) return namesake(plan, 0)
-  const atMs = startTime(new Dice(plan.seed, 'add'), plan)
-  return [{ atMs, do: 'add', host: `m${plan.members}` }, ...namesake(plan, 1)]
 }
 
 /** A small cluster has few links and sends little, so the milder limits of `drawScenario` would never be reached. */

@@ -5,6 +5,7 @@ import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { causesOf, refuseIf, SimulationError } from '../kernel/errors.ts'
 import { withoutLog } from '../kernel/journal.ts'
 import type { PropertyFault, SearchFaults } from '../scenario/constraints.ts'
+import { turnsFrom } from '../scenario/deploy/turns.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
 import { LINGER_MS } from '../play/calls.ts'
 import { notCovered, warningLines } from '../play/exercised.ts'
@@ -38,14 +39,18 @@ import { Timekeeper } from './timekeeper.ts'
  * the cluster must converge once the faults end. Works in any test runner. After ten seconds it shows its progress on stderr.
  *
  * ```ts
- * await checkProperty({
- *   members: 5,
- *   faults: ['partition'],
- *   finally: { 'all are back': (sim) => sim.cluster('m0').members().length === 5 },
+ * test('a partition heals', { timeout: 120_000 }, async ({ signal }) => {
+ *   await checkProperty({
+ *     signal,
+ *     members: 5,
+ *     faults: ['partition'],
+ *     finally: { 'all are back': (sim) => sim.cluster('m0').members().length === 5 },
+ *   })
  * })
  * ```
  *
  * @throws PropertyError if a run fails, with the shrunk scenario, its report and how to replay it; or if no call succeeded, a `sometimes` condition never held, or no run was completed in time.
+ * @throws the reason of `signal`, if that aborts before a failure is found.
  * @throws SimulationError `SIMULATION_OPTIONS` if an option is not valid, or `SIMULATION_START` if a program cannot load. Also the simulator's own error if the test misuses it, or `SIMULATION_OUTSIDE` if a service uses an API that is not simulated.
  */
 export async function checkProperty<
@@ -74,7 +79,7 @@ export async function checkProperty<
     resolved.onSimulation?.(sim)
   }
   const property = { ...resolved, onSimulation }
-  using time = new Timekeeper<S, M>(property.timeLimitMs)
+  using time = new Timekeeper<S, M>(property.timeLimitMs, property.signal)
   if (property.replay === undefined) return await search(property, time)
   return await replay(property, await loadScenario(property.replay), time)
 }
@@ -84,9 +89,13 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
   const options = time.watching(runOptionsOf(property))
   let programSettings: readonly Settings[] = []
   let misuse: SimulationError | undefined
+  const turns = turnsFrom(property.seed, property.faults)
+  let lastSeed = property.seed
   for (let index = 0; index < property.runs; index++) {
     time.enter(`searching, run ${grouped(index + 1)} of ${grouped(property.runs)}`)
-    const scenario = generateScenario(property, property.seed + index, { programSettings })
+    const { seed, isDeployment } = turns.next().value
+    lastSeed = seed
+    const scenario = generateScenario(property, seed, { programSettings, isDeployment })
     // Waiting for a call that hangs is costly, and one such call justifies the warning.
     const lingerMs = coverage.calls.unsettled === undefined ? LINGER_MS : 0
     const startMs = realClock.now()
@@ -111,7 +120,7 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
   const warnings = [
     ...warningLines(coverage.exercised),
     ...(misuse === undefined ? [] : [misusedCallsMessage(misuse)]),
-    ...(coverage.isOutOfTime && time.isRerunning ? [unconfirmedMessage(property.seed + coverage.runs)] : []),
+    ...(coverage.isOutOfTime && time.isRerunning ? [unconfirmedMessage(lastSeed)] : []),
   ]
   for (const line of warnings) process.emitWarning(line, { code: 'PROPERTY_NOT_COVERED' })
   return coverage
@@ -140,6 +149,7 @@ async function record<S, M>(
   time: Timekeeper<S, M>,
 ): Promise<void> {
   if (run === undefined) {
+    property.signal?.throwIfAborted()
     coverage.markOutOfTime()
     if (time.stuckIn !== undefined)
       throw new PropertyError('PROPERTY_NOT_COVERED', stuckMessage(time.stuckIn, coverage.runs + 1), coverage)

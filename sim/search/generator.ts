@@ -2,6 +2,7 @@
 import {
   BETWEEN_MEMBERS,
   HARSH_FAULTS,
+  HARSH_SHAPE_FAULTS,
   includesSet,
   isPropertyFault,
   type SearchConstraints,
@@ -68,7 +69,7 @@ export function targetedWithin(
 
 /** With dozens of kinds at once a service hardly works, and so shows few of its bugs. */
 function someKinds(seed: number, allowed: readonly SearchFault[]): readonly SearchFault[] {
-  if (allowed.length <= THOROUGH_FAULTS.length || includesSet(allowed, HARSH_FAULTS)) return allowed
+  if (allowed.length <= THOROUGH_FAULTS.length || includesSet(allowed, HARSH_SHAPE_FAULTS)) return allowed
   const others = allowed.filter((fault) => !HARSH_FAULTS.includes(fault))
   const otherShare = Math.min(THOROUGH_SHARE, OTHER_KINDS / others.length)
   return allowed.filter((fault) =>

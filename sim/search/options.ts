@@ -1,5 +1,6 @@
 /** The options of a property test: their types, defaults and validation. */
 import {
+  abortSignal,
   arrayOf,
   type Check,
   type Field,
@@ -59,7 +60,8 @@ export interface PropertyOptions<
   /**
    * The faults to inject. Default: `partition`, `crash` and `pause`. `'thorough'`, alone or in the list, has those and adds power loss,
    * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks. `'harsh'` adds connection resets, outages of
-   * minutes, partitions that move, faults of backends, and faults while the service reacts to another. Later releases may add more.
+   * minutes, partitions that move, faults of backends, and faults while the service reacts to another, and deployments. Later releases may add more.
+   * `'deploy'` rolls members over through their `SIGTERM` handlers, and `'blackout'` stops and restarts all at once.
    */
   readonly faults?: Faults | undefined
   /** The exact number of hosts at the start, or their names, instead of a range. */
@@ -76,7 +78,7 @@ export interface PropertyOptions<
   readonly sealed?: boolean | undefined
   /** Whether a second process may start under a name in use. Default: false. */
   readonly namesakes?: boolean | undefined
-  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 90 with `'harsh'`. */
+  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 108 with `'harsh'`. */
   readonly runs?: number | undefined
   /** The seed of the first scenario; the others count up from it. Default: 1. */
   readonly seed?: number | undefined
@@ -87,6 +89,8 @@ export interface PropertyOptions<
    * runs covered. It fails if no run was completed. Default: no limit.
    */
   readonly timeLimitMs?: number | undefined
+  /** When aborted, the search ends and rejects with the signal's reason. During shrinking, it rejects with the smallest failure so far. */
+  readonly signal?: AbortSignal | undefined
   /** Where each failure gets a new folder for its report and scenario. Default: the system's temporary folder. */
   readonly reportDirectory?: string | URL | undefined
   /** A scenario, or its file, to run once instead of searching. `sometimes` conditions are then counted but not required. */
@@ -103,7 +107,8 @@ export const DEFAULTS = {
   encryptEvery: 10,
   runs: 20,
   thoroughRuns: 60,
-  harshRuns: 90,
+  /** Ninety seeds, and the deployments of every fifth. */
+  harshRuns: 108,
   shrinkRuns: 60,
 } as const
 
@@ -128,7 +133,11 @@ export type Property<S, M> = GivenOptions<S, M, readonly SearchFault[]> & {
   readonly faults: readonly SearchFault[]
 } & {
   readonly [Name in Defaulted]: NonNullable<PropertyOptions[Name]>
-} & { readonly memberNames?: readonly string[] | undefined }
+} & {
+  readonly memberNames?: readonly string[] | undefined
+  /** Whether deployments add hosts without being asked to. */
+  readonly mayGrow?: boolean | undefined
+}
 
 const MAX_RUNS = 1_000_000_000
 
@@ -157,6 +166,7 @@ export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   seed: optional(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER - MAX_RUNS })),
   shrinkRuns: optional(number({ whole: true, atLeast: 0, atMost: MAX_RUNS })),
   timeLimitMs: optional(number({ whole: false, atLeast: 1, atMost: Infinity })),
+  signal: optional(abortSignal),
   reportDirectory: optional(single((value) => (isPath(value) ? undefined : 'must be a path or a file URL'))),
   replay: optional(
     single((value) => (isPath(value) || isObject(value) ? undefined : 'must be a scenario, or the path of its file')),
@@ -186,6 +196,7 @@ export function resolveProperty<S, M>(
   return {
     ...options,
     memberNames: typeof options.members === 'object' ? options.members : undefined,
+    mayGrow: options.members === undefined && [options.faults].flat().includes('harsh'),
     membersAtMost,
     membersAtLeast:
       countOf(options.members) ?? options.membersAtLeast ?? Math.min(DEFAULTS.membersAtLeast, membersAtMost),

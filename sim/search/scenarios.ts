@@ -19,6 +19,8 @@ interface Variation {
   readonly without?: FaultKind | undefined
   /** Whether members may compete for a lease, as in a test of rollcall itself. */
   readonly testsLease?: boolean
+  /** False asks for the usual scenario of a seed that also has a deployment. */
+  readonly isDeployment?: boolean | undefined
 }
 
 export function generateScenario<S, M>(

@@ -1,17 +1,20 @@
-/** The real time of a property test: shows its progress, and ends its runs at `timeLimitMs`. */
+/** The real time of a property test: shows its progress, and ends its runs at `timeLimitMs` or when its signal aborts. */
 import { duration, grouped } from '../../src/cli/text.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import { type RunOptions, shownTo } from '../play/options.ts'
 import { everyMoment, Progress, realClock } from '../play/progress.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 
-const TIME_IS_UP = 'the search has reached its timeLimitMs'
+const TIME_IS_UP = 'the search has reached its timeLimitMs, or was aborted'
 
 /** A final condition is stuck if no event has run for this long, and for twice as long as any run took. */
 const STUCK_MS = 1000
 
 export class Timekeeper<S, M> implements Disposable {
   readonly #endMs: number
+  readonly #signal: AbortSignal | undefined
+  readonly #onAbort = (): void => this.#enforce()
+  readonly #isLimited: boolean
   readonly #progress = new Progress(() => this.#text())
   readonly #timer: Disposable | undefined
   #phase = ''
@@ -27,14 +30,17 @@ export class Timekeeper<S, M> implements Disposable {
   /** The last one that the present run has begun. */
   #finalCondition: { readonly name: string; readonly end: () => void } | undefined
 
-  constructor(limitMs: number = Infinity) {
+  constructor(limitMs: number = Infinity, signal?: AbortSignal) {
+    this.#signal = signal
+    this.#isLimited = limitMs < Infinity || signal !== undefined
+    signal?.addEventListener('abort', this.#onAbort)
     this.#endMs = realClock.now() + limitMs
     // It keeps the process alive, so that the limit also ends a final condition that waits for nothing real.
     this.#timer = limitMs === Infinity ? undefined : everyMoment(() => this.#enforce(), true)
   }
 
   get remainingMs(): number {
-    return this.#endMs - realClock.now()
+    return this.#signal?.aborted === true ? 0 : this.#endMs - realClock.now()
   }
 
   /** The final condition that was waiting without letting virtual time pass when the limit was reached. */
@@ -70,7 +76,7 @@ export class Timekeeper<S, M> implements Disposable {
       const limited: typeof test = (...given) => {
         this.#activeAtMs = realClock.now()
         const ended = new Promise<false>((resolve) => (this.#finalCondition = { name, end: () => resolve(false) }))
-        return this.#timer === undefined ? test(...given) : Promise.race([test(...given), ended])
+        return this.#isLimited ? Promise.race([test(...given), ended]) : test(...given)
       }
       return [name, limited] as const
     })
@@ -91,6 +97,7 @@ export class Timekeeper<S, M> implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#signal?.removeEventListener('abort', this.#onAbort)
     this.#timer?.[Symbol.dispose]()
     this.#progress[Symbol.dispose]()
   }

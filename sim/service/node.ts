@@ -65,6 +65,8 @@ export interface ProcessControl {
 export interface NodeProcess {
   /** Runs an entry file and resolves with its exports. From now on the process exits when it has nothing left to do. */
   load(entry: URL): Promise<unknown>
+  /** From now on the process exits when it has nothing left to do. */
+  exitWhenIdle(): void
   listensTo(signal: string): boolean
   /** Calls the signal's listeners in a later event. */
   deliver(signal: string): void

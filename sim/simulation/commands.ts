@@ -130,7 +130,7 @@ export class Commands<M> {
           host.end('vanished')
         }
       case 'leave':
-        return () => host.current.leave()
+        return () => (command.graceMs === undefined ? host.current.leave() : this.#stop(host, command.graceMs))
       case 'signal':
         return () => host.current.signal(command.signal)
       case 'restart':
@@ -167,6 +167,19 @@ export class Commands<M> {
       default:
         return command satisfies never
     }
+  }
+
+  /** What an orchestrator does. */
+  #stop({ name, current }: Host<M>, graceMs: number): void {
+    const signal = (kind: `SIG${string}`): void => this.carryOut({ do: 'signal', host: name, signal: kind })
+    const kill = new Appointment(this.#parts.settling, () => signal('SIGKILL'))
+    const { scheduler } = this.#parts
+    if (current.process.ended) return
+    scheduler.schedule(kill, this.#now + graceMs)
+    current.process.whenEnded(() => scheduler.cancel(kill))
+    current.isStoppedByHandler = current.listensTo('SIGTERM')
+    if (current.isStoppedByHandler) signal('SIGTERM')
+    else current.leave()
   }
 
   #readdress(host: Host<M>, addresses: readonly HostAddress[]): void {

@@ -45,6 +45,8 @@ export abstract class HostProcess<M> implements ProcessControl {
   members: readonly HostMember<M>[] = []
   startedMs: number | undefined
   ending: Ending | undefined
+  /** Its own `SIGTERM` handler decides when it ends, so a service outlives its cluster. */
+  isStoppedByHandler = false
   protected readonly context: HostContext<M>
   protected readonly machine: Machine
   /** Undefined for a plain member. */
@@ -137,12 +139,15 @@ export abstract class HostProcess<M> implements ProcessControl {
     this.#finish(`ended by ${signal}`)
   }
 
+  listensTo(signal: string): boolean {
+    return this.service?.nodeProcess?.listensTo(signal) === true
+  }
+
   signal(signal: string): void {
     if (this.process.ended) return
     if (signal === 'SIGCONT') this.#continue()
-    const nodeProcess = this.service?.nodeProcess
-    const isHandled = nodeProcess?.listensTo(signal) === true
-    if (isHandled) nodeProcess.deliver(signal)
+    const isHandled = this.listensTo(signal)
+    if (isHandled) this.service?.nodeProcess?.deliver(signal)
     if (this.process.leaveOn.includes(signal)) return this.leave()
     const action = isHandled ? 'ignore' : defaultAction(signal)
     if (action === 'terminate') this.killed(signal)
@@ -152,7 +157,8 @@ export abstract class HostProcess<M> implements ProcessControl {
   /** Exits because its work is done, which is no fault. `how` is the verb for the report. */
   protected complete(how: string): void {
     this.#completion = how
-    this.#exit()
+    if (this.isStoppedByHandler) this.service?.nodeProcess?.exitWhenIdle()
+    else this.#exit()
   }
 
   #exit(): void {
@@ -170,11 +176,8 @@ export abstract class HostProcess<M> implements ProcessControl {
     if (this.ending === ending) return
     this.ending = ending
     const fault = FAULT_OF_ENDING[ending]
-    // A program that finishes without a member is no fault, and must not excuse one to the checkers.
-    const isOrderly =
-      this.program !== undefined &&
-      ending === 'exited' &&
-      this.members.every(({ cluster }) => cluster.state === 'closed')
+    // A process that finishes without a member is no fault, and must not excuse one to the checkers.
+    const isOrderly = ending === 'exited' && this.members.every(({ cluster }) => cluster.state === 'closed')
     const {
       faults,
       scheduler: { nowMs },

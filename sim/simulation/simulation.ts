@@ -346,6 +346,18 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     this.#hosts.named(name).tell(then)
   }
 
+  /** @internal False also for a process that has yet to start. */
+  hasEnded(name: string): boolean {
+    return this.#hosts.named(name).current.process.ended
+  }
+
+  /** @internal Calls back in an event of its own, once the host's present process has ended. */
+  afterEnd(name: string, then: () => void): void {
+    this.#hosts.named(name).current.process.whenEnded(() => {
+      if (!this.isDisposed) this.#scheduler.schedule(new Appointment(this.#settling, () => this.#observations.guard(then)), this.now)
+    })
+  }
+
   /** @internal A failure's last events show the summary, if any, in place of these commands. The trace has them all. */
   summarize(commands: () => void, summary?: string): void {
     this.#journal.summarize(commands, summary)

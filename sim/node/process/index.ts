@@ -39,9 +39,6 @@ const REAL_EVENTS: ReadonlySet<unknown> = new Set([
   'beforeExit',
 ])
 
-/** A retry loop would catch the exception of `process.exit()` for ever. After this many, the loop goes on to an `await` that never ends. */
-const MAX_EXIT_THROWS = 100
-
 const lifecycles = new WeakMap<SimulatedNode, Lifecycle>()
 
 export function patchProcess(): void {
@@ -60,6 +57,13 @@ export function patchProcess(): void {
   )
 }
 
+/** `process.exit()` in a service. Shutdown code may call it. Anywhere else, it is meant to end more than this one service. */
+export function exitService(node: SimulatedNode, code: unknown): void {
+  const lifecycle = lifecycleOf(node)
+  if (!lifecycle.wasSignalled) node.host.refuse('process.exit')
+  lifecycle.unwindAfter(() => lifecycle.exit(code))
+}
+
 function isProgram({ host }: SimulatedNode): boolean {
   return host.control.program !== undefined
 }
@@ -73,19 +77,12 @@ function lifecycleOf(node: SimulatedNode): Lifecycle {
   return lifecycle
 }
 
-function programMethods({ host, name }: SimulatedNode, lifecycle: Lifecycle): object {
-  // Only an exception keeps the caller from going on. Errors of an ended process are ignored.
-  let throws = 0
-  const unwinding =
-    (end: (code?: number) => void) =>
-    (code?: number): void => {
-      end(code)
-      if (++throws <= MAX_EXIT_THROWS) throw new Error(`the process of ${name} has ended`)
-    }
+function programMethods(node: SimulatedNode, lifecycle: Lifecycle): object {
+  const { control } = node.host
   return {
-    exit: unwinding((code) => lifecycle.exit(code)),
-    reallyExit: unwinding((code) => host.control.exited(code ?? 0)),
-    abort: unwinding(() => host.control.killed('SIGABRT')),
+    exit: (code?: number) => lifecycle.unwindAfter(() => lifecycle.exit(code)),
+    reallyExit: (code?: number) => lifecycle.unwindAfter(() => control.exited(code ?? 0)),
+    abort: () => lifecycle.unwindAfter(() => control.killed('SIGABRT')),
     loadEnvFile: (path = '.env'): void => {
       for (const [key, value] of Object.entries(parseEnv(fs.readFileSync(path, 'utf8'))))
         lifecycle.object.env[key] ??= value

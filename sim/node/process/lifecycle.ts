@@ -11,6 +11,8 @@ import { createProcessObject } from './object.ts'
 
 const UNSETTLED_TOP_LEVEL_AWAIT = 13
 const EXIT_CODE_MASK = 0xff
+/** A retry loop would catch the exception of `process.exit()` for ever. After this many, the loop goes on to an `await` that never ends. */
+const MAX_EXIT_THROWS = 100
 
 /** By promise: the process that was offered its unhandled rejection. */
 export const rejectionOwners: WeakMap<object, SimulatedNode> = new WeakMap()
@@ -21,6 +23,8 @@ export class Lifecycle implements NodeProcess {
   capture: ((error: unknown) => void) | undefined
   /** From `process.addUncaughtExceptionCaptureCallback`, the latest first. Bound: those that the process adds. */
   readonly addedCaptures: ((error: unknown) => unknown)[] = []
+  /** Whether its listeners have received a signal. */
+  wasSignalled = false
   readonly #node: SimulatedNode
   readonly #events: EventEmitter
   #isLoading = false
@@ -29,6 +33,7 @@ export class Lifecycle implements NodeProcess {
   /** `beforeExit` was emitted, and the next check tells whether its listeners have left any work. */
   #isLastCheck = false
   #beforeExitEvent = -1
+  #exitThrows = 0
 
   constructor(node: SimulatedNode) {
     this.#node = node
@@ -36,9 +41,8 @@ export class Lifecycle implements NodeProcess {
   }
 
   async load(entry: URL): Promise<unknown> {
-    this.#node.host.process.onIdle = () => this.#onIdle()
     this.#isLoading = true
-    this.#checkSoon()
+    this.exitWhenIdle()
     try {
       return await loadProgram(this.#node, entry)
     } finally {
@@ -46,11 +50,17 @@ export class Lifecycle implements NodeProcess {
     }
   }
 
+  exitWhenIdle(): void {
+    this.#node.host.process.onIdle = () => this.#onIdle()
+    this.#checkSoon()
+  }
+
   listensTo(signal: string): boolean {
     return this.#node.host.run(() => this.#events.listenerCount(signal) > 0)
   }
 
   deliver(signal: string): void {
+    this.wasSignalled = true
     this.#node.host.run(() => this.#node.soon(() => this.#events.emit(signal, signal, SIGNALS.indexOf(signal) + 1)))
   }
 
@@ -89,6 +99,12 @@ export class Lifecycle implements NodeProcess {
       host.call(() => this.#events.emit('exit', this.#exitCode))
     }
     host.control.exited(this.#exitCode & EXIT_CODE_MASK)
+  }
+
+  /** Only an exception keeps the caller of `process.exit()` from going on. Errors of an ended process are ignored. */
+  unwindAfter(end: () => void): void {
+    end()
+    if (++this.#exitThrows <= MAX_EXIT_THROWS) throw new Error(`the process of ${this.#node.name} has ended`)
   }
 
   /** `process.kill`: a host has no other process to send a signal to. */

@@ -29,6 +29,7 @@ describe('The command line', () => {
     ['swarm --workers 0', '--workers 0: must be a whole number from 1 to 1024'],
     ['swarm --members 0..1', '--members 0..1: no scenario can be generated: membersAtLeast must be a whole number from 1 to'],
     ['swarm --kinds rain', '--kinds rain: no scenario can be generated: faults[0] must be one of "loss"'],
+    ['swarm --kinds deploy --generator random', '--generator must be targeted for the kinds deploy and blackout'],
     ['swarm --out package.json/a', '--out package.json/a: ENOTDIR: not a directory'],
     ['swram', 'swram: is not recognized; did you mean swarm?'],
     ['walk', 'walk: is not recognized; use one of run, swarm'],

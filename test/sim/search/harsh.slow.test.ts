@@ -14,18 +14,22 @@ const application = {
   backends: { db: { entry, crashes: true }, cache: { entry } },
 }
 
+/** The scenarios of a search, without its deployments. */
 function generate(options) {
   const property = resolveProperty({ ...application, faults: 'harsh', ...options })
-  return Array.from({ length: property.runs }, (_, index) => generateScenario(property, property.seed + index))
+  return Array.from({ length: options.runs ?? Math.min(90, property.runs) }, (_, index) =>
+    generateScenario(property, property.seed + index, { isDeployment: false }),
+  )
 }
 
 const stepsOf = (scenarios) => scenarios.flatMap(({ steps }) => steps)
 const kindsOf = (steps) => [...new Set<string>(steps.map((step) => (step.reset ? 'reset' : step.do)))].sort().join(' ')
 
-// The hashes come from release 0.5. Other scenarios could fail tests that users have seen pass.
+// The hashes come from releases 0.5 and 0.8. Other scenarios could fail tests that users have seen pass.
 it.each([
   [undefined, '57d3729fac525cf0'],
   ['thorough', '343c8b084425ff9b'],
+  ['harsh', '21cdb0be240f8eef'],
 ])('The scenarios of faults: %s do not change', (faults, hash) => {
   const text = generate({ faults }).map(scenarioText).join('')
   expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe(hash)
