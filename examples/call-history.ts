@@ -1,27 +1,31 @@
 /** Checks the history of calls to a service that issues ticket numbers. */
 // #region test
 import assert from 'node:assert/strict'
+import { test } from 'node:test'
 import { checkProperty } from 'rollcall/sim'
 
-await checkProperty({
-  members: ['issuer', 'web1', 'web2'],
-  faults: ['partition', 'pause'],
-  service: ({ cluster }) => {
-    let last = 0
-    cluster.on('message', ({ reply }) => reply(++last))
-    return { next: () => (cluster.self.name === 'issuer' ? ++last : cluster.ask('issuer', 'next')) }
-  },
-  calls: ['next'],
-  call: (tickets) => tickets.next(),
-  finally: {
-    'tickets are unique and in order': (_sim, calls) => {
-      const answered = calls.filter(({ error }) => error === undefined)
-      assert.equal(new Set(answered.map(({ answer }) => answer)).size, answered.length)
-      for (const call of answered) {
-        const earlier = answered.filter(({ settledAtMs = Infinity }) => settledAtMs < call.atMs)
-        assert.ok(earlier.every(({ answer }) => Number(answer) < Number(call.answer)))
-      }
+test('tickets are in order', { timeout: 120_000 }, async ({ signal }) => {
+  await checkProperty({
+    signal,
+    members: ['issuer', 'web1', 'web2'],
+    faults: ['partition', 'pause'],
+    service: ({ cluster }) => {
+      let last = 0
+      cluster.on('message', ({ reply }) => reply(++last))
+      return { next: () => (cluster.self.name === 'issuer' ? ++last : cluster.ask('issuer', 'next')) }
     },
-  },
+    calls: ['next'],
+    call: (tickets) => tickets.next(),
+    finally: {
+      'tickets are unique and in order': (_sim, calls) => {
+        const answered = calls.filter(({ error }) => error === undefined)
+        assert.equal(new Set(answered.map(({ answer }) => answer)).size, answered.length)
+        for (const call of answered) {
+          const earlier = answered.filter(({ settledAtMs = Infinity }) => settledAtMs < call.atMs)
+          assert.ok(earlier.every(({ answer }) => Number(answer) < Number(call.answer)))
+        }
+      },
+    },
+  })
 })
 // #endregion

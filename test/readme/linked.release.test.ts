@@ -62,7 +62,7 @@ the job has moved, and a late write is rejected`,
   pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
   flush: `
 api-2 got the flush from api-1, and keeps 0 entries`,
-  'lease/property': /^60 runs, [^]*always "one owner": 60 runs\n.*failover": [1-9]/,
+  'lease/property': /^60 runs, [^]*always "one owner": 60 runs\n.*failover": [1-9]/m,
   'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
   stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,
   'ledger/simulate': /^openFile fails:[^]*vanishes[^]*openFileAndSyncFolder passes 100 runs$/,

@@ -13,6 +13,9 @@ import { read, repositoryFiles, ROOT } from '../repository.ts'
 /** Far more than any of them takes: one that hangs is ended. */
 const LONGEST_MS = 180_000
 
+/** A page shows what a test prints, without the runner's report. */
+const REPORT_TO_STDERR = ['--test-reporter=tap', '--test-reporter-destination=stderr']
+
 export interface Block {
   /** The word after the opening fence: `ts`, `sh`, `text` or nothing. */
   readonly language: string
@@ -54,7 +57,8 @@ export async function withOutputs(markdown: string): Promise<string> {
   const outputs = await Promise.all(blocks.map(async (block, index) => {
     const [shown, command] = [blocks[index + 1], commandOf(block)]
     if (shown?.language !== 'text' || command === undefined) return undefined
-    const { stdout } = await promisify(execFile)(process.execPath, command, { cwd: ROOT, timeout: LONGEST_MS, killSignal: 'SIGKILL' })
+    const flags = block.text.includes("from 'node:test'") ? REPORT_TO_STDERR : []
+    const { stdout } = await promisify(execFile)(process.execPath, [...flags, ...command], { cwd: ROOT, timeout: LONGEST_MS, killSignal: 'SIGKILL' })
     return steady(stdout) === steady(shown.text) ? undefined : { ...shown, printed: stdout.trimEnd() }
   }))
   return outputs.reduceRight((text, output) => {

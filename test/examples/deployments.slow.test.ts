@@ -1,0 +1,37 @@
+/** The tests of the page on deployments, under Node's own runner. */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { read, ROOT } from '../repository.ts'
+
+/** Runs the example with further options, which shorten its searches. */
+function runExample(options, env = {}) {
+  const reportDirectory = mkdtempSync(join(tmpdir(), 'rollcall-deployments-'))
+  onTestFinished(() => rmSync(reportDirectory, { recursive: true, force: true }))
+  const input = read('examples/guide/key-store-test.mjs').replaceAll(
+    'checkProperty({',
+    () => `checkProperty({ ...${JSON.stringify({ ...options, reportDirectory })},`,
+  )
+  return spawnSync(process.execPath, ['--test-reporter=tap', '--input-type=module'], {
+    cwd: join(ROOT, 'examples/guide'),
+    env: { ...process.env, BUG: '', ...env },
+    input,
+    encoding: 'utf8',
+    timeout: 55_000,
+  })
+}
+
+it('passes with the correct store', () => {
+  const { status, stdout } = runExample({ runs: 4 })
+  expect(stdout).toContain('# pass 2')
+  expect(status).toBe(0)
+})
+
+it('finds the key that a stopping member accepts', () => {
+  const { status, stdout } = runExample({ runs: 4, shrinkRuns: 0 }, { BUG: '1' })
+  expect(stdout).toMatch(/every acknowledged key is stored: key-\d+ is lost/)
+  expect(stdout).toContain('is told to stop, with a grace period of 30 s')
+  expect(status).toBe(1)
+})
