@@ -20,7 +20,7 @@ test('a deployment loses no key', { timeout: 120_000 }, async ({ signal }) => {
     finally: {
       'every acknowledged key is stored': (sim, calls) => {
         const stored = new Set([...sim.services.values()].flatMap(({ keys }) => [...keys]))
-        for (const { answer: key, error } of calls) assert.ok(error || stored.has(key), `${key} is lost`)
+        for (const { answer: key, error } of calls) assert.ok(error || stored.has(key), `${String(key)} is lost`)
       },
     },
   })

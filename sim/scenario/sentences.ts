@@ -18,7 +18,7 @@ export function describeScenario(scenario: Scenario): string {
 export function scenarioLines(scenario: Scenario, runsPrograms = false): readonly string[] {
   const lines = scenario.steps.map((step, index) => {
     if (onlyBeginsQuiet(scenario, index)) return `At ${momentText(step.atMs)}, all faults end.`
-    return runsPrograms && step.do === 'leave' ? timed(step, `${step.host} gets SIGTERM`) : sentence(step)
+    return runsPrograms && step.do === 'leave' && step.graceMs === undefined ? timed(step, `${step.host} gets SIGTERM`) : sentence(step)
   })
   if (needsFinalHeal(scenario)) lines.push(`At ${momentText(endMs(scenario))}, all faults end and the network heals.`)
   return [opening(scenario, runsPrograms), ...lines]

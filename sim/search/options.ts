@@ -196,7 +196,7 @@ export function resolveProperty<S, M>(
   return {
     ...options,
     memberNames: typeof options.members === 'object' ? options.members : undefined,
-    mayGrow: options.members === undefined && [options.faults].flat().includes('harsh'),
+    mayGrow: (options.members ?? options.membersAtMost) === undefined && [options.faults].flat().includes('harsh'),
     membersAtMost,
     membersAtLeast:
       countOf(options.members) ?? options.membersAtLeast ?? Math.min(DEFAULTS.membersAtLeast, membersAtMost),

@@ -55,8 +55,8 @@ export interface ProcessControl {
   exited(code: number): void
   /** Ends the process, whatever it listens to. */
   killed(signal: string): void
-  /** Whether a program's start() rejects so because of a name conflict or a leave. That ends the process, not the run. */
-  isInterruptedStart(error: unknown): boolean
+  /** Whether an uncaught error ends only the process and not the run, as when a name conflict or a leave interrupts start(). */
+  isExcused(error: unknown): boolean
   /** Called by `new Cluster(options)`. Undefined for a service. */
   place(options: unknown): Placement | undefined
 }

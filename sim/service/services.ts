@@ -289,7 +289,7 @@ export class HostedService<M, S> implements CodeOwner {
     }
     if (this.ended) return
     const { control } = this.#nodeHost
-    if (!control.isInterruptedStart(cause)) {
+    if (!control.isExcused(cause)) {
       this.#loop.fail(code, `${headline}: ${this.#explained(cause)}`, { cause })
       return control.program === undefined ? undefined : this.nodeProcess?.crashed()
     }

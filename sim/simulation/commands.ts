@@ -177,8 +177,8 @@ export class Commands<M> {
     if (current.process.ended) return
     scheduler.schedule(kill, this.#now + graceMs)
     current.process.whenEnded(() => scheduler.cancel(kill))
-    current.isStoppedByHandler = current.listensTo('SIGTERM')
-    if (current.isStoppedByHandler) signal('SIGTERM')
+    current.stoppedBy = current.listensTo('SIGTERM') ? 'handler' : 'leave'
+    if (current.stoppedBy === 'handler') signal('SIGTERM')
     else current.leave()
   }
 

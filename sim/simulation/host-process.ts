@@ -45,8 +45,8 @@ export abstract class HostProcess<M> implements ProcessControl {
   members: readonly HostMember<M>[] = []
   startedMs: number | undefined
   ending: Ending | undefined
-  /** Its own `SIGTERM` handler decides when it ends, so a service outlives its cluster. */
-  isStoppedByHandler = false
+  /** How an orchestrator has stopped it. Its own `SIGTERM` handler decides when it ends, so a service then outlives its cluster. */
+  stoppedBy: 'handler' | 'leave' | undefined
   protected readonly context: HostContext<M>
   protected readonly machine: Machine
   /** Undefined for a plain member. */
@@ -74,7 +74,7 @@ export abstract class HostProcess<M> implements ProcessControl {
   abstract leave(): void
   abstract write(fd: 1 | 2, text: string): void
   abstract place(options: unknown): Placement | undefined
-  abstract isInterruptedStart(error: unknown): boolean
+  abstract isExcused(error: unknown): boolean
   protected abstract run(): void
 
   get member(): HostMember<M> | undefined {
@@ -148,7 +148,7 @@ export abstract class HostProcess<M> implements ProcessControl {
     if (signal === 'SIGCONT') this.#continue()
     const isHandled = this.listensTo(signal)
     if (isHandled) this.service?.nodeProcess?.deliver(signal)
-    if (this.process.leaveOn.includes(signal)) return this.leave()
+    if (this.process.leaveOn.includes(signal)) return isHandled ? this.leave() : this.#leaveAndExit()
     const action = isHandled ? 'ignore' : defaultAction(signal)
     if (action === 'terminate') this.killed(signal)
     if (action === 'stop') this.#resume ??= this.process.suspend()
@@ -157,7 +157,14 @@ export abstract class HostProcess<M> implements ProcessControl {
   /** Exits because its work is done, which is no fault. `how` is the verb for the report. */
   protected complete(how: string): void {
     this.#completion = how
-    if (this.isStoppedByHandler) this.service?.nodeProcess?.exitWhenIdle()
+    if (this.stoppedBy === 'handler') this.service?.nodeProcess?.exitWhenIdle()
+    else this.#exit()
+  }
+
+  /** No handler is left, as after one that raises its signal again. */
+  #leaveAndExit(): void {
+    if (this.stoppedBy === 'handler') this.stoppedBy = 'leave'
+    if (this.#completion === undefined) this.leave()
     else this.#exit()
   }
 

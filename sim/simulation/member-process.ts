@@ -44,7 +44,7 @@ export class MemberProcess<M> extends HostProcess<M> {
     return undefined
   }
 
-  isInterruptedStart(): boolean {
+  isExcused(): boolean {
     return false
   }
 

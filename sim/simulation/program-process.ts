@@ -64,7 +64,9 @@ export class ProgramProcess<M> extends HostProcess<M> {
   }
 
   /** By code and message, because the program may have its own copy of the error classes. */
-  isInterruptedStart(error: unknown): boolean {
+  isExcused(error: unknown): boolean {
+    // On Node, the signal would have ended it before it could see its member leave.
+    if (this.stoppedBy === 'leave') return true
     const { code, message } = Object(error) as Partial<RollcallError>
     return code === 'ROLLCALL_NAME_TAKEN' || message === cutShort('leave').message
   }

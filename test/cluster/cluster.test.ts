@@ -387,7 +387,7 @@ describe('A start', () => {
       expect(await outcome(starting)).toEqual({ joined: false, size: 1 })
       expect(warnings).toEqual([[
         'ROLLCALL_NO_SEED no seed has sent its member list yet, and this member keeps trying:',
-        ...OTHERS.map((address) => `${address}: refuses: nothing listens at this port`),
+        ...OTHERS.map((address) => `${address}: refuses: no process listens at this port, or a firewall rejects the packets`),
       ].join('\n  ')])
     })
 

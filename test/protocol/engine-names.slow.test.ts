@@ -61,7 +61,7 @@ describe('N3 A newcomer whose name is held by one that lives elsewhere', () => {
   it('leaves without a word while that is asked: its good-bye would be about the one that is there', () => {
     const { world, seed, older, newcomer } = meeting()
     const late = newcomer()
-    while (late.story.length === 0) world.run(0.5)
+    while (!late.engine.join.awaitsName) world.run(0.5)
     expect(late.engine.join.isSettled).toBe(false)
     late.input((engine) => engine.leave(1000, at(world.nowMs)))
     expect(late.story.at(-1)).toBe('departed')
@@ -109,9 +109,9 @@ describe('A newcomer whose name is held by one that is silent', () => {
     const startedAt = world.nowMs
     const late = newcomer()
     world.run(990)
-    expect([late.story, seed.storyOf('x')]).toEqual([['join seed'], ['join x']])
+    expect([late.story, seed.storyOf('x')]).toEqual([[], ['join x']])
     world.run(100)
-    expect(late.story.slice(0, 3)).toEqual(['join seed', 'self alive 5001', 'joined'])
+    expect(late.story.slice(0, 3)).toEqual(['self alive 5001', 'join seed', 'joined'])
     expect(seed.storyOf('x')).toEqual(['join x', 'leave x (replaced)', 'join x'])
     const joined = late.log.find(({ event }) => event.type === 'joined')
     expect((joined?.atMs as number) - startedAt).toBeGreaterThanOrEqual(1000)

@@ -24,7 +24,7 @@ export class Exits<S, M> {
   check(): void {
     for (const host of this.#sim.hosts.filter(this.#runsProgram)) {
       const { exitCode, stdout, stderr } = this.#sim.process(host)
-      if ((exitCode ?? 0) === 0 || this.#wasSignalled(host)) continue
+      if ((exitCode ?? 0) === 0 || this.#wasToldToStop(host)) continue
       const output = (stderr || stdout)
         .split('\n')
         .filter((line) => line !== '')
@@ -36,9 +36,9 @@ export class Exits<S, M> {
     }
   }
 
-  #wasSignalled(name: string): boolean {
-    return this.#sim.record.signals.some(
-      ({ host, atMs }) => host === name && atMs >= (this.#restartedMs.get(name) ?? 0),
-    )
+  #wasToldToStop(name: string): boolean {
+    const { signals, steps } = this.#sim.record
+    const stops = steps.flatMap((step) => (step.do === 'leave' && step.graceMs !== undefined ? [step] : []))
+    return [...signals, ...stops].some(({ host, atMs }) => host === name && atMs >= (this.#restartedMs.get(name) ?? 0))
   }
 }

@@ -9,6 +9,7 @@ import { endMs, firstHosts, type Scenario, type Step } from '../scenario.ts'
 import { blackOut, type Operating, type Operation, replace, restartGroup, rollOut, scaleOut } from './operations.ts'
 import { Orchestrator } from './orchestrator.ts'
 import { membersAt } from './running.ts'
+import { namesDeployments } from './turns.ts'
 
 export interface DeploymentChoice {
   readonly faults: readonly SearchFault[]
@@ -48,7 +49,9 @@ export function drawDeployment(
   const isApart = mayBeApart && Math.floor(turn / operations.length) % 2 !== 0
   // A test that did not ask for new names may count on a majority of the seeds, as its lease does.
   const permanent = firstHosts(plan).slice(0, faults.includes('add') ? 1 : 2)
-  const operating = { dice, plan, orchestrator: new Orchestrator(dice, plan), permanent }
+  // A program, or a test with a fixed set of hosts, may have their addresses in its configuration.
+  const mayMove = namesDeployments(faults) || faults.includes('new-address') || (mayGrow && !cast.runsPrograms)
+  const operating = { dice, plan, orchestrator: new Orchestrator(dice, plan, mayMove), permanent }
   const formedMs = Math.min(dice.time(FORMED_MS * plan.scale, 2 * FORMED_MS * plan.scale), plan.latestStartMs / 2)
   const steps = [...operate(first, operating, cast, Math.floor(formedMs), isApart)]
   if (dice.chance(TWO_OPERATIONS))

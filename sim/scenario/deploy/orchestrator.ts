@@ -36,11 +36,11 @@ export class Orchestrator {
   readonly #endedMs = new Map<string, number>()
   #hostCount: number
 
-  constructor(dice: Dice, plan: TargetedPlan) {
+  constructor(dice: Dice, plan: TargetedPlan, mayMove: boolean) {
     this.#dice = dice
     this.#plan = plan
     this.kills = (['crash', 'vanish'] as const).filter((kind) => plan.faults.includes(kind))
-    this.#hasNewAddresses = dice.chance(NEW_ADDRESSES)
+    this.#hasNewAddresses = dice.chance(NEW_ADDRESSES) && mayMove
     this.#hasKills = dice.chance(WITH_KILLS) && this.kills.length > 0
     this.#readyMs = new Map(firstHosts(plan).map((host) => [host, 0]))
     this.#hostCount = plan.members

@@ -1,3 +1,4 @@
+import '../../../sim/node/index.ts'
 import { describe, expect, it } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
 import { worldOf } from '../../../sim/cli/worlds.ts'
@@ -109,9 +110,20 @@ describe("faults: 'harsh'", () => {
   it.each([
     [true, { faults: 'harsh' }],
     [false, { faults: 'harsh', members: 3 }],
+    [false, { faults: 'harsh', membersAtMost: 3 }],
     [true, { faults: ['harsh', 'add'], members: 3 }],
   ])('adds hosts: %s, with %j', (adds, options) => {
     expect(stepsOf(generate(options), 'add').length > 0).toBe(adds)
+  })
+
+  it.each([
+    [true, {}],
+    [false, { members: 3 }],
+    [false, { program: () => ({ entry: import.meta.url }) }],
+    [true, { members: 3, faults: ['harsh', 'new-address'] }],
+  ])('gives members new addresses: %s, with %j', (moves, options) => {
+    const deployments = generate({ faults: 'harsh', ...options }).filter(isDeployment)
+    expect(stepsOf(deployments, 'restart').some(({ newAddress }) => newAddress)).toBe(moves)
   })
 })
 

@@ -2,18 +2,11 @@ import '../../../sim/node/index.ts'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { checkProperty } from '../../../sim/index.ts'
 
 const reportDirectory = mkdtempSync(join(tmpdir(), 'rollcall-deploy-'))
 afterAll(() => rmSync(reportDirectory, { recursive: true }))
-
-let warnings
-beforeEach(() => {
-  warnings = []
-  vi.spyOn(process, 'emitWarning').mockImplementation((text) => void warnings.push(text))
-})
-afterEach(() => vi.restoreAllMocks())
 
 const failure = (options) =>
   checkProperty({ reportDirectory, ...options }).then(
@@ -29,7 +22,7 @@ describe('A step with a grace period', () => {
   async function play(onSignal, steps = [stop, restart]) {
     const [startedMs, reasons] = [[], []]
     let sim
-    await checkProperty({
+    const coverage = await checkProperty({
       replay: { seed: 1, members: 2, steps },
       onSimulation: (given) => (sim = given),
       service({ name, cluster }) {
@@ -38,10 +31,10 @@ describe('A step with a grace period', () => {
         if (onSignal !== undefined) process.on('SIGTERM', () => onSignal(cluster))
       },
     })
-    return { downMs: startedMs[1] - stop.atMs, reasons, chart: sim.chart() }
+    return { downMs: startedMs[1] - stop.atMs, reasons, chart: sim.chart(), coverage: String(coverage) }
   }
 
-  const after = (ms, then) => (cluster) => void setTimeout(then, ms, cluster)
+  const after = (ms, then) => (cluster) => void setTimeout(() => then(cluster), ms)
 
   it('makes a process without a handler leave', async () => {
     const { downMs, reasons } = await play(undefined)
@@ -50,13 +43,15 @@ describe('A step with a grace period', () => {
   })
 
   it('sends SIGTERM, and restarts the process once it has exited', async () => {
-    const { downMs, reasons, chart } = await play(after(2345, (cluster) => cluster.leave().then(() => process.exit(0))))
+    const { downMs, reasons, chart, coverage } = await play(
+      after(2345, (cluster) => cluster.leave().then(() => process.exit(0))),
+    )
     expect(reasons).toEqual(['left'])
     expect(downMs).toBeGreaterThan(2345)
     expect(downMs).toBeLessThan(3345)
     expect(chart).toContain('SIGTERM')
     expect(chart).not.toContain('SIGKILL')
-    expect(warnings).toEqual([])
+    expect(coverage).not.toContain('killed')
   })
 
   it('lets a handler go on after it has left the cluster', async () => {
@@ -70,17 +65,36 @@ describe('A step with a grace period', () => {
   })
 
   it('kills a process that is still there at its end', async () => {
-    const { downMs, chart } = await play(() => {})
+    const { downMs, chart, coverage } = await play(() => {})
     expect(downMs).toBeGreaterThanOrEqual(7500)
     expect(downMs).toBeLessThan(7600)
     expect(chart).toContain('SIGKILL')
-    expect(warnings).toEqual([expect.stringContaining('killed at the end of its grace period')])
+    expect(coverage).toContain('killed at the end of its grace period')
   })
 
   it('is the only one that runs the handler of a service', async () => {
     let signals = 0
     const { reasons } = await play(() => signals++, [{ ...stop, graceMs: undefined }])
     expect([signals, reasons]).toEqual([0, ['left']])
+  })
+})
+
+describe('A stop fails no process that Node would have ended:', () => {
+  const replay = { seed: 1, members: 2, steps: [{ atMs: 3217, do: 'leave', host: 'm1', graceMs: 7500 }] }
+
+  it.each(['throws', 'exits'])('a program without a handler that %s when its cluster closes', async (mode) => {
+    const program = (NAME) => ({ entry: new URL('no-handler.mjs', import.meta.url), env: { NAME, MODE: mode } })
+    const left = (sim) => sim.stats().membership.leaves.left === 1 && !sim.process('m1').running
+    expect(await checkProperty({ replay, program, finally: { left } })).toMatchObject({ runs: 1 })
+  })
+
+  it('a service with leaveOn whose handler raises the signal again', async () => {
+    function service({ cluster }) {
+      setInterval(() => cluster.state === 'closed' && expect.unreachable(), 100)
+      process.once('SIGTERM', () => process.kill(process.pid, 'SIGTERM'))
+    }
+    const coverage = await checkProperty({ replay, service, options: () => ({ leaveOn: ['SIGTERM'] }) })
+    expect(String(coverage)).not.toContain('killed')
   })
 })
 
@@ -125,7 +139,9 @@ describe('The signal of checkProperty', () => {
   function abortingIn(run) {
     const controller = new AbortController()
     const seen = { runs: 0, reason: new Error('the test has timed out') }
-    const onSimulation = () => void (++seen.runs === run && controller.abort(seen.reason))
+    function onSimulation() {
+      if (++seen.runs === run) controller.abort(seen.reason)
+    }
     return { seen, options: { members: 3, runs: 8, signal: controller.signal, onSimulation } }
   }
 
