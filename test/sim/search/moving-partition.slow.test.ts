@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { expandSets } from '../../../sim/cli/service.ts'
 import { playerOf, worldOf } from '../../../sim/cli/worlds.ts'
 import { checkProperty } from '../../../sim/index.ts'
+import { HARSH_SHAPE_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { isLeaseStep } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { generateScenario } from '../../../sim/search/scenarios.ts'
@@ -15,7 +15,7 @@ const movingSeeds = (count) => Array.from({ length: count }, (_, index) => 8 * (
 
 function generate(options) {
   const property = resolveProperty({ calls: ['a', 'b'], call: () => true, faults: 'harsh', ...options })
-  return movingSeeds(40).map((seed) => generateScenario(property, seed))
+  return movingSeeds(40).map((seed) => generateScenario(property, seed, { isDeployment: false }))
 }
 
 /** Who is cut off when, and who reaches both sides. */
@@ -83,7 +83,7 @@ it('A harsh search finds a write that is lost only if the partition moves', asyn
 })
 
 describe('A swarm of rollcall itself', () => {
-  const worlds = { generator: 'targeted', kinds: expandSets(['harsh']), members: [3, 8] }
+  const worlds = { generator: 'targeted', kinds: HARSH_SHAPE_FAULTS, members: [3, 8] }
 
   it.each(movingSeeds(IS_FULL ? 100 : 6))('keeps its lists and a lease right in seed %i', async (seed) => {
     expect(worldOf(worlds, { seed }).steps.filter(isLeaseStep).length).toBeGreaterThanOrEqual(3)
