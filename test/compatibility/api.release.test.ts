@@ -36,8 +36,9 @@ describe.each(RELEASES)('This build keeps from %s', LIMIT, (release) => {
     ...(since('0.3').includes(release) ? ['rollcall/socket.io'] : []),
   ]
   it.each(entries)('every export and method of %s', (entry) => {
-    // `attach` was marked internal, and is in no release's declarations.
-    const before = namesIn(release, entry).filter((name) => name !== 'Cluster.attach')
+    // These were marked internal, and are in no release's declarations.
+    const internal = ['Cluster.attach', 'Simulation.withoutWarnings']
+    const before = namesIn(release, entry).filter((name) => !internal.includes(name))
     expectAllKept(before, namesIn('current', entry))
   })
 

@@ -11,6 +11,9 @@ import { RESTORED, SIMULATIONS, SUPERSEDED } from './simulations.ts'
 /** Users only receive these, or they contain a class. They may gain members. */
 const RECEIVED = new Set(['Host', 'Keys', 'Stranger', 'Tape'])
 
+/** Users only pass these: unions that were released as open, and a callback whose argument is a class. They may accept more. */
+const PASSED = new Set(['SearchFault', 'SearchFaults', 'Final'])
+
 /** For the generic types that have no defaults. */
 const TYPE_ARGUMENTS = {
   Admit: '<unknown>',
@@ -60,7 +63,7 @@ it.each(ENTRIES)('The types of %s in %s gain no required field and lose none', L
     const written = `const write${name} = (value: ${before}): ${now} => value`
     const read = `const read${name} = (value: ${now}): ${before} => value`
     if (RECEIVED.has(name)) return [read]
-    return /(?:Options|Input|Constraints|Module)$/.test(name) ? [written] : [written, read]
+    return PASSED.has(name) || /(?:Options|Input|Constraints|Module)$/.test(name) ? [written] : [written, read]
   })
   const imports = `
     import type * as Before from '${await structuralCopy(release)}/${path}'
