@@ -1,11 +1,11 @@
-/** rollcall under its own deployments, with ordinary members. Half of the scenarios have crashes, power losses and new hosts alone. */
+/** rollcall under its own deployments, with ordinary members. Half of the scenarios have only crashes, power losses, new addresses and new hosts. */
 import assert from 'node:assert/strict'
 import { ordinaryOptions, podName } from '../ordinary.ts'
 
 const nameOf = (host: string) => podName(Number(host.slice(1)))
 
 /** The options of `checkProperty`. */
-export function deploymentProperty(faults = ['deploy', 'add', 'blackout', 'crash', 'vanish']) {
+export function deploymentProperty(faults = ['deploy', 'add', 'blackout', 'crash', 'vanish', 'new-address']) {
   /** By instance. */
   const members = new Map()
   const [left, failed] = [new Set(), new Map()]
