@@ -65,6 +65,7 @@ export class Join {
   #searchedAt: Instant | undefined
   /** Each search pays for one handshake with an unverified address, so forged pings cannot multiply those (A1). */
   #mayAskForList = false
+  #isKnown = false
   /** Kept while the name is being settled. */
   #list: (NewList & { readonly claims: readonly Claim[] }) | undefined
   /** Who sent the list, and until when `joined` waits for it to be listed. */
@@ -89,6 +90,11 @@ export class Join {
   /** Whether another process may still hold this member's name, so that it cannot announce itself yet. */
   get awaitsName(): boolean {
     return !this.#parts.memberRules.announced && this.#parts.detector.conflict.isOpen
+  }
+
+  /** No peer would accept this member's messages yet, unless one has found it on a list that it gave out. */
+  get withholdsPeers(): boolean {
+    return this.awaitsName && !this.#isKnown
   }
 
   /** The other process, while {@link Join.awaitsName} holds. */
@@ -173,6 +179,13 @@ export class Join {
     if (this.#phase !== 'seeking' || this.#searchedAt === undefined) return now
     const { greetings, settings } = this.#parts
     return greetings.awaitsList ? Infinity : Math.max(now, this.#searchedAt + settings.requestTimeoutMs)
+  }
+
+  /** A peer knows this instance, as its ping shows. It may send requests at once, which only a listed peer gets a reply to. */
+  onKnown(now: Instant): void {
+    if (!this.withholdsPeers || this.#list === undefined) return
+    this.#isKnown = true
+    this.#parts.roster.trust(this.#list.claims, now)
   }
 
   /** A peer has pinged this instance from that address. */

@@ -79,7 +79,7 @@ export interface RosterParts {
   readonly members: MemberTable
   readonly memberRules: Pick<MemberRules, 'self' | 'observes'>
   readonly detector: Pick<Detector, 'probeNow'>
-  readonly join: { readonly awaitsName: boolean }
+  readonly join: { readonly withholdsPeers: boolean }
   readonly sequences: Sequences
   readonly writer: PacketWriter
   readonly budget: Budget
@@ -205,7 +205,7 @@ export class Roster {
 
   /** A peer has acked. */
   onAck(entry: Entry, ack: Ack, now: Instant): void {
-    if (this.#withheld.size === 0 || this.#parts.join.awaitsName) return
+    if (this.#withheld.size === 0 || this.#parts.join.withholdsPeers) return
     const withheld = this.#withheld.get(entry)
     if (withheld === undefined) return this.#onListedAck(entry, ack)
     const claim = entry.shown as Claim
@@ -219,7 +219,7 @@ export class Roster {
 
   duties(now: Instant): void {
     const { detector, settings, budget, replyTimes, join } = this.#parts
-    if (this.#withheld.size === 0 || join.awaitsName) return
+    if (this.#withheld.size === 0 || join.withholdsPeers) return
     while (budget.allows('validation', now)) {
       const name = this.#probes.takeDue(now)
       if (name === undefined) return
@@ -240,7 +240,7 @@ export class Roster {
 
   earliest(now: Instant): Instant | undefined {
     const dueAt = this.#probes.earliest()
-    if (dueAt === undefined || this.#parts.join.awaitsName) return undefined
+    if (dueAt === undefined || this.#parts.join.withholdsPeers) return undefined
     return Math.max(dueAt, this.#parts.budget.readyAt('validation', now)) as Instant
   }
 

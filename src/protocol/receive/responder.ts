@@ -28,7 +28,7 @@ export interface ResponderParts {
   readonly gossip: Gossip
   readonly writer: PacketWriter
   readonly greetings: Greetings
-  readonly join: Pick<Join, 'onPing'>
+  readonly join: Pick<Join, 'onKnown' | 'onPing'>
   readonly counters: Counters
 }
 
@@ -46,6 +46,7 @@ export class Responder {
       return this.#onMisdirected(ping, received, now)
     reach.asked(now)
     detector.onPing(sender.name, now)
+    join.onKnown(now)
     const ack: AckMessage = { kind: 'ack', sequence: ping.sequence, relayed: undefined, digest: members.digest(now) }
     if (received.isIntroduction && this.#ackIntroduction(ack, received, now)) return
     // A suspect must hear of the suspicion, since its introduction does not refute it.
