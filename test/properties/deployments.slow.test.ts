@@ -6,12 +6,27 @@ import { deploymentProperty } from './deployments.ts'
 /** The short range has a replacement, a blackout and a rollout. */
 const RANGE = IS_FULL ? { seed: 1, runs: 1000 } : { seed: 7, runs: 6 }
 
-it('A member that a peer has found on its list answers requests before its name is settled', async () => {
-  const steps = [
-    { atMs: 5000, do: 'restart', host: 'm0' },
-    { atMs: 5230, do: 'restart', host: 'm1', newAddress: true },
-  ]
-  const replay = { seed: 279, members: 3, steps }
+const moves = (atMs) => ({ atMs, do: 'restart', host: 'm1', newAddress: true })
+
+it.each([
+  [
+    'a peer finds it on its list before its name is settled',
+    279,
+    [{ atMs: 5000, do: 'restart', host: 'm0' }, moves(5230)],
+  ],
+  [
+    'a peer finds it while all other seeds are down',
+    365,
+    [
+      moves(5270),
+      { atMs: 6460, do: 'add', host: 'm3' },
+      { atMs: 20_325, do: 'crash', host: 'm2' },
+      { atMs: 21_187, do: 'vanish', host: 'm0' },
+      moves(28_946),
+    ],
+  ],
+])('Requests between a restarted member and its peers are answered if %s', async (_, seed, steps) => {
+  const replay = { seed, members: 3, steps }
   expect(await checkProperty({ ...deploymentProperty(), replay })).toMatchObject({ runs: 1 })
 })
 

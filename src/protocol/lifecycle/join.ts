@@ -94,7 +94,7 @@ export class Join {
 
   /** No peer would accept this member's messages yet, unless one has found it on a list that it gave out. */
   get withholdsPeers(): boolean {
-    return this.awaitsName && !this.#isKnown
+    return !this.#parts.memberRules.announced && !this.#isKnown
   }
 
   /** The other process, while {@link Join.awaitsName} holds. */
@@ -183,9 +183,9 @@ export class Join {
 
   /** A peer knows this instance, as its ping shows. It may send requests at once, which only a listed peer gets a reply to. */
   onKnown(now: Instant): void {
-    if (!this.withholdsPeers || this.#list === undefined) return
+    if (!this.withholdsPeers) return
     this.#isKnown = true
-    this.#parts.roster.trust(this.#list.claims, now)
+    if (this.#list !== undefined) this.#parts.roster.trust(this.#list.claims, now)
   }
 
   /** A peer has pinged this instance from that address. */

@@ -12,7 +12,7 @@
  *                          displaced, as another process acks at its address: `leave`
  * ```
  *
- * The peers on a joining member's first list need no ack: see {@link Roster.trust}. While a newcomer's own name is unsettled, no
+ * The peers on a joining member's first list need no ack: see {@link Roster.trust}. Until a newcomer has announced itself, no
  * peer would accept its messages, so all stay withheld.
  */
 import type { Detector } from '../detection/detector.ts'
