@@ -30,6 +30,10 @@ it.each([
   expect(await checkProperty({ ...deploymentProperty(), replay })).toMatchObject({ runs: 1 })
 })
 
+it('A restarted seed that one peer has found announces itself to the others', async () => {
+  expect(await checkProperty({ ...deploymentProperty(), seed: 838, runs: 1, shrinkRuns: 0 })).toMatchObject({ runs: 1 })
+})
+
 it('rollcall passes its own deployments', { timeout: 1_200_000 }, async ({ signal }) => {
   const { faults } = await checkProperty({ ...deploymentProperty(), ...RANGE, signal })
   expect(Object.entries(faults).filter(([, runs]) => runs === 0)).toEqual([])

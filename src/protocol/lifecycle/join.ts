@@ -182,7 +182,9 @@ export class Join {
   }
 
   /** A peer knows this instance, as its ping shows. It may send requests at once, which only a listed peer gets a reply to. */
-  onKnown(now: Instant): void {
+  onKnown(isIntroduction: boolean, now: Instant): void {
+    // A newcomer has the same list as its own peers. An established member's peers must be told.
+    if (!isIntroduction && !this.awaitsName) this.#announce(now, false)
     if (!this.withholdsPeers) return
     this.#isKnown = true
     if (this.#list !== undefined) this.#parts.roster.trust(this.#list.claims, now)
