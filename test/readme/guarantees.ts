@@ -19,7 +19,7 @@ export const GUARANTEE_TESTS = {
     ['scenarios/overload.slow.test.ts', 'warns once with the remedy'],
     ['sim/scenario/overloaded.slow.test.ts', 'catch a mutant without feedback'],
   ],
-  "A member's own traffic gets nobody removed": [
+  'Messages slow down before they delay probes': [
     ['layers/streams/slow-uplink.slow.test.ts', 'A publisher fills an uplink of'],
     ['layers/streams/mixed-paths.slow.test.ts', 'far subscribers fill'],
     ['sim/mutants/own-traffic.slow.test.ts', 'catches an unbounded window'],

@@ -1,4 +1,4 @@
-/** The guarantee that a member's own traffic gets nobody removed, with peers that are unlike, many or changing. */
+/** The guarantee that messages slow down before they delay probes, with peers that are unlike, many or changing. */
 import { expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { range, WITH_KEYS } from '../topics/support.ts'

@@ -1,4 +1,4 @@
-/** The guarantee that a member's own traffic gets nobody removed, on the slowest uplinks that it covers. */
+/** The guarantee that messages slow down before they delay probes, on the slowest uplinks that it covers. */
 import { expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { WITH_KEYS } from '../topics/support.ts'
