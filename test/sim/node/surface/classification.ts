@@ -5,7 +5,7 @@
  * - simulated: it uses the host's clock, seed, network, disk or process.
  * - refused: it fails the run, at the latest when it would reach the outside.
  * - warned: a limit that gives a process warning.
- * - limit: it is real or shared without a warning. sim/docs/node.md lists both kinds of limit.
+ * - limit: it is real or shared without a warning. sim/docs/node.md lists both kinds of limit, or links to them.
  *
  * A name also stands for its `Sync` form, and `*` for any text. Read a new API's source before you add it: Node's own timers,
  * clocks and native code bypass the patches.
