@@ -118,8 +118,6 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
     ...described('ClusterOptions').map(optionRow),
     ...partsOf('ProtocolOptions').filter(({ name }) => name === 'profile').map(optionRow),
   ],
-  events: () => partsOf('ClusterEvents').map(({ name, parameters }) => [name, ...(parameters.match(/\w+/g) ?? [])]),
-  calls: () => calls('Cluster'),
   'call-options': () => {
     const types = { start: 'StartOptions', waitFor: 'WaitOptions', ask: 'AskOptions', askAll: 'AskAllOptions', leave: 'LeaveOptions' }
     return Object.entries(types).flatMap(([call, type]) => options(type).map((row) => [call, ...row]))
