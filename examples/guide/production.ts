@@ -2,13 +2,13 @@
 // #region production
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
+const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
 const cluster = new Cluster({
   cluster: 'shop-production',
   name: NAME,
   host: HOST,
   port: UDP_PORT,
-  seeds: SEEDS,
+  seeds: ROLLCALL_SEEDS,
   keys: ROLLCALL_KEY,
   leaveOn: ['SIGTERM', 'SIGINT'],
 })

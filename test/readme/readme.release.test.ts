@@ -65,7 +65,7 @@ describe.skipIf(process.platform === 'win32')('The services in the READMEs', () 
       HOST: '127.0.0.1',
       UDP_PORT: '0',
       PORT: 'for HTTP',
-      SEEDS: '',
+      ROLLCALL_SEEDS: '',
       ROLLCALL_KEY: randomBytes(32).toString('base64'),
     })
     await service.hasPrinted(/\n/)

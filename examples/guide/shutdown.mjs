@@ -1,0 +1,44 @@
+/** An HTTP service that passes each request to the owner of its path, and loses none in a deployment. */
+// #region shutdown
+import { createServer } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { Cluster, ownersOf } from 'rollcall'
+
+const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, ROLLCALL_SEEDS, ROLLCALL_KEY = '', DRAIN_MS = 5000 } = process.env
+const options = { name: NAME, host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS, keys: ROLLCALL_KEY }
+const cluster = new Cluster({ ...options, metadata: { draining: false } })
+cluster.on('warning', (warning) => console.warn(warning.message))
+cluster.on('message', ({ data: path, reply }) => reply(`${cluster.self.name} serves ${path}\n`))
+
+function askOwner(path) {
+  const serving = cluster.members().filter(({ metadata }) => !metadata.draining)
+  const [owner = cluster.self] = ownersOf(serving, path)
+  return cluster.ask(owner.name, path, { local: true })
+}
+
+const server = createServer((request, response) => {
+  const { draining } = cluster.self.metadata
+  if (draining) response.setHeader('connection', 'close')
+  if (request.url === '/ready') return response.writeHead(cluster.state === 'running' && !draining ? 200 : 503).end()
+  request.resume().on('end', () => {
+    askOwner(request.url).then(
+      (answer) => response.end(answer),
+      (error) => response.writeHead(502).end(error.message),
+    )
+  })
+}).listen(Number(HTTP_PORT), HOST)
+
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
+process.once('SIGTERM', async () => {
+  await cluster.setMetadata({ draining: true }) // 1. announce
+  await sleep(Number(DRAIN_MS)) // 2. wait
+  await new Promise((resolve) => server.close(resolve)) // 3. drain
+  await cluster.leave() // 4. leave
+})
+
+await cluster.start().catch((error) => {
+  if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
+})
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+// #endregion

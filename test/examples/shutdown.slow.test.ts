@@ -1,0 +1,92 @@
+/** The order of "Shut down a service", with the file that the section shows. Each HTTP request includes an `ask()`. */
+import { spawnSync } from 'node:child_process'
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, describe, expect, it } from 'vitest'
+import { checkProperty } from '../../sim/index.ts'
+import { IS_FULL } from '../full.ts'
+import { ORDINARY_KEY, podNames } from '../ordinary.ts'
+import { read, ROOT } from '../repository.ts'
+import { answersNode } from '../sim/node/hosts.ts'
+import { entryFiles } from '../sim/node/process/programs.ts'
+
+answersNode()
+const save = entryFiles()
+
+const GUIDE = join(ROOT, 'examples/guide')
+const SERVICE = join(GUIDE, 'shutdown.mjs')
+const LIMIT = { timeout: 1_200_000 }
+
+const folder = mkdtempSync(join(tmpdir(), 'rollcall-shutdown-'))
+afterAll(() => rmSync(folder, { recursive: true, force: true }))
+
+function deploy(entry, { hosts = podNames(3), requestsPerCheck = 1, ...options }) {
+  const env = { ROLLCALL_SEEDS: hosts.slice(0, 2).join(), ROLLCALL_KEY: ORDINARY_KEY }
+  const load = { HOSTS: hosts.join(), REQUESTS_PER_CHECK: `${requestsPerCheck}` }
+  return checkProperty({
+    members: hosts,
+    faults: ['deploy'],
+    program: (NAME) => ({ entry, env: { ...env, NAME } }),
+    backends: { balancer: { entry: join(GUIDE, 'balancer.mjs'), env: load } },
+    invariants: {
+      'no request fails': ({ services }) => {
+        const [failure] = services.get('balancer')?.failures ?? []
+        if (failure !== undefined) throw new Error(failure)
+      },
+    },
+    sometimes: { 'requests succeed': ({ services }) => services.get('balancer')?.totals?.served > 10 },
+    shrinkRuns: 0,
+    reportDirectory: folder,
+    ...options,
+  })
+}
+
+describe('The documented order loses no request', LIMIT, () => {
+  it('in a rollout and a restart of a group', async ({ signal }) => {
+    const runs = IS_FULL ? 20 : 2
+    expect(await deploy(SERVICE, { runs, signal })).toMatchObject({ faults: { deploy: runs } })
+  })
+
+  it.runIf(IS_FULL).for([
+    ['with two members', { hosts: podNames(2) }],
+    ['with six members', { hosts: podNames(6) }],
+    ['under load', { requestsPerCheck: 10 }],
+    ['while hosts are added', { faults: ['deploy', 'add'], members: 3, hosts: [...Array(12).keys()].map((n) => `m${n}`) }],
+  ])('%s', async ([, options], { signal }) => {
+    expect(await deploy(SERVICE, { ...options, seed: 101, runs: 6, signal })).toMatchObject({ runs: 6 })
+  })
+})
+
+/** The service with the numbered steps of its shutdown in another order. */
+function reordered(order) {
+  const source = read('examples/guide/shutdown.mjs')
+  const steps = source.match(/^.* \/\/ \d\. \w+\n/gm)
+  expect(steps).toHaveLength(4)
+  return source.replace(steps.join(''), order.map((number) => steps[number - 1]).join(''))
+}
+
+describe('Requests fail if the service', LIMIT, () => {
+  it.for([
+    ['leaves before it drains', [1, 2, 4, 3], /no request fails.*: 502 /],
+    ['does not wait', [1, 3, 4], /no request fails.*ECONNREFUSED/],
+    ['does not announce', [2, 3, 4], /no request fails.*(?:ECONNREFUSED|: 502 )/],
+  ])('%s', async ([, order, failure], { signal }) => {
+    await expect(deploy(save(reordered(order)), { signal })).rejects.toThrow(failure)
+  })
+
+  // Only a request that crosses the leave fails, so this takes load and long links.
+  it.runIf(IS_FULL)('asks peers that are draining', async ({ signal }) => {
+    const source = read('examples/guide/shutdown.mjs').replace('!metadata.draining', 'true')
+    await expect(deploy(save(source), { requestsPerCheck: 20, runs: 60, signal })).rejects.toThrow(
+      /no request fails.*: 502 /,
+    )
+  })
+})
+
+it('The test on the front page passes', () => {
+  const input = read('examples/guide/shutdown-test.mjs').replace('faults:', 'seed: 2, runs: 1, faults:')
+  const options = { cwd: GUIDE, input, encoding: 'utf8', timeout: 55_000 } as const
+  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module'], options)
+  expect(status, stderr).toBe(0)
+})
