@@ -44,6 +44,8 @@ interface Wait {
 
 interface Invariant {
   readonly name: string
+  /** How errors refer to it. */
+  readonly what: string
   readonly test: () => unknown
 }
 
@@ -88,7 +90,7 @@ export class Loop {
   }
 
   always(name: string, test: () => unknown): void {
-    this.#invariants.push({ name, test })
+    this.#invariants.push({ name, what: `always ${JSON.stringify(name)}`, test })
   }
 
   /** Ends the run before its next event. Only the first failure is reported; later ones may be its consequences. */
@@ -229,9 +231,9 @@ export class Loop {
   }
 
   #checkInvariants(): void {
-    for (const { name, test } of this.#invariants) {
+    for (const { name, what, test } of this.#invariants) {
       try {
-        if (!this.#answer(test, `always ${JSON.stringify(name)}`)) this.fail('SIMULATION_ALWAYS', `not always: ${name}`, { checker: name })
+        if (!this.#answer(test, what)) this.fail('SIMULATION_ALWAYS', `not always: ${name}`, { checker: name })
       } catch (cause) {
         this.fail('SIMULATION_ALWAYS', `not always: ${name}: ${causeText(cause)}`, { cause, checker: name })
       }

@@ -30,7 +30,7 @@ import { NO_DELAY, Uplink, type UplinkDelay, type UplinkOptions } from './uplink
 export type NetworkCounters = Readonly<Record<'sent' | 'sentBytes' | 'duplicated' | Fate, number>>
 
 /** Called with each datagram that is sent, before its fate is decided. `to` is undefined if nobody has the address. For `isApplication`, see {@link Network.send}. */
-type Watcher = (from: Machine, to: Machine | undefined, bytes: Uint8Array, isApplication: boolean) => void
+export type Watcher = (from: Machine, to: Machine | undefined, bytes: Uint8Array, isApplication: boolean) => void
 
 /** The same for datagrams of hosts alone, with the addresses between which they travel, and without the packets of connections. */
 type Tap = (from: Machine, to: Machine | undefined, source: Address, destination: Address, bytes: Uint8Array) => void

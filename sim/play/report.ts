@@ -96,7 +96,7 @@ export class Measurement<S, M> {
     this.detections = new Detections(sim)
     this.#events.listen(sim)
     for (const host of hostsOf(scenario)) this.#sent.set(host, { packets: 0, bytes: 0 })
-    sim.on('datagram', (sender, _receiver, bytes) => this.#count(sender, bytes.length))
+    sim.onEachDatagram((sender, _receiver, bytes) => this.#count(sender.name, bytes.length))
   }
 
   /** How long it may take until all see the same. */

@@ -218,7 +218,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
   }
 
   now(): number {
-    return this.machine.clock.now() + this.#aheadMs
+    return this.machine.clock.now() + this.#aheadMs()
   }
 
   /**
@@ -232,7 +232,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
     this.cpu.use(this.#computesUntilMs - nowMs)
   }
 
-  get #aheadMs(): number {
+  #aheadMs(): number {
     return Math.max(0, this.#computesUntilMs - this.scheduler.nowMs) * this.machine.clock.rate
   }
 
@@ -275,7 +275,7 @@ export class VirtualProcess implements Surroundings, TcpUser {
 
   timer(afterMs: number, then: () => void): Timer {
     const timer = new ProcessTimer(this, this.#timers, then)
-    if (!this.#ended) timer.start(afterMs + this.#aheadMs)
+    if (!this.#ended) timer.start(afterMs + this.#aheadMs())
     return timer
   }
 

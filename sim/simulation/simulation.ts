@@ -38,7 +38,7 @@ import type { Machine } from '../machine/machine.ts'
 import { GRANTED_BUFFER_BYTES } from '../process/standstill.ts'
 import type { Moment } from '../kernel/moments.ts'
 import type { LinkOptions } from '../network/links.ts'
-import { Network, NOBODY } from '../network/network.ts'
+import { Network, NOBODY, type Watcher } from '../network/network.ts'
 import type { HostAddress } from '../network/routes.ts'
 import type { UplinkOptions } from '../network/uplink.ts'
 import { checkedVerdict, type PacketHandler, type SimulatedPacket } from '../network/packets.ts'
@@ -298,16 +298,22 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   }
 
   /**
-   * @internal For a task that makes many runs and calls, with no code of the test between them. Patching Node's modules for each of
-   * them would cost as much as dozens of events, so it is done once.
+   * @internal For a task that makes many runs and calls, with no code of the test between them. Patching Node's modules and
+   * installing promise hooks for each of them would cost as much as dozens of events, so it is done once.
    */
   batch(task: () => Promise<void>): Promise<void> {
-    return this.#services.keepWatching(task)
+    const unwatch = this.#settling.watch()
+    return this.#services.keepWatching(task).finally(unwatch)
   }
 
   /** @internal For a search that watches the real time. Unlike an invariant, the callback causes no turn of the event loop. */
   afterEachEvent(then: () => void): void {
     this.#loop.afterEachEvent = then
+  }
+
+  /** @internal For counting. Unlike a handler of `datagram`, the callback is not user code, after which promises would have to settle. */
+  onEachDatagram(watcher: Watcher): void {
+    this.#network.watch(watcher)
   }
 
   /** @internal Fails the present run and all later ones. */
