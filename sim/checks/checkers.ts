@@ -92,6 +92,7 @@ export class Checkers implements CheckedWorld {
   readonly #network: Network
   readonly #chance: ChanceChecker = chanceChecker()
   readonly #checkers: readonly Checker[] = [...Object.values(CHECKERS).flatMap((make) => make?.() ?? []), this.#chance]
+  readonly #takers: readonly Checker[] = this.#checkers.filter(({ take }) => take !== undefined)
   readonly #senders: readonly Checker[] = this.#checkers.filter(({ sent }) => sent !== undefined)
   readonly #samplers: readonly Checker[] = this.#checkers.filter(({ sample }) => sample !== undefined)
   /** Key: host. The present life, or the last. */
@@ -220,7 +221,7 @@ export class Checkers implements CheckedWorld {
       this.#byInstance.set(transition.after.instance, life)
     }
     if (this.#failed) return
-    for (const checker of this.#checkers) {
+    for (const checker of this.#takers) {
       const broken = checker.take?.(transition, this)
       if (broken !== undefined) return this.#fail(checker, `${life.host} about ${aboutWhom(transition)}: ${broken}`, pastOf(transition))
     }

@@ -16,9 +16,6 @@ export function healChecker(): Checker {
   let due = 0
   return {
     name: 'heal',
-    take() {
-      return undefined
-    },
     sent(life, { kind, to }, world) {
       if (life.failed === 0) rounds.delete(life)
       if (kind !== 'ping' || life.failed === 0 || life.cluster.state === 'leaving') return undefined

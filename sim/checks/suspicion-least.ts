@@ -9,7 +9,7 @@
  *
  * The only `leave` that needs no suspicion is that of a member at whose address another process has acked.
  */
-import { addressText } from '../../src/protocol/types.ts'
+import { type Address, addressText } from '../../src/protocol/types.ts'
 import { isStall } from '../../src/protocol/detection/stall.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import type { Faults } from '../kernel/faults.ts'
@@ -24,27 +24,34 @@ const REFUSALS_WANTED = 2
 /** Allows for the rounding of sums of binary fractions. */
 const ROUNDING_MS = 0.001
 
+/** The addresses that a life has advertised when it sent something. */
+interface Advertised {
+  /** At its latest ping. It may move between an introduction and its ack to the counter-ping. */
+  atPing: Address | undefined
+  /** At each ack, and at the ping before that. Bound: its claims. */
+  readonly atAcks: Set<Address | undefined>
+}
+
 export function suspicionLeastChecker(): Checker {
   /** With the thread, the verdict may have changed again by the time of the event. Bound: the instances of the run. */
   const removed = new WeakMap<WatchedLife, Set<string | undefined>>()
-  /** By address: the lives that have sent an ack while they advertised it. Bound: the lives of the run and their moves. */
-  const ackers = new Map<string | undefined, Set<WatchedLife>>()
-  /** What each advertised at its latest ping. It may move between an introduction and its ack to the counter-ping. */
-  const pingedFrom = new WeakMap<WatchedLife, string | undefined>()
+  /** Bound: the lives of the run. */
+  const advertised = new Map<WatchedLife, Advertised>()
   return {
     name: 'suspicion-least',
     sent(life, { kind }) {
       if (kind !== 'ack' && kind !== 'ping') return undefined
-      const own = life.entries.get(life.name)?.claim.address
-      const address = own && addressText(own)
-      if (kind === 'ping') pingedFrom.set(life, address)
-      else for (const at of [address, pingedFrom.get(life) ?? address]) ackers.set(at, (ackers.get(at) ?? new Set()).add(life))
+      const address = life.entries.get(life.name)?.claim.address
+      let own = advertised.get(life)
+      if (own === undefined) advertised.set(life, (own = { atPing: undefined, atAcks: new Set() }))
+      if (kind === 'ping') own.atPing = address
+      else own.atAcks.add(address).add(own.atPing ?? address)
       return undefined
     },
     take(transition, world) {
       const { faults } = world
       if (transition.kind === 'event' && transition.reason === 'failed' && removed.get(transition.life)?.has(transition.member.instance) !== true) {
-        return isDisplaced(transition, ackers, world) ? undefined : 'it leaves without a verdict, and no other process has acked at its address'
+        return isDisplaced(transition, advertised, world) ? undefined : 'it leaves without a verdict, and no other process has acked at its address'
       }
       if (transition.kind === 'verdict' && transition.after === 'gone') removed.set(transition.life, (removed.get(transition.life) ?? new Set()).add(transition.about))
       if (transition.kind !== 'verdict' || transition.after !== 'gone' || transition.claim.state === 'left') return undefined
@@ -65,12 +72,13 @@ export function suspicionLeastChecker(): Checker {
 }
 
 /** Whether another process has acked where the member was listed, or where it has moved to. Attackers' members are not tracked. */
-function isDisplaced({ life, member }: Extract<Transition, { kind: 'event' }>, ackers: ReadonlyMap<string | undefined, ReadonlySet<WatchedLife>>, world: CheckedWorld): boolean {
+function isDisplaced({ life, member }: Extract<Transition, { kind: 'event' }>, advertised: ReadonlyMap<WatchedLife, Advertised>, world: CheckedWorld): boolean {
   const own = world.lifeOf(member.instance)
   if (own === undefined) return true
   const movedTo = life.entries.get(member.name)?.claim.address
-  const others = [member.address, movedTo && addressText(movedTo)].flatMap((address) => [...ackers.get(address) ?? []])
-  return others.some((other) => other !== own && (other.host !== own.host || other.bornMs >= own.bornMs))
+  const places = [member.address, movedTo && addressText(movedTo)]
+  const ackers = [...advertised].filter(([, { atAcks }]) => [...atAcks].some((address) => places.includes(address && addressText(address))))
+  return ackers.some(([other]) => other !== own && (other.host !== own.host || other.bornMs >= own.bornMs))
 }
 
 function leastMs(settings: Settings, { own, leastSize }: WatchedSuspicion): number {

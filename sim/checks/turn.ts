@@ -50,12 +50,14 @@ export function turnChecker(): Checker {
       if (kind !== 'ping' || life.cluster.state === 'leaving') return undefined
       const own = turnsOf(life)
       const stretch = life.localHealth + 1
-      const [ownMs, length] = [life.now(), life.settings.probeIntervalMs * Math.max(stretch, own.stretch)]
+      const ownMs = life.now()
+      const length = life.settings.probeIntervalMs * Math.max(stretch, own.stretch)
       // Each round asks somebody, so at most one has passed between two pings; missed rounds are not made up for.
       own.intervals += Math.min(1, (ownMs - own.ownMs) / length)
       own.ownMs = ownMs
       own.stretch = stretch
-      if (to !== undefined && own.asked.has(to.cluster.self.instance)) own.asked.set(to.cluster.self.instance, own.intervals)
+      const instance = to?.cluster.self.instance
+      if (instance !== undefined && own.asked.has(instance)) own.asked.set(instance, own.intervals)
       // Not at each ping: looking at all members is too expensive for that.
       if (own.intervals - own.sweptAt < life.size) return undefined
       own.sweptAt = own.intervals
