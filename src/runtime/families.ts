@@ -16,7 +16,7 @@ const MAPPED = /^[0:]+:ffff:/i
 
 /** A socket sends within its own family, unless it is bound to `::` or has a socket of the other family beside it. */
 export function canSend({ host, ipv6Host }: Transport['bound'], to: string): boolean {
-  return host === '::' || ipv6Host !== undefined || familyOf(host) === familyOf(to)
+  return host === '::' || ipv6Host !== undefined || host.includes(':') === to.includes(':')
 }
 
 /**

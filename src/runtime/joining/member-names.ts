@@ -20,6 +20,7 @@ export function reusable<Name>(
   addressesOf: (name: Name) => readonly Address[],
   members: MemberAddresses,
 ): ReadonlySet<Name> {
+  if (names.length <= REFRESHED_PER_ROUND) return new Set()
   const leadsToMember = (name: Name): boolean => {
     const addresses = addressesOf(name)
     const isOneHost = new Set(addresses.map(({ host }) => host)).size <= ADDRESSES_OF_ONE_HOST

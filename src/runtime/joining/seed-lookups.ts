@@ -265,9 +265,10 @@ export class SeedLookUps {
     const lost = this.#lookUps.filter(isLost)
     if (lost.length > 0) yield { kind: 'seed-lost', warning: lostNamesWarning(lost) }
     for (const warning of this.#skipWarnings()) yield { kind: 'seed-skipped', about: warning.code, warning }
-    if (tellsLoopbackAbroad(own, this.addresses(bound))) yield { kind: 'loopback', warning: loopbackWarning(own) }
+    const usable = this.addresses(bound)
+    if (tellsLoopbackAbroad(own, usable)) yield { kind: 'loopback', warning: loopbackWarning(own) }
     // All members may have the same addresses of both families as seeds: then some are not meant for this one.
-    const mayBeApart = this.addresses(bound).length > 0
+    const mayBeApart = usable.length > 0
     const apart = this.#lookUps.find(({ seed, addresses }) => {
       return addresses !== undefined && isApart(addresses, bound) && !(mayBeApart && isLiteral(seed.host))
     })
@@ -339,7 +340,9 @@ export class SeedLookUps {
 }
 
 function sendable(results: readonly SeedResult[], bound: Bound): readonly Address[] {
-  return results.flatMap(({ addresses = [] }) => addresses.filter(({ host }) => canSend(bound, host)))
+  const found: Address[] = []
+  for (const { addresses = [] } of results) found.push(...addresses.filter(({ host }) => canSend(bound, host)))
+  return found
 }
 
 function newLookUp(seed: Seed): LookUp {

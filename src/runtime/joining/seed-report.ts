@@ -146,7 +146,8 @@ function abridged<Item>(
 
 /** One for each kind of mistake among the seeds. */
 export function* mistakeWarnings(seeds: readonly Seed[]): Generator<RollcallError> {
-  for (const mistake of new Set(seeds.flatMap((seed) => seed.mistake ?? []))) {
+  for (const mistake of new Set(seeds.map((seed) => seed.mistake))) {
+    if (mistake === undefined) continue
     const [first, ...others] = new Set(seeds.filter((seed) => seed.mistake === mistake).map(({ text }) => text))
     const likewise = others.length === 0 ? '' : ` (like ${abridged(others, ITEMS_LIMIT, String).join(', ')})`
     yield new RollcallError(
