@@ -86,8 +86,29 @@ async function mergeLibrary() {
   await build.close()
 
   for (const path of paths) rmSync(`${path}.map`)
+  const { exports: publicNames } = output.find(({ fileName }) => fileName === 'index.js')
   for (const { fileName, code, source } of output)
-    writeFileSync(join(BUILT, fileName), code === undefined ? source : ascii(code))
+    writeFileSync(join(BUILT, fileName), code === undefined ? source : ascii(withFewExports(fileName, code, publicNames)))
+}
+
+/**
+ * V8 searches a module's exports one by one whenever it compiles a function. So the chunk exports only the public names, and
+ * one object from which the other modules take theirs. That copies the values, so no module may export a `let`.
+ * @param {string} fileName
+ * @param {string} code
+ * @param {string[]} publicNames
+ */
+function withFewExports(fileName, code, publicNames) {
+  if (fileName === 'index.js') return code
+  if (fileName === 'library.js')
+    return code.replace(/^export \{(.*)\};$/m, (_, names) => {
+      const fields = names.replace(/([\w$]+) as ([\w$]+)/g, '$2: $1')
+      return `export const internals = {${fields}}; export { ${publicNames.join(', ')} };`
+    })
+  return code.replace(
+    /^export \{(.*)\} from (".*library\.js");$/m,
+    (_, names, path) => `import { internals } from ${path};\nexport const {${names.replaceAll(' as ', ': ')}} = internals;`,
+  )
 }
 
 /** @param {string} path */

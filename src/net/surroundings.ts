@@ -101,14 +101,16 @@ const LONGEST_DELAY_MS = 2_147_483_647
  * early: here delays are rounded up, which leaves the one millisecond by which the loop's own clock may be behind.
  */
 export function startTimer(afterMs: number, then: () => void, options: { readonly unref: boolean }): Timer {
-  const dueAt = performance.now() + afterMs
   let timeout: NodeJS.Timeout
-  const arm = (): void => {
-    const remainingMs = Math.ceil(Math.max(0, dueAt - performance.now()))
-    timeout = remainingMs > LONGEST_DELAY_MS ? setTimeout(arm, LONGEST_DELAY_MS) : setTimeout(then, remainingMs)
+  const arm = (remainingMs: number): void => {
+    if (remainingMs <= LONGEST_DELAY_MS) timeout = setTimeout(then, Math.ceil(Math.max(0, remainingMs)))
+    else {
+      const dueAt = performance.now() + remainingMs
+      timeout = setTimeout(() => arm(dueAt - performance.now()), LONGEST_DELAY_MS)
+    }
     if (options.unref) timeout.unref()
   }
-  arm()
+  arm(afterMs)
   return {
     cancel() {
       clearTimeout(timeout)

@@ -59,7 +59,7 @@ import { LayerGate } from './receive/layer-gate.ts'
 import { mergeList } from './receive/list-merge.ts'
 import { Responder } from './receive/responder.ts'
 import { UpdateIntake } from './receive/updates.ts'
-import { Schedule, type Task } from './schedule.ts'
+import { Schedule, type Task, type Usage } from './schedule.ts'
 import { type ServiceState, ServiceStatus } from './service-state.ts'
 import type { Settings } from './settings/settings.ts'
 import { hexDigits, type Randomness, sample } from './tools/random.ts'
@@ -127,6 +127,8 @@ export class Engine {
   readonly #schedule: Schedule
   /** The tasks that stop when this member leaves. */
   readonly #memberTasks: readonly Task[]
+  /** Only a protocol thread reports the state of its service. */
+  readonly #serviceReports: Usage = { isUsed: false }
   readonly #wakeUp: WakeUp
   readonly #absences: Absences
   readonly #lateness = new Lateness()
@@ -207,7 +209,6 @@ export class Engine {
     const { relays, gossip, layers, proofs, roster, greetings, detector, suspicions, service, introductions, join } = this.#parts
     // Only a wake-up: `duties` checks the join after all tasks.
     const ackWait: Task = { duties: () => {}, earliest: (now) => join.awaitsAcksUntil(now) }
-    const blockage: Task = { duties: (now) => this.#noticeBlockage(now), earliest: () => undefined }
     const detection: Task = {
       duties: (now) => {
         detector.duties(now)
@@ -216,14 +217,14 @@ export class Engine {
       earliest: (now) => Math.min(detector.earliest(now), suspicions.earliest() ?? NEVER, roster.earliest(now) ?? NEVER) as Instant,
     }
     this.#schedule.add(relays)
-    this.#schedule.add(service)
-    for (const task of [gossip, this.#absences, ...layers.tasks]) this.#schedule.addSender(task)
+    this.#schedule.add(service, this.#serviceReports)
+    for (const task of [gossip, this.#absences]) this.#schedule.addSender(task)
+    layers.addTasksTo(this.#schedule)
     this.#schedule.add(proofs)
-    for (const task of [introductions, ackWait]) this.#schedule.addSender(task, this.#introducing)
-    this.#schedule.add(blockage)
+    for (const task of [introductions, ackWait]) this.#schedule.addSender(task, { waiting: this.#introducing })
     this.#schedule.addSender(greetings)
-    this.#schedule.addSender(detection, this.#detecting)
-    return [service, proofs, introductions, ackWait, blockage, greetings, detection]
+    this.#schedule.addSender(detection, { waiting: this.#detecting })
+    return [service, proofs, introductions, ackWait, greetings, detection]
   }
 
   get self(): Claim {
@@ -420,6 +421,7 @@ export class Engine {
     this.#parts.layers.onServiceState(state, now)
     if (this.#departure !== undefined) return
     const { service, counters, greetings } = this.#parts
+    this.#serviceReports.isUsed = true
     if (state === 'hung' && !service.isHung) counters.hangs++
     const hungMs = service.change(state, now)
     if (hungMs === undefined) return
@@ -596,6 +598,7 @@ export class Engine {
     this.#noticeStall(now, true)
     if (this.#parts.service.isHung) return this.#parts.service.duties(now)
     if (this.#absences.takeRejoin(now)) this.#joinAnew(now)
+    if (this.#departure === undefined) this.#noticeBlockage(now)
     this.#schedule.run(now)
     this.#parts.layers.reportChanges(now)
     this.#parts.join.checkSeeds(now)

@@ -75,6 +75,11 @@ export interface LayerContext<Event = unknown> {
   readonly paths?: PathLimits | undefined
   /** Queues an event for the layer's client, in order with membership events. */
   readonly emit: (event: Event) => void
+  /**
+   * Schedules the layer's tasks, and those of the layers that it builds on. Its first command or message does that too.
+   * A layer must call it before any other input gives it a deadline.
+   */
+  readonly use: () => void
   /** A layer that this one builds on, which must come earlier in the list of layers. */
   readonly layer: <Other extends Layer>(definition: LayerDefinition<Other>) => Other
 }
@@ -90,7 +95,7 @@ export interface Backpressure {
 }
 
 export interface Layer<Command = unknown, Received = LayerMessage> {
-  /** Entered into the engine's schedule. */
+  /** They run from the layer's first use on: see {@link LayerContext.use}. */
   readonly tasks: readonly Task[]
   command(command: Command, now: Instant): void
   /** Handles a message of one of the layer's kinds. */
@@ -99,7 +104,7 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   forwardTo?(packet: Packet, from: Address, now: Instant): Address | undefined
   /** The engine was woken `lateMs` after its deadline, so unread datagrams may be that old. */
   onWakeUp?(lateMs: number, now: Instant): void
-  /** A packet of any kind from that member has been handled. */
+  /** A packet of any kind from that member has been handled. Not called before the layer's first use. */
   onPacket?(name: string, now: Instant, message: Message): void
   /** The port refused a datagram from `sendConnected`, which may be another layer's. */
   onRefused?(sequence: Sequence): void

@@ -2,13 +2,20 @@ import type { Absence, Absences } from './detection/absences.ts'
 import type { Backpressure, JoinRefusal, Layer, LayerContext, LayerDefinition, Origin } from './layer.ts'
 import type { Removal } from './members/roster.ts'
 import type { Outbox } from './outbox.ts'
-import type { Task } from './schedule.ts'
+import type { Schedule, Usage } from './schedule.ts'
 import type { ServiceState } from './service-state.ts'
 import type { Address, Instant, LayerMessage, Life, Message, Packet, Sequence } from './types.ts'
 
-export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer'> {
+export interface LayersParts extends Omit<LayerContext, 'emit' | 'layer' | 'use'> {
   readonly outbox: Outbox
   readonly absences: Absences
+}
+
+interface Slot {
+  readonly layer: Layer
+  /** Its own, and those of the layers that it builds on. */
+  readonly usages: ReadonlySet<Usage>
+  readonly usage: Usage
 }
 
 /** The layers of one engine: routes commands by name, and messages by kind. Bound: the definitions. */
@@ -16,8 +23,8 @@ export class Layers {
   readonly #outbox: Outbox
   readonly #absences: Absences
   readonly #all: Layer[] = []
-  readonly #byName = new Map<string, Layer>()
-  readonly #byKind = new Map<string, Layer>()
+  readonly #byName = new Map<string, Slot>()
+  readonly #byKind = new Map<string, Slot>()
   readonly #forwarder: Layer | undefined
 
   constructor(definitions: readonly LayerDefinition[], parts: LayersParts, now: Instant) {
@@ -25,21 +32,33 @@ export class Layers {
     this.#outbox = outbox
     this.#absences = parts.absences
     for (const definition of definitions) {
-      const context: LayerContext = {
-        ...parts,
-        emit: (event) => outbox.tell({ type: 'layer', layer: definition.name, event }),
-        layer: <Other extends Layer>({ name }: LayerDefinition<Other>) => this.#byName.get(name) as Other,
-      }
-      const layer = definition.create(context, now)
-      this.#all.push(layer)
-      this.#byName.set(definition.name, layer)
-      for (const kind of Object.keys(definition.bodies)) this.#byKind.set(kind, layer)
+      const slot = this.#create(definition, parts, now)
+      this.#all.push(slot.layer)
+      this.#byName.set(definition.name, slot)
+      for (const kind of Object.keys(definition.bodies)) this.#byKind.set(kind, slot)
     }
     this.#forwarder = this.#all.find((layer) => layer.forwardTo !== undefined)
   }
 
-  get tasks(): readonly Task[] {
-    return this.#all.flatMap(({ tasks }) => tasks)
+  #create(definition: LayerDefinition, parts: LayersParts, now: Instant): Slot {
+    const usage: Usage = { isUsed: false }
+    const usages = new Set([usage])
+    const context: LayerContext = {
+      ...parts,
+      emit: (event) => this.#outbox.tell({ type: 'layer', layer: definition.name, event }),
+      use: () => use(usages),
+      layer: <Other extends Layer>({ name }: LayerDefinition<Other>) => {
+        const base = this.#byName.get(name) as Slot
+        for (const each of base.usages) usages.add(each)
+        return base.layer as Other
+      },
+    }
+    return { layer: definition.create(context, now), usage, usages }
+  }
+
+  addTasksTo(schedule: Schedule): void {
+    for (const { layer, usage } of this.#byName.values())
+      for (const task of layer.tasks) schedule.addSender(task, { usage })
   }
 
   get hasUnsent(): boolean {
@@ -61,22 +80,25 @@ export class Layers {
 
   get stats(): object {
     const all: Record<string, object> = {}
-    for (const [name, { stats }] of this.#byName) if (stats !== undefined) all[name] = stats
+    for (const [name, { layer }] of this.#byName) {
+      const { stats } = layer
+      if (stats !== undefined) all[name] = stats
+    }
     return all
   }
 
   command(layer: string, command: unknown, now: Instant): void {
-    this.#byName.get(layer)?.command(command, now)
+    used(this.#byName.get(layer))?.command(command, now)
   }
 
   forwardTo(packet: Packet, from: Address, now: Instant): Address | undefined {
-    return this.#forwarder?.forwardTo?.(packet, from, now)
+    return this.#byKind.has(packet.message.kind) ? this.#forwarder?.forwardTo?.(packet, from, now) : undefined
   }
 
   receive(message: LayerMessage, origin: Origin, now: Instant): void {
     // The updates in the same packet may have changed the membership.
     this.reportChanges(now)
-    this.#byKind.get(message.kind)?.receive?.(message, origin, now)
+    used(this.#byKind.get(message.kind))?.receive?.(message, origin, now)
   }
 
   /** Passes on the membership changes since the last call. */
@@ -95,7 +117,7 @@ export class Layers {
   onPacket(name: string, now: Instant, message: Message): void {
     this.reportChanges(now)
     this.#absences.onPacket(name, now, message)
-    for (const layer of this.#all) layer.onPacket?.(name, now, message)
+    for (const { layer, usage } of this.#byName.values()) if (usage.isUsed) layer.onPacket?.(name, now, message)
   }
 
   onBackpressure(backpressure: Backpressure, now: Instant): void {
@@ -138,4 +160,14 @@ export class Layers {
   onWakeUp(lateMs: number, now: Instant): void {
     for (const layer of this.#all) layer.onWakeUp?.(lateMs, now)
   }
+}
+
+function use(usages: Iterable<Usage>): void {
+  for (const usage of usages) usage.isUsed = true
+}
+
+/** The layer in that slot, which is used from now on. */
+function used(slot: Slot | undefined): Layer | undefined {
+  if (slot !== undefined) use(slot.usages)
+  return slot?.layer
 }

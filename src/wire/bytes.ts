@@ -5,7 +5,7 @@
 import { ID_BYTES } from './limits.ts'
 
 export function uint16At(bytes: Uint8Array, at: number): number {
-  return (byteAt(bytes, at) << 8) | byteAt(bytes, at + 1)
+  return ((bytes[at] as number) << 8) | (bytes[at + 1] as number)
 }
 
 export function uint32At(bytes: Uint8Array, at: number): number {
@@ -13,7 +13,7 @@ export function uint32At(bytes: Uint8Array, at: number): number {
 }
 
 export function uint40At(bytes: Uint8Array, at: number): number {
-  return byteAt(bytes, at) * 0x1_0000_0000 + uint32At(bytes, at + 1)
+  return (bytes[at] as number) * 0x1_0000_0000 + uint32At(bytes, at + 1)
 }
 
 export function uint48At(bytes: Uint8Array, at: number): number {
@@ -41,10 +41,6 @@ export function putUint48(bytes: Uint8Array, at: number, value: number): void {
   putUint16(bytes, at, high)
   // Not `%`, which is a division of doubles: 40 ns.
   putUint32(bytes, at + 2, value - high * 0x1_0000_0000)
-}
-
-function byteAt(bytes: Uint8Array, at: number): number {
-  return bytes[at] as number
 }
 
 /** Character code of each half byte. */

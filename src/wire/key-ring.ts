@@ -18,6 +18,7 @@ import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import type { Random } from '../protocol/tools/random.ts'
 import { putUint32, putUint40, readId, uint16At, uint40At } from './bytes.ts'
 import { INSTANCE_AT, instanceAt, markSealed } from './header.ts'
+import { idAt } from './interned.ts'
 import {
   HEADER_BYTES, KEY_BYTES, KEY_LIMIT, OPENED_LIVES_LIMIT, SEAL_BYTES, SEAL_NONCE_BYTES, SEAL_TAG_BYTES, SEALED_HEADER_BYTES,
 } from './limits.ts'
@@ -198,7 +199,7 @@ export class KeyRing {
   }
 
   #sealerFor(plain: Uint8Array): Sealer {
-    const instance = readId(plain, INSTANCE_AT)
+    const instance = idAt(plain, INSTANCE_AT)
     if (this.#sealer?.instance === instance) return this.#sealer
     const key = this.#keys[0] as RingKey
     const bytes = instanceAt(plain)

@@ -96,7 +96,7 @@ const PROTO: readonly number[] = [...'__proto__'].map((character) => character.c
  */
 export function valueEnd(bytes: Uint8Array, start: number, end: number, depth: number): number {
   if (start >= end) return NONE
-  const lead = byteAt(bytes, start)
+  const lead = bytes[start] ?? 0
   const at = start + 1
   if (lead < 0x80 || lead >= 0xe0) return at
   if (lead < 0x90) return entriesEnd(bytes, at, end, lead & 0x0f, depth)
@@ -179,7 +179,7 @@ function textEnd(bytes: Uint8Array, start: number, end: number, length: number):
   if (length >= 3 && bytes[start] === 0xef && bytes[start + 1] === 0xbb && bytes[start + 2] === 0xbf) return NONE
   let at = start
   while (at < stop) {
-    const size = byteAt(bytes, at) < 0x80 ? 1 : sequenceSize(bytes, at, stop)
+    const size = (bytes[at] ?? 0) < 0x80 ? 1 : sequenceSize(bytes, at, stop)
     if (size === 0) return NONE
     at += size
   }

@@ -93,7 +93,7 @@ describe('The tarball', () => {
   })
 
   it('holds a source map for every module with code of its own, and the source that it points to', () => {
-    const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*\/library\.js";\n)+$/.test(read(path))
+    const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/library\.js"|= internals);\n)+$/.test(read(path))
     const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path) && path !== THREAD && !onlyForwards(path))
     expect(modules.filter((path) => !read(path).includes(`sourceMappingURL=${posix.basename(path)}.map`))).toEqual([])
     const maps = modules.map((path) => `${path}.map`)

@@ -106,6 +106,8 @@ export class Broadcasts implements Task {
     this.#unknown = new TokenBucket(UNKNOWN_PER_SECOND, UNKNOWN_AT_ONCE, now)
     this.#sweepAt = now
     this.#isActive = context.observes
+    // An observer asks for broadcasts by itself.
+    if (context.observes) context.use()
   }
 
   get hasUnsent(): boolean {
@@ -147,6 +149,7 @@ export class Broadcasts implements Task {
   }
 
   onPeer(event: PeerEvent, now: Instant): void {
+    if (!this.#isActive) this.#authors.expire(now)
     this.#authors.onPeer(event, now)
     this.#handover.onPeer(event)
   }
@@ -239,8 +242,8 @@ export class Broadcasts implements Task {
   }
 
   duties(now: Instant): void {
-    if (now >= this.#sweepAt) this.#sweep(now)
     if (!this.#isActive) return
+    if (now >= this.#sweepAt) this.#sweep(now)
     this.#authors.reportDepartures()
     for (const task of this.#tasks) task.duties(now)
   }
@@ -257,7 +260,6 @@ export class Broadcasts implements Task {
     const { kept, losses, memberRules, speakers } = this.#parts
     this.#sweepAt = later(now, SWEEP_EACH_MS)
     this.#authors.expire(now)
-    if (!this.#isActive) return
     let missed = 0
     for (const {
       said: { instance, number },

@@ -72,6 +72,7 @@ export class AwaitedReplies implements Task {
 
   /** Replies lie unread while this member stalls, as it may over the earlier ones. */
   onWakeUp(lateMs: number): void {
+    if (this.#latest.size === 0) return
     for (const latest of this.#awaited()) latest.deadline = later(latest.deadline as Instant, lateMs)
   }
 

@@ -158,6 +158,7 @@ class PresenceLayer implements Layer<PresenceCommand>, Task, ChannelHandlers {
     const peer = entry?.isListed ? entry.shown : undefined
     if (this.#isLeaving || peer === undefined || !hasFeature(peer, FEATURES.presence)) return undefined
     const feed = this.#feeds.get(name) ?? new Feed(name, this.#channel, this.#records)
+    this.#context.use()
     this.#feeds.set(name, feed)
     this.#due.add(feed)
     return feed

@@ -51,6 +51,7 @@ export class Draining implements Task {
       else handlers.onEnded?.(peer, ends?.get(handlers))
     }
     if (drain.open.size === 0) return
+    this.#endpoint.context.use()
     this.#drains.set(peer.name, drain)
     this.onDatagram(peer.name, now)
   }

@@ -67,6 +67,8 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
       case 'release':
         return this.#subscriptions.signal(command.type, command.topic, command.names, now)
       default:
+        // An absence that ended before the first subscription is no gap in it.
+        this.#absences.duties(now)
         return this.#subscriptions.change(command.type, command.topics, now)
     }
   }
@@ -76,6 +78,7 @@ class Topics implements Layer<TopicsCommand>, Task, ChannelHandlers {
     const from = { name, instance }
     const frame = decodeFrame(data)
     if (frame === undefined) return
+    this.#context.use()
     switch (frame.type) {
       case 'data':
         return this.#context.emit({ type: 'message', from, topic: frame.topic, payload: frame.payload })

@@ -174,7 +174,7 @@ export class Absences implements Task {
   }
 
   onPacket(name: string, now: Instant, message: Message): void {
-    if (message.kind !== 'ack') return
+    if (message.kind !== 'ack' || this.earliest() === undefined) return
     this.#check?.onAck(name, message, now)
     this.duties(now)
   }

@@ -254,7 +254,7 @@ export class ProofOfLife {
   }
 
   duties(now: Instant): void {
-    while (this.#parts.budget.allows('validation', now)) {
+    while (this.#unproven.size > 0 && this.#parts.budget.allows('validation', now)) {
       const key = this.#wakes.takeDue(now)
       if (key === undefined) return
       const unproven = this.#unproven.get(key) as Unproven

@@ -110,7 +110,7 @@ export class Gossip {
   }
 
   duties(now: Instant): void {
-    this.#schedule(now)
+    if (this.earliest(now) === undefined) return
     if (!this.#answeredLast && this.#roundIsDue(now)) this.#sendAnswers(this.#answers, 1, now)
     if (this.#roundIsDue(now)) this.#round(now)
     const isPatienceOver = this.#isNewsLittle || now >= this.#patientUntil

@@ -337,7 +337,7 @@ export class Greetings {
   earliest(): Instant | undefined {
     let earliest = Math.min(this.#nextRoundAt, this.repairs.nextAt)
     for (const greeting of this.#greetings.values()) if (greeting.state === 'asked') earliest = Math.min(earliest, greeting.askAgainAt)
-    if (this.#atOwnAddress !== undefined) earliest = Math.min(earliest, this.#ownAddressAt ?? Infinity)
+    if (this.#ownAddressAt !== undefined && this.#atOwnAddress !== undefined) earliest = Math.min(earliest, this.#ownAddressAt)
     if (this.#session !== undefined) earliest = Math.min(earliest, this.#session.wakesAt)
     return earliest === Infinity ? undefined : (earliest as Instant)
   }

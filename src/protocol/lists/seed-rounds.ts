@@ -102,7 +102,7 @@ export class SeedRounds {
 
   get nextAt(): number {
     if (this.#plannedAt === undefined) return Infinity
-    const isLeftAlone = this.#hasJoined && this.#parts.members.peers.length === 0
+    const isLeftAlone = this.#parts.members.peers.length === 0 && this.#hasJoined
     return Math.min(
       this.#plannedAt,
       isLeftAlone ? this.#beganAt + this.#aloneGapMs : Infinity,
