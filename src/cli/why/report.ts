@@ -236,7 +236,7 @@ function accusationLines({ sickAccuser }: Verdict): readonly string[] {
 export function memoryLines({ accounts }: Survey): readonly string[] {
   if (accounts.length === 0) return []
   return [
-    `The members that were asked remember the last ${duration(remembersMs(accounts))}. A restart erases a member’s history.`,
+    `The members that were asked remember the last ${duration(remembersMs(accounts))}. A restart erases a member’s history, and many graceful leaves erase earlier ones.`,
   ]
 }
 

@@ -5,11 +5,11 @@ import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protoco
 import type { Removal } from '../../protocol/members/roster.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
-import { type Address, addressText, type Claim, type Instant, type Life, sameAddress } from '../../protocol/types.ts'
+import { type Address, type Claim, type Instant, type Life, sameAddress } from '../../protocol/types.ts'
 import { parseKeyReport } from '../../wire/key-report.ts'
 import { FEATURES } from '../features.ts'
 import { HISTORY, type HistoryLayer, type IncidentRecord } from '../history/layer.ts'
-import { HISTORY_LIMITS, kindOf } from '../history/log.ts'
+import { kindOf } from '../history/log.ts'
 import { EvidenceClock } from './clock.ts'
 import {
   type Evidence,
@@ -31,7 +31,7 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
   readonly tasks: Layer['tasks'] = []
   readonly #context: LayerContext
   readonly #history: HistoryLayer
-  readonly #trail = new Trail()
+  readonly #trail: Trail
   readonly #conditions = new Conditions()
   readonly #replies: TokenBucket
   readonly #clock: EvidenceClock
@@ -42,6 +42,7 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
     this.#clock = new EvidenceClock(now)
     this.#startedAt = now
     this.#history = context.layer(HISTORY)
+    this.#trail = new Trail(this.#history.log)
     this.#replies = new TokenBucket(REPLIES_PER_SECOND, REPLIES_PER_SECOND, now)
   }
 
@@ -109,7 +110,7 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
   #select({ name, host }: EvidenceRequest, now: Instant): readonly Evidence[] {
     const incidents = this.#history.log.records().map((record) => this.#evidenceOf(record))
     const conditions = this.#conditions.evidence(this.#context.memberRules.self.name)
-    const all = [...incidents, ...conditions, ...this.#trail.obstacles, this.#horizon(incidents)]
+    const all = [...incidents, ...conditions, ...this.#trail.obstacles, this.#horizon]
     const isSubject = (item: Evidence): boolean =>
       (name === '' && host === '') ||
       item.name === name ||
@@ -122,9 +123,9 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
       .sort((one, other) => other.atMs - one.atMs)
   }
 
-  #horizon(incidents: readonly Evidence[]): Evidence {
-    const removals = incidents.filter(({ instance }) => instance !== undefined)
-    const atMs = removals.at(-HISTORY_LIMITS.removals)?.atMs ?? this.#startedAt
+  /** Since when every failure is on record. */
+  get #horizon(): Evidence {
+    const atMs = this.#history.log.lastEvictedFailure?.at ?? this.#startedAt
     return { atMs, name: this.#context.memberRules.self.name, cause: HORIZON, accusers: [] }
   }
 
@@ -134,7 +135,8 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
     return (peer.features ?? 0) !== 0 && (refuses(self, peer) || refuses(peer, self))
   }
 
-  #evidenceOf({ incident, at, until = at, peer }: IncidentRecord): Evidence {
+  #evidenceOf(record: IncidentRecord): Evidence {
+    const { incident, at, until = at, peer } = record
     const { name, cause, accusers = [], forMs, cpuMs, count } = incident
     const item = {
       atMs: Math.round(until),
@@ -146,8 +148,7 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
       count,
     }
     if (peer === undefined) return kindOf(cause) === 'refusals' ? { ...item, address: name } : item
-    const { instance, address } = peer
-    return { ...item, instance, address: addressText(address), returned: this.#trail.returnOf(instance, at) }
+    return { ...item, instance: peer.instance, address: peer.address, returned: this.#trail.returnOf(record) }
   }
 }
 

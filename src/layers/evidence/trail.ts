@@ -10,7 +10,8 @@ import {
   type Life,
   startOf,
 } from '../../protocol/types.ts'
-import { HISTORY_LIMITS } from '../history/log.ts'
+import type { IncidentRecord } from '../history/layer.ts'
+import { HISTORY_LIMITS, type IncidentLog } from '../history/log.ts'
 import { type Evidence, hostOf, KEYS_DIFFER, NAME_TAKEN, REFUTED } from './codec.ts'
 
 const MOST_SUSPECTS = 256
@@ -21,12 +22,6 @@ const MOST_KEY_MISMATCHES = 64
 /** Older accusations say nothing of a member's present health. */
 const REFUTED_KEPT_MS = 3_600_000
 
-interface Absence {
-  readonly instance: Instance
-  readonly startedAtMs: number
-  readonly since: Instant
-}
-
 interface Accusation {
   readonly accuser: string
   readonly wasRefused: boolean
@@ -34,16 +29,13 @@ interface Accusation {
 }
 
 export class Trail {
-  /** Key: name. */
-  readonly #absences = new BoundedMap<string, Absence>(HISTORY_LIMITS.removals)
-  /** Key: address. */
-  readonly #vacancies = new BoundedMap<string, Absence>(HISTORY_LIMITS.removals)
+  readonly #log: Pick<IncidentLog<IncidentRecord>, 'removals'>
   /** The name that last joined at each address, while it is listed. */
   readonly #occupants = new BoundedMap<string, string>(HISTORY_LIMITS.removals)
-  /** Key: {@link removalKey}. */
+  /** Key: the instance, and the time of its removal. */
   readonly #keyMismatches = new BoundedMap<string, Evidence>(MOST_KEY_MISMATCHES)
-  /** Key: {@link removalKey}. */
-  readonly #returns = new BoundedMap<string, Evidence['returned']>(HISTORY_LIMITS.removals)
+  /** A return is kept for as long as its removal. Bound: the log's. */
+  readonly #returns = new WeakMap<IncidentRecord, Evidence['returned']>()
   /** The first accusation of each current suspect. */
   readonly #accusations = new BoundedMap<string, Accusation>(MOST_SUSPECTS)
   /** Oldest first. Bound: {@link MOST_REFUTED}. */
@@ -52,6 +44,10 @@ export class Trail {
   readonly #handshakes = new BoundedMap<string, Evidence>(MOST_HANDSHAKES)
   /** Handshakes under a taken name. Key: instance. */
   readonly #conflicts = new BoundedMap<Instance, Evidence>(MOST_HANDSHAKES)
+
+  constructor(log: Pick<IncidentLog<IncidentRecord>, 'removals'>) {
+    this.#log = log
+  }
 
   /** What has kept others from joining, or from staying. */
   get obstacles(): readonly Evidence[] {
@@ -62,24 +58,20 @@ export class Trail {
     return this.#refuted.filter(({ atMs }) => now - atMs < REFUTED_KEPT_MS)
   }
 
-  returnOf(instance: Instance, removedAt: Instant): Evidence['returned'] {
-    return this.#returns.get(removalKey(instance, removedAt))
+  returnOf(removal: IncidentRecord): Evidence['returned'] {
+    return this.#returns.get(removal)
   }
 
+  /** The log has it already. */
   onRemoval(claim: Claim, keysDiffer: boolean, now: Instant): void {
     const { name, instance } = claim
     const address = addressText(claim.address)
-    const key = removalKey(instance, now)
-    const absence = { instance, startedAtMs: startOf(claim), since: now }
-    this.#absences.set(name, absence)
     // After a quick restart under a new name, the successor has joined already.
-    if ((this.#occupants.get(address) ?? name) !== name) this.#returns.set(key, { afterMs: 0, isSameProcess: false })
-    else {
-      this.#occupants.delete(address)
-      this.#vacancies.set(address, absence)
-    }
+    if ((this.#occupants.get(address) ?? name) === name) this.#occupants.delete(address)
+    else this.#returns.set([...this.#log.removals].at(-1) as IncidentRecord, { afterMs: 0, isSameProcess: false })
     // Keys that changed after the peer fell silent are not the cause.
     if (keysDiffer && this.#accusations.get(name)?.keysDiffer !== false) {
+      const key = `${instance} ${now}`
       this.#keyMismatches.set(key, { atMs: Math.round(now), name, cause: KEYS_DIFFER, address, accusers: [] })
     }
   }
@@ -117,22 +109,18 @@ export class Trail {
     this.#handshakes.delete(claim.name)
     this.#conflicts.delete(claim.instance)
     this.#occupants.set(address, claim.name)
-    for (const absence of [this.#absences.get(claim.name), this.#vacancies.get(address)]) {
-      if (absence !== undefined) this.#onReturn(absence, claim, now)
-    }
-    this.#absences.delete(claim.name)
-    this.#vacancies.delete(address)
+    const removals = [...this.#log.removals]
+    const ofName = removals.findLast(({ incident }) => incident.name === claim.name)
+    const atAddress = removals.findLast(({ peer }) => peer?.address === address)
+    for (const removal of [ofName, atAddress]) if (removal !== undefined) this.#onReturn(removal, claim, now)
   }
 
-  /** A process that has renewed its instance ID keeps its start time. */
-  #onReturn({ instance, startedAtMs, since }: Absence, claim: Claim, now: Instant): void {
-    const key = removalKey(instance, since)
-    const isSameProcess = claim.instance === instance || startOf(claim) === startedAtMs
-    if (isSameProcess || !this.#returns.has(key))
-      this.#returns.set(key, { afterMs: Math.round(now - since), isSameProcess })
+  /** The first return counts, unless the process itself follows it. One that has renewed its instance ID keeps its start time. */
+  #onReturn(removal: IncidentRecord, claim: Claim, now: Instant): void {
+    const { peer, at } = removal
+    const known = this.#returns.get(removal)
+    const isSameProcess = claim.instance === peer?.instance || startOf(claim) === peer?.startedAtMs
+    if (known === undefined || (isSameProcess && !known.isSameProcess))
+      this.#returns.set(removal, { afterMs: Math.round(now - at), isSameProcess })
   }
-}
-
-function removalKey(instance: Instance, at: Instant): string {
-  return `${instance} ${at}`
 }

@@ -5,7 +5,7 @@ import type { Removal } from '../../protocol/members/roster.ts'
 import type { ServiceState } from '../../protocol/service-state.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
-import { type Address, addressText, type Claim, type Instant } from '../../protocol/types.ts'
+import { type Address, addressText, type Instance, type Instant, startOf } from '../../protocol/types.ts'
 import type { Incident } from './incident.ts'
 import { HISTORY_LIMITS, IncidentLog, type LogEntry } from './log.ts'
 import { type Episode, OwnHealth } from './own-health.ts'
@@ -20,8 +20,8 @@ const BATCHES_AT_ONCE = 8
 export interface IncidentRecord extends LogEntry {
   /** `atMs` by the monotonic clock. */
   readonly at: Instant
-  /** Of a removal: the instance that was removed, and where it was. */
-  readonly peer?: Pick<Claim, 'instance' | 'address'>
+  /** Of a removal: the instance that was removed, where it was, and when its process had started. */
+  readonly peer?: { readonly instance: Instance; readonly address: string; readonly startedAtMs: number }
   /** Of a stall or an isolation: its end so far, by the monotonic clock. */
   readonly until?: Instant
   /** Of a stall: only the service's event loop was blocked, beside a protocol thread. */
@@ -57,9 +57,10 @@ export class HistoryLayer implements Layer<never> {
 
   beforeRemoval(removal: Removal, now: Instant): void {
     const { memberRules, emit } = this.#context
-    const { instance, address } = removal.claim
+    const { claim } = removal
+    const peer = { instance: claim.instance, address: addressText(claim.address), startedAtMs: startOf(claim) }
     const record = this.#newRecord(describeRemoval(removal, memberRules.self.name, now), now)
-    this.log.put({ ...record, peer: { instance, address } })
+    this.log.put({ ...record, peer })
     emit([{ id: record.id, incident: record.incident }])
   }
 

@@ -1,6 +1,6 @@
-import { type Incident, type IncidentCause, REFUSAL_CAUSES } from './incident.ts'
+import { type Incident, type IncidentCause, OWN_CAUSES, REFUSAL_CAUSES } from './incident.ts'
 
-/** Each kind has a bound of its own, so that a flood of one kind never pushes out another. */
+/** Each kind has a bound of its own, so that a flood of one kind never evicts another. Within a kind, see {@link classOf}. */
 export const HISTORY_LIMITS = { removals: 400, stalls: 40, cutOffs: 20, refusals: 40 } as const
 
 type Kind = keyof typeof HISTORY_LIMITS
@@ -23,6 +23,17 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
   }
   /** {@link IncidentLog.entries}, until the log changes. */
   #incidents: readonly Incident[] | undefined
+  #lastEvictedFailure: Entry | undefined
+
+  /** The removals, oldest first. */
+  get removals(): Iterable<Entry> {
+    return this.#byKind.removals.values()
+  }
+
+  /** Every later removal is on record, unless it was a graceful leave. */
+  get lastEvictedFailure(): Entry | undefined {
+    return this.#lastEvictedFailure
+  }
 
   /** Freezes the incident. It replaces the entry with the same ID, or the same refusal of the same address. */
   put(entry: Entry): void {
@@ -33,9 +44,15 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
     const entries = this.#byKind[kind]
     entries.delete(key)
     entries.set(key, entry)
-    if (entries.size > HISTORY_LIMITS[kind])
-      entries.delete(kind === 'stalls' || kind === 'cutOffs' ? oldestOfCommonestLength(entries) : oldest(entries))
+    if (entries.size > HISTORY_LIMITS[kind]) this.#evict(kind)
     this.#incidents = undefined
+  }
+
+  #evict(kind: Kind): void {
+    const [key, entry] = oldestOfLargestClass(this.#byKind[kind])
+    this.#byKind[kind].delete(key)
+    const isFailure = kind === 'removals' && entry.incident.cause !== 'left'
+    if (isFailure && entry.id > (this.#lastEvictedFailure?.id ?? -1)) this.#lastEvictedFailure = entry
   }
 
   /** How many attempts of that address are on record with that cause. */
@@ -66,16 +83,21 @@ function refusalKey(address: string, cause: IncidentCause): string {
   return `${cause} ${address}`
 }
 
-function oldest<Key>(entries: ReadonlyMap<Key, LogEntry>): Key {
-  return entries.keys().next().value as Key
+/**
+ * Frequent incidents evict only their like: a job's leaves never the crash, and short stalls never the long one that caused
+ * a removal. This member's own incidents are classed by their length, in powers of two.
+ */
+function classOf({ cause, forMs = 0 }: Incident): string | number {
+  return OWN_CAUSES.some((own) => own === cause) ? Math.clz32(forMs) : cause
 }
 
-/** Lengths are classed by powers of two, so that many harmless episodes never evict the long one that caused a removal. */
-function oldestOfCommonestLength<Key>(entries: ReadonlyMap<Key, LogEntry>): Key {
-  const classes = new Map<number, Key[]>()
-  for (const [key, { incident }] of entries) {
-    const magnitude = Math.clz32(incident.forMs ?? 0)
-    if (classes.get(magnitude)?.push(key) === undefined) classes.set(magnitude, [key])
+function oldestOfLargestClass<Key, Entry extends LogEntry>(entries: ReadonlyMap<Key, Entry>): readonly [Key, Entry] {
+  const classes = new Map<string | number, { readonly oldest: readonly [Key, Entry]; size: number }>()
+  for (const [key, entry] of entries) {
+    const name = classOf(entry.incident)
+    const known = classes.get(name)
+    if (known === undefined) classes.set(name, { oldest: [key, entry], size: 1 })
+    else known.size++
   }
-  return [...classes.values()].reduce((most, keys) => (keys.length > most.length ? keys : most))[0] as Key
+  return [...classes.values()].reduce((largest, each) => (each.size > largest.size ? each : largest)).oldest
 }

@@ -51,6 +51,16 @@ describe('The history layer', () => {
     expect([kept.length, kept.includes(6100), kept.at(-1)]).toEqual([HISTORY_LIMITS.stalls, true, lengths.at(-1)])
   })
 
+  it('keeps a refusal through any number with another cause', () => {
+    const { layer, client, refuse } = connected()
+    refuse(7390, 0)
+    for (let port = 1; port <= 3 * HISTORY_LIMITS.refusals; port++)
+      layer.onJoinRefused({ from: { host: '10.0.0.7', port }, instance: `job ${port}`, cause: 'wrong-cluster' }, port)
+    layer.onWakeUp(0, 2000)
+    expect(client.entries()).toHaveLength(HISTORY_LIMITS.refusals)
+    expect(client.entries()[0]).toMatchObject({ name: '10.0.0.9:7390', cause: 'wrong-key' })
+  })
+
   it('counts attempts from other ports of one joiner for its first address', () => {
     const { client, refuse } = connected()
     for (const port of [7390, 50_001, 7390, 50_002]) refuse(port, 0, 'one')
