@@ -53,6 +53,9 @@ export const BUDGETS: Readonly<Record<PacketKind, Budget>> = {
 /** Names of gone members that even the members of a small cluster remember. */
 const GONE_ROOM = 1024
 
+/** Further names of members that left, if failed ones fill that room. */
+const LEFT_ROOM = 128
+
 /** Members that a process tells when it exits, beyond its bucket. */
 const TOLD_AT_EXIT = 64
 
@@ -83,7 +86,7 @@ export function budgetChecker(): Checker {
     name: 'budget',
     take({ kind, life }) {
       if (kind !== 'verdict') return undefined
-      const room = Math.max(GONE_ROOM, 2 * life.peak)
+      const room = Math.max(GONE_ROOM, 2 * life.peak) + Math.max(LEFT_ROOM, life.peak)
       if (life.gone > room + ABOUT_TO_GO) return `it remembers ${life.gone} removed members, and the limit is ${room}`
       return life.size > MOST_ON_A_LIST ? `it holds ${life.size} members, and the limit is ${MOST_ON_A_LIST}` : undefined
     },

@@ -553,6 +553,12 @@ function compareTexts(a: string, b: string): number {
 /** How many can be remembered even in a small cluster. */
 export const GONE_ROOM = 1024
 
+/**
+ * So many of the latest that left are remembered even if failed members fill that room. A newcomer's list may still name them, and
+ * without a tombstone they would join again and fail.
+ */
+export const LEFT_ROOM = 128
+
 /** How long a member that left is remembered, in milliseconds. */
 export const LEFT_REMEMBERED_MS: number = 24 * 60 * 60 * 1000
 
@@ -570,10 +576,10 @@ export const FAILED_REMEMBERED_MS: number = 3 * 24 * 60 * 60 * 1000
  * |----------------------|-----------------------------------------------------------------------------|
  * | left, and said so    | after a day, when no packet of that life is on its way any more; earlier if there is no room, longest gone first |
  * | was never shown here, but is said to have failed | the same: anybody can make up names |
- * | failed               | after three days; earlier if there is no room, after all others, if somebody else answers at its address, or when the user says so: it is asked now and then, and may be back |
+ * | failed               | after three days; earlier if failed ones alone fill the room, if somebody else answers at its address, or when the user says so: it is asked now and then, and may be back |
  */
 export class Gone {
-  /** Key: name, longest gone first. Bound, both together: max({@link GONE_ROOM}, twice the most members there ever were). */
+  /** Key: name, longest gone first. Bound, both together: see {@link Gone.takeSurplus}. */
   readonly #failed = new Map<string, Entry>()
   /** Key, order and bound: the same. */
   readonly #left = new Map<string, Entry>()
@@ -619,7 +625,9 @@ export class Gone {
 
   /** Takes out the one to forget, if a cluster that once had `peak` members has no room for another. */
   takeSurplus(peak: number): Entry | undefined {
-    return this.size >= Math.max(GONE_ROOM, 2 * peak) ? this.#takeFirst(this.#left) ?? this.#takeFirst(this.#failed) : undefined
+    const room = Math.max(GONE_ROOM, 2 * peak)
+    if (this.size >= room && this.#left.size >= Math.max(LEFT_ROOM, peak)) return this.#takeFirst(this.#left)
+    return this.#failed.size >= room ? this.#takeFirst(this.#failed) : undefined
   }
 
   /** Takes out one that left more than {@link LEFT_REMEMBERED_MS} ago, or failed more than {@link FAILED_REMEMBERED_MS} ago. */

@@ -1,0 +1,99 @@
+/** Frequent harmless events must not evict the rare ones that matter from a bounded table. */
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { HISTORY_LIMITS } from '../../src/layers/history/log.ts'
+import { GONE_ROOM, LEFT_ROOM } from '../../src/protocol/members/table.ts'
+import { ORDINARY_KEY, ordinaryOptions, podName, podNames } from '../ordinary.ts'
+import { askWhy, OPERATOR, OPERATOR_OPTIONS } from '../programs/why/ask.ts'
+
+const STABLE = podNames(3)
+const [WITNESS, RESTARTED, LOST] = STABLE
+const JOBS = HISTORY_LIMITS.removals + 17
+
+async function started() {
+  const options = (name) => (name === OPERATOR ? OPERATOR_OPTIONS : { ...ordinaryOptions(name), seeds: [WITNESS] })
+  const sim = new Simulation({ seed: 1, members: STABLE, checks: false, options })
+  await sim.run(3137)
+  let added = STABLE.length
+  const add = (count) => Array.from({ length: count }, () => podName(added++)).map((name) => (sim.add(name), name))
+  return { sim, add }
+}
+
+describe.each(['leave', 'exit'])('After hundreds of jobs that end with %s,', (end) => {
+  it('why still explains an earlier crash and its return, and a return that comes later', async () => {
+    const { sim, add } = await started()
+    await using _ = sim
+    sim.crash(RESTARTED)
+    await sim.run(9113)
+    sim.restart(RESTARTED)
+    await sim.run(2011)
+    sim.vanish(LOST)
+    await sim.run(15_307)
+    for (let job = 0; job < JOBS; job++) {
+      const [name] = add(1)
+      await sim.run(53)
+      sim[end](name)
+      await sim.run(19)
+    }
+    sim.restart(LOST)
+    await sim.run(1013)
+    sim.add(OPERATOR)
+
+    const history = sim.cluster(WITNESS).history()
+    expect(history).toHaveLength(HISTORY_LIMITS.removals)
+    expect(history.slice(0, 2)).toMatchObject([
+      { name: RESTARTED, cause: 'port-closed' },
+      { name: LOST, cause: 'no-reply' },
+    ])
+    for (const name of [RESTARTED, LOST]) {
+      const { accounts } = (await askWhy(sim, name, [WITNESS], ORDINARY_KEY)).survey
+      const { observations, remembersMs } = accounts.find((account) => account.name === WITNESS)
+      const removal = observations.find((each) => each.name === name && each.instance !== undefined)
+      expect(removal.returned).toMatchObject({ isSameProcess: false })
+      // An exit without a leave is a failure, so only the latest of those are complete.
+      expect(remembersMs > removal.ageMs).toBe(end === 'leave')
+    }
+  })
+})
+
+it('Once failed members fill the tombstones, leaves beside a join are reported once, and no failure is forgotten', async () => {
+  const { sim, add } = await started()
+  await using _ = sim
+  for (let killed = 0; killed < GONE_ROOM + 16; killed += 8) {
+    const workers = add(8)
+    await sim.run(53)
+    for (const name of workers) sim.crash(name)
+    await sim.run(2311)
+  }
+  await sim.run(15_013)
+  const failed = () => sim.cluster(WITNESS).stats().members.failed
+  expect(failed()).toBe(GONE_ROOM)
+  const events = []
+  sim.on('join', (host, { name }) => events.push({ host, name, type: 'join' }))
+  sim.on('leave', (host, { name }, reason) => events.push({ host, name, type: reason }))
+  const leavers = []
+  for (const count of [8, 8, 8, 50]) {
+    const workers = add(count)
+    await sim.run(1511)
+    const [newcomer] = add(1)
+    for (const [index, name] of workers.entries()) sim.at(sim.now + (3 * index) / count, () => sim.leave(name))
+    await sim.run(8117)
+    sim.leave(newcomer)
+    await sim.run(503)
+    leavers.push(...workers)
+  }
+  for (const host of STABLE) {
+    const typesOf = (name) => events.filter((each) => each.host === host && each.name === name).map(({ type }) => type)
+    expect(new Set(leavers.map((name) => typesOf(name).join()))).toEqual(new Set(['join,left']))
+  }
+  expect(events.filter(({ type }) => type === 'failed')).toEqual([])
+
+  for (let job = 0; job < LEFT_ROOM; job++) {
+    const [name] = add(1)
+    await sim.run(53)
+    sim.leave(name)
+  }
+  await sim.run(1013)
+  expect(failed()).toBeGreaterThanOrEqual(1000)
+  expect(sim.cluster(WITNESS).departed().length).toBeLessThanOrEqual(GONE_ROOM + LEFT_ROOM)
+})
