@@ -35,7 +35,7 @@ import { GossipQueue } from './gossip/queue.ts'
 import { type IncomingParts, receivePacket } from './incoming.ts'
 import type { Backpressure, JoinRefusal, LayerDefinition, PathLimits } from './layer.ts'
 import { Layers } from './layers.ts'
-import { Departure, tellEnd } from './lifecycle/departure.ts'
+import { ackReserveMs, Departure, leastReserveMs, tellEnd } from './lifecycle/departure.ts'
 import { FollowUp } from './lifecycle/follow-up.ts'
 import { Heal } from './lifecycle/heal.ts'
 import { Join } from './lifecycle/join.ts'
@@ -98,9 +98,6 @@ export interface EngineOptions {
 
 /** Later than any instant. */
 const NEVER = Infinity as Instant
-
-/** The end of a leave's timeout is kept for the announcement, or one slow peer with queued messages would use it all up. */
-const LEAVE_RESERVE_MS = 100
 
 /** If a balancer picks one of two backends at random, so many flows miss the other one time in 64. */
 const BALANCER_FLOWS = 6
@@ -465,13 +462,14 @@ export class Engine {
    * when that has spread, or after `timeoutMs`.
    */
   leave(timeoutMs: number, now: Instant): void {
-    const { layers, service, join } = this.#parts
+    const { layers, service, join, members } = this.#parts
     // This call can overtake the watchdog's report that the loop has resumed.
     if (service.isHung) this.setServiceState('responsive', now)
     layers.onLeave(now)
     const deadline = later(now, timeoutMs)
-    const flushUntil = later(deadline, -Math.min(LEAVE_RESERVE_MS, timeoutMs / 4))
-    const waitsUntil = (at: Instant): Instant => Math.min(flushUntil, layers.hasUnsent ? NEVER : join.awaitsPeersUntil(at)) as Instant
+    const flushUntil = later(deadline, -leastReserveMs(timeoutMs))
+    const announceBy = later(deadline, -ackReserveMs(members.peers, timeoutMs))
+    const waitsUntil = (at: Instant): Instant => Math.min(announceBy, layers.hasUnsent ? NEVER : join.awaitsPeersUntil(at)) as Instant
     if (!layers.hasUnsent && join.awaitsPeersUntil(now) <= now) return this.#depart(deadline, flushUntil, now)
     const flush: Task = {
       earliest: waitsUntil,

@@ -37,6 +37,9 @@ export const SPACING_MS = 20
 const OUTAGE_SPACING_MS = 200
 export const ACKS_WANTED = 3
 
+/** The end of a leave's timeout is kept for the announcement, or one slow peer with queued messages would use it all up. */
+const LEAST_RESERVE_MS = 100
+
 /** Probe intervals after which one ack is enough. */
 const PATIENCE_INTERVALS = 2
 
@@ -63,6 +66,18 @@ export interface DepartureParts {
 
 export interface EndParts extends Pick<DepartureParts, 'members' | 'outbox' | 'random'> {
   readonly codec: Codec
+}
+
+/** The part of a leave's timeout that is not spent on delivering messages. */
+export function leastReserveMs(timeoutMs: number): number {
+  return Math.min(LEAST_RESERVE_MS, timeoutMs / 4)
+}
+
+/** How long before its timeout a leave is announced at the latest: two round trips of the peers whose acks it needs, if half the timeout allows. */
+export function ackReserveMs(peers: readonly Entry[], timeoutMs: number): number {
+  const roundTrips = peers.flatMap(({ roundTrip }) => roundTrip?.smoothedMs ?? []).toSorted((one, other) => one - other)
+  const roundTripMs = roundTrips.slice(0, ACKS_WANTED).at(-1) ?? 0
+  return Math.max(leastReserveMs(timeoutMs), Math.min(2 * roundTripMs, timeoutMs / 2))
 }
 
 export class Departure {
