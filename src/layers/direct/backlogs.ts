@@ -20,6 +20,9 @@ const GROWTH = 1 + 1 / MANY_OPEN
 /** Without any further late reply or timeout, a peer is taken to have caught up after this time. */
 const CAUGHT_UP_AFTER_MS = 10_000
 
+/** Whether a request may wait beyond its timeout. One that is `shed` would, but for the overload. */
+export type Wait = 'allowed' | 'shed' | 'none'
+
 /** A request with the default timeout. */
 interface Request {
   readonly name: string
@@ -55,8 +58,8 @@ export class Backlogs {
   /** Key: name. Bound: the members. */
   readonly #backlogs = new Map<string, Backlog>()
 
-  /** Returns whether it may wait. `position` is the number of messages on all channels that precede the request. */
-  onRequest(name: string, position: number, hasDefaultTimeout: boolean, now: Instant): boolean {
+  /** `position` is the number of messages on all channels that precede the request. */
+  onRequest(name: string, position: number, hasDefaultTimeout: boolean, now: Instant): Wait {
     const backlog = this.#backlogs.get(name) ?? {
       written: 0,
       unmatched: 0,
@@ -68,7 +71,8 @@ export class Backlogs {
     backlog.unmatched = Math.max(0, ahead - 1)
     this.#backlogs.set(name, backlog)
     if (hasDefaultTimeout) backlog.open++
-    return hasDefaultTimeout && ahead > 0 && !isOverloaded(backlog, now)
+    if (!hasDefaultTimeout || ahead === 0) return 'none'
+    return isOverloaded(backlog, now) ? 'shed' : 'allowed'
   }
 
   onSettled({ name, position, sentAt, hasWaited }: Request, isAnswered: boolean, now: Instant): void {

@@ -25,7 +25,7 @@ import { type ReplyTimeout, ReplyTimeouts } from '../../client/reply-timeouts.ts
 import { SendQueue } from './send-queue.ts'
 import { TAKEN_PER_SECOND } from '../broadcast/speakers.ts'
 import type { StallCause } from '../streams/stall-cause.ts'
-import { timeoutCause, timeoutError } from './timeout.ts'
+import { type Progress, timeoutCause, timeoutError } from './timeout.ts'
 
 /** Options of `Cluster.ask`. */
 export interface AskOptions {
@@ -49,6 +49,8 @@ const DATAGRAM_BACKLOG_LIMIT = 4096
 /** Members that are gone and whose last words may still come. */
 const DEPARTED_LIMIT = 256
 
+const NO_PROGRESS: Progress = { isAcknowledged: false, isShed: false }
+
 /** `members()` and `ownersOf` include this member, so this is an easy mistake. */
 const OWN_NAME =
   "that is this member's own name; pass { local: true } to reach its own handler, or compare the name with cluster.self.name"
@@ -65,7 +67,7 @@ interface Asked<D> {
   /** The member has left, and its reply may still be in transit. */
   hasLeft: boolean
   /** Known only once its timeout is due. */
-  isAcknowledged: boolean
+  progress: Progress
 }
 
 export class DirectClient<M, D> implements Client<M, DirectEvent> {
@@ -154,11 +156,11 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const request: Outbound = { type: 'ask', id, name, timeoutMs: deadlineMs, ...payload }
     const expire = (): void => {
       if (asked.hasLeft) return answer.reject(goneWithoutReply(name, 'left'))
-      const cause = isLocal ? 'local' : timeoutCause(view.peer(name), this.#stalls.get(name), asked.isAcknowledged)
+      const cause = isLocal ? 'local' : timeoutCause(view.peer(name), this.#stalls.get(name), asked.progress)
       answer.reject(timeoutError(name, timeoutMs, cause))
     }
     const timeout = this.timeouts.start(timeoutMs, expire, id)
-    const asked: Asked<D> = { name, answer, timeout, hasLeft: false, isAcknowledged: false }
+    const asked: Asked<D> = { name, answer, timeout, hasLeft: false, progress: NO_PROGRESS }
     this.#asked.set(id, asked)
     answer.onSettled = () => {
       this.#asked.delete(id)
@@ -253,11 +255,11 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       for (const event of this.#early.all(({ from }) => from.instance === claim.instance)) this.#onMessage(event)
   }
 
-  #onDrained({ stalls, acknowledged }: Extract<DirectEvent, { type: 'drained' }>): void {
+  #onDrained({ stalls, progress }: Extract<DirectEvent, { type: 'drained' }>): void {
     this.#stalls = new Map(stalls)
-    for (const id of acknowledged) {
+    for (const { id, ...known } of progress) {
       const asked = this.#asked.get(id)
-      if (asked !== undefined) asked.isAcknowledged = true
+      if (asked !== undefined) asked.progress = known
     }
     this.timeouts.onDrained()
   }

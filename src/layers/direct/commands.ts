@@ -2,6 +2,7 @@
 import type { Claim, Life } from '../../protocol/types.ts'
 import type { Flood } from '../broadcast/speakers.ts'
 import type { StallCause } from '../streams/stall-cause.ts'
+import type { Progress } from './timeout.ts'
 import type { Question } from './legacy/remembered.ts'
 
 export type Sender = Pick<Life, 'name' | 'instance'>
@@ -55,7 +56,8 @@ export type DirectEvent =
   | {
       readonly type: 'drained'
       readonly stalls: readonly (readonly [name: string, cause: StallCause])[]
-      readonly acknowledged: readonly number[]
+      /** Of the requests that are due. */
+      readonly progress: readonly (Progress & { readonly id: number })[]
     }
   | { readonly type: 'released' | 'oversize-reply'; readonly name: string; readonly bytes: number }
   /** Messages from `send()` will never be acknowledged. There is no name if this member is ending. */

@@ -7,10 +7,11 @@ import { type Channel, type ChannelHandlers, CHANNELS, costOf } from '../streams
 import { STREAMS, type Streams } from '../streams/layer.ts'
 import { LAST_BURST_LIMIT, MESSAGE_OVERHEAD } from '../streams/limits.ts'
 import { AwaitedReplies } from './awaited-replies.ts'
-import { Backlogs } from './backlogs.ts'
+import { Backlogs, type Wait } from './backlogs.ts'
 import type { DirectEvent, Outbound, Sender } from './commands.ts'
 import { decodeFrame, encodeFrame, frameType, requestNumber, WANTS_NOTICES } from './frames.ts'
 import { OwedReplies, REPLIES_FOLLOW } from './owed-replies.ts'
+import type { Progress } from './timeout.ts'
 
 /** Withdrawing requests scans the queues, so the pause between two sweeps grows with them. */
 const SWEPT_BYTES_PER_MS = 2000 * MESSAGE_OVERHEAD
@@ -29,7 +30,7 @@ interface OpenRequest {
   /** Among the messages on its stream. */
   readonly position: number
   /** Whether its timeout starts again while the peer works through earlier messages. */
-  readonly mayWait: boolean
+  readonly wait: Wait
   readonly timeoutMs: number | undefined
   hasWaited: boolean
   isAcknowledged: boolean
@@ -83,8 +84,9 @@ export class StreamedMessages implements ChannelHandlers, Task {
     this.#abandoned.set(request.name, (this.#abandoned.get(request.name) ?? new Set<Uint8Array>()).add(request.frame))
   }
 
-  isAcknowledged(id: number): boolean {
-    return this.#requests.get(id)?.isAcknowledged === true
+  progressOf(id: number): Progress {
+    const request = this.#requests.get(id)
+    return { isAcknowledged: request?.isAcknowledged === true, isShed: request?.wait === 'shed' }
   }
 
   notifyQueued(name: string, number: number): void {
@@ -174,10 +176,10 @@ export class StreamedMessages implements ChannelHandlers, Task {
     }
     const position = this.#streams.written(name)
     const { timeoutMs } = message
-    const mayWait = this.backlogs.onRequest(name, position, timeoutMs === undefined, now)
+    const wait = this.backlogs.onRequest(name, position, timeoutMs === undefined, now)
     const unique =
       ((this.#parts.sequences.next() % NUMBER_HALF) * NUMBER_HALF + (message.id % NUMBER_HALF)) % WANTS_NOTICES
-    const number = mayWait ? unique + WANTS_NOTICES : unique
+    const number = wait === 'allowed' ? unique + WANTS_NOTICES : unique
     const frame = encodeFrame({ type: 'ask', number, data })
     this.#ids.set(number, message.id)
     this.#requests.set(message.id, {
@@ -186,7 +188,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
       frame,
       sentAt: now,
       position,
-      mayWait,
+      wait,
       timeoutMs,
       hasWaited: false,
       isAcknowledged: false,
@@ -220,7 +222,7 @@ export class StreamedMessages implements ChannelHandlers, Task {
   #reportProgress(name: string, isWaiting: (request: OpenRequest) => boolean): boolean {
     const ids: number[] = []
     for (const [id, request] of this.#requests) {
-      if (!request.mayWait || request.name !== name || !isWaiting(request)) continue
+      if (request.wait !== 'allowed' || request.name !== name || !isWaiting(request)) continue
       request.hasWaited = true
       ids.push(id)
     }

@@ -9,7 +9,15 @@ export type TimeoutCause =
   | 'local'
   /** The peer has the request, and is alive. */
   | 'unanswered'
+  /** The request has got no extra time behind earlier messages (backlogs.ts). */
+  | 'shed'
   | 'unknown'
+
+/** What the streams know of a request whose timeout is due. */
+export interface Progress {
+  readonly isAcknowledged: boolean
+  readonly isShed: boolean
+}
 
 const ADVICE: Readonly<Record<TimeoutCause, string>> = {
   ...STALL_ADVICE,
@@ -22,6 +30,9 @@ const ADVICE: Readonly<Record<TimeoutCause, string>> = {
     'it has received the request and is listed as alive; its "message" handler is missing, is slow or does not call reply(), ' +
     'its readMessage refuses the request, or its admit or readMetadata hides this member; check its warnings. ' +
     'Otherwise its reply has not got through',
+  shed:
+    'its queue of messages from this member keeps growing, so requests get no extra time behind them; ' +
+    'send less, keep fewer requests open, or pass a longer timeoutMs',
   unknown: 'it may have crashed, it may be slow, or its service does not call reply() when it gets this "message"',
 }
 
@@ -29,9 +40,10 @@ const ADVICE: Readonly<Record<TimeoutCause, string>> = {
 export function timeoutCause(
   peer: Member | undefined,
   stall: StallCause | undefined,
-  isAcknowledged: boolean,
+  { isAcknowledged, isShed }: Progress,
 ): TimeoutCause {
   if (stall !== undefined) return stall
+  if (isShed && peer?.state === 'alive') return 'shed'
   if (!isAcknowledged || peer?.state !== 'alive') return 'unknown'
   return peer.busy === true ? 'blocked' : 'unanswered'
 }

@@ -93,7 +93,7 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
         return this.#context.emit({
           type: 'drained',
           stalls: this.#context.layer(STREAMS).stalls,
-          acknowledged: command.ids.filter((id) => this.#streamed.isAcknowledged(id)),
+          progress: command.ids.map((id) => ({ id, ...this.#streamed.progressOf(id) })),
         })
       default:
         command satisfies never

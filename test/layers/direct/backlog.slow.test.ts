@@ -1,6 +1,7 @@
 /** Requests that share their stream with a burst of other messages, and requests that are open at a leave. */
 import { afterEach, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { KEYS, range } from '../topics/support.ts'
 
 let sim
@@ -128,6 +129,22 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
     await sim.run(5000)
     expect(durations).toHaveLength(800)
     expect(Math.max(...durations)).toBeLessThan(5000)
+  })
+
+  it('says so if a cheap request is shed behind a growing queue of sends, and a longer timeout avoids that', async () => {
+    const { caller } = await start({ options })
+    const [hasty, patient] = [[], []]
+    for (const index of range(250)) {
+      caller.send('m1', index)
+      caller.send('m1', index)
+      if (index % 2 === 0) hasty.push(caller.ask('m1', 'count').catch((error) => error))
+      if (index % 50 === 0) patient.push(caller.ask('m1', 'count', { timeoutMs: 10_000 }))
+      await sim.run(19)
+    }
+    const errors = (await sim.settle(Promise.all(hasty))).filter((each) => each instanceof Error)
+    expect(errors.length).toBeGreaterThan(0)
+    for (const { message } of errors) expect(message).toMatch(/queue .* keeps growing.* pass a longer timeoutMs/)
+    expect(await sim.settle(Promise.all(patient))).toEqual([2, 102, 202, 302, 402])
   })
 
   it('does not run for requests that keep coming during a burst, nor during the next', async () => {
@@ -278,5 +295,20 @@ describe.each(KEYS)('A leave, %s,', (_, options) => {
     await sim.run(150)
     void caller.leave()
     expect(await sim.settle(Promise.all(calls))).toEqual(range(6))
+  })
+})
+
+describe.each([2, 4, 50])('Among %i distant members, a leave beside an open poll', (members) => {
+  it.each([60, 113, 207])('spreads within its timeout, with %i ms each way', async (latencyMs) => {
+    const names = podNames(members)
+    const options = (name) => ({ ...ordinaryOptions(name), profile: 'wan' })
+    sim = new Simulation({ seed: 1, members: names, warm: true, network: { latencyMs }, options })
+    await sim.run(7331)
+    const [worker, queue] = names.map((name) => sim.cluster(name))
+    queue.on('message', ({ data, reply }) => data === 'finished' && reply('thanks'))
+    const finished = worker.ask(names[1], 'finished')
+    worker.ask(names[1], 'next job', { timeoutMs: 5000 }).catch(() => {})
+    await sim.settle(finished)
+    expect(await sim.settle(worker.leave())).toMatchObject({ spread: true })
   })
 })
