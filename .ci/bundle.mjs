@@ -88,7 +88,10 @@ async function mergeLibrary() {
   for (const path of paths) rmSync(`${path}.map`)
   const { exports: publicNames } = output.find(({ fileName }) => fileName === 'index.js')
   for (const { fileName, code, source } of output)
-    writeFileSync(join(BUILT, fileName), code === undefined ? source : ascii(withFewExports(fileName, code, publicNames)))
+    writeFileSync(
+      join(BUILT, fileName),
+      code === undefined ? source : ascii(withFewExports(fileName, code, publicNames)),
+    )
 }
 
 /**
@@ -107,7 +110,8 @@ function withFewExports(fileName, code, publicNames) {
     })
   return code.replace(
     /^export \{(.*)\} from (".*library\.js");$/m,
-    (_, names, path) => `import { internals } from ${path};\nexport const {${names.replaceAll(' as ', ': ')}} = internals;`,
+    (_, names, path) =>
+      `import { internals } from ${path};\nexport const {${names.replaceAll(' as ', ': ')}} = internals;`,
   )
 }
 

@@ -52,7 +52,10 @@ describe('The documented order loses no request', LIMIT, () => {
     ['with two members', { hosts: podNames(2) }],
     ['with six members', { hosts: podNames(6) }],
     ['under load', { requestsPerCheck: 10 }],
-    ['while hosts are added', { faults: ['deploy', 'add'], members: 3, hosts: [...Array(12).keys()].map((n) => `m${n}`) }],
+    [
+      'while hosts are added',
+      { faults: ['deploy', 'add'], members: 3, hosts: [...Array(12).keys()].map((n) => `m${n}`) },
+    ],
   ])('%s', async ([, options], { signal }) => {
     expect(await deploy(SERVICE, { ...options, seed: 101, runs: 6, signal })).toMatchObject({ runs: 6 })
   })
