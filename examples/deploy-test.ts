@@ -3,7 +3,7 @@ import 'rollcall/sim/node'
 import { Simulation } from 'rollcall/sim'
 
 const entry = new URL('./deploy/service.js', import.meta.url)
-const env = { SEEDS: 'm0,m1', ROLLCALL_KEY: Buffer.alloc(32, 7).toString('base64') }
+const env = { ROLLCALL_SEEDS: 'm0,m1', ROLLCALL_KEY: Buffer.alloc(32, 7).toString('base64') }
 const sim = new Simulation({ seed: 1, members: 3, program: (name) => ({ entry, env: { ...env, NAME: name } }) })
 await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
 

@@ -7,7 +7,7 @@ const shared = globalThis as { rollcall?: Promise<Cluster> }
 
 async function start(): Promise<Cluster> {
   const cluster = new Cluster({
-    seeds: process.env['SEEDS']?.split(',') ?? [],
+    seeds: process.env['ROLLCALL_SEEDS']?.split(',') ?? [],
     thread: true,
     leaveOn: ['SIGTERM', 'SIGINT'],
   })

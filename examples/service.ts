@@ -1,16 +1,16 @@
 /**
- * A service that embeds a cluster, from start to end: `NAME=api-1 SEEDS=10.0.3.5,10.0.3.6:7391 node dist/examples/service.js`.
+ * A service that embeds a cluster, from start to end: `NAME=api-1 ROLLCALL_SEEDS=10.0.3.5,10.0.3.6:7391 node dist/examples/service.js`.
  * It runs until SIGTERM or Ctrl-C, or until another living process turns out to have its name.
  */
 // #region life cycle
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, PORT, SEEDS = '' } = process.env
+const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS = '' } = process.env
 const cluster = new Cluster({
   name: NAME, // undefined: the host name and a random suffix
   host: HOST, // undefined: 0.0.0.0
-  port: PORT === undefined ? undefined : Number(PORT), // undefined: 7390
-  seeds: SEEDS.split(',').filter((seed) => seed !== ''),
+  port: UDP_PORT === undefined ? undefined : Number(UDP_PORT), // undefined: 7390
+  seeds: ROLLCALL_SEEDS.split(',').filter((seed) => seed !== ''),
 })
 cluster.on('join', (member) => console.log('join', member.name, member.address))
 cluster.on('leave', (member, reason) => console.log('leave', member.name, reason))

@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 const WORKERS = 3
-const { PORT = 7390, SLOT, NODE_APP_INSTANCE } = process.env
+const { UDP_PORT = 7390, SLOT, NODE_APP_INSTANCE } = process.env
 
 function fail(error = new Error()) {
   console.error(error)
@@ -28,8 +28,8 @@ if (processes.isPrimary) {
   const cluster = new Cluster({
     name: `worker-${slot}`, // a worker that is started again keeps its name and its port
     host: '127.0.0.1',
-    port: Number(PORT) + slot,
-    seeds: slots.map((other) => `127.0.0.1:${Number(PORT) + other}`),
+    port: Number(UDP_PORT) + slot,
+    seeds: slots.map((other) => `127.0.0.1:${Number(UDP_PORT) + other}`),
     leaveOn: ['SIGTERM', 'SIGINT'], // PM2 sends SIGINT
   })
   const log = (text = '') => console.log(new Date().toISOString(), cluster.self.name, text)

@@ -3,11 +3,13 @@
  * later run it as it is, with `NAME=api-1 ROLLCALL_SEEDS=10.0.3.5,10.0.3.6 ROLLCALL_KEY=... node service.ts`.
  */
 import { createServer } from 'node:http'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 // The rollcall commands read these three too, so they work wherever the service runs.
 const { ROLLCALL_CLUSTER = 'hello', ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env
-const { CLUSTER = ROLLCALL_CLUSTER, SEEDS = ROLLCALL_SEEDS, NAME, HOST, UDP_PORT, ADVERTISE, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
+const { CLUSTER = ROLLCALL_CLUSTER, SEEDS = ROLLCALL_SEEDS } = process.env // short names work too
+const { NAME, HOST, UDP_PORT, ADVERTISE, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
 const cluster = new Cluster({
   cluster: CLUSTER, // one per service and environment, since a stale DNS answer may lead to another
   name: NAME, // undefined: the host name and a random suffix
@@ -16,7 +18,7 @@ const cluster = new Cluster({
   advertise: { host: ADVERTISE }, // the machine's address, where a container has published ports; undefined: found out
   seeds: SEEDS,
   keys: ROLLCALL_KEY, // without one the service does not start; two while the key is changed
-  metadata: { http: Number(HTTP_PORT) },
+  metadata: { http: Number(HTTP_PORT), draining: false },
 })
 cluster.on('join', (member) => console.log('join', member.name, member.address))
 cluster.on('leave', (member, reason) => console.log('leave', member.name, reason))
@@ -43,9 +45,13 @@ server.listen(Number(HTTP_PORT))
 
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short; a second Ctrl-C does
 for (const signal of ['SIGTERM', 'SIGINT']) {
-  process.once(signal, () => {
+  process.once(signal, async () => {
+    if (isEnding) return
     isEnding = true
-    setTimeout(() => void cluster.leave(), Number(DRAIN_MS)) // balancers go on sending requests until they have noticed
+    await cluster.setMetadata({ ...cluster.self.metadata, draining: true }) // 1. announce
+    await sleep(Number(DRAIN_MS)) // 2. wait, since balancers go on sending requests until they have noticed
+    await new Promise((resolve) => server.close(resolve)) // 3. drain
+    await cluster.leave() // 4. leave
   })
 }
 cluster.start().then(
@@ -58,8 +64,9 @@ cluster.start().then(
 
 // After leave(), or because another living process has this name. Requests that are under way are still answered.
 const reason = await cluster.closed
-server.close()
 if (reason !== undefined) {
+  isEnding = true
+  server.close()
   console.error(reason.message)
   process.exitCode = 1
 }

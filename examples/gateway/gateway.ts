@@ -5,9 +5,9 @@ import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { Cluster, ownersOf, suspectsLast } from 'rollcall'
 
-const { PORT = 7400, HTTP_PORT = 8080, SEEDS = '127.0.0.1:7401,127.0.0.1:7402', CHOICE = 'turn' } = process.env
+const { UDP_PORT = 7400, HTTP_PORT = 8080, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402', CHOICE = 'turn' } = process.env
 const cluster = new Cluster({
-  name: 'gateway', host: '127.0.0.1', port: Number(PORT), seeds: SEEDS.split(','),
+  name: 'gateway', host: '127.0.0.1', port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','),
   metadata: { role: 'gateway', http: Number(HTTP_PORT), weight: 0, draining: false },
   readMetadata: (raw) => Object.assign({ role: '', http: 0, weight: 1, draining: false }, raw),
 })

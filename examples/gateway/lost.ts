@@ -90,11 +90,11 @@ async function load(port: number, fail: () => Promise<void>): Promise<Outcome> {
 
 async function measure(gateway: 'rollcall' | 'list, next' | 'list', failure: 'killed' | 'frozen'): Promise<Outcome> {
   const [own, ...ports] = await Promise.all(Array.from({ length: SERVICES + 1 }, freePorts)) as [Ports, ...Ports[]]
-  const SEEDS = ports.slice(0, 2).map(({ udp }) => `127.0.0.1:${udp}`).join()
-  const startService = ({ udp, http }: Ports, index: number): ChildProcess => start('service', { NAME: `api-${index}`, PORT: udp, HTTP_PORT: http, SEEDS })
+  const ROLLCALL_SEEDS = ports.slice(0, 2).map(({ udp }) => `127.0.0.1:${udp}`).join()
+  const startService = ({ udp, http }: Ports, index: number): ChildProcess => start('service', { NAME: `api-${index}`, UDP_PORT: udp, HTTP_PORT: http, ROLLCALL_SEEDS })
   const services = ports.map(startService)
   const fixed = fixedGateway(ports.map(({ http }) => http), gateway === 'list' ? 1 : SERVICES)
-  const member = gateway === 'rollcall' ? start('gateway', { PORT: own.udp, HTTP_PORT: own.http, SEEDS }) : undefined
+  const member = gateway === 'rollcall' ? start('gateway', { UDP_PORT: own.udp, HTTP_PORT: own.http, ROLLCALL_SEEDS }) : undefined
   if (member === undefined) fixed.listen(own.http, '127.0.0.1')
   try {
     for (const { http } of [...ports, own]) while ((await statusOf(http)) !== 200) await wait(50)

@@ -1,10 +1,10 @@
-/** An HTTP service that gateways find, and that ends without losing a request: `NAME=api-1 PORT=7401 HTTP_PORT=8081 node service.mjs`. */
+/** An HTTP service that gateways find, and that ends without losing a request: `NAME=api-1 UDP_PORT=7401 HTTP_PORT=8081 node service.mjs`. */
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const { NAME, PORT, HTTP_PORT, SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
+const { NAME, UDP_PORT, HTTP_PORT, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
 const metadata = { role: 'api', http: Number(HTTP_PORT), weight: 1, draining: false }
-const cluster = new Cluster({ name: NAME, host: '127.0.0.1', port: Number(PORT), seeds: SEEDS.split(','), metadata })
+const cluster = new Cluster({ name: NAME, host: '127.0.0.1', port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','), metadata })
 cluster.on('warning', (warning) => console.warn(warning.message))
 
 const server = createServer((request, response) => {

@@ -15,8 +15,8 @@ const TIMEOUT_MS = 20_000
 
 /** A line for each request that failed. */
 export const failures = []
-/** The number of requests that succeeded. */
-export const totals = { served: 0 }
+/** The hosts that have served a request. */
+export const served = new Set()
 
 /** Rejects unless the response has the status 200. */
 async function send(host, path, { method = 'GET', uploadMs = 0, timeoutMs = TIMEOUT_MS } = {}) {
@@ -33,7 +33,7 @@ async function sendRequest(host) {
   const path = `/item-${Math.floor(Math.random() * 100)}`
   const options = Math.random() < SLOW_SHARE ? { method: 'POST', uploadMs: Math.random() * LONGEST_UPLOAD_MS } : {}
   await send(host, path, options).then(
-    () => totals.served++,
+    () => served.add(host),
     (error) => failures.push(`${host}${path}: ${error.message}`),
   )
 }

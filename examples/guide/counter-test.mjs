@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { Simulation } from 'rollcall/sim'
 
 const entry = new URL('./counter.mjs', import.meta.url)
-const program = (name) => ({ entry, env: { NAME: name, SEEDS: 'm0,m1' } })
+const program = (name) => ({ entry, env: { NAME: name, ROLLCALL_SEEDS: 'm0,m1' } })
 const sim = new Simulation({ seed: 1, members: 3, program })
 const holders = () => [...sim.services].filter(([, { lease }]) => lease.token !== undefined).map(([name]) => name)
 sim.always('at most one holds the lease', () => holders().length <= 1)

@@ -4,8 +4,14 @@ import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, ownersOf } from 'rollcall'
 
-const { NAME, HOST, PORT, SEEDS, HTTP_PORT = 8080 } = process.env
-const cluster = new Cluster({ name: NAME, host: HOST, port: PORT, seeds: SEEDS, leaveOn: ['SIGINT', 'SIGTERM'] })
+const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
+const cluster = new Cluster({
+  name: NAME,
+  host: HOST,
+  port: UDP_PORT,
+  seeds: ROLLCALL_SEEDS,
+  leaveOn: ['SIGINT', 'SIGTERM'],
+})
 cluster.on('warning', (warning) => console.warn(warning.message))
 void cluster.closed.then((error) => {
   if (error !== undefined) throw error // exit, so that the supervisor restarts the process

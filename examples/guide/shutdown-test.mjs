@@ -12,6 +12,6 @@ await checkProperty({
   program: (name) => run('shutdown.mjs', name),
   backends: { balancer: run('balancer.mjs', 'balancer') },
   finally: { 'no request fails': (sim) => assert.deepEqual(sim.service('balancer').failures, []) },
-  sometimes: { 'a request succeeds': (sim) => sim.service('balancer').totals.served > 0 },
+  sometimes: { 'all serve': (sim) => sim.service('balancer').served.size === 3 },
 })
 // #endregion

@@ -1,22 +1,24 @@
 /** A Fastify server with a member. routes.mjs is the plugin with your routes, which use `app.cluster`. */
 // #region fastify
+import { setTimeout as sleep } from 'node:timers/promises'
 import Fastify from 'fastify'
 import { Cluster } from 'rollcall'
 import routes from './routes.mjs'
 
-const { HOST = '127.0.0.1', HTTP_PORT = 3000, PORT, SEEDS } = process.env
-const cluster = new Cluster({ host: HOST, port: PORT, seeds: SEEDS })
+const { HOST = '127.0.0.1', HTTP_PORT = 3000, UDP_PORT, ROLLCALL_SEEDS, DRAIN_MS = 5000 } = process.env
+const cluster = new Cluster({ host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS, metadata: { draining: false } })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const app = Fastify().decorate('cluster', cluster).register(routes)
 app.addHook('preClose', async () => {
   app.server.keepAliveTimeout = 1 // or drained connections delay the exit
-  await cluster.leave()
 })
+app.addHook('onClose', () => cluster.leave())
 
 await app.listen({ host: HOST, port: Number(HTTP_PORT) })
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
-  await cluster.leave() // first, because close() responds with 503 at once
+  await cluster.setMetadata({ ...cluster.self.metadata, draining: true })
+  await sleep(Number(DRAIN_MS))
   await app.close()
 })
 await cluster.start().catch((error) => {

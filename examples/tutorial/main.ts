@@ -4,13 +4,13 @@ import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 import { createPool, readMetadata } from './pool.ts'
 
-const { NAME, HOST, PORT, SEEDS, HTTP_PORT = 8080 } = process.env
+const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
 const httpPort = Number(HTTP_PORT)
 const cluster = new Cluster({
   name: NAME,
   host: HOST,
-  port: PORT,
-  seeds: SEEDS,
+  port: UDP_PORT,
+  seeds: ROLLCALL_SEEDS,
   metadata: { httpPort },
   readMetadata,
   leaveOn: ['SIGINT', 'SIGTERM'],

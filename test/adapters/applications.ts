@@ -13,7 +13,7 @@ export const APPLICATIONS = {
     export default async function routes(app) {
       app.addHook('onReady', async () => { await pause('initialising') })
       app.get('/', async () => app.cluster.state)
-      app.get('/slow', () => pause('handling'))
+      app.get('/slow', () => pause('handling').then(() => app.cluster.state))
       process.once('SIGUSR2', () => app.close())
     }`,
   'app.module.ts': `
@@ -24,7 +24,7 @@ export const APPLICATIONS = {
     class AppController {
       constructor(private readonly cluster: ClusterService) {}
       @Get() state() { return this.cluster.state }
-      @Get('slow') slow() { return pause('handling') }
+      @Get('slow') slow() { return pause('handling').then(() => this.cluster.state) }
     }
     @Module({ controllers: [AppController], providers: [ClusterService] })
     export class AppModule {

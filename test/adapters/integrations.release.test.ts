@@ -112,7 +112,7 @@ async function launch(program, env = {}) {
   const placeholder = createServer().listen(0, HOST)
   const port = await boundPort(placeholder)
   const child = fork(join(project.folder, program), {
-    env: { HOST, HTTP_PORT: port, PORT: '0', SEEDS: peer.self.address, ...env },
+    env: { HOST, HTTP_PORT: port, UDP_PORT: '0', DRAIN_MS: '0', ROLLCALL_SEEDS: peer.self.address, ...env },
     execArgv: [],
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })
@@ -135,7 +135,7 @@ describe.each([
   { framework: 'Fastify', program: 'fastify.mjs', status: 0 },
   { framework: 'NestJS', program: 'main.js', status: 'SIGTERM' },
 ])('the $framework recipe', { timeout: 30_000 }, ({ program, status }) => {
-  it('joins once it serves, and on SIGTERM leaves, drains and exits', async () => {
+  it('joins once it serves, and on SIGTERM announces, drains, leaves and exits', async () => {
     const { peer, child, ended, request } = await launch(program)
     expect(peer.stats().received.packets).toBe(0)
     child.send('continue')
@@ -144,17 +144,29 @@ describe.each([
     const slow = request('/slow')
     await once(child, 'message')
     child.kill('SIGTERM')
-    expect((await once(peer, 'leave'))[1]).toBe('left')
+    expect((await once(peer, 'update'))[0].metadata).toEqual({ draining: true })
     child.kill('SIGTERM') // a repeat is ignored
     await refusal(request)
+    const left = once(peer, 'leave')
     child.send('drained')
-    expect(await slow).toBe('drained')
+    expect(await slow).toBe('running')
+    expect((await left)[1]).toBe('left')
     expect(await ended).toEqual({ status, errors: '' })
+  })
+
+  it('keeps serving while it waits for the load balancer', async () => {
+    const { peer, child, request } = await launch(program, { DRAIN_MS: '60000' })
+    child.send('continue')
+    await once(peer, 'join')
+    await expect.poll(() => request('/'), { timeout: 20_000 }).toBe('running')
+    child.kill('SIGTERM')
+    await peer.waitFor((members) => members.some(({ metadata }) => metadata?.draining))
+    expect(await request('/')).toBe('running')
   })
 
   it('shuts down cleanly on SIGTERM while it waits for a seed', async () => {
     const silent = createSocket('udp4').bind(0, HOST)
-    const { child, ended } = await launch(program, { SEEDS: `${HOST}:${await boundPort(silent)}` })
+    const { child, ended } = await launch(program, { ROLLCALL_SEEDS: `${HOST}:${await boundPort(silent)}` })
     child.send('continue')
     await once(silent, 'message')
     child.kill('SIGTERM')
@@ -163,7 +175,7 @@ describe.each([
 
   it('logs a seed at which nobody runs, and keeps serving', async () => {
     const seed = `${HOST}:${await freePort()}`
-    const { child, ended, request, logged } = await launch(program, { SEEDS: seed })
+    const { child, ended, request, logged } = await launch(program, { ROLLCALL_SEEDS: seed })
     child.send('continue')
     await expect.poll(logged, { timeout: 20_000 }).toContain(seed)
     expect(await request('/')).toBe('running')
@@ -174,7 +186,7 @@ describe.each([
 
   it.each([
     ['HTTP_PORT', 'EADDRINUSE', () => createServer().listen(0, HOST)],
-    ['PORT', 'ROLLCALL_ADDRESS', () => createSocket('udp4').bind(0, HOST)],
+    ['UDP_PORT', 'ROLLCALL_ADDRESS', () => createSocket('udp4').bind(0, HOST)],
   ])('fails without contacting a peer if %s is taken', async (variable, code, occupy) => {
     const { peer, child, ended } = await launch(program, { [variable]: await boundPort(occupy()) })
     child.send('continue')

@@ -84,11 +84,11 @@ beforeAll(async () => {
   await output(project.folder, 'npm', 'install', ...flags, file, ...PACKAGES)
   const page = read('src/docs/integrations.md')
   const [service, main, adapter] = blocksIn(page).slice(-3)
-  // The two changes that the page asks for.
+  // The change that the page asks for.
   const [statement] = page.match(/app\.useWebSocketAdapter[^`]+/)
   const imported = "import { ClusterIoAdapter } from './cluster-io.adapter.js'\n"
-  project.write('main.ts', imported + main.text.replace(/void cluster\.closed.*/, statement))
-  project.write('cluster.service.ts', service.text.replaceAll('ModuleDestroy', 'ApplicationShutdown'))
+  project.write('main.ts', imported + main.text.replace('await app.listen', `${statement}\n$&`))
+  project.write('cluster.service.ts', service.text)
   project.write('cluster-io.adapter.ts', adapter.text)
   project.write('app.module.ts', APP_MODULE)
   project.write('tsconfig.json', APPLICATIONS['tsconfig.json'])
@@ -100,7 +100,7 @@ afterAll(() => project[Symbol.dispose](), LIMIT_MS)
 /** Starts a server, with one client on each gateway. */
 async function launch(seed) {
   const child = fork(join(project.folder, 'main.js'), {
-    env: { HOST, HTTP_PORT: '0', PORT: '0', SEEDS: seed.self.address },
+    env: { HOST, HTTP_PORT: '0', UDP_PORT: '0', DRAIN_MS: '0', ROLLCALL_SEEDS: seed.self.address },
     execArgv: [],
     stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
   })

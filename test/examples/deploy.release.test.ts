@@ -14,7 +14,7 @@ describe.skipIf(process.platform === 'win32')('The service for containers', () =
   async function service(name: string, port: number, seed: number, env: Readonly<Record<string, string>> = {}): Promise<Service> {
     const http = await freePort()
     const shared = { HOST: '127.0.0.1', ROLLCALL_KEY: Buffer.alloc(32, 7).toString('base64'), DRAIN_MS: '0' }
-    const terminal = new Terminal(join(ROOT, 'dist/examples/deploy/service.js'), [], { ...shared, NAME: name, UDP_PORT: `${port}`, HTTP_PORT: `${http}`, SEEDS: `127.0.0.1:${seed}`, ...env })
+    const terminal = new Terminal(join(ROOT, 'dist/examples/deploy/service.js'), [], { ...shared, NAME: name, UDP_PORT: `${port}`, HTTP_PORT: `${http}`, ROLLCALL_SEEDS: `127.0.0.1:${seed}`, ...env })
     return { terminal, get: (path) => fetch(`http://127.0.0.1:${http}${path}`), [Symbol.asyncDispose]: () => terminal[Symbol.asyncDispose]() }
   }
 

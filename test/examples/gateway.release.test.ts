@@ -24,7 +24,7 @@ it('the gateway survives an aborted upload, an aborted download and a backend th
   const placeholder = createServer()
   const port = await listen(placeholder)
   await once(placeholder.close(), 'close')
-  const env = { PORT: '0', HTTP_PORT: `${port}`, SEEDS: member.self.address }
+  const env = { UDP_PORT: '0', HTTP_PORT: `${port}`, ROLLCALL_SEEDS: member.self.address }
   await using gateway = new Terminal(join(ROOT, 'dist/examples/gateway/gateway.js'), [], env)
   const get = async (path: string) => (await fetch(`http://127.0.0.1:${port}${path}`)).text()
   await expect.poll(() => get('/'), { timeout: 30_000 }).toBe('ok')

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it } from 'vitest'
+import { afterAll, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkProperty } from '../../sim/index.ts'
 import { IS_FULL } from '../full.ts'
 import { ORDINARY_KEY, podNames } from '../ordinary.ts'
@@ -16,12 +16,14 @@ const save = entryFiles()
 
 const GUIDE = join(ROOT, 'examples/guide')
 const SERVICE = join(GUIDE, 'shutdown.mjs')
+/** The simulator numbers the hosts that it adds. */
+const NUMBERED_HOSTS = Array.from({ length: 16 }, (_, index) => `m${index}`)
 const LIMIT = { timeout: 1_200_000 }
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-shutdown-'))
 afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-function deploy(entry, { hosts = podNames(3), requestsPerCheck = 1, ...options }) {
+function deploy(entry, { hosts = podNames(3), servers = hosts.length, requestsPerCheck = 1, ...options }) {
   const env = { ROLLCALL_SEEDS: hosts.slice(0, 2).join(), ROLLCALL_KEY: ORDINARY_KEY }
   const load = { HOSTS: hosts.join(), REQUESTS_PER_CHECK: `${requestsPerCheck}` }
   return checkProperty({
@@ -35,7 +37,7 @@ function deploy(entry, { hosts = podNames(3), requestsPerCheck = 1, ...options }
         if (failure !== undefined) throw new Error(failure)
       },
     },
-    sometimes: { 'requests succeed': ({ services }) => services.get('balancer')?.totals?.served > 10 },
+    sometimes: { 'enough hosts serve': (sim) => sim.service('balancer').served.size >= servers },
     shrinkRuns: 0,
     reportDirectory: folder,
     ...options,
@@ -52,12 +54,16 @@ describe('The documented order loses no request', LIMIT, () => {
     ['with two members', { hosts: podNames(2) }],
     ['with six members', { hosts: podNames(6) }],
     ['under load', { requestsPerCheck: 10 }],
-    [
-      'while hosts are added',
-      { faults: ['deploy', 'add'], members: 3, hosts: [...Array(12).keys()].map((n) => `m${n}`) },
-    ],
   ])('%s', async ([, options], { signal }) => {
     expect(await deploy(SERVICE, { ...options, seed: 101, runs: 6, signal })).toMatchObject({ runs: 6 })
+  })
+
+  it.runIf(IS_FULL)('while hosts are added', async ({ signal }) => {
+    // The balancer also checks hosts that do not exist, of which the search warns.
+    const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+    onTestFinished(() => warn.mockRestore())
+    const options = { faults: ['deploy', 'add'], members: 3, hosts: NUMBERED_HOSTS, servers: 5, runs: 8, signal }
+    expect(await deploy(SERVICE, options)).toMatchObject({ runs: 8 })
   })
 })
 

@@ -25,7 +25,7 @@ it('Every recipe that handles SIGTERM once goes on listening to it', () => {
 /** Repeats the signal until the example has ended. */
 async function endOf(example, signal) {
   const entry = join(ROOT, 'dist/examples', `${example}.js`)
-  const env = (NAME) => ({ NAME, SEEDS: 'm0', ROLLCALL_KEY: KEY })
+  const env = (NAME) => ({ NAME, ROLLCALL_SEEDS: 'm0', ROLLCALL_KEY: KEY })
   await using sim = new Simulation({ seed: 1, checks: false, program: (name) => ({ entry, env: env(name) }) })
   await sim.run(10_000)
   expect(sim.process('m1').running).toBe(true)

@@ -52,8 +52,8 @@ describe.skipIf(process.platform === 'win32')('The services in the READMEs', () 
     await using service = new Terminal(join(ROOT, 'dist/examples/service.js'), [], {
       NAME: 'one',
       HOST: '127.0.0.1',
-      PORT: '0',
-      SEEDS: '',
+      UDP_PORT: '0',
+      ROLLCALL_SEEDS: '',
     })
     await service.hasPrinted(/^joined one 127\.0\.0\.1:\d+$/m)
     expect(await service.end('SIGTERM')).toBe(0)

@@ -39,7 +39,7 @@ const interrupt = new AbortController()
 const home = join(folder, 'home')
 const env = {
   ...process.env,
-  PORT: `${PORT}`,
+  UDP_PORT: `${PORT}`,
   PM2_HOME: home,
   PM2_DISABLE_VERSION_CHECK: 'true',
 }
