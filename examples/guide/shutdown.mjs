@@ -8,7 +8,7 @@ const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, ROLLCALL_SEEDS, ROLLCALL_KEY = '
 const options = { name: NAME, host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS, keys: ROLLCALL_KEY }
 const cluster = new Cluster({ ...options, metadata: { draining: false } })
 cluster.on('warning', (warning) => console.warn(warning.message))
-cluster.on('message', ({ data: path, reply }) => reply(`${cluster.self.name} serves ${path}\n`))
+cluster.on('message', ({ data: path, reply }) => reply(`${cluster.self.name} serves ${String(path)}\n`))
 
 function askOwner(path) {
   const serving = cluster.members().filter(({ metadata }) => !metadata.draining)
