@@ -146,9 +146,11 @@ export function notCovered({ calls, sometimes, hints }: Exercised, runs: number)
   return [`none of ${counted(calls.made, 'call')} succeeded in ${counted(runs, 'run')}${example}`, ...never]
 }
 
+/** A name that did not resolve is left out if its host was added later, and has accepted a connection. */
 export function refusedAddresses({ addresses }: Exercised): readonly string[] {
+  const accepted = Object.keys(addresses).filter((address) => addresses[address])
   return Object.keys(addresses)
-    .filter((address) => addresses[address] === false)
+    .filter((address) => !accepted.some((each) => each === address || each.startsWith(`${address}:`)))
     .sort()
 }
 
