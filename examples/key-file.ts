@@ -3,7 +3,7 @@
 import { readFile } from 'node:fs/promises'
 import { Cluster } from 'rollcall'
 
-const cluster = new Cluster({ seeds: process.env['SEEDS'], keys: () => readFile('rollcall.key') })
+const cluster = new Cluster({ seeds: process.env['ROLLCALL_SEEDS'], keys: () => readFile('rollcall.key') })
 cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
 

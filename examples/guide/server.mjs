@@ -3,7 +3,7 @@
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const cluster = new Cluster({ name: process.env.NAME, seeds: process.env.SEEDS, leaveOn: ['SIGTERM'] })
+const cluster = new Cluster({ name: process.env.NAME, seeds: process.env.ROLLCALL_SEEDS, leaveOn: ['SIGTERM'] })
 await cluster.start()
 createServer((request, response) => response.end(`${cluster.size} members`)).listen(8080)
 // #endregion

@@ -2,7 +2,11 @@
 import 'rollcall/sim/node'
 import assert from 'node:assert/strict'
 
-const env = { SEEDS: 'm0,m1,m2', DATABASE_URL: 'postgres://postgres@db/postgres', FENCING: process.env.FENCING }
+const env = {
+  ROLLCALL_SEEDS: 'm0,m1,m2',
+  DATABASE_URL: 'postgres://postgres@db/postgres',
+  FENCING: process.env.FENCING,
+}
 
 export default {
   program: (NAME) => ({ entry: new URL('./service.mjs', import.meta.url), env: { ...env, NAME } }),

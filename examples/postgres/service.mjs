@@ -3,8 +3,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import { Cluster } from 'rollcall'
 
-const { NAME, SEEDS, DATABASE_URL, FENCING } = process.env
-const cluster = new Cluster({ name: NAME, seeds: SEEDS })
+const { NAME, ROLLCALL_SEEDS, DATABASE_URL, FENCING } = process.env
+const cluster = new Cluster({ name: NAME, seeds: ROLLCALL_SEEDS })
 const pool = new pg.Pool({ connectionString: DATABASE_URL })
 pool.on('error', (error) => console.warn(error.message))
 
@@ -25,7 +25,7 @@ async function writeInvoice(token) {
   console.log(`invoice ${number}`, rowCount === 1 ? 'written' : 'rejected')
 }
 
-cluster.lease('billing', { voters: SEEDS.split(',') }).on('gain', async ({ token, signal }) => {
+cluster.lease('billing', { voters: ROLLCALL_SEEDS.split(',') }).on('gain', async ({ token, signal }) => {
   while (!signal.aborted) {
     // If all holders pass the same token, the fence stops none of them.
     await writeInvoice(FENCING === 'off' ? 0 : token).catch((error) => console.warn(error.message))

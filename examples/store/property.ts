@@ -13,7 +13,7 @@ async function request(path: unknown): Promise<unknown> {
 }
 
 export function storeProperty(BUGS = ''): PropertyOptions<{ readonly invoices: readonly number[] }> {
-  const env = { SEEDS: 'm0,m1,m2', DATABASE: 'http://db:5000', BUGS }
+  const env = { ROLLCALL_SEEDS: 'm0,m1,m2', DATABASE: 'http://db:5000', BUGS }
   return {
     program: (NAME) => ({ entry: new URL('./server.js', import.meta.url), env: { ...env, NAME } }),
     backends: { db: { entry: new URL('./database.js', import.meta.url) } },

@@ -3,9 +3,9 @@ import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
-const { NAME, SEEDS = '', DATABASE, BUGS = '' } = process.env
+const { NAME, ROLLCALL_SEEDS = '', DATABASE, BUGS = '' } = process.env
 const bugs = new Set(BUGS.split(','))
-const cluster = new Cluster({ name: NAME, seeds: SEEDS })
+const cluster = new Cluster({ name: NAME, seeds: ROLLCALL_SEEDS })
 
 async function query(command: string): Promise<unknown> {
   const response = await fetch(`${DATABASE}/${command}`, { method: 'POST' })
@@ -14,7 +14,7 @@ async function query(command: string): Promise<unknown> {
 }
 
 // One process at a time writes invoices, with consecutive numbers.
-cluster.lease('billing', { voters: SEEDS.split(',') }).on('gain', async ({ token, signal }) => {
+cluster.lease('billing', { voters: ROLLCALL_SEEDS.split(',') }).on('gain', async ({ token, signal }) => {
   // Without the token, the database cannot reject a former holder whose request was delayed.
   const fence = bugs.has('fencing') ? '' : `&token=${token}`
   while (!signal.aborted) {

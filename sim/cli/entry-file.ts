@@ -17,6 +17,7 @@ export interface EntryFile {
 /** The key protects nothing. It is fixed so that runs repeat. */
 const DEFAULT_ENV: readonly string[] = [
   'NAME={name}',
+  'ROLLCALL_SEEDS={seeds}',
   'SEEDS={seeds}',
   `ROLLCALL_KEY=${Buffer.alloc(KEY_BYTES, 'simulated').toString('base64')}`,
 ]
@@ -26,7 +27,7 @@ const HOST_PREFIX = /^@(m\d+(?:,m\d+)*):/
 
 /** Follows the failure of members that never found each other. */
 export const DISCOVERY_HINT: string =
-  'Each host gets NAME, SEEDS and ROLLCALL_KEY in its environment, and no arguments. If the program ' +
+  'Each host gets NAME, ROLLCALL_SEEDS, SEEDS and ROLLCALL_KEY in its environment, and no arguments. If the program ' +
   'reads something else, pass it: --env "PEERS={seeds}", or --arg "{name}" --arg 7390 --arg "{seeds}".'
 
 export function readVariable(text: string): string {

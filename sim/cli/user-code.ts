@@ -22,7 +22,7 @@ export const USER_CODE: {
   service: SERVICE,
   program: {
     form: '<file>',
-    what: 'an entry file to run on each host, with NAME, SEEDS and ROLLCALL_KEY in its environment',
+    what: 'an entry file to run on each host, with NAME, ROLLCALL_SEEDS and ROLLCALL_KEY in its environment',
     example: 'server.js',
   },
   env: {

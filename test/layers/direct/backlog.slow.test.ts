@@ -133,7 +133,8 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('The default timeou
 
   it('says so if a cheap request is shed behind a growing queue of sends, and a longer timeout avoids that', async () => {
     const { caller } = await start({ options })
-    const [hasty, patient] = [[], []]
+    const hasty: Promise<unknown>[] = []
+    const patient: Promise<unknown>[] = []
     for (const index of range(250)) {
       caller.send('m1', index)
       caller.send('m1', index)

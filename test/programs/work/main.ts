@@ -51,8 +51,12 @@ async function start({ Cluster }: typeof peerLibrary, host: string): Promise<pee
 async function observe(ms: number): Promise<{ readonly names: readonly string[]; readonly datagrams: number }> {
   const seen = { names: [] as string[], datagrams: 0 }
   counter.take()
-  world.onDatagram = (host) => void (host === SUBJECT && seen.datagrams++)
-  world.onTurnEnd = (host) => void (host === SUBJECT && seen.names.push(...counter.take()))
+  world.onDatagram = (host) => {
+    if (host === SUBJECT) seen.datagrams++
+  }
+  world.onTurnEnd = (host) => {
+    if (host === SUBJECT) seen.names.push(...counter.take())
+  }
   await world.run(ms)
   world.onDatagram = world.onTurnEnd = () => {}
   return seen

@@ -35,7 +35,9 @@ export class World {
 
   /** Replaces Node's functions for the rest of the process. */
   install(): void {
-    const cancel = (turn?: Turn): void => void (turn && (turn.callback = undefined))
+    const cancel = (turn?: Turn): void => {
+      if (turn !== undefined) turn.callback = undefined
+    }
     const fill = <View extends ArrayBufferView>(view: View): View => {
       const bytes = new Uint8Array(view.buffer, view.byteOffset, view.byteLength)
       bytes.set(bytes.map(() => 256 * this.random()))
