@@ -35,7 +35,7 @@ import { GossipQueue } from './gossip/queue.ts'
 import { type IncomingParts, receivePacket } from './incoming.ts'
 import type { Backpressure, JoinRefusal, LayerDefinition, PathLimits } from './layer.ts'
 import { Layers } from './layers.ts'
-import { ackReserveMs, Departure, leastReserveMs, tellEnd } from './lifecycle/departure.ts'
+import { ackReserveMs, Departure, flushReserveMs, tellEnd } from './lifecycle/departure.ts'
 import { FollowUp } from './lifecycle/follow-up.ts'
 import { Heal } from './lifecycle/heal.ts'
 import { Join } from './lifecycle/join.ts'
@@ -465,11 +465,10 @@ export class Engine {
     const { layers, service, join, members } = this.#parts
     // This call can overtake the watchdog's report that the loop has resumed.
     if (service.isHung) this.setServiceState('responsive', now)
-    layers.onLeave(now)
     const deadline = later(now, timeoutMs)
-    const flushUntil = later(deadline, -leastReserveMs(timeoutMs))
-    const announceBy = later(deadline, -ackReserveMs(members.peers, timeoutMs))
-    const waitsUntil = (at: Instant): Instant => Math.min(announceBy, layers.hasUnsent ? NEVER : join.awaitsPeersUntil(at)) as Instant
+    layers.onLeave(now, later(deadline, -ackReserveMs(members.peers, timeoutMs)))
+    const flushUntil = later(deadline, -flushReserveMs(timeoutMs))
+    const waitsUntil = (at: Instant): Instant => Math.min(flushUntil, layers.hasUnsent ? NEVER : join.awaitsPeersUntil(at)) as Instant
     if (!layers.hasUnsent && join.awaitsPeersUntil(now) <= now) return this.#depart(deadline, flushUntil, now)
     const flush: Task = {
       earliest: waitsUntil,

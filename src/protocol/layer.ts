@@ -128,8 +128,8 @@ export interface Layer<Command = unknown, Received = LayerMessage> {
   readonly wantsQuietCheck?: boolean
   /** Every layer has seen that peer's `join`. */
   afterJoin?(peer: Claim, now: Instant): void
-  /** A graceful leave begins. What the layer writes now is part of the flush. */
-  onLeave?(now: Instant): void
+  /** A graceful leave begins. What the layer writes now is part of the flush. Replies may be awaited until `repliesUntil`. */
+  onLeave?(now: Instant, repliesUntil: Instant): void
   /** The layer's feature bit if this member's leave or exit notice is to carry it, otherwise 0. The layer defines its meaning. */
   readonly leaveBits?: number
   /** The flush is over, and the leave is about to be announced. */

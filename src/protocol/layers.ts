@@ -144,8 +144,8 @@ export class Layers {
     for (const layer of this.#all) layer.onHandshake?.(sender, from, now)
   }
 
-  onLeave(now: Instant): void {
-    for (const layer of this.#all) layer.onLeave?.(now)
+  onLeave(now: Instant, repliesUntil: Instant): void {
+    for (const layer of this.#all) layer.onLeave?.(now, repliesUntil)
   }
 
   /** Upper layers first, here and in `onEnd`, so that the lower ones send what they write. */

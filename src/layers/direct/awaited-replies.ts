@@ -29,14 +29,15 @@ interface Latest {
 export class AwaitedReplies implements Task {
   /** At most three for each peer, in their order. Key: name. Bound: the requests. */
   readonly #latest = new Map<string, readonly Latest[]>()
-  #isLeaving = false
+  /** Defined once this member leaves. Nothing is awaited beyond it. */
+  #until: Instant | undefined
 
   get isPending(): boolean {
     return this.earliest() !== undefined
   }
 
   add(name: string, id: number, timeoutMs: number = MOST_PATIENCE_MS): void {
-    if (this.#isLeaving) return
+    if (this.#until !== undefined) return
     const before = this.#latest.get(name) ?? []
     // The progress so far counts for this one too.
     const latest = { id, timeoutMs, deadline: before.at(-1)?.deadline }
@@ -76,20 +77,21 @@ export class AwaitedReplies implements Task {
     for (const latest of this.#awaited()) latest.deadline = later(latest.deadline as Instant, lateMs)
   }
 
-  onLeave(now: Instant): void {
-    this.#isLeaving = true
+  onLeave(now: Instant, until: Instant): void {
+    this.#until = until
     this.duties(now)
   }
 
   earliest(): Instant | undefined {
-    if (!this.#isLeaving) return undefined
+    if (this.#until === undefined) return undefined
     const deadlines = Array.from(this.#awaited(), ({ deadline }) => deadline as Instant)
-    return deadlines.length === 0 ? undefined : (Math.min(...deadlines) as Instant)
+    return deadlines.length === 0 ? undefined : (Math.min(this.#until, ...deadlines) as Instant)
   }
 
   duties(now: Instant): void {
-    if (!this.#isLeaving) return
-    for (const latest of this.#awaited()) if (now >= (latest.deadline as Instant)) latest.deadline = undefined
+    if (this.#until === undefined) return
+    for (const latest of this.#awaited())
+      if (now >= Math.min(this.#until, latest.deadline as Instant)) latest.deadline = undefined
   }
 
   *#awaited(): Generator<Latest> {

@@ -136,9 +136,9 @@ class MessagingLayer implements Layer<MessagingCommand, MessagingMessage> {
     this.#router.afterJoin(peer.name, now)
   }
 
-  onLeave(now: Instant): void {
+  onLeave(now: Instant, repliesUntil: Instant): void {
     this.#broadcasts.protocol.onLeave(now)
-    this.#streamed.awaited.onLeave(now)
+    this.#streamed.awaited.onLeave(now, repliesUntil)
   }
 
   onDepart(now: Instant): void {

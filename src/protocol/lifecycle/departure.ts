@@ -38,7 +38,10 @@ const OUTAGE_SPACING_MS = 200
 export const ACKS_WANTED = 3
 
 /** The end of a leave's timeout is kept for the announcement, or one slow peer with queued messages would use it all up. */
-const LEAST_RESERVE_MS = 100
+const FLUSH_RESERVE_MS = 100
+
+/** The acks get so many round trips, which allows for jitter. */
+const RESERVED_ROUND_TRIPS = 1.5
 
 /** Probe intervals after which one ack is enough. */
 const PATIENCE_INTERVALS = 2
@@ -68,16 +71,19 @@ export interface EndParts extends Pick<DepartureParts, 'members' | 'outbox' | 'r
   readonly codec: Codec
 }
 
-/** The part of a leave's timeout that is not spent on delivering messages. */
-export function leastReserveMs(timeoutMs: number): number {
-  return Math.min(LEAST_RESERVE_MS, timeoutMs / 4)
+/** The part of a leave's timeout that is not spent on delivering messages or ending a lease's job. */
+export function flushReserveMs(timeoutMs: number): number {
+  return Math.min(FLUSH_RESERVE_MS, timeoutMs / 4)
 }
 
-/** How long before its timeout a leave is announced at the latest: two round trips of the peers whose acks it needs, if half the timeout allows. */
+/**
+ * The part that is not spent on replies either, which may never come: enough for the acks that the leave needs, if half the
+ * timeout allows. A flush does not yield to the acks, because it would lose data, and peers get the announcement anyway.
+ */
 export function ackReserveMs(peers: readonly Entry[], timeoutMs: number): number {
   const roundTrips = peers.flatMap(({ roundTrip }) => roundTrip?.smoothedMs ?? []).toSorted((one, other) => one - other)
   const roundTripMs = roundTrips.slice(0, ACKS_WANTED).at(-1) ?? 0
-  return Math.max(leastReserveMs(timeoutMs), Math.min(2 * roundTripMs, timeoutMs / 2))
+  return Math.min(RESERVED_ROUND_TRIPS * roundTripMs, timeoutMs / 2)
 }
 
 export class Departure {

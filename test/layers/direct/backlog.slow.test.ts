@@ -313,3 +313,23 @@ describe.each([2, 4, 50])('Among %i distant members, a leave beside an open poll
     expect(await sim.settle(worker.leave())).toMatchObject({ spread: true })
   })
 })
+
+it("A leave among distant members spends the time for its acks on a lease's job, which must end before the next holder starts", async () => {
+  const names = podNames(2)
+  const options = (name) => ({ ...ordinaryOptions(name), profile: 'wan' })
+  sim = new Simulation({ seed: 1, members: names, warm: true, network: { latencyMs: 137 }, options })
+  await sim.run(7331)
+  const worker = sim.cluster(names[0])
+  const lease = worker.lease('batch', { voters: [names[0]] })
+  const [warnings, clock] = [[], sim.surroundingsOf(names[0])]
+  worker.on('warning', ({ code }) => warnings.push(code))
+  const finishBatch = (resolve) => () => clock.timer(813, resolve, { unref: false })
+  let isHeld = false
+  lease.on('gain', ({ signal }) => {
+    isHeld = true
+    return new Promise((resolve) => signal.addEventListener('abort', finishBatch(resolve)))
+  })
+  await sim.runUntil(() => isHeld, { withinMs: 60_000 })
+  await sim.settle(worker.leave())
+  expect(warnings).toEqual([])
+})
