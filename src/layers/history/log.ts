@@ -5,6 +5,8 @@ export const HISTORY_LIMITS = { removals: 400, stalls: 40, cutOffs: 20, refusals
 
 type Kind = keyof typeof HISTORY_LIMITS
 
+type Keyed<Key, Entry> = [[Key, Entry], ...[Key, Entry][]]
+
 /** An incident as the log holds it. Plain data. */
 export interface LogEntry {
   /** Gives the order. An incident that is still going on is written again under the same ID. */
@@ -49,8 +51,11 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
   }
 
   #evict(kind: Kind): void {
-    const [key, entry] = oldestOfLargestClass(this.#byKind[kind])
-    this.#byKind[kind].delete(key)
+    const entries = this.#byKind[kind]
+    const candidates = largestClass(entries)
+    const spared = kind === 'removals' ? lastOfSeveral(entries.values()) : undefined
+    const [key, entry] = candidates.find(([, each]) => spared?.has(each) !== true) ?? candidates[0]
+    entries.delete(key)
     const isFailure = kind === 'removals' && entry.incident.cause !== 'left'
     if (isFailure && entry.id > (this.#lastEvictedFailure?.id ?? -1)) this.#lastEvictedFailure = entry
   }
@@ -91,13 +96,19 @@ function classOf({ cause, forMs = 0 }: Incident): string | number {
   return OWN_CAUSES.some((own) => own === cause) ? Math.clz32(forMs) : cause
 }
 
-function oldestOfLargestClass<Key, Entry extends LogEntry>(entries: ReadonlyMap<Key, Entry>): readonly [Key, Entry] {
-  const classes = new Map<string | number, { readonly oldest: readonly [Key, Entry]; size: number }>()
-  for (const [key, entry] of entries) {
-    const name = classOf(entry.incident)
-    const known = classes.get(name)
-    if (known === undefined) classes.set(name, { oldest: [key, entry], size: 1 })
-    else known.size++
+/** Oldest first. */
+function largestClass<Key, Entry extends LogEntry>(entries: ReadonlyMap<Key, Entry>): Keyed<Key, Entry> {
+  const classes = new Map<string | number, Keyed<Key, Entry>>()
+  for (const keyed of entries) {
+    const name = classOf(keyed[1].incident)
+    if (classes.get(name)?.push(keyed) === undefined) classes.set(name, [keyed])
   }
-  return [...classes.values()].reduce((largest, each) => (each.size > largest.size ? each : largest)).oldest
+  return [...classes.values()].reduce((largest, each) => (each.length > largest.length ? each : largest))
+}
+
+/** The last removal of each member that has several. Without it, an earlier one would pass for the member's present state. */
+function lastOfSeveral<Entry extends LogEntry>(removals: Iterable<Entry>): ReadonlySet<Entry | undefined> {
+  const last = new Map<string, Entry | undefined>()
+  for (const entry of removals) last.set(entry.incident.name, last.has(entry.incident.name) ? entry : undefined)
+  return new Set(last.values())
 }

@@ -51,6 +51,16 @@ describe('The history layer', () => {
     expect([kept.length, kept.includes(6100), kept.at(-1)]).toEqual([HISTORY_LIMITS.stalls, true, lengths.at(-1)])
   })
 
+  it('keeps the last leave of a member for as long as its earlier crash, which must not pass for its present state', () => {
+    const { layer, client, remove } = connected()
+    const leave = (name) => layer.beforeRemoval({ claim: claim(name), latest: claim(name), reason: 'left' }, 0)
+    remove('api')
+    for (const name of ['api', 'api', 'other']) leave(name)
+    for (let job = 0; job < HISTORY_LIMITS.removals; job++) leave('job')
+    const kept = client.entries().filter(({ name }) => name !== 'job')
+    expect(kept.map(({ name, cause }) => `${name} ${cause}`)).toEqual(['api no-reply', 'api left'])
+  })
+
   it('keeps a refusal through any number with another cause', () => {
     const { layer, client, refuse } = connected()
     refuse(7390, 0)
