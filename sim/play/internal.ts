@@ -29,7 +29,7 @@ export function applyInternal<S, M>(sim: Simulation<S, M>, { history, foreign = 
 }
 
 /** They count as younger than the members that saw them come and go. No host is given an address in 100.64.0.0/16. */
-function formerMembers({ count, everyMs }: FailureHistory): readonly FormerMember[] {
+export function formerMembers({ count, everyMs }: FailureHistory): readonly FormerMember[] {
   return Array.from({ length: count }, (_, index) => ({
     claim: {
       name: `former-${index}`,

@@ -1,6 +1,7 @@
 /** Frequent harmless events must not evict the rare ones that matter from a bounded table. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { formerMembers } from '../../sim/play/internal.ts'
 import { HISTORY_LIMITS } from '../../src/layers/history/log.ts'
 import { GONE_ROOM, LEFT_ROOM } from '../../src/protocol/members/table.ts'
 import { ORDINARY_KEY, ordinaryOptions, podName, podNames } from '../ordinary.ts'
@@ -10,9 +11,10 @@ const STABLE = podNames(3)
 const [WITNESS, RESTARTED, LOST] = STABLE
 const JOBS = HISTORY_LIMITS.removals + 17
 
-async function started() {
+async function started(earlierFailures = 0) {
   const options = (name) => (name === OPERATOR ? OPERATOR_OPTIONS : { ...ordinaryOptions(name), seeds: [WITNESS] })
-  const sim = new Simulation({ seed: 1, members: STABLE, checks: false, options })
+  const sim = new Simulation({ seed: 1, members: STABLE, warm: true, checks: false, options })
+  sim.rememberFormer(formerMembers({ count: earlierFailures, everyMs: 60_113 }))
   await sim.run(3137)
   let added = STABLE.length
   const add = (count) => Array.from({ length: count }, () => podName(added++)).map((name) => (sim.add(name), name))
@@ -57,15 +59,8 @@ describe.each(['leave', 'exit'])('After hundreds of jobs that end with %s,', (en
 })
 
 it('Once failed members fill the tombstones, leaves beside a join are reported once, and no failure is forgotten', async () => {
-  const { sim, add } = await started()
+  const { sim, add } = await started(GONE_ROOM)
   await using _ = sim
-  for (let killed = 0; killed < GONE_ROOM + 16; killed += 8) {
-    const workers = add(8)
-    await sim.run(53)
-    for (const name of workers) sim.crash(name)
-    await sim.run(2311)
-  }
-  await sim.run(15_013)
   const failed = () => sim.cluster(WITNESS).stats().members.failed
   expect(failed()).toBe(GONE_ROOM)
   const events = []

@@ -235,10 +235,10 @@ describe('H1 A member that is gone', () => {
     const table = members()
     for (let number = 0; number < 599; number++) hold(table, `p${number}`)
     for (let number = 0; number < 599; number++) hold(table, `p${number}`, { state: 'left' })
-    gone(table, 0, 601)
-    expect(held(table, 'p0')).toBeDefined()
-    gone(table, 601, 602)
-    expect(held(table, 'p0')).toBeUndefined()
+    gone(table, 0, 1200)
+    expect(held(table, 'g0')).toBeDefined()
+    gone(table, 1200, 1201)
+    expect([held(table, 'g0'), table.left.size]).toEqual([undefined, 599])
   })
 
   it('counts as gone lately when its end is heard of again', () => {
@@ -249,12 +249,13 @@ describe('H1 A member that is gone', () => {
     expect([held(table, 'g0'), held(table, 'g1')]).toEqual([claim('g0', { state: 'failed', incarnation: 2 }), undefined])
   })
 
-  it('gives way first if it left, however lately: one that was found failed may be back', () => {
+  it('gives way first if it left, unless it is one of the latest 128: one that was found failed may be back', () => {
     const table = members()
     gone(table, 0, 1023)
-    hold(table, 'goer', { state: 'left' })
-    gone(table, 1023, 1024)
-    expect([held(table, 'goer'), held(table, 'g0')]).toEqual([undefined, claim('g0', { state: 'failed' })])
+    for (let number = 0; number <= 128; number++) hold(table, `goer${number}`, { state: 'left' })
+    expect([held(table, 'goer0'), table.left.size, table.failed.size]).toEqual([undefined, 128, 1023])
+    gone(table, 1023, 3000)
+    expect([held(table, 'goer128')?.state, table.failed.size]).toEqual(['left', 1024])
   })
 
   it('gives way first if only its end was heard of: anybody can make up such names', () => {
