@@ -21,8 +21,10 @@ export function keyStore(cluster, { acceptsWhileStopping = false } = {}) {
     return false
   }
 
+  /** The deadline ends it if all members stop. */
   async function handOver(key) {
-    while (!(await offer(key, cluster.peers()))) await sleep(100)
+    const deadline = performance.now() + 20_000
+    while (!(await offer(key, cluster.peers())) && performance.now() < deadline) await sleep(100)
   }
 
   process.on('SIGTERM', async () => {

@@ -37,6 +37,8 @@ export interface Exercised {
   readonly backends?: Readonly<Record<string, BackendCoverage>> | undefined
   /** Set if a process was killed at the end of its grace period. */
   readonly wasKilled?: true | undefined
+  /** Set if the conditions saw no services, because the programs never got past a top-level await. */
+  readonly hidPrograms?: true | undefined
 }
 
 export const NOTHING_EXERCISED: Exercised = { sometimes: {}, hints: {}, addresses: {}, faults: [] }
@@ -58,6 +60,7 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     runsWithBrokenConnection: sim.record.connections.broken > 0 ? 1 : 0,
     backends: backendCoverage(run),
     wasKilled: wasKilled(run) || undefined,
+    hidPrograms: sim.hidesPrograms || undefined,
   }
 }
 
@@ -104,6 +107,7 @@ export function combined(one: Exercised, other: Exercised): Exercised {
     runsWithBrokenConnection: (one.runsWithBrokenConnection ?? 0) + (other.runsWithBrokenConnection ?? 0),
     backends: merged(one.backends ?? {}, other.backends ?? {}, combinedBackend),
     wasKilled: one.wasKilled ?? other.wasKilled,
+    hidPrograms: one.hidPrograms ?? other.hidPrograms,
   }
 }
 
@@ -204,7 +208,20 @@ export function untriedLines(exercised: Exercised, requested: readonly SearchFau
 
 /** What makes a pass misleading: one sentence with a remedy for each cause. */
 export function warningLines(exercised: Exercised): readonly string[] {
-  return [...refusalLines(exercised), ...powerLines(exercised), ...unsettledLines(exercised), ...killLines(exercised)]
+  return [
+    ...refusalLines(exercised),
+    ...powerLines(exercised),
+    ...unsettledLines(exercised),
+    ...killLines(exercised),
+    ...hiddenLines(exercised),
+  ]
+}
+
+function hiddenLines({ hidPrograms }: Exercised): readonly string[] {
+  const remedy = 'If it awaits cluster.closed, write cluster.closed.then(...) instead.'
+  return hidPrograms === true
+    ? [`sim.services was empty throughout a run, since no program got past its top-level await. ${remedy}`]
+    : []
 }
 
 function killLines({ wasKilled }: Exercised): readonly string[] {

@@ -51,6 +51,8 @@ export class Services<M, S> {
   loadError: unknown
   /** By host name: the service of the present life, or of the last one. */
   readonly #services = new Map<string, HostedService<M, S>>()
+  /** The largest result of {@link Services.present}; undefined before the first. */
+  #mostPresent: number | undefined
 
   constructor(streams: Streams, loop: Loop, journal: Journal, factory: ServiceFactory<M, S> | undefined, told: Told, hasPrograms: boolean) {
     this.#hasUserCode = hasPrograms || factory !== undefined
@@ -89,7 +91,14 @@ export class Services<M, S> {
 
   /** By host name: the services that are ready and whose process runs. */
   present(): ReadonlyMap<string, S> {
-    return new Map([...this.#services].filter(([, hosted]) => hosted.present).map(([name, hosted]) => [name, hosted.service]))
+    const present = new Map([...this.#services].filter(([, hosted]) => hosted.present).map(([name, hosted]) => [name, hosted.service]))
+    this.#mostPresent = Math.max(present.size, this.#mostPresent ?? 0)
+    return present
+  }
+
+  /** Whether the test has only ever seen no services, and a program is still at a top-level await. */
+  get hidesPrograms(): boolean {
+    return this.#mostPresent === 0 && [...this.#services.values()].some((hosted) => hosted.isLoading)
   }
 
   /** Why the condition of a run may never hold, in lines: factories that have not settled, services without a timer. */
@@ -200,6 +209,11 @@ export class HostedService<M, S> implements CodeOwner {
     return this.#state.type === 'ready' && !this.#process.ended
   }
 
+  /** Whether it is a program whose entry file has not run to its end. */
+  get isLoading(): boolean {
+    return this.#state.type === 'loading'
+  }
+
   /** For the test. Throws `SIMULATION_STATE` unless the service is {@link HostedService.present}. */
   get service(): S {
     return this.#ready().seen
@@ -210,7 +224,7 @@ export class HostedService<M, S> implements CodeOwner {
    * `SIMULATION_STATE` unless the service is {@link HostedService.present}.
    */
   perform<Value>(then: (service: S) => Value | Promise<Value>): Promise<Value> {
-    const service = this.#state.type === 'loading' && !this.ended ? pendingExports(this.name) as S : this.#ready().service
+    const service = this.isLoading && !this.ended ? pendingExports(this.name) as S : this.#ready().service
     const release = this.#process.hold()
     const { signal } = this.#ending
     return new Promise((resolve, reject) => {
@@ -397,7 +411,7 @@ export class HostedService<M, S> implements CodeOwner {
 
   #absence(state: ServiceState<S>['type']): string {
     if (state === 'ready') return 'its process has ended'
-    if (state === 'loading') return this.ended ? 'its process has ended' : 'its entry file has not run to its end'
+    if (state === 'loading') return this.ended ? 'its process has ended' : UNFINISHED_ENTRY
     if (state === 'not started') return 'its process has not started'
     if (state === 'failed') return 'its factory failed'
     if (this.#process.ended) return 'its process ended before its factory settled'
@@ -407,11 +421,13 @@ export class HostedService<M, S> implements CodeOwner {
   }
 }
 
+const UNFINISHED_ENTRY = 'its entry file has not run to its end; if it awaits cluster.closed, write cluster.closed.then(...) instead'
+
 /** Stands in for the exports of an entry file that is still at a top-level await, as some are for as long as they run. */
 function pendingExports(host: string): object {
   return new Proxy({}, {
     get() {
-      throw hostStateError(`the exports of ${host} are not available: its entry file has not run to its end`, { isAbsent: true })
+      throw hostStateError(`the exports of ${host} are not available: ${UNFINISHED_ENTRY}`, { isAbsent: true })
     },
   })
 }

@@ -183,6 +183,11 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     return this.#services.loadError
   }
 
+  /** @internal Whether {@link Simulation.services} has always been empty, while programs are at a top-level await. */
+  get hidesPrograms(): boolean {
+    return this.#services.hidesPrograms
+  }
+
   /** @internal */
   get isDisposed(): boolean {
     return this.#disposed
