@@ -4,7 +4,7 @@ import { defaultExclude, defineConfig, type TestUserConfig } from 'vitest/config
 /** The tests that compare a recorded file with what the code produces now. */
 export const RECORDED: readonly string[] = [
   'package/public.slow.test.ts',
-  'programs/work/work.release.test.ts',
+  'programs/cost/cost.release.test.ts',
   'readme/picture.release.test.ts',
   'readme/readme.release.test.ts',
   'sim/pinned/pinned.slow.test.ts',

@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { read, ROOT } from '../../repository.ts'
 
-const RECORDED = 'test/programs/work/recorded.json'
+const RECORDED = 'test/programs/cost/recorded.json'
 const ALLOWED_RISE = 1.03
 
 it('A start, an idle second and a split run at most 3 % more functions than recorded', { timeout: 300_000 }, () => {
-  const output = execFileSync(process.execPath, [join(ROOT, 'dist/test/programs/work/main.js')], { encoding: 'utf8' })
+  const output = execFileSync(process.execPath, [join(ROOT, 'dist/test/programs/cost/main.js')], { encoding: 'utf8' })
   if (process.env['UPDATE_TABLES'] === '1') writeFileSync(join(ROOT, RECORDED), output)
   const [counts, recorded] = [JSON.parse(output), JSON.parse(read(RECORDED))]
   expect(Object.keys(counts)).toEqual(['start', 'idleSecond', 'splitDatagram'])

@@ -1,5 +1,5 @@
 /**
- * Counts the work of one ordinary member among 24, and prints it as JSON: `node dist/test/programs/work/main.js`.
+ * Counts the work of one ordinary member among 24, and prints it as JSON: `node dist/test/programs/cost/main.js`.
  *
  * A member's CPU time follows the number of different functions that run after each wake-up, since no cache holds them after a
  * sleep. Unlike a time, that count has no noise. The member gets its own copy of the package, so that its peers do not count.
