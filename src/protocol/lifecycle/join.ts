@@ -213,7 +213,11 @@ export class Join {
 
   /** Ends `settling-name` if the name's holder has turned out to be gone. */
   checkName(now: Instant): void {
-    if (this.#phase === 'settling-name') this.#settleName(now)
+    if (this.#phase === 'settling-name') {
+      this.#settleName(now)
+      // That lists the peers, after the layers have seen this input's other changes.
+      this.#parts.layers.reportChanges(now)
+    }
     if (this.#announcesWithoutList) this.onTimeout(now)
   }
 
