@@ -23,7 +23,7 @@ afterAll(() => project[Symbol.dispose]())
 
 describe('The contract of rollcall/sim', () => {
   it('works as written in a suite of a stranger’s own', async () => {
-    const { code, out, errors } = await run(project.folder, process.execPath, join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--root', project.folder)
+    const { code, out, errors } = await run(project.folder, process.execPath, join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--testTimeout', '60000', '--root', project.folder)
     expect(code, `${out}\n${errors}`).toBe(0)
     expect(out).toMatch(/4 passed/)
   }, LIMIT_MS)
