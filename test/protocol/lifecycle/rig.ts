@@ -26,6 +26,7 @@ export class Rig {
       reach: new Reach(parts.settings),
       proofs: new ProofOfLife(parts),
       introductions: new Introductions(parts, new FollowUp(parts)),
+      layers: { reportChanges() {} },
       join: new Join(parts),
       newcomers: new Newcomers(parts),
       heal: new Heal(parts),
