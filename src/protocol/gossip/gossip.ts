@@ -43,6 +43,8 @@ interface Answer {
   target: string | undefined
   /** Key: name. Bound: {@link ANSWER_NAMES_LIMIT}. */
   readonly names: Set<string>
+  /** Those of `names` that only {@link Gossip.push} has added. They are sent last. */
+  readonly pushed: Set<string>
 }
 
 export interface GossipParts {
@@ -88,6 +90,11 @@ export class Gossip {
   /** Soon tells one address the claim that is held about a name. `target` is the recipient, unless it has just sent from there. */
   answer(to: Address, name: string, target?: string): void {
     tell(this.#answers, to, name, target)
+  }
+
+  /** Like {@link answer}, for a record that the recipient's list lacks. A whole list may take minutes, so answers overtake these. */
+  push(to: Address, name: string, target?: string): void {
+    tell(this.#answers, to, name, target, true)
   }
 
   /**
@@ -200,27 +207,32 @@ export class Gossip {
   /** One packet per address and token. What does not fit waits for another token, behind the other addresses. */
   #sendAnswer(answers: Map<string, Answer>, key: string, answer: Answer): void {
     const entries: Entry[] = []
-    for (const name of answer.names) {
+    const urgent = [...answer.names].filter((name) => !answer.pushed.has(name))
+    for (const name of [...urgent, ...answer.pushed]) {
       const entry = this.#parts.members.get(name)
       if (entry !== undefined) entries.push(entry)
     }
     answers.delete(key)
     const told = this.#parts.writer.entries(answer.to, { kind: 'gossip', target: answer.target }, entries, 1)
     if (told === 0 || told === entries.length) return
-    answers.set(key, { ...answer, names: new Set(entries.slice(told).map((entry) => entry.name)) })
+    const rest = entries.slice(told).map((entry) => entry.name)
+    answers.set(key, { ...answer, names: new Set(rest), pushed: new Set(rest.filter((name) => answer.pushed.has(name))) })
   }
 }
 
-function tell(answers: Map<string, Answer>, to: Address, name: string, target: string | undefined): void {
+function tell(answers: Map<string, Answer>, to: Address, name: string, target: string | undefined, isPush = false): void {
   const key = addressText(to)
   let answer = answers.get(key)
   if (answer === undefined) {
     if (answers.size >= ANSWER_LIMIT) return
-    answer = { to, target, names: new Set() }
+    answer = { to, target, names: new Set(), pushed: new Set() }
     answers.set(key, answer)
   }
   answer.target ??= target
-  if (answer.names.size < ANSWER_NAMES_LIMIT) answer.names.add(name)
+  if (!isPush) answer.pushed.delete(name)
+  if (answer.names.has(name) || answer.names.size >= ANSWER_NAMES_LIMIT) return
+  answer.names.add(name)
+  if (isPush) answer.pushed.add(name)
 }
 
 /**

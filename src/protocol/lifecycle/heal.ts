@@ -45,7 +45,7 @@ export interface HealParts extends IntroductionRunParts {
   readonly memberRules: Pick<MemberRules, 'self' | 'isMember' | 'take'>
   readonly proofs: Pick<ProofOfLife, 'isIntroduced'>
   readonly greetings: Pick<Greetings, 'check'>
-  readonly gossip: Pick<Gossip, 'answer'>
+  readonly gossip: Pick<Gossip, 'push'>
   readonly introductions: Introductions
   readonly queue: GossipQueue
   readonly random: Random
@@ -143,8 +143,8 @@ export class Heal {
     if (!isAmongFew(random, updateSends(members.size), members.size)) return
     for (const { name, shown, reachability, listingChangedAt } of members.peers) {
       if (reachability.lostAt !== undefined || listingChangedAt <= lostAt) continue
-      gossip.answer(returning.address, name, returning.name)
-      gossip.answer((shown as Claim).address, returning.name, name)
+      gossip.push(returning.address, name, returning.name)
+      gossip.push((shown as Claim).address, returning.name, name)
     }
   }
 

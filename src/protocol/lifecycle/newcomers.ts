@@ -30,7 +30,7 @@ export interface NewcomersParts {
   readonly memberRules: Pick<MemberRules, 'isMember'>
   readonly proofs: Pick<ProofOfLife, 'isIntroduced' | 'markSilent'>
   readonly greetings: Pick<Greetings, 'check' | 'repairs'>
-  readonly gossip: Pick<Gossip, 'answer'>
+  readonly gossip: Pick<Gossip, 'push'>
   readonly introductions: Introductions
   readonly queue: GossipQueue
   readonly random: Random
@@ -85,7 +85,7 @@ export class Newcomers {
     const isReturning = peer.reachability.lostAt !== undefined
     if (isReturning || members.agrees(digest) || !isAmongFew(random, REFERRERS, members.size)) return
     const others = queue.piggyback.arriving(now).filter(({ name }) => name !== peer.name && name !== members.self)
-    for (const { name } of others.slice(-MOST_REFERRALS)) gossip.answer((peer.shown as Claim).address, name)
+    for (const { name } of others.slice(-MOST_REFERRALS)) gossip.push((peer.shown as Claim).address, name)
   }
 
   /** Once for each list that has brought new peers. */

@@ -41,7 +41,7 @@ export function mergeList(
   const pushed = pushes ? lacking : lacking.filter(({ claim }) => introductions.awaits(claim))
   // A member does not push its suspects. An observer does, since the reply shows it how they ended.
   for (const { name, verdict } of pushed)
-    if (verdict === 'alive' || memberRules.observes) gossip.answer(source.address, name)
+    if (verdict === 'alive' || memberRules.observes) gossip.push(source.address, name)
   if (memberRules.observes && isNewSource) probeLacking(parts, lacking, now)
   if (isRepair) return
   const living = updates.filter(({ claim }) => saysLiving(claim))
@@ -84,7 +84,7 @@ function mergeRecords(
     else {
       const reception = memberRules.take(update, now, !isKnownToOthers && !isRoutine(claim, members.get(claim.name)))
       if (reception !== 'stale') intake.verify(reception, claim, now)
-      else if (pushes) gossip.answer(source.address, claim.name)
+      else if (pushes) gossip.push(source.address, claim.name)
       else if (memberRules.isRival(claim)) gossip.answer(claim.address, claim.name, claim.name)
     }
   }

@@ -213,6 +213,19 @@ describe('An answer', () => {
     expect(told).toEqual(Array.from({ length: 12 }, (_, number) => `b${number} alive 1`))
   })
 
+  it('G5 overtakes the records that are being pushed to its address, also if it is about one of them', () => {
+    const table = rig({ peers: 0, settings: { ...LAN, gossipBurst: 1, gossipPerSecond: 10 } })
+    const names = Array.from({ length: 8 }, (_, number) => `b${number}`)
+    for (const name of [...names, 'c']) table.memberRules.take(update(name, { metadata: new Uint8Array(400) }), at(0), false)
+    for (const name of names) table.gossip.push(STRANGE, name)
+    const first = pass(table, 0, 50)
+    table.gossip.answer(STRANGE, 'c')
+    table.gossip.answer(STRANGE, 'b7')
+    table.gossip.push(STRANGE, 'c')
+    const told = [...first, ...pass(table, 50, 10_000)].map((packet) => said(packet).map((text) => text.split(' ')[0]))
+    expect(told).toEqual([['b0', 'b1'], ['b7', 'c'], ['b2', 'b3'], ['b4', 'b5'], ['b6']])
+  })
+
   it('A6 waits for at most 256 addresses: the others find the difference by themselves', () => {
     const table = rig({ peers: 1, settings: { ...LAN, gossipBurst: 1000 } })
     for (let port = 1; port <= ANSWER_LIMIT + 44; port++) table.gossip.answer({ host: STRANGE.host, port }, 'p0')
