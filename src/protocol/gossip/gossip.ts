@@ -92,7 +92,7 @@ export class Gossip {
     tell(this.#answers, to, name, target)
   }
 
-  /** Like {@link answer}, for a record that the recipient's list lacks. A whole list may take minutes, so answers overtake these. */
+  /** Like {@link answer}, for the many records in which two lists differ. These may take minutes, so answers overtake them. */
   push(to: Address, name: string, target?: string): void {
     tell(this.#answers, to, name, target, true)
   }
