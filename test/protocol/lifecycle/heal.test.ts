@@ -65,7 +65,7 @@ describe('H6 A returning peer', () => {
     const { rig, know, comeBack } = partitioned()
     know('n')[0].listingChangedAt = at(105_000)
     comeBack()
-    expect(rig.answers).toEqual([
+    expect(rig.pushed).toEqual([
       [addressOf('x'), 'n'],
       [addressOf('n'), 'x'],
     ])

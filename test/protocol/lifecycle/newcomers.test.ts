@@ -58,7 +58,7 @@ describe('G10 A newcomer', () => {
       'repair',
       rig.now,
     )
-    expect(rig.answers).toEqual([[addressOf('b'), 'c']])
+    expect(rig.pushed).toEqual([[addressOf('b'), 'c']])
   })
 })
 
@@ -67,9 +67,9 @@ it('G10 A member refers a newcomer to the latest arrivals, if their lists differ
   const { memberRules, members, newcomers } = rig.parts
   for (const name of [...peerNames(50), 'n']) memberRules.take(update(name), rig.now, 'piggyback')
   newcomers.refer(members.get('n'), members.digest(rig.now), rig.now)
-  expect(rig.answers).toEqual([])
+  expect(rig.pushed).toEqual([])
   newcomers.refer(members.get('n'), NO_DIGEST, rig.now)
-  expect(rig.answers).toEqual(
+  expect(rig.pushed).toEqual(
     peerNames(50)
       .slice(-MOST_REFERRALS)
       .map((name) => [addressOf('n'), name]),

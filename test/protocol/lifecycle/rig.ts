@@ -17,7 +17,7 @@ export class Rig {
   /** The addresses with which a repair was begun. */
   readonly compared = []
   /** What was sent to single peers, as `[address, name]`. */
-  readonly answers = []
+  readonly pushed = []
 
   constructor(options = {}) {
     const parts = { ...tables(options), codec: CODEC, random: drawing(0) }
@@ -32,7 +32,7 @@ export class Rig {
       heal: new Heal(parts),
       detector: { conflict: { isOpen: false } },
       roster: { trust() {}, awaitsAck: false },
-      gossip: { answer: (to, name) => this.answers.push([to, name]) },
+      gossip: { push: (to, name) => this.pushed.push([to, name]) },
       greetings: {
         repairs,
         seeds: { start() {} },
