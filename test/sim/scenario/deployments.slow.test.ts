@@ -1,4 +1,3 @@
-import '../../../sim/node/index.ts'
 import { describe, expect, it } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
 import { worldOf } from '../../../sim/cli/worlds.ts'
@@ -8,6 +7,9 @@ import { turnsFrom } from '../../../sim/scenario/deploy/turns.ts'
 import { namedIn, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { generateScenario } from '../../../sim/search/scenarios.ts'
+import { answersNode } from '../node/hosts.ts'
+
+answersNode()
 
 function generate(options) {
   const property = resolveProperty({ calls: ['a', 'b'], call: () => true, ...options })

@@ -1,9 +1,11 @@
-import '../../../sim/node/index.ts'
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { checkProperty } from '../../../sim/index.ts'
+import { answersNode } from '../node/hosts.ts'
+
+answersNode()
 
 const reportDirectory = mkdtempSync(join(tmpdir(), 'rollcall-deploy-'))
 afterAll(() => rmSync(reportDirectory, { recursive: true }))

@@ -1,8 +1,9 @@
-import '../../../sim/node/index.ts'
 import { afterEach, expect, it, vi } from 'vitest'
 import { checkProperty } from '../../../sim/index.ts'
+import { answersNode } from '../node/hosts.ts'
 import { entryFiles } from '../node/process/programs.ts'
 
+answersNode()
 const save = entryFiles()
 afterEach(() => vi.restoreAllMocks())
 
