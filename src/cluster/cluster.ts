@@ -51,7 +51,7 @@ import { PendingProbes } from './probes.ts'
 import type { SettledOptions, SettledView } from './settled/types.ts'
 import { SettledViews } from './settled/views.ts'
 import { type Placement, simulatedPlacement } from './simulated.ts'
-import { cutShort, PendingStart, type Started, type StartOptions } from './start.ts'
+import { cutShort, defaultJoinTimeoutMs, PendingStart, type Started, type StartOptions } from './start.ts'
 import { type ClusterStats, ViewCounters } from './stats.ts'
 import { Admission, View } from '../client/view.ts'
 
@@ -63,7 +63,6 @@ export interface LeaveOptions {
   readonly signal?: AbortSignal | undefined
 }
 
-const JOIN_TIMEOUT_MS = 5000
 /** How long probe() waits at most, in probe intervals: a crashed process is mostly gone by then. */
 const PROBE_INTERVALS = 2
 /** Several round trips, and about as long as a shutdown can be expected to wait. */
@@ -319,7 +318,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   start<Use extends string = 'call'>(options?: MethodOptions<StartOptions, Use>): Promise<Started>
   async start(options: WithText<StartOptions> = {}): Promise<Started> {
     if (this.#lifecycle.state !== 'idle') throw this.#lifecycle.error('start() can be called only once; create a new Cluster')
-    const { signal, joinTimeoutMs = JOIN_TIMEOUT_MS, required = false, waitForPredecessorMs = 0 } = checkArguments<StartOptions>('start', options)
+    const { signal, joinTimeoutMs = defaultJoinTimeoutMs(this.#options.settings), required = false, waitForPredecessorMs = 0 } = checkArguments<StartOptions>('start', options)
     this.#placement?.onStart(this)
     this.#surroundings.context?.capture()
     const close = (): void => this.#port.post({ type: 'close' })

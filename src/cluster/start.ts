@@ -9,7 +9,7 @@ export interface StartOptions {
   readonly signal?: AbortSignal | undefined
   /**
    * How long to wait for a first whole member list, 0 to 2^31 - 1 ms; the cluster goes on trying after that. Stalls of this
-   * process extend it, so use `signal` for a hard deadline. Default: 5000.
+   * process extend it, so use `signal` for a hard deadline. Default: 5000, or two `probeIntervalMs` if that is longer.
    */
   readonly joinTimeoutMs?: number | undefined
   /** True: without a list in time start() rejects with `ROLLCALL_NO_SEED` and the cluster is closed. Default: false. */
@@ -30,6 +30,11 @@ export interface Started extends DeprecatedStarted {
   readonly joined: boolean
   /** How many members are known: the length of `members()`. */
   readonly size: number
+}
+
+/** A member that restarts at a new address first probes its previous instance for one interval (N3). */
+export function defaultJoinTimeoutMs({ probeIntervalMs }: { readonly probeIntervalMs: number }): number {
+  return Math.max(5000, 2 * probeIntervalMs)
 }
 
 export function cutShort(by: 'leave' | 'close'): RollcallError {

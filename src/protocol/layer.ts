@@ -156,6 +156,11 @@ export interface LayerDefinition<Created extends Layer = Layer> {
   payloadOf?(event: unknown): Uint8Array | undefined
   /** Whether the command must have taken effect when its call returns, even on the protocol thread. */
   isBarrier?(command: unknown): boolean
+  /**
+   * Defined for a command that must wait until this member's name is settled: the memory that its message takes, or 0 if
+   * it has none.
+   */
+  heldBytesOf?(command: unknown): number | undefined
   create(context: LayerContext, now: Instant): Created
 }
 

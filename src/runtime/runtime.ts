@@ -21,6 +21,7 @@ import { AdvertisedName } from './advertised-name.ts'
 import { bind, isPortTaken } from './bind.ts'
 import { createEndpoint, type Endpoint } from './endpoint.ts'
 import { Joining } from './joining/joining.ts'
+import { type LayerCommand, NameHold } from './name-hold.ts'
 import { familyOf, isPublic, publicError } from './own-address.ts'
 import { mtuWarning } from './path-limits.ts'
 import { type PlainError, startFailure, toPlain } from './plain-error.ts'
@@ -45,6 +46,7 @@ export class Runtime implements Port {
   readonly #warnings: Warnings
   readonly #vacated: VacatedAddresses
   readonly #joining: Joining
+  readonly #hold: NameHold
   /** Aborted at the end, which also cancels name resolution. */
   readonly #lifetime = new AbortController()
   #serviceState: ServiceState = 'responsive'
@@ -54,11 +56,6 @@ export class Runtime implements Port {
   /** Until when `start()` waits for a predecessor; undefined if it does not. */
   #predecessorDeadline: Instant | undefined
   #bindRetry: Timer | undefined
-  /**
-   * Commands for the layers, while a predecessor may have the name: peers would ignore this member's messages, and a lease's voter
-   * must abstain from when the predecessor can no longer vote. Bound: the service's own calls until `start()` settles.
-   */
-  #heldCommands: Extract<Command, { type: 'layer' }>[] | undefined
 
   constructor(
     options: RuntimeOptions,
@@ -79,6 +76,7 @@ export class Runtime implements Port {
     this.#counters = new TrafficCounters(kinds.names)
     this.#warnings = new Warnings(surroundings, (warning) => emit({ type: 'warning', warning: toPlain(warning) }))
     this.#vacated = new VacatedAddresses(surroundings)
+    this.#hold = new NameHold({ layers, warnings: this.#warnings, carryOut: (commands) => this.#carryOut(commands) })
     this.#joining = new Joining({
       options,
       surroundings,
@@ -112,14 +110,14 @@ export class Runtime implements Port {
     const driver = this.#endpoint?.driver
     switch (command.type) {
       case 'layer':
-        if (this.#heldCommands !== undefined) return void this.#heldCommands.push(command)
+        if (this.#hold.take(command)) return
         if (command.afterDrain) return this.#transport?.whenDrained(() => this.post({ ...command, afterDrain: false }))
         return driver?.inputAtOnce((engine, now) => engine.command(command.layer, command.command, now))
       case 'start':
         this.#joining.beginWait(command.joinTimeoutMs, command.required)
         if (command.waitForPredecessorMs > 0) {
           this.#predecessorDeadline = (this.#surroundings.now() + command.waitForPredecessorMs) as Instant
-          this.#heldCommands = []
+          this.#hold.begin()
         }
         return void this.#open()
       case 'set-metadata':
@@ -189,11 +187,7 @@ export class Runtime implements Port {
     this.#bindRetry = this.#surroundings.timer(Math.min(BIND_RETRY_MS, remainingMs), () => void this.#open(), { unref })
   }
 
-  /** Also at a leave, so that the layers report the messages that are lost. */
-  #releaseCommands(): void {
-    const commands = this.#heldCommands ?? []
-    this.#heldCommands = undefined
-    if (commands.length === 0) return
+  #carryOut(commands: readonly LayerCommand[]): void {
     // In one input, so that no handler's command can come between them.
     this.#endpoint?.driver.inputAtOnce((engine, now) => {
       for (const { layer, command } of commands) engine.command(layer, command, now)
@@ -273,10 +267,12 @@ export class Runtime implements Port {
       }
       case 'slow-path':
         return this.#warnings.warn({ kind: event.type }, () => profileWarning(event, this.#options.settings))
+      case 'name-contested':
+        return this.#hold.begin()
       case 'predecessor':
         return event.isAwaited ? this.#joining.wait?.stopTimeout() : this.#joining.wait?.startTimeout()
       case 'announced':
-        return this.#releaseCommands()
+        return this.#hold.release()
       case 'conflict':
         return this.#fail(
           new NameConflictError({ name: event.holder.name, address: addressText(event.holder.address) }),
@@ -325,7 +321,7 @@ export class Runtime implements Port {
 
   #leave(timeoutMs: number): void {
     this.#joining.stop()
-    this.#releaseCommands()
+    this.#hold.onLeave()
     this.#emit({ type: 'leaving' })
     // Before the socket is bound no peer knows this member, so there is none to notify.
     if (this.#endpoint === undefined) this.#end(undefined, true)

@@ -89,7 +89,7 @@ describe('A member alone', () => {
     const engine = newEngine()
     expect(engine.join.isSettled).toBe(false)
     engine.start(at(0), { hasSeeds: false })
-    expect([engine.takeEvents().map(eventWords), engine.join.isSettled, engine.takeTransmits()]).toEqual([['joined'], true, []])
+    expect([engine.takeEvents().map(eventWords), engine.join.isSettled, engine.takeTransmits()]).toEqual([['announced', 'joined'], true, []])
   })
 
   it('wants to be woken at least each probe interval', () => {

@@ -176,7 +176,9 @@ export function eventWords(event: EngineEvent): string {
     case 'answered':
       return `answered ${event.name}`
     case 'duplicate':
-      return 'duplicate'
+    case 'announced':
+    case 'name-contested':
+      return event.type
     case 'namesake':
       return `namesake ${event.claim.name}`
     case 'conflict':

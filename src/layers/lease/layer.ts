@@ -22,6 +22,7 @@ export const LEASE: LayerDefinition = {
   name: 'leases',
   bodies: LEASE_BODIES,
   featureBit: FEATURES.lease,
+  heldBytesOf: () => 0,
   create: (context, now) => new Leases(context, now),
 }
 

@@ -9,6 +9,7 @@ import { DIRECT_BODIES, type DirectMessage } from '../direct/legacy/codec.ts'
 import type { MessagingCommand, MessagingEvent } from './commands.ts'
 import { Shedder } from './shedder.ts'
 import { Direct } from '../direct/legacy/direct.ts'
+import { costOf } from '../broadcast/kept.ts'
 import { BroadcastLayer } from '../broadcast/layer.ts'
 import { type BroadcastStats, NO_BROADCAST_STATS } from '../broadcast/stats.ts'
 import { Router } from '../direct/router.ts'
@@ -26,6 +27,9 @@ export const MESSAGING: LayerDefinition<Layer<MessagingCommand, MessagingMessage
     const event = outer.type === 'broadcast' ? outer.event : outer
     return event.type === 'message' || event.type === 'reply' ? event.data : undefined
   },
+  // Direct messages need no hold, since they go only to listed peers.
+  heldBytesOf: (outer: MessagingCommand) =>
+    outer.type === 'broadcast' && outer.command.type === 'broadcast' ? costOf(outer.command) : undefined,
   create: (context, now) => new MessagingLayer(context, now),
 }
 

@@ -6,7 +6,7 @@ import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import { type Claim, deniesLeaveBit, hasFeature, type Instant, later, type Life } from '../../protocol/types.ts'
 import { FEATURES } from '../features.ts'
-import { type ChannelHandlers, CHANNELS } from '../streams/channel.ts'
+import { type ChannelHandlers, CHANNELS, costOf } from '../streams/channel.ts'
 import { STREAMS } from '../streams/layer.ts'
 import { AbsenceGaps } from './absences.ts'
 import type { Source, TopicsCommand, TopicsEvent } from './commands.ts'
@@ -24,6 +24,11 @@ export const TOPICS: LayerDefinition = {
   // A first publish may come from an exit handler, and must then correct the exit notice before the process ends.
   isBarrier: (command: TopicsCommand) =>
     command.type === 'subscribe' || (command.type === 'publish' && command.isFirst),
+  heldBytesOf: (command: TopicsCommand) => {
+    if (command.type === 'publish') return costOf(command.frame)
+    // An unanswered drain makes publish() wait.
+    return command.type === 'drain' ? 0 : undefined
+  },
   create: (context) => new Topics(context),
 }
 

@@ -82,8 +82,8 @@ export class NameConflict {
     this.#lastRival = claim.instance
     // A newcomer's name is often still held by its previous instance, which is not worth a warning.
     const { memberRules, outbox, waitsForNameUntil } = this.#parts
-    if (memberRules.announced) outbox.tell({ type: 'namesake', claim })
-    else if (waitsForNameUntil !== undefined) {
+    outbox.tell(memberRules.announced ? { type: 'namesake', claim } : { type: 'name-contested' })
+    if (!memberRules.announced && waitsForNameUntil !== undefined) {
       this.#predecessor = new PredecessorWait(waitsForNameUntil)
       outbox.tell({ type: 'predecessor', isAwaited: true })
     }

@@ -50,8 +50,6 @@ export interface JoinParts {
   readonly reach: Reach
   readonly queue: GossipQueue
   readonly outbox: Outbox
-  /** See `EngineOptions`. */
-  readonly waitsForNameUntil?: Instant | undefined
 }
 
 export class Join {
@@ -283,9 +281,9 @@ export class Join {
   }
 
   #onAnnounced(now: Instant): void {
-    const { reach, outbox, waitsForNameUntil } = this.#parts
+    const { reach, outbox } = this.#parts
     reach.told(now)
-    if (waitsForNameUntil !== undefined) outbox.tell({ type: 'announced' })
+    outbox.tell({ type: 'announced' })
   }
 
   #finish(): void {

@@ -26,7 +26,7 @@ describe('A join', () => {
     expect([phaseAt(join, 2), phaseAt(join, 3), told(), queue.size]).toEqual([
       'joined',
       'joined',
-      ['told 1', 'joined'],
+      ['announced', 'told 1', 'joined'],
       0,
     ])
   })
