@@ -27,14 +27,18 @@ export type MemberEvent<M = unknown> =
 /**
  * Self plus the replay of all events so far, and nothing else. It changes one event at a time, before the handlers of that event
  * run, so a user who reads it and then listens misses nothing.
+ *
+ * A leave freezes that list. Messages and open calls still need to know who comes and goes: see {@link View.current}.
  */
 export class View<M> {
   #self: Member<M>
   /** Key: name, self excluded. Bound: the members the engine holds. */
   readonly #peers = new Map<string, Member<M>>()
+  /** The peers as the user sees them: the same map, until {@link View.freeze} copies it. */
+  #listed: ReadonlyMap<string, Member<M>> = this.#peers
   /** Names. Bound: the same. */
   readonly #legacy = new Set<string>()
-  readonly #sortedPeers: SortedList<M> = new SortedList(() => [...this.#peers.values()])
+  readonly #sortedPeers: SortedList<M> = new SortedList(() => [...this.#listed.values()])
   readonly #sortedMembers: SortedList<M>
   readonly #admission: Pick<Admission<M>, 'read' | 'admits'>
   readonly #observes: boolean
@@ -45,7 +49,7 @@ export class View<M> {
     this.#admission = admission
     this.#observes = observes
     // An observer's members are its peers.
-    this.#sortedMembers = observes ? this.#sortedPeers : new SortedList(() => [...this.#peers.values(), this.#self])
+    this.#sortedMembers = observes ? this.#sortedPeers : new SortedList(() => [...this.#listed.values(), this.#self])
   }
 
   get self(): Member<M> {
@@ -58,12 +62,26 @@ export class View<M> {
   }
 
   get size(): number {
-    return this.#peers.size + (this.#observes ? 0 : 1)
+    return this.#listed.size + (this.#observes ? 0 : 1)
+  }
+
+  get #isFrozen(): boolean {
+    return this.#listed !== this.#peers
+  }
+
+  /** From now on, events no longer change the listed peers. */
+  freeze(): void {
+    this.#listed = new Map(this.#listed)
   }
 
   /** Like {@link View.get}, but never this member itself. */
   peer(name: string): Member<M> | undefined {
-    return this.#peers.get(name)
+    return this.#listed.get(name)
+  }
+
+  /** Like {@link View.get}, but with the events since the list was frozen. */
+  current(name: string): Member<M> | undefined {
+    return name === this.#self.name && !this.#observes ? this.#self : this.#peers.get(name)
   }
 
   /** Whether that peer advertises no features, and so runs 0.2. Known before the handlers of its join run, which may send to it. */
@@ -72,7 +90,7 @@ export class View<M> {
   }
 
   get(name: string): Member<M> | undefined {
-    return name === this.#self.name && !this.#observes ? this.#self : this.#peers.get(name)
+    return name === this.#self.name && !this.#observes ? this.#self : this.#listed.get(name)
   }
 
   /** Frozen; the same array until something changes. */
@@ -136,9 +154,11 @@ export class View<M> {
     return member && changed(member, { state: 'left' })
   }
 
-  /** The sender of a message that has waited for its handler. It may have been removed in the meantime. */
+  /** The sender of a message, in a state that agrees with the list. Either may have changed without the other. */
   sender(member: Member<M>): Member<M> {
-    const isStale = (member.state === 'alive' || member.state === 'suspect') && this.get(member.name) === undefined
+    const listed = this.get(member.name)
+    if (this.#isFrozen && listed?.instance === member.instance) return listed
+    const isStale = (member.state === 'alive' || member.state === 'suspect') && listed === undefined
     return isStale ? changed(member, { state: 'left' }) : member
   }
 
@@ -149,6 +169,7 @@ export class View<M> {
 
   #put(member: Member<M>): Member<M> {
     this.#peers.set(member.name, member)
+    if (this.#isFrozen) return member
     this.#sortedPeers.put(member)
     if (!this.#observes) this.#sortedMembers.put(member)
     return member
@@ -156,6 +177,7 @@ export class View<M> {
 
   #remove(name: string): void {
     this.#peers.delete(name)
+    if (this.#isFrozen) return
     this.#sortedPeers.remove(name)
     if (!this.#observes) this.#sortedMembers.remove(name)
   }

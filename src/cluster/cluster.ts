@@ -479,7 +479,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   /**
    * Leaves gracefully: delivers queued messages, tells the peers and closes. It ends when that is done, and within `timeoutMs`.
    * Peers emit `leave` with the reason `left`, before the `join` of any process that takes over this name or address. A peer that
-   * misses the announcement reports `failed` or `replaced` instead.
+   * misses the announcement reports `failed` or `replaced` instead. From this call on, this member gets no membership events, and
+   * `members()` keeps its peers.
    *
    * `spread` is true if enough peers have acknowledged the leave: min(3, peers), or one after two probe intervals. A second call
    * returns the same promise. Rejects only for wrong arguments.
@@ -490,6 +491,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       const { timeoutMs = LEAVE_TIMEOUT_MS, signal } = checkArguments<LeaveOptions>('leave', options)
       this.#beforeEnd('leave')
       this.#lifecycle.isLeaveCalled = true
+      this.#view.freeze()
+      this.#settled.onLeave()
       return (this.#leaving ??= this.#awaited(this.#leave(timeoutMs, signal)))
     } catch (wrongArguments) {
       return Promise.reject(wrongArguments as RollcallError)
@@ -615,7 +618,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     const shown = this.#view.take(event)
     // After `replaced`, another instance of that name is about to join.
     if (event.type === 'join' || (event.type === 'leave' && event.reason !== 'replaced')) this.#probes.settle(event.claim.name)
-    if (shown !== undefined) {
+    // A handler could no longer act on the event.
+    if (shown !== undefined && !this.#lifecycle.isLeaveCalled) {
       this.#counters.countEvent(shown)
       this.#settled.onEvent(shown)
       this.#listeners.tell(shown)

@@ -11,13 +11,13 @@ interface PendingProbe {
 export class PendingProbes {
   /** Key: name. Bound: the members. */
   readonly #pending = new Map<string, PendingProbe>()
-  readonly #view: Pick<View<unknown>, 'get'>
+  readonly #view: Pick<View<unknown>, 'current'>
   readonly #surroundings: Surroundings
   readonly #patienceMs: number
   readonly #ask: (name: string) => void
 
   constructor(
-    view: Pick<View<unknown>, 'get'>,
+    view: Pick<View<unknown>, 'current'>,
     surroundings: Surroundings,
     patienceMs: number,
     ask: (name: string) => void,
@@ -47,7 +47,7 @@ export class PendingProbes {
     this.#pending.delete(name)
     pending.timer.cancel()
     this.#surroundings.handedOver()
-    pending.resolve(this.#view.get(name) !== undefined)
+    pending.resolve(this.#view.current(name) !== undefined)
   }
 
   /** Nobody will answer any more. */

@@ -10,9 +10,9 @@ export class SettledViews<M> {
   readonly #context: SettlerContext<M>
   /** Bound: the user's own calls. */
   readonly #readers = new Map<Settler<M>, ItemStream<SettledView<M>>>()
-  /** Undefined until start() resolves: a member that still lists only itself would take all the work. */
+  /** Undefined until start() resolves: a member that still lists only itself would take all the work. Also after leave(). */
   #quietSince: number | undefined
-  #ended = false
+  #state: 'open' | 'leaving' | 'ended' = 'open'
 
   constructor(context: SettlerContext<M>) {
     this.#context = context
@@ -36,12 +36,13 @@ export class SettledViews<M> {
     const settler = new Settler(this.#context, options, keepingNewest(stream))
     this.#readers.set(settler, stream)
     signal?.addEventListener('abort', onAbort, { once: true })
-    if (this.#ended || signal?.aborted) stream.end(signal?.reason)
+    if (this.#state === 'ended' || signal?.aborted) stream.end(signal?.reason)
     else if (this.#quietSince !== undefined) settler.start(this.#quietSince)
     return stream
   }
 
   onStarted(): void {
+    if (this.#state !== 'open') return
     this.#quietSince = this.#context.surroundings.now()
     for (const settler of this.#readers.keys()) settler.start(this.#quietSince)
   }
@@ -52,8 +53,18 @@ export class SettledViews<M> {
     for (const settler of this.#readers.keys()) settler.onEvent(event)
   }
 
+  /** Nobody should reshard during a leave. The iterators yield nothing more, and end when the cluster closes. */
+  onLeave(): void {
+    if (this.#state === 'open') this.#state = 'leaving'
+    this.#quietSince = undefined
+    for (const [settler, stream] of this.#readers) {
+      settler.stop()
+      stream.discardUnread()
+    }
+  }
+
   end(): void {
-    this.#ended = true
+    this.#state = 'ended'
     for (const stream of this.#readers.values()) stream.end()
   }
 }

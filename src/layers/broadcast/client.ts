@@ -203,7 +203,8 @@ export class BroadcastClient<M, D> implements Client<M, BroadcastEvent> {
     const from = this.#parts.memberOf(author)
     if (from === undefined || request?.silent.has(from.name) !== true) return
     const read = this.#parts.readReply(data, from)
-    settle(request, from.name, read !== undefined && 'data' in read ? { from, data: read.data } : undefined)
+    const isRead = read !== undefined && 'data' in read
+    settle(request, from.name, isRead ? { from: this.#parts.view.sender(from), data: read.data } : undefined)
   }
 
   #onUnhandled(count: number): void {

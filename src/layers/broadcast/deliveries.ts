@@ -97,7 +97,7 @@ export class Deliveries<M> {
   readonly #deliverNext = (): void => {
     const [delivery, from] = (this.#requests.size > 0 ? this.#requests : this.#broadcasts).shift() as Queued<M>
     this.#bytes -= costOf(delivery)
-    this.#parts.deliver(delivery, this.#parts.memberOf(delivery.from) ?? this.#parts.view.sender(from))
+    this.#parts.deliver(delivery, this.#parts.view.sender(this.#parts.memberOf(delivery.from) ?? from))
   }
 
   #enqueue(queued: Queued<M>): void {

@@ -156,7 +156,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
     const request: Outbound = { type: 'ask', id, name, timeoutMs: deadlineMs, ...payload }
     const expire = (): void => {
       if (asked.hasLeft) return answer.reject(goneWithoutReply(name, 'left'))
-      const cause = isLocal ? 'local' : timeoutCause(view.peer(name), this.#stalls.get(name), asked.progress)
+      const cause = isLocal ? 'local' : timeoutCause(view.current(name), this.#stalls.get(name), asked.progress)
       answer.reject(timeoutError(name, timeoutMs, cause))
     }
     const timeout = this.timeouts.start(timeoutMs, expire, id)
@@ -306,7 +306,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
       const left = (this.#backlogs.get(name) ?? 0) - 1
       if (left > 0) this.#backlogs.set(name, left)
       else this.#backlogs.delete(name)
-      this.deliver(event, this.memberOf(event.from) ?? this.#parts.view.sender(from))
+      this.deliver(event, this.#parts.view.sender(this.memberOf(event.from) ?? from))
     })
   }
 
@@ -380,7 +380,7 @@ export class DirectClient<M, D> implements Client<M, DirectEvent> {
 
   /** The sender, if it is listed or has recently departed. */
   memberOf({ name, instance }: MessageEvent['from']): Member<M> | undefined {
-    const member = this.#parts.view.get(name)
+    const member = this.#parts.view.current(name)
     return member?.instance === instance ? member : this.#departed.get(instance)
   }
 

@@ -8,6 +8,7 @@ it('bounds and reports the broadcasts that wait for slow handlers, and lets requ
   const deliveries = new Deliveries(
     {
       inbox: { push: (_, turn) => turns.push(turn) },
+      view: { sender: (member) => member },
       memberOf: (author) => author,
       deliver: ({ how }) => handled.push(how),
     },

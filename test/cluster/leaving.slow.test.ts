@@ -1,0 +1,116 @@
+/** What a member sees between leave() and its end. */
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { oldestOf } from '../../src/index.ts'
+import { ordinaryMetadata, ordinaryOptions, podName, podNames } from '../ordinary.ts'
+
+const EVENTS = ['join', 'leave', 'update', 'suspect', 'recover']
+
+describe.each([
+  ['inline', {}],
+  ['with the thread', { thread: true }],
+  ['under wan', { profile: 'wan' }],
+])('A leaving member, %s,', (_, more) => {
+  const options = (host) => ({ ...ordinaryOptions(host), ...more })
+
+  /** `leave()` lasts for 20 s, because the job of a lease does not end. */
+  async function beforeLongLeave() {
+    const sim = new Simulation({ seed: 1, members: podNames(5), warm: true, options })
+    await sim.run(1137)
+    for (const host of sim.hosts) sim.cluster(host).on('message', () => {})
+    const [leaver, ...others] = sim.hosts.slice(1).map((host) => sim.cluster(host))
+    const lease = leaver.lease('job', { voters: [leaver.self.name], leaseMs: 2000 })
+    lease.on('gain', () => new Promise(() => {}))
+    await sim.runUntil(() => lease.isHeld)
+    await sim.run(53)
+    return { sim, leaver, others, leave: () => leaver.leave({ timeoutMs: 20_000 }) }
+  }
+
+  it.each([3, 50])('runs no handler that would fail, if all but one of %i stop together', async (size) => {
+    function service({ cluster, name }) {
+      cluster.on('leave', () =>
+        cluster.setMetadata({ ...ordinaryMetadata(name), leads: oldestOf(cluster.members()).name === name }),
+      )
+    }
+    await using sim = new Simulation({ seed: 1, members: podNames(size), warm: true, options, service })
+    await sim.run(1137)
+    for (const host of sim.hosts.slice(0, -1)) sim.leave(host)
+    await sim.run(3011)
+    expect(sim.cluster(podName(size - 1)).members()).toMatchObject([{ metadata: { leads: true } }])
+  })
+
+  it('keeps its list and presence entries, and gets no event, view or gap', async () => {
+    const { sim, leaver, others, leave } = await beforeLongLeave()
+    const [leaves, crashes, changes] = others
+    const seen = []
+    leaver.topic('rows').subscribe(() => {})
+    for (const peer of others) peer.presence.set('online', true)
+    await sim.settle(crashes.topic('rows').publish(1))
+    const views = leaver.settled()
+    await sim.settle(views.next())
+    void changes.setMetadata('a view is pending')
+    await sim.run(613)
+
+    for (const event of EVENTS) leaver.on(event, () => seen.push(event))
+    leaver.presence.on('change', () => seen.push('change'))
+    leaver.topic('rows').on('gap', () => seen.push('gap'))
+    const [peers, entries] = [leaver.peers(), leaver.presence.get('online')]
+    const leaving = leave()
+    for (const each of [views, leaver.settled()]) void each.next().then(({ done }) => seen.push(done ? 'done' : 'view'))
+    void leaves.leave()
+    sim.exit(crashes.self.name)
+    void changes.setMetadata('changed')
+    changes.presence.delete('online')
+    sim.add(podName(5))
+    await sim.run(9173)
+    expect([leaver.state, seen]).toEqual(['leaving', []])
+
+    await sim.settle(leaving)
+    expect(seen).toEqual(['done', 'done'])
+    expect([leaver.size, leaver.peers(), leaver.presence.get('online')]).toEqual([5, peers, entries])
+    expect(entries).toHaveLength(3)
+  })
+
+  it.each(['exit', 'leave'])("settles its requests and probes at their peer's %s", async (end) => {
+    const { sim, leaver, others, leave } = await beforeLongLeave()
+    const { name } = others[0].self
+    const request = leaver.ask(name, 'poll', { timeoutMs: 19_000 }).catch(({ code }) => code)
+    await sim.run(37)
+    sim[end](name)
+    const probe = leaver.probe(name)
+    void leave()
+    expect(await sim.settle(Promise.all([request, probe]), { withinMs: 1500 })).toEqual(['ROLLCALL_NO_MEMBER', false])
+    expect(leaver.member(name).state).toBe('alive')
+  })
+
+  it('handles the messages of a peer that joins meanwhile, as those of an unlisted sender', async () => {
+    const { sim, leaver, leave } = await beforeLongLeave()
+    const rows = []
+    leaver.on('message', ({ from, reply }) => reply(from.state))
+    leaver.topic('rows').subscribe((row, from) => rows.push([row, from.state]))
+    void leave()
+    sim.add(podName(5))
+    await sim.run(731)
+    const newcomer = sim.cluster(podName(5))
+    void newcomer.topic('rows').publish(1)
+    expect(await sim.settle(newcomer.ask(leaver.self.name, 'state?'))).toBe('left')
+    await sim.run(317)
+    expect([rows, leaver.member(podName(5))]).toEqual([[[1, 'left']], undefined])
+  })
+
+  it('shows a sender that has left meanwhile as it lists it', async () => {
+    const { sim, leaver, others, leave } = await beforeLongLeave()
+    const senders = []
+    leaver
+      .topic('rows')
+      .subscribe(
+        (_row, from) => new Promise((resolve) => sim.at(sim.now + 211, () => resolve(senders.push(from.state)))),
+        { concurrency: 1 },
+      )
+    void leave()
+    for (const row of [1, 2, 3]) void others[0].topic('rows').publish(row)
+    void others[0].leave()
+    await sim.run(2113)
+    expect(senders).toEqual(['alive', 'alive', 'alive'])
+  })
+})
