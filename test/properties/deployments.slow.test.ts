@@ -1,10 +1,19 @@
 import { expect, it } from 'vitest'
 import { checkProperty } from '../../sim/index.ts'
+import { PROFILES } from '../../src/protocol/settings/settings.ts'
 import { IS_FULL } from '../full.ts'
+import { answersNode } from '../sim/node/hosts.ts'
 import { deploymentProperty } from './deployments.ts'
 
+answersNode()
+
 /** The short range has a replacement, a blackout and a rollout. */
-const RANGE = IS_FULL ? { seed: 1, runs: 1000 } : { seed: 7, runs: 6 }
+const RANGES = IS_FULL
+  ? PROFILES.map((profile, index) => [profile, { seed: 1 + 250 * index, runs: 250 }])
+  : [
+      ['lan', { seed: 7, runs: 6 }],
+      ['wan', { seed: 7, runs: 6 }],
+    ]
 
 const moves = (atMs) => ({ atMs, do: 'restart', host: 'm1', newAddress: true })
 
@@ -34,7 +43,11 @@ it('A restarted seed that one peer has found announces itself to the others', as
   expect(await checkProperty({ ...deploymentProperty(), seed: 838, runs: 1, shrinkRuns: 0 })).toMatchObject({ runs: 1 })
 })
 
-it('rollcall passes its own deployments', { timeout: 1_200_000 }, async ({ signal }) => {
-  const { faults } = await checkProperty({ ...deploymentProperty(), ...RANGE, signal })
-  expect(Object.entries(faults).filter(([, runs]) => runs === 0)).toEqual([])
-})
+it.for(RANGES)(
+  'rollcall passes its own deployments under %s',
+  { timeout: 1_200_000 },
+  async ([profile, range], { signal }) => {
+    const { faults } = await checkProperty({ ...deploymentProperty(profile), ...range, signal })
+    expect(Object.entries(faults).filter(([, runs]) => runs === 0)).toEqual([])
+  },
+)

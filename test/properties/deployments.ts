@@ -1,29 +1,63 @@
-/** rollcall under its own deployments, with ordinary members. Half of the scenarios have only crashes, power losses, new addresses and new hosts. */
+/**
+ * rollcall under its own deployments, with ordinary members that use the cluster as services do. Half of the scenarios have
+ * only crashes, power losses, new addresses and new hosts. The service needs simulated timers.
+ */
 import assert from 'node:assert/strict'
-import { ordinaryOptions, podName } from '../ordinary.ts'
+import { oldestOf } from '../../src/index.ts'
+import { ordinaryMetadata, ordinaryOptions, podName } from '../ordinary.ts'
+
+const FAULTS = ['deploy', 'add', 'blackout', 'crash', 'vanish', 'new-address']
+const EVENTS = ['join', 'update', 'suspect', 'recover', 'leave']
+/** After a start. The last is within the probe interval of `wan`. */
+const PUBLISHES_AT_MS = [1, 13, 59, 131, 397, 887, 2311, 4703]
 
 const nameOf = (host: string) => podName(Number(host.slice(1)))
+const stays = ({ cluster, signal }) => !signal.aborted && (cluster.state === 'starting' || cluster.state === 'running')
 
 /** The options of `checkProperty`. */
-export function deploymentProperty(faults = ['deploy', 'add', 'blackout', 'crash', 'vanish', 'new-address']) {
+export function deploymentProperty(profile = 'lan') {
   /** By instance. */
   const members = new Map()
   const [left, failed] = [new Set(), new Map()]
   const problems = []
-  const stays = (instance) => {
-    const { cluster, signal } = members.get(instance)
-    return !signal.aborted && (cluster.state === 'starting' || cluster.state === 'running')
-  }
 
   function service({ name, cluster, signal }) {
     const { instance } = cluster.self
-    members.set(instance, { cluster, signal })
+    const member = { name, cluster, signal, published: [], received: new Set(), firstPeers: [] }
+    members.set(instance, member)
+    const topic = cluster.topic('changes')
+    topic.subscribe((id) => member.received.add(id))
+
+    function publish() {
+      const id = `${instance} ${member.published.length}`
+      const hasList = member.published.at(-1)?.hasList || cluster.stats().received.byKind.page.packets > 0
+      member.published.push({ id, hasList, listed: cluster.peers().map((peer) => peer.instance) })
+      return topic.publish(id)
+    }
+
+    async function ask(peer) {
+      try {
+        await cluster.ask(peer.name, 'state?')
+      } catch ({ message }) {
+        if (stays(member) && stays(members.get(peer.instance))) problems.push(`${name} got no reply: ${message}`)
+      }
+    }
+
+    /** A rejection is an uncaught error, which fails the run. */
+    function onEvent(peer) {
+      const leads = oldestOf(cluster.members()) === cluster.self
+      const asked = cluster.member(peer.name) ?? oldestOf(cluster.peers())
+      return Promise.all([
+        cluster.setMetadata({ ...ordinaryMetadata(nameOf(name)), leads }),
+        asked && ask(asked),
+        publish(),
+      ])
+    }
+
+    for (const atMs of PUBLISHES_AT_MS) setTimeout(() => stays(member) && publish(), atMs).unref()
+    for (const event of EVENTS) cluster.on(event, onEvent)
+    cluster.once('join', () => queueMicrotask(() => (member.firstPeers = cluster.peers().map((peer) => peer.instance))))
     cluster.on('message', ({ reply }) => reply('state'))
-    cluster.on('join', (peer) =>
-      cluster.ask(peer.name, 'state?').catch(({ message }) => {
-        if (stays(instance) && stays(peer.instance)) problems.push(`${name} got no reply: ${message}`)
-      }),
-    )
     cluster.on(
       'leave',
       (peer, reason) => reason === 'failed' && failed.set(peer.instance, `${name} reports ${peer.name}`),
@@ -31,10 +65,21 @@ export function deploymentProperty(faults = ['deploy', 'add', 'blackout', 'crash
     cluster.on('close', (reason) => reason === undefined && left.add(instance))
   }
 
+  /** A message is owed to the listed peers. While the first list is withheld, it is owed to the peers on that. */
+  function* lostMessages() {
+    for (const { name, published, firstPeers } of [...members.values()].filter(stays)) {
+      for (const [index, { id, hasList, listed }] of published.entries()) {
+        const isWithheld = hasList && published.slice(0, index + 1).every((each) => each.listed.length === 0)
+        for (const peer of (isWithheld ? firstPeers : listed).map((instance) => members.get(instance)))
+          if (stays(peer) && !peer.received.has(id)) yield `${peer.name} lacks message ${index} of ${name}`
+      }
+    }
+  }
+
   return {
-    faults,
+    faults: FAULTS,
     sealed: false,
-    options: (host) => ({ name: nameOf(host), ...ordinaryOptions(nameOf(host)) }),
+    options: (host) => ({ name: nameOf(host), ...ordinaryOptions(nameOf(host)), profile }),
     service,
     onSimulation() {
       for (const collection of [members, left, failed]) collection.clear()
@@ -46,7 +91,11 @@ export function deploymentProperty(faults = ['deploy', 'add', 'blackout', 'crash
           [...left].flatMap((instance) => failed.get(instance) ?? []),
           [],
         ),
-      'a request from a join handler to a peer that stays is answered': () => assert.deepEqual(problems, []),
+      'a request from a handler to a peer that stays is answered': () => assert.deepEqual(problems, []),
+      'no message is lost between members that stay': (sim) =>
+        sim
+          .runUntil(() => lostMessages().next().done, { withinMs: 5000 })
+          .catch(() => assert.deepEqual([...lostMessages()], [])),
     },
   }
 }
