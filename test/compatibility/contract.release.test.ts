@@ -62,6 +62,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.6': [],
   '0.7': [],
   '0.8': [],
+  '0.9': [],
 }
 
 /** The suites import nothing else of the package. */

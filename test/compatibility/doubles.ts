@@ -90,4 +90,5 @@ export const DOUBLES = {
   '0.6': SINCE_0_5,
   '0.7': SINCE_0_7,
   '0.8': SINCE_0_7,
+  '0.9': SINCE_0_7,
 } as const

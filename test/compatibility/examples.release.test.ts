@@ -98,6 +98,15 @@ const SINCE_0_7 = {
 
 const { 'guide/backend.js': BACKEND, ...KEPT_IN_0_8 } = SINCE_0_7
 
+const SINCE_0_8 = {
+  ...KEPT_IN_0_8,
+  'guide/backend.mjs': BACKEND,
+  'guide/property.mjs': /10 runs passed/,
+  'guide/server-test.mjs': /^before: 3 members\nafter: 2 members\n$/,
+  'guide/settled.js': /\d joined, 0 left\norders is on [a-d]\n$/,
+  'guide/typed-reply.js': /^3 jobs\n$/,
+}
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -114,15 +123,9 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.5': { ...SINCE_0_5, 'guide/counter-property.mjs': /passed 5 runs/ },
   '0.6': SINCE_0_6,
   '0.7': SINCE_0_7,
+  '0.8': SINCE_0_8,
   // The last release lists all of its programs, because the default tier of CI runs no other's.
-  '0.8': {
-    ...KEPT_IN_0_8,
-    'guide/backend.mjs': BACKEND,
-    'guide/property.mjs': /10 runs passed/,
-    'guide/server-test.mjs': /^before: 3 members\nafter: 2 members\n$/,
-    'guide/settled.js': /\d joined, 0 left\norders is on [a-d]\n$/,
-    'guide/typed-reply.js': /^3 jobs\n$/,
-  },
+  '0.9': { ...SINCE_0_8, 'guide/key-store-test.mjs': /pass 2\n/, 'guide/shutdown-test.mjs': /^$/ },
 }
 
 const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<
@@ -157,6 +160,12 @@ for (const release of since('0.6')) {
 
 for (const release of since('0.8')) {
   rewrite(join(projects[release], 'examples/guide/property.mjs'), /faults:/, 'runs: 10, faults:')
+}
+
+for (const release of since('0.9')) {
+  const guide = join(projects[release], 'examples/guide')
+  rewrite(join(guide, 'key-store-test.mjs'), /faults:/g, 'runs: 10, faults:')
+  rewrite(join(guide, 'shutdown-test.mjs'), /faults:/, 'runs: 2, faults:')
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {

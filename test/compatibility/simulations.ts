@@ -99,4 +99,5 @@ export const SIMULATIONS = {
   '0.6': clusterTypes('0.6'),
   '0.7': clusterTypes('0.7'),
   '0.8': clusterTypes('0.8'),
+  '0.9': clusterTypes('0.9'),
 }

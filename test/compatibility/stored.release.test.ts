@@ -210,6 +210,22 @@ describe.each(since('0.8'))('The scenarios with ordinary members of %s', LIMIT, 
   })
 })
 
+describe.each(since('0.9'))('The deployments of %s', LIMIT, (release) => {
+  it.each(['deploy', 'blackout'])('with the fault %s open whole, and one with a grace period replays', async (kind) => {
+    const { worldOf } = load(release, './dist/sim/cli/worlds.js')
+    const worlds = { generator: 'targeted', isProperty: true, kinds: [kind] }
+    const texts = Array.from({ length: 40 }, (_, index) =>
+      load(release, 'rollcall/sim').scenarioText(worldOf(worlds, { seed: index + 1 })),
+    )
+    for (const text of texts) expectOpensWhole(text, text)
+    const [shortest] = texts.filter((text) => text.includes('"graceMs"')).toSorted((a, b) => a.length - b.length)
+    const file = join(folder, `${kind}-${release}.json`)
+    writeFileSync(file, shortest)
+    const now = await simulate('current', 'run --scenario', file)
+    expect(now).toMatchObject({ scenario: JSON.parse(shortest), report: { outcome: { ok: true } } })
+  })
+})
+
 describe.each(since('0.5'))('The scenarios of a swarm of %s', LIMIT, (release) => {
   const old = load(release, 'rollcall/sim')
   const { worldOf } = load(release, './dist/sim/cli/worlds.js')
