@@ -94,22 +94,58 @@ it('H3 finds a host that returns at the default port, among many at another', as
   await town.settled(returned.waitFor(12), ROUND_MS + 1000)
 })
 
+/** A member whose seeds all lead to its peer. `without` runs while some have no record, and returns that time's warnings. */
+async function seededBy(seeds: string[], seedIntervalMs = ROUND_MS) {
+  const town = new Town()
+  const [peer] = await town.members(1)
+  const [host, port] = peer.self.address.split(':')
+  const process = town.process('pod')
+  let missing = []
+  process.resolve = async (name) => {
+    process.handedOver()
+    if (missing.includes(name)) throw systemError('ENOTFOUND')
+    return [isIP(name) === 0 ? host : name]
+  }
+  const cluster = new Cluster(
+    { name: 'pod', cluster: 'test', seeds: seeds.map((seed) => `${seed}:${port}`), seedIntervalMs },
+    process,
+  )
+  const warnings = []
+  cluster.on('warning', ({ code, message }) => warnings.push(`${code} ${message}`))
+  expect(await town.settled(cluster.start())).toMatchObject({ size: 2 })
+  return async function without(names: string[], forMs: number) {
+    missing = names
+    await town.run(forMs)
+    return warnings.splice(0)
+  }
+}
+
+const lossOf = (name: string, advice = 'normal after a scale-down') =>
+  expect.stringMatching(`^ROLLCALL_ADDRESS .*stopped resolving: ${name}:.*ENOTFOUND.*${advice}`)
+
 describe('A running member', () => {
-  it("warns once a minute while its seed's name does not resolve, but not for a restart", async () => {
-    const { town, zone, warnings } = await fleet(2, (names) => ({ seeds: [names[0], SERVICE] }))
-    const { lookUp } = zone
-    const failFor = async (ms: number) => {
-      zone.lookUp = (name, process) =>
-        name === SERVICE ? Promise.reject(systemError('ENOTFOUND')) : lookUp(name, process)
-      await town.run(ms)
-      zone.lookUp = lookUp
-      await town.run(61_213)
+  it('warns once of a seed that stops resolving beside others, and not for a restart', async () => {
+    const without = await seededBy(['shop-0', 'shop-1', 'shop-2'])
+    expect(await without(['shop-2'], ROUND_MS - 787)).toEqual([])
+    expect(await without([], 2 * ROUND_MS)).toEqual([])
+    expect(await without(['shop-2'], 10 * ROUND_MS)).toEqual([lossOf('shop-2')])
+  })
+
+  it('warns of each further loss, also within a minute', async () => {
+    const without = await seededBy(['shop-0', 'shop-1', 'shop-2'], 2000)
+    for (let round = 0; round < 10; round++) {
+      expect(await without(['shop-2'], 10_000)).toEqual([lossOf('shop-2')])
+      expect(await without(['shop-1', 'shop-2'], 10_000)).toEqual([lossOf('shop-1')])
+      expect(await without([], 10_000)).toEqual([])
     }
-    await failFor(ROUND_MS - 787)
-    expect(warnings).toEqual([])
-    await failFor(3 * ROUND_MS - 787)
-    const warning = expect.stringMatching(/^ROLLCALL_ADDRESS .*stopped resolving: shop\.prod\.svc .*ENOTFOUND/)
-    expect(warnings).toEqual([warning, warning])
+  })
+
+  it('repeats the warning once a minute while no seed resolves', async () => {
+    const seeds = ['shop-0', 'shop-1']
+    const without = await seededBy(seeds, 2000)
+    expect(await without(['shop-1'], 10_000)).toEqual([lossOf('shop-1')])
+    expect(await without(seeds, 150_000)).toEqual(Array(3).fill(lossOf('shop-0', 'cannot join')))
+    expect(await without(['shop-1'], 150_000)).toEqual([])
   })
 
   it('does not warn of a slow seeds function', async () => {

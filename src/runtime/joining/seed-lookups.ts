@@ -24,7 +24,7 @@ import {
 } from './seed-report.ts'
 import { SEEDS_LIMIT, type SeedSample } from '../seed-sample.ts'
 import { lacksPort, parseSeed, resolveSeed, type Seed, SEED_ADDRESSES_LIMIT } from '../seeds.ts'
-import type { WarningCause } from '../warnings.ts'
+import type { WarningCause, Warnings } from '../warnings.ts'
 
 type Bound = Transport['bound']
 
@@ -47,6 +47,8 @@ interface LookUp extends SeedResult {
   askedAt: number
   /** The first and the latest of the failed lookups of a name that has resolved before. */
   lost?: { readonly since: number; readonly until: number } | undefined
+  /** A warning has covered it since it last resolved. */
+  isLossReported?: boolean
   /** For an SRV seed. */
   targets?: SrvTargets
   /** An SRV target that did not resolve in the last lookup. */
@@ -84,6 +86,8 @@ export class SeedLookUps {
   /** As of the present round. */
   #members: MemberAddresses = new Set()
   #answersInRound = 0
+  /** Numbers the warnings of new losses, so that each is a cause of its own. */
+  #lastLoss = 0
   #batchTimer: Timer | undefined
 
   /** `answered` is called after each look-up, or batch of them. `signal` cancels what is in progress. */
@@ -251,19 +255,30 @@ export class SeedLookUps {
     return this.#lookUps.map((lookUp) => this.#withFallback(lookUp))
   }
 
-  /** What is wrong with the seeds at present that an operator should know of, by kind. A name may fail for `graceMs`, as in a restart. */
-  *troubles(
-    own: Address,
-    bound: Bound,
-    graceMs: number = 0,
-  ): Generator<WarningCause & { readonly warning: RollcallError }> {
+  /**
+   * Warns once when a name stops resolving, and repeats that only while no seed has a usable address. A name may fail for
+   * `graceMs`, as in a restart.
+   */
+  warnOfLostNames(warnings: Pick<Warnings, 'warn'>, bound: Bound, graceMs: number): void {
+    const all = this.#lookUps.filter(({ lost }) => lost !== undefined && lost.until - lost.since >= graceMs)
+    if (all.every(({ pending }) => pending)) return
+    const fresh = all.filter(({ pending, isLossReported }) => !pending && !isLossReported)
+    const hasOtherSeeds = this.addresses(bound).length > 0
+    const isRepeat = fresh.length === 0
+    if (isRepeat && hasOtherSeeds) return
+    const loss = isRepeat ? this.#lastLoss : this.#lastLoss + 1
+    warnings.warn({ kind: 'seed-lost', about: String(loss) }, () => {
+      this.#lastLoss = loss
+      for (const lookUp of fresh) lookUp.isLossReported = true
+      return lostNamesWarning(isRepeat ? all : fresh, hasOtherSeeds)
+    })
+  }
+
+  /** What else is wrong with the seeds at present that an operator should know of, by kind. */
+  *troubles(own: Address, bound: Bound): Generator<WarningCause & { readonly warning: RollcallError }> {
     for (const warning of mistakeWarnings(this.#lookUps.map(({ seed }) => seed)))
       yield { kind: 'seed-mistake', about: warning.message, once: true, warning }
     if (this.#sourceFailure !== undefined) yield { kind: 'seeds', warning: sourceWarning(this.#sourceFailure) }
-    const isLost = ({ pending, lost }: LookUp): boolean =>
-      !pending && lost !== undefined && lost.until - lost.since >= graceMs
-    const lost = this.#lookUps.filter(isLost)
-    if (lost.length > 0) yield { kind: 'seed-lost', warning: lostNamesWarning(lost) }
     for (const warning of this.#skipWarnings()) yield { kind: 'seed-skipped', about: warning.code, warning }
     const usable = this.addresses(bound)
     if (tellsLoopbackAbroad(own, usable)) yield { kind: 'loopback', warning: loopbackWarning(own) }
@@ -317,6 +332,7 @@ export class SeedLookUps {
       lookUp.addresses = addresses.slice(0, SEED_ADDRESSES_LIMIT)
       lookUp.failure = undefined
       lookUp.lost = undefined
+      lookUp.isLossReported = false
     } catch (cause) {
       const since = lookUp.addresses === undefined ? lookUp.lost?.since : lookUp.askedAt
       lookUp.lost = since === undefined ? undefined : { since, until: lookUp.askedAt }

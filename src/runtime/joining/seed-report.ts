@@ -171,12 +171,12 @@ export function hangingText(forMs: number): string {
 }
 
 /** Names that have resolved before. */
-export function lostNamesWarning(results: readonly SeedResult[]): RollcallError {
+export function lostNamesWarning(results: readonly SeedResult[], hasOtherSeeds: boolean): RollcallError {
   const seeds = abridged(results, ITEMS_LIMIT, ({ seed, failure }) => `${seed.text} ${failure}`).join('; ')
-  return new RollcallError(
-    'ROLLCALL_ADDRESS',
-    `a seed's name has stopped resolving: ${seeds}. New members cannot join through it; check its DNS records, or remove it from the seeds`,
-  )
+  const advice = hasOtherSeeds
+    ? 'Other seeds still have addresses. This is normal after a scale-down; otherwise check its DNS records'
+    : 'No seed has a usable address, so new members cannot join through the seeds; check their DNS records'
+  return new RollcallError('ROLLCALL_ADDRESS', `a seed's name has stopped resolving: ${seeds}. ${advice}`)
 }
 
 export function skippedEntryWarning(fault: string): RollcallError {

@@ -140,7 +140,8 @@ export class SeedSet {
     const { engine } = endpoint
     const { bound } = endpoint.transport
     const { seedIntervalMs } = this.#parts.options.settings
-    for (const { warning, ...cause } of this.#lookUps.troubles(engine.self.address, bound, seedIntervalMs))
+    this.#lookUps.warnOfLostNames(this.#parts.warnings, bound, seedIntervalMs)
+    for (const { warning, ...cause } of this.#lookUps.troubles(engine.self.address, bound))
       this.#parts.warnings.warn(cause, () => warning)
     this.#lookUps.fallbackPort = this.#portFallback?.review()
     // An address from the last round may belong to another service by now. A member with peers can wait for fresh ones.
