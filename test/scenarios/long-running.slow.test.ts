@@ -9,7 +9,7 @@ import { askWhy, OPERATOR, OPERATOR_OPTIONS } from '../programs/why/ask.ts'
 
 const STABLE = podNames(3)
 const [WITNESS, RESTARTED, LOST] = STABLE
-const JOBS = HISTORY_LIMITS.removals + 17
+const JOBS = Math.max(HISTORY_LIMITS.failures, HISTORY_LIMITS.leaves) + 17
 
 async function started(earlierFailures = 0) {
   const options = (name) => (name === OPERATOR ? OPERATOR_OPTIONS : { ...ordinaryOptions(name), seeds: [WITNESS] })
@@ -42,7 +42,7 @@ describe.each(['leave', 'exit'])('After hundreds of jobs that end with %s,', (en
     sim.add(OPERATOR)
 
     const history = sim.cluster(WITNESS).history()
-    expect(history).toHaveLength(HISTORY_LIMITS.removals)
+    expect(history).toHaveLength(end === 'leave' ? HISTORY_LIMITS.leaves + 2 : HISTORY_LIMITS.failures)
     expect(history.slice(0, 2)).toMatchObject([
       { name: RESTARTED, cause: 'port-closed' },
       { name: LOST, cause: 'no-reply' },
@@ -56,6 +56,35 @@ describe.each(['leave', 'exit'])('After hundreds of jobs that end with %s,', (en
       expect(remembersMs > removal.ageMs).toBe(end === 'leave')
     }
   })
+})
+
+it('After 400 graceful leaves, a crash stays on record through a crash loop, and why reads all of it', async () => {
+  const { sim } = await started()
+  await using _ = sim
+  const cycle = async (end, name) => {
+    const isListed = () =>
+      sim
+        .cluster(WITNESS)
+        .peers()
+        .some((peer) => peer.name === name)
+    sim[end](name)
+    await sim.runUntil(() => !isListed(), { withinMs: 30_000 })
+    await sim.run(101)
+    sim.restart(name)
+    await sim.runUntil(isListed, { withinMs: 30_000 })
+    await sim.run(211)
+  }
+  for (let count = 0; count < 400; count++) await cycle('leave', RESTARTED)
+  await cycle('crash', LOST)
+  for (let count = 1; count < 400; count++) await cycle('crash', RESTARTED)
+
+  const history = sim.cluster(WITNESS).history()
+  expect(history).toHaveLength(800)
+  expect(history[400].name).toBe(LOST)
+  sim.add(OPERATOR)
+  const { accounts } = (await askWhy(sim, LOST, [WITNESS], ORDINARY_KEY)).survey
+  const { observations } = accounts.find(({ name }) => name === WITNESS)
+  expect(observations.filter(({ returned }) => returned !== undefined)).toHaveLength(800)
 })
 
 it('Once failed members fill the tombstones, leaves beside a join are reported once, and no failure is forgotten', async () => {

@@ -19,8 +19,8 @@ export interface AccountOptions extends ListOptions {
 
 const RETRY_MS = 150
 
-/** A full history has about 600 items, and a page about 10. The newest come first. */
-const MOST_PAGES = 128
+/** A full history has about 1,000 items, and a page about 10. The newest come first. */
+const MOST_PAGES = 256
 
 /** A path may drop full-size datagrams. After this many requests without any reply, they are shortened. */
 const FULL_SIZE_ATTEMPTS = 4
@@ -105,7 +105,7 @@ export class AccountRequest {
   #estimateMemoryMs(items: readonly Observation[]): number {
     const oldestMs = (some: readonly Observation[]): number => Math.max(0, ...some.map(({ ageMs }) => ageMs))
     const removals = items.filter(isRemoval)
-    if (removals.length >= HISTORY_LIMITS.removals) return oldestMs(removals)
+    if (removals.length >= HISTORY_LIMITS.failures) return oldestMs(removals)
     const upMs = Math.round(this.#options.surroundings.wallClock() - startOf(this.#member))
     return Math.max(oldestMs(items), this.#isComplete ? upMs : 0)
   }

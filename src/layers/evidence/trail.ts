@@ -31,7 +31,7 @@ interface Accusation {
 export class Trail {
   readonly #log: Pick<IncidentLog<IncidentRecord>, 'removals'>
   /** The name that last joined at each address, while it is listed. */
-  readonly #occupants = new BoundedMap<string, string>(HISTORY_LIMITS.removals)
+  readonly #occupants = new BoundedMap<string, string>(HISTORY_LIMITS.failures)
   /** Key: the instance, and the time of its removal. */
   readonly #keyMismatches = new BoundedMap<string, Evidence>(MOST_KEY_MISMATCHES)
   /** A return is kept for as long as its removal. Bound: the log's. */
@@ -68,7 +68,7 @@ export class Trail {
     const address = addressText(claim.address)
     // After a quick restart under a new name, the successor has joined already.
     if ((this.#occupants.get(address) ?? name) === name) this.#occupants.delete(address)
-    else this.#returns.set([...this.#log.removals].at(-1) as IncidentRecord, { afterMs: 0, isSameProcess: false })
+    else this.#returns.set(this.#log.removals.at(-1) as IncidentRecord, { afterMs: 0, isSameProcess: false })
     // Keys that changed after the peer fell silent are not the cause.
     if (keysDiffer && this.#accusations.get(name)?.keysDiffer !== false) {
       const key = `${instance} ${now}`
@@ -109,7 +109,7 @@ export class Trail {
     this.#handshakes.delete(claim.name)
     this.#conflicts.delete(claim.instance)
     this.#occupants.set(address, claim.name)
-    const removals = [...this.#log.removals]
+    const { removals } = this.#log
     const ofName = removals.findLast(({ incident }) => incident.name === claim.name)
     const atAddress = removals.findLast(({ peer }) => peer?.address === address)
     for (const removal of [ofName, atAddress]) if (removal !== undefined) this.#onReturn(removal, claim, now)

@@ -2,7 +2,7 @@
 import type { Client, ClientContext, ClientDefinition } from '../../client/client.ts'
 import type { Incident } from './incident.ts'
 import { HISTORY, type HistoryEvent } from './layer.ts'
-import { IncidentLog, kindOf } from './log.ts'
+import { IncidentLog, isRemoval, kindOf } from './log.ts'
 import { HISTORY_METRICS, noIncidents } from './stats.ts'
 
 export class HistoryClient implements Client<unknown, HistoryEvent> {
@@ -22,7 +22,7 @@ export class HistoryClient implements Client<unknown, HistoryEvent> {
   onEvent(entries: HistoryEvent): void {
     for (const entry of entries) {
       const { name, cause } = entry.incident
-      if (kindOf(cause) === 'removals') {
+      if (isRemoval(kindOf(cause))) {
         if (this.#view.peer(name) === undefined) continue
         this.stats.incidents[cause] = (this.stats.incidents[cause] ?? 0) + 1
       }
@@ -32,7 +32,7 @@ export class HistoryClient implements Client<unknown, HistoryEvent> {
 
   /** Not a removal, because its `leave` is no longer delivered. */
   onLateEvent(entries: HistoryEvent): void {
-    this.onEvent(entries.filter(({ incident }) => kindOf(incident.cause) !== 'removals'))
+    this.onEvent(entries.filter(({ incident }) => !isRemoval(kindOf(incident.cause))))
   }
 }
 

@@ -1,7 +1,7 @@
 import { type Incident, type IncidentCause, OWN_CAUSES, REFUSAL_CAUSES } from './incident.ts'
 
 /** Each kind has a bound of its own, so that a flood of one kind never evicts another. Within a kind, see {@link classOf}. */
-export const HISTORY_LIMITS = { removals: 400, stalls: 40, cutOffs: 20, refusals: 40 } as const
+export const HISTORY_LIMITS = { failures: 400, leaves: 400, stalls: 40, cutOffs: 20, refusals: 40 } as const
 
 type Kind = keyof typeof HISTORY_LIMITS
 
@@ -18,7 +18,8 @@ export interface LogEntry {
 export class IncidentLog<Entry extends LogEntry = LogEntry> {
   /** Key: the ID, or {@link refusalKey}. The entry written last comes last. Bound: {@link HISTORY_LIMITS}. */
   readonly #byKind: Readonly<Record<Kind, Map<number | string, Entry>>> = {
-    removals: new Map(),
+    failures: new Map(),
+    leaves: new Map(),
     stalls: new Map(),
     cutOffs: new Map(),
     refusals: new Map(),
@@ -28,8 +29,9 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
   #lastEvictedFailure: Entry | undefined
 
   /** The removals, oldest first. */
-  get removals(): Iterable<Entry> {
-    return this.#byKind.removals.values()
+  get removals(): readonly Entry[] {
+    const { failures, leaves } = this.#byKind
+    return [...failures.values(), ...leaves.values()].sort((a, b) => a.id - b.id)
   }
 
   /** Every later removal is on record, unless it was a graceful leave. */
@@ -53,11 +55,17 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
   #evict(kind: Kind): void {
     const entries = this.#byKind[kind]
     const candidates = largestClass(entries)
-    const spared = kind === 'removals' ? lastOfSeveral(entries.values()) : undefined
+    const spared = isRemoval(kind) ? lastOfSeveral(kind === 'leaves' ? this.removals : entries.values()) : undefined
     const [key, entry] = candidates.find(([, each]) => spared?.has(each) !== true) ?? candidates[0]
     entries.delete(key)
-    const isFailure = kind === 'removals' && entry.incident.cause !== 'left'
-    if (isFailure && entry.id > (this.#lastEvictedFailure?.id ?? -1)) this.#lastEvictedFailure = entry
+    if (kind === 'failures') this.#onFailureEvicted(entry)
+  }
+
+  /** If it was its member's last removal, the earlier leaves go too, or one would pass for the member's present state. */
+  #onFailureEvicted(failure: Entry): void {
+    if (failure.id > (this.#lastEvictedFailure?.id ?? -1)) this.#lastEvictedFailure = failure
+    const others = this.removals.filter(({ incident }) => incident.name === failure.incident.name)
+    if (others.every(({ id }) => id < failure.id)) for (const { id } of others) this.#byKind.leaves.delete(id)
   }
 
   /** How many attempts of that address are on record with that cause. */
@@ -79,9 +87,14 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
 }
 
 export function kindOf(cause: IncidentCause): Kind {
+  if (cause === 'left') return 'leaves'
   if (cause === 'stalled') return 'stalls'
   if (cause === 'cut-off') return 'cutOffs'
-  return REFUSAL_CAUSES.some((refusal) => refusal === cause) ? 'refusals' : 'removals'
+  return REFUSAL_CAUSES.some((refusal) => refusal === cause) ? 'refusals' : 'failures'
+}
+
+export function isRemoval(kind: Kind): boolean {
+  return kind === 'failures' || kind === 'leaves'
 }
 
 function refusalKey(address: string, cause: IncidentCause): string {
@@ -89,7 +102,7 @@ function refusalKey(address: string, cause: IncidentCause): string {
 }
 
 /**
- * Frequent incidents evict only their like: a job's leaves never the crash, and short stalls never the long one that caused
+ * Frequent incidents evict only their like: a job's exits never the crash, and short stalls never the long one that caused
  * a removal. This member's own incidents are classed by their length, in powers of two.
  */
 function classOf({ cause, forMs = 0 }: Incident): string | number {

@@ -35,7 +35,7 @@ describe('The history layer', () => {
     layer.onWakeUp(0, 2000)
     expect(counts.events).toBeLessThanOrEqual(11)
     expect(client.entries()).toEqual(layer.log.entries())
-    expect(client.entries()).toHaveLength(HISTORY_LIMITS.removals + HISTORY_LIMITS.refusals)
+    expect(client.entries()).toHaveLength(HISTORY_LIMITS.failures + HISTORY_LIMITS.refusals)
     expect([client.entries()[0].name, client.entries().at(-1).name]).toEqual(['m300', '10.0.0.9:3000'])
     expect([client.stats.incidents['no-reply'], layer.stats.incidents['wrong-key']]).toEqual([700, 3000])
   })
@@ -56,9 +56,18 @@ describe('The history layer', () => {
     const leave = (name) => layer.beforeRemoval({ claim: claim(name), latest: claim(name), reason: 'left' }, 0)
     remove('api')
     for (const name of ['api', 'api', 'other']) leave(name)
-    for (let job = 0; job < HISTORY_LIMITS.removals; job++) leave('job')
+    for (let job = 0; job < HISTORY_LIMITS.leaves; job++) leave('job')
     const kept = client.entries().filter(({ name }) => name !== 'job')
     expect(kept.map(({ name, cause }) => `${name} ${cause}`)).toEqual(['api no-reply', 'api left'])
+  })
+
+  it('drops the earlier leave of a member with its last crash, and keeps other leaves', () => {
+    const { layer, client, remove } = connected()
+    for (const name of ['api', 'other'])
+      layer.beforeRemoval({ claim: claim(name), latest: claim(name), reason: 'left' }, 0)
+    remove('api')
+    for (let job = 0; job < HISTORY_LIMITS.failures; job++) remove('job')
+    expect(client.entries().filter(({ name }) => name !== 'job')).toMatchObject([{ name: 'other', cause: 'left' }])
   })
 
   it('keeps a refusal through any number with another cause', () => {
