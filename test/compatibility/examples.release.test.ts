@@ -125,7 +125,12 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.7': SINCE_0_7,
   '0.8': SINCE_0_8,
   // The last release lists all of its programs, because the default tier of CI runs no other's.
-  '0.9': { ...SINCE_0_8, 'guide/key-store-test.mjs': /pass 2\n/, 'guide/shutdown-test.mjs': /^$/ },
+  '0.9': {
+    ...SINCE_0_8,
+    'call-history.js': /pass 1\n/,
+    'guide/key-store-test.mjs': /pass 2\n/,
+    'guide/shutdown-test.mjs': /^$/,
+  },
 }
 
 const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<
@@ -187,7 +192,7 @@ async function freeTcpPort() {
 /** The environment with which an example joins a new cluster. */
 async function seeded(fleet = new Fleet()) {
   const seed = await fleet.start('seed', 'current')
-  return { HOST: '127.0.0.1', PORT: '0', SEEDS: seed.address }
+  return { HOST: '127.0.0.1', PORT: '0', UDP_PORT: '0', SEEDS: seed.address, ROLLCALL_SEEDS: seed.address }
 }
 
 describe.each(RELEASES)('The examples of %s run against this build:', LIMIT, (release) => {
