@@ -39,6 +39,14 @@ it.each([
   expect(await checkProperty({ ...deploymentProperty(), replay })).toMatchObject({ runs: 1 })
 })
 
+it.each([
+  ['another pod that has moved', { atMs: 25_003, do: 'restart', host: 'm2', newAddress: true }],
+  ['a new pod', { atMs: 25_000.1, do: 'add', host: 'm3' }],
+])('Under wan, a pod that has moved lists no peer that would ignore it, although %s finds it', async (_, step) => {
+  const replay = { seed: 499, members: 3, steps: [{ ...moves(25_000), host: 'm0' }, step] }
+  expect(await checkProperty({ ...deploymentProperty('wan'), replay })).toMatchObject({ runs: 1 })
+})
+
 it('A restarted seed that one peer has found announces itself to the others', async () => {
   expect(await checkProperty({ ...deploymentProperty(), seed: 838, runs: 1, shrinkRuns: 0 })).toMatchObject({ runs: 1 })
 })

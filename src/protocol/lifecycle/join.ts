@@ -24,7 +24,18 @@ import type { MemberRules } from '../members/rules.ts'
 import type { MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import type { Settings } from '../settings/settings.ts'
-import { type Address, AMPLIFICATION, type Claim, type Codec, type Instant, later, type Update } from '../types.ts'
+import { BoundedMap } from '../tools/bounded-map.ts'
+import {
+  type Address,
+  AMPLIFICATION,
+  type Claim,
+  type Codec,
+  type Instance,
+  type Instant,
+  later,
+  type Life,
+  type Update,
+} from '../types.ts'
 import type { Newcomers, NewList } from './newcomers.ts'
 
 /**
@@ -32,6 +43,9 @@ import type { Newcomers, NewList } from './newcomers.ts'
  * trip. A job that ends at once is then listed by distant peers too.
  */
 const ACK_WAIT = 1.5
+
+/** Any further peers that find this member early are listed once it has announced itself. */
+const KNOWN_TO_LIMIT = 256
 
 export type JoinPhase = 'seeking' | 'settling-name' | 'introducing' | 'joined'
 
@@ -63,7 +77,8 @@ export class Join {
   #searchedAt: Instant | undefined
   /** Each search pays for one handshake with an unverified address, so forged pings cannot multiply those (A1). */
   #mayAskForList = false
-  #isKnown = false
+  /** The instances that have pinged this one before its announcement. */
+  readonly #knownTo = new BoundedMap<Instance, true>(KNOWN_TO_LIMIT)
   /** Kept while the name is being settled. */
   #list: (NewList & { readonly claims: readonly Claim[] }) | undefined
   /** Who sent the list, and until when `joined` waits for it to be listed. */
@@ -90,9 +105,16 @@ export class Join {
     return !this.#parts.memberRules.announced && this.#parts.detector.conflict.isOpen
   }
 
-  /** No peer would accept this member's messages yet, unless one has found it on a list that it gave out. */
+  /**
+   * Peers would not accept this member's messages yet. One that has found it on a list can tell the others, but not while
+   * they list another instance under its name.
+   */
   get withholdsPeers(): boolean {
-    return !this.#parts.memberRules.announced && !this.#isKnown
+    return !this.#parts.memberRules.announced && (this.#knownTo.size === 0 || this.awaitsName)
+  }
+
+  withholds({ instance }: Life): boolean {
+    return this.withholdsPeers && !this.#knownTo.has(instance)
   }
 
   /** The other process, while {@link Join.awaitsName} holds. */
@@ -180,12 +202,12 @@ export class Join {
   }
 
   /** A peer knows this instance, as its ping shows. It may send requests at once, which only a listed peer gets a reply to. */
-  onKnown(isIntroduction: boolean, now: Instant): void {
+  onKnown(sender: Life, isIntroduction: boolean, now: Instant): void {
     // A newcomer has the same list as its own peers. An established member's peers must be told.
     if (!isIntroduction && !this.awaitsName) this.#announce(now, false)
-    if (!this.withholdsPeers) return
-    this.#isKnown = true
-    if (this.#list !== undefined) this.#parts.roster.trust(this.#list.claims, now)
+    if (this.#parts.memberRules.announced || this.#knownTo.has(sender.instance)) return
+    this.#knownTo.set(sender.instance, true)
+    if (this.awaitsName) this.#parts.roster.trust([sender], now)
   }
 
   /** A peer has pinged this instance from that address. */

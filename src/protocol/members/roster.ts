@@ -79,7 +79,7 @@ export interface RosterParts {
   readonly members: MemberTable
   readonly memberRules: Pick<MemberRules, 'self' | 'observes'>
   readonly detector: Pick<Detector, 'probeNow'>
-  readonly join: { readonly withholdsPeers: boolean }
+  readonly join: { readonly withholdsPeers: boolean; withholds(peer: Life): boolean }
   readonly sequences: Sequences
   readonly writer: PacketWriter
   readonly budget: Budget
@@ -152,7 +152,7 @@ export class Roster {
    * Lists the peers on a joining member's first list without an ack, so that `start()` need not wait for the slowest. Not those that
    * give reason for doubt: suspects, and peers that share an address with each other or with this member.
    */
-  trust(claims: readonly Claim[], now: Instant): void {
+  trust(claims: readonly Life[], now: Instant): void {
     const { members, memberRules, settings } = this.#parts
     // Peers found this member long before a seed answered, so it is no longer starting.
     const knownBefore = now - KNOWN_AFTER * settings.probeIntervalMs
@@ -205,7 +205,7 @@ export class Roster {
 
   /** A peer has acked. */
   onAck(entry: Entry, ack: Ack, now: Instant): void {
-    if (this.#withheld.size === 0 || this.#parts.join.withholdsPeers) return
+    if (this.#withheld.size === 0 || this.#parts.join.withholds(entry.claim)) return
     const withheld = this.#withheld.get(entry)
     if (withheld === undefined) return this.#onListedAck(entry, ack)
     const claim = entry.shown as Claim

@@ -46,7 +46,7 @@ export class Responder {
       return this.#onMisdirected(ping, received, now)
     reach.asked(now)
     detector.onPing(sender.name, now)
-    join.onKnown(received.isIntroduction, now)
+    join.onKnown(sender, received.isIntroduction, now)
     const ack: AckMessage = { kind: 'ack', sequence: ping.sequence, relayed: undefined, digest: members.digest(now) }
     if (received.isIntroduction && this.#ackIntroduction(ack, received, now)) return
     // A suspect must hear of the suspicion, since its introduction does not refute it.

@@ -12,7 +12,7 @@ function setUp() {
   const [probedAt, removals] = [[], []]
   const detector = { probeNow: (_entry, now) => probedAt.push(now) }
   const layers = { beforeRemoval: ({ reason }) => removals.push(reason) }
-  const roster = new Roster({ ...parts, detector, layers, join: { withholdsPeers: false } })
+  const roster = new Roster({ ...parts, detector, layers, join: { withholdsPeers: false, withholds: () => false } })
   parts.roster.tell = (...event) => roster.tell(...event)
   const inWords = (event) => (event.type === 'shared-address' ? `shared ${event.names.join(' ')}` : eventWords(event))
   return {
