@@ -140,6 +140,12 @@ describe('A running member', () => {
     }
   })
 
+  it('warns once of seeds that stop resolving together', async () => {
+    const seeds = ['shop-0', 'shop-1', 'shop-2']
+    const without = await seededBy(seeds, 2000)
+    expect(await without(seeds, 30_000)).toEqual([lossOf('shop-0', 'shop-2.*cannot join')])
+  })
+
   it('repeats the warning once a minute while no seed resolves', async () => {
     const seeds = ['shop-0', 'shop-1']
     const without = await seededBy(seeds, 2000)

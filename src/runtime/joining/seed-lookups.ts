@@ -261,8 +261,9 @@ export class SeedLookUps {
    */
   warnOfLostNames(warnings: Pick<Warnings, 'warn'>, bound: Bound, graceMs: number): void {
     const all = this.#lookUps.filter(({ lost }) => lost !== undefined && lost.until - lost.since >= graceMs)
-    if (all.every(({ pending }) => pending)) return
-    const fresh = all.filter(({ pending, isLossReported }) => !pending && !isLossReported)
+    // Names that fail together share one warning.
+    if (all.length === 0 || this.#lookUps.some(({ pending, lost }) => pending && lost !== undefined)) return
+    const fresh = all.filter(({ isLossReported }) => !isLossReported)
     const hasOtherSeeds = this.addresses(bound).length > 0
     const isRepeat = fresh.length === 0
     if (isRepeat && hasOtherSeeds) return
