@@ -60,7 +60,6 @@ describe.each([
     void leaves.leave()
     sim.exit(crashes.self.name)
     void changes.setMetadata('changed')
-    changes.presence.delete('online')
     sim.add(podName(5))
     await sim.run(9173)
     expect([leaver.state, seen]).toEqual(['leaving', []])
@@ -69,6 +68,15 @@ describe.each([
     expect(seen).toEqual(['done', 'done'])
     expect([leaver.size, leaver.peers(), leaver.presence.get('online')]).toEqual([5, peers, entries])
     expect(entries).toHaveLength(3)
+  })
+
+  it("follows its peers' presence writes, and syncs without one that has gone", async () => {
+    const { sim, leaver, others, leave } = await beforeLongLeave()
+    void leave()
+    sim.exit(others[1].self.name)
+    for (const host of sim.running) sim.cluster(host).presence.set('job', 7)
+    await sim.settle(leaver.presence.synced(), { withinMs: 1500 })
+    expect(leaver.presence.get('job')).toHaveLength(3)
   })
 
   it.each(['exit', 'leave'])("settles its requests and probes at their peer's %s", async (end) => {
