@@ -14,6 +14,9 @@ const PUBLISHES_AT_MS = [1, 13, 59, 131, 397, 887, 2311, 4703]
 const nameOf = (host: string) => podName(Number(host.slice(1)))
 const stays = ({ cluster, signal }) => !signal.aborted && (cluster.state === 'starting' || cluster.state === 'running')
 
+/** A list can have several pages. After the last, a member pings its peers or the holder of its name. */
+const hasWholeList = ({ sent, received }) => received.byKind.page.packets > 0 && sent.byKind.ping.packets > 0
+
 /** The options of `checkProperty`. */
 export function deploymentProperty(profile = 'lan') {
   /** By instance. */
@@ -30,7 +33,7 @@ export function deploymentProperty(profile = 'lan') {
 
     function publish() {
       const id = `${instance} ${member.published.length}`
-      const hasList = member.published.at(-1)?.hasList || cluster.stats().received.byKind.page.packets > 0
+      const hasList = member.published.at(-1)?.hasList || hasWholeList(cluster.stats())
       member.published.push({ id, hasList, listed: cluster.peers().map((peer) => peer.instance) })
       return topic.publish(id)
     }
@@ -81,7 +84,9 @@ export function deploymentProperty(profile = 'lan') {
     sealed: false,
     options: (host) => ({ name: nameOf(host), ...ordinaryOptions(nameOf(host)), profile }),
     service,
-    onSimulation() {
+    onSimulation(sim) {
+      // A deployment's slow links exceed the probe timeout of this profile, which is for a LAN.
+      if (profile === 'fast') sim.network({})
       for (const collection of [members, left, failed]) collection.clear()
       problems.length = 0
     },
