@@ -26,6 +26,11 @@ export interface Member<M = unknown> {
    * reports it. A change is an `update`.
    */
   readonly busy?: boolean
+  /**
+   * True while this member reaches that peer only through other members, as in a partial partition, and otherwise absent.
+   * Your own connections to it are then likely to fail. It is this member's own observation. A change is an `update`.
+   */
+  readonly indirect?: boolean
   /** Rises each time the member changes its metadata, address, keys or `busy`, or refutes a suspicion. */
   readonly incarnation: number
   /** When it started, by its own clock, in milliseconds since 1970. 0 for a cluster's own `self` before it has started. */
@@ -61,7 +66,7 @@ export function forgetMember(known: Claim): void {
 }
 
 /** A copy of the member with something changed. */
-export function changed<M>(member: Member<M>, change: Partial<Pick<Member<M>, 'state' | 'metadata'>>): Member<M> {
+export function changed<M>(member: Member<M>, change: Partial<Pick<Member<M>, 'state' | 'metadata' | 'indirect'>>): Member<M> {
   return Object.freeze({ ...member, ...change })
 }
 

@@ -121,10 +121,10 @@ export class View<M> {
         return { type: 'leave', member, reason: event.reason }
       }
       case 'update': {
-        if (shown === undefined) return this.#join(event, event.claim.state)
+        if (shown === undefined) return this.#join(event, event.claim.state, event.isIndirect)
         const read = this.#admission.read(event.claim)
-        const member = memberOf(event.claim, shown.state, read === undefined ? shown.metadata : read.metadata, shown.returns)
-        if (read === undefined && member.address === shown.address && member.busy === shown.busy) return undefined
+        const member = marked(memberOf(event.claim, shown.state, read === undefined ? shown.metadata : read.metadata, shown.returns), event.isIndirect)
+        if (read === undefined && member.address === shown.address && member.busy === shown.busy && member.indirect === shown.indirect) return undefined
         return { type: 'update', member: this.#put(member), previous: shown }
       }
       case 'suspect':
@@ -132,7 +132,7 @@ export class View<M> {
         const state = event.type === 'suspect' ? 'suspect' : 'alive'
         // A member that was hidden until just now has joined in this state already.
         if (shown === undefined || shown.state === state) return undefined
-        const member = this.#put(memberOf(event.claim, state, shown.metadata, shown.returns))
+        const member = this.#put(marked(memberOf(event.claim, state, shown.metadata, shown.returns), shown.indirect))
         return event.type === 'suspect' ? { type: event.type, member, accuser: event.accuser } : { type: event.type, member }
       }
       default:
@@ -162,9 +162,9 @@ export class View<M> {
     return isStale ? changed(member, { state: 'left' }) : member
   }
 
-  #join({ claim, returns }: Extract<PeerEvent, { returns: number }>, state: MemberState): MemberEvent<M> | undefined {
+  #join({ claim, returns }: Extract<PeerEvent, { returns: number }>, state: MemberState, isIndirect = false): MemberEvent<M> | undefined {
     const member = this.admitted(claim, state, returns)
-    return member && { type: 'join', member: this.#put(member) }
+    return member && { type: 'join', member: this.#put(marked(member, isIndirect)) }
   }
 
   #put(member: Member<M>): Member<M> {
@@ -279,6 +279,10 @@ export class SortedList<M> {
     this.#given = undefined
     if (this.#inOrder !== undefined) this.#inOrder.splice(placeOf(name, this.#inOrder), 1)
   }
+}
+
+function marked<M>(member: Member<M>, isIndirect: boolean | undefined): Member<M> {
+  return isIndirect === true ? changed(member, { indirect: true }) : member
 }
 
 function placeOf<M>(name: string, inOrder: readonly Member<M>[]): number {

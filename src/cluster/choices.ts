@@ -130,8 +130,8 @@ export function oldestOf<Each extends Pick<Member, 'name' | 'startedAtMs'>>(memb
   return members.toSorted((one, other) => one.startedAtMs - other.startedAtMs || (one.name < other.name ? -1 : 1))[0]
 }
 
-/** The same members in the order in which to try them: responsive ones, then busy ones, then suspects. */
+/** The same members in the order in which to try them: responsive ones, then busy ones, then `indirect` ones, then suspects. */
 export function suspectsLast<Each extends Pick<Member, 'state' | 'busy'>>(members: readonly Each[]): readonly Each[] {
-  const rank = ({ state, busy }: Each): number => (state === 'suspect' ? 2 : Number(busy === true))
+  const rank = ({ state, busy, indirect }: Pick<Member, 'state' | 'busy' | 'indirect'>): number => (state === 'suspect' ? 3 : indirect === true ? 2 : Number(busy === true))
   return members.toSorted((one, other) => rank(one) - rank(other))
 }

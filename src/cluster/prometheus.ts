@@ -216,6 +216,7 @@ const CORE_RULES: readonly StatRule[] = [
   gauge('observer', 'observer', '1 for an observer, which no member lists, otherwise 0'),
   gauge('failedLately', 'members_failed_lately', 'members that failed within the last hour and have not rejoined'),
   gauge('blocked.*', 'members_blocked', 'peers whose event loop is blocked: `busy` and still listed, or removed as `hung` within the last hour', 'state'),
+  gauge('indirect', 'members_indirect', 'listed peers that this member reaches only through others, as in a partial partition'),
   gauge('members.*', 'members',
     'members by this member’s verdict: `alive` (including itself unless it observes) and `suspect`; `failed` and `left` are gone '
     + 'but remembered. Hidden members count too', 'state'),

@@ -110,6 +110,8 @@ export interface Condition {
   readonly failedLately: number
   /** Peers whose event loop is blocked. The `busy` ones are still listed; the `hung` ones are part of `failedLately`. */
   readonly blocked: { readonly busy: number; readonly hung: number }
+  /** Listed peers that this member reaches only through others. `stats()` always has it. */
+  readonly indirect?: number
 }
 
 /** Milliseconds for which a failure counts in {@link Condition.failedLately}. */
@@ -125,4 +127,5 @@ export const NO_CONDITION: Condition = {
   members: { alive: 0, suspect: 0, failed: 0, left: 0 },
   failedLately: 0,
   blocked: { busy: 0, hung: 0 },
+  indirect: 0,
 }

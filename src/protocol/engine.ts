@@ -44,6 +44,7 @@ import { Greetings, type GreetingParts, type SeedStatus } from './lists/greeting
 import { ListServer, type ListServerParts } from './lists/list-server.ts'
 import { Admission } from './members/admission.ts'
 import { type FormerMember, rememberFormer } from './members/former.ts'
+import { isIndirect } from './members/reachability.ts'
 import { recentFailures } from './members/recent-failures.ts'
 import { ListedMembers, returnsOf, Roster } from './members/roster.ts'
 import { MemberRules, type MemberRulesParts } from './members/rules.ts'
@@ -301,6 +302,7 @@ export class Engine {
         busy: peers.filter(({ shown }) => saysBusy(shown as Claim)).length,
         hung: failedLately.filter(({ claim }) => saysHung(claim)).length,
       },
+      indirect: peers.filter(isIndirect).length,
     }
   }
 

@@ -19,6 +19,7 @@ import { KeyRing } from '../wire/key-ring.ts'
 import { KindTable } from '../wire/kinds.ts'
 import { AdvertisedName } from './advertised-name.ts'
 import { bind, isPortTaken } from './bind.ts'
+import { brokenLinksWarning } from './broken-links-warning.ts'
 import { createEndpoint, type Endpoint } from './endpoint.ts'
 import { Joining } from './joining/joining.ts'
 import { type LayerCommand, NameHold } from './name-hold.ts'
@@ -267,6 +268,10 @@ export class Runtime implements Port {
       }
       case 'slow-path':
         return this.#warnings.warn({ kind: event.type }, () => profileWarning(event, this.#options.settings))
+      case 'broken-links':
+        return this.#warnings.warn({ kind: event.type, about: String(event.episode) }, () =>
+          brokenLinksWarning(engine.self, event.peers),
+        )
       case 'name-contested':
         return this.#hold.begin()
       case 'predecessor':

@@ -5,7 +5,7 @@ import type { SettledView } from './types.ts'
 
 type List<M> = readonly Member<M>[]
 
-/** Ignores suspicion and `busy`, which come and go without moving any key. */
+/** Ignores suspicion, `busy` and `indirect`, which come and go without moving any key. */
 export function isUnchanged<M>(member: Member<M>, previous: Member<M> | undefined): boolean {
   return (
     member.name === previous?.name &&

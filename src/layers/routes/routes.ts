@@ -5,6 +5,7 @@
  * it gets a few probes and no second copy of its data.
  */
 import type { LayerContext, Origin } from '../../protocol/layer.ts'
+import { onLinkReported } from '../../protocol/members/reachability.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
@@ -160,10 +161,17 @@ export class Routes implements Task {
   duties(now: Instant): void {
     for (let due = this.#checks.takeDue(now); due !== undefined; due = this.#checks.takeDue(now)) {
       const { name, relay, bytes } = due
-      if (due.checks++ === QUICK_CHECKS && relay !== undefined) this.#context.emit({ type: 'relayed', name, relay })
+      if (due.checks++ === QUICK_CHECKS && relay !== undefined) this.#report(name, relay)
       this.#probe(this.#context.members.get(name)?.shown as Claim, bytes, undefined)
       this.#checks.set(due, later(now, due.checks > QUICK_CHECKS ? CHECK_MS : QUICK_CHECK_MS))
     }
+  }
+
+  #report(name: string, relay: string): void {
+    const peer = this.#context.members.get(name)
+    if (peer === undefined || peer.reachability.isLinkReported) return
+    onLinkReported(peer)
+    this.#context.emit({ type: 'relayed', name, relay })
   }
 
   /** A relay that has worked comes first, as soon as there is one. Otherwise all take turns. */

@@ -5,9 +5,10 @@
  * |---------------------------------------------------|-------------------------------------------|
  * | Its cause says how it differs from a plain one    | probe-policy.ts                           |
  * | It gets its deadlines, and is kept while open     | probe-timing.ts, prober.ts                |
- * | A ping leaves, and ping-reqs if the ack is late   | probe-sender.ts                           |
+ * | A ping leaves, and ping-reqs if the ack is late   | probe-sender.ts, helpers.ts               |
  * | The target acks, or a helper pings it             | ../receive/responder.ts, relays.ts        |
  * | An ack ends it, or the deadline makes a suspect   | probe-results.ts                          |
+ * | If only helpers reach the target, it is marked    | link-checks.ts, broken-links.ts           |
  * | The suspicion expires, and the member is removed  | ../members/suspicion.ts, ../members/rules.ts |
  *
  * Codes such as P1 name the rules in src/docs/internals.
@@ -19,6 +20,8 @@ import type { Budget } from '../overload/budget.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { fraction, type Random, sample } from '../tools/random.ts'
 import { type Claim, type Instant, later, type Life, type Sequence } from '../types.ts'
+import { BrokenLinks, type BrokenLinksParts } from './broken-links.ts'
+import { Helpers, type HelpersParts } from './helpers.ts'
 import { Isolation } from './isolation.ts'
 import { NameConflict, type NameConflictParts } from './name-conflict.ts'
 import { PROBE_POLICIES, type ProbeCause } from './probe-policy.ts'
@@ -45,7 +48,8 @@ export const WITNESSED_PER_SECOND = 20
 /** Probes that the service requests. A flood of such calls must cost little. */
 export const REQUESTED_PER_SECOND = 20
 
-export interface DetectorParts extends NameConflictParts, ProbeTimingParts, ProbeSenderParts, ProbeResultsParts {
+export interface DetectorParts extends NameConflictParts, ProbeTimingParts, ProbeSenderParts, ProbeResultsParts, HelpersParts, BrokenLinksParts {
+  readonly roster: ProbeResultsParts['roster'] & BrokenLinksParts['roster']
   readonly rotation: Rotation<Entry>
   readonly sequences: Sequences
   readonly budget: Budget
@@ -56,6 +60,8 @@ export class Detector {
   /** Takes the replies to probes, and their deadlines. */
   readonly results: ProbeResults
   readonly sender: ProbeSender
+  readonly helpers: Helpers
+  readonly links: BrokenLinks
   readonly isolation: Isolation
   readonly conflict: NameConflict
   readonly search: Search
@@ -77,7 +83,9 @@ export class Detector {
   constructor(parts: DetectorParts, random: Random, now: Instant) {
     this.#parts = parts
     this.#timing = new ProbeTiming(parts)
-    this.sender = new ProbeSender(parts, this.#prober)
+    this.helpers = new Helpers(parts)
+    this.links = new BrokenLinks(parts, this.helpers)
+    this.sender = new ProbeSender(parts, this.#prober, this.helpers)
     this.isolation = new Isolation(parts, now)
     this.conflict = new NameConflict(parts, (rival, at) => void this.#begin('namesake', rival, undefined, at))
     this.search = new Search(parts, {
@@ -88,6 +96,8 @@ export class Detector {
       prober: this.#prober,
       timing: this.#timing,
       sender: this.sender,
+      helpers: this.helpers,
+      linkChecks: this.links.checks,
       isolation: this.isolation,
       conflict: this.conflict,
       search: this.search,
@@ -115,12 +125,13 @@ export class Detector {
     const missed = this.#ring.takeMissed(now)
     if (missed !== undefined) this.#probeExtra('missed', missed, now)
     this.search.duties(now)
+    if (now >= this.links.nextAt) this.links.duties(now)
     if (now >= this.#nextRound) this.#round(now)
   }
 
   earliest(now: Instant): Instant {
     const doubtAt = this.#doubted.size > 0 ? this.#doubts.readyAt(now) : Infinity
-    const outOfTurnAt = Math.min(this.#ring.missedAt, this.conflict.nextProbeAt, this.search.nextAt, doubtAt)
+    const outOfTurnAt = Math.min(this.#ring.missedAt, this.conflict.nextProbeAt, this.search.nextAt, this.links.nextAt, doubtAt)
     return Math.min(this.#nextRound, this.#prober.earliest(), outOfTurnAt) as Instant
   }
 
@@ -277,7 +288,7 @@ export class Detector {
   #probe(cause: ProbeCause, entry: Entry, now: Instant, isRepeat = false): Probe {
     this.#parts.counters.probes++
     // A withheld peer has ignored several pings by now, so its helper is asked early.
-    const roundTrip = entry.roundTrip ?? (entry.isWithheld && this.sender.hasHelper(entry.name) ? NO_DELAY : undefined)
+    const roundTrip = entry.roundTrip ?? (entry.isWithheld && this.helpers.has(entry.name) ? NO_DELAY : undefined)
     return this.#begin(cause, entry.shown as Claim, roundTrip, now, isRepeat)
   }
 

@@ -3,13 +3,15 @@
  * suspicion. Only `MemberRules.judgeSuspects` declares a failure.
  */
 import type { Counters } from '../counters.ts'
-import { type Ack, onDirectAck, onNoDirectAck } from '../members/reachability.ts'
+import { type Ack, isIndirect, onDirectAck, onNoDirectAck } from '../members/reachability.ts'
 import { hasRefused } from '../members/suspicion.ts'
 import type { Entry } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import { type Address, type Instant, type Life, sameAddress, type Sequence } from '../types.ts'
 import { type AccusationParts, suspectAndTell } from './accusation.ts'
+import type { Helpers } from './helpers.ts'
 import type { Isolation } from './isolation.ts'
+import type { LinkChecks } from './link-checks.ts'
 import type { LocalHealth } from './local-health.ts'
 import type { NameConflict } from './name-conflict.ts'
 import type { ProbeSender } from './probe-sender.ts'
@@ -29,6 +31,8 @@ export interface Probing {
   readonly prober: Prober
   readonly timing: ProbeTiming
   readonly sender: ProbeSender
+  readonly helpers: Helpers
+  readonly linkChecks: LinkChecks
   readonly isolation: Isolation
   readonly conflict: NameConflict
   readonly search: Search
@@ -49,17 +53,17 @@ export class ProbeResults {
 
   /** An ack of `target`, sent directly or relayed by `helper`. False if no probe waits for it. */
   onAck(sequence: Sequence, target: Life, helper: string | undefined, now: Instant): boolean {
-    const { prober, timing, sender, isolation, search, conflict } = this.#probing
+    const { prober, timing, helpers, isolation, search, conflict } = this.#probing
     const probe = prober.find(sequence)
     if (probe === undefined && helper === undefined) timing.onLateAck(sequence, target, now)
     if (probe === undefined || !isTarget(probe, target)) return false
     const entry = this.#entryOf(probe)
     if (helper === undefined) {
       timing.onDirectAck(probe, sequence, entry, now)
-      sender.forgetHelper(target.name)
+      helpers.forget(target.name)
     } else {
       timing.onRelayedAck()
-      sender.rememberHelper(target.name, helper)
+      helpers.onRelayedAck(target.name, helper)
     }
     this.#end(probe)
     isolation.onReply(now)
@@ -144,15 +148,16 @@ export class ProbeResults {
 
   /** SWIM's suspicion: the result of a failed probe of a peer (S1). */
   #suspect(probe: Probe, now: Instant): void {
-    const { sender, isolation, search, onSuspected } = this.#probing
+    const { helpers, linkChecks, isolation, search, onSuspected } = this.#probing
     const entry = this.#entryOf(probe)
     this.#parts.counters.failedProbes++
     if (entry?.shown === undefined || !sameAddress(entry.shown.address, probe.target.address)) return
+    linkChecks.check(entry, now)
     // A newer claim counts as an ack (P4).
     if (probe.isOvertaken || (entry.claim.state === 'alive' && entry.heldSince > probe.startedAt)) return
     onNoDirectAck(entry, probe.target.address)
     // The helper of a peer that has never acked was only a guess.
-    if (entry.listings === 0) sender.forgetHelper(entry.name)
+    if (entry.listings === 0) helpers.forget(entry.name)
     const evidence = { isRefused: isProvenGone(probe), isTold: !isolation.hasBeenSilent(probe.startedAt) }
     const isFirst = suspectAndTell(this.#parts, entry, evidence, now)
     this.#recordRefusal(probe)
@@ -167,6 +172,7 @@ export class ProbeResults {
     else onNoDirectAck(entry, target.address)
     memberRules.answered(entry, now)
     roster.onAck(entry, { address: isDirect ? target.address : undefined, askedAt: startedAt }, now)
+    if (!isDirect && !isIndirect(entry)) this.#probing.linkChecks.check(entry, now)
     if (entry.verdict === 'suspect') this.#probing.onUnrefuted(entry)
   }
 

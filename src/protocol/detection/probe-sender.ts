@@ -1,12 +1,13 @@
-/** The packets of a probe: pings, connected pings, and ping-reqs to the helpers that it chooses. relays.ts is the helper's end. */
+/** The packets of a probe: pings, connected pings, and ping-reqs to helpers. relays.ts is the helper's end. */
 import type { Counters } from '../counters.ts'
+import { pingRequest } from '../gossip/introduction.ts'
 import { hasRefused, type Suspicions } from '../members/suspicion.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
 import { accusedOf, type PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
-import { type Random, sample } from '../tools/random.ts'
 import type { Claim, Instant, Message } from '../types.ts'
+import type { Helpers } from './helpers.ts'
 import type { Probe, Prober, Step } from './prober.ts'
 import type { ReplyTimes } from './reply-times.ts'
 import { retryOf } from './sequences.ts'
@@ -17,7 +18,6 @@ export interface ProbeSenderParts {
   readonly suspicions: Suspicions
   readonly writer: PacketWriter
   readonly counters: Counters
-  readonly helperRandom: Random
   readonly budget: Budget
   readonly replyTimes: ReplyTimes
 }
@@ -25,12 +25,12 @@ export interface ProbeSenderParts {
 export class ProbeSender {
   readonly #parts: ProbeSenderParts
   readonly #prober: Prober
-  /** The helper that last reached a peer without a direct path. Key: that peer's name. Bound: the members. */
-  readonly #reachedVia = new Map<string, string>()
+  readonly #helpers: Helpers
 
-  constructor(parts: ProbeSenderParts, prober: Prober) {
+  constructor(parts: ProbeSenderParts, prober: Prober, helpers: Helpers) {
     this.#parts = parts
     this.#prober = prober
+    this.#helpers = helpers
   }
 
   /** Sends the first packets of a probe. */
@@ -39,6 +39,9 @@ export class ProbeSender {
     if (subject === 'tombstone') return this.#pingTombstone(probe, now)
     this.ping(probe, now)
     const entry = this.#entryOf(probe)
+    if (entry?.reachability.indirectSince !== undefined) {
+      for (const helper of this.#helpers.choose(entry.name, 1)) this.#askHelper(helper, probe, now)
+    }
     const expectsRefusal = hasRefused(entry) || entry?.verdict === 'gone'
     if (connectsAtOnce === 'yes' || (connectsAtOnce === 'if-refused' && expectsRefusal)) this.connectedPing(probe, now)
   }
@@ -79,50 +82,28 @@ export class ProbeSender {
 
   /** SWIM's indirect ping, beside a second direct one: under random loss, that is as good as a helper's (P3). */
   pingIndirectly(probe: Probe, now: Instant): void {
-    const { settings, members, suspicions, writer, counters, budget, replyTimes } = this.#parts
-    const { name: target, instance: targetInstance, address } = probe.target
+    const { settings, members, suspicions, budget, replyTimes } = this.#parts
+    const target = probe.target.name
     const isSuspect = members.get(target)?.verdict === 'suspect'
     // Its witnesses together could overwhelm a suspect that is only slow.
     const isSpared = isSuspect && replyTimes.suspectMayBeBehind
     if (!isSpared || probe.pingedAt < now) this.ping(probe, now)
     // Its first accuser has used all helpers, and each witness adds other paths.
     const isOneEnough = isSpared || (isSuspect && suspicions.areMany)
-    const helpers = this.#chooseHelpers(target, Math.min(isOneEnough ? 1 : Infinity, settings.indirectProbes))
-    if (helpers.length > 0) counters.indirectProbes++
-    const request: Message = { kind: 'ping-req', sequence: probe.sequence, target, targetInstance, address }
+    const helpers = this.#helpers.choose(target, Math.min(isOneEnough ? 1 : Infinity, settings.indirectProbes))
     for (const helper of helpers) {
       // One helper is needed to tell a broken link from a failure.
       if (!budget.take('retry', now) && probe.helpers > 0) break
-      this.#prober.onSent(probe, 'ping-req', now)
-      writer.withGossip((helper.shown as Claim).address, request, now)
+      this.#askHelper(helper, probe, now)
     }
   }
 
-  /** That helper reaches the target, and is among those for its next indirect ping. */
-  rememberHelper(target: string, helper: string): void {
-    const [oldest] = this.#reachedVia.keys()
-    if (oldest !== undefined && this.#reachedVia.size >= this.#parts.members.size) this.#reachedVia.delete(oldest)
-    this.#reachedVia.set(target, helper)
-  }
-
-  hasHelper(target: string): boolean {
-    return this.#reachedVia.has(target)
-  }
-
-  forgetHelper(target: string): void {
-    this.#reachedVia.delete(target)
-  }
-
-  #chooseHelpers(target: string, count: number): readonly Entry[] {
-    const { members, helperRandom } = this.#parts
-    // The remembered helper may have had this member's own name.
-    const mayHelp = ({ name, verdict }: Entry): boolean =>
-      name !== target && name !== members.self && verdict === 'alive'
-    const helpers = [...sample(helperRandom, members.peers, count, mayHelp)]
-    // If only a few reach the target, random choices would find them now and then, and suspect it in between.
-    const known = members.get(this.#reachedVia.get(target) ?? '')
-    if (known !== undefined && mayHelp(known) && helpers.length > 0 && !helpers.includes(known)) helpers[0] = known
-    return helpers
+  #askHelper({ shown }: Entry, probe: Probe, now: Instant): void {
+    if (probe.helpers === 0) this.#parts.counters.indirectProbes++
+    this.#prober.onSent(probe, 'ping-req', now)
+    // A refutation cannot cross a broken link, but the helper corrects a stale accusation (C4).
+    const accused = this.#helpers.has(probe.target.name) ? this.#entryOf(probe) : undefined
+    this.#parts.writer.withGossip((shown as Claim).address, pingRequest(probe.target, probe.sequence), now, accused)
   }
 
   /** Each of the two may hold the other as failed. With both claims, the target can refute, and list this member again. */

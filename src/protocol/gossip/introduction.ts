@@ -24,7 +24,10 @@ export function plainPing({ name, instance }: Pick<Life, 'name' | 'instance'>, s
 }
 
 /** Asks a helper to reach a silent peer. The helper also tells that peer what the sender has introduced (relays.ts). */
-export function pingRequest({ name, instance, address }: Claim, sequence: Sequence): Message {
+export function pingRequest(
+  { name, instance, address }: Pick<Claim, 'name' | 'instance' | 'address'>,
+  sequence: Sequence,
+): Message {
   return { kind: 'ping-req', sequence, target: name, targetInstance: instance, address }
 }
 

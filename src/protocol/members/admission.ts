@@ -46,7 +46,7 @@ export interface AdmissionParts {
   readonly members: MemberTable
   readonly memberRules: Pick<MemberRules, 'self'>
   readonly proofs: Pick<ProofOfLife, 'isWanted' | 'isSilent' | 'isBelieved'>
-  readonly detector: Pick<Detector, 'sender'>
+  readonly detector: Pick<Detector, 'helpers'>
   readonly counters: Counters
   readonly accepts?: ((claim: Claim) => boolean) | undefined
 }
@@ -74,7 +74,7 @@ export class Admission {
     if (list?.isTrusted || !proofs.isWanted(claim, held) || this.#takesWord(claim, held, sender)) return 'accept'
     if (sender !== undefined && isRenewal(claim, held)) return 'accept'
     if (list === undefined || !proofs.isSilent(claim, now) || !this.#unreached.take(now)) return 'validate'
-    detector.sender.rememberHelper(claim.name, list.name)
+    detector.helpers.remember(claim.name, list.name)
     return 'accept-unreached'
   }
 
@@ -133,7 +133,7 @@ export class Admission {
   #takesWord(claim: Claim, held: Entry | undefined, teller: Entry | undefined): boolean {
     const { proofs, detector } = this.#parts
     if (teller === undefined || !proofs.isBelieved(claim, held, teller)) return false
-    detector.sender.rememberHelper(claim.name, teller.name)
+    detector.helpers.remember(claim.name, teller.name)
     return true
   }
 }

@@ -9,6 +9,7 @@
  * | missing   | `onProbeFailed` | `onAck`, `onLivingClaim`  | after many misses only an ack ends a suspicion       |
  * | lost      | `onRemoved`     | a restart, move or leave  | a peer lost at the same time may vouch for it        |
  * | retried   | `onRetried`     | `resetBackoff`            | the next attempt to contact it waits twice as long   |
+ * | indirect  | `onLinkBroken`  | `onLinkRestored`          | the user sees it, and probes start with its helper   |
  *
  * States are immutable, so all healthy peers share one. Only this module replaces a peer's state.
  */
@@ -24,9 +25,20 @@ export interface Reachability {
   readonly lostAt: Instant | undefined
   /** When it was last contacted after a removal. */
   readonly retriedAt: Instant | undefined
+  /** Since when it is known that only helpers reach it. */
+  readonly indirectSince: Instant | undefined
+  /** A warning has named its broken link. */
+  readonly isLinkReported: true | undefined
 }
 
-export const REACHABLE: Reachability = { silentAt: undefined, missedProbes: 0, lostAt: undefined, retriedAt: undefined }
+export const REACHABLE: Reachability = {
+  silentAt: undefined,
+  missedProbes: 0,
+  lostAt: undefined,
+  retriedAt: undefined,
+  indirectSince: undefined,
+  isLinkReported: undefined,
+}
 
 /** What an ack shows. */
 export interface Ack {
@@ -46,6 +58,26 @@ interface Peer {
 
 export function onDirectAck(peer: Peer): void {
   set(peer, 'silentAt', undefined)
+  set(peer, 'isLinkReported', undefined)
+}
+
+export function isIndirect({ reachability }: Pick<Peer, 'reachability'>): boolean {
+  return reachability.indirectSince !== undefined
+}
+
+export function onLinkBroken(peer: Peer, now: Instant): void {
+  set(peer, 'indirectSince', now)
+}
+
+/** The detector and the relays of messages can both find a broken link, and only the first warns. */
+export function onLinkReported(peer: Peer): void {
+  set(peer, 'isLinkReported', true)
+}
+
+/** It has acked directly. Also when it is no longer listed, restarts or moves, since its next link is untried. */
+export function onLinkRestored(peer: Peer): void {
+  set(peer, 'indirectSince', undefined)
+  set(peer, 'isLinkReported', undefined)
 }
 
 /** If the peer has replied at that address before, this is only packet loss. */
@@ -64,12 +96,16 @@ export function onProbeFailed(peer: Peer): void {
 
 /** Call before `shown` changes. `startsOver`: the peer has rejoined, moved or restarted. */
 export function onLivingClaim(peer: Peer, { instance, address }: Claim, startsOver: boolean): void {
-  if (startsOver) set(peer, 'missedProbes', 0)
+  if (startsOver) {
+    set(peer, 'missedProbes', 0)
+    onLinkRestored(peer)
+  }
   // Anybody can join under the name of a failed member, and must not inherit its history.
   if (peer.shown?.instance !== instance || !sameAddress(peer.shown.address, address)) set(peer, 'lostAt', undefined)
 }
 
 export function onRemoved(peer: Peer, now: Instant): void {
+  onLinkRestored(peer)
   set(peer, 'lostAt', peer.claim.state === 'left' ? undefined : now)
 }
 
@@ -92,6 +128,8 @@ export function resetBackoff(peer: Peer): void {
 function set<Key extends keyof Reachability>(peer: Peer, key: Key, value: Reachability[Key]): void {
   if (peer.reachability[key] === value) return
   const next: Reachability = { ...peer.reachability, [key]: value }
-  const isHealthy = next.missedProbes === 0 && (next.silentAt ?? next.lostAt ?? next.retriedAt) === undefined
+  const isHealthy =
+    next.missedProbes === 0 &&
+    (next.silentAt ?? next.lostAt ?? next.retriedAt ?? next.indirectSince ?? next.isLinkReported) === undefined
   peer.reachability = isHealthy ? REACHABLE : next
 }

@@ -35,7 +35,7 @@ import {
   sameAddress,
   type Sequence,
 } from '../types.ts'
-import type { Ack } from './reachability.ts'
+import { type Ack, isIndirect, onLinkRestored } from './reachability.ts'
 import { KNOWN_AFTER, type MemberRules } from './rules.ts'
 import type { Entry, MemberTable, Suspicion } from './table.ts'
 
@@ -293,7 +293,12 @@ export class Roster {
       return this.#probes.set(claim.name, now)
     }
     this.#byAddress.set(keyOf(claim.address), entry)
-    this.#parts.outbox.tell({ type: 'update', claim, returns: returnsOf(entry) })
+    this.#parts.outbox.tell({
+      type: 'update',
+      claim,
+      returns: returnsOf(entry),
+      ...(isIndirect(entry) && { isIndirect: true }),
+    })
   }
 
   /** If a withheld peer had acked at the same address before this ping was sent, both are running. */
@@ -324,6 +329,7 @@ export class Roster {
 
   /** The only `leave` that is not a verdict of `MemberRules`. Its cause: the peer's address belongs to another process. */
   #unlist(entry: Entry, claim: Claim, now: Instant): void {
+    onLinkRestored(entry)
     this.#withhold(entry)
     entry.listingChangedAt = now
     this.#parts.layers.beforeRemoval(

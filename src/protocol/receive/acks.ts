@@ -3,6 +3,7 @@
  *
  * | The ping was                      | Sent by       | The ack                                        |
  * |-----------------------------------|---------------|------------------------------------------------|
+ * | part of a link check (P11)        | BrokenLinks   | ends or advances it; any direct ack ends it    |
  * | an introduction (G7)              | Introductions | validates the peer, and carries a counter-ping |
  * | on behalf of another member (P6)  | Relays        | is passed on                                   |
  * | this member's leave (D1)          | Departure     | is counted                                     |
@@ -48,6 +49,8 @@ export class AckRouter {
     const { sequence } = ack
     const isDirect = ack.relayed === undefined
     const target = ack.relayed ?? packet.sender
+    const helper = isDirect ? undefined : packet.sender.name
+    if (detector.links.nextAt !== Infinity && detector.links.onAck(sequence, target, helper, now)) return
     if (recipient !== undefined) return this.#onIntroductionAck(recipient, ack, received, now)
     if (relays.onAck(sequence, target, now)) return
     if (this.departure?.answered(sequence, target, now)) return this.departure.duties(now)
@@ -56,7 +59,6 @@ export class AckRouter {
     if (standing === 'verified') responder.ackCounterPing(ack, from, now)
     const proof = isDirect ? proofs.answered(sequence, target, now) : undefined
     if (proof !== undefined) this.#onValidated(proof, received, now)
-    const helper = isDirect ? undefined : packet.sender.name
     if (proof !== undefined || detector.results.onAck(sequence, target, helper, now))
       this.#readReports(ack, proof, received, now)
     else counters.ignored.unexpected++

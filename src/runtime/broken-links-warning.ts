@@ -1,0 +1,15 @@
+import { RollcallError } from '../errors.ts'
+import { addressText, type Claim } from '../protocol/types.ts'
+
+const NAMED_LIMIT = 16
+
+export function brokenLinksWarning(self: Claim, peers: readonly Claim[]): RollcallError {
+  const named = peers.map(({ name, address }) => `${JSON.stringify(name)} at ${addressText(address)}`).toSorted()
+  const more = named.length > NAMED_LIMIT ? ` and ${named.length - NAMED_LIMIT} more` : ''
+  return new RollcallError(
+    'ROLLCALL_SEND',
+    `${JSON.stringify(self.name)} has no direct link to ${named.slice(0, NAMED_LIMIT).join(', ')}${more}, ` +
+      'which other members still reach. This is a partial partition: such a peer stays listed with `indirect: true`, ' +
+      "but your service's own connections to it may fail; check the firewalls and routes between these hosts",
+  )
+}
