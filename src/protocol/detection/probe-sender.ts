@@ -39,9 +39,7 @@ export class ProbeSender {
     if (subject === 'tombstone') return this.#pingTombstone(probe, now)
     this.ping(probe, now)
     const entry = this.#entryOf(probe)
-    if (entry?.reachability.indirectSince !== undefined) {
-      for (const helper of this.#helpers.choose(entry.name, 1)) this.#askHelper(helper, probe, now)
-    }
+    if (entry?.reachability.indirectSince !== undefined) this.#askHelpers(probe, 1, now)
     const expectsRefusal = hasRefused(entry) || entry?.verdict === 'gone'
     if (connectsAtOnce === 'yes' || (connectsAtOnce === 'if-refused' && expectsRefusal)) this.connectedPing(probe, now)
   }
@@ -82,35 +80,37 @@ export class ProbeSender {
 
   /** SWIM's indirect ping, beside a second direct one: under random loss, that is as good as a helper's (P3). */
   pingIndirectly(probe: Probe, now: Instant): void {
-    const { settings, members, suspicions, budget, replyTimes } = this.#parts
-    const target = probe.target.name
-    const isSuspect = members.get(target)?.verdict === 'suspect'
+    const { settings, members, suspicions, replyTimes } = this.#parts
+    const isSuspect = members.get(probe.target.name)?.verdict === 'suspect'
     // Its witnesses together could overwhelm a suspect that is only slow.
     const isSpared = isSuspect && replyTimes.suspectMayBeBehind
     if (!isSpared || probe.pingedAt < now) this.ping(probe, now)
     // Its first accuser has used all helpers, and each witness adds other paths.
     const isOneEnough = isSpared || (isSuspect && suspicions.areMany)
-    const helpers = this.#helpers.choose(target, Math.min(isOneEnough ? 1 : Infinity, settings.indirectProbes))
-    for (const helper of helpers) {
-      // One helper is needed to tell a broken link from a failure.
-      if (!budget.take('retry', now) && probe.helpers > 0) break
-      this.#askHelper(helper, probe, now)
-    }
+    this.#askHelpers(probe, Math.min(isOneEnough ? 1 : Infinity, settings.indirectProbes), now)
   }
 
-  #askHelper({ shown }: Entry, probe: Probe, now: Instant): void {
-    if (probe.helpers === 0) this.#parts.counters.indirectProbes++
-    this.#prober.onSent(probe, 'ping-req', now)
+  #askHelpers(probe: Probe, count: number, now: Instant): void {
+    const { writer, counters, budget } = this.#parts
+    const { target, sequence } = probe
     // A refutation cannot cross a broken link, but the helper corrects a stale accusation (C4).
-    const accused = this.#helpers.has(probe.target.name) ? this.#entryOf(probe) : undefined
-    this.#parts.writer.withGossip((shown as Claim).address, pingRequest(probe.target, probe.sequence), now, accused)
+    const accused = this.#helpers.has(target.name) ? this.#entryOf(probe) : undefined
+    for (const { shown } of this.#helpers.choose(target.name, count)) {
+      // One helper is needed to tell a broken link from a failure.
+      if (!budget.take('retry', now) && probe.helpers > 0) break
+      if (probe.helpers === 0) counters.indirectProbes++
+      this.#prober.onSent(probe, 'ping-req', now)
+      writer.withGossip((shown as Claim).address, pingRequest(target, sequence), now, accused)
+    }
   }
 
   /** Each of the two may hold the other as failed. With both claims, the target can refute, and list this member again. */
   #pingTombstone(probe: Probe, now: Instant): void {
-    const { members, writer } = this.#parts
+    const { members, writer, settings } = this.#parts
     const entries = [members.self, probe.target.name].flatMap((name) => members.get(name) ?? [])
     writer.entries(probe.target.address, this.#pingOf(probe, now), entries, 1)
+    // Others report it as running, so they may reach it.
+    if (this.#entryOf(probe)?.claim.state === 'alive') this.#askHelpers(probe, settings.indirectProbes, now)
   }
 
   #pingOf({ sequence, target, startedAt }: Probe, now: Instant): Message {
