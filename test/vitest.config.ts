@@ -25,6 +25,7 @@ const ESSENTIAL = [
   'properties/agreement.slow.test.ts',
   'properties/bounds.slow.test.ts',
   'properties/deployments.slow.test.ts',
+  'properties/partial-partitions.slow.test.ts',
   'scenarios/convergence.slow.test.ts',
   'contract/virtual.slow.test.ts',
   'examples/lease-udp.slow.test.ts',

@@ -35,7 +35,7 @@ describe('N3 A newcomer whose name is held by one that lives elsewhere', () => {
     expect(conflict?.event).toEqual({ type: 'conflict', holder: { name: 'x', address: HERE } })
     expect(late.engine.join.isSettled).toBe(false)
     expect(older.engine.self).toEqual(before)
-    expect([...new Set(older.story)]).toEqual(['join seed', 'announced', 'joined', 'duplicate'])
+    expect([...new Set(older.story)]).toEqual(['join seed', 'joined', 'duplicate'])
     expect(seed.storyOf('x')).toEqual(['join x'])
   })
 
@@ -67,7 +67,7 @@ describe('N3 A newcomer whose name is held by one that lives elsewhere', () => {
     expect(late.story.at(-1)).toBe('departed')
     world.crash(late)
     world.run(20_000)
-    expect([seed.storyOf('x'), older.story]).toEqual([['join x'], ['join seed', 'announced', 'joined']])
+    expect([seed.storyOf('x'), older.story]).toEqual([['join x'], ['join seed', 'joined']])
   })
 
   it('is told also where the one that was there cannot be reached by it, but by others', () => {
@@ -111,7 +111,7 @@ describe('A newcomer whose name is held by one that is silent', () => {
     world.run(990)
     expect([late.story, seed.storyOf('x')]).toEqual([['name-contested'], ['join x']])
     world.run(100)
-    expect(late.story.slice(1, 5)).toEqual(['self alive 5001', 'join seed', 'announced', 'joined'])
+    expect(late.story.slice(1, 4)).toEqual(['self alive 5001', 'join seed', 'joined'])
     expect(seed.storyOf('x')).toEqual(['join x', 'leave x (replaced)', 'join x'])
     const joined = late.log.find(({ event }) => event.type === 'joined')
     expect((joined?.atMs as number) - startedAt).toBeGreaterThanOrEqual(1000)

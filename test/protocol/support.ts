@@ -152,9 +152,9 @@ export function words({ name, state, incarnation }: Claim): string {
   return `${name} ${state} ${incarnation}`
 }
 
-/** The history repeats what other events say, and has tests of its own. */
+/** The history repeats what other events say, and has tests of its own. So has `announced`, which every start emits. */
 export function withoutHistory(events: readonly EngineEvent[]): readonly EngineEvent[] {
-  return events.filter((event) => event.type !== 'layer' || event.layer !== 'history')
+  return events.filter((event) => (event.type === 'layer' ? event.layer !== 'history' : event.type !== 'announced'))
 }
 
 /** In few words: `join b`, `leave b (failed)`, `told 3`. */

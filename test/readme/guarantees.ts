@@ -14,6 +14,11 @@ export const GUARANTEE_TESTS = {
     ['scenarios/frozen.slow.test.ts', 'for a second and a half is not removed'],
     ['scenarios/loss.release.test.ts', 'remove nobody in ten minutes'],
   ],
+  'A partial partition is visible': [
+    ['scenarios/partial-partition.slow.test.ts', 'is marked within ten intervals of probe() among 50'],
+    ['scenarios/partial-partition.slow.test.ts', 'is not set by'],
+    ['properties/partial-partitions.slow.test.ts', 'converge while a partial partition lasts'],
+  ],
   'Overload slows a cluster down': [
     ['scenarios/overload.slow.test.ts', 'Overload slows a cluster down'],
     ['scenarios/overload.slow.test.ts', 'warns once with the remedy'],
