@@ -5,7 +5,7 @@ import { blaming, UsageError } from '../../src/cli/command.ts'
 import { decodeText } from '../../src/input/text.ts'
 import { upgradeSwarmResult } from './deprecated/json-output.ts'
 import { FAULT_KINDS } from '../kernel/faults.ts'
-import type { PropertyFault } from '../scenario/constraints.ts'
+import type { SearchFault } from '../scenario/constraints.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import type { Campaign, Tally, Totals } from './campaign.ts'
 import type { Finding } from './failure.ts'
@@ -30,7 +30,7 @@ export interface SavedResult extends Totals {
   readonly shard?: SavedShard | undefined
   /** What decides the scenario of a seed. Missing in the results of 0.1 and 0.2. */
   readonly flags?:
-    | { readonly worlds: Worlds; readonly with?: readonly PropertyFault[] | undefined; readonly isShort: boolean }
+    | { readonly worlds: Worlds; readonly with?: readonly SearchFault[] | undefined; readonly isShort: boolean }
     | undefined
 }
 

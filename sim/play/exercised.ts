@@ -1,7 +1,9 @@
 /** What runs have exercised of the user's code, and whether that is enough for a pass to mean something. */
+import { isDeepStrictEqual } from 'node:util'
 import { PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
 import { allDownAtMs, graceMsOf } from '../scenario/deploy/running.ts'
 import { LONG_OUTAGE_MS } from '../scenario/harsh/long-outage.ts'
+import { partialPartitionsOf } from '../scenario/partial/bridges.ts'
 import { isTimed, type Step } from '../scenario/scenario.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'
 import { durationText } from '../report/words.ts'
@@ -54,7 +56,7 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
       [...sim.record.connections].map(([address, { accepted }]) => [address, accepted > 0]),
     ),
     // A partition is counted as a cut too, but says nothing about one-way cuts.
-    faults: PROPERTY_FAULTS.filter((fault) => (fault === 'cut' ? reachedStep(fault, run) : occurred(fault, run))),
+    faults: PROPERTY_FAULTS.filter((fault) => (fault === 'cut' ? hadOneWayCut(run) : occurred(fault, run))),
     wroteToDisk: [...sim.record.diskWriters].some((host) => scenario.backends?.includes(host) !== true),
     longestOutageMs: longestOutageMs(run),
     runsWithBrokenConnection: sim.record.connections.broken > 0 ? 1 : 0,
@@ -62,6 +64,11 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     wasKilled: wasKilled(run) || undefined,
     hidPrograms: sim.hidesPrograms || undefined,
   }
+}
+
+function hadOneWayCut<S, M>({ sim }: Run<S, M>): boolean {
+  const cuts = sim.record.steps.filter((step) => step.do === 'cut')
+  return cuts.some((cut) => !cuts.some((other) => isDeepStrictEqual(other, { ...cut, from: cut.to, to: cut.from })))
 }
 
 function wasKilled<S, M>({ sim: { record } }: Run<S, M>): boolean {
@@ -75,6 +82,8 @@ export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
   if (fault === 'long-outage') return longestOutageMs(run) >= LONG_OUTAGE_MS
   if (fault === 'blackout') return (allDownAtMs(run.scenario) ?? Infinity) <= run.report.endedAtMs
   if (fault === 'deploy') return isDeployment(run)
+  if (fault === 'partial-partition')
+    return [...partialPartitionsOf(run.scenario).keys()].some(({ atMs }) => atMs <= run.report.endedAtMs)
   if (fault === 'partition' || fault === 'leave' || fault === 'add') return reachedStep(fault, run)
   const { faults, resets = 0 } = run.report.stats
   return (fault === 'reset' ? resets : faults[fault]) > 0

@@ -26,7 +26,7 @@ const RECOVERY_MS = 1000
 const MIN_DOWN_MS = 10
 const MIN_OUTAGE_MS = 300
 /** A restart would kill a process that is still leaving. */
-const MIN_LEAVE_MS = 5000
+export const MIN_LEAVE_MS: number = 5000
 const MAX_LEAP_MS = 3_600_000
 
 type Draw = (period: Period, dice: Dice, plan: TargetedPlan) => readonly Step[]
@@ -39,7 +39,7 @@ const INSTANTS: Readonly<Partial<Record<PropertyFault, Draw>>> = {
   ],
 }
 
-const DRAWS: Readonly<Partial<Record<PropertyFault, Draw>>> = {
+export const DRAWS: Readonly<Partial<Record<PropertyFault, Draw>>> = {
   ...OUTAGES,
   ...INSTANTS,
   cut: (period, dice, plan) => {

@@ -28,10 +28,10 @@ export const THOROUGH_FAULTS: readonly PropertyFault[] = [
 ]
 
 /** Only targeted scenarios have these. */
-const TARGETED_KINDS = ['reset', 'long-outage', 'deploy', 'blackout'] as const
+const TARGETED_KINDS = ['reset', 'long-outage', 'deploy', 'blackout', 'partial-partition'] as const
 
 /** Any kind of fault that a search can inject. This union is open: later releases may add kinds. */
-export type SearchFault = PropertyFault | 'reset' | 'long-outage' | 'deploy' | 'blackout'
+export type SearchFault = PropertyFault | 'reset' | 'long-outage' | 'deploy' | 'blackout' | 'partial-partition'
 
 export const SEARCH_FAULTS: readonly SearchFault[] = [...PROPERTY_FAULTS, ...TARGETED_KINDS]
 
@@ -39,7 +39,7 @@ export const SEARCH_FAULTS: readonly SearchFault[] = [...PROPERTY_FAULTS, ...TAR
 export const HARSH_SHAPE_FAULTS: readonly SearchFault[] = [...THOROUGH_FAULTS, 'reset', 'long-outage']
 
 /** What `faults: 'harsh'` stands for. It has no `blackout`, since a store in memory may rightly assume a survivor. */
-export const HARSH_FAULTS: readonly SearchFault[] = [...HARSH_SHAPE_FAULTS, 'deploy']
+export const HARSH_FAULTS: readonly SearchFault[] = [...HARSH_SHAPE_FAULTS, 'deploy', 'partial-partition']
 
 /** The words that stand for several kinds. */
 export const FAULT_SETS: ReadonlyMap<string, readonly SearchFault[]> = new Map([
@@ -70,9 +70,10 @@ export type FaultChoice = 'thorough' | readonly (PropertyFault | 'thorough')[]
 /** A {@link FaultChoice} that may also have `'harsh'` and its kinds. This union is open: later releases may add to it. */
 export type SearchFaults = 'thorough' | 'harsh' | readonly (SearchFault | 'thorough' | 'harsh')[]
 
-/** The kinds under which these faults are counted, in the same order. A leave, a new host and the targeted kinds have none. */
+/** The kinds under which these faults are counted, in the same order. A leave, a new host and most targeted kinds have none. */
 export function faultKinds(faults: readonly SearchFault[]): readonly FaultKind[] {
   const kinds = faults
+    .map((fault) => (fault === 'partial-partition' ? 'cut' : fault))
     .filter(isPropertyFault)
     .flatMap((fault) => (fault === 'leave' || fault === 'add' ? [] : fault === 'partition' ? 'cut' : fault))
   return [...new Set(kinds)]

@@ -7,6 +7,7 @@ import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
 import { needsFinalHeal } from './final-heal.ts'
 import type { InternalScenario, InternalSetup } from './internal.ts'
+import { partialPartitionsOf } from './partial/bridges.ts'
 import { aimOf, endMs, type Scenario, type ScenarioClients, type Step, type TrafficStep } from './scenario.ts'
 
 /** The whole of a scenario: a sentence about the world, one for each step, and one for the final heal if it ends a partition. */
@@ -16,12 +17,21 @@ export function describeScenario(scenario: Scenario): string {
 
 /** Programs choose their own settings, and a `leave` step sends them SIGTERM. */
 export function scenarioLines(scenario: Scenario, runsPrograms = false): readonly string[] {
+  const partialPartitions = partialPartitionsOf(scenario)
   const lines = scenario.steps.map((step, index) => {
+    const bridges = partialPartitions.get(step)
+    if (bridges !== undefined) return `${sentence(step)} This is a partial partition, bridged by ${bridgesText(bridges)}.`
     if (onlyBeginsQuiet(scenario, index)) return `At ${momentText(step.atMs)}, all faults end.`
     return runsPrograms && step.do === 'leave' && step.graceMs === undefined ? timed(step, `${step.host} gets SIGTERM`) : sentence(step)
   })
   if (needsFinalHeal(scenario)) lines.push(`At ${momentText(endMs(scenario))}, all faults end and the network heals.`)
   return [opening(scenario, runsPrograms), ...lines]
+}
+
+const MAX_NAMED_BRIDGES = 3
+
+function bridgesText(bridges: readonly string[]): string {
+  return bridges.length > MAX_NAMED_BRIDGES ? counted(bridges.length, 'member') : enumerated(bridges)
 }
 
 /** Whether a step heals nothing, and only marks when the faults that exist from the start end. */

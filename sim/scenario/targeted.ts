@@ -2,7 +2,7 @@
  * Generates the scenarios of property tests. A swarm has thousands of runs, so `drawScenario` can leave each fault to chance. A test has
  * a few dozen, so here most scenarios contain every requested fault, and an outage that lasts until the failure detector reacts. Long
  * scenarios have one such outage of each kind (`outages.ts`); short ones have faults at any distance from each other (`chain.ts`).
- * A harsh search mixes in three more shapes (`harsh/`), and deployments (`deploy/`).
+ * A harsh search mixes in three more shapes (`harsh/`), deployments (`deploy/`) and partial partitions (`partial/`).
  */
 import { suspicionSpan } from '../../src/protocol/settings/formulas.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
@@ -32,8 +32,11 @@ import { type Cast, omitting } from './harsh/steps.ts'
 import { drawAimed, INCIDENTS, namesake, seedThatRuns } from './incidents.ts'
 import { drawNewcomers, sharedWithNewcomers } from './newcomers.ts'
 import { MAX_IN_TURN, OUTAGES, outages, REPEATED, startTime, type TargetedPlan } from './outages.ts'
+import { drawPartialPartition } from './partial/partial-partition.ts'
+import { MIN_PARTIAL_MEMBERS, partialTurn } from './partial/turns.ts'
 import type { Plan } from './plan.ts'
 import { endMs, firstHosts, type Scenario, type Step } from './scenario.ts'
+import type { Theme } from './turns.ts'
 import type { Workload } from './workload.ts'
 
 export interface Target extends Application, Workload {
@@ -50,8 +53,8 @@ export interface Target extends Application, Workload {
   readonly testsLease?: boolean | undefined
   /** Whether a deployment may add hosts although `add` is not among the faults. */
   readonly mayGrow?: boolean | undefined
-  /** False asks for the usual scenario of a seed that also has a deployment. */
-  readonly isDeployment?: boolean | undefined
+  /** Which of the seed's scenarios to generate. */
+  readonly theme: Theme
 }
 
 /** The share of scenarios with a given fault. The rest show bugs that this fault would hide. */
@@ -86,18 +89,22 @@ export function targetedScenario(seed: number, target: Target): Scenario {
   const full = planFor(seed, target)
   const { backends = [], calls = [], clients, runsPrograms = false, testsLease = false, faults, without } = target
   const cast = { backends, runsPrograms, testsLease, payloads: clients === undefined ? calls : [] }
-  const turn = target.isDeployment === false ? undefined : deploymentTurn(seed, faults)
+  const turn = target.theme === 'deployment' ? deploymentTurn(seed, faults) : undefined
   if (turn !== undefined) return deployment(full, cast, target, turn)
   const isShort = isShortSeed(seed) && chainable(full).length > 0
-  const draft = harshFaults(full, cast, target) ?? (isShort ? shortFaults : longFaults)(full, without)
+  const partial = partialFaults(full, cast, target)
+  const draft = partial ?? harshFaults(full, cast, target) ?? (isShort ? shortFaults : longFaults)(full, without)
   const scenario = completed(draft, target)
   const isHarsh = includesSet(faults, HARSH_SHAPE_FAULTS)
   const hasResets = faults.includes('reset') && (!isHarsh || new Dice(seed, 'include', 'reset').chance(WITH_RESETS))
+  // The heal of a backend's cut would also end a long outage or a partial partition.
+  const hasBackendFaults = isHarsh && draft.calmMs === undefined && partial === undefined
   // These come first, so that one which waits for a call is ready when the call is made.
   const steps = [
     ...(hasResets ? resets(draft.plan, cast, scenario) : []),
-    ...(isHarsh && draft.calmMs === undefined ? omitting(without, backendFaults(draft.plan, cast, scenario)) : []),
+    ...(hasBackendFaults ? omitting(without, backendFaults(draft.plan, cast, scenario)) : []),
     ...scenario.steps,
+    ...(draft.load ?? []),
   ]
   steps.sort((one, other) => one.atMs - other.atMs)
   return { ...scenario, steps: sharedWithNewcomers(draft.plan, steps) }
@@ -143,6 +150,17 @@ interface Draft {
   readonly steps: readonly Step[]
   /** The time that a service gets to recover from a long outage. */
   readonly calmMs?: number | undefined
+  /** Calls on top of those that surround each fault. */
+  readonly load?: readonly Step[] | undefined
+}
+
+/** Undefined if the scenario is no partial partition. */
+function partialFaults(full: TargetedPlan, cast: Cast, { theme, faults, without }: Target): Draft | undefined {
+  const turn = theme === 'partial-partition' ? partialTurn(full.seed, faults) : undefined
+  if (turn === undefined || full.members < MIN_PARTIAL_MEMBERS) return undefined
+  const { steps, load, healedMs } = drawPartialPartition(full, cast, turn, without)
+  const plan = { ...full, lengthMs: Math.min(full.latestStartMs, healedMs) }
+  return { plan, steps: [...steps, ...randomIncidents(plan, chainable(plan))], load }
 }
 
 /** Undefined if the seed has one of the usual shapes. */

@@ -5,7 +5,7 @@ import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { causesOf, refuseIf, SimulationError } from '../kernel/errors.ts'
 import { withoutLog } from '../kernel/journal.ts'
 import type { PropertyFault, SearchFaults } from '../scenario/constraints.ts'
-import { turnsFrom } from '../scenario/deploy/turns.ts'
+import { turnsFrom } from '../scenario/turns.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
 import { LINGER_MS } from '../play/calls.ts'
 import { notCovered, warningLines } from '../play/exercised.ts'
@@ -93,9 +93,9 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
   let lastSeed = property.seed
   for (let index = 0; index < property.runs; index++) {
     time.enter(`searching, run ${grouped(index + 1)} of ${grouped(property.runs)}`)
-    const { seed, isDeployment } = turns.next().value
+    const { seed, theme } = turns.next().value
     lastSeed = seed
-    const scenario = generateScenario(property, seed, { programSettings, isDeployment })
+    const scenario = generateScenario(property, seed, { programSettings, theme })
     // Waiting for a call that hangs is costly, and one such call justifies the warning.
     const lingerMs = coverage.calls.unsettled === undefined ? LINGER_MS : 0
     const startMs = realClock.now()

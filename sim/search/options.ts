@@ -29,6 +29,7 @@ import {
   type SearchFaults,
 } from '../scenario/constraints.ts'
 import { normalizeFields } from '../scenario/normalize.ts'
+import { MIN_PARTIAL_MEMBERS, partialSizeProblem } from '../scenario/partial/turns.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
 import { MOST_HOSTS } from '../machine/machine.ts'
 import { newName } from '../simulation/arguments.ts'
@@ -60,8 +61,10 @@ export interface PropertyOptions<
   /**
    * The faults to inject. Default: `partition`, `crash` and `pause`. `'thorough'`, alone or in the list, has those and adds power loss,
    * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks. `'harsh'` adds connection resets, outages of
-   * minutes, partitions that move, faults of backends, and faults while the service reacts to another, and deployments. Later releases may add more.
+   * minutes, partitions that move, faults of backends, faults while the service reacts to another, deployments and partial
+   * partitions. Later releases may add more.
    * `'deploy'` rolls members over through their `SIGTERM` handlers, and `'blackout'` stops and restarts all at once.
+   * `'partial-partition'` breaks the links between two sides that both still reach a third. It needs three members.
    */
   readonly faults?: Faults | undefined
   /** The exact number of hosts at the start, or their names, instead of a range. */
@@ -78,7 +81,7 @@ export interface PropertyOptions<
   readonly sealed?: boolean | undefined
   /** Whether a second process may start under a name in use. Default: false. */
   readonly namesakes?: boolean | undefined
-  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 108 with `'harsh'`. */
+  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 120 with `'harsh'`. */
   readonly runs?: number | undefined
   /** The seed of the first scenario; the others count up from it. Default: 1. */
   readonly seed?: number | undefined
@@ -109,6 +112,8 @@ export const DEFAULTS = {
   thoroughRuns: 60,
   /** Ninety seeds, and the deployments of every fifth. */
   harshRuns: 108,
+  /** The partial partitions of every seventh, given enough members. */
+  harshPartialRuns: 12,
   shrinkRuns: 60,
 } as const
 
@@ -203,13 +208,14 @@ export function resolveProperty<S, M>(
     seed: options.seed ?? DEFAULTS.seed,
     faults: kindsOf(options.faults ?? DEFAULTS.faults, membersAtMost),
     profiles: options.profiles ?? DEFAULTS.profiles,
-    runs: options.runs ?? defaultRuns([options.faults].flat()),
+    runs: options.runs ?? defaultRuns([options.faults].flat(), membersAtMost),
     shrinkRuns: options.shrinkRuns ?? DEFAULTS.shrinkRuns,
   }
 }
 
-function defaultRuns(faults: readonly unknown[]): number {
-  if (faults.includes('harsh')) return DEFAULTS.harshRuns
+function defaultRuns(faults: readonly unknown[], membersAtMost: number): number {
+  if (faults.includes('harsh'))
+    return DEFAULTS.harshRuns + (membersAtMost < MIN_PARTIAL_MEMBERS ? 0 : DEFAULTS.harshPartialRuns)
   return faults.includes('thorough') ? DEFAULTS.thoroughRuns : DEFAULTS.runs
 }
 
@@ -222,7 +228,10 @@ function normalized<S, M>(options: GivenOptions<S, M>): GivenOptions<S, M> {
 }
 
 function kindsOf(choice: SearchFaults, membersAtMost: number): readonly SearchFault[] {
-  const isPossible = (fault: SearchFault): boolean => membersAtMost > 1 || !BETWEEN_MEMBERS.includes(fault)
+  const isPossible = (fault: SearchFault): boolean =>
+    fault === 'partial-partition'
+      ? membersAtMost >= MIN_PARTIAL_MEMBERS
+      : membersAtMost > 1 || !BETWEEN_MEMBERS.includes(fault)
   return [...new Set([choice].flat().flatMap((fault) => faultSet(fault)?.filter(isPossible) ?? (fault as SearchFault)))]
 }
 
@@ -244,6 +253,9 @@ function conflicts<S, M>(options: GivenOptions<S, M>): readonly string[] {
   if ((countOf(members) ?? membersAtMost) === 1 && (faults.includes('partition') || faults.includes('cut'))) {
     problems.push('a partition needs at least 2 members')
   }
+  const named = SEARCH_FAULTS.filter((fault) => faults.includes(fault))
+  const sizeProblem = partialSizeProblem(named, countOf(members) ?? membersAtMost)
+  if (sizeProblem !== undefined) problems.push(sizeProblem)
   if (options.program !== undefined && (options.sealed === true || options.namesakes === true)) {
     problems.push('sealed and namesakes cannot be combined with program, which chooses its own keys and name')
   }

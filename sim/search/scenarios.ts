@@ -4,9 +4,11 @@ import { type Profile, profileSettings, SETTING_NAMES, type Settings } from '../
 import type { FaultKind } from '../kernel/faults.ts'
 import { Dice } from '../scenario/dice.ts'
 import { parseScenario } from '../scenario/parse.ts'
+import { MIN_PARTIAL_MEMBERS } from '../scenario/partial/turns.ts'
 import { withNames } from '../scenario/renaming.ts'
 import { firstHosts, type Scenario } from '../scenario/scenario.ts'
 import { targetedScenario } from '../scenario/targeted.ts'
+import { type Theme, themeOf } from '../scenario/turns.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import { applicationOf } from '../play/options.ts'
 import { programScenario } from '../play/programs.ts'
@@ -19,17 +21,19 @@ interface Variation {
   readonly without?: FaultKind | undefined
   /** Whether members may compete for a lease, as in a test of rollcall itself. */
   readonly testsLease?: boolean
-  /** False asks for the usual scenario of a seed that also has a deployment. */
-  readonly isDeployment?: boolean | undefined
+  /** Which of the seed's scenarios to generate. Default: the one that a swarm plays. */
+  readonly theme?: Theme | undefined
 }
 
 export function generateScenario<S, M>(
   property: Property<S, M>,
   seed: number,
-  { programSettings = [], ...variation }: Variation = {},
+  { programSettings = [], theme = themeOf(seed, property.faults), ...variation }: Variation = {},
 ): Scenario {
   const dice = new Dice(seed, 'property')
-  const members = dice.whole(property.membersAtLeast, property.membersAtMost)
+  const needed =
+    theme === 'partial-partition' && property.membersAtMost >= MIN_PARTIAL_MEMBERS ? MIN_PARTIAL_MEMBERS : 1
+  const members = dice.whole(Math.max(needed, property.membersAtLeast), property.membersAtMost)
   const profile = dice.one(property.profiles)
   const settings =
     programSettings.length > 0
@@ -37,7 +41,7 @@ export function generateScenario<S, M>(
       : firstHosts({ members, names: property.memberNames }).map((host) => settingsOf(property, profile, host))
   const isEncrypted = requiredEncryption(property) ?? seed % DEFAULTS.encryptEvery === 0
   const scenario = parseScenario({
-    ...targetedScenario(seed, { ...property, ...applicationOf(property), ...variation, members, settings }),
+    ...targetedScenario(seed, { ...property, ...applicationOf(property), ...variation, theme, members, settings }),
     settings: profile === 'lan' ? undefined : { profile },
     sealed: isEncrypted ? true : undefined,
   })

@@ -21,18 +21,3 @@ export function deploymentTurn(seed: number, faults: readonly SearchFault[]): nu
   const every = hasOnlyOwn ? 1 : includesSet(faults, HARSH_SHAPE_FAULTS) ? DEPLOY_EVERY : 2
   return seed % every === 0 ? Math.abs(seed / every - 1) : undefined
 }
-
-export interface Turn {
-  readonly seed: number
-  /** Undefined leaves it to the seed. */
-  readonly isDeployment?: boolean | undefined
-}
-
-/** The runs of a property test. The deployments of a harsh one are additional, so they displace no other scenario. */
-export function* turnsFrom(firstSeed: number, faults: readonly SearchFault[]): Generator<Turn, never> {
-  const areAdditional = includesSet(faults, HARSH_SHAPE_FAULTS)
-  for (let seed = firstSeed; ; seed++) {
-    if (areAdditional && deploymentTurn(seed, faults) !== undefined) yield { seed, isDeployment: false }
-    yield { seed }
-  }
-}

@@ -30,6 +30,8 @@ describe('The command line', () => {
     ['swarm --members 0..1', '--members 0..1: no scenario can be generated: membersAtLeast must be a whole number from 1 to'],
     ['swarm --kinds rain', '--kinds rain: no scenario can be generated: faults[0] must be one of "loss"'],
     ['swarm --kinds deploy --generator random', '--generator must be targeted for the kinds deploy and blackout'],
+    ['swarm --kinds partial-partition --generator random', '--generator must be targeted for the kind partial-partition'],
+    ['swarm --kinds partial-partition --members 1..2', 'a partial partition needs at least 3 members'],
     ['swarm --out package.json/a', '--out package.json/a: ENOTDIR: not a directory'],
     ['swram', 'swram: is not recognized; did you mean swarm?'],
     ['walk', 'walk: is not recognized; use one of run, swarm'],

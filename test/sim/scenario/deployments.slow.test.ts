@@ -3,7 +3,7 @@ import { expandSets } from '../../../sim/cli/service.ts'
 import { worldOf } from '../../../sim/cli/worlds.ts'
 import { parseScenario, scenarioText } from '../../../sim/index.ts'
 import { allDownAtMs, membersAt } from '../../../sim/scenario/deploy/running.ts'
-import { turnsFrom } from '../../../sim/scenario/deploy/turns.ts'
+import { turnsFrom } from '../../../sim/scenario/turns.ts'
 import { namedIn, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { generateScenario } from '../../../sim/search/scenarios.ts'
@@ -11,12 +11,13 @@ import { answersNode } from '../node/hosts.ts'
 
 answersNode()
 
+/** The scenarios of a search, without its partial partitions. */
 function generate(options) {
   const property = resolveProperty({ calls: ['a', 'b'], call: () => true, ...options })
   const turns = turnsFrom(property.seed, property.faults)
-  return Array.from({ length: property.runs }, () => turns.next().value).map(({ seed, isDeployment }) =>
-    generateScenario(property, seed, { isDeployment }),
-  )
+  return Array.from({ length: property.runs }, () => turns.next().value)
+    .filter(({ theme }) => theme !== 'partial-partition')
+    .map(({ seed, theme }) => generateScenario(property, seed, { theme }))
 }
 
 const stepsOf = (scenarios, kind) => scenarios.flatMap(({ steps }) => steps.filter((step) => step.do === kind))
@@ -102,7 +103,7 @@ describe("faults: 'harsh'", () => {
     const scenarios = generate({ faults: 'harsh' })
     const usual = Array.from({ length: 90 }, (_, index) =>
       generateScenario(resolveProperty({ calls: ['a', 'b'], call: () => true, faults: 'harsh' }), index + 1, {
-        isDeployment: false,
+        theme: 'usual',
       }),
     )
     expect(scenarios).toHaveLength(108)

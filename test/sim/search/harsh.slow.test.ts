@@ -14,11 +14,11 @@ const application = {
   backends: { db: { entry, crashes: true }, cache: { entry } },
 }
 
-/** The scenarios of a search, without its deployments. */
+/** The scenarios of a search, without its deployments and partial partitions. */
 function generate(options) {
   const property = resolveProperty({ ...application, faults: 'harsh', ...options })
   return Array.from({ length: options.runs ?? Math.min(90, property.runs) }, (_, index) =>
-    generateScenario(property, property.seed + index, { isDeployment: false }),
+    generateScenario(property, property.seed + index, { theme: 'usual' }),
   )
 }
 

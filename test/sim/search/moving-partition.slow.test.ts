@@ -15,7 +15,7 @@ const movingSeeds = (count) => Array.from({ length: count }, (_, index) => 8 * (
 
 function generate(options) {
   const property = resolveProperty({ calls: ['a', 'b'], call: () => true, faults: 'harsh', ...options })
-  return movingSeeds(40).map((seed) => generateScenario(property, seed, { isDeployment: false }))
+  return movingSeeds(40).map((seed) => generateScenario(property, seed, { theme: 'usual' }))
 }
 
 /** Who is cut off when, and who reaches both sides. */
