@@ -5,9 +5,9 @@ import { buffer } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import { Cluster, ownersOf, suspectsLast } from 'rollcall'
 
-const { UDP_PORT = 7400, HTTP_PORT = 8080, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402', CHOICE = 'turn' } = process.env
+const { HOST = '127.0.0.1', UDP_PORT = 7400, HTTP_PORT = 8080, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402', CHOICE = 'turn' } = process.env
 const cluster = new Cluster({
-  name: 'gateway', host: '127.0.0.1', port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','),
+  name: 'gateway', host: HOST, port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','),
   metadata: { role: 'gateway', http: Number(HTTP_PORT), weight: 0, draining: false },
   readMetadata: (raw) => Object.assign({ role: '', http: 0, weight: 1, draining: false }, raw),
 })
@@ -20,7 +20,7 @@ const server = createServer(async (incoming, outgoing) => {
   const body = await buffer(incoming).catch(() => undefined)
   if (body === undefined) return // the client aborted its upload
   const services = suspectsLast(cluster.peers().filter(({ metadata }) => metadata.role === 'api' && !metadata.draining))
-  const alive = services.filter(({ state, busy }) => state === 'alive' && !busy)
+  const alive = services.filter(({ state, busy, indirect }) => state === 'alive' && !busy && !indirect)
   const first =
     CHOICE === 'weight' ? ownersOf(alive, `${turn++}`, { weight: ({ metadata }) => metadata.weight })
     : CHOICE === 'load' ? alive.toSorted((one, other) => (running.get(one.name) ?? 0) - (running.get(other.name) ?? 0))
@@ -30,8 +30,8 @@ const server = createServer(async (incoming, outgoing) => {
   for (const { name, host, metadata } of new Set([...first, ...services])) {
     running.set(name, (running.get(name) ?? 0) + 1)
     try {
-      const sent = request({ host, port: metadata.http, method, path: url, headers })
-      sent.setTimeout(2000, () => sent.destroy(new Error(`${name} does not answer`)))
+      const sent = request({ host, port: metadata.http, method, path: url, headers, timeout: 2000 })
+      sent.on('timeout', () => sent.destroy(new Error(`${name} does not answer`)))
       sent.on('error', () => {}) // after the headers, pipeline() reports the failure
       sent.end(body)
       const [answer] = await once(sent, 'response')
@@ -48,7 +48,7 @@ const server = createServer(async (incoming, outgoing) => {
   if (outgoing.headersSent) outgoing.destroy()
   else outgoing.writeHead(503).end('no service has answered\n')
 })
-server.listen(Number(HTTP_PORT), '127.0.0.1', () => cluster.start().catch((error) => {
+server.listen(Number(HTTP_PORT), HOST, () => cluster.start().catch((error) => {
   if (error.code !== 'ROLLCALL_STATE') throw error // SIGTERM during the join is no failure
 }))
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short

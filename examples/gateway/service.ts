@@ -2,15 +2,15 @@
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const { NAME, UDP_PORT, HTTP_PORT, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
+const { NAME, HOST = '127.0.0.1', UDP_PORT, HTTP_PORT, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
 const metadata = { role: 'api', http: Number(HTTP_PORT), weight: 1, draining: false }
-const cluster = new Cluster({ name: NAME, host: '127.0.0.1', port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','), metadata })
+const cluster = new Cluster({ name: NAME, host: HOST, port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','), metadata })
 cluster.on('warning', (warning) => console.warn(warning.message))
 
 const server = createServer((request, response) => {
   setTimeout(() => response.end(`${NAME} answers ${request.url}\n`), 20) // some work
 })
-server.listen(metadata.http, '127.0.0.1', () => cluster.start().catch((error) => {
+server.listen(metadata.http, HOST, () => cluster.start().catch((error) => {
   if (error.code !== 'ROLLCALL_STATE') throw error // SIGTERM during the join is no failure
 }))
 
