@@ -44,7 +44,7 @@ let timer: NodeJS.Timeout | undefined
 
 const cluster = new Cluster({ name, host, seeds, keys: [key] })
   .on('leave', (member) => removed.push(member.name))
-  .on('warning', ({ code, message }) => warnings.push(message.includes('messages go through') ? 'relayed' : code))
+  .on('warning', ({ code, message }) => warnings.push(message.includes('direct link') ? 'broken link' : code))
   .on('message', ({ data, reply }) => reply(data))
 const topic = cluster.topic<{ round: number; sentAt: number }>('rounds')
 

@@ -51,8 +51,9 @@ export class Namespaces {
   }
 
   /** Runs a script, given relative to this folder, with an IPC channel. */
-  spawn(space: string, script: string, words: readonly string[]): ChildProcess {
-    const wrapper = ['ip', 'netns', 'exec', this.nameOf(space)]
+  spawn(space: string, script: string, words: readonly string[], env: Record<string, string> = {}): ChildProcess {
+    const variables = Object.entries(env).map(([name, value]) => `${name}=${value}`)
+    const wrapper = ['ip', 'netns', 'exec', this.nameOf(space), 'env', ...variables]
     const child = launchNode(fileURLToPath(new URL(script, import.meta.url)), words, { wrapper })
     this.#children.push(child)
     return child
