@@ -10,8 +10,14 @@ import { Traffic, WINDOW_MS } from './traffic.ts'
 const SAMPLE_MS = 250
 const SAMPLES_PER_PROGRESS = 20
 
-/** Runs `act`, and watches the cluster until it has settled or the wait is over. */
-export async function measure(fleet: Fleet, settings: Settings, phase: string, act: () => unknown): Promise<Result> {
+/** Runs `act`, and watches the cluster until it has settled or the wait is over. The wait begins after `faultMs`. */
+export async function measure(
+  fleet: Fleet,
+  settings: Settings,
+  phase: string,
+  act: () => unknown,
+  faultMs = 0,
+): Promise<Result> {
   const { lists } = fleet
   const before = { load: fleet.load, harnessCpuMs: cpuOf(process.pid).ownMs }
   const beganAt = performance.now()
@@ -25,7 +31,7 @@ export async function measure(fleet: Fleet, settings: Settings, phase: string, a
     traffic.add(now, sent().packets)
     const windowAt = traffic.quietSince(settings.idleRate * size, lists.rightSince ?? Infinity)
     quietAt = windowAt === undefined ? undefined : (quietAt ?? windowAt)
-    const giveUpAt = Math.max(beganAt, fleet.lastStartAt) + settings.waitMs + WINDOW_MS
+    const giveUpAt = Math.max(beganAt + faultMs, fleet.lastStartAt) + settings.waitMs + WINDOW_MS
     if ((hasActed && quietAt !== undefined) || now > giveUpAt) break
     if (settings.progress && sample % SAMPLES_PER_PROGRESS === 0) {
       const rate = (traffic.rate / size).toFixed(1)

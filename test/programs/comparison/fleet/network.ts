@@ -4,6 +4,7 @@ import { existsSync, writeFileSync } from 'node:fs'
 import { receivedBy } from '../linux.ts'
 
 const DISABLE_IPV6 = '/proc/sys/net/ipv6/conf/default/disable_ipv6'
+const UNUSED_MAC = '02:00:00:00:ff:ff'
 
 export const sideOf = (host: number): number => host % 2
 export const addressOf = (host: number): string => `10.9.0.${host + 1}`
@@ -45,6 +46,16 @@ export function createNetwork(hosts: readonly number[]): void {
 
 export function setTrunk(state: 'up' | 'down'): void {
   batch('ip', [`link set trunk0 ${state}`])
+}
+
+/** Sets the links between those of `hosts` that are on different sides. Lost packets still count as sent. */
+export function setCrossLinks(hosts: readonly number[], state: 'up' | 'down'): void {
+  for (const host of hosts) {
+    const neighbours = hosts
+      .filter((peer) => sideOf(peer) !== sideOf(host))
+      .map((peer) => `neigh replace ${addressOf(peer)} lladdr ${state === 'up' ? macOf(peer) : UNUSED_MAC} dev eth0`)
+    batch('ip', neighbours, ['-netns', `host${host}`])
+  }
 }
 
 export function unplug(hosts: readonly number[]): void {

@@ -3,13 +3,15 @@ import { join } from 'node:path'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Fleet, SEEDS } from './fleet.ts'
 import { measure } from './measure.ts'
-import { createNetwork, setTrunk, unplug } from './network.ts'
+import { createNetwork, setCrossLinks, setTrunk, unplug } from './network.ts'
 import { linesOf, row } from './report.ts'
 import { type Phase, settingsOf } from './settings.ts'
 import { startInTurn, timeBareStart } from './start.ts'
+import { WINDOW_MS } from './traffic.ts'
 
 const RESTART_GAP_MS = 500
 const IDLE_MS = 10_000
+const PARTIAL_MS = 90_000
 
 if (process.pid !== 1 || !process.connected) throw new Error('run.js needs its own namespaces: start main.js instead')
 process.once('disconnect', () => process.exit(1))
@@ -41,8 +43,8 @@ async function saveProfiles(title: string): Promise<void> {
   restartedHost = undefined
 }
 
-async function phase(title: string, act: () => unknown): Promise<void> {
-  const result = await measure(fleet, settings, title, act)
+async function phase(title: string, act: () => unknown, faultMs = 0): Promise<void> {
+  const result = await measure(fleet, settings, title, act, faultMs)
   if (settings.json) console.log(JSON.stringify({ system, run: Number(run), members: settings.members, ...result }))
   else console.log(linesOf(result).join('\n'))
   if (isProfiling) await saveProfiles(title)
@@ -75,6 +77,15 @@ function setSplit(isSplit: boolean): void {
   fleet.lists.setSplit(isSplit)
 }
 
+async function partitionPartially(): Promise<void> {
+  const halves = fleet.hosts.filter((host) => host !== SEEDS[0])
+  setCrossLinks(halves, 'down')
+  await sleep(PARTIAL_MS)
+  setCrossLinks(halves, 'up')
+  // A cluster that was idle during the fault must be watched after the repair too.
+  await sleep(WINDOW_MS)
+}
+
 const RUN: Readonly<Record<Phase, () => Promise<void>>> = {
   idle: () => phase('idle', () => sleep(IDLE_MS)),
   kill: () => phase('kill', () => kill(victims(1))),
@@ -84,6 +95,7 @@ const RUN: Readonly<Record<Phase, () => Promise<void>>> = {
     await phase('split', () => setSplit(true))
     await phase('heal', () => setSplit(false))
   },
+  partial: () => phase('partial', partitionPartially, PARTIAL_MS),
   zone: () => phase('zone', () => vanish(victims(Math.floor(fleet.hosts.length / 3)))),
 }
 

@@ -1,7 +1,7 @@
 /** The command line of the fleet benchmark. */
 import { parseArgs } from 'node:util'
 
-const PHASES = ['idle', 'kill', 'vanish', 'restart', 'split', 'zone'] as const
+const PHASES = ['idle', 'kill', 'vanish', 'restart', 'split', 'partial', 'zone'] as const
 export type Phase = (typeof PHASES)[number]
 
 export const USAGE = `node dist/test/programs/comparison/fleet/main.js [OPTION...] [SYSTEM...]
@@ -29,6 +29,8 @@ Phases:
   vanish   one host goes silent
   restart  an eighth of the members leave, one every 500 ms; each is replaced at its address under a new name
   split    the link between two halves goes down, and comes back in the phase heal; each half has a seed
+  partial  for 90 s the halves reach only themselves and the first seed; the figures include the repair, from which
+           --wait counts, and every leave event is false
   zone     a third of the hosts go silent
 
 A phase ends once all lists have been right and traffic has been idle for 4 s. Times count from its beginning.
