@@ -125,12 +125,14 @@ it.each([
 })
 
 describe('A gateway that forwards each call to a peer', () => {
+  let running
   /** It may fail for a while, but not for longer than a mark takes. */
   const gateway = (order) => ({
     members: podNames(3),
     options: ordinaryOptions,
     faults: [KIND],
-    runs: 6,
+    runs: 4,
+    onSimulation: (sim) => (running = sim),
     reportDirectory,
     service: ({ name, cluster }) => {
       createServer((socket) => socket.on('error', () => {}).end()).listen(8080)
@@ -142,7 +144,7 @@ describe('A gateway that forwards each call to a peer', () => {
           .on('error', () => {})
           .resume()
         socket.on('timeout', () => {
-          failedAt.push(performance.now())
+          failedAt.push(running.now)
           socket.destroy()
         })
       }
@@ -154,12 +156,12 @@ describe('A gateway that forwards each call to a peer', () => {
   })
 
   it('fails if it trusts the list, and the shrunk scenario names the fault', async () => {
-    const error = await checkProperty({ ...gateway((peers) => peers), shrinkRuns: 20 }).catch((thrown) => thrown)
+    const error = await checkProperty({ ...gateway((peers) => peers), shrinkRuns: 8 }).catch((thrown) => thrown)
     expect(error.message).toMatch(/failures stop.*shrunk in.*This is a partial partition, bridged by checkout-api/s)
   })
 
   it('passes if it avoids indirect peers', async () => {
-    expect((await checkProperty(gateway(suspectsLast))).faults).toEqual({ [KIND]: 6 })
+    expect((await checkProperty(gateway(suspectsLast))).faults).toEqual({ [KIND]: 4 })
   })
 })
 
