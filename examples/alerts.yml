@@ -33,8 +33,14 @@ groups:
         for: 2m
         annotations:
           summary: No member of {{ $labels.job }} {{ $labels.cluster }} lists all that are running. Check that they share seeds and that UDP passes between them.
+      - alert: PartialPartition
+        expr: max by (job, cluster) (rollcall_members_indirect) > 0
+        for: 2m
+        annotations:
+          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} reach each other only through others, so their own connections may fail. `npx rollcall history SEED` names them; check the firewalls and routes in between.
+      # For what probes do not notice, such as a path that drops only large datagrams.
       - alert: LinkBroken
-        expr: rollcall_stream_relayed_peers > 0
+        expr: rollcall_stream_relayed_peers > 0 unless rollcall_members_indirect > 0
         for: 2m
         annotations:
           summary: "{{ $labels.instance }} reaches some peers only through a relay. Its ROLLCALL_SEND warning names them; check the firewalls, routes and MTU in between."

@@ -21,7 +21,8 @@ import { WireCodec } from '../wire/codec.ts'
 import { DATAGRAM_LIMIT, PLAIN_LIMIT } from '../wire/limits.ts'
 import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, PATIENCE_MS, SEEDS, seedsOf, type Shared, sharedOf } from './observer.ts'
-import { fetchSides } from './survey/fetch.ts'
+import { fetchPartitions } from './survey/fetch.ts'
+import { type BrokenLink, LINK_REMEDY, linkTexts } from './survey/links.ts'
 import { type Sides, sidesText, splitLines } from './survey/sides.ts'
 import { addressesOf, newSender, seedOf } from './targets.ts'
 import { counted, duration, grouped, jsonText, print, printWrapped, widthOf, wrapped } from './text.ts'
@@ -217,6 +218,12 @@ function aboutSides(sides: Sides): readonly Finding[] {
   return [{ about: 'list', state: 'note', says: `the cluster is split: ${escaped(sidesText(sides))}`, todo: 'check that UDP passes between the sides, and that they have the same keys' }]
 }
 
+/** Only a note, as for a split. */
+function aboutLinks(links: readonly BrokenLink[]): readonly Finding[] {
+  if (links.length === 0) return []
+  return [{ about: 'list', state: 'note', says: `the cluster has a partial partition: ${linkTexts(links).join('; ')}`, todo: LINK_REMEDY }]
+}
+
 function aboutUnlisted({ claim, witnesses, isAlone }: Unlisted): Finding {
   const [name, address] = [escaped(claim.name), addressText(claim.address)]
   return {
@@ -260,9 +267,9 @@ export const check: Command = command({
     await observer?.close()
   }
   // A split is printed first, but surveyed meanwhile, so that a silent seed is waited for only once.
-  const surveyed = fetchSides(targets, shared, patienceMs).then((sides) => {
-    printWrapped(values.json ? console.errors : output, splitLines(sides))
-    return sides
+  const surveyed = fetchPartitions(targets, shared, patienceMs).then((found) => {
+    printWrapped(values.json ? console.errors : output, splitLines(found.sides))
+    return found
   })
   const examineSeed = async (seed: Seed) => {
     const addresses = await addressesOf(seed)
@@ -280,14 +287,14 @@ export const check: Command = command({
       }
     }
   }
-  const sides = await surveyed
+  const { sides, brokenLinks } = await surveyed
   const isReached = all.some(({ findings }) => findings[0]?.state === 'good' && findings.every(({ state }) => state !== 'wrong'))
   if (isReached) {
     const { cluster, keys } = resolveOptions(shared)
     // This comes first, because an observer can lead separate groups to each other.
     const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs })
     const observer = await observing(values, seeds, console)
-    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members())), ...aboutSides(sides), ...unlisted.map(aboutUnlisted)])
+    tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members())), ...aboutSides(sides), ...aboutLinks(brokenLinks), ...unlisted.map(aboutUnlisted)])
     await observer?.close()
   }
   if (values.json) print(output, [jsonText(all)])

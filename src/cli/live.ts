@@ -6,6 +6,7 @@ import { cut } from './cells.ts'
 import { type Command, command } from './command.ts'
 import { ARGUMENTS, observing, SEEDS } from './observer.ts'
 import { fetchRemovals, removalLines } from './removals.ts'
+import { partialLines } from './survey/links.ts'
 import { splitLines } from './survey/sides.ts'
 import { columns, duration, jsonText, print, printWrapped, widthOf } from './text.ts'
 
@@ -14,8 +15,8 @@ export function metadataText({ metadata }: Member): string {
   return metadata === null || metadata === undefined ? '' : escaped(JSON.stringify(metadata))
 }
 
-function stateText({ state, busy }: Member): string {
-  return busy ? `${state},busy` : state
+function stateText({ state, busy, indirect }: Member): string {
+  return `${state}${busy ? ',busy' : ''}${indirect ? ',indirect' : ''}`
 }
 
 function failureText({ hung, saidSo }: DepartedMember): string {
@@ -31,14 +32,14 @@ export const members: Command = command({
 }, async (values, console, operands) => {
   const cluster = await observing(values, operands, console)
   if (cluster === undefined) return 'unreached'
-  const { removals, sides } = await fetchRemovals(cluster, values, operands)
-  printWrapped(console.errors, splitLines(sides ?? []))
+  const { removals, sides, brokenLinks } = await fetchRemovals(cluster, values, operands)
+  printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks)])
   const all = cluster.members()
   // It has just come, so these are the ones that members told it of.
   const failed = cluster.departed().filter(({ reason }) => reason === 'failed')
   // Nor can it know who has returned how often.
   const listed = all.map(({ returns: _, ...member }) => member)
-  if (values.json) print(console.output, [jsonText({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })), removals, sides })])
+  if (values.json) print(console.output, [jsonText({ members: listed, failed: failed.map(({ name, address, saidSo, hung }) => ({ name, address, saidSo, hung })), removals, sides, brokenLinks })])
   else {
     const up = ({ startedAtMs }: Member): string => duration(Math.max(0, Date.now() - startedAtMs))
     const rows = columns([['name', 'address', 'state', 'up'], ...all.map((member) => [member.name, member.address, stateText(member), up(member)])])

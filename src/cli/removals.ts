@@ -5,7 +5,7 @@ import { resolveOptions } from '../cluster/options.ts'
 import type { IncidentCause } from '../layers/history/incident.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import { type ObserverValues, seedsOf, sharedOf } from './observer.ts'
-import { BRIEF_GRACE_MS, resolveAll } from './survey/fetch.ts'
+import { BRIEF_GRACE_MS, BRIEF_LINK_WITNESSES, resolveAll } from './survey/fetch.ts'
 import type { Sides } from './survey/sides.ts'
 import { type Survey, survey } from './survey/survey.ts'
 import { seedOf } from './targets.ts'
@@ -31,6 +31,7 @@ interface Recent {
   /** Newest first. Undefined if no member that keeps a history has replied. */
   readonly removals: readonly Removal[] | undefined
   readonly sides: Sides | undefined
+  readonly brokenLinks: Survey['brokenLinks']
 }
 
 export async function fetchRemovals(
@@ -49,8 +50,9 @@ export async function fetchRemovals(
   const slowestMs = Math.max(0, ...observer.members().map(({ name }) => observer.rtt(name)?.smoothedMs ?? 0))
   const graceMs = BRIEF_GRACE_MS + 2 * slowestMs
   const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs, surroundings: realSurroundings() }
-  const found = await survey([...asked, ...seeds], options)
-  return { removals: found.accounts.length === 0 ? undefined : removalsOf(found), sides: found.sides }
+  const found = await survey([...asked, ...seeds], { ...options, linkWitnesses: BRIEF_LINK_WITNESSES })
+  const { accounts, sides, brokenLinks } = found
+  return { removals: accounts.length === 0 ? undefined : removalsOf(found), sides, brokenLinks }
 }
 
 export function removalsOf(found: Survey): readonly Removal[] {

@@ -11,6 +11,7 @@ import { metadataText } from './live.ts'
 import { ARGUMENTS, observing, SEEDS } from './observer.ts'
 import { fetchRemovals, type Removal, removalLines } from './removals.ts'
 import { clock, type Happened, type Screen, screenLines, type Watched } from './screen.ts'
+import { partialLines } from './survey/links.ts'
 import { splitLines } from './survey/sides.ts'
 import { counted, jsonText, type Output, print, printWrapped } from './text.ts'
 
@@ -31,8 +32,8 @@ export const watch: Command = command({
   const interrupted = console.interruption()
   const cluster = await observing(values, operands, console)
   if (cluster === undefined) return 'unreached'
-  const { removals, sides } = await fetchRemovals(cluster, values, operands)
-  printWrapped(console.errors, splitLines(sides ?? []))
+  const { removals, sides, brokenLinks } = await fetchRemovals(cluster, values, operands)
+  printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks)])
   const ended = new AbortController()
   interrupted.addEventListener('abort', () => ended.abort())
   if (interrupted.aborted) ended.abort()
@@ -64,7 +65,7 @@ function eventText(event: MemberEvent, observer: Cluster, cause: IncidentCause |
   const more = type === 'suspect' ? `by ${accuserText(event.accuser, observer)}` : type === 'join' && member.returns > 0 ? `returned ${member.returns === 1 ? 'once' : counted(member.returns, 'time')}` : ''
   const said = type === 'update' ? changesText(event.previous, member) : type === 'join' ? metadataText(member) : ''
   const subject = isNarrow && type === 'update' ? [what, escaped(member.name)] : [what.padEnd(16), escaped(member.name), member.address]
-  return [...subject, cause ?? blockedText(event, observer), more, said].filter((part) => part !== '').join('  ')
+  return [...subject, cause ?? blockedText(event, observer), indirectText(event), more, said].filter((part) => part !== '').join('  ')
 }
 
 /** Of a leave, unless its reason already says it. */
@@ -82,6 +83,13 @@ function blockedText(event: MemberEvent, observer: Cluster): string {
   if (event.type === 'leave') return hungOf(event, observer) ? 'hung' : ''
   if (event.member.busy) return 'busy'
   return event.type === 'update' && event.previous.busy ? 'no longer busy' : ''
+}
+
+/** About this observer's own link to the member. */
+function indirectText(event: MemberEvent): string {
+  if (event.type === 'leave') return ''
+  if (event.member.indirect) return 'indirect'
+  return event.type === 'update' && event.previous.indirect ? 'no longer indirect' : ''
 }
 
 /** An observer asks members too. */
@@ -135,8 +143,8 @@ class LiveTable implements Disposable {
   #draw(): void {
     const nowMs = Date.now()
     for (const [name, { atMs, gone }] of this.#troubles) if (gone !== undefined && nowMs - atMs > GONE_SHOWN_MS) this.#troubles.delete(name)
-    const watched = ({ name, address, startedAtMs, returns, busy }: Member, isGone: boolean): Watched =>
-      ({ name, address, startedAtMs, returns, busy, roundTripMs: isGone ? undefined : this.#cluster.rtt(name)?.smoothedMs, trouble: this.#troubles.get(name), removal: this.#removals.get(name), isGone })
+    const watched = ({ name, address, startedAtMs, returns, busy, indirect }: Member, isGone: boolean): Watched =>
+      ({ name, address, startedAtMs, returns, busy, indirect, roundTripMs: isGone ? undefined : this.#cluster.rtt(name)?.smoothedMs, trouble: this.#troubles.get(name), removal: this.#removals.get(name), isGone })
     const gone = [...this.#troubles.values()].flatMap((trouble) => trouble.gone ?? [])
     const members = [...this.#cluster.members().map((member) => watched(member, false)), ...gone.map((member) => watched(member, true))]
     const screen: Screen = { members, happened: this.#happened, sinceMs: this.#sinceMs, nowMs }

@@ -25,6 +25,10 @@ describe('The live table', () => {
     ])
   })
 
+  it('shows a member that the observer reaches only through others', () => {
+    expect(screenLines(screen([member('far', { indirect: true })]), 100, 24)[3]).toMatch(/^far +alive, indirect /)
+  })
+
   it('shows the age and cause of a removal, also once the member has returned', () => {
     const happened = [{ atMs: NOW - 62_000, text: 'removed  gone  port-closed', showsAge: true }]
     const lines = screenLines({ ...screen([member('calm'), member('returned', { removal: { what: 'stalled', atMs: NOW - 41_000 } })]), happened }, 100, 24)

@@ -94,19 +94,23 @@ it.each<[Record<string, string>, string[]]>([
   [{ rollcall_members_failed_lately: '1+0x15' }, ['MemberFailed']],
   [{ 'rollcall_leaves_total{reason="failed"}': '0+1x15', rollcall_joins_total: '0+1x15' }, ['MembersCrashAndReturn']],
   [{ 'rollcall_leaves_total{reason="left"}': '0+1x15', rollcall_joins_total: '0+1x15' }, []],
+  [{ rollcall_members_indirect: '2+0x15' }, ['PartialPartition']],
+  [{ rollcall_members_indirect: '0+0x13 2 2' }, []],
+  [{ rollcall_members_indirect: '2+0x14 0' }, []],
+  [{ rollcall_members_indirect: '0+0x15', rollcall_stream_relayed_peers: '1+0x15' }, ['LinkBroken']],
   [{ rollcall_loop_late_total: '0+3x15' }, ['ProcessStalls']],
   [{ 'rollcall_dropped_packets_total{reason="seal"}': '0+2x15' }, ['ForeignPacketsOrWrongKeys']],
 ])('%j fires %j', (series, alerts) => expectAlerts(series, alerts))
 
 it.each([
-  ['a broken link', 'LinkBroken', (sim) => sim.cut(['m0'], ['m1'])],
+  ['a broken link', 'PartialPartition', (sim) => sim.cut(['m0'], ['m1'])],
   ['a small MTU', 'PeerUnreachable', (sim) => sim.network({ mtu: 1000 })],
 ])('%s fires %s', async (_title, alert, fault) => {
   await using sim = new Simulation({ seed: 1, members: 3, warm: true })
   await sim.run(100)
   fault(sim)
   sim.cluster('m0').send('m1', 'x'.repeat(2000))
-  await sim.run(10_000)
+  await sim.run(17_300)
   expectAlerts(steady(page(sim.hosts.map((name) => sim.cluster(name)))), [alert])
 })
 

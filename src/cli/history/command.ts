@@ -19,12 +19,12 @@ export const history: Command = command(
   async (values, { output, errors }, seeds) => {
     const survey = await fetchSurvey(values, seeds, errors)
     if (survey === undefined) return 'unreached'
-    const { accounts, sides } = survey
+    const { accounts, sides, brokenLinks } = survey
     const found = entriesOf(survey)
     if (values.json) {
       printWrapped(errors, [...splitLines(sides ?? []), ...surveyLines(survey)])
       const entries = found.map((entry) => reportedEntry(entry, Date.now()))
-      print(output, [jsonText({ entries, remembersMs: remembersMs(accounts), sides })])
+      print(output, [jsonText({ entries, remembersMs: remembersMs(accounts), sides, brokenLinks })])
     } else print(output, historyLines(found, survey, output.isTTY === true ? widthOf(output) : Infinity))
     return accounts.length > 0 ? 'passed' : 'unreached'
   },

@@ -1,6 +1,7 @@
 /** The entries of `rollcall history` as text, and as JSON. */
 import { escaped } from '../../characters.ts'
 import { summaryOf } from '../removals.ts'
+import { partialLines } from '../survey/links.ts'
 import { sidesText, splitLines } from '../survey/sides.ts'
 import type { Survey } from '../survey/survey.ts'
 import { columns, counted, duration, namesText, paragraphs, wrapped } from '../text.ts'
@@ -28,7 +29,13 @@ export function historyLines(entries: readonly Entry[], survey: Survey, width: n
     ...memoryLines(survey),
     ...surveyLines(survey),
   ]
-  return paragraphs([splitLines(survey.sides ?? []), rows, notes.flatMap((note) => wrapped(escaped(note), width))])
+  const partial = partialLines(survey.brokenLinks).flatMap((line) => wrapped(line, width, 2))
+  return paragraphs([
+    splitLines(survey.sides ?? []),
+    partial,
+    rows,
+    notes.flatMap((note) => wrapped(escaped(note), width)),
+  ])
 }
 
 /** `atMs` is by the clock that `nowMs` was read from. */

@@ -1,6 +1,12 @@
 /** Downloads the evidence that one member holds. */
 import { newRing } from '../../cluster/keys.ts'
-import { type Evidence, type EvidenceReply, type EvidenceRequest, HORIZON } from '../../layers/evidence/codec.ts'
+import {
+  type Evidence,
+  type EvidenceReply,
+  type EvidenceRequest,
+  HORIZON,
+  INDIRECT,
+} from '../../layers/evidence/codec.ts'
 import { HISTORY_LIMITS } from '../../layers/history/log.ts'
 import { KINDS } from '../../layers/index.ts'
 import { type Address, addressText, type Claim, type Sequence, startOf } from '../../protocol/types.ts'
@@ -15,7 +21,12 @@ export interface AccountOptions extends ListOptions {
   readonly surroundings: Surroundings
   /** How long a survey waits for the other members once one has replied. */
   readonly graceMs?: number
+  /** How many members are asked only for their broken links. */
+  readonly linkWitnesses?: number
 }
+
+/** Broken links come first, so a request for `links` ends at the first page that has anything else. */
+type Scope = 'all' | 'links'
 
 const RETRY_MS = 150
 
@@ -33,6 +44,7 @@ export class AccountRequest {
   readonly #member: Claim
   readonly #to: Address
   readonly #options: AccountOptions
+  readonly #scope: Scope
   readonly #codec: WireCodec
   readonly #sender = newSender('why')
   /** With times by this machine's clock. A new incident shifts the pages, so an item can arrive twice. Bound: {@link MOST_PAGES}. */
@@ -47,12 +59,13 @@ export class AccountRequest {
   #timeout: Timer | undefined
   #settle: () => void = () => {}
 
-  constructor(member: Claim, to: Address, options: AccountOptions) {
+  constructor(member: Claim, to: Address, options: AccountOptions, scope: Scope = 'all') {
     const { cluster, keys, surroundings } = options
     const ring = newRing({ cluster, keys, sealing: keys.length > 0 ? 'require' : 'accept' }, surroundings)
     this.#member = member
     this.#to = to
     this.#options = options
+    this.#scope = scope
     this.#codec = new WireCodec({ cluster, ring, kinds: KINDS })
   }
 
@@ -152,7 +165,8 @@ export class AccountRequest {
     }
     this.#offset += items.length
     this.#isComplete = !hasMore
-    if (++this.#pages < MOST_PAGES && hasMore) return this.#requestPage()
+    const wantsMore = this.#scope === 'all' || items.every(({ cause }) => cause === INDIRECT)
+    if (++this.#pages < MOST_PAGES && hasMore && wantsMore) return this.#requestPage()
     this.#sequence = -1
     this.#settle()
   }

@@ -2,7 +2,7 @@
 import { escaped } from '../../characters.ts'
 import { resolveOptions } from '../../cluster/options.ts'
 import { realSurroundings } from '../../net/surroundings.ts'
-import type { Address } from '../../protocol/types.ts'
+import type { Address, Claim } from '../../protocol/types.ts'
 import type { Seed } from '../../runtime/seeds.ts'
 import { blaming } from '../command.ts'
 import { type ObserverValues, PATIENCE_MS, seedsOf, type Shared, sharedOf, silenceAdvice } from '../observer.ts'
@@ -10,12 +10,16 @@ import { addressesOf, reportNetDenial, seedOf } from '../targets.ts'
 import { type Output, printWrapped } from '../text.ts'
 import type { Subject } from '../why/subject.ts'
 import { discoveredSeeds } from './discovered.ts'
+import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
 import type { Sides } from './sides.ts'
 import { type Survey, survey } from './survey.ts'
 
 /** For commands that survey on the side. Health checks run them, so a dead member must not hold them up for long. */
 export const BRIEF_GRACE_MS = 400
+
+/** Nor may they send a request to every member of a large cluster. */
+export const BRIEF_LINK_WITNESSES = 8
 
 /** Undefined if no seed has replied. Problems go to `errors`. */
 export async function fetchSurvey(
@@ -50,12 +54,23 @@ export async function prepareSurvey(
   }
 }
 
-export async function fetchSides(seeds: readonly Seed[], shared: Shared, patienceMs: number): Promise<Sides> {
+interface Partitions {
+  readonly sides: Sides
+  readonly brokenLinks: readonly BrokenLink[]
+}
+
+export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, patienceMs: number): Promise<Partitions> {
   const { cluster, keys } = resolveOptions(shared)
   const lists = new ListSurvey({ cluster, keys, patienceMs: Math.min(patienceMs, STRAGGLER_MS), onlyActiveKey: true })
-  await lists.askSeeds(await resolveAll(seeds), BRIEF_GRACE_MS)
-  await lists.askRemoved([], BRIEF_GRACE_MS)
-  return lists.membership().sides
+  const ofSeeds = await lists.askSeeds(await resolveAll(seeds), BRIEF_GRACE_MS)
+  const isSeed = ({ name }: Claim): number => Number(ofSeeds.some(({ owner }) => owner.name === name))
+  const witnesses = lists.membership().claims.toSorted((one, other) => isSeed(other) - isSeed(one))
+  const surroundings = realSurroundings()
+  const options = { cluster, keys, surroundings, patienceMs: BRIEF_GRACE_MS, linkWitnesses: BRIEF_LINK_WITNESSES }
+  const [requests] = await Promise.all([askForLinks(witnesses, options), lists.askRemoved([], BRIEF_GRACE_MS)])
+  const { claims, sides } = lists.membership()
+  const accounts = requests.map((request) => request.account(surroundings.now()))
+  return { sides, brokenLinks: brokenLinksIn(accounts, claims) }
 }
 
 /** `report` is told of each seed that has no address. */

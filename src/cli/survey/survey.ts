@@ -7,6 +7,7 @@ import { parseSeed } from '../../runtime/seeds.ts'
 import { addressOf } from '../../wire/fields.ts'
 import { isAbout, type Subject } from '../why/subject.ts'
 import { type AccountOptions, AccountRequest } from './account.ts'
+import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
 import { type Account, byAge, isRefusal, isRemoval, type Observation, series, TOGETHER_MS } from './observation.ts'
 import type { MemberList, Sides } from './sides.ts'
@@ -33,6 +34,8 @@ export interface Survey {
   readonly failed: readonly Place[]
   /** Present while the cluster is split. */
   readonly sides?: Sides
+  /** Present during a partial partition. */
+  readonly brokenLinks?: readonly BrokenLink[]
   /** Members whose release keeps no history. */
   readonly older: readonly string[]
   /** Members and seeds that did not reply. */
@@ -76,15 +79,22 @@ class Surveyor {
   }
 
   async run(seeds: readonly Address[]): Promise<Survey> {
-    await this.#askWitnesses(await this.#lists.askSeeds(seeds, this.#graceMs))
+    const witnessed = this.#askWitnesses(await this.#lists.askSeeds(seeds, this.#graceMs))
+    const unasked = this.#lists.membership().claims.filter(({ name }) => !this.#asked.has(name))
+    const linkRequests = askForLinks(unasked, { ...this.#options, patienceMs: this.#graceMs })
+    await witnessed
     await this.#askWitnesses(await this.#lists.askRemoved(this.#formerAddresses(), this.#graceMs))
-    return this.#result(seeds.map(addressText))
+    return this.#result(seeds.map(addressText), await linkRequests)
   }
 
-  #result(seeds: readonly string[]): Survey {
+  #result(seeds: readonly string[], linkRequests: readonly AccountRequest[]): Survey {
     const { outcomes } = this.#lists
     const { claims, sides } = this.#lists.membership()
     const accounts = this.#accounts()
+    const linkAccounts = linkRequests
+      .map((request) => request.account(this.#options.surroundings.now()))
+      .filter(({ name }) => !accounts.some((account) => account.name === name))
+    const brokenLinks = brokenLinksIn([...accounts, ...linkAccounts], claims)
     const nowMs = this.#options.surroundings.wallClock()
     // A seed may have lost the handshake, and replied as a witness.
     const isSilent = (seed: string): boolean =>
@@ -94,6 +104,7 @@ class Surveyor {
       listed: claims.filter(saysLiving).map((claim) => listedOf(claim, nowMs)),
       failed: claims.filter((claim) => !saysLiving(claim)).map(placeOf),
       ...(sides.length > 0 && { sides }),
+      ...(brokenLinks.length > 0 && { brokenLinks }),
       older: [...this.#older],
       silent: [...seeds.filter(isSilent), ...this.#silent],
       vacant: [...outcomes.keys()].filter((address) => outcomes.get(address) === 'vacant'),

@@ -29,14 +29,24 @@ export const why: Command = command(
     const { subject, survey, verdict: found } = inquiry
     const notice = subject.name === asked.name ? [] : [escaped(`Taking ${asked.name} to mean ${subject.name}.`)]
     if (values.json) {
-      const { accounts, sides } = survey
-      const { cause, fits, isUnknown } = found
+      const { accounts, sides, brokenLinks } = survey
+      const { cause, fits, isUnknown, partialPartition } = found
       const incidents = reportedIncidents(found, Date.now())
       const matches = suffixMatches(survey, found)
       const candidates = matches.length > 1 ? matches : undefined
       printWrapped(errors, [...notice, ...splitLines(sides ?? []), ...surveyLines(survey)])
       print(output, [
-        jsonText({ cause, incidents, fits, known: !isUnknown, remembersMs: remembersMs(accounts), sides, candidates }),
+        jsonText({
+          cause,
+          incidents,
+          fits,
+          known: !isUnknown,
+          remembersMs: remembersMs(accounts),
+          sides,
+          candidates,
+          partialPartition,
+          brokenLinks,
+        }),
       ])
     } else {
       const lines = paragraphs([notice, reportLines(subject, survey, found)])

@@ -3,12 +3,14 @@ import { escaped } from '../../characters.ts'
 import { nearest } from '../../checks.ts'
 import { hostOf } from '../../layers/evidence/codec.ts'
 import type { Incident } from '../../layers/history/incident.ts'
+import { partialLines } from '../survey/links.ts'
 import { type Observation, remembersMs } from '../survey/observation.ts'
 import { areApart, sidesText, splitLines } from '../survey/sides.ts'
 import type { Survey } from '../survey/survey.ts'
 import { counted, duration, namesText, paragraphs } from '../text.ts'
 import { type Explained, isBystander, stallTotals } from './causes.ts'
 import { EXPLANATIONS, type Fit } from './explanations.ts'
+import { partialPartitionLines } from './partial-partition.ts'
 import { isAbout, narrowed, type Subject } from './subject.ts'
 import { suffixMatches } from './suffix.ts'
 import { type Finding, isIncident, type Verdict } from './verdict.ts'
@@ -25,13 +27,17 @@ const FULL_SHARE = 0.6
 /** Paragraphs, separated by empty lines. */
 export function reportLines(asked: Subject, survey: Survey, verdict: Verdict): readonly string[] {
   const subject = narrowed(asked, [...survey.listed, ...survey.failed, ...verdict.findings])
-  const { findings } = verdict
+  const { findings, partialPartition } = verdict
+  const isQuiet = partialPartition === undefined && findings.every(({ rank }) => rank === 'aside')
   const omitted = findings.length - MOST_FINDINGS
   const hasRemoval = findings.some(({ kind, rank }) => kind === 'removal' && rank !== 'aside')
   return paragraphs([
     splitLines(survey.sides ?? []),
+    partialPartition === undefined
+      ? partialLines(survey.brokenLinks)
+      : partialPartitionLines(subject, partialPartition),
     presentLines(subject, survey),
-    findings.every(({ rank }) => rank === 'aside') ? quietLines(subject, survey, verdict) : [],
+    isQuiet ? quietLines(subject, survey, verdict) : [],
     ...findings.slice(0, MOST_FINDINGS).map((finding) => findingLines(finding, survey)),
     omitted > 0 ? [`${counted(omitted, 'more incident')} not shown; --json has all.`] : [],
     accusationLines(verdict),

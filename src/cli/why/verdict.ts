@@ -16,6 +16,7 @@ import { type Explained, explainRemovals, isBystander, stallFits } from './cause
 import { isExplanation, refinedFits } from './conditions.ts'
 import { endOf, isDuring } from './departures.ts'
 import type { Explanation, Fit } from './explanations.ts'
+import { type PartialPartition, partialPartitionOf } from './partial-partition.ts'
 import { hostNameOf, isAbout, narrowed, type Subject } from './subject.ts'
 
 /** What a finding says about the subject, the most telling first. An `aside` is shown, but is never the verdict. */
@@ -56,6 +57,7 @@ export interface Verdict {
   /** No member that was asked lists the subject, or has any evidence of it. */
   readonly isUnknown: boolean
   readonly sickAccuser: SickAccuser | undefined
+  readonly partialPartition: PartialPartition | undefined
 }
 
 /** Fewer false accusations than this may be chance. */
@@ -86,7 +88,9 @@ export function verdict(asked: Subject, survey: Survey): Verdict {
     fits: telling[0]?.fits.filter(isExplanation) ?? (isUnknown ? unknownFits(survey) : []),
     findings: findings.map((finding) => ({ ...finding, fits: refinedFits(finding, survey.accounts) })),
     isUnknown,
-    sickAccuser: sickAccuser(survey.accounts),
+    // Broken links make healthy members accuse each other.
+    sickAccuser: survey.brokenLinks === undefined ? sickAccuser(survey.accounts) : undefined,
+    partialPartition: partialPartitionOf(subject, survey),
   }
 }
 

@@ -30,6 +30,9 @@ export const SUSPENDED = 'suspended'
 /** A period in which the sender was short of CPU. */
 export const STARVED = 'starved'
 
+/** Since that time, and still, the sender reaches that peer only through others. */
+export const INDIRECT = 'indirect'
+
 /** The time since which the sender has every removal. */
 export const HORIZON = 'horizon'
 

@@ -5,7 +5,7 @@ import type { Layer, LayerContext, LayerDefinition, Origin } from '../../protoco
 import type { Removal } from '../../protocol/members/roster.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
-import { type Address, type Claim, type Instant, type Life, sameAddress } from '../../protocol/types.ts'
+import { type Address, addressText, type Claim, type Instant, type Life, sameAddress } from '../../protocol/types.ts'
 import { parseKeyReport } from '../../wire/key-report.ts'
 import { FEATURES } from '../features.ts'
 import { HISTORY, type HistoryLayer, type IncidentRecord } from '../history/layer.ts'
@@ -19,6 +19,7 @@ import {
   type EvidenceRequest,
   HORIZON,
   hostOf,
+  INDIRECT,
   MOST_ACCUSERS,
 } from './codec.ts'
 import { Conditions } from './conditions.ts'
@@ -89,7 +90,7 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
   /** The source address is not validated, so the reply is no larger than the request. */
   #reply(message: EvidenceRequest, { from, replyBytes }: Origin, now: Instant): void {
     const { writer } = this.#context
-    const rest = this.#select(message, now).slice(message.offset)
+    const rest = [...this.#brokenLinks(message), ...this.#select(message, now)].slice(message.offset)
     const page = (count: number): EvidenceReply => ({
       kind: 'evidence-reply',
       sequence: message.sequence,
@@ -103,18 +104,26 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
     if (fits(count)) writer.bare(from, page(count))
   }
 
+  /** Older commands take an item with an instance for a removal, and match its address with refusals, so these have neither. */
+  #brokenLinks(request: EvidenceRequest): readonly Evidence[] {
+    return this.#context.members.peers
+      .flatMap(({ name, claim, reachability: { indirectSince } }) =>
+        indirectSince !== undefined && selects(request, { name, address: addressText(claim.address) })
+          ? { atMs: this.#clock.read(indirectSince), name, cause: INDIRECT, accusers: [] }
+          : [],
+      )
+      .sort((one, other) => (one.name < other.name ? -1 : 1))
+  }
+
   /**
    * What concerns the subject, newest first. This member's own incidents and all refuted suspicions are added, because they
    * show whose testimony can be trusted.
    */
-  #select({ name, host }: EvidenceRequest, now: Instant): readonly Evidence[] {
+  #select(request: EvidenceRequest, now: Instant): readonly Evidence[] {
     const incidents = this.#history.log.records().map((record) => this.#evidenceOf(record))
     const conditions = this.#conditions.evidence(this.#context.memberRules.self.name)
     const all = [...incidents, ...conditions, ...this.#trail.obstacles, this.#horizon]
-    const isSubject = (item: Evidence): boolean =>
-      (name === '' && host === '') ||
-      item.name === name ||
-      (item.address !== undefined && hostOf(item.address) === host)
+    const isSubject = (item: Evidence): boolean => selects(request, item)
     const addresses = new Set(all.filter(isSubject).map(({ address }) => address))
     const isRelevant = (item: Evidence): boolean =>
       item.address === undefined || isSubject(item) || (item.instance === undefined && addresses.has(item.address))
@@ -150,6 +159,11 @@ export class EvidenceLayer implements Layer<never, EvidenceMessage> {
     if (peer === undefined) return kindOf(cause) === 'refusals' ? { ...item, address: name } : item
     return { ...item, instance: peer.instance, address: peer.address, returned: this.#trail.returnOf(record) }
   }
+}
+
+function selects({ name, host }: EvidenceRequest, item: Pick<Evidence, 'name' | 'address'>): boolean {
+  if (name === '' && host === '') return true
+  return item.name === name || (item.address !== undefined && hostOf(item.address) === host)
 }
 
 function refuses(receiver: Claim, sender: Claim): boolean {

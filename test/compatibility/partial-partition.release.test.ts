@@ -1,0 +1,75 @@
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { join } from 'node:path'
+import { expect, it, onTestFinished } from 'vitest'
+import { Fleet } from './fleet.ts'
+import { cli, LIMIT, load, rootOf, since } from './releases.ts'
+
+/** Runs in a member: drops the datagrams from each port for which `state.drops` holds. */
+function filterSockets({ state }) {
+  const { prototype } = process.getBuiltinModule('node:dgram').Socket
+  const { emit } = prototype
+  prototype.emit = function (event, ...args) {
+    return !(event === 'message' && state.drops?.(args[1].port)) && emit.call(this, event, ...args)
+  }
+}
+
+async function started() {
+  const fleet = new Fleet({ profile: 'local' })
+  const bridge = await fleet.start('bridge', 'current')
+  const near = await fleet.start('near', 'current')
+  const far = await fleet.start('far', '0.9')
+  await near.run(filterSockets)
+  return { bridge, near, far, seed: `127.0.0.1:${bridge.port}` }
+}
+
+it('The commands show a broken link to a member of 0.9, and older ones ignore it', LIMIT, async () => {
+  const { near, far, seed } = await started()
+  const json = async (version, ...words) => JSON.parse(await cli(version, 'rollcall', ...words, seed, '--json'))
+  const marks = (count) =>
+    near.run(async ({ cluster }, wanted) => {
+      await cluster.waitFor((members) => members.filter(({ indirect }) => indirect).length === wanted)
+    }, count)
+  await near.run(({ state }, cut) => void (state.drops = (port) => port === cut), far.port)
+  await marks(1)
+
+  const quiet = { cause: null, incidents: [] }
+  const brokenLinks = [{ from: 'near', to: 'far' }]
+  expect(await json('current', 'why', 'far')).toMatchObject({
+    ...quiet,
+    brokenLinks,
+    partialPartition: { unreachableFrom: ['near'] },
+  })
+  expect(await json('current', 'why', 'near')).toMatchObject({ partialPartition: { cannotReach: ['far'] } })
+  expect(await json('current', 'history')).toMatchObject({ entries: [], brokenLinks })
+  expect(await json('current', 'members')).toMatchObject({ brokenLinks })
+  expect((await json('current', 'check')).at(-1).findings).toContainEqual(
+    expect.objectContaining({ state: 'note', says: expect.stringContaining('near cannot reach far') }),
+  )
+  for (const release of since('0.5')) {
+    expect(await json(release, 'why', 'far')).toMatchObject(quiet)
+    expect(await json(release, 'members')).toMatchObject({ removals: [], failed: [] })
+  }
+  expect(await json('0.9', 'history')).toMatchObject({ entries: [] })
+
+  await near.run(({ state }) => delete state.drops)
+  await marks(0)
+  expect(await json('current', 'why', 'far')).not.toHaveProperty('partialPartition')
+})
+
+it('watch reports its own broken link and the repair, beside a member of 0.9', LIMIT, async () => {
+  const { bridge, near, far, seed } = await started()
+  const program = join(rootOf('current'), load('current', './package.json').bin.rollcall)
+  const watch = spawn(process.execPath, [program, 'watch', seed], { stdio: ['ignore', 'pipe', 'ignore'] })
+  onTestFinished(() => void watch.kill())
+  let text = ''
+  watch.stdout.on('data', (chunk) => (text += chunk))
+  const printed = async (pattern) => {
+    while (!pattern.test(text)) await once(watch.stdout, 'data')
+  }
+  await printed(/near/)
+  await near.run(({ state }, peers) => void (state.drops = (port) => !peers.includes(port)), [bridge.port, far.port])
+  await printed(/update +near +\S+ +indirect\n/)
+  await near.run(({ state }) => delete state.drops)
+  await printed(/update +near +\S+ +no longer indirect\n/)
+})
