@@ -48,6 +48,9 @@ export const WITNESSED_PER_SECOND = 20
 /** Probes that the service requests. A flood of such calls must cost little. */
 export const REQUESTED_PER_SECOND = 20
 
+/** Probe intervals for which a refutation suggests that other suspicions are false too. */
+const REFUTED_WITHIN = 3
+
 export interface DetectorParts extends NameConflictParts, ProbeTimingParts, ProbeSenderParts, ProbeResultsParts, HelpersParts, BrokenLinksParts {
   readonly roster: ProbeResultsParts['roster'] & BrokenLinksParts['roster']
   readonly rotation: Rotation<Entry>
@@ -150,9 +153,20 @@ export class Detector {
     for (const entry of sample(helperRandom, members.peers, count, () => true)) this.#probeExtra('round', entry, now)
   }
 
-  /** Returns whether a probe of that member is open. */
+  /** Returns false if that has to wait. */
   probeAsWitness(entry: Entry, now: Instant): boolean {
-    return this.#prober.isProbing(entry.name) || (this.#witnessing.take(now) && this.#probeExtra('witness', entry, now))
+    if (this.#prober.isProbing(entry.name)) return true
+    if (entry.suspicion?.overdue === false && this.#isBridgeBehind(now)) {
+      this.#parts.gossip.answer((entry.shown as Claim).address, entry.name, entry.name)
+      return true
+    }
+    return this.#witnessing.take(now) && this.#probeExtra('witness', entry, now)
+  }
+
+  /** Suspicions are then mostly false, and probes would lengthen the queue in which their refutations wait (P14). */
+  #isBridgeBehind(now: Instant): boolean {
+    const { suspicions, settings } = this.#parts
+    return this.helpers.isBridgeSlow && now - suspicions.refutedAt < REFUTED_WITHIN * settings.probeIntervalMs
   }
 
   /** A seed's list lacks that member, and may lack all. So only the budget limits these probes. */
@@ -293,7 +307,8 @@ export class Detector {
   }
 
   #begin(cause: ProbeCause, target: Target, roundTrip: RoundTrip | undefined, now: Instant, isRepeat = false): Probe {
-    const timing = this.#timing.of(PROBE_POLICIES[cause], roundTrip, now)
+    const relayMs = this.helpers.has(target.name) ? this.helpers.relayMs : 0
+    const timing = this.#timing.of(PROBE_POLICIES[cause], roundTrip, now, relayMs)
     const probe = this.#prober.begin(cause, target, this.#parts.sequences.next(), timing, isRepeat, now)
     this.sender.start(probe, now)
     return probe

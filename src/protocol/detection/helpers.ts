@@ -1,9 +1,14 @@
 /** Whom to ask for an indirect ping (P3). If only a few members reach the target, random choices would mostly miss them. */
 import { isIndirect } from '../members/reachability.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
+import type { Settings } from '../settings/settings.ts'
 import { type Random, sample } from '../tools/random.ts'
 
+/** A relayed ack that takes this share of `probeTimeoutMs` suggests a queue at the bridge. */
+const SLOW_SHARE = 0.4
+
 export interface HelpersParts {
+  readonly settings: Settings
   readonly members: MemberTable
   readonly helperRandom: Random
 }
@@ -13,9 +18,25 @@ export class Helpers {
   /** The helper that last reached a peer without a direct path. Key: that peer's name. Bound: the members. */
   readonly #reachedVia = new Map<string, string>()
   #latest: string | undefined
+  #sample: { readonly target: string; readonly tookMs: number } | undefined
 
   constructor(parts: HelpersParts) {
     this.#parts = parts
+  }
+
+  /** How long the latest relayed ack of a probe took. 0 once its target is gone, or has acked directly. */
+  get relayMs(): number {
+    const sample = this.#sample
+    return sample !== undefined && this.#parts.members.get(sample.target)?.isListed === true ? sample.tookMs : 0
+  }
+
+  /** The probes of whole sites can meet at one bridge, and must not bury it (P14). */
+  get isBridgeSlow(): boolean {
+    return this.relayMs > SLOW_SHARE * this.#parts.settings.probeTimeoutMs
+  }
+
+  onRelayTime(target: string, tookMs: number): void {
+    this.#sample = { target, tookMs }
   }
 
   /** That helper has relayed an ack. A bridge to one peer is likely to be a bridge to others. */
@@ -26,7 +47,7 @@ export class Helpers {
 
   /** That helper is said to reach the target. */
   remember(target: string, helper: string): void {
-    this.forget(target)
+    this.#reachedVia.delete(target)
     const [oldest] = this.#reachedVia.keys()
     if (oldest !== undefined && this.#reachedVia.size >= this.#parts.members.size) this.#reachedVia.delete(oldest)
     this.#reachedVia.set(target, helper)
@@ -38,6 +59,7 @@ export class Helpers {
 
   forget(target: string): void {
     this.#reachedVia.delete(target)
+    if (this.#sample?.target === target) this.#sample = undefined
   }
 
   /** Up to `count` helpers: those that have worked, and then random ones. */
@@ -46,7 +68,9 @@ export class Helpers {
     // A remembered helper may have had this member's own name.
     const mayHelp = (peer: Entry): boolean =>
       peer.name !== target && peer.name !== members.self && peer.verdict === 'alive' && !isIndirect(peer)
-    const known = [this.#reachedVia.get(target), this.#latest].flatMap((name) => members.get(name ?? '') ?? [])
+    const known = [this.#reachedVia.get(target), this.isBridgeSlow ? undefined : this.#latest].flatMap(
+      (name) => members.get(name ?? '') ?? [],
+    )
     const random = sample(helperRandom, members.peers, count, mayHelp)
     return [...new Set([...known.filter(mayHelp), ...random])].slice(0, count)
   }

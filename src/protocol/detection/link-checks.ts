@@ -10,6 +10,7 @@
  * A check suspects nobody, and can therefore afford to try every helper.
  */
 import { pingRequest, plainPing } from '../gossip/introduction.ts'
+import { isIndirect } from '../members/reachability.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
@@ -22,11 +23,14 @@ import type { Sequences } from './sequences.ts'
 const PINGS_PER_SERIES = 12
 const STEPS_PER_INTERVAL = 5
 
-/** A search goes on for so many steps after it has asked every helper, which allows for loss and slow paths. */
-const SPARE_SEARCH_STEPS = 10
+/** How long a search waits after it has asked the last helper. It asks none twice, as a silent bridge may be overloaded. */
+const SEARCH_PATIENCE_STEPS = 2 * STEPS_PER_INTERVAL
 
-/** {@link LinkChecks.checkAll} waits while so many checks are open. */
-const AT_ONCE = 16
+/** While the bridge is slow, searches begin so many relay times apart (P14). */
+const RELAY_TIMES_PER_SEARCH = 16
+
+/** {@link LinkChecks.checkAll} waits while so many checks are open, since the searches of all members may meet at one bridge. */
+const AT_ONCE = 4
 
 export interface LinkChecksParts {
   readonly settings: Settings
@@ -60,6 +64,7 @@ export class LinkChecks {
   /** Bound: the peers, as for the next. */
   readonly #open = new Map<Entry, Check>()
   #waiting: Entry[] = []
+  #searchedAt = -Infinity
   /** Infinite while there is nothing to check. */
   nextAt: number = Infinity
 
@@ -69,9 +74,8 @@ export class LinkChecks {
     this.#findings = findings
   }
 
-  /** It waits for an interval, in which the direct ack usually turns out to have been merely slower. */
   check(peer: Entry, now: Instant): void {
-    this.#begin(peer, later(now, this.#parts.settings.probeIntervalMs))
+    this.#begin(peer, now)
   }
 
   /** A working link costs one ping. */
@@ -84,6 +88,7 @@ export class LinkChecks {
   onDirectAck(peer: Entry, sequence: Sequence): boolean {
     const check = this.#open.get(peer)
     this.#open.delete(peer)
+    this.#helpers.forget(peer.name)
     return check?.sequence === sequence
   }
 
@@ -99,7 +104,7 @@ export class LinkChecks {
 
   /** Call from {@link LinkChecks.nextAt} on. Steps that a stall has delayed are not made up for. */
   duties(now: Instant): void {
-    while (this.#open.size < AT_ONCE && this.#waiting.length > 0) this.#begin(this.#waiting.pop() as Entry, now)
+    while (this.#open.size < AT_ONCE && this.#waiting.length > 0) this.#pingAndCheck(this.#waiting.pop() as Entry, now)
     for (const [peer, check] of this.#open) {
       if (!this.#applies(check, peer)) this.#open.delete(peer)
       else if (now >= check.startsAt && !isProbablyDown(peer, check)) this.#step(peer, check, now)
@@ -108,13 +113,32 @@ export class LinkChecks {
     this.nextAt = isIdle ? Infinity : now + this.#parts.settings.probeIntervalMs / STEPS_PER_INTERVAL
   }
 
-  #begin(peer: Entry, startsAt: Instant): void {
+  #pingAndCheck(peer: Entry, now: Instant): void {
+    const check = isIndirect(peer) ? undefined : this.#begin(peer, now)
+    if (check !== undefined) this.#ping(check)
+  }
+
+  /** It waits for an interval, in which a direct ack usually turns out to have been merely slow. */
+  #begin(peer: Entry, now: Instant): Check | undefined {
     const { settings, members, sequences } = this.#parts
     const hasHelpers = settings.indirectProbes > 0 && members.peers.length > 1
-    if (!hasHelpers || !peer.isListed || this.#open.has(peer)) return
-    const target = peer.shown as Claim
-    this.#open.set(peer, { target, sequence: sequences.next(), startsAt, phase: 'pinging', steps: 0, untried: [] })
+    if (!hasHelpers || !peer.isListed || this.#open.has(peer)) return undefined
+    const startsAt = later(now, settings.probeIntervalMs)
+    const check: Check = {
+      target: peer.shown as Claim,
+      sequence: sequences.next(),
+      startsAt,
+      phase: 'pinging',
+      steps: 0,
+      untried: [],
+    }
+    this.#open.set(peer, check)
     this.nextAt = Math.min(this.nextAt, startsAt)
+    return check
+  }
+
+  #ping({ target, sequence }: Check): void {
+    this.#parts.writer.limited(target.address, plainPing(target, sequence))
   }
 
   #applies({ target }: Check, { isListed, shown }: Entry): boolean {
@@ -122,23 +146,31 @@ export class LinkChecks {
   }
 
   #step(peer: Entry, check: Check, now: Instant): void {
-    const { budget, writer } = this.#parts
-    if (!budget.take('probe', now)) return
-    if (check.phase === 'pinging' && check.steps === PINGS_PER_SERIES) enter(check, 'searching')
+    if (!this.#parts.budget.take('probe', now)) return
+    if (check.phase === 'pinging' && check.steps === PINGS_PER_SERIES) return this.#beginSearch(peer, check, now)
     if (check.phase === 'searching') return this.#search(peer, check)
-    if (check.steps++ < PINGS_PER_SERIES)
-      return writer.limited(check.target.address, plainPing(check.target, check.sequence))
+    if (check.steps++ < PINGS_PER_SERIES) return this.#ping(check)
     this.#open.delete(peer)
     this.#findings.onBroken(peer, now)
   }
 
-  /** The likeliest helper is asked alone, and then all take turns. */
+  /** The likeliest helper is asked alone, and then the others take turns. */
+  #beginSearch(peer: Entry, check: Check, now: Instant): void {
+    if (this.#helpers.isBridgeSlow && now < this.#searchedAt + RELAY_TIMES_PER_SEARCH * this.#helpers.relayMs) return
+    this.#searchedAt = now
+    enter(check, 'searching')
+    check.untried = [...this.#helpers.choose(peer.name, this.#parts.members.size)]
+    this.#askNext(1, check)
+  }
+
   #search(peer: Entry, check: Check): void {
-    const { settings, members, writer } = this.#parts
-    if (check.steps > members.size / settings.indirectProbes + SPARE_SEARCH_STEPS) return void this.#open.delete(peer)
-    if (check.untried.length === 0) check.untried = [...this.#helpers.choose(peer.name, members.size)]
-    for (const { shown } of check.untried.splice(0, check.steps++ === 0 ? 1 : settings.indirectProbes))
-      writer.bare((shown as Claim).address, pingRequest(check.target, check.sequence))
+    if (check.untried.length > 0) this.#askNext(this.#parts.settings.indirectProbes, check)
+    else if (++check.steps === SEARCH_PATIENCE_STEPS) this.#open.delete(peer)
+  }
+
+  #askNext(count: number, { untried, target, sequence }: Check): void {
+    for (const { shown } of untried.splice(0, count))
+      this.#parts.writer.bare((shown as Claim).address, pingRequest(target, sequence))
   }
 }
 

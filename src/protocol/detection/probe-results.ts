@@ -64,6 +64,7 @@ export class ProbeResults {
     } else {
       timing.onRelayedAck()
       helpers.onRelayedAck(target.name, helper)
+      helpers.onRelayTime(target.name, now - probe.helpersAskedAt)
     }
     this.#end(probe)
     isolation.onReply(now)

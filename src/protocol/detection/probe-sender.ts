@@ -95,7 +95,8 @@ export class ProbeSender {
     const { target, sequence } = probe
     // A refutation cannot cross a broken link, but the helper corrects a stale accusation (C4).
     const accused = this.#helpers.has(target.name) ? this.#entryOf(probe) : undefined
-    for (const { shown } of this.#helpers.choose(target.name, count)) {
+    // A marked peer's own helper was asked at the start. If it is late, it may be an overloaded bridge.
+    for (const { shown } of this.#helpers.choose(target.name, count).slice(probe.helpers)) {
       // One helper is needed to tell a broken link from a failure.
       if (!budget.take('retry', now) && probe.helpers > 0) break
       if (probe.helpers === 0) counters.indirectProbes++

@@ -12,6 +12,9 @@ import type { ReplyTimes } from './reply-times.ts'
 import { overdueAfterMs, type RoundTrip, withSample } from './round-trip.ts'
 import { SlowPaths } from './slow-paths.ts'
 
+/** The queue at a busy bridge grows quickly, and a probe passes it twice (P14). */
+const RELAY_TIMES_PER_PROBE = 6
+
 export interface ProbeTimingParts {
   readonly settings: Settings
   readonly members: MemberTable
@@ -32,14 +35,20 @@ export class ProbeTiming {
     this.#slowPaths = new SlowPaths(parts.settings)
   }
 
-  /** For a probe that starts now. `roundTrip` is the target's, if that is known. */
-  of({ lasts }: ProbePolicy, roundTrip: RoundTrip | undefined, now: Instant): Timing {
+  /** For a probe that starts now. `roundTrip` is the target's, if that is known. `relayMs` applies if it needs a helper. */
+  of({ lasts }: ProbePolicy, roundTrip: RoundTrip | undefined, now: Instant, relayMs: number = 0): Timing {
     const { settings, health, replyTimes, budget } = this.#parts
     const { probeIntervalMs, probeTimeoutMs } = settings
+    const viaHelperMs = Math.min(RELAY_TIMES_PER_PROBE * relayMs, (settings.rules.localHealthMax + 1) * probeIntervalMs)
     const lengthMs =
       lasts === 'timeout'
         ? probeTimeoutMs + budget.graceMs
-        : Math.max(probeIntervalMs * health.factor, probeIntervalMs + budget.graceMs, this.#ackDelays.neededMs(now))
+        : Math.max(
+            probeIntervalMs * health.factor,
+            probeIntervalMs + budget.graceMs,
+            this.#ackDelays.neededMs(now),
+            viaHelperMs,
+          )
     const expectedMs = Math.max(overdueAfterMs(roundTrip, settings) * health.factor, replyTimes.peerMs)
     const leadMs = Math.min(lengthMs / 2, Math.max(lastPingLeadMs(settings), replyTimes.peerMs))
     return {

@@ -65,6 +65,8 @@ interface OpenProbe {
   refusals: number
   /** The ping-reqs sent, and the nacks that came back. */
   helpers: number
+  /** When the first ping-req left. */
+  helpersAskedAt: Instant
   nacks: number
   retries: number
 }
@@ -110,6 +112,7 @@ export class Prober {
       connectedPingAt: undefined,
       refusals: 0,
       helpers: 0,
+      helpersAskedAt: now,
       nacks: 0,
       retries: 0,
     }
@@ -188,7 +191,7 @@ export class Prober {
     what: 'ping' | 'connected-ping' | 'connected-ping-skipped' | 'ping-req',
     now: Instant,
   ): void {
-    if (what === 'ping-req') probe.helpers++
+    if (what === 'ping-req' && probe.helpers++ === 0) probe.helpersAskedAt = now
     if (what === 'ping' || what === 'connected-ping') probe.pingedAt = now
     if (what === 'connected-ping' || what === 'connected-ping-skipped') probe.hasTriedPort = true
   }

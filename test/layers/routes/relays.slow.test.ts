@@ -65,11 +65,17 @@ describe.each([
 
     expect(published).toEqual(range(7))
     expect(receiver.presence.of('m0').get('latest')).toBe(6)
-    // Each end whose own datagrams are lost says so once.
     const ends = { 'both ways': ['m0', 'm1'], 'towards the sender': ['m1'] }[fault] ?? ['m0']
     expect(sim.hosts.filter((name) => streamsOf(sim, name).relayedPeers === 1)).toEqual(ends)
+    // Each end says so once. Probes are small, so they notice only a link that carries nothing.
+    await sim.run(30_000)
+    const warners = sim.hosts.filter((name) => ends.includes(name) || sim.cluster(name).stats().indirect > 0)
     expect(sim.warnings.toSorted((a, b) => a.name.localeCompare(b.name))).toEqual(
-      ends.map((name) => ({ name, code: 'ROLLCALL_SEND', message: expect.stringMatching(/"m[01]" and "m[01]"/) })),
+      warners.map((name) => ({
+        name,
+        code: 'ROLLCALL_SEND',
+        message: expect.stringMatching(/"m[01]" (and|has no direct link to) "m[01]"/),
+      })),
     )
   })
 })
@@ -112,7 +118,7 @@ it('The direct path is used again within six seconds of its repair, and is then 
   breakLink(sim)
   sim.cluster('m0').send('m1', 1)
   await sim.run(90_000)
-  expect(sim.warnings).toHaveLength(1)
+  expect(sim.warnings.map(({ name }) => name).toSorted()).toEqual(['m0', 'm1'])
 
   sim.heal()
   await sim.runUntil(() => streamsOf(sim, 'm0').relayedPeers === 0, { withinMs: 6000 })

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest'
 import { Helpers } from '../../../src/protocol/detection/helpers.ts'
 import { onLinkBroken, REACHABLE } from '../../../src/protocol/members/reachability.ts'
-import { seeded } from '../support.ts'
+import { LAN, seeded } from '../support.ts'
 
 function among(count) {
   const peers = Array.from({ length: count }, (_, index) => ({
@@ -10,7 +10,7 @@ function among(count) {
     reachability: REACHABLE,
   }))
   const members = { self: 'self', size: count + 1, peers, get: (name) => peers.find((peer) => peer.name === name) }
-  const helpers = new Helpers({ members, helperRandom: seeded(1) })
+  const helpers = new Helpers({ members, settings: LAN, helperRandom: seeded(1) })
   return { peers, helpers, namesFor: (target) => helpers.choose(target, 3).map(({ name }) => name) }
 }
 
