@@ -269,8 +269,15 @@ export class Runtime implements Port {
       case 'slow-path':
         return this.#warnings.warn({ kind: event.type }, () => profileWarning(event, this.#options.settings))
       case 'broken-links':
-        return this.#warnings.warn({ kind: event.type, about: String(event.episode) }, () =>
-          brokenLinksWarning(engine.self, event.peers),
+        return this.#warnings.warn(
+          {
+            kind: event.type,
+            about: event.peers
+              .map(({ name }) => name)
+              .toSorted()
+              .join(),
+          },
+          () => brokenLinksWarning(engine.self, event.peers),
         )
       case 'name-contested':
         return this.#hold.begin()

@@ -112,7 +112,7 @@ async function chaos(seed: number, members: number): Promise<number> {
 }
 
 describe('H2 After the last fault', () => {
-  it.each(IS_FULL ? [[8, 40], [30, 4]] : [[8, 6]])('all of %i members see the same within the bound, and in the worst of %i runs need a hundredth of it', async (members, runs) => {
+  it.each(IS_FULL ? [[8, 40], [30, 4]] : [[8, 12]])('all of %i members see the same within the bound, and in the worst of %i runs need a hundredth of it', async (members, runs) => {
     const took: number[] = []
     for (let seed = 1; seed <= runs; seed++) took.push(await chaos(seed, members))
     const { convergenceMs } = bounds({ members })

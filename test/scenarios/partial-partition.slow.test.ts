@@ -157,6 +157,21 @@ describe('Two sites that share one bridge', () => {
     expect(warnings).toHaveLength(8)
   })
 
+  it('do not warn again of a peer that restarts', async () => {
+    const { sim, warnings, marksAt } = await sites(1)
+    await sim.run(90_113)
+    sim.restart(C)
+    await sim.run(30_000)
+    expect([marksAt(B), warnings.filter(({ host }) => host === B).length]).toEqual([[C], 1])
+  })
+
+  it('keep each other although the bridge is busy', async () => {
+    const { sim, events } = await sites(8)
+    sim.work(A, 25_000, 211)
+    await sim.run(25_000)
+    expect(events).not.toContain('leave')
+  })
+
   it('list a member that restarts meanwhile', async () => {
     const { sim, east } = await sites(6)
     await sim.run(20_113)

@@ -30,7 +30,6 @@ export class BrokenLinks {
   /** Least recently pinged first. It may have peers that have left or restarted since. Bound: the peers. */
   readonly #marked = new Set<Entry>()
   #episode: Episode | undefined
-  #episodes = 0
   /** Since this part was last idle. */
   #hasCheckedAll = false
 
@@ -114,7 +113,6 @@ export class BrokenLinks {
     for (const peer of peers) onLinkReported(peer)
     this.#parts.outbox.tell({
       type: 'broken-links',
-      episode: ++this.#episodes,
       peers: peers.map(({ shown }) => shown as Claim),
     })
   }

@@ -49,7 +49,7 @@ export const WITNESSED_PER_SECOND = 20
 export const REQUESTED_PER_SECOND = 20
 
 /** Probe intervals for which a refutation suggests that other suspicions are false too. */
-const REFUTED_WITHIN = 3
+const REFUTED_WITHIN = 5
 
 export interface DetectorParts extends NameConflictParts, ProbeTimingParts, ProbeSenderParts, ProbeResultsParts, HelpersParts, BrokenLinksParts {
   readonly roster: ProbeResultsParts['roster'] & BrokenLinksParts['roster']
@@ -163,7 +163,7 @@ export class Detector {
     return this.#witnessing.take(now) && this.#probeExtra('witness', entry, now)
   }
 
-  /** Suspicions are then mostly false, and probes would lengthen the queue in which their refutations wait (P14). */
+  /** Refutations tell a busy bridge from a distant one. More probes would lengthen the queue in which they wait (P14). */
   #isBridgeBehind(now: Instant): boolean {
     const { suspicions, settings } = this.#parts
     return this.helpers.isBridgeSlow && now - suspicions.refutedAt < REFUTED_WITHIN * settings.probeIntervalMs
@@ -307,7 +307,7 @@ export class Detector {
   }
 
   #begin(cause: ProbeCause, target: Target, roundTrip: RoundTrip | undefined, now: Instant, isRepeat = false): Probe {
-    const relayMs = this.helpers.has(target.name) ? this.helpers.relayMs : 0
+    const relayMs = this.helpers.has(target.name) && this.#isBridgeBehind(now) ? this.helpers.relayMs : 0
     const timing = this.#timing.of(PROBE_POLICIES[cause], roundTrip, now, relayMs)
     const probe = this.#prober.begin(cause, target, this.#parts.sequences.next(), timing, isRepeat, now)
     this.sender.start(probe, now)

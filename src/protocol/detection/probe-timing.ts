@@ -35,7 +35,7 @@ export class ProbeTiming {
     this.#slowPaths = new SlowPaths(parts.settings)
   }
 
-  /** For a probe that starts now. `roundTrip` is the target's, if that is known. `relayMs` applies if it needs a helper. */
+  /** For a probe that starts now. `roundTrip` is the target's, if that is known. `relayMs` applies if it needs a busy bridge. */
   of({ lasts }: ProbePolicy, roundTrip: RoundTrip | undefined, now: Instant, relayMs: number = 0): Timing {
     const { settings, health, replyTimes, budget } = this.#parts
     const { probeIntervalMs, probeTimeoutMs } = settings

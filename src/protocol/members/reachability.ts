@@ -74,7 +74,11 @@ export function onLinkReported(peer: Peer): void {
   set(peer, 'isLinkReported', true)
 }
 
-/** It has acked directly. Also when it is no longer listed, restarts or moves, since its next link is untried. */
+/** It is no longer listed, or has restarted or moved. Its next link is untried, but needs no second warning. */
+export function forgetLink(peer: Peer): void {
+  set(peer, 'indirectSince', undefined)
+}
+
 export function onLinkRestored(peer: Peer): void {
   set(peer, 'indirectSince', undefined)
   set(peer, 'isLinkReported', undefined)
@@ -98,14 +102,14 @@ export function onProbeFailed(peer: Peer): void {
 export function onLivingClaim(peer: Peer, { instance, address }: Claim, startsOver: boolean): void {
   if (startsOver) {
     set(peer, 'missedProbes', 0)
-    onLinkRestored(peer)
+    forgetLink(peer)
   }
   // Anybody can join under the name of a failed member, and must not inherit its history.
   if (peer.shown?.instance !== instance || !sameAddress(peer.shown.address, address)) set(peer, 'lostAt', undefined)
 }
 
 export function onRemoved(peer: Peer, now: Instant): void {
-  onLinkRestored(peer)
+  forgetLink(peer)
   set(peer, 'lostAt', peer.claim.state === 'left' ? undefined : now)
 }
 

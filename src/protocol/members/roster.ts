@@ -35,7 +35,7 @@ import {
   sameAddress,
   type Sequence,
 } from '../types.ts'
-import { type Ack, isIndirect, onLinkRestored } from './reachability.ts'
+import { type Ack, forgetLink, isIndirect } from './reachability.ts'
 import { KNOWN_AFTER, type MemberRules } from './rules.ts'
 import type { Entry, MemberTable, Suspicion } from './table.ts'
 
@@ -329,7 +329,7 @@ export class Roster {
 
   /** The only `leave` that is not a verdict of `MemberRules`. Its cause: the peer's address belongs to another process. */
   #unlist(entry: Entry, claim: Claim, now: Instant): void {
-    onLinkRestored(entry)
+    forgetLink(entry)
     this.#withhold(entry)
     entry.listingChangedAt = now
     this.#parts.layers.beforeRemoval(
