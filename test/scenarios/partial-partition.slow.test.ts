@@ -60,7 +60,7 @@ describe.each([
     await sim.run(intervals * intervalMs + 13)
     expect(await sim.settle(sim.cluster(A).ask(B, 'ping', { timeoutMs: 20_000 }))).toBe('pong')
     await sim.run(130_000)
-    expect(warnings.map(({ host }) => host).toSorted()).toEqual([A, B].toSorted())
+    expect([warnings.length, new Set(warnings.map(({ host }) => host))]).toEqual([2, new Set([A, B])])
   })
 })
 
@@ -101,7 +101,7 @@ describe('A mark', () => {
     sim.heal()
     sim.restart(B)
     await sim.run(20_000)
-    expect([...seen].toSorted()).toEqual(['join undefined', 'recover true', 'suspect true', 'update true'])
+    expect(seen).toEqual(new Set(['join undefined', 'recover true', 'suspect true', 'update true']))
     expect(marksAt(A)).toEqual([])
   })
 

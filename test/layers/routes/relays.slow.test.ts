@@ -118,7 +118,7 @@ it('The direct path is used again within six seconds of its repair, and is then 
   breakLink(sim)
   sim.cluster('m0').send('m1', 1)
   await sim.run(90_000)
-  expect(sim.warnings.map(({ name }) => name).toSorted()).toEqual(['m0', 'm1'])
+  expect(sim.warnings.map(({ name }) => String(name)).toSorted()).toEqual(['m0', 'm1'])
 
   sim.heal()
   await sim.runUntil(() => streamsOf(sim, 'm0').relayedPeers === 0, { withinMs: 6000 })
