@@ -195,6 +195,6 @@ export abstract class HostProcess<M> implements ProcessControl {
   #finish(how: string): void {
     this.process.end()
     this.#continue()
-    this.context.observations.ended(this.machine, how)
+    this.context.observations.ended(this.machine, how, this.ending === 'restarted')
   }
 }
