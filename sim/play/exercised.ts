@@ -1,15 +1,16 @@
 /** What runs have exercised of the user's code, and whether that is enough for a pass to mean something. */
 import { isDeepStrictEqual } from 'node:util'
+import { effectiveSteps } from '../record/periods.ts'
 import { PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
 import { allDownAtMs, graceMsOf } from '../scenario/deploy/running.ts'
 import { LONG_OUTAGE_MS } from '../scenario/harsh/long-outage.ts'
-import { partialPartitionsOf } from '../scenario/partial/bridges.ts'
 import { isTimed, type Step } from '../scenario/scenario.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'
 import { durationText } from '../report/words.ts'
 import { type BackendCoverage, backendCoverage, combinedBackend, sparedOf } from './backend-coverage.ts'
 import type { CallCounts } from './calls.ts'
 import { longestOutageMs } from './outage-length.ts'
+import { hadPartialPartition } from './partial-partition.ts'
 import type { Run } from './run.ts'
 
 /** Later addresses are not counted. */
@@ -67,7 +68,7 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
 }
 
 function hadOneWayCut<S, M>({ sim }: Run<S, M>): boolean {
-  const cuts = sim.record.steps.filter((step) => step.do === 'cut')
+  const cuts = effectiveSteps(sim.record.entries, sim.hosts).filter((step) => step.do === 'cut')
   return cuts.some((cut) => !cuts.some((other) => isDeepStrictEqual(other, { ...cut, from: cut.to, to: cut.from })))
 }
 
@@ -82,9 +83,10 @@ export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
   if (fault === 'long-outage') return longestOutageMs(run) >= LONG_OUTAGE_MS
   if (fault === 'blackout') return (allDownAtMs(run.scenario) ?? Infinity) <= run.report.endedAtMs
   if (fault === 'deploy') return isDeployment(run)
-  if (fault === 'partial-partition')
-    return [...partialPartitionsOf(run.scenario).keys()].some(({ atMs }) => atMs <= run.report.endedAtMs)
-  if (fault === 'partition' || fault === 'leave' || fault === 'add') return reachedStep(fault, run)
+  if (fault === 'partial-partition') return hadPartialPartition(run)
+  if (fault === 'partition')
+    return effectiveSteps(run.sim.record.entries, run.sim.hosts).some((step) => step.do === fault)
+  if (fault === 'leave' || fault === 'add') return reachedStep(fault, run)
   const { faults, resets = 0 } = run.report.stats
   return (fault === 'reset' ? resets : faults[fault]) > 0
 }
