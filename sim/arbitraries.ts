@@ -12,7 +12,7 @@ import { refuseIf, SimulationError } from './kernel/errors.ts'
 import { FAULT_KINDS, type FaultKind } from './kernel/faults.ts'
 import type { Moment } from './kernel/moments.ts'
 import { chosenIncident, chosenScenario, planFor } from './scenario/chosen.ts'
-import { CONSTRAINT_FIELDS, type PropertyFault } from './scenario/constraints.ts'
+import { CONSTRAINT_FIELDS, type PropertyFault, warnOfTargetedKinds } from './scenario/constraints.ts'
 import { Dice } from './scenario/dice.ts'
 import { DEFAULT_PROFILES } from './scenario/draw.ts'
 import { drawClock } from './scenario/environment.ts'
@@ -22,8 +22,9 @@ import { normalizeFields } from './scenario/normalize.ts'
 import type { Plan } from './scenario/plan.ts'
 import { isSpan, LINK_FAULTS, type LinkRange, type Ranges, SETTING_RANGES, type Span } from './scenario/ranges.ts'
 import { firstHosts, type JsonData, type Scenario, type Step, withOtherHosts } from './scenario/scenario.ts'
+import { drawsOf, soleFault } from './scenario/sole-fault.ts'
 
-/** Bounds for {@link step}. With `calls` or `moments`, even empty ones, members have a service, which alone says what they tell others. */
+/** Bounds for {@link step}. */
 export interface StepConstraints {
   /** Every step begins by this virtual time, in milliseconds. Default: 60,000. */
   readonly lengthAtMostMs?: number | undefined
@@ -88,8 +89,14 @@ const fraction = fc.nat(4095).map((numerator) => numerator / 4096)
 /** Enough to feed the dice of one incident. They shrink to 0 all at once, or else one by one. */
 const choices = fc.option(fc.array(fraction, { minLength: 14, maxLength: 14 }), { nil: [0], freq: 100 })
 
+/** A part that shrinking can remove. That of the only kind of fault is hardly ever missing otherwise. */
+function maybe<Value>(value: fc.Arbitrary<Value>, isSole: boolean): fc.Arbitrary<Value | undefined> {
+  return fc.option(value, { nil: undefined, freq: isSole ? 1000 : 6 })
+}
+
 /**
  * Whole scenarios, for `play`. They stay within what the protocol promises to survive, and at least one seed runs at the end.
+ * They change no metadata and send no messages. If `faults` names one kind, at least nine scenarios in ten have it.
  *
  * ```ts
  * await fc.assert(fc.asyncProperty(scenario({ membersAtMost: 5 }), async (one) => {
@@ -102,19 +109,32 @@ export function scenario(constraints: Widened<ScenarioConstraints> = {}): fc.Arb
   refuseIf(problemsOf(constraints, objectOf(CONSTRAINTS)), 'the constraints of a scenario have')
   const { membersAtLeast = 3, membersAtMost = 8, stepsAtMost = 12, profiles, lengthMs, lengthAtMostMs = lengthMs } = constraints
   const plan = planFor(membersAtMost, { ...constraints, lengthAtMostMs })
-  const only = <Value>(kind: FaultKind, value: fc.Arbitrary<Value>): fc.Arbitrary<Value | undefined> => (plan.kinds.has(kind) ? fc.option(value, { nil: undefined }) : fc.constant(undefined))
+  warnOfTargetedKinds('scenario', constraints.faults)
+  const sole = soleFault(constraints.faults)
+  const soleDraws = sole === undefined ? [] : drawsOf(sole)
+  const soleLayout = LAYOUTS.find((kind) => kind === sole)
+  const only = <Value>(kind: FaultKind, value: fc.Arbitrary<Value>): fc.Arbitrary<Value | undefined> => (plan.kinds.has(kind) ? maybe(value, kind === sole) : fc.constant(undefined))
   const clock = choices.map((chosen) => drawClock(new Dice(chosen)))
+  const clocks = sole === 'clock-offset'
+    ? fc.dictionary(fc.constantFrom(...firstHosts({ members: membersAtLeast })), clock, { minKeys: 1 })
+    : fc.dictionary(fc.constantFrom(...firstHosts(plan)), clock)
+  // Each takes up to two steps.
+  const maxLayouts = Math.min(2, Math.floor(stepsAtMost / 2))
+  const host = fc.nat(membersAtMost - 1)
   const draft = fc.record({
     seed: fc.nat(),
     members: fc.integer({ min: membersAtLeast, max: membersAtMost }),
     // Where not all profiles will do, none is not the same as any: it means `lan`.
     settings: profiles === undefined ? fc.option(settings(), { nil: undefined }) : settings(profiles),
-    network: fc.option(linkOptions([...plan.kinds]), { nil: undefined }),
-    clocks: only('clock-offset', fc.dictionary(fc.constantFrom(...firstHosts(plan)), clock)),
+    network: maybe(linkOptions([...plan.kinds]), LINK_FAULTS.some(({ kind }) => kind === sole)),
+    clocks: only('clock-offset', clocks),
     receiveBufferBytes: only('buffer', multiple({ atLeast: 1000, atMost: 16_000, step: 1000 })),
-    // Each takes up to two steps.
-    layout: fc.array(fc.tuple(fc.constantFrom(...LAYOUTS), fc.nat(membersAtMost - 1)), { maxLength: Math.min(2, Math.floor(stepsAtMost / 2)) }),
+    layout: soleLayout === undefined
+      ? fc.array(fc.tuple(fc.constantFrom(...LAYOUTS), host), { maxLength: maxLayouts })
+      : fc.array(fc.tuple(fc.constant(soleLayout), host), { minLength: Math.min(1, maxLayouts), maxLength: maxLayouts }),
     incidents: fc.array(fc.tuple(draws(plan, constraints.calls), choices), { maxLength: stepsAtMost }),
+    sole: soleDraws.length === 0 ? fc.constant(undefined) : maybe(fc.tuple(fc.constantFrom(...soleDraws), choices), true),
+    tailMs: fc.integer({ min: 1000, max: 30_000 }),
   })
   return draft.map((drafted) => chosenScenario(drafted, plan, stepsAtMost))
 }
@@ -132,6 +152,7 @@ export function step(hosts: readonly string[], constraints: Widened<StepConstrai
   refuseIf(problemsOf(constraints, objectOf(STEP_CONSTRAINTS)), 'the constraints of a step have')
   const names = [...new Set(hosts)]
   refuseIf(names.length === 0 ? ['hosts must name at least one host'] : [], 'the arguments of a step have')
+  warnOfTargetedKinds('step', constraints.faults)
   const plan = planFor(names.length, constraints)
   const renamed = (host: string): string | undefined => names[firstHosts(plan).indexOf(host)]
   return fc.tuple(draws(plan, constraints.calls, layoutDraws(plan)), choices, fraction)
@@ -152,7 +173,7 @@ function draws(plan: Plan, calls: readonly JsonData[] = [], more: readonly Draw[
 /** Options of links: latencies as in one building, and any mix of faults of these kinds. Default: of all. */
 export function linkOptions(kinds: readonly FaultKind[] = FAULT_KINDS): fc.Arbitrary<LinkOptions> {
   const latencyMs = fc.tuple(fc.nat(20), fc.nat(20)).map(([least, more]) => [least / 10, (least + more) / 10] as const)
-  const faults = LINK_FAULTS.filter(({ kind }) => kinds.includes(kind)).map(({ options }) => fc.option(fc.record(mapped(options, linkRange)), { nil: undefined }))
+  const faults = LINK_FAULTS.filter(({ kind }) => kinds.includes(kind)).map(({ options }) => maybe(fc.record(mapped(options, linkRange)), kinds.length === 1))
   return fc.tuple(fc.option(latencyMs, { nil: undefined }), ...faults).map(([latency, ...given]) => {
     return Object.assign(latency === undefined ? {} : { latencyMs: latency }, ...given) as LinkOptions
   })

@@ -61,6 +61,21 @@ export function isPropertyFault(fault: SearchFault): fault is PropertyFault {
   return !TARGETED_KINDS.some((kind) => kind === fault)
 }
 
+/** Bound: {@link TARGETED_KINDS}, for each generator. */
+const givenWarnings = new Set<string>()
+
+/** For the generators that accept the targeted kinds but have none. Warns once, since they are called in loops. */
+export function warnOfTargetedKinds(
+  generator: 'drawScenario' | 'scenario' | 'step',
+  faults: readonly SearchFault[] = [],
+): void {
+  for (const fault of faults.filter((one) => !isPropertyFault(one))) {
+    const message = `${generator}() cannot generate the fault "${fault}"; use checkProperty to test it`
+    if (!givenWarnings.has(message)) process.emitWarning(message, { code: 'SIMULATION_OPTIONS' })
+    givenWarnings.add(message)
+  }
+}
+
 /** Faults that need two members. */
 export const BETWEEN_MEMBERS: readonly SearchFault[] = ['partition', 'cut', 'held']
 

@@ -13,7 +13,7 @@ import { COMMON_FAULTS, FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
 import { MOST_HOSTS } from '../machine/machine.ts'
 import { type Application, assemble } from './assemble.ts'
 import { drawBrokenLinks } from './broken-links.ts'
-import { type Constraints, constraintsCheck, faultKinds } from './constraints.ts'
+import { type Constraints, constraintsCheck, faultKinds, warnOfTargetedKinds } from './constraints.ts'
 import { Dice } from './dice.ts'
 import { drawMachines, drawNetwork } from './environment.ts'
 import { drawLoad, type Limits } from './heavy-load.ts'
@@ -65,7 +65,9 @@ const MASKED = 0.55
  * @throws SimulationError `SIMULATION_OPTIONS` if the seed is not a safe integer, or a constraint is unknown or out of range.
  */
 export function drawScenario(seed: number, constraints: Constraints = {}): Scenario {
-  return randomScenario(seed, constraints, {})
+  const scenario = randomScenario(seed, constraints, {})
+  warnOfTargetedKinds('drawScenario', normalizeFields(constraints).faults)
+  return scenario
 }
 
 /** The same for an application with programs or backends. */

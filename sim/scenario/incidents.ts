@@ -183,7 +183,7 @@ export function allowedDraws(plan: Plan, calls: readonly JsonData[]): readonly D
 }
 
 /** Single steps of what `drawScenario` plans for a whole scenario. An added host still needs a name of its own. */
-const SINGLE: readonly Omit<Incident, 'atMost'>[] = [
+export const SINGLE: readonly Omit<Incident, 'atMost'>[] = [
   { kind: undefined, draw: (dice, host, atMs, plan) => [restart(dice, host, atMs, plan)] },
   { kind: undefined, draw: (_dice, host, atMs) => [{ atMs, do: 'add', host }] },
   { kind: 'blocked-service', draw: blockService },

@@ -3,6 +3,8 @@ import { describe, expect, it, vi } from 'vitest'
 import { linkOptions, scenario, type ScenarioConstraints, settings, step } from '../../sim/arbitraries.ts'
 import { FAULT_KINDS, type FaultKind } from '../../sim/kernel/faults.ts'
 import { linkCheck } from '../../sim/network/link-options.ts'
+import { chosenIncident, planFor } from '../../sim/scenario/chosen.ts'
+import { allowedDraws } from '../../sim/scenario/incidents.ts'
 import { parseScenario, scenarioProblems, scenarioText } from '../../sim/scenario/parse.ts'
 import { play } from '../../sim/play/play.ts'
 import { aimOf, namedIn, type Scenario, seedRunsInTheEnd } from '../../sim/scenario/scenario.ts'
@@ -10,6 +12,15 @@ import { sentence } from '../../sim/scenario/sentences.ts'
 import { STEP_KINDS } from '../../sim/scenario/table.ts'
 import { problemsOf } from '../../src/checks.ts'
 import { bounds } from '../../src/index.ts'
+
+const TRAFFIC = ['metadata', 'broadcast', 'broadcasts', 'send', 'ask', 'publish']
+const DEFAULT_STEPS = new Set(STEP_KINDS.filter((kind) => !kind.endsWith('-disk') && !TRAFFIC.includes(kind)))
+
+/** What members without a service send, which the public arbitraries leave out. */
+const ownPlan = { ...planFor(3, { faults: [], lengthAtMostMs: 20_000 }), hasService: false }
+const traffic = fc.tuple(fc.constantFrom(...allowedDraws(ownPlan, [])), fc.array(fc.nat(999).map((n) => n / 1000), { minLength: 14 }))
+  .map(([draw, choices]) => chosenIncident(draw, choices, ownPlan).filter((one) => TRAFFIC.includes(one.do)))
+  .filter((steps) => steps.length > 0)
 
 vi.setConfig({ testTimeout: 60_000 })
 
@@ -37,11 +48,11 @@ describe('Arbitrary scenarios', () => {
     expect(() => scenario({ memberAtMost: 4 } as object)).toThrow('memberAtMost is not an option, did you mean membersAtMost?')
   })
 
-  it('hold every kind of step but those of disks, which only matter to services with files and must be asked for', () => {
+  it('hold every kind of step but traffic and those of disks, which only matter to services with files and must be asked for', () => {
     const kinds = (constraints: ScenarioConstraints): ReadonlySet<string> => {
       return new Set(fc.sample(scenario(constraints), { seed: 1, numRuns: 300 }).flatMap(({ steps }) => steps.map((one) => one.do)))
     }
-    expect(new Set([...kinds({}), ...kinds({ calls: ['a'] })])).toEqual(new Set(STEP_KINDS.filter((kind) => !kind.endsWith('-disk'))))
+    expect(new Set([...kinds({}), ...kinds({ calls: ['a'] })])).toEqual(DEFAULT_STEPS)
     expect(kinds({ faults: ['full-disk', 'slow-disk'], moments: [] })).toEqual(new Set(['leave', 'add', 'restart', 'full-disk', 'slow-disk']))
   })
 
@@ -50,7 +61,7 @@ describe('Arbitrary scenarios', () => {
     const steps = aimed.flatMap((one) => one.steps)
     expect(new Set(aimed.map(({ settings: chosen }) => chosen?.profile))).toEqual(new Set(['local']))
     expect(new Set(aimed.flatMap(({ network = {} }) => Object.keys(network)))).toEqual(new Set(['latencyMs', 'loss']))
-    expect(new Set(steps.map((one) => one.do))).toEqual(new Set(['leave', 'add', 'restart', 'vanish', 'call', 'network', 'link']))
+    expect(new Set(steps.map((one) => one.do))).toEqual(new Set(['leave', 'add', 'restart', 'vanish', 'call', 'network', 'link', 'heal']))
     expect(new Set(steps.map((one) => aimOf(one)?.moment))).toEqual(new Set([undefined, 'write']))
     expect(aimed.filter((one) => scenarioProblems(one).length > 0 || !seedRunsInTheEnd(one))).toEqual([])
   })
@@ -77,9 +88,10 @@ describe('Arbitrary scenarios', () => {
     expect(missing).toEqual([])
   })
 
-  it('are played, and the cluster comes through them', async () => {
-    await fc.assert(fc.asyncProperty(scenario({ membersAtMost: 5, stepsAtMost: 6, lengthAtMostMs: 20_000 }), async (one) => {
-      expect((await play(one)).outcome).toEqual({ ok: true })
+  it('are played with traffic, and the cluster comes through them', async () => {
+    await fc.assert(fc.asyncProperty(scenario({ membersAtMost: 5, stepsAtMost: 6, lengthAtMostMs: 20_000 }), fc.array(traffic, { minLength: 1, maxLength: 3 }), async (one, sent) => {
+      const steps = [...one.steps, ...sent.flat()].sort((a, b) => a.atMs - b.atMs)
+      expect((await play({ ...one, steps })).outcome).toEqual({ ok: true })
     }), { numRuns: 15, seed: 7 })
   })
 
@@ -103,7 +115,7 @@ describe('Arbitrary parts', () => {
 
   it('are steps of every kind that scenarios have, with the names that are given', () => {
     const steps = [{}, { calls: ['a'] }].flatMap((constraints) => fc.sample(step(['a', 'b'], constraints), { seed: 1, numRuns: 1000 }))
-    expect(new Set(steps.map((one) => one.do))).toEqual(new Set(STEP_KINDS.filter((kind) => !kind.endsWith('-disk'))))
+    expect(new Set(steps.map((one) => one.do))).toEqual(DEFAULT_STEPS)
     expect(new Set(steps.flatMap(namedIn).map(({ host }) => host))).toEqual(new Set(['a', 'b']))
     expect(() => step([])).toThrow('hosts must name at least one host')
   })
