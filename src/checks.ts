@@ -93,9 +93,6 @@ export function objectOf(fields: Fields): Check {
   }
 }
 
-/** So many names can be read at a glance. */
-const FEW_NAMES = 12
-
 /**
  * The value of an option that does not exist is not printed where its name suggests a secret, however short, or is a number: then a
  * text or bytes were spread into the options.
@@ -105,7 +102,7 @@ const SECRETIVE = /key|kye|secret|pass|psk|token|crypt|^\d+$/i
 function unknownField(name: string, path: string, fields: Fields, value: unknown): string {
   const names = Object.keys(fields)
   const meant = nearest(name, names)
-  const hint = meant !== undefined ? `, did you mean ${meant}?` : names.length <= FEW_NAMES ? `, only ${names.join(', ')}` : ''
+  const hint = meant !== undefined ? `, did you mean ${meant}?` : `, only ${names.join(', ')}`
   return SECRETIVE.test(name) ? `${path} is not an option${hint}` : problem(path, `is not an option${hint}`, value)
 }
 
@@ -144,9 +141,11 @@ function withoutBytes(this: unknown, name: string, value: unknown): unknown {
   return ArrayBuffer.isView(written) ? `${written.byteLength} bytes` : value
 }
 
-/** The word that was probably meant: the first that becomes `typed` by one or two letters added, left out or replaced. */
+/** The word that was probably meant: the shortest that starts with `typed`, or else the first that is one or two letters off. */
 export function nearest(typed: string, words: readonly string[]): string | undefined {
-  return [1, 2].flatMap((wrong) => words.filter((word) => word.length > wrong && isNear(typed, word, wrong)))[0]
+  const completions = /\w/.test(typed) ? words.filter((word) => word.startsWith(typed)) : []
+  const [shortest] = completions.sort((one, other) => one.length - other.length)
+  return shortest ?? [1, 2].flatMap((wrong) => words.filter((word) => word.length > wrong && isNear(typed, word, wrong)))[0]
 }
 
 /** Whether one word becomes the other with so many letters added, left out or replaced. */

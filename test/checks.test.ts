@@ -48,9 +48,9 @@ describe('A field that does not exist', () => {
     expect(problemWith({ widht: true }, ['width', 'height'])).toEqual(['widht is not an option, did you mean width?; got true'])
   })
 
-  it('is named with all that exist where none is close, unless those are many', () => {
+  it('is named with all that exist where none is close', () => {
     expect(problemWith({ toString: 1 }, ['width', 'height'])).toEqual(['toString is not an option, only width, height; got 1'])
-    expect(problemWith({ depth: 1 }, Array.from({ length: 13 }, (_, number) => `field${number}`))).toEqual(['depth is not an option; got 1'])
+    expect(problemWith({ depth: 1 }, Array.from({ length: 13 }, (_, number) => `field${number}`))).toEqual([expect.stringMatching(/only field0, .*, field12; got 1$/)])
   })
 
   it('is named without its value where that may be a secret', () => {

@@ -150,6 +150,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'sim/service/': ['sim/', 'src/', 'node:async_hooks', 'node:crypto', 'node:module', 'node:fs', 'node:zlib', 'node:child_process', 'node:events', 'node:util', 'node:vm', 'node:worker_threads'],
   'sim/play/progress.ts': ['src/cli/', 'node:timers'],
   'sim/search/files.ts': ['sim/', 'src/', 'node:fs', 'node:os', 'node:path', 'node:url'],
+  'sim/simulation/heap.ts': ['sim/', 'node:v8'],
   'sim/simulation/programs.ts': ['sim/', 'src/', 'node:fs', 'node:url'],
   // It stands for Node, and passes on what comes from no simulated host.
   'sim/node/': ['sim/', 'src/', 'node:'],

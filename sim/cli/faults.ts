@@ -23,8 +23,8 @@ type FaultArgument = Argument & { readonly form: string; readonly repeats: true;
 
 /** Key: argument. */
 export const FAULTS: Readonly<Record<FaultName, FaultArgument>> = {
-  partition: fault('partition', '<groups>@<from>..<until>', '50/50@30s..90s', 'isolates the groups from one another and from all other members'),
-  cut: fault('cut', '<hosts>/<hosts>@<from>..<until>', 'm0/m1,m2@30s..60s', 'drops traffic from the first group to the second, one way only'),
+  partition: fault('partition', '<groups>@<from>..<until>', '50/50@30s..90s', 'isolates the groups from one another and from all other members. One group is <hosts>: 2, 30% or m0,m1. Several have slashes between them, and are names or proportions of the unnamed hosts: m0,m1/m2 or 50/50'),
+  cut: fault('cut', '<group>/<group>@<from>..<until>', 'm0/m1,m2@30s..60s', 'drops traffic from the first group to the second, one way only. A group is names, or a proportion of the unnamed hosts: 1/3 cuts a quarter from the rest, and m0/1 cuts m0 from all others'),
   crash: fault('crash', '<hosts>@<time>', '3@20s', 'kills processes; their hosts reply with ICMP port unreachable'),
   exit: fault('exit', '<hosts>@<time>', '1@20s', 'processes exit without leaving; their members send an exit notice'),
   vanish: fault('vanish', '<hosts>@<time>', 'm3,m4@20s', 'machines disappear silently'),
@@ -88,7 +88,8 @@ class Hosts {
     const { name, whom, fromMs: atMs, untilMs } = fault
     switch (name) {
       case 'partition': {
-        const groups = this.#groups(fault)
+        const groups = NUMBER.test(whom) ? [this.#chosen(fault, this.#up)] : this.#groups(fault)
+        if (groups.length === 1 && groups.flat().length >= this.#all.length) throw new UsageError('separates nobody; choose fewer hosts, or two groups such as 50/50')
         if (atMs < Math.max(this.#partitionEndsMs, this.#cutEndsMs)) throw new UsageError(OVERLAP)
         this.#partitionEndsMs = untilMs
         // The last group is "all others" if everybody is in one.

@@ -1,5 +1,6 @@
 /** The command `run`: plays one scenario, which arguments describe or a file holds. */
-import { closeSync, openSync, writeFileSync, writeSync } from 'node:fs'
+import { accessSync, closeSync, constants, existsSync, openSync, writeFileSync, writeSync } from 'node:fs'
+import { dirname } from 'node:path'
 import { nestExpertSettings } from './deprecated/expert.ts'
 import { drawLines } from '../kernel/random.ts'
 import { runChart } from '../report/chart.ts'
@@ -10,8 +11,10 @@ import { exercisedBy, refusalLines } from '../play/exercised.ts'
 import { retryWithLongCalm, runScenario } from '../play/play.ts'
 import { programScenario } from '../play/programs.ts'
 import { endMs, type Scenario } from '../scenario/scenario.ts'
+import { requireHeap, survivorCount } from '../simulation/heap.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import { blaming, type Command, command, data, time, UsageError, type Values } from '../../src/cli/command.ts'
+import { causeText } from '../../src/thrown.ts'
 import { FAULTS, placed } from './faults.ts'
 import { runLines, Timeline } from './report.ts'
 import { readScenarioFile } from './scenario-file.ts'
@@ -54,7 +57,7 @@ const ARGUMENTS = {
   seed: { form: '<number>', what: 'the random seed; 1 by default', example: '7', read: data },
   for: { form: '<time>', what: 'when the faults end; if not given, with the last one, or after 60s if none has a time', example: '120s', read: time },
   ...WORLD,
-  scenario: { form: '<file>', what: 'plays the scenario in a file; only --seed and --for can change it', example: 'scenario.json' },
+  scenario: { form: '<file>', what: 'plays the scenario in a file; only --seed and --for can change it', example: 'scenario.json', extension: '.json' },
   ...USER_CODE,
   save: { form: '<file>', what: 'writes the scenario to a file', example: 'scenario.json' },
   trace: { form: '<file>', what: 'writes the full trace to a file, so that diff shows where two runs differ', example: 'trace.txt' },
@@ -67,7 +70,7 @@ type RunValues = Values<typeof ARGUMENTS>
 
 export const run: Command = command({
   what: 'Plays one scenario: a cluster over a virtual network, with faults at set times, then a fault-free phase until all members agree.',
-  example: '--members 200 --loss 5% --partition 50/50@30s..90s --crash 3@20s --seed 7',
+  example: '--members 8 --loss 5% --partition 50/50@30s..90s --crash 1@20s --seed 7',
   table: ARGUMENTS,
 }, async (values, console) => {
   const { save, html, trace: traceFile, 'trace-hash': expected } = values
@@ -84,6 +87,10 @@ export const run: Command = command({
   }
   const missing = scenario.backends?.find((name) => service?.options.backends?.[name] === undefined)
   if (missing !== undefined) throw new UsageError(`--scenario ${values.scenario}: it has the backend ${missing}. Pass the module that defines it with --service`)
+  const size = values.scenario === undefined ? `--members ${scenario.members}` : `--scenario ${values.scenario}`
+  // The user's code may keep its members apart.
+  if (!runsPrograms) blaming(size, () => requireHeap(scenario.members, service === undefined ? survivorCount(scenario) : 0))
+  if (html !== undefined) blaming(`--html ${html}`, () => accessSync(existsSync(html) ? html : dirname(html), constants.W_OK))
   const begunAt = console.now()
   const show = async (shown: Scenario) => {
     using trace = traceFile === undefined ? undefined : blaming(`--trace ${traceFile}`, () => new TraceFile(traceFile))
@@ -103,18 +110,29 @@ export const run: Command = command({
   const longer = await retryWithLongCalm(first.ended, service?.options)
   const { ended, timeline } = longer?.report.outcome.ok === true ? await show(longer.scenario) : first
   const { report, sim: { history } } = ended
-  if (html !== undefined) blaming(`--html ${html}`, () => writeFileSync(html, reportHtml(history)))
+  const htmlProblem = html === undefined ? undefined : tryWriteHtml(html, () => reportHtml(history))
   const played = { scenario, report, timeline, tookMs: Math.round(console.now() - begunAt) }
   const width = widthOf(console.output)
   const chart = values.json ? [] : runChart(history, width)
   const output = runsPrograms ? history : undefined
   print(console.output, values.json ? [jsonText(played)] : runLines({ ...played, ...code, output }, chart, width))
   for (const line of refusalLines(exercisedBy(ended))) print(console.errors, [line])
+  if (htmlProblem !== undefined) print(console.errors, [htmlProblem])
   if (!report.outcome.ok) return report.outcome.kind
-  if (expected === undefined || expected.toLowerCase() === report.traceHash) return 'passed'
+  if (expected === undefined || expected.toLowerCase() === report.traceHash) return htmlProblem === undefined ? 'passed' : 'usage'
   print(console.errors, [`--trace-hash ${expected}: the trace hash of the run is ${report.traceHash}`])
   return 'hash'
 })
+
+/** Returns what went wrong, so that the result of the run is still printed. */
+function tryWriteHtml(file: string, render: () => string): string | undefined {
+  try {
+    writeFileSync(file, render())
+    return undefined
+  } catch (error) {
+    return `--html ${file}: ${causeText(error)}`
+  }
+}
 
 function isGiven(values: RunValues, name: string): boolean {
   return ![undefined, false].includes([values[name as keyof RunValues]].flat()[0] as undefined)

@@ -167,10 +167,16 @@ function byHost(check: Check, what: string): Check {
   }
 }
 
+/** `Simulation` takes names here, so people try that. */
+const memberCount: Check = (value, path, problems) => {
+  if (Array.isArray(value)) problems.push(problem(path, 'must be a count; put the names in the field "names"', value))
+  else number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })(value, path, problems)
+}
+
 /** Key: field of a scenario. */
 export const SCENARIO_FIELDS: Readonly<Record<keyof InternalScenario, Field>> = {
   seed: required(number({ whole: true, atLeast: Number.MIN_SAFE_INTEGER, atMost: Number.MAX_SAFE_INTEGER })),
-  members: required(number({ whole: true, atLeast: 1, atMost: MOST_HOSTS })),
+  members: required(memberCount),
   names: optional(arrayOf(newHost, 'names of hosts')),
   warm: optional(flag),
   settings: optional(settings),

@@ -15,6 +15,7 @@ import { firstHosts, SEEDS } from '../scenario/scenario.ts'
 import type { DeprecatedHostCalls } from '../service/deprecated/host-types.ts'
 import type { Host } from '../service/host.ts'
 import type { Backends, ProgramFactory } from '../service/program.ts'
+import { requireHeap } from './heap.ts'
 import { backendsCheck } from './programs.ts'
 
 /** `T` is inferred from it, but other hosts may validate differently, as in a test of two versions. */
@@ -109,8 +110,12 @@ export function checkOptions<M, S>(options: SimulationOptions<M, S>): void {
   const problems: string[] = []
   objectOf(FIELDS)(options, '', problems)
   refuseIf(problems, 'the options have')
-  const taken = memberNames(options.members).filter((name) => Object.hasOwn(options.backends ?? {}, name))
+  const names = memberNames(options.members)
+  const taken = names.filter((name) => Object.hasOwn(options.backends ?? {}, name))
   refuseIf(taken.map((name) => `backends.${name} has the name of a member; choose another`), 'the options have')
+  // A cold run may end before its members meet, and the user's code may keep them apart. A program may have no member at all.
+  const allMeet = options.warm === true && (options.options ?? options.service) === undefined
+  if (options.program === undefined) requireHeap(names.length, allMeet ? names.length : 0)
 }
 
 const unlooked: Field = optional(() => {})

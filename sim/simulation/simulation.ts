@@ -205,7 +205,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     return { network, membership, faults, ...(resets > 0 && { resets }), events: this.#loop.events }
   }
 
-  /** The cluster of a host's present process, or of its last one. Handlers added to it hear that life only. Throws if a program has created none. */
+  /** The cluster of a host's current or last process. A restart creates a new one, without your handlers. Throws if a program has created none. */
   cluster(name: string): TestedCluster<M, D, P, V> {
     return this.#hosts.named(name).cluster as TestedCluster<M, D, P, V>
   }
@@ -226,8 +226,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   }
 
   /**
-   * The service of a host, or the exports of its program. Throws before its factory has resolved, and after its process has ended. What its methods do is held against
-   * the service, as when it calls them itself.
+   * The service of a host, or the exports of its program. Throws before its factory has resolved, and after its process has ended.
+   * Its methods count as the service's own code, even when the test calls them.
    */
   service(name: string): S {
     return this.#services.named(this.#hosts.named(name).name)

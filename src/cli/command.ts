@@ -45,6 +45,8 @@ export interface Argument {
   readonly repeats?: true
   /** Its value may begin with dashes, because it is passed on to another program. */
   readonly verbatim?: true
+  /** A stray word with this ending was probably meant as its value. */
+  readonly extension?: string
   /** Turns the text into data; whatever it throws is reported with the argument. Without it, the value is the text. */
   readonly read?: (text: string) => unknown
 }
@@ -121,6 +123,10 @@ export function parse<const T extends Table>(table: T, words: readonly string[],
   const rows = Object.entries<Argument>(table)
   const { tokens, values } = tokensOf(table, words)
   const stray = tokens.find((token) => (token.kind === 'option' ? !Object.hasOwn(table, token.name) : !hasOperands || token.kind !== 'positional'))
+  if (stray?.kind === 'positional') {
+    const [meant] = rows.find(([, { extension }]) => extension !== undefined && stray.value.endsWith(extension)) ?? []
+    if (meant !== undefined) throw new UsageError(`${stray.value}: is not recognized; did you mean --${meant} ${stray.value}?`)
+  }
   if (stray !== undefined) throw notKnown(words[stray.index] ?? '', rows.map(([name]) => `--${name}`))
   return Object.fromEntries(rows.map(([name, argument]) => [name, valueOf(name, argument, [values[name] ?? []].flat())])) as Values<T>
 }

@@ -33,6 +33,8 @@ async function runCommand(program: Program, [first, ...words]: readonly string[]
     print(console.output, [`rollcall ${version}`])
     return 'passed'
   }
+  const topic = fixedWord(words[0], Object.keys(program.commands))
+  if (name === 'help' && topic !== undefined && Object.hasOwn(program.commands, topic)) return runCommand(program, [...words, '--help'], console)
   if (name === undefined || name === 'help' || isHelp(name)) {
     print(console.output, generalHelp(program, console.program, width))
     return name === undefined ? 'usage' : 'passed'

@@ -9,16 +9,20 @@ export type MemberState = 'alive' | 'suspect' | LeaveReason
 
 /** A frozen snapshot of one member. `M` is the type that the user's `readMetadata` returns; without one it is `unknown`. */
 export interface Member<M = unknown> {
+  /** Its `name` option, which is unique in the cluster. */
   readonly name: string
   /**
    * The random ID of this run: a restart under the same name has another. A running member rarely renews it, which is
    * an `update`.
    */
   readonly instance: string
+  /** The IP address at which peers reach it. An IPv6 address has no brackets. */
   readonly host: string
+  /** The UDP port of rollcall. Publish the port of your service in `metadata`. */
   readonly port: number
-  /** `host:port`, an IPv6 host in brackets: ready for a seed list or a URL. */
+  /** `host:port` with the UDP port, and an IPv6 host in brackets. It suits a seed list, but does not lead to your service. */
   readonly address: string
+  /** What it publishes with the `metadata` option or `setMetadata()`, as `readMetadata` returns it. A change is an `update`. */
   readonly metadata: M
   readonly state: MemberState
   /**

@@ -39,13 +39,13 @@ import { type ThreadEvent, ThreadPort } from '../thread/port.ts'
 import type { KeyRing, RingKey } from '../wire/key-ring.ts'
 import { Clients } from './clients.ts'
 import type { ClusterEvent } from './diagnostics.ts'
-import { initialSelf, type OwnMetadata, ownMetadata } from './identity.ts'
+import { initialMetadata, initialSelf, type OwnMetadata, ownMetadata } from './identity.ts'
 import { KeyReloader } from './key-reloader.ts'
 import { Keys, newRing } from './keys.ts'
 import { type Announcement, Announcements, type ClusterEvents, Listeners, type MembersTest, type WaitOptions } from './listeners.ts'
 import { changed, type DepartedMember, departedMembers, type Member, memberOf } from '../client/member.ts'
 import { optionMistakes } from './mistakes.ts'
-import { checkArguments, type ClusterOptionsInput, type ResolvedOptions, resolveOptions, type UncheckedOptions } from './options.ts'
+import { checkArguments, type ClusterOptionsInput, type ObserverOptions, type ResolvedOptions, resolveOptions, type UncheckedOptions } from './options.ts'
 import { OwnPort } from './own-port.ts'
 import { PendingProbes } from './probes.ts'
 import type { SettledOptions, SettledView } from './settled/types.ts'
@@ -81,7 +81,7 @@ const HOLD_MS = 1e12
  * ```
  *
  * `M` is the type of the members' metadata, and `D` that of all messages and replies.
- * `P` is the type of presence values. Never pass a method's type parameter `Use`, which only keeps typed test stubs compiling.
+ * `P` is the type of presence values.
  *
  * No event but `error`, `close` and `warning` is about this member itself. `members()` is this member plus the replay of all events so far, even inside a handler.
  */
@@ -131,6 +131,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /** Checks the options: throws `ROLLCALL_OPTIONS` with all problems, `ROLLCALL_KEY`, `ROLLCALL_METADATA_SIZE` or `..._TYPE`. */
   constructor(...args: undefined extends M ? [options?: UncheckedOptions<M, D, P>] : [options: UncheckedOptions<M, D, P>])
+  /** An observer needs no `metadata`. Without it, `self.metadata` may be `null` whatever `M` is. */
+  constructor(options: ObserverOptions<M, D, P>)
   /** The same for options of a narrower type. It comes last, so that `ConstructorParameters` yields it. */
   constructor(...args: undefined extends M ? [options?: ClusterOptionsInput<M, D, P>] : [options: ClusterOptionsInput<M, D, P>])
   /** @internal The further arguments are for the simulator and for tests. */
@@ -142,7 +144,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#mistakes = optionMistakes(this.#placement?.options ?? options, this.#options)
     this.#surroundings = surroundings
     this.#lifecycle = new Lifecycle(this.#options.observe)
-    this.#own = ownMetadata(this.#options.metadata, this.#options.readMetadata)
+    this.#own = initialMetadata(this.#options)
     this.#warnings = new Warnings(surroundings, (warning) => inStartContext(surroundings, () => this.#listeners.tell({ type: 'warning', warning })))
     const admission = new Admission<M>(this.#options, this.#counters.refused, this.#warnings)
     this.#view = new View<M>(initialSelf(this.#options, surroundings, this.#own.value), admission, { observes: this.#options.observe })
@@ -305,15 +307,21 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * Binds the socket and looks for the others. Resolves with whether it has found them; if not, it goes on trying.
    * Handlers, `seeds` and `keys` functions and lease jobs run in the async context of this call.
    *
-   * Resolves once it has a full member list (its joins fire first) and a peer has reached it; at once if it has no seed but itself
-   * (within a second if that is a load balancer), or with `discover` after half a second without a peer; or with `joined: false` and a warning: after `joinTimeoutMs`, or as soon
-   * as every seed's port is known to be closed.
+   * It resolves:
+   * - once it has a full member list and a peer has reached it. The `join` events fire first.
+   * - at once if it has no seed but itself, or within a second if that seed is a load balancer.
+   * - with `discover`, after half a second without a peer.
+   * - with `joined: false` and a warning, after `joinTimeoutMs` or once every seed's port is known to be closed.
    *
-   * Rejects with `ROLLCALL_ADDRESS` or `ROLLCALL_NAME_TAKEN` (for a held port or name, after `waitForPredecessorMs`), `ROLLCALL_NO_SEED` (only if `required`),
-   * `ROLLCALL_KEY` if the first call of a `keys` function fails, `ROLLCALL_THREAD` if the thread cannot start, the signal's reason, or
-   * `ROLLCALL_STATE` if leave() or close() came first: the cluster is then closed. It never settles if a signal of `leaveOn`
-   * comes first and ends the process. A second call rejects with `ROLLCALL_STATE`, wrong arguments with `ROLLCALL_OPTIONS`: neither
-   * changes anything.
+   * It closes the cluster and rejects with the signal's reason, or with:
+   * - `ROLLCALL_ADDRESS` or `ROLLCALL_NAME_TAKEN`. For a held port or name, it first waits `waitForPredecessorMs`.
+   * - `ROLLCALL_NO_SEED`, only if `required`.
+   * - `ROLLCALL_KEY` if the first call of a `keys` function fails.
+   * - `ROLLCALL_THREAD` if the thread cannot start.
+   * - `ROLLCALL_STATE` if leave() or close() came first.
+   *
+   * A second call rejects with `ROLLCALL_STATE`, and wrong arguments with `ROLLCALL_OPTIONS`. Neither changes anything.
+   * It never settles if a signal of `leaveOn` ends the process first.
    */
   start<Use extends string = 'call'>(options?: MethodOptions<StartOptions, Use>): Promise<Started>
   async start(options: WithText<StartOptions> = {}): Promise<Started> {
@@ -364,8 +372,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   }
 
   /**
-   * What happens to members and what they say, from now on, after a join for each peer. Throws the signal's reason, or `ROLLCALL_OVERFLOW` if
-   * too many events are unread, of which messages are dropped first.
+   * Yields a `join` for each current peer, then membership events and messages as they occur.
+   * Throws the signal's reason, or `ROLLCALL_OVERFLOW` if too many events are unread. Unread messages are dropped first.
    */
   events(options: {
     /** When aborted, the iteration throws the signal's reason. */
@@ -395,8 +403,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * order. `data` is what a topic takes, of up to 1 MiB. Returns true if it is queued, and false if the name is this
    * member's own, the peer is not listed, its queue is full, or this member is not running.
    *
-   * A 0.2 peer gets one unacknowledged datagram of up to 900 bytes, 500 a second. Throws `ROLLCALL_MESSAGE` for data
-   * that cannot be sent, and `ROLLCALL_STATE` for an observer.
+   * Throws `ROLLCALL_MESSAGE` for data that cannot be sent, and `ROLLCALL_STATE` for an observer.
    */
   send(name: string, data: D): boolean {
     warnOfExtraArgument(this.#warn, 'send(name, data)', arguments[2])
@@ -421,8 +428,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * `message` handler runs at most once; after a rejection it may or may not have run. With `local: true`, the name
    * may also be this member's own.
    *
-   * The reply has the type `D` of `Cluster<M, D>`, or what `readMessage` returns. Pass no type argument here: `Use` only
-   * keeps typed test stubs compiling.
+   * The reply has the type `D` of `Cluster<M, D>`, or what `readMessage` returns. Pass no type argument here.
    *
    * Rejects with `ROLLCALL_TIMEOUT`, `ROLLCALL_NO_MEMBER` if the peer is not listed or leaves before replying,
    * `ROLLCALL_MESSAGE` for an invalid request or reply, the signal's reason, or `ROLLCALL_STATE` unless this member is

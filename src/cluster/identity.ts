@@ -35,6 +35,16 @@ export function ownMetadata<M>(written: unknown, read: ((raw: unknown) => M) | u
   }
 }
 
+/** An observer publishes nothing, so it may omit the metadata that `readMetadata` demands of its peers. */
+export function initialMetadata<M>({ metadata, readMetadata, observe }: ResolvedOptions<M>): OwnMetadata<M> {
+  try {
+    return ownMetadata(metadata, readMetadata)
+  } catch (error) {
+    if (observe && metadata === null) return ownMetadata<M>(null, undefined)
+    throw error
+  }
+}
+
 /** This member before its socket is bound: its identity is fixed, but not what others will be told of it. */
 export function initialSelf<M>(options: ResolvedOptions<M>, surroundings: Surroundings, metadata: M): Member<M> {
   const { advertise } = options

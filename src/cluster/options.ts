@@ -120,6 +120,9 @@ export type ClusterOptionsInput<M = unknown, D = unknown, P = unknown> = BaseOpt
 /** What `new Cluster()` accepts: {@link ClusterOptionsInput}, and text that only the constructor can check. */
 export type UncheckedOptions<M, D, P> = WithText<BaseOptionsInput> & DataOptions<M, D, P>
 
+/** The options of an observer without metadata of its own. */
+export type ObserverOptions<M, D, P> = WithText<BaseOptionsInput> & Pick<DataOptions<M, D, P>, 'readMetadata' | 'readMessage' | 'readPresence' | 'admit'> & { readonly observe: true; readonly metadata?: undefined }
+
 /** {@link BaseOptions}, each also in its {@link TextForms}. */
 export type BaseOptionsInput = {
   readonly [Name in keyof BaseOptions]: BaseOptions[Name] | (Name extends keyof TextForms ? TextForms[Name] : never)

@@ -76,7 +76,7 @@ describe('The bounds', () => {
     ['one member', { members: 1 }, ['members must be a whole number from 2 to 1000000; got 1']],
     ['half a member', { members: 2.5 }, ['members must be a whole number from 2 to 1000000; got 2.5']],
     ['a loss of more than all', { members: 9, loss: 1.1 }, ['loss must be a number from 0 to 1; got 1.1']],
-    ['what a cluster takes and they do not', { members: 9, name: 'a' }, ['name is not an option; got "a"']],
+    ['what a cluster takes and they do not', { members: 9, name: 'a' }, [expect.stringMatching(/^name is not an option, only .*; got "a"$/)]],
   ])('refuse %s', (_, written, problems) => {
     expect(problemsOf(() => bounds(written as BoundsOptions))).toEqual(problems)
   })

@@ -104,7 +104,9 @@ describe('Options', () => {
     ['allow', 10, 'must be an array of IP addresses and blocks of them, at least 1; got 10'],
     ['allow', [], 'got []'],
     ['seed', ['a'], 'is not an option, did you mean seeds?; got ["a"]'],
-    ['constructor', read, 'is not an option; got a function'],
+    ['constructor', read, 'is not an option, only '],
+    ['meta', {}, 'did you mean metadata?'],
+    ['tags', {}, ' metadata,'],
   ])('refuse %s where it is %j', (name, value, part) => {
     const problems = problemsOf({ [name]: value })
     expect(problems).toHaveLength(1)
@@ -213,7 +215,7 @@ describe('Keys in the options', () => {
   })
 
   it.each(['key', 'kyes', 'sealingKeys', 'secret'])('are not printed either where they are called %s, which is no option', (name) => {
-    expect(refusalOf({ [name]: text }).message).toMatch(new RegExp(`\\n {2}${name} is not an option(, did you mean keys\\?)?$`))
+    expect(refusalOf({ [name]: text }).message).toMatch(new RegExp(`\\n {2}${name} is not an option(, did you mean keys\\?|, only [\\w, ]+)$`))
   })
 })
 

@@ -1,6 +1,6 @@
 /** The types of simulated clusters. This file is only compiled, against the built declarations. */
 import { expect, expectTypeOf } from 'vitest'
-import type { Cluster, ClusterOptions, Message } from 'rollcall'
+import { Cluster, type ClusterOptions, type Message } from 'rollcall'
 import {
   checkProperty,
   type Host,
@@ -93,3 +93,9 @@ expectTypeOf(untyped.members).toEqualTypeOf<number | undefined>()
 
 // The counts of the harsh faults need no cast.
 void checkProperty({ faults: 'harsh' }).then(({ faults }): Partial<Record<SearchFault, number>> => faults)
+
+// Only an observer may omit typed metadata.
+serveMeta(new Cluster<Meta>({ observe: true, seeds: ['a'] }))
+expectTypeOf(metadataOf(new Cluster({ observe: true, readMetadata: (raw) => raw as Meta }))).toEqualTypeOf<Meta>()
+// @ts-expect-error
+serveMeta(new Cluster<Meta>({ seeds: ['a'] }))
