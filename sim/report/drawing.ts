@@ -36,6 +36,8 @@ export const STEPS = 840
 /** The room for rows. Members share it, as far as each is still seen. */
 const ROOM = 560
 const NAMED_HEIGHT = 12
+/** Room for `m100 to m199`. A group with a longer name is counted instead. */
+const GROUP_LABEL_WIDTH = 84
 const LANE = 22
 /** More lanes would push the picture off the screen. */
 const MOST_LANES = 10
@@ -43,7 +45,8 @@ const MOST_LANES = 10
 export function drawn(picture: Picture, samples: Samples, traffic: readonly number[], width: number): Drawing {
   const { hosts, endMs, bands, scale } = picture
   const isAlone = hosts.length === 1
-  const left = Math.ceil(Math.max(52, ...hosts.map(({ name }) => Math.min(110, textWidth(name))), textWidth(`${hosts.length} others`))) + 8
+  const groupLabels = rowsOf(picture, 0).texts.filter(({ kind }) => kind === 'soft')
+  const left = Math.ceil(Math.max(52, ...hosts.map(({ name }) => Math.min(110, textWidth(name))), textWidth(`${hosts.length} others`), ...groupLabels.map(({ words }) => textWidth(words) + 2))) + 8
   const across = (part: number): number => left + part * (width - left)
   const x = (ms: number): number => across(scale.at(ms))
   const out: string[] = []
@@ -201,7 +204,7 @@ function rowsOf({ hosts, bands, events, panels, headings, memberless, backends }
     }
     const groupText = (members: readonly number[]): string => {
       const names = hostsText(members.map(nameOf), 2)
-      return textWidth(names) <= 62 ? names : `${own.length + (members === calm ? rest : calm).length === 0 ? 'all ' : ''}${members.length}${own.length + (members === calm ? rest : calm).length === 0 ? '' : ' others'}`
+      return textWidth(names) <= GROUP_LABEL_WIDTH ? names : `${members.length} ${members.length === side.length ? 'members' : 'others'}`
     }
     // A single observer has no view of itself.
     const isSelf = panel === index && side.length === 1 && hosts.length > 1
@@ -318,7 +321,7 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
     .slice(0, MOST_SPEAKERS).sort((one, other) => one.host - other.host)
   const rest = all.length - speakers.length
   const isSaid = said.length + losses.length > 0
-  const head = `${isSaid ? 'Logs and warnings' : 'Requests of the services'}${rest === 0 ? '' : `; ${rest} more ${isSaid ? 'logged less' : 'made fewer'}`}`
+  const head = `${isSaid ? 'Logs and warnings' : 'Requests of the services'}${rest === 0 ? '' : ` (${speakers.length} of ${all.length} hosts)`}`
   const about = width < 600 && isSaid ? 'below: requests' : `${isSaid ? 'below: requests, ' : ''}orange if they failed`
   const out = [text(x(0), top + 21, head, 'head'), requests.length > 0 ? text(x(0) + headingWidth(head), top + 21, about, 'soft') : '']
   let y = top + 30

@@ -22,9 +22,12 @@ function follows(one: string, other: string): boolean {
   return stem !== undefined && other === `${stem}${Number(number) + 1}`
 }
 
-/** A sentence in which `m4, m5, m6 and m7` is `m4 to m7`: a cluster may have hundreds of members. */
+/** A sentence in which `m4, m5, m6 and m7` is `m4 to m7`: a cluster may have hundreds of members. After `from` or `to`, a range gets brackets. */
 export function shortened(sentence: string): string {
-  return sentence.replaceAll(/\bm\d+(?:(?:, | and )m\d+){3,}/g, (row) => hostsText(row.match(/m\d+/g) ?? [], Infinity))
+  return sentence.replaceAll(/\b(from |to )?(m\d+(?:(?:, | and )m\d+){3,})/g, (_, preposition: string | undefined, row: string) => {
+    const hosts = hostsText(row.match(/m\d+/g) ?? [], Infinity)
+    return preposition === undefined ? hosts : `${preposition}(${hosts})`
+  })
 }
 
 export function durationText(ms: number): string {
