@@ -16,6 +16,7 @@ import { CONSTRAINT_FIELDS, type PropertyFault, warnOfTargetedKinds } from './sc
 import { Dice } from './scenario/dice.ts'
 import { DEFAULT_PROFILES } from './scenario/draw.ts'
 import { drawClock } from './scenario/environment.ts'
+import { markGenerated, markStepsGenerated } from './scenario/generated.ts'
 import { allowedDraws, type Draw, LINK_CHANGES } from './scenario/incidents.ts'
 import { layoutDraws, LAYOUTS } from './scenario/layout.ts'
 import { normalizeFields } from './scenario/normalize.ts'
@@ -136,7 +137,7 @@ export function scenario(constraints: Widened<ScenarioConstraints> = {}): fc.Arb
     sole: soleDraws.length === 0 ? fc.constant(undefined) : maybe(fc.tuple(fc.constantFrom(...soleDraws), choices), true),
     tailMs: fc.integer({ min: 1000, max: 30_000 }),
   })
-  return draft.map((drafted) => chosenScenario(drafted, plan, stepsAtMost))
+  return draft.map((drafted) => chosenScenario(drafted, plan, stepsAtMost)).map(markStepsGenerated)
 }
 
 /**
@@ -161,6 +162,7 @@ export function step(hosts: readonly string[], constraints: Widened<StepConstrai
       return steps.length === 0 ? undefined : withOtherHosts(new Dice([which]).one(steps), renamed)
     })
     .filter((one) => one !== undefined)
+    .map(markGenerated)
 }
 
 /** Each incident that the plan allows is equally likely. */
@@ -176,7 +178,7 @@ export function linkOptions(kinds: readonly FaultKind[] = FAULT_KINDS): fc.Arbit
   const faults = LINK_FAULTS.filter(({ kind }) => kinds.includes(kind)).map(({ options }) => maybe(fc.record(mapped(options, linkRange)), kinds.length === 1))
   return fc.tuple(fc.option(latencyMs, { nil: undefined }), ...faults).map(([latency, ...given]) => {
     return Object.assign(latency === undefined ? {} : { latencyMs: latency }, ...given) as LinkOptions
-  })
+  }).map(markGenerated)
 }
 
 /** Settings of the protocol under which all its promises hold. Only where `profiles` are given is there always one. */

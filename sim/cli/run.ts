@@ -1,15 +1,16 @@
 /** The command `run`: plays one scenario, which arguments describe or a file holds. */
 import { accessSync, closeSync, constants, existsSync, openSync, writeFileSync, writeSync } from 'node:fs'
-import { dirname } from 'node:path'
+import { basename, dirname } from 'node:path'
 import { nestExpertSettings } from './deprecated/expert.ts'
 import { drawLines } from '../kernel/random.ts'
 import { runChart } from '../report/chart.ts'
 import { reportHtml } from '../report/html.ts'
 import { normalizeScenario } from '../scenario/normalize.ts'
-import { parseScenario, scenarioProblems, scenarioText } from '../scenario/parse.ts'
+import { parseScenario, scenarioFile, scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import { exercisedBy, refusalLines } from '../play/exercised.ts'
 import { retryWithLongCalm, runScenario } from '../play/play.ts'
 import { programScenario } from '../play/programs.ts'
+import { zeroLengthWarning } from '../play/zero-length.ts'
 import { endMs, type Scenario } from '../scenario/scenario.ts'
 import { requireHeap, survivorCount } from '../simulation/heap.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -118,6 +119,8 @@ export const run: Command = command({
   print(console.output, values.json ? [jsonText(played)] : runLines({ ...played, ...code, output }, chart, width))
   for (const line of refusalLines(exercisedBy(ended))) print(console.errors, [line])
   if (htmlProblem !== undefined) print(console.errors, [htmlProblem])
+  const warning = isSavedFailure(values.scenario, scenario) ? undefined : zeroLengthWarning(ended, '--for')
+  if (warning !== undefined) print(console.errors, [warning])
   if (!report.outcome.ok) return report.outcome.kind
   if (expected === undefined || expected.toLowerCase() === report.traceHash) return htmlProblem === undefined ? 'passed' : 'usage'
   print(console.errors, [`--trace-hash ${expected}: the trace hash of the run is ${report.traceHash}`])
@@ -132,6 +135,11 @@ function tryWriteHtml(file: string, render: () => string): string | undefined {
   } catch (error) {
     return `--html ${file}: ${causeText(error)}`
   }
+}
+
+/** Only its name tells that a search wrote the file. */
+function isSavedFailure(file: string | undefined, scenario: Scenario): boolean {
+  return file !== undefined && basename(file).startsWith(basename(scenarioFile(scenario), '.json'))
 }
 
 function isGiven(values: RunValues, name: string): boolean {

@@ -26,6 +26,7 @@ import { Clients } from './clients.ts'
 import { Conditions } from './conditions.ts'
 import { GracefulRestarts } from './graceful-restarts.ts'
 import { applyInternal, internalOptions } from './internal.ts'
+import { isGenerated } from '../scenario/generated.ts'
 import type { InternalScenario } from '../scenario/internal.ts'
 import { PLAY_FIELDS, type RunOptions } from './options.ts'
 import { parseScenario } from '../scenario/parse.ts'
@@ -39,10 +40,12 @@ import type { Run } from './run.ts'
 import { LONG_CALM_MS, Supervisor } from './supervisor.ts'
 import { Traffic } from './traffic.ts'
 import { WaitingSteps } from './waiting.ts'
+import { zeroLengthWarning } from './zero-length.ts'
 
 /**
  * Plays a scenario to its end, or to its first failure, which is then in the report. The report is plain data.
  * If programs fail a final condition, they get a second run with a minute to recover, unless the scenario has `calmMs`.
+ * A hand-written scenario that passes gives a process warning if one of its faults lasted no time.
  *
  * ```ts
  * const { outcome, convergedAfterMs } = await play(drawScenario(7))
@@ -51,7 +54,10 @@ import { WaitingSteps } from './waiting.ts'
  * @throws SimulationError `SIMULATION_OPTIONS` if the scenario (see {@link parseScenario}) or an option is not valid.
  */
 export async function play<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown>(written: Scenario, options: RunOptions<S, M, D, P, V> = {}): Promise<PlayReport> {
-  return (await replayScenario(written, options as RunOptions<S, M>)).report
+  const run = await replayScenario(written, options as RunOptions<S, M>)
+  const warning = zeroLengthWarning(run)
+  if (warning !== undefined && !isGenerated(written)) process.emitWarning(warning, { code: 'SIMULATION_OPTIONS' })
+  return run.report
 }
 
 /** {@link play}, with what the run leaves behind. A failure that is confirmed keeps the time and trace of its first run. */

@@ -6,6 +6,7 @@
 import { callable, type Field, number, objectOf, optional, problemsOf } from '../../src/checks.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
 import { allDownAtMs, graceMsOf } from '../scenario/deploy/running.ts'
+import { markGenerated } from '../scenario/generated.ts'
 import type { InternalScenario } from '../scenario/internal.ts'
 import { scenarioProblems, scenarioText } from '../scenario/parse.ts'
 import type { RunOptions } from './options.ts'
@@ -112,7 +113,7 @@ export async function shrinkWithin(
         let isTaken = false
         if (isFair(candidate) && isNew(tried, candidate)) {
           if (tried.size > playsAtMost + 1) return { scenario: smallest, plays: playsAtMost, isSmallest: false }
-          isTaken = await fails(candidate)
+          isTaken = await fails(markGenerated(candidate))
           if (isTaken) smallest = candidate
           if (isTaken) onProgress?.(candidate, tried.size - 1)
         }

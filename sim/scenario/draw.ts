@@ -14,6 +14,7 @@ import { MOST_HOSTS } from '../machine/machine.ts'
 import { type Application, assemble } from './assemble.ts'
 import { drawBrokenLinks } from './broken-links.ts'
 import { type Constraints, constraintsCheck, faultKinds, warnOfTargetedKinds } from './constraints.ts'
+import { markStepsGenerated } from './generated.ts'
 import { Dice } from './dice.ts'
 import { drawMachines, drawNetwork } from './environment.ts'
 import { drawLoad, type Limits } from './heavy-load.ts'
@@ -67,7 +68,7 @@ const MASKED = 0.55
 export function drawScenario(seed: number, constraints: Constraints = {}): Scenario {
   const scenario = randomScenario(seed, constraints, {})
   warnOfTargetedKinds('drawScenario', normalizeFields(constraints).faults)
-  return scenario
+  return markStepsGenerated(scenario)
 }
 
 /** The same for an application with programs or backends. */

@@ -50,12 +50,15 @@ describe('A fault that does nothing', () => {
     expect(warnings).toEqual([])
   })
 
-  it("gets no warning as a step of a scenario, but does as the test's own command there", async () => {
+  it("gets one warning for all steps of a scenario, and its own as the test's command there", async () => {
     const { outcome } = await play(
       { seed: 1, members: 2, steps: [{ atMs: 137, do: 'pause', host: 'm0', forMs: 0 }] },
       { onSimulation: (sim) => sim.at(291, () => sim.partition([])) },
     )
     expect(outcome.ok).toBe(true)
-    expect(warnings).toEqual(['partition() separates nobody: it names no host; got []'])
+    expect(warnings).toEqual([
+      'partition() separates nobody: it names no host; got []',
+      expect.stringMatching(/paused for 0 ms\. Give it a duration above 0\. 1 other fault/),
+    ])
   })
 })
