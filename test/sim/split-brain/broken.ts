@@ -1,0 +1,2 @@
+/** For `--service`. */
+export { broken as default } from './service.ts'

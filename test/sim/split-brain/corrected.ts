@@ -1,0 +1,2 @@
+/** For `--service`. */
+export { corrected as default } from './service.ts'
