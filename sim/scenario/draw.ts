@@ -40,7 +40,7 @@ function refuseWrong(seed: unknown, constraints: unknown): void {
 
 /** The sizes that are drawn unless somebody asks for others. */
 const FEWEST = 3
-const MOST = 64
+export const MOST = 64
 
 /** The share of scenarios of each size. Small clusters are preferred: a seed goes through more of their states. */
 const SIZES = [
