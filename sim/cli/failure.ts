@@ -5,18 +5,20 @@ import { join } from 'node:path'
 import { replayCommand, scenarioFile, scenarioText } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { NOTHING_EXERCISED } from '../play/exercised.ts'
-import type { RunOptions } from '../play/options.ts'
 import { PLAYS_AT_MOST } from '../play/shrink.ts'
 import { type FailureFiles, saveFailure } from '../search/files.ts'
 import { type Failed, investigate, type Investigation, type ShrinkLimits, unshrunk } from '../search/investigate.ts'
 import { missingServerLines, MISTAKE_NOTE, ORIGINAL_HEADING, shrinkSummary, simultaneousLines } from '../search/messages.ts'
+import { scenarioFor } from '../search/generator.ts'
+import type { SearchPlan } from '../search/plan.ts'
+import { isInRange } from '../search/scenarios.ts'
 import type { Replayer } from '../search/replayer.ts'
 import { DETERMINISM } from './campaign.ts'
 import { inlineReplayer, type SwarmReplayer } from './replayer.ts'
 import { failureLines, hintLines, sentencesOf } from './report.ts'
 import { wrapped } from '../../src/cli/text.ts'
 import { replayArguments } from './user-code.ts'
-import { type Examined, rangeOf, worldOf, type Worlds } from './worlds.ts'
+import type { Examined, Worlds } from './worlds.ts'
 
 /** A failure that was investigated. */
 export interface Finding {
@@ -38,12 +40,12 @@ export interface Finding {
  * new one. An interruption ends the search, with what it has found by then.
  */
 export async function investigated(
-  examined: Examined, worlds: Worlds, folder?: string, signal?: AbortSignal, replayer: SwarmReplayer = inlineReplayer(), code?: RunOptions<unknown>,
+  examined: Examined, plan: SearchPlan, folder?: string, signal?: AbortSignal, replayer: SwarmReplayer = inlineReplayer(),
 ): Promise<Finding> {
   const { outcome, traceHash, calmMs, isMistake } = examined
-  const whole = { ...worldOf(worlds, examined, code), ...(calmMs === undefined ? {} : { calmMs }) }
+  const whole = { ...scenarioFor(plan, examined), ...(calmMs === undefined ? {} : { calmMs }) }
   if (outcome.ok) throw new TypeError(`seed ${examined.seed} has not failed`)
-  const limits = { shrinkRuns: PLAYS_AT_MOST, isAllowed: rangeOf(worlds, code), signal, runsPrograms: worlds.runsPrograms }
+  const limits = { shrinkRuns: PLAYS_AT_MOST, isAllowed: (scenario: Scenario) => isInRange(plan, scenario), signal, runsPrograms: plan.application.runsPrograms }
   const investigation = await examineAgain({ scenario: whole, outcome, traceHash, isMistake }, replayer, limits)
   const { scenario } = investigation.smallest
   const saved = await saveFailure(investigation, () => filesOf(investigation.smallest, folder), async (file) => writeFile(file, await replayer.report(scenario)))

@@ -4,7 +4,8 @@
  */
 import { Worker } from 'node:worker_threads'
 import { thrownText } from '../../src/thrown.ts'
-import type { Examined, Job } from './worlds.ts'
+import type { Job } from '../search/scenarios.ts'
+import type { Examined } from './worlds.ts'
 
 export interface ThreadOptions {
   /** The module that the thread runs: it is sent jobs, one at a time, and answers each with what it found. */

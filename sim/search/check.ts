@@ -1,7 +1,6 @@
 /** A property test in one call. */
 import { grouped } from '../../src/cli/text.ts'
 import type { CallOrStub } from '../../src/input/normalize.ts'
-import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { causesOf, refuseIf, SimulationError } from '../kernel/errors.ts'
 import { withoutLog } from '../kernel/journal.ts'
 import type { PropertyFault, SearchFaults } from '../scenario/constraints.ts'
@@ -17,6 +16,7 @@ import { examine } from './examine.ts'
 import { Coverage, type PropertyCoverage } from './coverage.ts'
 import { PropertyError } from './error.ts'
 import { loadScenario, propertyFiles, saveFailure } from './files.ts'
+import { scenarioFor } from './generator.ts'
 import { type Failed, investigate, type Investigation, unshrunk } from './investigate.ts'
 import {
   failureMessage,
@@ -30,8 +30,10 @@ import {
 } from './messages.ts'
 import { mistakeIn } from './mistakes.ts'
 import { type MemberChoice, type Property, type PropertyOptions, resolveProperty } from './options.ts'
+import { propertyPlan, type SearchPlan } from './plan.ts'
 import { type LocalReplay, localReplayer, type Replayer, replayOf } from './replayer.ts'
-import { generateScenario, isInRange, memberSettings } from './scenarios.ts'
+import { isInRange } from './scenarios.ts'
+import { memberSettings } from './settings.ts'
 import { Timekeeper } from './timekeeper.ts'
 
 /**
@@ -87,7 +89,7 @@ export async function checkProperty<
 async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): Promise<PropertyCoverage> {
   const coverage = new Coverage(property)
   const options = time.watching(runOptionsOf(property))
-  let programSettings: readonly Settings[] = []
+  let plan = propertyPlan(property)
   let misuse: SimulationError | undefined
   const turns = turnsFrom(property.seed, property.faults)
   let lastSeed = property.seed
@@ -95,7 +97,7 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
     time.enter(`searching, run ${grouped(index + 1)} of ${grouped(property.runs)}`)
     const { seed, theme } = turns.next().value
     lastSeed = seed
-    const scenario = generateScenario(property, seed, { programSettings, theme })
+    const scenario = scenarioFor(plan, { seed, theme })
     // Waiting for a call that hangs is costly, and one such call justifies the warning.
     const lingerMs = coverage.calls.unsettled === undefined ? LINGER_MS : 0
     const startMs = realClock.now()
@@ -107,11 +109,11 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
       time.enter(`shrinking run ${grouped(index + 1)}`, { countsRuns: true })
       throw await reportFailure(
         property,
-        await investigateRun(property, run, time, realClock.now() - startMs),
+        await investigateRun(property, plan, run, time, realClock.now() - startMs),
         coverage,
       )
     }
-    if (property.program !== undefined) programSettings = memberSettings(run.sim)
+    if (property.program !== undefined) plan = { ...plan, programSettings: memberSettings(run.sim) }
   }
   const reasons = notCovered(coverage.exercised, coverage.runs)
   if (reasons.length > 0)
@@ -172,6 +174,7 @@ function failureOf<S, M>(run: FailedRun<S, M>): Failed<LocalReplay<S, M>> {
 
 async function investigateRun<S, M>(
   property: Property<S, M>,
+  plan: SearchPlan,
   run: FailedRun<S, M>,
   time: Timekeeper<S, M>,
   tookMs: number,
@@ -192,7 +195,7 @@ async function investigateRun<S, M>(
       },
     },
     shrinkRuns: property.shrinkRuns,
-    isAllowed: (scenario) => isInRange(property, scenario),
+    isAllowed: (scenario) => isInRange(plan, scenario),
   })
   const error = investigation.neverLoads === true ? loadFailureOf(investigation.smallest.run) : undefined
   if (error === undefined) return investigation

@@ -25,6 +25,7 @@ import {
   faultSet,
   type PropertyFault,
   SEARCH_FAULTS,
+  type SearchConstraints,
   type SearchFault,
   type SearchFaults,
 } from '../scenario/constraints.ts'
@@ -120,7 +121,7 @@ export const DEFAULTS = {
 /** A number of hosts, or their names. */
 export type MemberChoice = number | readonly string[]
 
-type GivenOptions<S, M, Faults extends SearchFaults = SearchFaults> = PropertyOptions<
+export type GivenOptions<S, M, Faults extends SearchFaults = SearchFaults> = PropertyOptions<
   S,
   M,
   Faults,
@@ -142,6 +143,29 @@ export type Property<S, M> = GivenOptions<S, M, readonly SearchFault[]> & {
   readonly memberNames?: readonly string[] | undefined
   /** Whether deployments add hosts without being asked to. */
   readonly mayGrow?: boolean | undefined
+}
+
+/** The options that steer the search, and `members`, which resolves to a range and names. */
+const NOT_LIMITS = [
+  'members',
+  'runs',
+  'seed',
+  'shrinkRuns',
+  'timeLimitMs',
+  'signal',
+  'reportDirectory',
+  'replay',
+] as const
+
+/** The part of a property that shapes its scenarios. It is defined by exclusion, so that a new option reaches every search. */
+export type Limits = Omit<Property<unknown, unknown>, keyof RunOptions | (typeof NOT_LIMITS)[number]>
+
+/** Limits without defaults. */
+export type OpenLimits = SearchConstraints & Pick<Limits, 'memberNames'>
+
+export function limitsOf<S, M>(property: Property<S, M>): Limits {
+  const others = new Set([...Object.keys(PLAY_FIELDS), ...NOT_LIMITS])
+  return Object.fromEntries(Object.entries(property).filter(([name]) => !others.has(name))) as Limits
 }
 
 const MAX_RUNS = 1_000_000_000

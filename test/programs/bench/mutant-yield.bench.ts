@@ -12,7 +12,7 @@ const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000
 
 async function generators() {
   const { resolveProperty } = await import('../../../sim/search/options.ts')
-  const { generateScenario } = await import('../../../sim/search/scenarios.ts')
+  const { generateScenario } = await import('../../sim/plans.ts')
   const { drawScenario } = await import('../../../sim/scenario/draw.ts')
   const property = (options: object) => (seed: number) => generateScenario(resolveProperty(options), seed)
   const swarm = (constraints: object) => (seed: number) => drawScenario(seed, { membersAtMost: 5, ...constraints })

@@ -5,6 +5,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { investigated } from '../../../sim/cli/failure.ts'
 import { againOf } from '../../../sim/cli/deprecated/json-output.ts'
 import { failed, program, said } from './support.ts'
+import { planOfFlags } from '../plans.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-add-'))
 afterAll(() => rmSync(folder, { recursive: true }))
@@ -117,8 +118,8 @@ describe('swarm --add', () => {
 describe('The JSON fields of 0.1', () => {
   it('include the result of replaying a failure', async () => {
     const worlds = { members: [3, 3], kinds: [], constraints: { lengthAtMostMs: 1000 } } as const
-    const unrepeatable = await investigated(failed({ seed: 1 }), worlds, folder)
-    const crashed = await investigated({ ...failed({ seed: 1 }), traceHash: '' }, worlds, folder)
+    const unrepeatable = await investigated(failed({ seed: 1 }), planOfFlags(worlds), folder)
+    const crashed = await investigated({ ...failed({ seed: 1 }), traceHash: '' }, planOfFlags(worlds), folder)
     expect(againOf(unrepeatable)).toEqual({ kind: 'differs', where: expect.stringContaining('Two more runs') })
     expect(againOf(crashed)).toEqual({ kind: 'not tried' })
     expect(againOf({ ...unrepeatable, note: 'Made smaller' })).toEqual({

@@ -7,8 +7,8 @@ import { runCampaign, Tally } from '../../../sim/cli/campaign.ts'
 import { STATUSES } from '../../../src/cli/command.ts'
 import { swarmOver } from '../../../sim/cli/swarm.ts'
 import { WorkerThread } from '../../../sim/cli/thread.ts'
-import { playerOf } from '../../../sim/cli/worlds.ts'
 import { built, fakeConsole, program } from './support.ts'
+import { playerOf } from '../plans.ts'
 
 const LIMIT = { timeout: 120_000 }
 const PLANTED = built('test/sim/cli/planted.js')

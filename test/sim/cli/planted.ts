@@ -1,6 +1,6 @@
 /** The script of a worker thread whose worlds do by their seeds what no world should. */
 import { parentPort } from 'node:worker_threads'
-import type { Job } from '../../../sim/cli/worlds.ts'
+import type { Job } from '../../../sim/search/scenarios.ts'
 import { failed, world } from './support.ts'
 
 parentPort?.on('message', (job: Job) => {

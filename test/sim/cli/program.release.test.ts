@@ -7,6 +7,7 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { WorkerThread } from '../../../sim/cli/thread.ts'
 import { programConstraints } from '../../../sim/play/programs.ts'
 import { ROOT } from '../../repository.ts'
+import { planOfFlags } from '../plans.ts'
 import { built, said } from './support.ts'
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-program-'))
@@ -111,7 +112,7 @@ describe.concurrent('--program', { timeout: 120_000 }, () => {
   })
 
   it('gives the same results whether or not workers are recycled', async () => {
-    const workerData = {
+    const flags = {
       program: { file: MEMBER, env: [], args: [] },
       runsPrograms: true,
       kinds: ['cut'],
@@ -121,7 +122,7 @@ describe.concurrent('--program', { timeout: 120_000 }, () => {
       [Infinity, 0].map(async (recycleAtBytes) => {
         const thread = new WorkerThread({
           script: built('sim/cli/worker.js'),
-          workerData,
+          workerData: { code: flags, plan: planOfFlags(flags) },
           patienceMs: 100_000,
           recycleAtBytes,
         })

@@ -3,10 +3,10 @@ import { describe, expect, it } from 'vitest'
 import { runCampaign, Tally } from '../../../sim/cli/campaign.ts'
 import { Pace } from '../../../sim/cli/swarm.ts'
 import { swarmLines } from '../../../sim/cli/swarm-output.ts'
-import { playerOf, worldOf } from '../../../sim/cli/worlds.ts'
 import type { DrawConstraints, PlayOptions } from '../../../sim/index.ts'
 import type { Cluster } from '../../../src/index.ts'
 import { world } from './support.ts'
+import { playerOf, worldOf } from '../plans.ts'
 
 const KINDS = ['crash', 'clock-jump'] as const
 const CONSTRAINTS: DrawConstraints = { membersAtLeast: 2, membersAtMost: 3, profiles: ['local'], lengthAtMostMs: 5000, namesakes: false, calls: ['tea'] }

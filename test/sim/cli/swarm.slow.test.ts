@@ -5,12 +5,13 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { type Campaign, runCampaign, Tally } from '../../../sim/cli/campaign.ts'
 import { findingLines, investigated } from '../../../sim/cli/failure.ts'
 import { swarmLines } from '../../../sim/cli/swarm-output.ts'
-import { type Examined, type Player, worldOf } from '../../../sim/cli/worlds.ts'
+import { type Examined, type Player } from '../../../sim/cli/worlds.ts'
 import { FAULT_KINDS, type FaultKind } from '../../../sim/kernel/faults.ts'
 import { parseScenario } from '../../../sim/scenario/parse.ts'
 import type { Scenario } from '../../../sim/scenario/scenario.ts'
 import { localReplayer } from '../../../sim/search/replayer.ts'
 import { failed, world } from './support.ts'
+import { planOfFlags, worldOf } from '../plans.ts'
 
 const KINDS = ['loss', 'cut', 'refused'] as const
 const COURSE = { tookMs: 12_345, workers: 4, interrupted: false }
@@ -168,7 +169,7 @@ describe('A failure', () => {
   })
 
   it('that has another trace in this thread is not deterministic, and is told with how two more plays compare', async () => {
-    const { note, file, html } = await investigated(failed({ seed: 7 }), { members: [3, 3], kinds: [] }, folder)
+    const { note, file, html } = await investigated(failed({ seed: 7 }), planOfFlags({ members: [3, 3], kinds: [] }), folder)
     expect(note).toMatch(/^NOT DETERMINISTIC: .* Two more runs, in one thread, are identical: [0-9a-f]{16}\.$/)
     expect(parseScenario(readFileSync(file ?? '', 'utf8')).seed).toBe(7)
     expect(readFileSync(html ?? '', 'utf8')).toContain('<title>3 members')
@@ -182,7 +183,7 @@ describe('A failure', () => {
 
   it('is not lost if its file cannot be written: its scenario is in the report', async () => {
     mkdirSync(join(folder, 'taken', 'rollcall-seed-6.json'), { recursive: true })
-    const finding = await investigated({ ...failed({ seed: 6 }), traceHash: '' }, { members: [3, 3] }, join(folder, 'taken'))
+    const finding = await investigated({ ...failed({ seed: 6 }), traceHash: '' }, planOfFlags({ members: [3, 3] }), join(folder, 'taken'))
     const text = findingLines(finding, 'npx rollcall-sim', 80).join('\n')
     expect(text).toContain('It could not be written to a file: EISDIR')
     expect(parseScenario(/^\{[^]*^\}/m.exec(text)?.[0])).toEqual(finding.scenario)

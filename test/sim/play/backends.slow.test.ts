@@ -2,8 +2,8 @@ import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { checkProperty, parseScenario, play, scenarioText, Simulation } from '../../../sim/index.ts'
 import { reportHtml } from '../../../sim/report/html.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
 import { answersNode } from '../node/hosts.ts'
+import { generateScenario } from '../plans.ts'
 
 answersNode()
 

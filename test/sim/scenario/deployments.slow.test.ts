@@ -1,13 +1,12 @@
 import { describe, expect, it } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
-import { worldOf } from '../../../sim/cli/worlds.ts'
 import { parseScenario, scenarioText } from '../../../sim/index.ts'
 import { allDownAtMs, membersAt } from '../../../sim/scenario/deploy/running.ts'
 import { turnsFrom } from '../../../sim/scenario/turns.ts'
 import { namedIn, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
 import { answersNode } from '../node/hosts.ts'
+import { generateScenario, worldOf } from '../plans.ts'
 
 answersNode()
 

@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest'
-import { worldOf } from '../../../sim/cli/worlds.ts'
 import { FAULT_KINDS } from '../../../sim/kernel/faults.ts'
 import type { DrawConstraints } from '../../../sim/scenario/constraints.ts'
 import { Dice } from '../../../sim/scenario/dice.ts'
@@ -9,6 +8,7 @@ import { play } from '../../../sim/play/play.ts'
 import { endMs, hostsOf, type Scenario, seedRunsInTheEnd, type Step } from '../../../sim/scenario/scenario.ts'
 import { STEP_KINDS } from '../../../sim/scenario/table.ts'
 import { bounds } from '../../../src/index.ts'
+import { worldOf } from '../plans.ts'
 
 const DRAWN: readonly Scenario[] = Array.from({ length: 300 }, (_, seed) => drawScenario(seed))
 

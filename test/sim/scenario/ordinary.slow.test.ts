@@ -4,7 +4,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished, vi } from 'vitest'
 import { investigated } from '../../../sim/cli/failure.ts'
 import { inlineReplayer } from '../../../sim/cli/replayer.ts'
-import { playerOf, worldOf, type Worlds } from '../../../sim/cli/worlds.ts'
+import { type Worlds } from '../../../sim/cli/worlds.ts'
 import { play } from '../../../sim/index.ts'
 import type { RunOptions } from '../../../sim/play/options.ts'
 import type { InternalScenario } from '../../../sim/scenario/internal.ts'
@@ -14,6 +14,7 @@ import { withHosts } from '../../../sim/scenario/renaming.ts'
 import { hostsOf } from '../../../sim/scenario/scenario.ts'
 import { encodeMetadata, type Metadata } from '../../../src/wire/metadata.ts'
 import { ordinaryMetadata, podNames } from '../../ordinary.ts'
+import { planOfFlags, playerOf, worldOf } from '../plans.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 
@@ -78,7 +79,7 @@ it('shrinks, saves and replays a failure that needs metadata', async () => {
       sim.always('no metadata', () => sim.running.every((host) => !sim.cluster(host).members()[1]?.metadata)),
   }
   const examined = await playerOf(worlds, options)({ seed })
-  const { file, drawn } = await investigated(examined, worlds, folder, undefined, inlineReplayer(options))
+  const { file, drawn } = await investigated(examined, planOfFlags(worlds), folder, undefined, inlineReplayer(options))
   const [smallest, original] = [file, drawn].map((path) => JSON.parse(readFileSync(path as string, 'utf8')))
   expect(smallest.members).toBeLessThan(original.members)
   expect((await play(smallest, options)).outcome).toMatchObject({ ok: false, checker: 'no metadata' })

@@ -1,8 +1,8 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { worldOf } from '../../../sim/cli/worlds.ts'
 import { describeScenario, drawScenario, parseScenario, play, scenarioText } from '../../../sim/index.ts'
 import { drawOverloaded } from '../../../sim/scenario/overloaded.ts'
 import { CpuWait } from '../../../src/protocol/overload/cpu-wait.ts'
+import { worldOf } from '../plans.ts'
 
 const drawn = (limits = {}) => Array.from({ length: 1000 }, (_, seed) => drawOverloaded(seed, limits) ?? []).flat()
 const OVERLOADED = drawn()

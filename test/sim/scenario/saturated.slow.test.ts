@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { worldOf } from '../../../sim/cli/worlds.ts'
 import { describeScenario, drawScenario, parseScenario, play, scenarioText, shrink } from '../../../sim/index.ts'
 import { COMMON_FAULTS } from '../../../sim/kernel/faults.ts'
 import { drawSaturated } from '../../../sim/scenario/saturated.ts'
 import { drawUntidy } from '../../../sim/scenario/untidy.ts'
+import { worldOf } from '../plans.ts'
 
 const drawn = (limits = {}) => Array.from({ length: 1000 }, (_, seed) => drawSaturated(seed, limits) ?? []).flat()
 const SATURATED = drawn()

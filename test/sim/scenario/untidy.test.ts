@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest'
-import { worldOf } from '../../../sim/cli/worlds.ts'
 import { describeScenario, drawScenario, parseScenario, scenarioText, shrink } from '../../../sim/index.ts'
 import { COMMON_FAULTS } from '../../../sim/kernel/faults.ts'
 import { seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { drawUntidy } from '../../../sim/scenario/untidy.ts'
+import { worldOf } from '../plans.ts'
 
 const drawn = (limits = {}) => Array.from({ length: 400 }, (_, seed) => drawUntidy(seed, limits) ?? []).flat()
 const UNTIDY = drawn()

@@ -2,9 +2,9 @@ import '../../../sim/node/index.ts'
 import { open } from 'node:fs/promises'
 import { expect, it } from 'vitest'
 import { checkProperty } from '../../../sim/index.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { PROPERTY_FAULTS } from '../../../sim/scenario/constraints.ts'
+import { generateScenario } from '../plans.ts'
 
 const REMOVING = [
   'partition',

@@ -1,8 +1,7 @@
 import { describe, expect, it } from 'vitest'
-import { worldOf } from '../../../sim/cli/worlds.ts'
-import { defaultGenerator } from '../../../sim/search/generator.ts'
+import { defaultGenerator } from '../../../sim/search/plan.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
+import { generateScenario, worldOf } from '../plans.ts'
 
 const code = { service() {}, call() {} }
 const SEEDS = Array.from({ length: 100 }, (_, index) => index + 1)

@@ -1,11 +1,10 @@
 import { createHash } from 'node:crypto'
 import { describe, expect, it } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
-import { worldOf } from '../../../sim/cli/worlds.ts'
 import { checkProperty, scenarioText } from '../../../sim/index.ts'
 import { namedIn, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
+import { generateScenario, worldOf } from '../plans.ts'
 
 const entry = new URL('../play/backend.mjs', import.meta.url)
 const application = {

@@ -2,14 +2,13 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { describe, expect, it, onTestFinished } from 'vitest'
-import { playerOf, worldOf } from '../../../sim/cli/worlds.ts'
 import { checkProperty } from '../../../sim/index.ts'
 import { HARSH_SHAPE_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { isLeaseStep } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
 import { IS_FULL } from '../../full.ts'
 import { options as hintKeptInMemory } from '../../programs/bugs/services/hint-kept-in-memory.ts'
+import { generateScenario, playerOf, worldOf } from '../plans.ts'
 
 const movingSeeds = (count) => Array.from({ length: count }, (_, index) => 8 * (index + 1))
 

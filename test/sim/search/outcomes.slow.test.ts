@@ -4,12 +4,11 @@ import { connect, createServer } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
-import { worldOf } from '../../../sim/cli/worlds.ts'
 import { checkProperty, parseScenario, shrink } from '../../../sim/index.ts'
 import { PROPERTY_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
 import { answersNode } from '../node/hosts.ts'
+import { generateScenario, worldOf } from '../plans.ts'
 
 answersNode()
 

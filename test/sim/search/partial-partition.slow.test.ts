@@ -4,16 +4,15 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
 import { expandSets } from '../../../sim/cli/service.ts'
-import { worldOf } from '../../../sim/cli/worlds.ts'
 import { checkProperty, describeScenario, Simulation } from '../../../sim/index.ts'
 import { partialPartitionsOf } from '../../../sim/scenario/partial/bridges.ts'
 import { endsProcess, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { turnsFrom } from '../../../sim/scenario/turns.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
 import { suspectsLast } from '../../../src/index.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { answersNode } from '../node/hosts.ts'
+import { generateScenario, worldOf } from '../plans.ts'
 
 answersNode()
 

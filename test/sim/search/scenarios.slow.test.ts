@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { THOROUGH_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { endMs, seedRunsInTheEnd } from '../../../sim/scenario/scenario.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
-import { generateScenario } from '../../../sim/search/scenarios.ts'
+import { generateScenario } from '../plans.ts'
 
 const workload = { calls: ['a', 'b', 'c'], call: () => true }
 
