@@ -73,6 +73,6 @@ export class Log {
 }
 
 /** A slice keeps the whole of its source in memory. Concatenating first makes V8 copy it. */
-export function detached(slice: string): string {
+function detached(slice: string): string {
   return ` ${slice}`.slice(1)
 }
