@@ -8,14 +8,18 @@ import { WaiverTally, type WaiverTotals } from '../checks/waivers.ts'
 import { COMMON_FAULTS, type FaultKind } from '../kernel/faults.ts'
 import { combined, type Exercised, NOTHING_EXERCISED, notCovered } from '../play/exercised.ts'
 import { enumerated } from '../scenario/sentences.ts'
+import type { Job } from '../search/scenarios.ts'
 import type { Status } from '../../src/cli/command.ts'
 import { type Histogram, Ratios } from './ratios.ts'
+import { combinedWarnings } from './warnings.ts'
 import type { Examined, Player } from './worlds.ts'
 
 export interface Campaign {
   readonly seeds: readonly [first: number, last: number]
-  /** Whether the world of a seed is played. Default: all are. */
-  readonly isWanted?: ((seed: number) => boolean) | undefined
+  /** The scenarios to play for a seed, if any. Default: one. */
+  readonly jobsOf?: ((seed: number) => readonly Job[]) | undefined
+  /** Called when a seed is done, also if it had nothing to play. */
+  readonly onSeed?: (() => void) | undefined
   /** Ends it at this many failures. */
   readonly stopAfter: number
   /** Ends it early. */
@@ -23,7 +27,7 @@ export interface Campaign {
 }
 
 /** Runs a campaign, with each player doing one job at a time, and adds the results to the tally. */
-export async function runCampaign({ seeds: [first, last], isWanted = () => true, stopAfter, signal }: Campaign, players: readonly Player[], tally: Tally): Promise<void> {
+export async function runCampaign({ seeds: [first, last], jobsOf = (seed) => [{ seed }], onSeed, stopAfter, signal }: Campaign, players: readonly Player[], tally: Tally): Promise<void> {
   const isOver = (): boolean => signal?.aborted === true || tally.failures.length >= stopAfter || tally.failures.some(({ isMistake }) => isMistake)
   let end = (): void => {}
   // A world may take minutes, and neither an interruption nor a failure should wait for the others.
@@ -36,21 +40,23 @@ export async function runCampaign({ seeds: [first, last], isWanted = () => true,
     }))])
   }
   let next = first
-  const take = (): number | undefined => {
-    while (next <= last && !isWanted(next)) next++
-    return next <= last ? next++ : undefined
-  }
-  await forEach(take, async (player, seed) => {
-    const examined = await player({ seed })
-    // One world in a hundred, which costs one percent, and the first of each range, so that even the shortest checks it.
-    const again = seed === first || seed % 100 === 0 ? await player({ seed }) : undefined
-    if (!isOver()) tally.add(examined, again)
+  await forEach(() => (next <= last ? next++ : undefined), async (player, seed) => {
+    for (const [index, job] of jobsOf(seed).entries()) {
+      const examined = await player(job)
+      // One world in a hundred, which costs one percent, and the first of each range, so that even the shortest checks it.
+      const again = (seed === first && index === 0) || seed % 100 === 0 ? await player(job) : undefined
+      if (isOver()) return
+      tally.add(examined, again)
+      // The files of a failure are named after its seed, so a second one would replace them.
+      if (tally.failures.at(-1)?.seed === seed) break
+    }
+    onSeed?.()
   })
   for (let round = 0; tally.failures.length === 0 && !isOver(); round++) {
     const candidates = [...tally.candidates(round)]
     if (candidates.length === 0) return
     await forEach(() => candidates.shift(), async (player, [kind, whole]) => {
-      const examined = await player({ seed: whole.seed, without: kind.kind })
+      const examined = await player({ seed: whole.seed, theme: whole.theme, without: kind.kind })
       if (isOver()) return
       if (!examined.outcome.ok) tally.failures.push(examined)
       kind.replayed++
@@ -93,6 +99,8 @@ export interface Totals {
   readonly waivers?: WaiverTotals | undefined
   /** Only with the user's code, and missing in results before 0.4. */
   readonly exercised?: Exercised | undefined
+  /** Those of single runs. Missing if there were none. */
+  readonly warnings?: readonly string[] | undefined
 }
 
 /** With fewer worlds, the absence of a kind of fault proves nothing. */
@@ -119,6 +127,7 @@ export class Tally {
   readonly ratios: Ratios = new Ratios()
   readonly waivers: WaiverTally = new WaiverTally()
   exercised: Exercised | undefined
+  warnings: readonly string[] | undefined
   readonly #chance = { probes: 0, falseRemovals: 0, expected: 0 }
   readonly subject: 'protocol' | 'service'
   /** Worlds that were made shorter converge sooner, which says nothing about the bound. */
@@ -143,7 +152,7 @@ export class Tally {
   /** A world that was played, and maybe a second play of it. */
   add(first: Examined, second?: Examined): void {
     const examined = second === undefined ? first : compared(first, second)
-    const { outcome, faults, ratio, members, virtualMs, chance, waivers, exercised } = examined
+    const { outcome, faults, ratio, members, virtualMs, chance, waivers, exercised, warnings } = examined
     this.worlds++
     if (second !== undefined) this.twice++
     this.virtualMs += virtualMs
@@ -153,6 +162,7 @@ export class Tally {
     if (chance !== undefined) this.#addChance(chance)
     if (waivers !== undefined) this.waivers.add(waivers)
     this.#exercise(exercised)
+    this.warn(warnings)
     for (const kind of this.kinds.filter((one) => faults[one.kind] !== undefined)) {
       kind.worlds++
       kind.times += faults[kind.kind] ?? 0
@@ -162,7 +172,7 @@ export class Tally {
   }
 
   /** Adds the totals of another range of seeds. Only the kinds of faults that this swarm judges are counted. */
-  merge({ worlds, virtualMs, memberMs, kinds, ratios, chance, waivers, exercised }: Totals): void {
+  merge({ worlds, virtualMs, memberMs, kinds, ratios, chance, waivers, exercised, warnings }: Totals): void {
     this.worlds += worlds
     this.virtualMs += virtualMs
     this.memberMs += memberMs
@@ -170,10 +180,15 @@ export class Tally {
     this.#addChance(chance)
     if (waivers !== undefined) this.waivers.merge(waivers)
     this.#exercise(exercised)
+    this.warn(warnings)
     for (const own of this.kinds) {
       const other = kinds.find(({ kind }) => kind === own.kind)
       for (const field of ['worlds', 'times', 'replayed', 'changed'] as const) own[field] += other?.[field] ?? 0
     }
+  }
+
+  warn(more: readonly string[] | undefined): void {
+    this.warnings = combinedWarnings(this.warnings, more)
   }
 
   #exercise(more: Exercised | undefined): void {

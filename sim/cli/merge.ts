@@ -3,6 +3,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { blaming, type Command, command, UsageError } from '../../src/cli/command.ts'
 import { print, widthOf } from '../../src/cli/text.ts'
 import { enumerated } from '../scenario/sentences.ts'
+import { hasGrownPreset, isAlike } from './alike.ts'
 import { Tally } from './campaign.ts'
 import { type Finding, findingLines } from './failure.ts'
 import {
@@ -47,6 +48,11 @@ export const merge: Command = command(
     const generators = [...new Set(results.map(generatorOf))]
     if (generators.length > 1) {
       print(console.errors, [`the results are from the ${enumerated(generators)} generators, so none tried all seeds`])
+    }
+    if (results.some((one) => results.some((other) => hasGrownPreset(one, other)))) {
+      print(console.errors, [
+        'harsh had fewer kinds of faults in some results, so their seeds did not try the newer kinds',
+      ])
     }
     const flags = results.find((result) => result.flags !== undefined)?.flags
     const tally = tallyOf(results, first.subject, flags)
@@ -94,15 +100,6 @@ function readAll(files: readonly string[]): readonly Result[] {
     })
   }
   return results
-}
-
-/** Results of 0.1 and 0.2 do not record their flags, nor those before 0.5 their generator. */
-function isAlike({ subject, flags: one }: SavedResult, { subject: otherSubject, flags: other }: SavedResult): boolean {
-  if (subject !== otherSubject) return false
-  if (one === undefined || other === undefined) return true
-  const generator = one.worlds.generator ?? other.worlds.generator
-  const [first, second] = [one, other].map((flags) => ({ ...flags, worlds: { generator, ...flags.worlds } }))
-  return isDeepStrictEqual(first, second)
 }
 
 /** A lost shard must not turn into a pass. */

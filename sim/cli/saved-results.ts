@@ -135,11 +135,19 @@ const RESULT = including({
   chance: including({ probes: count, falseRemovals: count, expected: amount }),
   waivers: ifPresent(WAIVERS),
   exercised: ifPresent(EXERCISED),
+  warnings: ifPresent(arrayOf(text, 'warnings')),
   workers: ifPresent(count),
   twice: ifPresent(count),
   shard: ifPresent(including({ index: shardNumber, count: shardNumber, of: expecting('a range of seeds', isRange) })),
   flags: ifPresent(
-    including({ worlds: including({ generator: ifPresent(expecting('a name', isWord)) }), isShort: flag }),
+    including({
+      worlds: including({
+        kinds: ifPresent(arrayOf(text, 'faults')),
+        constraints: ifPresent(including({})),
+        generator: ifPresent(expecting('a name', isWord)),
+      }),
+      isShort: flag,
+    }),
   ),
 })
 

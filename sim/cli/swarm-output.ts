@@ -1,6 +1,6 @@
 /** The result of a swarm, as text and as JSON. */
 import { columns, counted, duration, grouped, jsonText, wrapped } from '../../src/cli/text.ts'
-import { extentLines, untriedLines, warningLines } from '../play/exercised.ts'
+import { extentLines, NOTHING_EXERCISED, untriedLines, warningLines } from '../play/exercised.ts'
 import { enumerated } from '../scenario/sentences.ts'
 import { type KindTally, LEAST_WORLDS, type Tally } from './campaign.ts'
 import { againOf } from './deprecated/json-output.ts'
@@ -54,11 +54,15 @@ export function swarmLines(
   ]
   if (failures.length > 0) return lines
   if (shard !== undefined && !interrupted && tally.status !== 'safety') {
+    const result =
+      tally.subject === 'service' && (warningsOf(tally).length > 0 || tally.status === 'unproven')
+        ? 'has no failure, but may have tested too little'
+        : 'passed'
     return [
       ...lines,
       '',
       ...wrapped(
-        `Shard ${shard.index}/${shard.count} passed. To judge fault coverage, save every shard with --json and run merge.`,
+        `Shard ${shard.index}/${shard.count} ${result}. To judge fault coverage, save every shard with --json and run merge.`,
         width,
         2,
       ),
@@ -88,7 +92,17 @@ function waiverLines({ waivers, subject }: Tally, width: number): readonly strin
   ]
 }
 
-function serviceVerdict({ kinds, unproven, exercised }: Tally): readonly string[] {
+function warningsOf({ exercised = NOTHING_EXERCISED, warnings = [] }: Tally): readonly string[] {
+  return [...warningLines(exercised), ...warnings]
+}
+
+function serviceVerdict(tally: Tally): readonly string[] {
+  const { kinds, unproven, exercised } = tally
+  const warnings = warningsOf(tally)
+  const result =
+    warnings.length === 0
+      ? 'Passed.'
+      : `No scenario failed, but see the ${warnings.length === 1 ? 'warning' : 'warnings'} above.`
   const told = (what: string, which: (kind: KindTally) => boolean): readonly string[] => {
     const names = kinds.filter(which).map(({ kind }) => kind)
     return names.length === 0 ? [] : [`${what}: ${enumerated(names)}.`]
@@ -105,9 +119,9 @@ function serviceVerdict({ kinds, unproven, exercised }: Tally): readonly string[
             exercised,
             kinds.filter(({ worlds }) => worlds === 0).map(({ kind }) => kind),
           ),
-          ...warningLines(exercised),
         ]),
-    ...(unproven.length > 0 ? unproven.map((text) => `NOT PROVEN: ${text}.`) : ['Passed.']),
+    ...warnings.map((text) => `Warning: ${text}`),
+    ...(unproven.length > 0 ? unproven.map((text) => `NOT PROVEN: ${text}.`) : [result]),
   ]
 }
 

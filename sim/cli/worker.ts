@@ -3,9 +3,11 @@ import { parentPort, workerData } from 'node:worker_threads'
 import type { RunOptions } from '../play/options.ts'
 import type { Job } from '../search/scenarios.ts'
 import { tellCalls } from '../service/owner.ts'
+import { observeSettings, type SettingsRequest } from './program-settings.ts'
 import { inlineReplayer, type ReplayRequest } from './replayer.ts'
 import { silence } from './service.ts'
 import { loadUserCode, replayArguments } from './user-code.ts'
+import { withProcessWarnings } from './warnings.ts'
 import { type Assignment, playerOf } from './worlds.ts'
 
 async function optionsOf({ code, plan }: Assignment): Promise<RunOptions<unknown> | undefined> {
@@ -19,11 +21,19 @@ async function optionsOf({ code, plan }: Assignment): Promise<RunOptions<unknown
 
 const assignment = workerData as Assignment
 const options = await optionsOf(assignment)
-const play = playerOf(assignment.plan, options)
+const play = withProcessWarnings(playerOf(assignment.plan, options))
 const replayer = inlineReplayer(options, replayArguments(assignment.code))
 
-parentPort?.on('message', async (request: Job | ReplayRequest) => {
-  const reply = 'method' in request ? { value: await replayer[request.method](request.scenario, request.patienceMs) } : await play(request)
+type Request = Job | ReplayRequest | SettingsRequest
+
+async function replyTo(request: Request): Promise<object> {
+  if (!('method' in request)) return play(request)
+  if (request.method === 'settings') return { value: await observeSettings(assignment.plan, options) }
+  return { value: await replayer[request.method](request.scenario, request.patienceMs) }
+}
+
+parentPort?.on('message', async (request: Request) => {
+  const reply = await replyTo(request)
   const { heapTotal, external } = process.memoryUsage()
   parentPort?.postMessage({ ...reply, heapBytes: heapTotal + external })
 })

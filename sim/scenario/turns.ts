@@ -1,4 +1,4 @@
-/** Which scenarios a seed has, and the order in which a property test plays them. */
+/** Which scenarios a seed has, and the order in which a search plays them. */
 import { HARSH_SHAPE_FAULTS, includesSet, type SearchFault } from './constraints.ts'
 import { deploymentTurn } from './deploy/turns.ts'
 import { partialTurn } from './partial/turns.ts'
@@ -10,18 +10,26 @@ export interface Turn {
   readonly theme: Theme
 }
 
-/** For a search that plays one scenario for each seed. */
+/** The theme of a seed that has only one scenario. */
 export function themeOf(seed: number, faults: readonly SearchFault[]): Theme {
   return specialThemes(seed, faults)[0] ?? 'usual'
 }
 
-/** The runs of a property test. A harsh one plays every theme of a seed, so that none displaces another. */
+/** A harsh search plays every theme of a seed, so that none displaces another. */
+export function playsEveryTheme(faults: readonly SearchFault[]): boolean {
+  return includesSet(faults, HARSH_SHAPE_FAULTS)
+}
+
+export function turnsOf(seed: number, faults: readonly SearchFault[]): readonly Turn[] {
+  const themes: readonly Theme[] = playsEveryTheme(faults)
+    ? ['usual', ...specialThemes(seed, faults)]
+    : [themeOf(seed, faults)]
+  return themes.map((theme) => ({ seed, theme }))
+}
+
+/** The runs of a property test. */
 export function* turnsFrom(firstSeed: number, faults: readonly SearchFault[]): Generator<Turn, never> {
-  const playsAll = includesSet(faults, HARSH_SHAPE_FAULTS)
-  for (let seed = firstSeed; ; seed++) {
-    const themes: readonly Theme[] = playsAll ? ['usual', ...specialThemes(seed, faults)] : [themeOf(seed, faults)]
-    for (const theme of themes) yield { seed, theme }
-  }
+  for (let seed = firstSeed; ; seed++) yield* turnsOf(seed, faults)
 }
 
 function specialThemes(seed: number, faults: readonly SearchFault[]): readonly Theme[] {

@@ -2,6 +2,7 @@
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { applicationOf, type RunOptions } from '../play/options.ts'
 import type { Application } from '../scenario/assemble.ts'
+import { type Turn, turnsOf } from '../scenario/turns.ts'
 import { type Limits, limitsOf, type OpenLimits, type Property } from './options.ts'
 import { type HostSettings, hostSettings } from './settings.ts'
 
@@ -23,6 +24,8 @@ interface BasePlan {
   readonly settings: HostSettings
   /** The settings that programs chose in an earlier run. They cannot be known before one has run. */
   readonly programSettings?: readonly Settings[] | undefined
+  /** The first run of a property. It reveals `programSettings`, so its own scenario never uses them. */
+  readonly firstTurn?: Turn | undefined
   /** Whether the `random` generator draws names, keys and metadata. It has no effect with the user's code. */
   readonly ordinaryMembers?: boolean | undefined
 }
@@ -51,6 +54,7 @@ export function propertyPlan<S, M>(property: Property<S, M>): PropertyPlan {
   return {
     isProperty: true,
     limits,
+    firstTurn: turnsOf(property.seed, property.faults)[0],
     generator: 'targeted',
     hasUserCode: true,
     application: applicationOf(property),

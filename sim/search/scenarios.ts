@@ -7,7 +7,7 @@ import { MIN_PARTIAL_MEMBERS } from '../scenario/partial/turns.ts'
 import { withNames } from '../scenario/renaming.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { targetedScenario } from '../scenario/targeted.ts'
-import { type Theme, themeOf } from '../scenario/turns.ts'
+import { playsEveryTheme, type Theme, themeOf, turnsOf } from '../scenario/turns.ts'
 import { programScenario } from '../play/programs.ts'
 import { DEFAULTS, type Limits } from './options.ts'
 import type { PropertyPlan, SearchPlan } from './plan.ts'
@@ -21,15 +21,21 @@ export interface Job {
   readonly without?: FaultKind | undefined
 }
 
+/** The scenarios of a seed, in the order in which they are played. */
+export function jobsOf({ generator, limits: { faults = [] } }: SearchPlan, seed: number): readonly Job[] {
+  return generator === 'targeted' && playsEveryTheme(faults) ? turnsOf(seed, faults) : [{ seed }]
+}
+
 export function propertyScenario(plan: PropertyPlan, job: Job): Scenario {
-  const { limits, application, programSettings = [] } = plan
+  const { limits, application, firstTurn, programSettings = [] } = plan
   const { seed, theme = themeOf(seed, limits.faults), without } = job
   const dice = new Dice(seed, 'property')
   const needed = theme === 'partial-partition' && limits.membersAtMost >= MIN_PARTIAL_MEMBERS ? MIN_PARTIAL_MEMBERS : 1
   const members = dice.whole(Math.max(needed, limits.membersAtLeast), limits.membersAtMost)
   const profile = dice.one(limits.profiles)
   const assumed = plan.settings[profile]?.slice(0, members) ?? [profileSettings(profile)]
-  const settings = programSettings.length > 0 ? programSettings : assumed
+  const isFirst = seed === firstTurn?.seed && theme === firstTurn.theme
+  const settings = programSettings.length > 0 && !isFirst ? programSettings : assumed
   const isEncrypted = requiredEncryption(limits) ?? seed % DEFAULTS.encryptEvery === 0
   const testsLease = !plan.hasUserCode
   const scenario = parseScenario({

@@ -12,7 +12,10 @@ export function planOfFlags(worlds, code?) {
   const stub = worlds.runsPrograms ? { program() {} } : worlds.service && { service() {} }
   const options = code ?? stub
   const { memberNames: members, ...limits } = worlds.constraints ?? {}
-  return planOf(worlds, { options, property: worlds.isProperty ? { ...options, ...limits, members } : undefined })
+  return planOf(worlds, {
+    options,
+    property: worlds.isProperty ? { ...options, ...limits, members, faults: worlds.kinds } : undefined,
+  })
 }
 
 export function worldOf(worlds, job, code?) {

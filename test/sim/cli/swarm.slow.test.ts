@@ -68,8 +68,8 @@ describe('A swarm', () => {
 
   it('plays only the seeds that are wanted, and proves nothing if there are none', async () => {
     const player = playing({ loss: 1, cut: 1, refused: 1 }, KINDS)
-    expect((await swarm(player, { seeds: [3, 9], isWanted: (seed) => seed % 4 === 0 })).played).toEqual(['4', '8', '4 loss', '4 cut', '4 refused'])
-    const { tally, played } = await swarm(player, { isWanted: () => false })
+    expect((await swarm(player, { seeds: [3, 9], jobsOf: (seed) => (seed % 4 === 0 ? [{ seed }] : []) })).played).toEqual(['4', '8', '4 loss', '4 cut', '4 refused'])
+    const { tally, played } = await swarm(player, { jobsOf: () => [] })
     expect([played, tally.status]).toEqual([[], 'unproven'])
   })
 
