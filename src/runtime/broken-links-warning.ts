@@ -10,6 +10,7 @@ export function brokenLinksWarning(self: Claim, peers: readonly Claim[]): Rollca
     'ROLLCALL_SEND',
     `${JSON.stringify(self.name)} has no direct link to ${named.slice(0, NAMED_LIMIT).join(', ')}${more}, ` +
       'which other members still reach. This is a partial partition: such a peer stays listed with `indirect: true`, ' +
-      "but your service's own connections to it may fail; check the firewalls and routes between these hosts",
+      "but your service's own connections to it may fail; check the firewalls and routes between these hosts. " +
+      'Further peers may be affected: stats().indirect counts them',
   )
 }
