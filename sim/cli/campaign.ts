@@ -230,7 +230,7 @@ export class Tally {
     if (this.#isProgram || uncovered.length > 0) return uncovered
     if (this.subject === 'service') {
       // Most services are right not to care about some faults. One that cares about none was hardly used.
-      const isIdle = this.worlds >= LEAST_WORLDS && this.#mostReplays > 0 && this.kinds.every(({ changed }) => changed === 0)
+      const isIdle = this.worlds >= LEAST_WORLDS && this.#mostReplays > 0 && this.kinds.length > 0 && this.kinds.every(({ changed }) => changed === 0)
       return isIdle ? ['no fault made a difference to the service, so it was hardly tested'] : []
     }
     const { nearlyMost = 0 } = this.convergence ?? {}

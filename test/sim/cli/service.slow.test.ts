@@ -34,6 +34,12 @@ describe('A swarm of a service', () => {
     expect([...protocol].filter((what) => !own.has(what)).toSorted()).toEqual(['ask', 'broadcast', 'broadcasts', 'call', 'metadata', 'publish', 'send'])
   })
 
+  it('is not unproven if none of its kinds can be left out, as with deploy', async () => {
+    const tally = new Tally([], 1, 'service')
+    await runCampaign({ seeds: [1, 100], stopAfter: 1 }, [async (job) => world(job, {})], tally)
+    expect(tally.status).toBe('passed')
+  })
+
   it('is unproven only if no fault at all mattered in a hundred worlds', async () => {
     const statusOf = async (effective?: string): Promise<string> => {
       const tally = new Tally(KINDS, 1, 'service')
