@@ -112,6 +112,8 @@ export function scenario(constraints: Widened<ScenarioConstraints> = {}): fc.Arb
   const plan = planFor(membersAtMost, { ...constraints, lengthAtMostMs })
   warnOfTargetedKinds('scenario', constraints.faults)
   const sole = soleFault(constraints.faults)
+  if (stepsAtMost === 1 && (sole === 'partition' || sole === 'cut'))
+    process.emitWarning(`scenario() needs a second step to make a ${sole} last; raise stepsAtMost`, { code: 'SIMULATION_OPTIONS' })
   const soleDraws = sole === undefined ? [] : drawsOf(sole)
   const soleLayout = LAYOUTS.find((kind) => kind === sole)
   const only = <Value>(kind: FaultKind, value: fc.Arbitrary<Value>): fc.Arbitrary<Value | undefined> => (plan.kinds.has(kind) ? maybe(value, kind === sole) : fc.constant(undefined))
@@ -178,7 +180,7 @@ export function linkOptions(kinds: readonly FaultKind[] = FAULT_KINDS): fc.Arbit
   const faults = LINK_FAULTS.filter(({ kind }) => kinds.includes(kind)).map(({ options }) => maybe(fc.record(mapped(options, linkRange)), kinds.length === 1))
   return fc.tuple(fc.option(latencyMs, { nil: undefined }), ...faults).map(([latency, ...given]) => {
     return Object.assign(latency === undefined ? {} : { latencyMs: latency }, ...given) as LinkOptions
-  }).map(markGenerated)
+  })
 }
 
 /** Settings of the protocol under which all its promises hold. Only where `profiles` are given is there always one. */

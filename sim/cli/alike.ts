@@ -34,7 +34,7 @@ function comparable({ worlds, ...flags }: Flags, { worlds: other }: Flags, isSam
     ...worlds,
     // Results before 0.5 do not record it.
     generator: worlds.generator ?? other.generator,
-    kinds: worlds.kinds && withoutGained(worlds.kinds),
+    kinds: isSameRelease ? worlds.kinds : worlds.kinds && withoutGained(worlds.kinds),
     constraints: Object.fromEntries(constraints),
   }
 }

@@ -89,7 +89,7 @@ class Hosts {
     switch (name) {
       case 'partition': {
         const groups = NUMBER.test(whom) ? [this.#chosen(fault, this.#up)] : this.#groups(fault)
-        if (groups.length === 1 && groups.flat().length >= this.#all.length) throw new UsageError('separates nobody; choose fewer hosts, or two groups such as 50/50')
+        if (groups.length === 1 && groups.flat().length >= (NUMBER.test(whom) ? this.#up : this.#all).length) throw new UsageError('separates nobody; choose fewer hosts, or two groups such as 50/50')
         if (atMs < Math.max(this.#partitionEndsMs, this.#cutEndsMs)) throw new UsageError(OVERLAP)
         this.#partitionEndsMs = untilMs
         // The last group is "all others" if everybody is in one.

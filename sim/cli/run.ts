@@ -119,7 +119,7 @@ export const run: Command = command({
   print(console.output, values.json ? [jsonText(played)] : runLines({ ...played, ...code, output }, chart, width))
   for (const line of refusalLines(exercisedBy(ended))) print(console.errors, [line])
   if (htmlProblem !== undefined) print(console.errors, [htmlProblem])
-  const warning = isSavedFailure(values.scenario, scenario) ? undefined : zeroLengthWarning(ended, '--for')
+  const warning = isSavedFailure(values.scenario, scenario) ? undefined : zeroLengthWarning(ended, { flag: '--for' })
   if (warning !== undefined) print(console.errors, [warning])
   if (!report.outcome.ok) return report.outcome.kind
   if (expected === undefined || expected.toLowerCase() === report.traceHash) return htmlProblem === undefined ? 'passed' : 'usage'
@@ -139,7 +139,7 @@ function tryWriteHtml(file: string, render: () => string): string | undefined {
 
 /** Only its name tells that a search wrote the file. */
 function isSavedFailure(file: string | undefined, scenario: Scenario): boolean {
-  return file !== undefined && basename(file).startsWith(basename(scenarioFile(scenario), '.json'))
+  return file !== undefined && basename(file).replace(/-drawn\.json$/, '.json') === scenarioFile(scenario)
 }
 
 function isGiven(values: RunValues, name: string): boolean {

@@ -26,7 +26,7 @@ import { Clients } from './clients.ts'
 import { Conditions } from './conditions.ts'
 import { GracefulRestarts } from './graceful-restarts.ts'
 import { applyInternal, internalOptions } from './internal.ts'
-import { isGenerated } from '../scenario/generated.ts'
+import { generatedSteps, isGenerated } from '../scenario/generated.ts'
 import type { InternalScenario } from '../scenario/internal.ts'
 import { PLAY_FIELDS, type RunOptions } from './options.ts'
 import { parseScenario } from '../scenario/parse.ts'
@@ -55,7 +55,7 @@ import { zeroLengthWarning } from './zero-length.ts'
  */
 export async function play<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown>(written: Scenario, options: RunOptions<S, M, D, P, V> = {}): Promise<PlayReport> {
   const run = await replayScenario(written, options as RunOptions<S, M>)
-  const warning = zeroLengthWarning(run)
+  const warning = zeroLengthWarning(run, { except: generatedSteps(written) })
   if (warning !== undefined && !isGenerated(written)) process.emitWarning(warning, { code: 'SIMULATION_OPTIONS' })
   return run.report
 }

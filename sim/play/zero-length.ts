@@ -4,17 +4,24 @@ import type { RecordedStep } from '../record/command.ts'
 import { effectiveSteps } from '../record/periods.ts'
 import { shortened } from '../report/words.ts'
 import { traitsOf } from '../scenario/actions.ts'
-import type { Scenario } from '../scenario/scenario.ts'
-import { counted, enumerated, linkFaultNouns, linkText, sentence } from '../scenario/sentences.ts'
+import type { Scenario, Step } from '../scenario/scenario.ts'
+import { counted, enumerated, linkFaultNouns, sentence } from '../scenario/sentences.ts'
 import type { Run } from './run.ts'
 
 /** Long enough for a removal with the default settings. */
 const SUGGESTED_MS = 60_000
 
-/** Names the first such fault and its remedy. Undefined if there is none, or if the run failed. `flag` makes faults end later. */
+interface WarningOptions {
+  /** The flag that makes faults end later. */
+  readonly flag?: string
+  /** Steps that the user did not write. */
+  readonly except?: readonly Step[]
+}
+
+/** Names the first such fault and its remedy. Undefined if there is none, or if the run failed. */
 export function zeroLengthWarning<S, M>(
   { scenario, report, sim: { record, hosts } }: Run<S, M>,
-  flag?: string,
+  { flag, except = [] }: WarningOptions,
 ): string | undefined {
   const { quietMs } = record
   if (!report.outcome.ok || quietMs === undefined) return undefined
@@ -22,7 +29,11 @@ export function zeroLengthWarning<S, M>(
   const byFlag = flag === undefined ? '' : `pass ${flag} ${untilMs / 1000}s, or `
   const endLater = `All faults end with the last step, so ${byFlag}add a later step, such as { "atMs": ${untilMs}, "do": "heal" }.`
   const effective = new Set(effectiveSteps(record.entries, hosts))
-  const [first, ...others] = record.steps.filter((step) => !effective.has(step) && isFault(step, scenario))
+  const isWritten = (step: RecordedStep): boolean =>
+    !except.some((other) => other.do === step.do && other.atMs === step.atMs)
+  const [first, ...others] = record.steps.filter(
+    (step) => isWritten(step) && !effective.has(step) && isFault(step, scenario),
+  )
   if (first !== undefined) {
     const remedy = first.atMs === quietMs && !('forMs' in first) ? endLater : remedyFor(first)
     const more = others.length === 0 ? '' : ` ${counted(others.length, 'other fault')} also lasted no time.`
@@ -34,8 +45,8 @@ export function zeroLengthWarning<S, M>(
 
 /** False for a step that only restores a setting. */
 function isFault(step: RecordedStep, { network }: Scenario): boolean {
-  if (step.do === 'link') return linkText(step.options) !== ''
-  if (step.do === 'network') return linkFaultNouns(step.options).length > 0 && !isDeepStrictEqual(step.options, network)
+  if (step.do === 'link' || step.do === 'network')
+    return linkFaultNouns(step.options).length > 0 && !isDeepStrictEqual(step.options, network)
   if (step.do === 'drift') return step.perMillion !== 0
   return step.do !== 'translate' || step.router !== undefined
 }

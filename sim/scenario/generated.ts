@@ -1,9 +1,9 @@
 /** Tells generated scenarios from written ones, without a field that would change the stored format. */
-import type { Scenario } from './scenario.ts'
+import type { Scenario, Step } from './scenario.ts'
 
 const generated = new WeakSet<object>()
 
-/** Marks a scenario, or a step or link options from which users build one. */
+/** Marks a scenario, or a step from which users build one. */
 export function markGenerated<Part extends object>(part: Part): Part {
   generated.add(part)
   return part
@@ -15,8 +15,11 @@ export function markStepsGenerated(scenario: Scenario): Scenario {
   return scenario
 }
 
-/** Takes what the user gave to `play`, which may also be JSON text. */
+/** Whether all its steps come from one generator. This and the next take what the user gave to `play`, which may be JSON text. */
 export function isGenerated(scenario: Partial<Scenario>): boolean {
-  const { network, steps = [] } = scenario
-  return [scenario, network, steps, ...steps].some((part) => part !== undefined && generated.has(part))
+  return generated.has(scenario) || generated.has(scenario.steps ?? [])
+}
+
+export function generatedSteps({ steps = [] }: Partial<Scenario>): readonly Step[] {
+  return steps.filter((step) => generated.has(step))
 }

@@ -18,6 +18,7 @@ it.each(['2', '40%'])('--partition %s splits off so many hosts', async (hosts) =
 
 it.each([
   ['run --members 3 --partition 3@1s..2s', 'separates nobody; choose fewer hosts'],
+  ['run --members 3 --crash m2@1s --partition 2@5s..20s', 'separates nobody; choose fewer hosts'],
   ['run --members 2 --partition m0,m1@1s..2s', 'separates nobody; choose fewer hosts'],
   ['run split.json', 'did you mean --scenario split.json?'],
   ['run --part 2@1s..2s', 'did you mean --partition?'],

@@ -94,10 +94,17 @@ describe('Harsh results of different releases', () => {
 
   it('merge with a notice', async () => {
     const now = JSON.parse(swarm('--seeds 3..3 --kinds harsh --generator targeted --members 3 --json'))
-    const { status, errors } = await merge(old, result('0.9.0', 4, { kinds: [...kinds, 'deploy'] }), now)
+    const { status, errors } = await merge(old, result('0.9.0', 4, { kinds: [...kinds, 'deploy'] }), {
+      ...now,
+      version: '0.10.0',
+    })
     expect(status).toBe('passed')
     expect(errors).toMatch(/rollcall 0\.8\.0[^]*harsh had fewer kinds/)
   }, 120_000)
+
+  it('do not merge with other kinds of the same release', async () => {
+    expect((await merge(old, result(old.version, 4, { kinds: HARSH_FAULTS }))).errors).toContain('other flags')
+  })
 
   it('merge if a module has gained a limit, but only across releases', async () => {
     const later = result('1.0.0', 2, { kinds: HARSH_FAULTS, constraints: { faults: HARSH_FAULTS, newer: 1 } })

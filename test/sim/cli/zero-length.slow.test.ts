@@ -14,6 +14,7 @@ afterAll(() => rmSync(folder, { recursive: true }))
 it.each([
   ['split.json', '', true],
   ['split.json', ' --for 7s', false],
+  ['rollcall-seed-1-edited.json', '', true],
   ['rollcall-seed-1-drawn.json', '', false],
 ])('warns of the final partition of %s%s: %s', async (name, flags, warns) => {
   const file = join(folder, name)
@@ -24,6 +25,22 @@ it.each([
   const { status, errors } = await said(`run --scenario ${file}${flags}`)
   expect(status).toBe('passed')
   expect(/lasted no time.*--for 66s.*"heal"/.test(errors)).toBe(warns)
+})
+
+it('warns of a written fault beside generated steps', async () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  const steps = fc.sample(
+    step(['m0', 'm1', 'm2'], { faults: ['partition'], lengthAtMostMs: 5130 }).filter((one) => one.do === 'partition'),
+    1,
+  )
+  await play({ seed: 1, members: 3, steps: [...steps, { atMs: 7370, do: 'partition', groups: [['m0']] }] })
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('At 7.37 s'), expect.anything()]])
+})
+
+it('warns if an arbitrary has no room for a heal', () => {
+  using warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+  scenario({ faults: ['partition'], stepsAtMost: 1 })
+  expect(warn.mock.calls).toEqual([[expect.stringContaining('raise stepsAtMost'), expect.anything()]])
 })
 
 it('is silent about the steps of the arbitraries', async () => {

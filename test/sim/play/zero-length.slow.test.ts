@@ -40,6 +40,7 @@ it.each([
   ['a healed partition', { network, steps: [split, heal] }],
   ['latency, which stays', { network: { latencyMs: 13 } }],
   ['a final crash', { steps: [{ atMs: 1370, do: 'crash', host: b }] }],
+  ['a restored link', { steps: [{ atMs: 1370, do: 'link', from: a, to: b, options: { loss: 0 } }] }],
   ['a restored network', { network, steps: [{ atMs: 1370, do: 'network', options: network }] }],
 ])('is silent about %s', async (_, fields) => {
   await play(written(fields), options)
