@@ -24,6 +24,7 @@ export type { Aim, FanOut, JsonData, LeaseVoting, Scenario, ScenarioClients, Ste
 export { describeScenario } from './scenario/sentences.ts'
 export { parseScenario, scenarioText } from './scenario/parse.ts'
 export type { PlayOptions } from './play/options.ts'
+export type { RolloutOptions } from './play/rollout.ts'
 export { play } from './play/play.ts'
 export type { ServiceModule } from './search/service-module.ts'
 export type { Detection, FailureKind, Outcome, PlayFailure, PlayReport, Sent } from './play/report.ts'

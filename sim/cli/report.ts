@@ -17,6 +17,8 @@ import { columns, counted, duration, grouped, wrapped } from '../../src/cli/text
 
 /** Everything about one run. */
 export interface Run extends UserCode {
+  /** The steps with their real times, if a wait has delayed them. */
+  readonly begun?: Scenario['steps'] | undefined
   readonly scenario: Scenario
   readonly report: PlayReport
   readonly timeline: Timeline
@@ -158,17 +160,17 @@ interface Row {
   readonly text: string
 }
 
-function timelineLines({ scenario, report, timeline, output }: Run, width: number): readonly string[] {
-  const rows = [...stepRows(scenario, report, output !== undefined), ...timeline.groups.map(groupRow), ...phaseRows(scenario, report)].toSorted((one, other) => one.atMs - other.atMs)
+function timelineLines({ scenario, report, timeline, output, begun = scenario.steps }: Run, width: number): readonly string[] {
+  const rows = [...stepRows(scenario, begun, report, output !== undefined), ...timeline.groups.map(groupRow), ...phaseRows(scenario, report)].toSorted((one, other) => one.atMs - other.atMs)
   const timeWidth = Math.max(...rows.map(({ time }) => time.length))
   const more = timeline.dropped === 0 ? [] : [`${counted(timeline.dropped, 'later group')} of events not shown`]
   return [...rows.flatMap(({ time, text }) => wrapped(`${time.padStart(timeWidth)}  ${text}`, width, time.length + 2)), ...more]
 }
 
 /** What was done to the cluster. What a failure forestalled is left out, and the beginning of the quiet has a line of its own. */
-function stepRows(scenario: Scenario, { endedAtMs }: PlayReport, runsPrograms: boolean): readonly Row[] {
+function stepRows(scenario: Scenario, begun: Scenario['steps'], { endedAtMs }: PlayReport, runsPrograms: boolean): readonly Row[] {
   const [, ...sentences] = sentencesOf(scenario, runsPrograms)
-  return scenario.steps.flatMap(({ atMs }, index) => {
+  return begun.flatMap(({ atMs }, index) => {
     if (atMs > endedAtMs || onlyBeginsQuiet(scenario, index)) return []
     return [{ atMs, time: seconds(atMs), text: `> ${sentences[index]?.replace(/^(?:At|From) [^,]+, /, '').replace(/\.$/, '')}` }]
   })

@@ -109,6 +109,8 @@ const EXERCISED = including({
   longestOutageMs: ifPresent(amount),
   runsWithBrokenConnection: ifPresent(count),
   wasKilled: ifPresent(flag),
+  rolloutWarnings: ifPresent(valuesOfType('string')),
+  usedRollout: ifPresent(flag),
   hidPrograms: ifPresent(flag),
   backends: ifPresent(byName(including({ faults: arrayOf(text, 'faults'), reliesOnDisk: flag }))),
 })

@@ -1,8 +1,9 @@
 /** The concurrent clients of a scenario. Each makes one call after the other, until the faults end. */
 import { Dice } from '../scenario/dice.ts'
-import { endMs, type Scenario, type ScenarioClients } from '../scenario/scenario.ts'
+import type { Scenario, ScenarioClients } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Calls } from './calls.ts'
+import type { Timetable } from './timetable.ts'
 
 /** The least time from one call of a client to its next. A call may take no virtual time, but always takes CPU time. */
 const PACE_MS = 200
@@ -12,16 +13,22 @@ export class Clients<S, M> {
   readonly #calls: Calls<S, M>
   readonly #clients: ScenarioClients
   readonly #backends: readonly string[]
-  readonly #untilMs: number
+  readonly #timetable: Timetable
   /** By host: the calls that have not settled. Bound: the hosts. */
   readonly #open = new Map<string, number>()
 
-  constructor(sim: Simulation<S, M>, calls: Calls<S, M>, scenario: Scenario, clients: ScenarioClients) {
+  constructor(
+    sim: Simulation<S, M>,
+    calls: Calls<S, M>,
+    scenario: Scenario,
+    clients: ScenarioClients,
+    timetable: Timetable,
+  ) {
     this.#sim = sim
     this.#calls = calls
     this.#clients = clients
     this.#backends = scenario.backends ?? []
-    this.#untilMs = endMs(scenario)
+    this.#timetable = timetable
   }
 
   start(): void {
@@ -32,7 +39,7 @@ export class Clients<S, M> {
 
   #schedule(dice: Dice, earliestMs: number): void {
     const atMs = Math.max(earliestMs, this.#sim.now)
-    if (atMs <= this.#untilMs) this.#sim.at(atMs, () => this.#call(dice))
+    if (this.#timetable.mayLastUntil(atMs)) this.#sim.at(atMs, () => this.#call(dice))
   }
 
   #call(dice: Dice): void {

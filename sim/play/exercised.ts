@@ -2,13 +2,14 @@
 import { isDeepStrictEqual } from 'node:util'
 import { effectiveSteps } from '../record/periods.ts'
 import { PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
-import { allDownAtMs, graceMsOf } from '../scenario/deploy/running.ts'
+import { allDownAtMs, graceMsOf, hasOrchestrator } from '../scenario/deploy/running.ts'
 import { LONG_OUTAGE_MS } from '../scenario/harsh/long-outage.ts'
 import { isTimed, type Step } from '../scenario/scenario.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'
 import { durationText } from '../report/words.ts'
 import { type BackendCoverage, backendCoverage, combinedBackend, sparedOf } from './backend-coverage.ts'
 import type { CallCounts } from './calls.ts'
+import { KILL_WARNING } from './checks/rollout.ts'
 import { longestOutageMs } from './outage-length.ts'
 import { hadPartialPartition } from './partial-partition.ts'
 import type { Run } from './run.ts'
@@ -40,6 +41,10 @@ export interface Exercised {
   readonly backends?: Readonly<Record<string, BackendCoverage>> | undefined
   /** Set if a process was killed at the end of its grace period. */
   readonly wasKilled?: true | undefined
+  /** By kind of problem: one warning about a process in a deployment. */
+  readonly rolloutWarnings?: Readonly<Record<string, string>> | undefined
+  /** Whether any run was a deployment. Undefined without the option `rollout`. */
+  readonly usedRollout?: boolean | undefined
   /** Set if the conditions saw no services, because the programs never got past a top-level await. */
   readonly hidPrograms?: true | undefined
 }
@@ -47,7 +52,7 @@ export interface Exercised {
 export const NOTHING_EXERCISED: Exercised = { sometimes: {}, hints: {}, addresses: {}, faults: [] }
 
 export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
-  const { scenario, options, calls, conditions, sim } = run
+  const { scenario, options, calls, conditions, sim, verdict } = run
   const names = Object.keys(options.sometimes ?? {})
   return {
     calls: options.call && calls.counts,
@@ -62,7 +67,9 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     longestOutageMs: longestOutageMs(run),
     runsWithBrokenConnection: sim.record.connections.broken > 0 ? 1 : 0,
     backends: backendCoverage(run),
-    wasKilled: wasKilled(run) || undefined,
+    wasKilled: verdict.warnings.has('grace') || undefined,
+    rolloutWarnings: verdict.warnings.size === 0 ? undefined : Object.fromEntries(verdict.warnings),
+    usedRollout: options.rollout && hasOrchestrator(scenario),
     hidPrograms: sim.hidesPrograms || undefined,
   }
 }
@@ -70,13 +77,6 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
 function hadOneWayCut<S, M>({ sim }: Run<S, M>): boolean {
   const cuts = effectiveSteps(sim.record.entries, sim.hosts).filter((step) => step.do === 'cut')
   return cuts.some((cut) => !cuts.some((other) => isDeepStrictEqual(other, { ...cut, from: cut.to, to: cut.from })))
-}
-
-function wasKilled<S, M>({ sim: { record } }: Run<S, M>): boolean {
-  return (
-    record.steps.some((step) => graceMsOf(step) !== undefined) &&
-    record.signals.some(({ signal }) => signal === 'SIGKILL')
-  )
 }
 
 export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
@@ -110,7 +110,7 @@ export function combined(one: Exercised, other: Exercised): Exercised {
   return {
     calls: one.calls && other.calls ? combinedCalls(one.calls, other.calls) : (one.calls ?? other.calls),
     sometimes: merged(one.sometimes, other.sometimes, (runs, more) => runs + more),
-    hints: merged(one.hints, other.hints, (hint, another) => (hint < another ? hint : another)),
+    hints: merged(one.hints, other.hints, firstText),
     addresses: merged(one.addresses, other.addresses, (before, now) => before || now, MAX_ADDRESSES),
     faults: faults && PROPERTY_FAULTS.filter((fault) => faults.has(fault)),
     wroteToDisk: one.wroteToDisk === true || other.wroteToDisk === true,
@@ -118,8 +118,16 @@ export function combined(one: Exercised, other: Exercised): Exercised {
     runsWithBrokenConnection: (one.runsWithBrokenConnection ?? 0) + (other.runsWithBrokenConnection ?? 0),
     backends: merged(one.backends ?? {}, other.backends ?? {}, combinedBackend),
     wasKilled: one.wasKilled ?? other.wasKilled,
+    rolloutWarnings:
+      (one.rolloutWarnings ?? other.rolloutWarnings) &&
+      merged(one.rolloutWarnings ?? {}, other.rolloutWarnings ?? {}, firstText),
+    usedRollout: one.usedRollout || (other.usedRollout ?? one.usedRollout),
     hidPrograms: one.hidPrograms ?? other.hidPrograms,
   }
+}
+
+function firstText(one: string, other: string): string {
+  return one < other ? one : other
 }
 
 function combinedCalls(one: CallCounts, other: CallCounts): CallCounts {
@@ -223,7 +231,7 @@ export function warningLines(exercised: Exercised): readonly string[] {
     ...refusalLines(exercised),
     ...powerLines(exercised),
     ...unsettledLines(exercised),
-    ...killLines(exercised),
+    ...rolloutLines(exercised),
     ...hiddenLines(exercised),
   ]
 }
@@ -235,9 +243,11 @@ function hiddenLines({ hidPrograms }: Exercised): readonly string[] {
     : []
 }
 
-function killLines({ wasKilled }: Exercised): readonly string[] {
-  const remedy = 'Its SIGTERM handler should leave the cluster, and then exit or close what keeps the process alive.'
-  return wasKilled === true ? [`A process was killed at the end of its grace period. ${remedy}`] : []
+function rolloutLines({ wasKilled, rolloutWarnings, usedRollout }: Exercised): readonly string[] {
+  if (usedRollout === false)
+    return ["The option rollout had no effect, since no run was a deployment. Add 'deploy' to faults."]
+  // A result of 0.9 has only the flag.
+  return Object.values({ ...(wasKilled && { grace: KILL_WARNING }), ...rolloutWarnings }).sort()
 }
 
 function powerLines({ faults, wroteToDisk, backends = {} }: Exercised): readonly string[] {

@@ -6,6 +6,7 @@ import { backendsCheck, resolveBackend } from '../simulation/programs.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Call, Final } from './calls.ts'
 import type { ConditionOptions } from './conditions.ts'
+import { rolloutCheck, type RolloutOptions } from './rollout.ts'
 
 /** What a scenario cannot hold: the user's own code. The type parameters are those of `Simulation`. */
 export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown> {
@@ -34,6 +35,11 @@ export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknow
    * {@link Simulation.call}. Key: its name.
    */
   readonly finally?: Readonly<Record<string, Final<S, M, D, P, V>>> | undefined
+  /**
+   * Describes your orchestrator. With it, a deployment fails if a process never becomes ready, outlasts its grace period, or
+   * exits from a stop with a code other than 0 or 143. Without it, these are warnings.
+   */
+  readonly rollout?: RolloutOptions<S, M, D, P, V> | undefined
   /** Called with the simulation before anything runs: to listen, or to do what a scenario cannot express. */
   readonly onSimulation?: ((sim: Simulation<S, M, D, P, V>) => void) | undefined
 }
@@ -62,6 +68,7 @@ export const PLAY_FIELDS: Readonly<Record<keyof RunOptions, Field>> = {
   program: optional(callable),
   backends: optional(backendsCheck),
   sometimes: optional(invariants),
+  rollout: optional(rolloutCheck),
 }
 
 /** The options of `play` among those of a property. */
@@ -84,10 +91,11 @@ export function shownTo<S, M>(show: (sim: Simulation<S, M>) => void, options: Ru
 export function applicationOf({
   program,
   backends = {},
-}: Pick<PlayOptions, 'program' | 'backends'>): Required<Application> {
+  rollout: { maxUnavailable, graceMs } = {},
+}: Pick<PlayOptions, 'program' | 'backends'> & Pick<Application, 'rollout'>): Required<Application> {
   const hosts = Object.entries(backends).map(([name, given]) => ({
     name,
     crashes: resolveBackend(name, given).crashes === true,
   }))
-  return { runsPrograms: program !== undefined, backends: hosts }
+  return { runsPrograms: program !== undefined, backends: hosts, rollout: { maxUnavailable, graceMs } }
 }

@@ -13,6 +13,7 @@ import { Endings } from './checks/endings.ts'
 import { Exits } from './checks/exits.ts'
 import { ForeignWarnings } from './checks/foreign.ts'
 import { OverloadRecovery } from './checks/overload.ts'
+import { RolloutVerdict } from './checks/rollout.ts'
 import { FalseSuspicions } from './checks/suspicions.ts'
 import { refuseIf, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
 import { withoutLog } from '../kernel/journal.ts'
@@ -38,6 +39,7 @@ import { onlyBeginsQuiet } from '../scenario/sentences.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { Run } from './run.ts'
 import { LONG_CALM_MS, Supervisor } from './supervisor.ts'
+import { Timetable } from './timetable.ts'
 import { Traffic } from './traffic.ts'
 import { WaitingSteps } from './waiting.ts'
 import { zeroLengthWarning } from './zero-length.ts'
@@ -57,6 +59,7 @@ export async function play<S = undefined, M = unknown, D = unknown, P = unknown,
   const run = await replayScenario(written, options as RunOptions<S, M>)
   const warning = zeroLengthWarning(run, { except: generatedSteps(written) })
   if (warning !== undefined && !isGenerated(written)) process.emitWarning(warning, { code: 'SIMULATION_OPTIONS' })
+  if (!isGenerated(written)) for (const line of run.verdict.warnings.values()) process.emitWarning(line, { code: 'PROPERTY_NOT_COVERED' })
   return run.report
 }
 
@@ -131,11 +134,13 @@ export async function runScenario<S, M>(
   conditions.watch(sim)
   options.onSimulation?.(sim)
   const calls = new Calls(sim, options.call)
-  const ended = (outcome: Outcome): Run<S, M> => ({ scenario, options, report: measured.report(outcome), sim, conditions, calls })
+  const parts = { calls, timetable: new Timetable(sim, scenario), verdict: new RolloutVerdict(sim, options.rollout !== undefined) }
+  const ended = (outcome: Outcome): Run<S, M> => ({ scenario, options, report: measured.report(outcome), sim, conditions, ...parts })
   try {
-    await sim.batch(() => playThrough(sim, scenario, options, measured, calls, () => calmLength(measured.calmMs, conditions)))
+    await sim.batch(() => playThrough(sim, scenario, options, measured, parts, () => calmLength(measured.calmMs, conditions)))
     await calls.check(conditions.finals(), patienceMs)
   } catch (error) {
+    if (sim.record.quietMs === undefined) measured.quietFromMs = parts.timetable.endMs
     const failure = failureOf(error, sim.now)
     sim.history.failure = failure
     return { ...ended(failure), error }
@@ -162,13 +167,13 @@ const LAYOUT: ReadonlySet<Step['do']> = new Set(['addresses', 'disconnect', 'tra
 
 /** Rejects with what ended it. */
 async function playThrough<S, M>(
-  sim: Simulation<S, M>, scenario: Scenario, { service, program, call }: RunOptions<S, M>, measured: Measurement<S, M>, calls: Calls<S, M>,
-  chosenCalmMs: () => number,
+  sim: Simulation<S, M>, scenario: Scenario, { service, program, call, rollout }: RunOptions<S, M>, measured: Measurement<S, M>,
+  { calls, timetable, verdict }: Pick<Run<S, M>, 'calls' | 'timetable' | 'verdict'>, chosenCalmMs: () => number,
 ): Promise<void> {
   const { backends = [], clients, calmMs = 0 } = scenario
   const traffic = new Traffic(sim, service === undefined ? scenario : { ...scenario, steps: [] })
-  const exits = new Exits(sim, (host) => backends.includes(host) || program?.(host) !== undefined)
-  const supervisor = program && new Supervisor(sim, (host) => (backends.includes(host) ? undefined : program(host)), measured, exits)
+  const exits = new Exits(sim)
+  const supervisor = program && new Supervisor(sim, backends, measured, exits)
   const endings = program === undefined ? new Endings(sim, scenario) : undefined
   const foreign = new ForeignWarnings(sim, scenario)
   const suspicions = new FalseSuspicions(sim, scenario)
@@ -192,24 +197,29 @@ async function playThrough<S, M>(
     if (!('host' in step && backends.includes(step.host))) endings?.after(step)
     measured.detections.after()
   }
-  const restarts = new GracefulRestarts(sim, carryOut)
+  const restarts = new GracefulRestarts(sim, {
+    scenario, rollout, timetable, verdict, carryOut, checkEndings,
+    endFaults: () => sim.summarize(() => endFaults(sim, { ...scenario, steps: timetable.begun }), 'the rollout has stalled, so all faults end'),
+  })
   const waiting = new WaitingSteps(sim, scenario, (step) => restarts.begin(step))
-  if (clients !== undefined && call !== undefined) new Clients(sim, calls, scenario, clients).start()
-  for (const [index, step] of scenario.steps.entries()) {
-    if (step.atMs > 0 || !LAYOUT.has(step.do)) await runTo(sim, step.atMs)
+  if (clients !== undefined && call !== undefined) new Clients(sim, calls, scenario, clients, timetable).start()
+  for (const [index, planned] of scenario.steps.entries()) {
+    if (planned.atMs > 0 || !LAYOUT.has(planned.do)) await runTo(sim, planned.atMs + timetable.delayMs)
     await checkEndings()
+    if (planned.waits === true) await restarts.waitFor(planned)
+    const step = timetable.begin(planned)
     if (onlyBeginsQuiet(scenario, index)) sim.summarize(() => carryOut(step))
     else waiting.begin(step)
   }
-  await runTo(sim, measured.quietFromMs)
-  if (restarts.isPending) {
-    await restarts.finish()
-    measured.quietFromMs = sim.now
-  }
+  await runTo(sim, timetable.endMs)
+  const lastStepMs = sim.now
+  await restarts.finish()
+  measured.quietFromMs = sim.now > lastStepMs ? sim.now : timetable.endMs
   sim.record.quietMs = sim.now
   sim.summarize(() => endFaults(sim, scenario), 'all faults end')
   if (sim.awaitsStart) await sim.runUntil(() => !sim.awaitsStart, { withinMs: LONGEST_MS })
   await (supervisor?.finish(calmMs) ?? finish(sim, measured, () => Math.max(calmMs, chosenCalmMs()), checkEndings))
+  restarts.tryProbe()
   replays.check()
   sim.checks?.end(measured.quietFromMs)
   await sim.run(0)
@@ -327,11 +337,12 @@ function endFaults<S, M>(sim: Simulation<S, M>, scenario: Scenario): void {
     const told = scenario.options?.[step.host]?.advertise?.host
     if (told === undefined || told !== step.router) sim.translate(step.host)
   }
-  for (const host of Object.keys(scenario.clocks ?? {})) sim.driftClock(host, 0)
+  for (const host of Object.keys(scenario.clocks ?? {})) if (sim.hosts.includes(host)) sim.driftClock(host, 0)
   sim.network({ latencyMs: latencyAtEnd(scenario) })
 }
 
-function latencyAtEnd({ network, steps }: Scenario): LinkOptions['latencyMs'] {
+function latencyAtEnd({ deployment, network, steps }: Scenario): LinkOptions['latencyMs'] {
+  if (deployment === true) return undefined
   const last = steps.filter((step) => step.do === 'network').findLast(({ uplink }) => uplink === undefined)
   return last === undefined ? network?.latencyMs : last.options.latencyMs
 }

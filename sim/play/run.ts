@@ -3,9 +3,11 @@ import { SimulationError } from '../kernel/errors.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Calls } from './calls.ts'
+import type { RolloutVerdict } from './checks/rollout.ts'
 import type { Conditions } from './conditions.ts'
 import type { RunOptions } from './options.ts'
 import type { PlayFailure, PlayReport } from './report.ts'
+import type { Timetable } from './timetable.ts'
 
 export interface Run<S, M> {
   readonly scenario: Scenario
@@ -15,6 +17,8 @@ export interface Run<S, M> {
   readonly sim: Simulation<S, M>
   readonly conditions: Conditions<S, M>
   readonly calls: Calls<S, M>
+  readonly timetable: Timetable
+  readonly verdict: RolloutVerdict<S, M>
   /** What ended a failed run. */
   readonly error?: unknown
 }

@@ -1,5 +1,4 @@
 /** Plays the part of a process manager for the programs of a scenario, and sees them through its fault-free phase. */
-import type { ProgramFactory } from '../service/program.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Exits } from './checks/exits.ts'
 import { ProgramConvergence } from './checks/program-convergence.ts'
@@ -12,21 +11,21 @@ const SHORT_CALM_MS = 10_000
 
 export class Supervisor<S, M> {
   readonly #sim: Simulation<S, M>
-  readonly #program: ProgramFactory
+  readonly #backends: readonly string[]
   readonly #measured: Measurement<S, M>
   readonly #exits: Exits<S, M>
   readonly #convergence: ProgramConvergence<S, M>
 
-  constructor(sim: Simulation<S, M>, program: ProgramFactory, measured: Measurement<S, M>, exits: Exits<S, M>) {
+  constructor(sim: Simulation<S, M>, backends: readonly string[], measured: Measurement<S, M>, exits: Exits<S, M>) {
     this.#sim = sim
-    this.#program = program
+    this.#backends = backends
     this.#measured = measured
     this.#exits = exits
     this.#convergence = new ProgramConvergence(sim, () => measured.boundMs)
   }
 
   manages(host: string): boolean {
-    return this.#program(host) !== undefined
+    return this.#sim.runsProgram(host) && !this.#backends.includes(host)
   }
 
   /** Runs the fault-free phase, at both ends of which the members must agree. */

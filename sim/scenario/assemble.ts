@@ -2,6 +2,7 @@
  * The second half of every generated scenario. Its faults are either left to chance (`draw.ts`) or targeted
  * (`targeted.ts`); the layout, the backends, the start times and the calls are added here.
  */
+import type { RolloutLimits } from './deploy/orchestrator.ts'
 import { Dice } from './dice.ts'
 import { drawLayout } from './layout.ts'
 import { later, momentIn, type Plan } from './plan.ts'
@@ -12,6 +13,8 @@ import { drawCalls, type Workload } from './workload.ts'
 export interface Application {
   readonly runsPrograms?: boolean | undefined
   readonly backends?: readonly { readonly name: string; readonly crashes: boolean }[] | undefined
+  /** The numbers of the option `rollout`. */
+  readonly rollout?: RolloutLimits | undefined
 }
 
 /** The share of scenarios in which a backend crashes, if it may. */

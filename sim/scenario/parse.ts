@@ -8,7 +8,7 @@ import { type InternalScenario, needsFixedNames } from './internal.ts'
 import { readScenarioData } from './json.ts'
 import { normalizeScenario } from './normalize.ts'
 import { firstProblems, invalidScenario } from './problems.ts'
-import { firstHosts, hostsOf, isLeaseStep, isTraffic, namedIn, type Scenario, type Step } from './scenario.ts'
+import { firstHosts, hostsOf, isTimed, isLeaseStep, isTraffic, namedIn, type Scenario, type Step } from './scenario.ts'
 import { shellPath } from './shell.ts'
 import { SCENARIO_FIELDS, scenarioCheck, stepFields } from './table.ts'
 
@@ -72,7 +72,7 @@ function byName(value: unknown): unknown {
 
 function conflicts(scenario: Scenario): readonly string[] {
   const problems = settingProblems(withoutExpert(scenario.settings ?? {}))
-  return [...problems.map((text) => `settings: ${text}`), ...nameProblems(scenario), ...strangerProblems(scenario), ...backendProblems(scenario), ...orderProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps), ...internalProblems(scenario)]
+  return [...problems.map((text) => `settings: ${text}`), ...nameProblems(scenario), ...strangerProblems(scenario), ...backendProblems(scenario), ...orderProblems(scenario.steps), ...waitProblems(scenario.steps), ...hostProblems(scenario), ...loopProblems(scenario.steps), ...trafficProblems(scenario.steps), ...internalProblems(scenario)]
 }
 
 function nameProblems({ members, names }: Scenario): readonly string[] {
@@ -121,6 +121,10 @@ function orderProblems(steps: readonly Step[]): readonly string[] {
     const earliest = steps[index - 1]?.atMs ?? 0
     return atMs >= earliest ? [] : [problem(`steps[${index}].atMs`, `must be at least ${earliest}, the time of the step before it`, atMs)]
   })
+}
+
+function waitProblems(steps: readonly Step[]): readonly string[] {
+  return steps.flatMap((step, index) => (step.waits !== true || isTimed(step) ? [] : [problem(`steps[${index}].waits`, 'cannot be combined with upon or after', step.waits)]))
 }
 
 /** Each step refers to hosts that exist by then, `add` to one that does not; no host is in two groups. */

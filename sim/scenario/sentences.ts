@@ -25,6 +25,7 @@ export function scenarioLines(scenario: Scenario, runsPrograms = false): readonl
     return runsPrograms && step.do === 'leave' && step.graceMs === undefined ? timed(step, `${step.host} gets SIGTERM`) : sentence(step)
   })
   if (needsFinalHeal(scenario)) lines.push(`At ${momentText(endMs(scenario))}, all faults end and the network heals.`)
+  if (scenario.steps.slice(0, -1).some((step) => step.waits === true)) lines.push('A step that has to wait delays all later ones.')
   return [opening(scenario, runsPrograms), ...lines]
 }
 
@@ -54,6 +55,7 @@ export function sentence(step: Step): string {
 function timed(step: Step, what: string): string {
   const aim = aimOf(step)
   const { atMs, upon } = step
+  if (step.waits === true && step.do !== 'restart') return `At ${momentText(atMs)}, once the members are ready, ${what}.`
   const action = aim === undefined ? what : `${what} right after its ${ordinal(aim.count)} ${aim.moment}, if that comes within ${lengthText(aim.withinMs)}`
   if (upon === undefined) return aim === undefined ? `At ${momentText(atMs)}, ${action}.` : `From ${momentText(atMs)} on, ${action}.`
   const event = `the first ${upon.event} event${'host' in step ? ` on or about ${step.host}` : ''}`

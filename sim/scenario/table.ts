@@ -81,6 +81,8 @@ const aim = optional(objectOf({
   moment: required(oneOf(MOMENTS)), count: required(number({ whole: true, atLeast: 1, atMost: 1_000_000_000 })), withinMs: time,
 }))
 
+const waits = optional(flag)
+
 const upon = optional(objectOf({ event: required(oneOf(TRIGGER_EVENTS)), delayMs: time, withinMs: time }))
 
 /** Each size leaves room for the message's number within the limit of its call. */
@@ -99,12 +101,12 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   heal: { groups: optional(groups(2)), upon },
   link: { from: required(host), to: required(host), options: required(linkCheck) },
   network: { options: required(linkCheck), uplink: optional(host) },
-  crash: { host: required(host), upon, after: aim },
+  crash: { host: required(host), waits, upon, after: aim },
   exit: { host: required(host), upon, after: aim },
-  vanish: { host: required(host), upon, after: aim },
-  leave: { host: required(host), graceMs: optional(delay), upon, after: aim },
+  vanish: { host: required(host), waits, upon, after: aim },
+  leave: { host: required(host), graceMs: optional(delay), waits, upon, after: aim },
   add: { host: required(newHost), as: optional(host) },
-  restart: { host: required(host), newAddress: optional(flag), graceMs: optional(delay), upon, after: aim },
+  restart: { host: required(host), newAddress: optional(flag), graceMs: optional(delay), waits, upon, after: aim },
   pause: { host: required(host), forMs: time, suspend: optional(flag), upon, after: aim },
   block: { host: required(host), forMs: time, upon, after: aim },
   'block-service': { host: required(host), forMs: time, sliceMs: optional(period), upon, after: aim },
@@ -123,7 +125,7 @@ const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   send: { host: required(host), to: required(host), ...burst(1_048_000) },
   ask: { host: required(host), to: required(host), ...burst(1_048_000) },
   publish: { host: required(host), ...burst(1_048_000), fanOut: optional(fanOut) },
-  call: { host: required(host), with: required(json), lease: optional(lease), upon },
+  call: { host: required(host), with: required(json), lease: optional(lease), waits, upon },
   replay: { forMs: time, perSecond: required(number({ whole: false, atLeast: 0.001, atMost: 1_000_000 })) },
 }
 
@@ -193,6 +195,7 @@ export const SCENARIO_FIELDS: Readonly<Record<keyof InternalScenario, Field>> = 
   startMs: optional(byHost(delay, 'delays')),
   clients: optional(objectOf({ count: required(clientCount), calls: required(arrayOf(json, 'JSON data', 1)) })),
   calmMs: optional(delay),
+  deployment: optional(flag),
   internal: optional(internal),
   steps: required(arrayOf(step, 'steps')),
 }

@@ -114,7 +114,7 @@ export function targetedScenario(seed: number, target: Target): Scenario {
 function deployment(full: TargetedPlan, cast: Cast, target: Target, turn: number): Scenario {
   const plan = { ...full, faults: target.faults.filter(isPropertyFault), kinds: new Set<FaultKind>() }
   const { network, steps } = drawDeployment(plan, cast, target, turn)
-  const draft = { network, steps: omitting(target.without, steps) }
+  const draft = { network, deployment: true, steps: omitting(target.without, steps) }
   const asked = target.clients === undefined ? { ...target, calls: [] } : target
   return assemble({ ...plan, lengthMs: endMs(draft) + 2000 * plan.scale }, draft, asked)
 }

@@ -140,6 +140,7 @@ async function replay<S, M>(
   )
   await record(run, property, coverage, time)
   if (run !== undefined && hasFailed(run)) throw await reportFailure(property, unshrunk(failureOf(run)), coverage)
+  for (const line of run?.verdict.warnings.values() ?? []) process.emitWarning(line, { code: 'PROPERTY_NOT_COVERED' })
   return coverage
 }
 

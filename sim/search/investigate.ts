@@ -132,7 +132,7 @@ async function shrinkRun<Result extends Replayed>(
     {
       isAllowed: (candidate) => signal?.aborted !== true && isAllowed(candidate),
       formedAtMs: original.formedAtMs,
-      failedAtMs: original.outcome.atMs,
+      failedAtMs: original.outcome.atMs - (original.delayMs ?? 0),
     },
   )
   return { smallest, shrinkRuns: plays, hitLimit: !isSmallest, wasInterrupted: signal?.aborted }

@@ -245,10 +245,10 @@ function defaultRuns(faults: readonly unknown[], membersAtMost: number): number 
 
 /** Accepts durations and any letter case, as `drawScenario` does. */
 function normalized<S, M>(options: GivenOptions<S, M>): GivenOptions<S, M> {
-  const { lengthAtMostMs, moments, profiles, timeLimitMs } = options
+  const { lengthAtMostMs, moments, profiles, rollout, timeLimitMs } = options
   const listed = typeof options.faults === 'string' && faultSet(options.faults) ? [options.faults] : options.faults
   const faults = Array.isArray(listed) ? listed.map((fault) => fixedWord(fault, [...FAULT_SETS.keys()])) : listed
-  return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles, timeLimitMs }) }
+  return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles, rollout, timeLimitMs }) }
 }
 
 function kindsOf(choice: SearchFaults, membersAtMost: number): readonly SearchFault[] {

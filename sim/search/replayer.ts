@@ -21,6 +21,8 @@ export interface Replayed {
   readonly failedToLoad?: boolean | undefined
   /** Whether the test misused the simulator, or the service used an API that is not simulated. */
   readonly isMistake?: boolean | undefined
+  /** By how much its waits delayed its steps. */
+  readonly delayMs?: number | undefined
   /** When all members first listed each other, if they did. */
   readonly formedAtMs?: number | undefined
 }
@@ -52,7 +54,16 @@ export function replayOf<S, M>(run: Run<S, M>): LocalReplay<S, M> {
   const cause = hasFailed(run) ? causeOf(run) : undefined
   const causeType = isError(cause) ? cause.name : typeof cause
   const [failedToLoad, isMistake] = [loadFailureOf(run) !== undefined, isCertainMistake(run)]
-  return { run, scenario: run.scenario, outcome, traceHash, causeType, failedToLoad, isMistake }
+  return {
+    run,
+    scenario: run.scenario,
+    outcome,
+    traceHash,
+    causeType,
+    failedToLoad,
+    isMistake,
+    delayMs: run.timetable.delayMs,
+  }
 }
 
 async function replayOnce<S, M>(

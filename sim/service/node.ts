@@ -56,7 +56,7 @@ export interface ProcessControl {
   /** Ends the process, whatever it listens to. */
   killed(signal: string): void
   /** Whether an uncaught error ends only the process and not the run, as when a name conflict or a leave interrupts start(). */
-  isExcused(error: unknown): boolean
+  isExcused(error: unknown, isFromStart: boolean): boolean
   /** Called by `new Cluster(options)`. Undefined for a service. */
   place(options: unknown): Placement | undefined
 }

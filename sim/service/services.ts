@@ -14,7 +14,7 @@ import { deprecatedHostCalls } from './deprecated/host.ts'
 import type { DeprecatedHostCalls } from './deprecated/host-types.ts'
 import { Mailboxes } from './deprecated/mailboxes.ts'
 import { hostStateError, SimulationError, type SimulationErrorCode, userStack } from '../kernel/errors.ts'
-import { NameConflictError, type RollcallError } from '../../src/errors.ts'
+import { NameConflictError } from '../../src/errors.ts'
 import { causeText } from '../../src/thrown.ts'
 import type { Journal } from '../kernel/journal.ts'
 import type { Loop } from '../kernel/loop.ts'
@@ -155,6 +155,8 @@ type ServiceState<S> =
 
 /** A user's service in one life of a process. */
 export class HostedService<M, S> implements CodeOwner {
+  /** Whether an uncaught error has ended the process without failing the run. */
+  wasExcused: boolean = false
   /** The surroundings for the cluster of this process. */
   readonly surroundings: Surroundings
   readonly node: object | undefined
@@ -269,7 +271,7 @@ export class HostedService<M, S> implements CodeOwner {
     runAs(this, () => {
       this.#make(cluster, startCluster).then(
         (service) => void (this.#state = { type: 'ready', service, seen: attributed(service, this) }),
-        (cause: unknown) => this.#failedToStart(cluster, cause),
+        (cause: unknown) => this.#failedToStart(cause),
       )
     })
   }
@@ -303,10 +305,11 @@ export class HostedService<M, S> implements CodeOwner {
     }
     if (this.ended) return
     const { control } = this.#nodeHost
-    if (!control.isExcused(cause)) {
+    if (!control.isExcused(cause, code === 'SIMULATION_START')) {
       this.#loop.fail(code, `${headline}: ${this.#explained(cause)}`, { cause })
       return control.program === undefined ? undefined : this.nodeProcess?.crashed()
     }
+    this.wasExcused = true
     control.write(2, `${causeText(cause)}\n`)
     this.nodeProcess?.exit(1)
   }
@@ -363,11 +366,10 @@ export class HostedService<M, S> implements CodeOwner {
     return made as S
   }
 
-  #failedToStart({ state }: Cluster<M>, cause: unknown): void {
+  #failedToStart(cause: unknown): void {
     this.#state = { type: 'failed' }
     // Where the service starts its member, it hears that this has found its name taken, or was told to leave: neither is a mistake.
-    const isCutShort = (state === 'leaving' || state === 'closed') && (Object(cause) as RollcallError).code === 'ROLLCALL_STATE'
-    if (this.#process.ended || isCutShort || cause instanceof NameConflictError) return
+    if (this.#process.ended || this.#nodeHost.control.isExcused(cause, true) || cause instanceof NameConflictError) return
     this.#loop.fail('SIMULATION_START', `the service of ${this.name} could not start: ${this.#explained(cause)}`, { cause })
   }
 

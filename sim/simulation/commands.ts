@@ -177,7 +177,7 @@ export class Commands<M> {
     if (current.process.ended) return
     scheduler.schedule(kill, this.#now + graceMs)
     current.process.whenEnded(() => scheduler.cancel(kill))
-    current.stoppedBy = current.listensTo('SIGTERM') ? 'handler' : 'leave'
+    current.stoppedBy = current.program !== undefined || current.listensTo('SIGTERM') ? 'handler' : 'leave'
     if (current.stoppedBy === 'handler') signal('SIGTERM')
     else current.leave()
   }

@@ -1,6 +1,8 @@
 /** One process of a host, from its start to its end: what plain members, services and programs have in common. */
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { Placement } from '../../src/cluster/simulated.ts'
+import { cutShort } from '../../src/cluster/start.ts'
+import type { RollcallError } from '../../src/errors.ts'
 import type { FaultKind } from '../kernel/faults.ts'
 import type { Machine } from '../machine/machine.ts'
 import { VirtualProcess, type World } from '../process/process.ts'
@@ -51,6 +53,7 @@ export abstract class HostProcess<M> implements ProcessControl {
   protected readonly machine: Machine
   /** Undefined for a plain member. */
   protected readonly service: HostedService<M, unknown> | undefined
+  protected lastCreated: Cluster<M> | undefined
   #exitCode: number | undefined
   #signal: string | undefined
   /** Set by {@link HostProcess.complete}. */
@@ -74,7 +77,6 @@ export abstract class HostProcess<M> implements ProcessControl {
   abstract leave(): void
   abstract write(fd: 1 | 2, text: string): void
   abstract place(options: unknown): Placement | undefined
-  abstract isExcused(error: unknown): boolean
   protected abstract run(): void
 
   get member(): HostMember<M> | undefined {
@@ -97,6 +99,26 @@ export abstract class HostProcess<M> implements ProcessControl {
   get status(): ProcessStatus {
     const running = this.started && !this.process.ended
     return { pid: this.pid, running, exitCode: this.#exitCode, signal: this.#signal, stdout: '', stderr: '' }
+  }
+
+  /** Whether it has exited for an error that is excused. */
+  get wasExcused(): boolean {
+    return this.service?.wasExcused === true
+  }
+
+  /**
+   * Whether the error only says that the process's own shutdown has interrupted its start. It goes by code and message,
+   * because a program may have its own copy of the error classes.
+   */
+  isExcused(error: unknown, isFromStart: boolean): boolean {
+    const { code, message } = Object(error) as Partial<RollcallError>
+    if (message === cutShort('leave').message || message === cutShort('close').message) return true
+    const clusters = [this.member?.cluster, this.lastCreated]
+    return (
+      isFromStart &&
+      code === 'ROLLCALL_STATE' &&
+      clusters.some((one) => one?.state === 'leaving' || one?.state === 'closed')
+    )
   }
 
   start(): void {

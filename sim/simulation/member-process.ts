@@ -44,10 +44,6 @@ export class MemberProcess<M> extends HostProcess<M> {
     return undefined
   }
 
-  isExcused(): boolean {
-    return false
-  }
-
   protected run(): void {
     this.context.observations.started(this.machine, this.#member.tag, this.#member.observes)
     if (this.service === undefined) this.#startCluster()
@@ -57,7 +53,7 @@ export class MemberProcess<M> extends HostProcess<M> {
   #startCluster(): void {
     this.cluster.start().then(undefined, (cause: unknown) => {
       // A name conflict ends the member, not the run, whether it is found now or later.
-      if (cause instanceof NameConflictError) return
+      if (cause instanceof NameConflictError || this.isExcused(cause, true)) return
       if (this.ending === undefined || this.ending === 'closed')
         this.context.observations.startFailed(this.machine, cause)
     })

@@ -3,7 +3,6 @@ import { isObject } from '../../src/checks.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { type ClusterOptions, normalizeOptions } from '../../src/cluster/options.ts'
 import type { Placement } from '../../src/cluster/simulated.ts'
-import { cutShort } from '../../src/cluster/start.ts'
 import type { RollcallError } from '../../src/errors.ts'
 import { onSignal, type SignalState } from '../../src/net/process-end.ts'
 import { hostStateError } from '../kernel/errors.ts'
@@ -27,10 +26,9 @@ export class ProgramProcess<M> extends HostProcess<M> {
     canRaise: true,
     beforeRaise: () => this.process.runExitHooks(),
   }
-  #lastCreated: Cluster<M> | undefined
 
   get cluster(): Cluster<M> {
-    const cluster = this.member?.cluster ?? this.#lastCreated
+    const cluster = this.member?.cluster ?? this.lastCreated
     if (cluster === undefined)
       throw hostStateError(`the program of ${this.machine.name} has not created a Cluster`, {
         isAbsent: !this.service.present,
@@ -63,12 +61,10 @@ export class ProgramProcess<M> extends HostProcess<M> {
     if (!this.process.ended) output.write(text)
   }
 
-  /** By code and message, because the program may have its own copy of the error classes. */
-  isExcused(error: unknown): boolean {
-    // On Node, the signal would have ended it before it could see its member leave.
-    if (this.stoppedBy === 'leave') return true
-    const { code, message } = Object(error) as Partial<RollcallError>
-    return code === 'ROLLCALL_NAME_TAKEN' || message === cutShort('leave').message
+  override isExcused(error: unknown, isFromStart: boolean): boolean {
+    return (
+      (Object(error) as Partial<RollcallError>).code === 'ROLLCALL_NAME_TAKEN' || super.isExcused(error, isFromStart)
+    )
   }
 
   place(given: unknown): Placement {
@@ -85,7 +81,7 @@ export class ProgramProcess<M> extends HostProcess<M> {
     return {
       options,
       surroundings,
-      onCreate: (cluster: Cluster<M>) => void (this.#lastCreated = cluster),
+      onCreate: (cluster: Cluster<M>) => void (this.lastCreated = cluster),
       onStart: (cluster: Cluster<M>) => {
         const member = new HostMember(
           world,

@@ -6,13 +6,11 @@ const SHOWN_LINES = 10
 
 export class Exits<S, M> {
   readonly #sim: Simulation<S, M>
-  readonly #runsProgram: (host: string) => boolean
   /** By host: when its present process started, if it is not the first. */
   readonly #restartedMs = new Map<string, number>()
 
-  constructor(sim: Simulation<S, M>, runsProgram: (host: string) => boolean) {
+  constructor(sim: Simulation<S, M>) {
     this.#sim = sim
-    this.#runsProgram = runsProgram
   }
 
   /** Must be called for each step that was carried out. */
@@ -22,7 +20,7 @@ export class Exits<S, M> {
 
   /** Throws if a program has exited with a nonzero code without being told to stop. */
   check(): void {
-    for (const host of this.#sim.hosts.filter(this.#runsProgram)) {
+    for (const host of this.#sim.hosts.filter((name) => this.#sim.runsProgram(name))) {
       const { exitCode, stdout, stderr } = this.#sim.process(host)
       if ((exitCode ?? 0) === 0 || this.#wasToldToStop(host)) continue
       const output = (stderr || stdout)
@@ -37,8 +35,8 @@ export class Exits<S, M> {
   }
 
   #wasToldToStop(name: string): boolean {
-    const { signals, steps } = this.#sim.record
-    const stops = steps.flatMap((step) => (step.do === 'leave' && step.graceMs !== undefined ? [step] : []))
-    return [...signals, ...stops].some(({ host, atMs }) => host === name && atMs >= (this.#restartedMs.get(name) ?? 0))
+    return this.#sim.record.signals.some(
+      ({ host, atMs }) => host === name && atMs >= (this.#restartedMs.get(name) ?? 0),
+    )
   }
 }

@@ -7,7 +7,7 @@ import { partition, type TargetedPlan } from '../outages.ts'
 import { NEAR_MS } from '../plan.ts'
 import { endMs, firstHosts, type Scenario, type Step } from '../scenario.ts'
 import { blackOut, type Operating, type Operation, replace, restartGroup, rollOut, scaleOut } from './operations.ts'
-import { Orchestrator } from './orchestrator.ts'
+import { Orchestrator, type RolloutLimits } from './orchestrator.ts'
 import { membersAt } from './running.ts'
 import { namesDeployments } from './turns.ts'
 
@@ -15,6 +15,7 @@ export interface DeploymentChoice {
   readonly faults: readonly SearchFault[]
   /** Whether hosts may be added although `add` is not among the faults. */
   readonly mayGrow?: boolean | undefined
+  readonly rollout?: RolloutLimits | undefined
 }
 
 /** With the `lan` settings: when the cluster has formed. */
@@ -35,7 +36,7 @@ const SWEEPS = 2
 export function drawDeployment(
   plan: TargetedPlan,
   cast: Cast,
-  { faults, mayGrow = false }: DeploymentChoice,
+  { faults, mayGrow = false, rollout }: DeploymentChoice,
   turn: number,
 ): Pick<Scenario, 'steps' | 'network'> {
   const dice = new Dice(plan.seed, 'deployment')
@@ -51,7 +52,7 @@ export function drawDeployment(
   const permanent = firstHosts(plan).slice(0, faults.includes('add') ? 1 : 2)
   // A program, or a test with a fixed set of hosts, may have their addresses in its configuration.
   const mayMove = namesDeployments(faults) || faults.includes('new-address') || (mayGrow && !cast.runsPrograms)
-  const operating = { dice, plan, orchestrator: new Orchestrator(dice, plan, mayMove), permanent }
+  const operating = { dice, plan, orchestrator: new Orchestrator(dice, plan, mayMove, rollout), permanent }
   const formedMs = Math.min(dice.time(FORMED_MS * plan.scale, 2 * FORMED_MS * plan.scale), plan.latestStartMs / 2)
   const steps = [...operate(first, operating, cast, Math.floor(formedMs), isApart)]
   if (dice.chance(TWO_OPERATIONS))
@@ -86,7 +87,10 @@ function operate(
     ...dice.delays(SWEEPS, 10, nearMs).flatMap((ms) => sweep(Math.max(0, fromMs - ms))),
     ...own.flatMap((step) => callsAround(step, operating, cast)),
     ...dice.delays(SWEEPS, 100, nearMs).flatMap((ms) => sweep(fromMs + leadMs + ms)),
-    ...dice.delays(SWEEPS, 100, nearMs).flatMap((ms) => sweep(doneMs + ms)),
+    // The last round reaches even the processes that are slow to start.
+    ...dice
+      .delays(SWEEPS, 100, nearMs)
+      .flatMap((ms, _, all) => (ms === Math.max(...all) ? sweep(doneMs + ms).map(onceReady) : sweep(doneMs + ms))),
   ]
   if (!isApart || before.length < 2) return [...own, ...load]
   const atMs = dice.chance(APART_BEFORE) ? fromMs : Math.min(plan.latestStartMs, dice.time(fromMs + leadMs, doneMs))
@@ -98,18 +102,37 @@ function operate(
 /** Calls to the member while it stops or starts, and to another one, which may need it. */
 function callsAround(step: Step, { dice, plan, orchestrator }: Operating, cast: Cast): readonly Step[] {
   if (!('host' in step)) return []
-  const isStart = step.do === 'add' || step.do === 'restart'
-  const delays = (): readonly number[] => dice.delays(2, 1, NEAR_MS * plan.scale)
-  const own = isStart ? delays() : [-dice.delay(1, NEAR_MS * plan.scale), dice.delay(1, NEAR_MS * plan.scale)]
+  const nearMs = NEAR_MS * plan.scale
+  const starts = orchestrator.steps.filter(isStart)
+  // A call after the next restart would be delayed with it, and miss the shutdown.
+  const gapsMs = starts
+    .filter((start) => start.do === 'restart' && start.atMs > step.atMs)
+    .map(({ atMs }) => atMs - step.atMs)
+  const reachMs = isStart(step) ? nearMs : Math.min(nearMs, ...gapsMs)
+  const delays = (): readonly number[] => dice.delays(2, 1, reachMs)
+  const own = isStart(step) ? delays() : [-dice.delay(1, nearMs), dice.delay(1, reachMs)]
+  // A call just before a stop waits as that does, or the wait would come between them.
+  const leadsToStop = ({ atMs }: Step): boolean =>
+    step.waits === true && atMs < step.atMs && !starts.some((start) => start.atMs >= atMs && start.atMs <= step.atMs)
   const toOther = (atMs: number): readonly Step[] => {
     const others = membersAt({ ...plan, steps: orchestrator.steps }, atMs).filter((host) => host !== step.host)
     return calls(dice, plan, cast, atMs, dice.some(others, 1))
   }
   const addedMs = orchestrator.steps.find((other) => other.do === 'add' && other.host === step.host)?.atMs ?? 0
   return [
-    ...own.flatMap((ms) => calls(dice, plan, cast, Math.max(addedMs, step.atMs + ms), [step.host])),
+    ...own
+      .flatMap((ms) => calls(dice, plan, cast, Math.max(addedMs, step.atMs + ms), [step.host]))
+      .map((call) => (leadsToStop(call) ? onceReady(call) : call)),
     ...delays().flatMap((ms) => toOther(step.atMs + ms)),
   ]
+}
+
+function isStart(step: Step): boolean {
+  return step.do === 'add' || step.do === 'restart'
+}
+
+function onceReady(call: Step): Step {
+  return { ...call, waits: true }
 }
 
 function slowLinks(dice: Dice): LinkOptions | undefined {

@@ -29,7 +29,7 @@ const MIN_PAUSE_MS = 200
 export const rollOut: Operation = (operating, fromMs) => {
   const { dice, plan, orchestrator } = operating
   let atMs = fromMs
-  for (const group of batches(dice, orchestrator.members, 1)) {
+  for (const group of batches(operating, 1)) {
     const stopped = orchestrator.stop(group, atMs)
     orchestrator.restart(stopped, orchestrator.endMs + dice.delay(MIN_DOWN_MS, NEAR_MS * plan.scale))
     atMs = Math.max(atMs, orchestrator.endMs) + pauseMs(operating)
@@ -39,7 +39,7 @@ export const rollOut: Operation = (operating, fromMs) => {
 /** Stops several members together, as when a node is drained, and starts them again. */
 export const restartGroup: Operation = ({ dice, plan, orchestrator }, fromMs) => {
   const { members } = orchestrator
-  const most = Math.max(1, members.length - 1)
+  const most = Math.min(orchestrator.maxUnavailable, Math.max(1, members.length - 1))
   const stopped = orchestrator.stop(dice.shuffled(members).slice(0, dice.whole(Math.min(2, most), most)), fromMs)
   orchestrator.restart(stopped, orchestrator.endMs + dice.delay(MIN_PAUSE_MS, plan.removalMs))
 }
@@ -55,9 +55,9 @@ export const scaleOut: Operation = (operating, fromMs) => {
 
 /** A rollout under new names: each group stops once its replacements have started. Permanent members restart instead. */
 export const replace: Operation = (operating, fromMs) => {
-  const { dice, orchestrator, permanent } = operating
+  const { orchestrator, permanent } = operating
   let atMs = fromMs
-  for (const group of batches(dice, orchestrator.members, 0)) {
+  for (const group of batches(operating, 0)) {
     orchestrator.add(group.length, atMs)
     const replacements = orchestrator.members.slice(-group.length)
     const stopped = orchestrator.stop(group, Math.max(atMs, orchestrator.endMs) + pauseMs(operating))
@@ -72,14 +72,16 @@ export const replace: Operation = (operating, fromMs) => {
 /** All members stop in one way, and start again only when the last has ended. */
 export const blackOut: Operation = ({ dice, plan, orchestrator }, fromMs) => {
   const how = dice.one<Kill | 'leave'>(['leave', 'crash', ...orchestrator.kills.filter((kill) => kill !== 'crash')])
-  const stopped = orchestrator.stopAs(dice.shuffled(orchestrator.members), fromMs, () => how)
+  const stopped = orchestrator.stopAs(dice.shuffled(orchestrator.members), fromMs, how)
   orchestrator.restart(dice.shuffled(stopped), orchestrator.endedMs(stopped) + dice.delay(MIN_DOWN_MS, plan.removalMs))
 }
 
-/** The members in groups of one size, which leaves out at least `spared` of them. Many members take at most a few groups. */
-function batches(dice: Dice, members: readonly string[], spared: number): readonly (readonly string[])[] {
+/** The members in groups of one size, which leaves out at least `spared` of them. Many members take few groups, if allowed. */
+function batches({ dice, orchestrator }: Operating, spared: number): readonly (readonly string[])[] {
+  const { members, maxUnavailable } = orchestrator
   const least = Math.ceil(members.length / MOST_BATCHES)
-  const size = dice.chance(ONE_AT_A_TIME) ? least : dice.whole(least, Math.max(least, members.length - spared))
+  const wanted = dice.chance(ONE_AT_A_TIME) ? least : dice.whole(least, Math.max(least, members.length - spared))
+  const size = Math.min(wanted, maxUnavailable)
   const order = dice.shuffled(members)
   return Array.from({ length: Math.ceil(order.length / size) }, (_, index) =>
     order.slice(index * size, (index + 1) * size),

@@ -1,14 +1,11 @@
-/**
- * Writes the steps with which an orchestrator stops, restarts and adds members. A process may take its whole grace period to
- * stop, so a group is stopped only once some other member is sure to run.
- */
+/** Writes the steps with which an orchestrator stops, restarts and adds members. Their times leave out what they wait for. */
 import type { Dice } from '../dice.ts'
 import type { TargetedPlan } from '../outages.ts'
 import { NEAR_MS } from '../plan.ts'
 import { endMs, firstHosts, type Step } from '../scenario.ts'
 
 /** The default of Kubernetes. With a shorter one, correct services that rely on it would be killed. */
-export const GRACE_MS: number = 30_000
+const GRACE_MS = 30_000
 
 /** With the `lan` settings: the time that a new process gets to join before it counts as running. */
 const READY_MS = 1000
@@ -22,10 +19,18 @@ const KILLED = 0.4
 
 export type Kill = 'crash' | 'vanish'
 
+export interface RolloutLimits {
+  readonly maxUnavailable?: number | undefined
+  readonly graceMs?: number | undefined
+}
+
 export class Orchestrator {
   readonly steps: Step[] = []
   /** The requested ways in which a member may die. */
   readonly kills: readonly Kill[]
+  /** The most members that may stop together. */
+  readonly maxUnavailable: number
+  readonly #graceMs: number
   readonly #dice: Dice
   readonly #plan: TargetedPlan
   readonly #hasNewAddresses: boolean
@@ -36,7 +41,9 @@ export class Orchestrator {
   readonly #endedMs = new Map<string, number>()
   #hostCount: number
 
-  constructor(dice: Dice, plan: TargetedPlan, mayMove: boolean) {
+  constructor(dice: Dice, plan: TargetedPlan, mayMove: boolean, limits: RolloutLimits = {}) {
+    this.maxUnavailable = limits.maxUnavailable ?? Infinity
+    this.#graceMs = limits.graceMs ?? GRACE_MS
     this.#dice = dice
     this.#plan = plan
     this.kills = (['crash', 'vanish'] as const).filter((kind) => plan.faults.includes(kind))
@@ -70,19 +77,23 @@ export class Orchestrator {
   stop(group: readonly string[], wantedMs: number): readonly string[] {
     const others = [...this.#readyMs].flatMap(([host, readyMs]) => (group.includes(host) ? [] : readyMs))
     const fromMs = Math.max(wantedMs, others.length === 0 ? 0 : Math.min(...others))
-    return this.stopAs(group, fromMs, () =>
-      this.#hasKills && this.#dice.chance(KILLED) ? this.#dice.one(this.kills) : 'leave',
-    )
+    const how = (): Kill | 'leave' =>
+      this.#hasKills && this.#dice.chance(KILLED) ? this.#dice.one(this.kills) : 'leave'
+    return this.#stop(group, fromMs, how, true)
   }
 
   /** The same at once, whoever else runs. */
-  stopAs(group: readonly string[], fromMs: number, how: () => Kill | 'leave'): readonly string[] {
+  stopAs(group: readonly string[], fromMs: number, how: Kill | 'leave'): readonly string[] {
+    return this.#stop(group, fromMs, () => how)
+  }
+
+  #stop(group: readonly string[], fromMs: number, how: () => Kill | 'leave', waits?: true): readonly string[] {
     if (fromMs > this.#plan.latestStartMs) return []
     for (const [host, atMs] of this.#staggered(group, fromMs, this.#plan.latestStartMs)) {
       const action = how()
-      this.steps.push(action === 'leave' ? { atMs, do: action, host, graceMs: GRACE_MS } : { atMs, do: action, host })
+      this.steps.push({ atMs, do: action, host, waits, ...(action === 'leave' && { graceMs: this.#graceMs }) })
       this.#readyMs.delete(host)
-      this.#endedMs.set(host, action === 'leave' ? atMs + GRACE_MS : atMs)
+      this.#endedMs.set(host, action === 'leave' ? atMs + this.#graceMs : atMs)
     }
     return group
   }
@@ -97,8 +108,8 @@ export class Orchestrator {
     for (const [host, atMs] of this.#staggered(group, fromMs, Infinity)) {
       // The first host stays a seed for members that name it by its address.
       const newAddress = this.#hasNewAddresses && host !== 'm0' ? true : undefined
-      this.steps.push({ atMs, do: 'restart', host, newAddress, graceMs: GRACE_MS })
-      this.#readyMs.set(host, Math.max(atMs, this.endedMs([host])) + READY_MS * this.#plan.scale)
+      this.steps.push({ atMs, do: 'restart', host, newAddress, graceMs: this.#graceMs, waits: true })
+      this.#readyMs.set(host, atMs + READY_MS * this.#plan.scale)
     }
   }
 

@@ -8,6 +8,24 @@ export function graceMsOf(step: Step): number | undefined {
   return 'graceMs' in step ? step.graceMs : undefined
 }
 
+/** Whether the scenario stops or starts processes as an orchestrator does. */
+export function hasOrchestrator({ deployment, steps }: Scenario): boolean {
+  return deployment === true || steps.some((step) => step.waits === true || graceMsOf(step) !== undefined)
+}
+
+/** The most members that are missing from the initial size when a step that waits stops one. */
+export function mostMissing(scenario: Steps & Pick<Scenario, 'backends'>): number {
+  const members = new Set(firstHosts(scenario))
+  let most = 0
+  for (const step of timed(scenario)) {
+    if (!('host' in step) || scenario.backends?.includes(step.host) === true) continue
+    const stops = (endsProcess(step) || step.do === 'restart') && members.delete(step.host)
+    if (stops && step.waits === true) most = Math.max(most, scenario.members - members.size)
+    if (step.do === 'add' || step.do === 'restart') members.add(step.host)
+  }
+  return most
+}
+
 /** Those that have been started by then, and not told to stop. */
 export function membersAt(scenario: Steps, atMs: number): readonly string[] {
   const members = new Set(firstHosts(scenario))
@@ -23,6 +41,7 @@ export function allDownAtMs(scenario: Steps & Pick<Scenario, 'backends'>): numbe
   /** By host: from when it runs. */
   const runsFromMs = new Map(firstHosts(scenario).map((host) => [host, 0]))
   const endedMs = new Map<string, number>()
+  const anyRunsAt = (atMs: number): boolean => [...runsFromMs.values()].some((fromMs) => fromMs <= atMs)
   for (const step of timed(scenario)) {
     if (!('host' in step) || scenario.backends?.includes(step.host) === true) continue
     const { host, atMs } = step
@@ -30,8 +49,13 @@ export function allDownAtMs(scenario: Steps & Pick<Scenario, 'backends'>): numbe
       const graceMs = graceMsOf(step)
       if (runsFromMs.delete(host) || graceMs === undefined) endedMs.set(host, atMs + (graceMs ?? 0))
     }
+    if (step.do === 'restart' && step.waits === true) {
+      if (!anyRunsAt(atMs)) return atMs
+      // The later steps come only after the old process has ended.
+      endedMs.delete(host)
+    }
     if (step.do === 'add' || step.do === 'restart') runsFromMs.set(host, Math.max(atMs, endedMs.get(host) ?? 0))
-    if (![...runsFromMs.values()].some((fromMs) => fromMs <= atMs)) return atMs
+    if (!anyRunsAt(atMs)) return atMs
   }
   return undefined
 }

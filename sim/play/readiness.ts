@@ -1,0 +1,60 @@
+/** An orchestrator's readiness probe. */
+import { isThenable } from '../../src/checks.ts'
+import { causeText } from '../../src/thrown.ts'
+import { causesOf, isMisuse } from '../kernel/errors.ts'
+import type { Simulation } from '../simulation/simulation.ts'
+import type { RolloutOptions } from './rollout.ts'
+
+const NOT_SYNCHRONOUS =
+  'rollout.ready returned a promise, but must be synchronous; read a state that the service or a backend keeps'
+
+/** Every collection has at most one entry per host. */
+export class Readiness<S, M> {
+  readonly #sim: Simulation<S, M>
+  readonly #ready: RolloutOptions<S, M>['ready']
+  /** By host: the last process that was found ready. */
+  readonly #readyPids = new Map<string, number>()
+  /** The hosts that have had a member. A program need not have one. */
+  readonly #withMember = new Set<string>()
+
+  constructor(sim: Simulation<S, M>, ready: RolloutOptions<S, M>['ready']) {
+    this.#sim = sim
+    this.#ready = ready
+  }
+
+  /** Whether the host's process is ready, or was at an earlier probe. */
+  hasBeenReady(host: string): boolean {
+    return this.#readyPids.get(host) === this.#sim.processOf(host).pid || this.isReady(host)
+  }
+
+  isReady(host: string): boolean {
+    if (this.obstacle(host) !== undefined) return false
+    this.#readyPids.set(host, this.#sim.processOf(host).pid)
+    return true
+  }
+
+  /** Why the host is not ready, as a clause. Undefined if it is. */
+  obstacle(host: string): string | undefined {
+    const { started, process, member, program, isLoading } = this.#sim.processOf(host)
+    if (process.ended) return 'its process has ended'
+    if (!started) return 'its process has not started'
+    if (this.#ready !== undefined) return this.#probe(this.#ready, host)
+    if (member !== undefined) this.#withMember.add(host)
+    // An entry file may await the end of its member.
+    if (isLoading && (program === undefined || member === undefined)) return 'its service is still loading'
+    return this.#withMember.has(host) && member?.cluster.state !== 'running' ? 'its member is not running' : undefined
+  }
+
+  #probe(ready: NonNullable<RolloutOptions<S, M>['ready']>, host: string): string | undefined {
+    let answer: unknown
+    try {
+      answer = ready(this.#sim, host)
+    } catch (error) {
+      if (causesOf(error).some(isMisuse)) throw error
+      return `rollout.ready threw: ${causeText(error)}`
+    }
+    if (!isThenable(answer)) return answer ? undefined : `rollout.ready returned ${String(answer)}`
+    Promise.resolve(answer).catch(() => undefined)
+    throw this.#sim.failure('SIMULATION_OPTIONS', NOT_SYNCHRONOUS)
+  }
+}
