@@ -13,8 +13,8 @@ import type { Timetable } from './timetable.ts'
 
 /** A wait also delays the steps that end faults, which may be what it needs. So after this long, the faults end early. */
 const STALLED_MS = 30_000
-/** How long a process may then take to become ready. */
-const READY_WITHIN_MS = 300_000
+/** How long a process may then take to become ready. A mere warning is not worth a long run. */
+const READY_WITHIN_MS = { failure: 300_000, warning: 30_000 } as const
 
 type Restart = Extract<Step, { readonly do: 'restart' }>
 
@@ -115,10 +115,11 @@ export class GracefulRestarts<S, M> {
 
   /** Until every process has been ready, and the rollout can spare the host that is to stop next. */
   async #untilReady(next?: string): Promise<void> {
-    const { timetable, verdict, endFaults, checkEndings } = this.#parts
+    const { rollout, timetable, verdict, endFaults, checkEndings } = this.#parts
     const mayGoOn = (): boolean => this.#awaited(next).length === 0
     // After one warning, more waits would only cost time.
     if (verdict.warnings.has('ready') || (await timetable.holdUntil(mayGoOn, STALLED_MS))) return checkEndings()
+    // Grace periods and faults with a duration end by themselves.
     await timetable.holdUntil(() => !this.isPending || mayGoOn())
     if (await timetable.holdUntil(mayGoOn, endMs({ steps: timetable.begun }) - this.#sim.now)) return
     await checkEndings()
@@ -127,10 +128,12 @@ export class GracefulRestarts<S, M> {
       this.#restart({ host })
       this.#early.add(host)
     }
-    if (await timetable.holdUntil(mayGoOn, READY_WITHIN_MS)) return
+    const withinMs = rollout === undefined ? READY_WITHIN_MS.warning : READY_WITHIN_MS.failure
+    if (await timetable.holdUntil(mayGoOn, withinMs)) return
     await checkEndings()
     for (const host of this.#awaited(next).slice(0, 1))
-      verdict.neverReady(host, READY_WITHIN_MS, this.#readiness.obstacle(host) ?? 'it did not stay ready')
+      verdict.neverReady(host, withinMs, this.#readiness.obstacle(host) ?? 'it did not stay ready')
+    // Rejects if that was a failure.
     await this.#sim.run(0)
   }
 

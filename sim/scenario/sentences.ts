@@ -5,6 +5,7 @@ import type { ClockOptions } from '../machine/clock.ts'
 import type { LatencyOptions } from '../kernel/latency.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
+import { membersAt } from './deploy/running.ts'
 import { needsFinalHeal } from './final-heal.ts'
 import type { InternalScenario, InternalSetup } from './internal.ts'
 import { partialPartitionsOf } from './partial/bridges.ts'
@@ -22,11 +23,18 @@ export function scenarioLines(scenario: Scenario, runsPrograms = false): readonl
     const bridges = partialPartitions.get(step)
     if (bridges !== undefined) return `${sentence(step)} This is a partial partition, bridged by ${bridgesText(bridges)}.`
     if (onlyBeginsQuiet(scenario, index)) return `At ${momentText(step.atMs)}, all faults end.`
+    if (step.do === 'restart' && step.waits === true && step.graceMs !== undefined && runsBefore(scenario, index, step.host)) {
+      return `${sentence({ ...step, do: 'leave' })} Then ${clause(step)}.`
+    }
     return runsPrograms && step.do === 'leave' && step.graceMs === undefined ? timed(step, `${step.host} gets SIGTERM`) : sentence(step)
   })
   if (needsFinalHeal(scenario)) lines.push(`At ${momentText(endMs(scenario))}, all faults end and the network heals.`)
   if (scenario.steps.slice(0, -1).some((step) => step.waits === true)) lines.push('A step that has to wait delays all later ones.')
   return [opening(scenario, runsPrograms), ...lines]
+}
+
+function runsBefore(scenario: Scenario, index: number, host: string): boolean {
+  return membersAt({ ...scenario, steps: scenario.steps.slice(0, index) }, Infinity).includes(host)
 }
 
 const MAX_NAMED_BRIDGES = 3

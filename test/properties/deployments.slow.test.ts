@@ -48,7 +48,8 @@ it.each([
 })
 
 it('A restarted seed that one peer has found announces itself to the others', async () => {
-  expect(await checkProperty({ ...deploymentProperty(), seed: 838, runs: 1, shrinkRuns: 0 })).toMatchObject({ runs: 1 })
+  const replay = new URL('restarted-seed.json', import.meta.url)
+  expect(await checkProperty({ ...deploymentProperty(), replay })).toMatchObject({ runs: 1 })
 })
 
 it.for(RANGES)(

@@ -38,7 +38,7 @@ describe('A step with a grace period', () => {
 
   const after = (ms, then) => (cluster) => void setTimeout(() => then(cluster), ms)
 
-  it('makes a process without a handler leave', async () => {
+  it('makes a service without a handler leave', async () => {
     const { downMs, reasons } = await play(undefined)
     expect(reasons).toEqual(['left'])
     expect(downMs).toBeLessThan(1000)
@@ -86,8 +86,8 @@ describe('A stop fails no process that Node would have ended:', () => {
 
   it.each(['throws', 'exits'])('a program without a handler that %s when its cluster closes', async (mode) => {
     const program = (NAME) => ({ entry: new URL('no-handler.mjs', import.meta.url), env: { NAME, MODE: mode } })
-    const left = (sim) => sim.stats().membership.leaves.left === 1 && !sim.process('m1').running
-    expect(await checkProperty({ replay, program, finally: { left } })).toMatchObject({ runs: 1 })
+    const fails = (sim) => sim.stats().membership.leaves.failed === 1 && sim.process('m1').signal === 'SIGTERM'
+    expect(await checkProperty({ replay, program, rollout: {}, finally: { fails } })).toMatchObject({ runs: 1 })
   })
 
   it('a service with leaveOn whose handler raises the signal again', async () => {

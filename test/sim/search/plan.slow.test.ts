@@ -53,6 +53,7 @@ it.each([
   ['', 20],
   [`faults: 'thorough'`, 60],
   [`faults: ['deploy', 'crash']`, 20],
+  [`faults: ['deploy'], rollout: { maxUnavailable: 1, graceMs: '7.5s', ready: () => true }`, 20],
   [`faults: ['partial-partition', 'pause']`, 20],
   [`members: ['api-7d9f-x2k', 'api-7d9f-b8q', 'api-7d9f-m4z'], faults: ['add', 'crash']`, 20],
   [`profiles: ['lan', 'wan'], options: (host) => (host === 'm3' ? { probeIntervalMs: 7300 } : {})`, 20],
