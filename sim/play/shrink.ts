@@ -14,18 +14,7 @@ import { play } from './play.ts'
 import { Progress } from './progress.ts'
 import type { Outcome, PlayFailure } from './report.ts'
 import { withHostKeys } from '../scenario/renaming.ts'
-import {
-  aimOf,
-  endMs,
-  endsProcess,
-  firstHosts,
-  isLeaseStep,
-  namedIn,
-  type Scenario,
-  seedRunsInTheEnd,
-  type Step,
-  withOtherHosts,
-} from '../scenario/scenario.ts'
+import { aimOf, endMs, endsProcess, firstHosts, isLeaseStep, namedIn, type Scenario, seedRunsInTheEnd, type Step, withOtherHosts } from '../scenario/scenario.ts'
 
 export interface ShrinkOptions {
   /** Stops after this many plays, with the smallest scenario found by then. Default: 1000. */
@@ -66,24 +55,10 @@ const OPTIONS: Readonly<Record<keyof ShrinkOptions, Field>> = {
   onProgress: optional(callable),
 }
 
-const DOES_NOT_FAIL =
-  'the scenario cannot be shrunk, as it does not fail: give the test the same service, options and invariants as the play that failed'
+const DOES_NOT_FAIL = 'the scenario cannot be shrunk, as it does not fail: give the test the same service, options and invariants as the play that failed'
 
 /** The pass that removes most comes first. */
-const PASSES: readonly Pass[] = [
-  nothingAfterFailure,
-  noCalls,
-  fewerRestarts,
-  fewerFaults,
-  fewerPayloads,
-  fewerCalls,
-  plainEnd,
-  fewerHosts,
-  lessInternal,
-  fewerOptions,
-  smallerGroups,
-  shorterTimes,
-]
+const PASSES: readonly Pass[] = [nothingAfterFailure, noCalls, fewerRestarts, fewerFaults, fewerPayloads, fewerCalls, plainEnd, fewerHosts, lessInternal, fewerOptions, smallerGroups, shorterTimes]
 /** Programs that start in one millisecond may fail for that reason alone, and then every step would seem needless. So this comes after all else. */
 const LAST_PASSES: readonly Pass[] = [noStartTimes]
 
@@ -115,34 +90,25 @@ export async function shrink(
 
 /** {@link shrink} for a scenario that is known to fail. */
 export async function shrinkWithin(
-  scenario: Scenario,
-  fails: (candidate: Scenario) => boolean | Promise<boolean>,
-  options: ShrinkOptions,
-  context: ShrinkContext,
+  scenario: Scenario, fails: (candidate: Scenario) => boolean | Promise<boolean>, options: ShrinkOptions, context: ShrinkContext,
 ): Promise<Shrunk> {
   const { playsAtMost = PLAYS_AT_MOST, onProgress } = options
   const { isAllowed = () => true } = context
   const needsSeed = seedRunsInTheEnd(scenario)
   // Without a running seed, members are promised to find only those that they have met.
-  const canMeet = (candidate: Scenario): boolean =>
-    seedRunsInTheEnd(candidate) || (!needsSeed && candidate.warm === scenario.warm)
+  const canMeet = (candidate: Scenario): boolean => seedRunsInTheEnd(candidate) || (!needsSeed && candidate.warm === scenario.warm)
   // A deployment keeps a member running, and a service may rely on that.
-  const needsSurvivor =
-    scenario.steps.some((step) => graceMsOf(step) !== undefined) && allDownAtMs(scenario) === undefined
+  const needsSurvivor = scenario.steps.some((step) => graceMsOf(step) !== undefined) && allDownAtMs(scenario) === undefined
   const hasSurvivor = (candidate: Scenario): boolean => !needsSurvivor || allDownAtMs(candidate) === undefined
   // Without a restart or an added host, a rollout would take out more members than its orchestrator does.
   const missingAtMost = Math.max(1, mostMissing(scenario))
   // Options may depend on each other.
-  const isFair = (candidate: Scenario): boolean =>
-    isAllowed(candidate) &&
-    canMeet(candidate) &&
-    hasSurvivor(candidate) &&
-    mostMissing(candidate) <= missingAtMost &&
-    scenarioProblems(candidate).length === 0
+  const isFair = (candidate: Scenario): boolean => isAllowed(candidate) && canMeet(candidate) && hasSurvivor(candidate) && mostMissing(candidate) <= missingAtMost
+    && scenarioProblems(candidate).length === 0
   /** The texts of all scenarios that were tried. Bound: the plays. */
   const tried = new Set<string>([scenarioText(scenario)])
   let smallest = scenario
-  for (let passes = PASSES; ;) {
+  for (let passes = PASSES; ; ) {
     const before = smallest
     for (const pass of passes) {
       const walk = pass(smallest, context)
@@ -176,8 +142,7 @@ function isNew(tried: Set<string>, candidate: Scenario): boolean {
  * checker, and, for a crash, with the same first line of the message except for the numbers in it.
  */
 export function failsLike<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown>(
-  failure: PlayFailure,
-  options: RunOptions<S, M, D, P, V> = {},
+  failure: PlayFailure, options: RunOptions<S, M, D, P, V> = {},
 ): (candidate: Scenario) => Promise<boolean> {
   return async (candidate) => {
     const { outcome } = await play(candidate, options)
@@ -225,10 +190,7 @@ function* plainEnd(start: Scenario): Walk {
   const untilMs = endMs(start)
   const last = start.steps.findLast((step) => endMs({ steps: [step] }) === untilMs)
   if (last === undefined || last.do === 'heal') return start
-  const candidate = lastingUntil(
-    withoutSteps(start, (step) => step === last, 0, 1),
-    untilMs,
-  )
+  const candidate = lastingUntil(withoutSteps(start, (step) => step === last, 0, 1), untilMs)
   return (yield candidate) ? candidate : start
 }
 
@@ -250,15 +212,8 @@ function* noCalls(start: Scenario): Walk {
 /** Leaves one host after the other out of a rollout, as its restart cannot go without its stop. */
 function* fewerRestarts(start: Scenario): Walk {
   let current = start
-  for (const host of new Set(
-    start.steps.flatMap((step) => (step.do === 'restart' && step.waits === true ? step.host : [])).reverse(),
-  )) {
-    const candidate = withoutSteps(
-      current,
-      (step) => (step.do === 'restart' || endsProcess(step)) && step.host === host,
-      0,
-      Infinity,
-    )
+  for (const host of new Set(start.steps.flatMap((step) => (step.do === 'restart' && step.waits === true ? step.host : [])).reverse())) {
+    const candidate = withoutSteps(current, (step) => (step.do === 'restart' || endsProcess(step)) && step.host === host, 0, Infinity)
     if (yield candidate) current = candidate
   }
   return current
@@ -276,9 +231,7 @@ function* fewerPayloads(start: Scenario): Walk {
     const stays = (payload: unknown): boolean => JSON.stringify(payload) !== text
     const { clients, steps } = current
     const candidate = {
-      ...current,
-      ...(clients && { clients: { ...clients, calls: clients.calls.filter(stays) } }),
-      steps: steps.filter((step) => !isCall(step) || stays(step.with)),
+      ...current, ...(clients && { clients: { ...clients, calls: clients.calls.filter(stays) } }), steps: steps.filter((step) => !isCall(step) || stays(step.with)),
     }
     if (yield candidate) current = candidate
   }
@@ -326,57 +279,26 @@ function* fewerHosts(start: Scenario): Walk {
 
 /** Removes each part of the internal setup, and shortens its history. */
 function* lessInternal(start: InternalScenario): Walk {
-  const current: InternalScenario = yield* eachWithout(
-    start,
-    ({ internal }: InternalScenario) => internal ?? {},
-    (scenario, internal) => {
-      return {
-        ...scenario,
-        internal: Object.values(internal).some((part) => part !== undefined) ? internal : undefined,
-      }
-    },
-  )
+  const current: InternalScenario = yield* eachWithout(start, ({ internal }: InternalScenario) => internal ?? {}, (scenario, internal) => {
+    return { ...scenario, internal: Object.values(internal).some((part) => part !== undefined) ? internal : undefined }
+  })
   const { internal } = current
   const history = internal?.history
   if (history === undefined) return current
-  return yield* eachSmaller(
-    current,
-    (scenario: InternalScenario) => scenario.internal?.history?.count ?? 0,
-    (scenario, count) => {
-      return { ...scenario, internal: { ...internal, history: { ...history, count } } }
-    },
-  )
+  return yield* eachSmaller(current, (scenario: InternalScenario) => scenario.internal?.history?.count ?? 0, (scenario, count) => {
+    return { ...scenario, internal: { ...internal, history: { ...history, count } } }
+  })
 }
 
 /** Resets each setting and each link option to its default, gives each added host a name of its own, and each fault a plain time. */
 function* fewerOptions(start: Scenario): Walk {
   let current = start
-  current = yield* eachWithout(
-    current,
-    (scenario) => scenario.settings ?? {},
-    (scenario, settings) => ({ ...scenario, settings }),
-  )
-  current = yield* eachWithout(
-    current,
-    (scenario) => scenario.network ?? {},
-    (scenario, network) => ({ ...scenario, network }),
-  )
-  current = yield* eachWithout(
-    current,
-    (scenario) => scenario.options ?? {},
-    (scenario, options) => ({ ...scenario, options }),
-  )
-  current = yield* eachWithout(
-    current,
-    (scenario) => scenario.clocks ?? {},
-    (scenario, clocks) => ({ ...scenario, clocks }),
-  )
+  current = yield* eachWithout(current, (scenario) => scenario.settings ?? {}, (scenario, settings) => ({ ...scenario, settings }))
+  current = yield* eachWithout(current, (scenario) => scenario.network ?? {}, (scenario, network) => ({ ...scenario, network }))
+  current = yield* eachWithout(current, (scenario) => scenario.options ?? {}, (scenario, options) => ({ ...scenario, options }))
+  current = yield* eachWithout(current, (scenario) => scenario.clocks ?? {}, (scenario, clocks) => ({ ...scenario, clocks }))
   current = yield* closerStarts(current)
-  current = yield* eachSmaller(
-    current,
-    ({ clients }) => clients?.count ?? 0,
-    (scenario, count) => ({ ...scenario, clients: scenario.clients && { ...scenario.clients, count } }),
-  )
+  current = yield* eachSmaller(current, ({ clients }) => clients?.count ?? 0, (scenario, count) => ({ ...scenario, clients: scenario.clients && { ...scenario.clients, count } }))
   const { warm: _warm, ...cold } = current
   if (yield cold) current = cold
   const { thread: _thread, hungAfterMs: _hungAfterMs, ...inline } = current
@@ -425,12 +347,7 @@ function* fewerOptions(start: Scenario): Walk {
 function* closerStarts(start: Scenario): Walk {
   if (start.startMs === undefined) return start
   const delays = [...new Set([0, ...Object.values(start.startMs)])].sort((one, other) => one - other)
-  const candidate = {
-    ...start,
-    startMs: Object.fromEntries(
-      Object.entries(start.startMs).map(([host, ms]) => [host, Math.min(ms, delays.indexOf(ms))]),
-    ),
-  }
+  const candidate = { ...start, startMs: Object.fromEntries(Object.entries(start.startMs).map(([host, ms]) => [host, Math.min(ms, delays.indexOf(ms))])) }
   return (yield candidate) ? candidate : start
 }
 
@@ -441,9 +358,7 @@ function* noStartTimes(start: Scenario): Walk {
 
 /** Removes one option after the other. */
 function* eachWithout<Options extends object>(
-  start: Scenario,
-  get: (scenario: Scenario) => Options,
-  set: (scenario: Scenario, options: Options) => Scenario,
+  start: Scenario, get: (scenario: Scenario) => Options, set: (scenario: Scenario, options: Options) => Scenario,
 ): Walk {
   let current = start
   for (const name of Object.keys(get(start))) {
@@ -463,14 +378,7 @@ function withoutKey<Options extends object>(options: Options, name: string): Opt
 function* smallerGroups(start: Scenario): Walk {
   let current = start
   for (const [index, step] of start.steps.entries()) {
-    if (
-      step.do !== 'partition' &&
-      step.do !== 'heal' &&
-      step.do !== 'cut' &&
-      step.do !== 'hold' &&
-      step.do !== 'forward'
-    )
-      continue
+    if (step.do !== 'partition' && step.do !== 'heal' && step.do !== 'cut' && step.do !== 'hold' && step.do !== 'forward') continue
     for (const { host } of namedIn(step)) {
       const smaller = withOtherHosts(current.steps[index] as Step, (other) => (other === host ? undefined : other))
       if (smaller === undefined) continue
@@ -483,24 +391,17 @@ function* smallerGroups(start: Scenario): Walk {
 
 /** Shortens the times between steps and the faults, and makes leaps, drifts and counts smaller; prefers round numbers, and in a deployment plain gaps. */
 function* shorterTimes(start: Scenario, { formedAtMs = Infinity }: ShrinkContext): Walk {
-  const earliestMs = ({ atMs }: Step): number =>
-    atMs < formedAtMs ? 0 : Math.min(atMs, nextSecond(formedAtMs + START_UP_MS))
+  const earliestMs = ({ atMs }: Step): number => (atMs < formedAtMs ? 0 : Math.min(atMs, nextSecond(formedAtMs + START_UP_MS)))
   let current = start
   for (let index = 0; index < current.steps.length; index++) {
-    const gapMs = ({ steps }: Scenario): number =>
-      (steps[index] as Step).atMs - Math.max(steps[index - 1]?.atMs ?? 0, earliestMs(steps[index] as Step))
-    const excessMs = ({ steps }: Scenario): number =>
-      (steps[index] as Step).atMs - (steps[index - 1]?.atMs ?? 0) - PLAIN_GAP_MS
+    const gapMs = ({ steps }: Scenario): number => (steps[index] as Step).atMs - Math.max(steps[index - 1]?.atMs ?? 0, earliestMs(steps[index] as Step))
+    const excessMs = ({ steps }: Scenario): number => (steps[index] as Step).atMs - (steps[index - 1]?.atMs ?? 0) - PLAIN_GAP_MS
     const prefersGap = index > 0 && hasOrchestrator(start)
     const spaced = withoutTime(current, index, excessMs(current), earliestMs)
     if (prefersGap && (yield spaced)) current = spaced
-    if (!prefersGap || excessMs(current) !== 0)
-      current = yield* eachSmaller(current, gapMs, (scenario, smallerMs, fromMs) =>
-        withoutTime(scenario, index, fromMs - smallerMs, earliestMs),
-      )
+    if (!prefersGap || excessMs(current) !== 0) current = yield* eachSmaller(current, gapMs, (scenario, smallerMs, fromMs) => withoutTime(scenario, index, fromMs - smallerMs, earliestMs))
     for (const name of ['forMs', 'byMs', 'perMillion', 'count', 'bytes'] as const) {
-      const value = (scenario: Scenario): number =>
-        (scenario.steps[index] as Step & { readonly [key in typeof name]?: number })[name] ?? 0
+      const value = (scenario: Scenario): number => (scenario.steps[index] as Step & { readonly [key in typeof name]?: number })[name] ?? 0
       current = yield* eachSmaller(current, value, (scenario, smaller) => {
         return withStep(scenario, index, { ...(scenario.steps[index] as Step), [name]: smaller } as Step)
       })
@@ -518,12 +419,10 @@ function* shorterTimes(start: Scenario, { formedAtMs = Infinity }: ShrinkContext
 
 /** Tries smaller and smaller numbers, until none is taken. */
 function* eachSmaller(
-  start: Scenario,
-  get: (scenario: Scenario) => number,
-  set: (scenario: Scenario, smaller: number, from: number) => Scenario,
+  start: Scenario, get: (scenario: Scenario) => number, set: (scenario: Scenario, smaller: number, from: number) => Scenario,
 ): Walk {
   let current = start
-  for (let isTaken = true; isTaken;) {
+  for (let isTaken = true; isTaken; ) {
     isTaken = false
     const from = get(current)
     for (const smaller of smallerNumbers(from)) {
@@ -544,12 +443,7 @@ function smallerNumbers(number: number): readonly number[] {
   const size = Math.abs(number)
   // Coarse enough to get from the whole to the half in few steps.
   const unit = UNITS.find((one) => one <= size / 4) ?? 1
-  const less = [
-    0,
-    unit * Math.floor(size / 2 / unit),
-    unit * (Math.ceil(size / unit) - 1),
-    ...UNITS.map((one) => one * Math.floor(size / one)),
-  ]
+  const less = [0, unit * Math.floor(size / 2 / unit), unit * (Math.ceil(size / unit) - 1), ...UNITS.map((one) => one * Math.floor(size / one))]
   return [...new Set(less)].filter((smaller) => smaller < size).map((smaller) => Math.sign(number) * smaller)
 }
 
@@ -571,14 +465,8 @@ function withMembers(scenario: Scenario, members: number): Scenario {
 
 /** Without one of the first hosts; those with higher numbers move down by one. */
 function withoutMember(scenario: Scenario, member: number): Scenario {
-  if (scenario.names !== undefined)
-    return withMembers({ ...scenario, names: scenario.names.toSpliced(member, 1) }, scenario.members - 1)
-  const names = new Map(
-    firstHosts(scenario).map((name, index) => [
-      name,
-      index > member ? `m${index - 1}` : index < member ? name : undefined,
-    ]),
-  )
+  if (scenario.names !== undefined) return withMembers({ ...scenario, names: scenario.names.toSpliced(member, 1) }, scenario.members - 1)
+  const names = new Map(firstHosts(scenario).map((name, index) => [name, index > member ? `m${index - 1}` : index < member ? name : undefined]))
   const renamed = (host: string): string | undefined => (names.has(host) ? names.get(host) : host)
   const steps = scenario.steps.flatMap((step) => withOtherHosts(step, renamed) ?? [])
   return withHostsThere({ ...withHostKeys(scenario, renamed), members: scenario.members - 1, steps })
@@ -600,10 +488,5 @@ function withHostsThere(scenario: Scenario): Scenario {
 
 /** With the step at an index and all later ones this much earlier, as far as each may go. */
 function withoutTime(scenario: Scenario, index: number, ms: number, earliestMs: (step: Step) => number): Scenario {
-  return {
-    ...scenario,
-    steps: scenario.steps.map((step, at) =>
-      at < index ? step : { ...step, atMs: Math.max(step.atMs - ms, earliestMs(step)) },
-    ),
-  }
+  return { ...scenario, steps: scenario.steps.map((step, at) => (at < index ? step : { ...step, atMs: Math.max(step.atMs - ms, earliestMs(step)) })) }
 }

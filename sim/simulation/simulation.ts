@@ -43,16 +43,7 @@ import type { HostAddress } from '../network/routes.ts'
 import type { UplinkOptions } from '../network/uplink.ts'
 import { checkedVerdict, type PacketHandler, type SimulatedPacket } from '../network/packets.ts'
 import { NoEffectWarnings } from './no-effect.ts'
-import {
-  type DatagramHandler,
-  type JoinHandler,
-  type LeaveHandler,
-  type MomentHandler,
-  Observations,
-  type SimulationStats,
-  type SuspectHandler,
-  type WarningHandler,
-} from './observations.ts'
+import { type DatagramHandler, type JoinHandler, type LeaveHandler, type MomentHandler, Observations, type SimulationStats, type SuspectHandler, type WarningHandler } from './observations.ts'
 import { checkedMs, checkOptions, type SimulationOptions } from './options.ts'
 import type { Command } from '../record/command.ts'
 import { RunRecord } from '../record/run-record.ts'
@@ -128,17 +119,8 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     this.#network.watch((from, _to, { length }) => {
       if (from.number >= 0) this.history.sent(length)
     })
-    this.#observations = new Observations(
-      this.#scheduler,
-      this.#trace,
-      this.#journal,
-      this.#loop,
-      this.#settling,
-      this.record,
-      this.history,
-    )
-    this.checks =
-      options.checks === false ? undefined : new Checkers(this.#scheduler, this.#loop, this.#faults, this.#network)
+    this.#observations = new Observations(this.#scheduler, this.#trace, this.#journal, this.#loop, this.#settling, this.record, this.history)
+    this.checks = options.checks === false ? undefined : new Checkers(this.#scheduler, this.#loop, this.#faults, this.#network)
     const world = {
       streams: this.#streams,
       scheduler: this.#scheduler,
@@ -147,22 +129,13 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
       receiveBufferBytes: options.receiveBufferBytes ?? GRANTED_BUFFER_BYTES,
       settling: this.#settling,
       uncaught: (cause: unknown, host: string) => this.#observations.uncaught(cause, host),
-      moment: (host: string, moment: Moment, file: string | undefined) =>
-        this.#observations.reached(host, moment, file),
+      moment: (host: string, moment: Moment, file: string | undefined) => this.#observations.reached(host, moment, file),
       did: (host: Machine, words: string, bytes?: Uint8Array) => this.#observations.did(host, words, bytes),
-      watchTcp: (host: Machine) =>
-        new ConnectionWatch(host, this.#network, this.#journal, this.record.connections, this.history),
+      watchTcp: (host: Machine) => new ConnectionWatch(host, this.#network, this.#journal, this.record.connections, this.history),
       onActivity: this.#observations.onActivity,
       checks: this.checks,
     }
-    this.#services = new Services(
-      this.#streams,
-      this.#loop,
-      this.#journal,
-      options.service,
-      this.#observations,
-      hasPrograms(options),
-    )
+    this.#services = new Services(this.#streams, this.#loop, this.#journal, options.service, this.#observations, hasPrograms(options))
     this.#hosts = new SimulatedHosts<M>(world, this.#observations, this.#services, options)
     this.#agreement = new Agreement(this.#hosts.members)
     this.#commands = new Commands({
@@ -267,20 +240,13 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    * passes anyway. Rejects with `SIMULATION_STATE` if the process ends before, and with `SIMULATION_NOT_REACHED` after `withinMs`.
    * Default: a minute. Concurrent calls share one run, as with {@link Simulation.settle}.
    */
-  call<Value>(
-    name: string,
-    then: (service: S) => Value | Promise<Value>,
-    options: { readonly withinMs?: number | undefined } = {},
-  ): Promise<Value> {
+  call<Value>(name: string, then: (service: S) => Value | Promise<Value>, options: { readonly withinMs?: number | undefined } = {}): Promise<Value> {
     return this.callWith(name, undefined, then, options)
   }
 
   /** @internal {@link Simulation.call} for a step of a scenario, whose payload the events show. */
   async callWith<Value>(
-    name: string,
-    payload: JsonData | undefined,
-    then: (service: S) => Value | Promise<Value>,
-    options: { readonly withinMs?: number | undefined } = {},
+    name: string, payload: JsonData | undefined, then: (service: S) => Value | Promise<Value>, options: { readonly withinMs?: number | undefined } = {},
   ): Promise<Value> {
     if (this.#isAbandoned) return new Promise(() => {})
     const host = this.#hosts.named(name)
@@ -311,17 +277,11 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     await this.#runUntil('runUntil', test, options)
   }
 
-  async #runUntil(
-    method: Method,
-    test: () => boolean,
-    { withinMs = DEFAULT_WITHIN_MS }: { readonly withinMs?: number | undefined },
-  ): Promise<void> {
+  async #runUntil(method: Method, test: () => boolean, { withinMs = DEFAULT_WITHIN_MS }: { readonly withinMs?: number | undefined }): Promise<void> {
     if (await this.#advance(method, this.now + withinMs, test)) return
     const lines = [`not reached within ${withinMs} ms. As for the members:`, this.why(), ...this.#services.why()]
-    throw (this.history.failure =
-      this.#scheduler.size > 0
-        ? this.#journal.error('SIMULATION_NOT_REACHED', lines.join('\n'))
-        : this.#journal.error('SIMULATION_IDLE', ['waits while nothing is scheduled,', ...lines].join(' ')))
+    throw (this.history.failure = this.#scheduler.size > 0 ? this.#journal.error('SIMULATION_NOT_REACHED', lines.join('\n'))
+      : this.#journal.error('SIMULATION_IDLE', ['waits while nothing is scheduled,', ...lines].join(' ')))
   }
 
   /**
@@ -330,19 +290,12 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
    *
    * It shares the run of any other call that lets time pass, so `Promise.all` and `Promise.race` work. Each keeps its own time limit.
    */
-  async settle<Value>(
-    promise: Promise<Value>,
-    options: { readonly withinMs?: number | undefined } = {},
-  ): Promise<Value> {
+  async settle<Value>(promise: Promise<Value>, options: { readonly withinMs?: number | undefined } = {}): Promise<Value> {
     checkArguments('settle', { promise, options })
     return this.#settle('settle', promise, options)
   }
 
-  async #settle<Value>(
-    method: Method,
-    promise: Promise<Value>,
-    options: { readonly withinMs?: number | undefined },
-  ): Promise<Value> {
+  async #settle<Value>(method: Method, promise: Promise<Value>, options: { readonly withinMs?: number | undefined }): Promise<Value> {
     let settled = false
     const mark = (): void => void (settled = true)
     promise.then(mark, mark)
@@ -423,8 +376,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   /** @internal Calls back in an event of its own, once the host's present process has ended. */
   afterEnd(name: string, then: () => void): void {
     this.#hosts.named(name).current.process.whenEnded(() => {
-      if (!this.isDisposed)
-        this.#scheduler.schedule(new Appointment(this.#settling, () => this.#observations.guard(then)), this.now)
+      if (!this.isDisposed) this.#scheduler.schedule(new Appointment(this.#settling, () => this.#observations.guard(then)), this.now)
     })
   }
 
@@ -450,15 +402,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   }
 
   /** Tests an invariant after every event from now on, and when a run begins and ends. It returns a boolean every time, or only uses assertions. */
-  always<Use extends string = 'call'>(
-    name: string,
-    test: (sim: Simulation<S, M, D, P, V>) => CallOrStub<Use, boolean | void, boolean>,
-  ): void {
+  always<Use extends string = 'call'>(name: string, test: (sim: Simulation<S, M, D, P, V>) => CallOrStub<Use, boolean | void, boolean>): void {
     checkArguments('always', { name, test })
-    this.#loop.always(
-      name,
-      asPredicate(() => test(this)),
-    )
+    this.#loop.always(name, asPredicate(() => test(this)))
   }
 
   /** Calls back at a virtual time. May be called before or during a run. If the callback throws, the run fails. */
@@ -499,10 +445,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
         this.#network.inspect((packet) => observations.guard(() => checkedVerdict(handler(packet))))
         return this
       case 'trace':
-        this.#trace.watch(
-          (line) => observations.guard(() => handler(line)),
-          (number) => this.#hosts.all[number]?.name ?? (number < NOBODY ? 'an attacker' : 'nobody'),
-        )
+        this.#trace.watch((line) => observations.guard(() => handler(line)), (number) => this.#hosts.all[number]?.name ?? (number < NOBODY ? 'an attacker' : 'nobody'))
         return this
       case 'moment':
         observations.onMoment(handler)
@@ -791,10 +734,9 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   converged(options?: { readonly perSide?: boolean | undefined }): boolean {
     if (isPlainObject(options)) checkArguments('converged', { options })
     if (!this.#begun) return false
-    const agrees =
-      options?.perSide === true
-        ? agreesPerSide(this.#hosts.members, (one, other) => this.#network.linked(one.machine, other.machine))
-        : this.#agreement.holds()
+    const agrees = options?.perSide === true
+      ? agreesPerSide(this.#hosts.members, (one, other) => this.#network.linked(one.machine, other.machine))
+      : this.#agreement.holds()
     return agrees && this.#hosts.starting().length === 0
   }
 
@@ -840,12 +782,10 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
   async #advance(method: Method, untilMs: number, done?: () => boolean): Promise<boolean> {
     if (this.#isAbandoned) return new Promise(() => {})
     try {
-      return await this.#services.watch(() =>
-        runAsTest(() => {
-          this.#begin()
-          return this.#loop.advance(untilMs, done, method)
-        }),
-      )
+      return await this.#services.watch(() => runAsTest(() => {
+        this.#begin()
+        return this.#loop.advance(untilMs, done, method)
+      }))
     } catch (error) {
       if (error instanceof SimulationError && !this.#disposed) this.history.failure = error
       throw error
@@ -875,11 +815,7 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
 const DEFAULT_WITHIN_MS = 60_000
 
 /** The last argument of {@link Simulation.runUntil}. A call may omit it, while a typed stub may rely on it. */
-type TimeLimit<Use extends string> = CallOrStub<
-  Use,
-  [options?: { readonly withinMs?: number | undefined }],
-  [options: { readonly withinMs: number }]
->
+type TimeLimit<Use extends string> = CallOrStub<Use, [options?: { readonly withinMs?: number | undefined }], [options: { readonly withinMs: number }]>
 
 /** The arguments of {@link Simulation.on}. */
 type Listened<M> =

@@ -44,12 +44,12 @@ export const restartGroup: Operation = ({ dice, plan, orchestrator }, fromMs) =>
   orchestrator.restart(stopped, orchestrator.endMs + dice.delay(MIN_PAUSE_MS, plan.removalMs))
 }
 
-export const scaleOut: Operation = (operating, fromMs) => {
-  const { dice, plan, orchestrator, permanent } = operating
+/** A scale-in removes the newest members, as Kubernetes does. What moved to them then returns to where it was. */
+export const scaleOut: Operation = ({ dice, plan, orchestrator }, fromMs) => {
   const most = Math.min(MOST_ADDED, Math.max(2, orchestrator.members.length))
-  const { length } = orchestrator.add(dice.whole(2, most), fromMs)
-  if (length === 0 || !dice.chance(SCALES_IN)) return
-  const surplus = dice.shuffled(orchestrator.members.filter((host) => !permanent.includes(host))).slice(0, length)
+  const added = orchestrator.add(dice.whole(2, most), fromMs)
+  if (added.length === 0 || !dice.chance(SCALES_IN)) return
+  const surplus = dice.shuffled(added)
   orchestrator.stop(surplus, orchestrator.endMs + dice.time(NEAR_MS * plan.scale, 2 * NEAR_MS * plan.scale))
 }
 

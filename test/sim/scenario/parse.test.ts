@@ -53,7 +53,7 @@ describe('What is no scenario', () => {
       `steps[1].do must be one of ${STEP_KINDS.map((kind) => `"${kind}"`).join(', ')}; got "explode"`,
       'steps[2] must be a step: an object with atMs, do and the fields of that action; got "m1"',
       'steps[3].host must be the name of a host; got 7',
-      'steps[3].forMs is not an option, only atMs, do, host, upon, after; got 3',
+      'steps[3].forMs is not an option, only atMs, do, host, waits, upon, after; got 3',
     ])
   })
 

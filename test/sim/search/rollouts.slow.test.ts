@@ -119,7 +119,7 @@ describe('A rollout', () => {
   it('calls program() once for each process', async () => {
     const spy = vi.fn(program)
     await play(scenarioOf(restart(3217, 'm1'), restart(3341, 'm1')), { program: spy })
-    expect(spy.mock.calls.flat().sort()).toEqual(['m0', 'm1', 'm1', 'm1', 'm2'])
+    expect(spy.mock.calls.flat()).toEqual(['m0', 'm1', 'm2', 'm1', 'm1'])
   })
 })
 
@@ -170,7 +170,7 @@ describe.each([
   it.each([{ runs: 1 }, { replay: scenarioOf(restart(3217, 'm1')) }])('is a warning without it (%#)', async (how) => {
     const warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
     await deploy({ ...options, ...how })
-    expect(warn.mock.calls.join()).toMatch(new RegExp(`With seed 1, m\\d ${words}`))
+    expect(JSON.stringify(warn.mock.calls)).toMatch(new RegExp(`With seed 1, m\\d ${words}`))
   })
 })
 
