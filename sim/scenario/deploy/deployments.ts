@@ -20,8 +20,8 @@ export interface DeploymentChoice {
 
 /** With the `lan` settings: when the cluster has formed. */
 const FORMED_MS = 3000
-/** The share of scenarios with a second operation. */
-const TWO_OPERATIONS = 0.3
+/** The share of scenarios with a second operation. Some bugs need a member to go twice, as in a rollback. */
+const TWO_OPERATIONS = 0.5
 /** The share of scenarios with slow links. A race that is a round trip wide is seldom hit at a LAN's latency. */
 const SLOW_LINKS = 1 / 3
 const LATENCY_MS = { least: 2, most: 80 } as const
