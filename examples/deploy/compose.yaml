@@ -13,4 +13,5 @@ services:
     healthcheck:
       test: [CMD, node, -e, "fetch('http://127.0.0.1:8080/ready').then((response) => process.exit(response.ok ? 0 : 1))"]
       interval: 5s
+    stop_grace_period: 30s # the service waits 7 s before it drains, and the default is 10 s
     restart: on-failure

@@ -44,7 +44,7 @@ spec:
       labels:
         app: hello
     spec:
-      # After SIGTERM the service itself serves on for 5 s, until no balancer sends it anything: it needs no preStop. The rest is for
+      # After SIGTERM the service itself serves on for 7 s, until no balancer sends it anything: it needs no preStop. The rest is for
       # requests that are under way, and then for the leave, which takes a second at most.
       terminationGracePeriodSeconds: 30
       containers:

@@ -9,7 +9,7 @@ import { Cluster } from 'rollcall'
 // The rollcall commands read these three too, so they work wherever the service runs.
 const { ROLLCALL_CLUSTER = 'hello', ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env
 const { CLUSTER = ROLLCALL_CLUSTER, SEEDS = ROLLCALL_SEEDS } = process.env // short names work too
-const { NAME, HOST, UDP_PORT, ADVERTISE, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '5000' } = process.env
+const { NAME, HOST, UDP_PORT, ADVERTISE, VOTERS, HTTP_PORT = '8080', DRAIN_MS = '7000' } = process.env
 const cluster = new Cluster({
   cluster: CLUSTER, // one per service and environment, since a stale DNS answer may lead to another
   name: NAME, // undefined: the host name and a random suffix

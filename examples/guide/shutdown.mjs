@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, ownersOf } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, ROLLCALL_SEEDS, ROLLCALL_KEY = '', DRAIN_MS = 5000 } = process.env
+const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, ROLLCALL_SEEDS, ROLLCALL_KEY = '', DRAIN_MS = 7000 } = process.env
 const options = { name: NAME, host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS, keys: ROLLCALL_KEY }
 const cluster = new Cluster({ ...options, metadata: { draining: false } })
 cluster.on('warning', (warning) => console.warn(warning.message))

@@ -5,7 +5,7 @@ import Fastify from 'fastify'
 import { Cluster } from 'rollcall'
 import routes from './routes.mjs'
 
-const { HOST = '127.0.0.1', HTTP_PORT = 3000, UDP_PORT, ROLLCALL_SEEDS, DRAIN_MS = 5000 } = process.env
+const { HOST = '127.0.0.1', HTTP_PORT = 3000, UDP_PORT, ROLLCALL_SEEDS, DRAIN_MS = 7000 } = process.env
 const cluster = new Cluster({ host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS, metadata: { draining: false } })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const app = Fastify().decorate('cluster', cluster).register(routes)
