@@ -13,6 +13,7 @@ test('a deployment loses no key', { timeout: 120_000 }, async ({ signal }) => {
   await checkProperty({
     signal,
     faults: ['deploy'],
+    rollout: { graceMs: 30_000 },
     service: ({ cluster }) => keyStore(cluster, { acceptsWhileStopping }),
     onSimulation: () => (count = 0), // before each run
     calls: ['add'],

@@ -11,6 +11,7 @@ await checkProperty({
   faults: ['deploy'],
   program: (name) => run('shutdown.mjs', name),
   backends: { balancer: run('balancer.mjs', 'balancer') },
+  rollout: { maxUnavailable: 1, ready: (sim, host) => sim.service('balancer').ready.has(host) },
   finally: { 'no request fails': (sim) => assert.deepEqual(sim.service('balancer').failures, []) },
   sometimes: { 'all serve': (sim) => sim.service('balancer').served.size === 3 },
 })

@@ -4,13 +4,14 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
+import { IS_FULL } from '../full.ts'
 import { read, ROOT } from '../repository.ts'
 
 /** Runs the example with further options, which shorten its searches. */
-function runExample(options, env = {}) {
+function runExample(file, options, env = {}) {
   const reportDirectory = mkdtempSync(join(tmpdir(), 'rollcall-deployments-'))
   onTestFinished(() => rmSync(reportDirectory, { recursive: true, force: true }))
-  const input = read('examples/guide/key-store-test.mjs').replaceAll(
+  const input = read(`examples/guide/${file}`).replaceAll(
     'checkProperty({',
     () => `checkProperty({ ...${JSON.stringify({ ...options, reportDirectory })},`,
   )
@@ -24,14 +25,20 @@ function runExample(options, env = {}) {
 }
 
 it('passes with the correct store', () => {
-  const { status, stdout } = runExample({ runs: 4 })
+  const { status, stdout } = runExample('key-store-test.mjs', { runs: 4 })
   expect(stdout).toContain('# pass 2')
   expect(status).toBe(0)
 })
 
 it('finds the key that a stopping member accepts', () => {
-  const { status, stdout } = runExample({ runs: 4, shrinkRuns: 0 }, { BUG: '1' })
+  const { status, stdout } = runExample('key-store-test.mjs', { runs: 4, shrinkRuns: 0 }, { BUG: '1' })
   expect(stdout).toMatch(/every acknowledged key is stored: key-\d+ is lost/)
   expect(stdout).toContain('is told to stop, with a grace period of 30 s')
   expect(status).toBe(1)
+})
+
+it('rolls a release back, unless the old version cannot read its file', () => {
+  const options = { runs: IS_FULL ? 20 : 4, shrinkRuns: 0 }
+  expect(runExample('rollback-test.mjs', options).stdout).toContain('# pass 1')
+  expect(runExample('rollback-test.mjs', options, { BUG: '1' }).stdout).toContain('could not start: cannot read')
 })

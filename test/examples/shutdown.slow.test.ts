@@ -1,5 +1,4 @@
 /** The order of "Shut down a service", with the file that the section shows. Each HTTP request includes an `ask()`. */
-import { spawnSync } from 'node:child_process'
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -31,6 +30,7 @@ function deploy(entry, { hosts = podNames(3), servers = hosts.length, requestsPe
     faults: ['deploy'],
     program: (NAME) => ({ entry, env: { ...env, NAME } }),
     backends: { balancer: { entry: join(GUIDE, 'balancer.mjs'), env: load } },
+    rollout: { ready: (sim, host) => sim.service('balancer').ready.has(host) },
     invariants: {
       'no request fails': ({ services }) => {
         const [failure] = services.get('balancer')?.failures ?? []
@@ -91,11 +91,4 @@ describe('Requests fail if the service', LIMIT, () => {
       /no request fails.*: 502 /,
     )
   })
-})
-
-it('The test on the front page passes', () => {
-  const input = read('examples/guide/shutdown-test.mjs').replace('faults:', 'seed: 2, runs: 1, faults:')
-  const options = { cwd: GUIDE, input, encoding: 'utf8', timeout: 55_000 } as const
-  const { status, stderr } = spawnSync(process.execPath, ['--input-type=module'], options)
-  expect(status, stderr).toBe(0)
 })

@@ -1,0 +1,64 @@
+/** The README's deployment test gives the verdicts that real processes get behind HAProxy. */
+import { describe, expect, it } from 'vitest'
+import { read } from '../repository.ts'
+import { FRONT_PAGE_TEST, runFrontPageTest } from './front-page.ts'
+
+const RECIPE = read('examples/guide/shutdown.mjs')
+
+function edited(source, ...edits) {
+  return edits.reduce((text, [from, to]) => {
+    expect(text).toMatch(from)
+    return text.replace(from, to)
+  }, source)
+}
+
+function expectPass({ status, stderr }) {
+  expect(status, stderr).toBe(0)
+  expect(stderr).not.toContain('[PROPERTY_')
+}
+
+describe('The test on the front page passes', () => {
+  it('the recipe', () => {
+    expectPass(runFrontPageTest(RECIPE, { seed: 2, runs: 1 }))
+  })
+
+  it('the recipe without the option rollout, as in 0.9', () => {
+    const test = edited(FRONT_PAGE_TEST, [/ *rollout:.*\n/, ''])
+    expectPass(runFrontPageTest(RECIPE, { test, seed: 2, runs: 1 }))
+  })
+
+  it('a plain server.close() with slow responses, which health checks do not hold open', () => {
+    const service = edited(
+      RECIPE,
+      [/.*'connection', 'close'.*/, ''],
+      ['response.end(answer)', 'setTimeout(() => response.end(answer), 4130)'],
+    )
+    expectPass(runFrontPageTest(service, { runs: 2 }))
+  })
+})
+
+describe('The test on the front page fails a service that', () => {
+  const lock = `
+    import { existsSync, writeFileSync } from 'node:fs'
+    const isLocked = existsSync('/data/lock')
+    writeFileSync('/data/lock', '')
+  `
+
+  it.for([
+    ['waits for only two health checks', /no request fails[^]*ECONNREFUSED/, [/DRAIN_MS = \d+/, 'DRAIN_MS = 4130']],
+    ['is never ready after a restart', /Property failed.*m\d.*ready/, [/^/, lock], ['? 200', '&& !isLocked ? 200']],
+    [
+      'times out in its shutdown',
+      /Property failed.*m\d.*code 1/,
+      ['await cluster.leave()', 'setTimeout(() => process.exit(1), 3170)'],
+    ],
+    [
+      'waits for the balancer to close its idle connections',
+      /Property failed.*m\d.*grace period/,
+      [/.*'connection', 'close'.*/, ''],
+      ['createServer(', 'createServer({ keepAliveTimeout: 72_000 }, '],
+    ],
+  ])('%s', ([, failure, ...edits]) => {
+    expect(runFrontPageTest(edited(RECIPE, ...edits)).stderr).toMatch(failure)
+  })
+})
