@@ -9,15 +9,13 @@ import { keyStore } from './key-store.mjs'
 const acceptsWhileStopping = process.env.BUG === '1'
 
 test('a deployment loses no key', { timeout: 120_000 }, async ({ signal }) => {
-  let count = 0
   await checkProperty({
     signal,
     faults: ['deploy'],
     rollout: { graceMs: 30_000 },
     service: ({ cluster }) => keyStore(cluster, { acceptsWhileStopping }),
-    onSimulation: () => (count = 0), // before each run
-    calls: ['add'],
-    call: (store) => store.add(`key-${++count}`),
+    calls: Array.from({ length: 1000 }, (_, index) => `key-${index}`),
+    call: (store, key) => store.add(key),
     finally: {
       'every acknowledged key is stored': (sim, calls) => {
         const stored = new Set([...sim.services.values()].flatMap(({ keys }) => [...keys]))
