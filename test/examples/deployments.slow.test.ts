@@ -37,8 +37,8 @@ it('finds the key that a stopping member accepts', () => {
   expect(status).toBe(1)
 })
 
-it('rolls a release back, unless the old version cannot read its file', () => {
-  const options = { runs: IS_FULL ? 20 : 4, shrinkRuns: 0 }
+it.runIf(IS_FULL)('rolls a release back, unless the old version cannot read its file', () => {
+  const options = { shrinkRuns: 0 }
   expect(runExample('rollback-test.mjs', options).stdout).toContain('# pass 1')
   expect(runExample('rollback-test.mjs', options, { BUG: '1' }).stdout).toContain('could not start: cannot read')
 })

@@ -1,5 +1,6 @@
 /** The README's deployment test gives the verdicts that real processes get behind HAProxy. */
 import { describe, expect, it } from 'vitest'
+import { IS_FULL } from '../full.ts'
 import { read } from '../repository.ts'
 import { FRONT_PAGE_TEST, runFrontPageTest } from './front-page.ts'
 
@@ -22,12 +23,12 @@ describe('The test on the front page passes', () => {
     expectPass(runFrontPageTest(RECIPE, { seed: 2, runs: 1 }))
   })
 
-  it('the recipe without the option rollout, as in 0.9', () => {
+  it.runIf(IS_FULL)('the recipe without the option rollout, as in 0.9', () => {
     const test = edited(FRONT_PAGE_TEST, [/ *rollout:.*\n/, ''])
     expectPass(runFrontPageTest(RECIPE, { test, seed: 2, runs: 1 }))
   })
 
-  it('a plain server.close() with slow responses, which health checks do not hold open', () => {
+  it.runIf(IS_FULL)('a plain server.close() with slow responses, which health checks do not hold open', () => {
     const service = edited(
       RECIPE,
       [/.*'connection', 'close'.*/, ''],
@@ -44,8 +45,12 @@ describe('The test on the front page fails a service that', () => {
     writeFileSync('/data/lock', '')
   `
 
-  it.for([
-    ['waits for only two health checks', /no request fails[^]*ECONNREFUSED/, [/DRAIN_MS = \d+/, 'DRAIN_MS = 4130']],
+  it('waits for only two health checks', () => {
+    const service = edited(RECIPE, [/DRAIN_MS = \d+/, 'DRAIN_MS = 4130'])
+    expect(runFrontPageTest(service).stderr).toMatch(/no request fails[^]*ECONNREFUSED/)
+  })
+
+  it.runIf(IS_FULL).for([
     ['is never ready after a restart', /Property failed.*m\d.*ready/, [/^/, lock], ['? 200', '&& !isLocked ? 200']],
     [
       'times out in its shutdown',
