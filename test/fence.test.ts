@@ -158,6 +158,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'sim/report/': ['sim/', 'src/', 'node:fs', 'node:zlib'],
   'sim/': ['sim/', 'src/', 'node:zlib', 'node:crypto', 'node:net', 'node:util'],
   'examples/testing.ts': ['rollcall', 'vitest'],
+  'examples/guide/shutdown-vitest.ts': ['rollcall', 'vitest'],
   'examples/tutorial/': ['rollcall', 'vitest', 'node:'],
   'examples/': ['rollcall', 'fast-check', 'node:'],
 }
