@@ -8,7 +8,7 @@ import { RELEASES } from './compatibility/builds.ts'
 import { read, repositoryFiles, ROOT } from './repository.ts'
 import { RECORDED, SUITES } from './vitest.config.ts'
 
-const PROGRAMS = ['npm', 'npx', 'node', 'apt-get', 'promtool', 'chromium', 'ip', 'nft', 'dnsmasq']
+const PROGRAMS = ['npm', 'npx', 'node', 'apt-get', 'promtool', 'chromium', 'ip', 'nft', 'dnsmasq', 'haproxy']
 const SCRIPTS = ['.ci/newcomer', '.ci/wine']
 
 /** Each stub records its command line, and then runs the shell code `behaviour`. */

@@ -1,0 +1,4 @@
+/** SIGTERM ends it at once. */
+import { serve } from './common.mjs'
+
+await serve()
