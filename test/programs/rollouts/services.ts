@@ -14,13 +14,15 @@ export interface Service {
   /** A file of `programs/`, or a recipe of the manual. */
   readonly entry: string
   readonly env?: Record<string, string>
+  /** The simulated load, if it is more than the balancer's default. A wait that is only a little short needs it. */
+  readonly requestsPerCheck?: number
   readonly expected: readonly Reason[]
 }
 
 export const SERVICES: Record<string, Service> = {
-  'shutdown-recipe': { entry: 'shutdown.mjs', expected: [] },
+  'shutdown-recipe': { entry: 'shutdown.mjs', requestsPerCheck: 8, expected: [] },
   'fastify-recipe': { entry: 'fastify.mjs', env: { HOST: '0.0.0.0', HTTP_PORT: '8080' }, expected: [] },
-  'short-wait': { entry: 'shutdown.mjs', env: { DRAIN_MS: '5000' }, expected: ['lost requests'] },
+  'short-wait': { entry: 'shutdown.mjs', env: { DRAIN_MS: '5000' }, requestsPerCheck: 8, expected: ['lost requests'] },
   'never-ready': { entry: 'never-ready.mjs', expected: ['stalled rollout'] },
   'shutdown-timeout': { entry: 'shutdown-timeout.mjs', expected: ['failed stop'] },
   'no-handler': { entry: 'no-handler.mjs', expected: ['lost requests', 'peers see failed'] },

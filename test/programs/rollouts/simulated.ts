@@ -13,6 +13,7 @@ const REASON_OF_CHECKER: Record<string, Reason> = {
 
 const [project, name] = process.argv.slice(2)
 const service = SERVICES[name]
+const balancerEnv = { HOSTS: HOSTS.join(), REQUESTS_PER_CHECK: `${service.requestsPerCheck ?? 1}` }
 const reasons: Verdict['reasons'] = {}
 
 /** An invariant that only takes notes, so that the first reason to fail does not hide the others. */
@@ -33,7 +34,7 @@ const { runs } = await checkProperty({
   shrinkRuns: 0,
   reportDirectory: project,
   program: (host) => ({ entry: join(project, service.entry), env: environmentOf(service, host, HOSTS) }),
-  backends: { balancer: { entry: join(project, 'balancer.mjs'), env: { HOSTS: HOSTS.join() } } },
+  backends: { balancer: { entry: join(project, 'balancer.mjs'), env: balancerEnv } },
   rollout: { maxUnavailable: 1, graceMs: GRACE_MS, ready: (sim, host) => sim.service('balancer').ready.has(host) },
   onSimulation: (sim) => (latest = sim),
   invariants: { noteLosses },

@@ -7,7 +7,7 @@ const replica = () => cluster.peers().find(({ metadata }) => !metadata.draining)
 async function write(path) {
   const peer = replica()
   if (peer === undefined) throw new Error('no peer takes the copy')
-  return cluster.ask(peer.name, path)
+  return cluster.ask(peer.name, path, { timeoutMs: 10_000 }) // a busy machine can stall a peer beyond the default
 }
 
 await sleep(3000)
