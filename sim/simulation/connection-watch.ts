@@ -30,6 +30,8 @@ export class ConnectionWatch implements TcpWatch {
   readonly #journal: Journal
   readonly #connections: Connections
   readonly #history: History
+  /** Who last had each address, since a refusal can arrive after its host has moved. Bound: the addresses of the run. */
+  readonly #names = new Map<string, string>()
 
   constructor(machine: Machine, network: Network, journal: Journal, connections: Connections, history: History) {
     this.#machine = machine
@@ -89,7 +91,8 @@ export class ConnectionWatch implements TcpWatch {
   /** Such as `db:5432`. A client's own port says nothing, so it is named by the port that it connected to. */
   #peerOf({ remote, listeningPort }: Ends): string {
     const [only, other] = isLoopback(remote.host) ? [] : this.#network.at(this.#machine, remote.host)
-    const name = other === undefined ? only?.name : undefined
+    if (only !== undefined) this.#names.set(remote.host, only.name)
+    const name = other === undefined ? this.#names.get(remote.host) : undefined
     if (listeningPort !== undefined) return `${name ?? remote.host} (client of port ${listeningPort})`
     return name === undefined ? addressText(remote) : `${name}:${remote.port}`
   }
