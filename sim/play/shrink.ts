@@ -223,11 +223,12 @@ function* fewerFaults(start: Scenario): Walk {
   return yield* fewerSteps(start, (step) => !isCall(step))
 }
 
-/** Removes all calls with one payload at once, and then those with the next. */
+/** Removes all calls with one payload at once, and then those with the next. A call with a payload of its own is left to the halving. */
 function* fewerPayloads(start: Scenario): Walk {
   let current = start
-  const payloads = [...(start.clients?.calls ?? []), ...start.steps.filter(isCall).map((step) => step.with)]
-  for (const text of new Set(payloads.map((payload) => JSON.stringify(payload)))) {
+  const texts = start.steps.filter(isCall).map((step) => JSON.stringify(step.with))
+  const repeated = texts.filter((text, index) => texts.includes(text, index + 1))
+  for (const text of new Set([...(start.clients?.calls ?? []).map((payload) => JSON.stringify(payload)), ...repeated])) {
     const stays = (payload: unknown): boolean => JSON.stringify(payload) !== text
     const { clients, steps } = current
     const candidate = {
