@@ -90,9 +90,15 @@ export class GracefulRestarts<S, M> {
     if (scenario.deployment === true || (rollout !== undefined && hasOrchestrator(scenario))) await this.#untilReady()
   }
 
-  /** A search tells a mistake in `ready` from a failure by a run without faults, so every run must call it. */
-  tryProbe(): void {
-    if (this.#parts.rollout?.ready !== undefined) for (const host of this.#members) this.#readiness.isReady(host)
+  /**
+   * A balancer's result can be that of the previous process, so `ready` must still hold at the end. Every run calls it,
+   * since a search tells a mistake in it from a failure by a run without faults.
+   */
+  async confirmReady(): Promise<void> {
+    const { scenario, rollout } = this.#parts
+    if (rollout?.ready === undefined) return
+    for (const host of this.#members) this.#readiness.probeAgain(host)
+    if (hasOrchestrator(scenario)) await this.#untilReady()
   }
 
   /** The hosts that should be serving. */
@@ -100,10 +106,15 @@ export class GracefulRestarts<S, M> {
     return this.#sim.hosts.filter((host) => !this.#stopped.has(host) && !this.#isBackend(host))
   }
 
+  /** The hosts that a later step restarts. */
+  get #returning(): ReadonlySet<string> {
+    return new Set(this.#parts.timetable.remaining.flatMap((step) => (step.do === 'restart' ? step.host : [])))
+  }
+
   /** The stopped hosts, without those that added hosts have replaced for good. */
   get #down(): readonly string[] {
     const { timetable } = this.#parts
-    const returning = new Set(timetable.remaining.flatMap((step) => (step.do === 'restart' ? step.host : [])))
+    const returning = this.#returning
     const added = timetable.begun.filter((step) => step.do === 'add').length
     const replaced = [...this.#stopped].filter((host) => !returning.has(host) && !this.#isBackend(host)).slice(0, added)
     return [...this.#stopped].filter((host) => !replaced.includes(host))
@@ -124,12 +135,14 @@ export class GracefulRestarts<S, M> {
     if (await timetable.holdUntil(mayGoOn, endMs({ steps: timetable.begun }) - this.#sim.now)) return
     await checkEndings()
     endFaults()
-    for (const host of this.#down) {
-      this.#restart({ host })
-      this.#early.add(host)
-    }
     const withinMs = rollout === undefined ? READY_WITHIN_MS.warning : READY_WITHIN_MS.failure
+    const needed = new Set([...this.#returning, ...this.#awaited(next)])
+    this.#restartEarly(this.#down.filter((host) => needed.has(host)))
     if (await timetable.holdUntil(mayGoOn, withinMs)) return
+    // A host that was removed for good comes last, so that a merely slow start does not undo a scale-in.
+    const removed = this.#down
+    this.#restartEarly(removed)
+    if (removed.length > 0 && (await timetable.holdUntil(mayGoOn, withinMs))) return
     await checkEndings()
     for (const host of this.#awaited(next).slice(0, 1))
       verdict.neverReady(host, withinMs, this.#readiness.obstacle(host) ?? 'it did not stay ready')
@@ -163,6 +176,13 @@ export class GracefulRestarts<S, M> {
       if (stopping.restart !== undefined) this.#restart(stopping.restart)
     })
     return stopping
+  }
+
+  #restartEarly(hosts: readonly string[]): void {
+    for (const host of hosts) {
+      this.#restart({ host })
+      this.#early.add(host)
+    }
   }
 
   #restart({ host, newAddress }: Pick<Restart, 'host' | 'newAddress'>): void {

@@ -219,7 +219,7 @@ async function playThrough<S, M>(
   sim.summarize(() => endFaults(sim, scenario), 'all faults end')
   if (sim.awaitsStart) await sim.runUntil(() => !sim.awaitsStart, { withinMs: LONGEST_MS })
   await (supervisor?.finish(calmMs) ?? finish(sim, measured, () => Math.max(calmMs, chosenCalmMs()), checkEndings))
-  restarts.tryProbe()
+  await restarts.confirmReady()
   replays.check()
   sim.checks?.end(measured.quietFromMs)
   await sim.run(0)

@@ -8,6 +8,8 @@ import type { RolloutOptions } from './rollout.ts'
 const NOT_SYNCHRONOUS =
   'rollout.ready returned a promise, but must be synchronous; read a state that the service or a backend keeps'
 
+const AT_TOP_LEVEL_AWAIT = 'its entry file is still at a top-level await; if that is intended, give rollout.ready'
+
 /** Every collection has at most one entry per host. */
 export class Readiness<S, M> {
   readonly #sim: Simulation<S, M>
@@ -16,6 +18,8 @@ export class Readiness<S, M> {
   readonly #readyPids = new Map<string, number>()
   /** The hosts that have had a member. A program need not have one. */
   readonly #withMember = new Set<string>()
+  /** The hosts whose entry file has once run to its end. Others may await the end of their member. */
+  readonly #loaded = new Set<string>()
 
   constructor(sim: Simulation<S, M>, ready: RolloutOptions<S, M>['ready']) {
     this.#sim = sim
@@ -29,19 +33,26 @@ export class Readiness<S, M> {
 
   isReady(host: string): boolean {
     if (this.obstacle(host) !== undefined) return false
-    this.#readyPids.set(host, this.#sim.processOf(host).pid)
+    if (!this.#sim.hasEnded(host)) this.#readyPids.set(host, this.#sim.processOf(host).pid)
     return true
+  }
+
+  /** Discards the earlier probes of a process that is running, but not ready now. */
+  probeAgain(host: string): void {
+    if (!this.#sim.hasEnded(host) && !this.isReady(host)) this.#readyPids.delete(host)
   }
 
   /** Why the host is not ready, as a clause. Undefined if it is. */
   obstacle(host: string): string | undefined {
-    const { started, process, member, program, isLoading } = this.#sim.processOf(host)
-    if (process.ended) return 'its process has ended'
+    const { started, process, member, program, isLoading, status } = this.#sim.processOf(host)
+    const isFinishedJob = status.exitCode === 0 && member === undefined && !this.#readyPids.has(host)
+    if (process.ended) return isFinishedJob ? undefined : 'its process has ended'
     if (!started) return 'its process has not started'
     if (this.#ready !== undefined) return this.#probe(this.#ready, host)
     if (member !== undefined) this.#withMember.add(host)
-    // An entry file may await the end of its member.
-    if (isLoading && (program === undefined || member === undefined)) return 'its service is still loading'
+    if (!isLoading) this.#loaded.add(host)
+    else if (program === undefined) return 'its service is still loading'
+    else if (member === undefined || this.#loaded.has(host)) return AT_TOP_LEVEL_AWAIT
     return this.#withMember.has(host) && member?.cluster.state !== 'running' ? 'its member is not running' : undefined
   }
 

@@ -44,6 +44,14 @@ export class RolloutVerdict<S, M> {
       this.#report('grace', `${host} was killed at the end of its grace period of ${durationText(graceMs)}`)
     else if (!CLEAN_EXIT_CODES.includes(status.exitCode ?? 0) && !wasExcused)
       this.#report('exit', `${host} exited with code ${status.exitCode} when it was told to stop`)
+    else if ((status.signal ?? 'SIGTERM') !== 'SIGTERM' && !this.#wasKilledByTest(host, sinceMs))
+      this.#report('exit', `${host} ended by ${status.signal} when it was told to stop`)
+  }
+
+  #wasKilledByTest(host: string, sinceMs: number): boolean {
+    return this.#sim.record.steps.some(
+      (step) => (step.do === 'crash' || step.do === 'vanish') && step.host === host && step.atMs >= sinceMs,
+    )
   }
 
   neverReady(host: string, withinMs: number, obstacle: string): void {

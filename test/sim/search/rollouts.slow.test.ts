@@ -116,6 +116,39 @@ describe('A rollout', () => {
     await deploy({ replay, service, finally: { answers: (sim) => sim.call('m0', (ask) => ask()) } })
   })
 
+  it.each([
+    ['aborts in its shutdown', "process.on('SIGTERM', () => process.abort())", 'rollout-exit'],
+    ['hangs after its join', 'await join(); if (isRestart) await new Promise(() => {})', 'rollout-ready'],
+    ['exits with 0 instead of starting', 'if (isRestart) process.exit(0); await join()', 'rollout-ready'],
+    ['is a job without a member', 'process.exit(0)', undefined],
+  ])('judges a program that %s', async (title, code, checker) => {
+    const entry = join(reportDirectory, `${title.replaceAll(' ', '-')}.mjs`)
+    const member = JSON.stringify(program('m2').entry.href)
+    const header = `const isRestart = process.env.START !== '1', join = () => import(${member})`
+    writeFileSync(
+      entry,
+      `${header}; setInterval(() => {}, 60_000); process.on('SIGTERM', () => setTimeout(process.exit, 500)); ${code}`,
+    )
+    let starts = 0
+    const options = {
+      rollout: {},
+      program: (NAME) => (NAME === 'm2' ? { entry, env: { NAME, START: String(++starts) } } : program(NAME)),
+    }
+    const { outcome } = await play(scenarioOf(restart(3217, 'm2')), options)
+    expect([outcome.ok, outcome.checker]).toEqual([checker === undefined, checker])
+  })
+
+  it("does not take the previous process's readiness for the new one's", async () => {
+    const rollout = { ready: (sim, host) => host !== 'm1' || sim.now < 5000 }
+    expect((await play(scenarioOf(restart(3217, 'm1')), { rollout })).outcome.checker).toBe('rollout-ready')
+  })
+
+  it('does not undo a scale-in for a slow start', async () => {
+    const replay = scenarioOf(stop(3217, 'm2'), restart(3341, 'm1'))
+    const two = (sim) => expect(sim.running).toEqual(['m0', 'm1'])
+    await deploy({ ...replicas({ loadMs: 40_130 }).options, replay, rollout: { ready }, finally: { two } })
+  })
+
   it('calls program() once for each process', async () => {
     const spy = vi.fn(program)
     await play(scenarioOf(restart(3217, 'm1'), restart(3341, 'm1')), { program: spy })
