@@ -170,7 +170,8 @@ export type DataOptions<M, D, P> = {
   readonly readPresence?: ((raw: unknown, key: string) => P) | undefined
   /**
    * Returns `true`, synchronously, for each peer that should appear in this member's list. Any other peer stays hidden
-   * until it changes and is checked again. This is not access control: use `keys` for that. Default: all are admitted.
+   * until it changes and is checked again. A listed peer is never hidden, so filter `members()` by values that change.
+   * This is not access control: use `keys` for that. Default: all are admitted.
    */
   readonly admit?: Admit<M> | undefined
 } & (undefined extends M ? {
