@@ -141,11 +141,16 @@ describe('Two running members that advertise one address', () => {
     sim.add('twin')
     sim.forward('10.9.9.9', backends)
     for (const host of sim.hosts) listen(host)
-    await sim.run(60_000)
     events.length = 0
-    await sim.run(240_000)
+    await sim.run(300_000)
     expect(clashes).toEqual([])
-    expect(events.filter(({ observer }) => observer !== 'm2' && observer !== 'twin')).toEqual([])
+    // The twin displaces m2 once it acks at their address. The balancer decides when that is.
+    const allowed = backends.includes('twin') ? [[], ['leave m2', 'join twin']] : [[]]
+    for (const host of ['m0', 'm1', 'm3', 'm4', 'm5']) {
+      const seen = events.filter(({ observer }) => observer === host).map(({ type, name }) => `${type} ${name}`)
+      // It is marked `indirect` whenever the balancer sends its pings to m2.
+      expect(allowed).toContainEqual(seen.filter((event) => event !== 'update twin'))
+    }
     expect(warnings).toContainEqual(
       expect.stringMatching(/^ROLLCALL_ADDRESS .* both advertise the same address, 10.9.9.9:7390/),
     )
