@@ -147,7 +147,7 @@ describe('Two running members that advertise one address', () => {
     // The twin displaces m2 once it acks at their address. The balancer decides when that is.
     const allowed = backends.includes('twin') ? [[], ['leave m2', 'join twin']] : [[]]
     for (const host of ['m0', 'm1', 'm3', 'm4', 'm5']) {
-      const seen = events.filter(({ observer }) => observer === host).map(({ type, name }) => `${type} ${name}`)
+      const seen = events.filter(({ observer }) => observer === host).map(({ type, name }) => [type, name].join(' '))
       // It is marked `indirect` whenever the balancer sends its pings to m2.
       expect(allowed).toContainEqual(seen.filter((event) => event !== 'update twin'))
     }
