@@ -3,7 +3,7 @@
 // simulator, the commands and the adapter share the library's one copy of each class, whichever path they import.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { join, relative, resolve } from 'node:path'
-import { brotliCompressSync, constants } from 'node:zlib'
+import { brotliCompressSync } from 'node:zlib'
 import { rolldown } from 'rolldown'
 
 const BUILT = resolve('dist/src')
@@ -36,7 +36,7 @@ async function embedThread() {
  * @param {string} script
  */
 function entryModule(script) {
-  const packed = brotliCompressSync(script, { params: { [constants.BROTLI_PARAM_QUALITY]: 9 } }).toString('base64')
+  const packed = brotliCompressSync(script).toString('base64')
   return `import { brotliDecompressSync } from 'node:zlib'
 export const threadEntry = () => brotliDecompressSync(Buffer.from('${packed}', 'base64')).toString()
 `
