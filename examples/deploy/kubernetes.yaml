@@ -50,9 +50,17 @@ spec:
       containers:
         - name: hello
           image: hello:1 # yours
+          securityContext: # what the "restricted" Pod Security level requires
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+            seccompProfile:
+              type: RuntimeDefault
           resources:
             requests:
               cpu: 50m # for rollcall, and the least that a limit must leave it; add your service's share
+              memory: 64Mi # for Node and rollcall; add your service's share
           env:
             - name: NAME
               valueFrom:

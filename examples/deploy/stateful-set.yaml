@@ -6,6 +6,8 @@ metadata:
 spec:
   serviceName: hello-members
   replicas: 3
+  # By default, one unready voter blocks the replacement of all later ones. A rollout still takes one pod at a time.
+  podManagementPolicy: Parallel
   selector:
     matchLabels:
       app: hello
@@ -15,12 +17,28 @@ spec:
         app: hello
     spec:
       terminationGracePeriodSeconds: 30
+      # Losing a node with two voters loses the majority. A cluster with too few nodes still runs every pod.
+      topologySpreadConstraints:
+        - topologyKey: kubernetes.io/hostname # with several zones, add the same for topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels:
+              app: hello
       containers:
         - name: hello
           image: hello:1 # yours
+          securityContext: # what the "restricted" Pod Security level requires
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            capabilities:
+              drop: [ALL]
+            seccompProfile:
+              type: RuntimeDefault
           resources:
             requests:
               cpu: 50m # for rollcall, and the least that a limit must leave it; add your service's share
+              memory: 64Mi # for Node and rollcall; add your service's share
           env:
             - name: NAME
               valueFrom:
@@ -49,7 +67,7 @@ spec:
             - name: rollcall
               containerPort: 7390
               protocol: UDP
-          # A voter is ready only once it votes, so a rollout never takes the majority away.
+          # A voter is ready only once it votes, so a rollout of healthy voters keeps the majority.
           readinessProbe:
             httpGet:
               path: /ready

@@ -43,26 +43,29 @@ class StatefulSet {
     await this.sim.runUntil(() => this.holders.length === 1, { withinMs: 3 * this.#leaseMs + 2000 })
   }
 
-  /** Scales first, from the highest ordinal when it shrinks, and then replaces the remaining pods from the highest. */
+  /**
+   * Under `podManagementPolicy: Parallel`, all surplus pods stop and all new ones start at once. The others are then
+   * replaced from the highest ordinal. That waits for the new pods, but not for the surplus ones.
+   */
   async apply(replicas) {
     const [before, after] = [this.#voters, podsOf(replicas)]
     this.#voters = after
-    for (const name of before.slice(replicas).toReversed()) await this.#stop(name)
-    for (const name of after.slice(before.length)) await this.#start(name, 'add')
-    for (const name of before.slice(0, replicas).toReversed()) {
-      await this.#stop(name)
-      await this.#start(name, 'restart')
-    }
+    for (const name of before.slice(replicas)) this.sim.leave(name)
+    await this.#start(after.slice(before.length), 'add')
+    for (const name of before.slice(0, replicas).toReversed()) await this.replace(name)
   }
 
-  async #stop(name) {
+  async replace(name) {
     this.sim.leave(name)
     await this.sim.run(2000)
+    await this.#start([name], 'restart')
   }
 
-  async #start(name, how) {
-    this.sim[how](name)
-    await this.sim.runUntil(() => this.leases.get(name)?.isVoting === true, { withinMs: this.#leaseMs + 2000 })
+  async #start(names, how) {
+    for (const name of names) this.sim[how](name)
+    await this.sim.runUntil(() => names.every((name) => this.leases.get(name)?.isVoting === true), {
+      withinMs: this.#leaseMs + 2000,
+    })
   }
 }
 
@@ -93,4 +96,35 @@ it.each(
   await set.apply(to)
   await set.held()
   expect(set.leases.size).toBe(to)
+})
+
+it.each(
+  [
+    [3, 4],
+    [4, 5],
+    [5, 4],
+    [4, 3],
+  ].flatMap(([from, to]) => [1, 2].map((isolated) => [from, to, isolated])),
+)('Going from %i to %i voters never gives two holders while %i are cut off', async (from, to, isolated) => {
+  const set = new StatefulSet(from, 4000, from + to + isolated)
+  await using sim = set.sim
+  await set.held()
+  sim.partition(podsOf(isolated), podsOf(from).slice(isolated))
+  await sim.run(6370)
+  await set.apply(to)
+  sim.heal()
+  await sim.runUntil(() => sim.converged())
+  await set.held()
+  expect(set.leases.size).toBe(to)
+})
+
+it('A voter that is replaced while an earlier one is down restores the majority', async () => {
+  const set = new StatefulSet(3, 4000, 1)
+  await using sim = set.sim
+  await set.held()
+  sim.crash('hello-0')
+  await sim.run(21_370)
+  await set.replace('hello-1')
+  await set.held()
+  expect(['hello-1', 'hello-2']).toContain(set.holders[0])
 })
