@@ -37,6 +37,12 @@ describe.each(PAGES)('%s', (path) => {
 })
 
 describe('The manual', () => {
+  // A shell sorts 0.10.0 before 0.9.0, and pnpm installs the last match of a wildcard.
+  it('names the tarball by its exact version', () => {
+    const names = PAGES.flatMap((path) => read(path).match(/rollcall-\S*\.tgz/g) ?? [])
+    expect([...new Set(names)]).toEqual([`rollcall-${JSON.parse(read('package.json')).version}.tgz`])
+  })
+
   it('has every topic within two clicks of the front page', () => {
     const linkedFrom = (path: string) =>
       linksOf(path)
