@@ -7,14 +7,14 @@ groups:
         expr: max by (job, cluster) (rollcall_members_failed_lately) > 0
         for: 1m
         annotations:
-          summary: A member of {{ $labels.job }} {{ $labels.cluster }} has failed within the last hour and has not rejoined. `npx rollcall members`, run in the service's folder, names it.
+          summary: A member of {{ $labels.job }} {{ $labels.cluster }} has failed within the last hour and has not rejoined. `node_modules/.bin/rollcall members`, run in the service's folder, names it.
       - alert: MembersCrashAndReturn
         expr: >-
           max by (job, cluster) (
           sum by (job, cluster, instance) (increase(rollcall_leaves_total{reason=~"failed|replaced"}[15m])) > 2.5
           and sum by (job, cluster, instance) (increase(rollcall_joins_total[15m])) > 2.5)
         annotations:
-          summary: Three times in 15 minutes members of {{ $labels.job }} {{ $labels.cluster }} disappeared without a graceful leave and rejoined. If it is always the same member, it is in a crash loop or its network is flapping. `npx rollcall watch`, run in the service's folder, shows who returns how often.
+          summary: Three times in 15 minutes members of {{ $labels.job }} {{ $labels.cluster }} disappeared without a graceful leave and rejoined. If it is always the same member, it is in a crash loop or its network is flapping. `node_modules/.bin/rollcall watch`, run in the service's folder, shows who returns how often.
       - alert: ListsDiffer
         expr: max by (job, cluster) (rollcall_members{state="alive"}) - min by (job, cluster) (rollcall_members{state="alive"}) > 0
         for: 2m
@@ -24,7 +24,7 @@ groups:
         expr: rollcall_joined == 0
         for: 2m
         annotations:
-          summary: "{{ $labels.instance }} has not joined its cluster. Run `npx rollcall check SEED` on its machine."
+          summary: "{{ $labels.instance }} has not joined its cluster. Run `node_modules/.bin/rollcall check SEED` on its machine."
       # Equal halves that never met report no failure and lists of the same size. Only Prometheus sees both.
       - alert: ClusterSplit
         expr: >-
@@ -37,7 +37,7 @@ groups:
         expr: max by (job, cluster) (rollcall_members_indirect) > 0
         for: 2m
         annotations:
-          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} reach each other only through others, so their own connections may fail. `npx rollcall history SEED` names them; check the firewalls and routes in between.
+          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} reach each other only through others, so their own connections may fail. `node_modules/.bin/rollcall history SEED` names them; check the firewalls and routes in between.
       # For what probes do not notice, such as a path that drops only large datagrams.
       - alert: LinkBroken
         expr: rollcall_stream_relayed_peers > 0 unless rollcall_members_indirect > 0
