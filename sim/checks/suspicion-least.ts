@@ -26,9 +26,9 @@ const ROUNDING_MS = 0.001
 
 /** The addresses that a life has advertised when it sent something. */
 interface Advertised {
-  /** At its latest ping. It may move between an introduction and its ack to the counter-ping. */
-  atPing: Address | undefined
-  /** At each ack, and at the ping before that. Bound: its claims. */
+  /** At its latest ping to each peer. It may move between an introduction and its ack to the counter-ping. Bound: the lives of the run. */
+  readonly atPing: Map<WatchedLife | undefined, Address | undefined>
+  /** At each ack, and at the ping to the same peer before that. Bound: its claims. */
   readonly atAcks: Set<Address | undefined>
 }
 
@@ -39,13 +39,13 @@ export function suspicionLeastChecker(): Checker {
   const advertised = new Map<WatchedLife, Advertised>()
   return {
     name: 'suspicion-least',
-    sent(life, { kind }) {
+    sent(life, { kind, to }) {
       if (kind !== 'ack' && kind !== 'ping') return undefined
       const address = life.entries.get(life.name)?.claim.address
       let own = advertised.get(life)
-      if (own === undefined) advertised.set(life, (own = { atPing: undefined, atAcks: new Set() }))
-      if (kind === 'ping') own.atPing = address
-      else own.atAcks.add(address).add(own.atPing ?? address)
+      if (own === undefined) advertised.set(life, (own = { atPing: new Map(), atAcks: new Set() }))
+      if (kind === 'ping') own.atPing.set(to, address)
+      else own.atAcks.add(address).add(own.atPing.get(to) ?? address)
       return undefined
     },
     take(transition, world) {

@@ -61,6 +61,17 @@ describe('the checker of suspicions', () => {
     expect(history.found).toHaveLength(faults)
   })
 
+  it.each([[0, 'a', 'd'], [1, 'd', 'a']])('finds %i faults if it pings %s, moves, pings %s, and acks to a', (faults, first, second) => {
+    const history = new History(suspicionLeastChecker())
+    const peers = { a: history.member('a').joins('b', 5, 'b-1'), d: history.member('d') }
+    history.member('b').holds(claimOf('b', 'alive', 5))
+    const successor = { ...claimOf('b', 'alive', 5), name: 'c' }
+    history.member('c').holds(successor).sends('ping', 100, peers[first])
+      .holds({ ...successor, address: { host: '192.168.0.5', port: 7390 } }).sends('ping', 100, peers[second]).sends('ack', 100, peers.a)
+    peers.a.tells('leave', memberOf('b', 'failed'), 'failed')
+    expect(history.found).toHaveLength(faults)
+  })
+
   it('counts from the last time that it was taken for alive', () => {
     const meanwhile = (history: History, writer: Writer): void => {
       history.wait(LEAST_MS - 500)
