@@ -1,16 +1,18 @@
 import { RollcallError } from '../errors.ts'
 import { addressText, type Claim } from '../protocol/types.ts'
+import type { Audience } from './joining/seed-report.ts'
 
 const NAMED_LIMIT = 16
 
-export function brokenLinksWarning(self: Claim, peers: readonly Claim[]): RollcallError {
+export function brokenLinksWarning(self: Claim, peers: readonly Claim[], { isCommand }: Audience): RollcallError {
   const named = peers.map(({ name, address }) => `${JSON.stringify(name)} at ${addressText(address)}`).toSorted()
   const more = named.length > NAMED_LIMIT ? ` and ${named.length - NAMED_LIMIT} more` : ''
+  const subject = isCommand ? 'This machine' : JSON.stringify(self.name)
   return new RollcallError(
     'ROLLCALL_SEND',
-    `${JSON.stringify(self.name)} has no direct link to ${named.slice(0, NAMED_LIMIT).join(', ')}${more}, ` +
+    `${subject} has no direct link to ${named.slice(0, NAMED_LIMIT).join(', ')}${more}, ` +
       'which other members still reach. This is a partial partition: such a peer stays listed with `indirect: true`, ' +
       "but your service's own connections to it may fail; check the firewalls and routes between these hosts. " +
-      'Further peers may be affected: stats().indirect counts them',
+      `Further peers may be affected${isCommand ? '' : ': stats().indirect counts them'}`,
   )
 }

@@ -242,7 +242,7 @@ function accusationLines({ sickAccuser }: Verdict): readonly string[] {
 export function memoryLines({ accounts }: Survey): readonly string[] {
   if (accounts.length === 0) return []
   return [
-    `The members that were asked remember the last ${duration(remembersMs(accounts))}. A restart erases a member’s history, and many graceful leaves erase earlier ones.`,
+    `The members that were asked remember the last ${duration(remembersMs(accounts))}. A restart erases a member’s history, and many graceful leaves erase earlier ones. A repaired link may leave no record.`,
   ]
 }
 
