@@ -40,6 +40,6 @@ it.each([[7, 3, 3], [7, 1, 1], ...(IS_FULL ? [[50, 24, 25]] : [])])(
     sim.heal()
     await sim.run(11_300)
     expect((await why(far[0])).text + (await history())).not.toMatch(/partial|cannot reach/)
-    expect(await history()).toContain('A repaired link may leave no record.')
+    expect(await history()).toMatch(/repaired\slink\smay\sleave\sno\srecord/)
   },
 )
