@@ -22,7 +22,8 @@ interface Played {
 
 async function played(line: string): Promise<Played> {
   const { status, output, errors } = await said(`run ${line} --json`)
-  expect([status, errors]).toEqual(['passed', ''])
+  // On a slow machine, a run lasts long enough to show its progress.
+  expect([status, errors.replace(/^.* of virtual time, faults until .*\n/gm, '')]).toEqual(['passed', ''])
   return JSON.parse(output) as Played
 }
 
