@@ -6,7 +6,9 @@ import { ROOT } from '../repository.ts'
 
 /** The file on one line, without comments. */
 const read = (name) =>
-  readFileSync(join(ROOT, 'examples/deploy', name), 'utf8').replace(/#.*/g, '').replace(/\s+/g, ' ')
+  readFileSync(join(ROOT, 'examples/deploy', name), 'utf8')
+    .replace(/#.*/g, '')
+    .replace(/\s+/g, ' ')
 
 describe.each(['kubernetes.yaml', 'stateful-set.yaml'])('The pods of %s', (name) => {
   it.each([

@@ -49,7 +49,9 @@ export async function prepareSurvey(
   return async (subject) => {
     const found = await survey(seeds, { cluster, keys, patienceMs, surroundings: realSurroundings() }, subject)
     if (found.listed.length > 0) return found
-    report(`No seed has replied. Give a healthy member as a seed, and check the firewalls on the way to it. ${silenceAdvice(shared)}`)
+    report(
+      `No seed has replied. Give a healthy member as a seed, and check the firewalls on the way to it. ${silenceAdvice(shared)}`,
+    )
     return undefined
   }
 }
