@@ -14,8 +14,8 @@ const PUBLISHES_AT_MS = [1, 13, 59, 131, 397, 887, 2311, 4703]
 const nameOf = (host: string) => podName(Number(host.slice(1)))
 const stays = ({ cluster, signal }) => !signal.aborted && (cluster.state === 'starting' || cluster.state === 'running')
 
-/** A list can have several pages. After the last, a member pings its peers or the holder of its name. */
-const hasWholeList = ({ sent, received }) => received.byKind.page.packets > 0 && sent.byKind.ping.packets > 0
+const pagesOf = (cluster) => cluster.stats().received.byKind.page.packets
+const peersOf = (cluster) => cluster.peers().map((peer) => peer.instance)
 
 /** The options of `checkProperty`. */
 export function deploymentProperty(profile = 'lan') {
@@ -26,15 +26,14 @@ export function deploymentProperty(profile = 'lan') {
 
   function service({ name, cluster, signal }) {
     const { instance } = cluster.self
-    const member = { name, cluster, signal, published: [], received: new Set(), firstPeers: [] }
+    const member = { name, cluster, signal, published: [], received: new Set(), firstList: undefined }
     members.set(instance, member)
     const topic = cluster.topic('changes')
     topic.subscribe((id) => member.received.add(id))
 
     function publish() {
       const id = `${instance} ${member.published.length}`
-      const hasList = member.published.at(-1)?.hasList || hasWholeList(cluster.stats())
-      member.published.push({ id, hasList, listed: cluster.peers().map((peer) => peer.instance) })
+      member.published.push({ id, pages: member.firstList ? undefined : pagesOf(cluster), listed: peersOf(cluster) })
       return topic.publish(id)
     }
 
@@ -59,7 +58,9 @@ export function deploymentProperty(profile = 'lan') {
 
     for (const atMs of PUBLISHES_AT_MS) setTimeout(() => stays(member) && publish(), atMs).unref()
     for (const event of EVENTS) cluster.on(event, onEvent)
-    cluster.once('join', () => queueMicrotask(() => (member.firstPeers = cluster.peers().map((peer) => peer.instance))))
+    cluster.once('join', () =>
+      queueMicrotask(() => (member.firstList = { pages: pagesOf(cluster), peers: peersOf(cluster) })),
+    )
     cluster.on('message', ({ reply }) => reply('state'))
     cluster.on(
       'leave',
@@ -68,12 +69,12 @@ export function deploymentProperty(profile = 'lan') {
     cluster.on('close', (reason) => reason === undefined && left.add(instance))
   }
 
-  /** A message is owed to the listed peers. While the first list is withheld, it is owed to the peers on that. */
+  /** A message is owed to the listed peers. While the first list is whole but withheld, it is owed to the peers on that. */
   function* lostMessages() {
-    for (const { name, published, firstPeers } of [...members.values()].filter(stays)) {
-      for (const [index, { id, hasList, listed }] of published.entries()) {
-        const isWithheld = hasList && published.slice(0, index + 1).every((each) => each.listed.length === 0)
-        for (const peer of (isWithheld ? firstPeers : listed).map((instance) => members.get(instance)))
+    for (const { name, published, firstList } of [...members.values()].filter(stays)) {
+      for (const [index, { id, pages, listed }] of published.entries()) {
+        const isWithheld = listed.length === 0 && pages > 0 && pages === firstList?.pages
+        for (const peer of (isWithheld ? firstList.peers : listed).map((instance) => members.get(instance)))
           if (stays(peer) && !peer.received.has(id)) yield `${peer.name} lacks message ${index} of ${name}`
       }
     }
