@@ -6,7 +6,7 @@ metadata:
 spec:
   serviceName: hello-members
   replicas: 3
-  # By default, one unready voter blocks the replacement of all later ones. A rollout still takes one pod at a time.
+  # By default, one unready voter blocks the replacement of all later ones. Start a rollout only while all are ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels:
