@@ -27,6 +27,7 @@ const TYPE_ARGUMENTS = {
   MemberFilter: '<unknown>',
   MembersTest: '<unknown>',
   MethodOptions: '<{ count: number }, "call">',
+  ObserverOptions: '<unknown, unknown, unknown>',
   OptionsWithKeySource: '<unknown>',
   OwnersOptions: '<unknown>',
   Reply: '<unknown>',
