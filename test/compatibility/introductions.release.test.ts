@@ -13,6 +13,9 @@ const SEEDS_IF_NOISY = 32
 const MARGIN = { factor: 1.25, ms: 500 }
 /** An accepted trade: each leaver pings every peer, which is faster than gossip. */
 const MASS_LEAVE_FACTOR = 3
+/** An accepted trade: each end of a broken link sends 24 pings, once, before it marks the other `indirect` (P11). */
+const PINGS_PER_BROKEN_LINK = 2 * 24
+const BROKEN_LINKS = { 'one side meets two that stay apart': 8 * 8, 'a newcomer cannot reach 20 of 32 peers': 20 }
 
 async function means(version: Version, scenario, seeds: number) {
   const mean = { ms: 0, packets: 0, wrongLeaves: 0 }
@@ -29,8 +32,9 @@ describe('G7 This build is no worse than 0.7', LIMIT, () => {
     const [old, current] = [await means('0.7', scenario, seeds), await means('current', scenario, seeds)]
     const limitMs = Math.max(MARGIN.factor * old.ms, old.ms + MARGIN.ms)
     const packetFactor = title.includes('leave at once') ? MASS_LEAVE_FACTOR : MARGIN.factor
+    const packetLimit = packetFactor * old.packets + PINGS_PER_BROKEN_LINK * (BROKEN_LINKS[title] ?? 0)
     expect.soft(current.ms, `time, against ${old.ms}`).toBeLessThanOrEqual(limitMs)
-    expect.soft(current.packets, `packets, against ${old.packets}`).toBeLessThanOrEqual(packetFactor * old.packets)
+    expect.soft(current.packets, `packets, against ${old.packets}`).toBeLessThanOrEqual(packetLimit)
     expect.soft(current.wrongLeaves, 'wrong leave events').toBeLessThanOrEqual(old.wrongLeaves)
   })
 })
