@@ -115,6 +115,14 @@ describe('A removal', () => {
     expect([cause, findings[0].fits[0]]).toEqual([null, 'witness'])
   })
 
+  it('is blamed on a firewall first if the member removed its peers too, but recorded no isolation', () => {
+    const peers = ['api-1', 'api-2'].map((name) => account(name, removal(62_000, { returned: BACK })))
+    const removals = peers.map(({ name, instance, address }) =>
+      removal(61_300, { name, instance, address, accusers: ['api-3'], returned: BACK }),
+    )
+    expect(why('api-3', [...peers, account('api-3', ...removals)]).fits).toEqual(['dropped', 'rejected', 'partition'])
+  })
+
   it('comes before older ones, of which only a few are printed', () => {
     const flaps = Array.from({ length: 8 }, (_, index) => removal(60_000 * (8 - index), { returned: BACK }))
     const { text, findings } = why('api-3', [account('api-1', ...flaps), account('api-2', ...flaps)])

@@ -96,7 +96,8 @@ async function playWhy(stage: Stage): Promise<void> {
   stage.process('killed').kill('SIGKILL')
   stage.process('stopped').kill('SIGSTOP')
   stage.process('busy').send(FAULT_MS)
-  stage.drop('walled', 'meta l4proto udp')
+  // An ICMP error from the killed member's host counts as a reply, so `walled` might not record that it was cut off.
+  stage.drop('walled', 'meta l4proto { udp, icmp }')
   await Promise.all([sleep(FAULT_MS), stage.until('four are removed', (lists) => lists.get('seed')?.length === 2)])
   stage.process('stopped').kill('SIGCONT')
   stage.spaces.rules('walled', ['delete table inet faults'])
