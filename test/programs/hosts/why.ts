@@ -1,4 +1,7 @@
-/** `rollcall why` and `history` against faults of real processes in network namespaces: `node dist/test/programs/hosts/why.js`. */
+/**
+ * `rollcall why` and `history` against faults of real processes in network namespaces: `node dist/test/programs/hosts/why.js`.
+ * It needs an otherwise idle machine. On a busy one, members record a shortage of CPU, and `why` gives that cause first.
+ */
 import assert from 'node:assert/strict'
 import { type ChildProcess, execFile } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
