@@ -1,30 +1,13 @@
 /** Runs `.ci/run` with stubs in place of the programs that its steps call. */
-import { execFileSync, spawnSync } from 'node:child_process'
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+import { execFileSync, spawn, spawnSync } from 'node:child_process'
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { delimiter, join } from 'node:path'
+import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { RELEASES } from './compatibility/builds.ts'
-import { read, repositoryFiles, ROOT } from './repository.ts'
-import { RECORDED, SUITES } from './vitest.config.ts'
-
-const PROGRAMS = ['npm', 'npx', 'node', 'apt-get', 'promtool', 'chromium', 'ip', 'nft', 'dnsmasq', 'haproxy']
-const SCRIPTS = ['.ci/newcomer', '.ci/wine']
-
-/** Each stub records its command line, and then runs the shell code `behaviour`. */
-function ci(words: string[] = [], behaviour = '') {
-  const stubs = mkdtempSync(join(tmpdir(), 'rollcall-ci-'))
-  onTestFinished(() => rmSync(stubs, { recursive: true }))
-  const stub = `#!/bin/sh\ncd '${stubs}'\nprintf '%s\\n' "\${0##*/} $*" >>calls\n${behaviour}\n`
-  for (const path of ['.ci/run', '.ci/steps']) cpSync(join(ROOT, path), join(stubs, path))
-  for (const name of ['package.json', 'package-lock.json', 'dist', 'test'])
-    symlinkSync(join(ROOT, name), join(stubs, name))
-  for (const program of [...PROGRAMS, ...SCRIPTS]) writeFileSync(join(stubs, program), stub, { mode: 0o755 })
-  writeFileSync(join(stubs, 'calls'), '')
-  const env = { ...process.env, PATH: `${stubs}${delimiter}${process.env['PATH']}` }
-  const { status, stdout } = spawnSync(join(stubs, '.ci/run'), words, { env, encoding: 'utf8', timeout: 50_000 })
-  return { status, lines: stdout.trimEnd().split('\n'), calls: readFileSync(join(stubs, 'calls'), 'utf8') }
-}
+import { ci } from './checkout.ts'
+import { RELEASES } from '../compatibility/builds.ts'
+import { read, repositoryFiles, ROOT } from '../repository.ts'
+import { RECORDED, SUITES } from '../vitest.config.ts'
 
 const TIERS = { default: [], release: ['release'] }
 const runs = {}
@@ -120,24 +103,81 @@ it.each(['ci', 'swarm', 'demo'])('reports a failure of "%s" with its output, and
 })
 
 it('fails a step of several commands if the first one fails', () => {
-  expect(ci(['release', 'real hosts'], 'case $1 in */hosts/main.js) exit 1; esac').lines.at(-1)).toBe(
-    '0 passed, 1 failed',
-  )
+  const behaviour = 'case $2 in node-linux-*@20) exit 1; esac'
+  expect(ci(['release', 'simulated HTTP'], behaviour).lines.at(-1)).toBe('0 passed, 1 failed')
 })
 
-it('fails for a skipped test', () => {
+it('gives each program of the real hosts a step of its own', () => {
+  const { lines, calls } = ci(['release', 'real hosts'], 'case $1 in */hosts/main.js) exit 1; esac')
+  const programs = calls.match(/^node dist\//gm).length
+  expect(programs).toBeGreaterThanOrEqual(12)
+  expect(lines.at(-1)).toBe(`${programs - 1} passed, 1 failed`)
+})
+
+it('runs the checks that need an idle machine right after the install', () => {
+  const calls = wholeRun('release').calls.split('\n')
+  const idle = (program) => ['node .ci/busy.mjs at its start', `node ${program}`, 'node .ci/busy.mjs at its end']
+  const programs = ['dist/test/programs/hosts/why.js', 'dist/test/programs/rollouts/main.js']
+  expect(calls.slice(0, 7)).toEqual(['npm ci', ...programs.flatMap(idle)])
+})
+
+it('says in the summary that the machine was busy, also if the check fails', () => {
+  const { lines } = ci(['release', 'why and history'], 'case $1 in *busy.mjs) echo "NOTE busy $2";; *) exit 1; esac')
+  const notes = lines.filter((line) => line.startsWith('NOTE real hosts'))
+  expect(notes).toEqual([expect.stringMatching(/: busy at its start$/), expect.stringMatching(/: busy at its end$/)])
+  expect(lines.at(-1)).toBe('0 passed, 1 failed')
+})
+
+it('notices other work on the machine', () => {
+  const spinners = [1, 2].map(() => spawn(process.execPath, ['--eval', 'for (;;);'], { timeout: 30_000 }))
+  onTestFinished(() => spinners.forEach((spinner) => spinner.kill()))
+  const printed = execFileSync(process.execPath, ['.ci/busy.mjs', 'now'], { cwd: ROOT, encoding: 'utf8' })
+  expect(printed).toMatch(/^NOTE this check needs an idle machine, but other work used [\d.]+ of \d+ cores now$/m)
+})
+
+/** Runs the source of one release test as the steps do, in a package of the given version. */
+function runReleaseTest(source: string, { version = '0.10.0', env = {} } = {}) {
   const cwd = mkdtempSync(join(tmpdir(), 'rollcall-ci-'))
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   for (const name of ['.ci', 'node_modules']) symlinkSync(join(ROOT, name), join(cwd, name))
   mkdirSync(join(cwd, 'test'))
-  for (const path of ['test/vitest.config.ts', 'test/fixed-seed.ts', 'test/full.ts'])
-    cpSync(join(ROOT, path), join(cwd, path))
-  writeFileSync(join(cwd, 'test/x.release.test.ts'), "import { it } from 'vitest'; it.skip('idle', () => {})")
-  const { status, stderr } = spawnSync('bash', ['-c', 'source .ci/steps; release_tests test'], {
-    cwd,
-    encoding: 'utf8',
-  })
+  for (const name of ['vitest.config', 'fixed-seed', 'full', 'seeds', 'repository'])
+    cpSync(join(ROOT, `test/${name}.ts`), join(cwd, `test/${name}.ts`))
+  writeFileSync(join(cwd, 'package.json'), JSON.stringify({ type: 'module', version }))
+  writeFileSync(join(cwd, 'test/x.release.test.ts'), `import { it } from 'vitest'; ${source}`)
+  const options = { cwd, env: { ...process.env, ROLLCALL_SEED: '', ...env }, encoding: 'utf8' } as const
+  return spawnSync('bash', ['-c', 'source .ci/steps; release_tests test'], options)
+}
+
+it('fails for a skipped test', () => {
+  const { status, stderr } = runReleaseTest("it.skip('idle', () => {})")
   expect([status, stderr]).toEqual([1, expect.stringMatching(/FAIL .*idle: skipped/)])
+})
+
+it('names the tests that passed only on a retry', () => {
+  const { status, stdout } = runReleaseTest(`
+    let tries = 0
+    it('flaky', { retry: 1 }, () => { if (tries++ === 0) throw new Error('first try') })
+    it('steady', { retry: 1 }, () => {})`)
+  expect(stdout.match(/^NOTE .*/gm)).toEqual(['NOTE passed only on a retry: test/x.release.test.ts > flaky'])
+  expect(status).toBe(0)
+})
+
+it("derives a release test's seed from the version, unless the search gives one", () => {
+  const source = "import fc from 'fast-check'; it('seed', () => console.log(`seed=${fc.readConfigureGlobal().seed}`))"
+  const seedOf = (options) => Number(/seed=(\d+)/.exec(runReleaseTest(source, options).stdout)[1])
+  expect(seedOf({ version: '0.10.0' })).toBe(1_000_001)
+  expect(seedOf({ version: '0.11.2-rc.1' })).toBe(1_102_001)
+  expect(seedOf({ env: { ROLLCALL_SEED: '77' } })).toBe(77)
+})
+
+it('gives the search its own seed and 900 scenarios for the long properties', () => {
+  const { stdout } = ci(
+    ['search', '--from', '77', 'properties'],
+    'echo "$ROLLCALL_FULL $ROLLCALL_SEED $ROLLCALL_SEEDS $*"',
+  )
+  expect(stdout).toMatch(/^1 77 900 vitest .*partial-partitions.* \S+deployments/m)
+  expect(stdout).toMatch(/^1 77 +vitest .*test\/wire\/codec\.slow\.test\.ts/m)
 })
 
 it('searches from the given seed for the given time, and otherwise from a fresh seed', () => {
