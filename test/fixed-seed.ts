@@ -1,9 +1,8 @@
-/**
- * Makes the quick and slow tests repeatable. In release tests and full runs, fast-check draws a new seed for each property, and
- * prints it if the property fails.
- */
+/** Makes every test that uses fast-check repeatable. Release tests and full runs get the seed of the version. */
 import fc from 'fast-check'
 import { expect } from 'vitest'
 import { IS_FULL } from './full.ts'
+import { FIRST_SEED } from './seeds.ts'
 
-if (!IS_FULL && !expect.getState().testPath?.endsWith('.release.test.ts')) fc.configureGlobal({ seed: 1 })
+const isRelease = IS_FULL || expect.getState().testPath?.endsWith('.release.test.ts')
+fc.configureGlobal({ seed: isRelease ? FIRST_SEED : 1 })

@@ -1,15 +1,21 @@
 import { expect, it } from 'vitest'
 import { checkProperty } from '../../sim/index.ts'
 import { PROFILES } from '../../src/protocol/settings/settings.ts'
-import { IS_FULL } from '../full.ts'
+import { IS_FULL, sample } from '../full.ts'
+import { FIRST_SEED, PROPERTY_RUNS } from '../seeds.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 import { deploymentProperty } from './deployments.ts'
 
 answersNode()
 
+/** Fewer might lack one of the faults. */
+const RUNS_PER_PROFILE = Math.max(25, Math.ceil(PROPERTY_RUNS / PROFILES.length))
+/** Every seed that has ever failed. */
+const FAILED_SEEDS = [279, 365, 499, 706, 838, 926]
+
 /** The short range has a replacement, a blackout and a rollout. */
 const RANGES = IS_FULL
-  ? PROFILES.map((profile, index) => [profile, { seed: 1 + 250 * index, runs: 250 }])
+  ? PROFILES.map((profile, index) => [profile, { seed: FIRST_SEED + RUNS_PER_PROFILE * index, runs: RUNS_PER_PROFILE }])
   : [
       ['lan', { seed: 7, runs: 6 }],
       ['wan', { seed: 7, runs: 6 }],
@@ -52,9 +58,16 @@ it('A restarted seed that one peer has found announces itself to the others', as
   expect(await checkProperty({ ...deploymentProperty(), replay })).toMatchObject({ runs: 1 })
 })
 
+it.each(sample(FAILED_SEEDS.flatMap((seed) => PROFILES.map((profile) => [seed, profile]))))(
+  'The deployment of seed %i passes under %s',
+  async (seed, profile) => {
+    expect(await checkProperty({ ...deploymentProperty(profile), seed, runs: 1 })).toMatchObject({ runs: 1 })
+  },
+)
+
 it.for(RANGES)(
   'rollcall passes its own deployments under %s',
-  { timeout: 1_200_000 },
+  { timeout: RUNS_PER_PROFILE * 20_000 },
   async ([profile, range], { signal }) => {
     const { faults } = await checkProperty({ ...deploymentProperty(profile), ...range, signal })
     expect(Object.entries(faults).filter(([, runs]) => runs === 0)).toEqual([])

@@ -1,12 +1,15 @@
 import { expect, it } from 'vitest'
 import { IS_FULL } from '../full.ts'
+import { FIRST_SEED, PROPERTY_RUNS } from '../seeds.ts'
 import { runPartialPartition } from './partial-partitions.ts'
 
-it('Lists and marks converge while a partial partition lasts', { timeout: 1_200_000 }, async () => {
-  for (let seed = 1; seed <= (IS_FULL ? 1000 : 8); seed++)
-    expect({ seed, ...(await runPartialPartition(seed)) }).toMatchObject({ problems: [] })
+const SEEDS = Array.from({ length: IS_FULL ? PROPERTY_RUNS : 8 }, (_, index) => (IS_FULL ? FIRST_SEED : 1) + index)
+
+it.each(SEEDS)('Lists and marks converge while a partial partition lasts, with seed %i', async (seed) => {
+  expect(await runPartialPartition(seed)).toMatchObject({ problems: [] })
 })
 
+// Every seed that has ever failed.
 it.each([
   ['a refutation misses the far side of a one-way link', 77],
   ['a peer that never acked directly is removed while the bridge restarts', 346],
