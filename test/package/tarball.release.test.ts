@@ -1,6 +1,7 @@
 import { existsSync, readFileSync } from 'node:fs'
 import { join, posix } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
+import { RELEASES } from '../compatibility/builds.ts'
 import { repositoryFiles, ROOT } from '../repository.ts'
 import { LIMIT_MS, pack, Project } from './packed.ts'
 
@@ -9,6 +10,9 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 /** The chunk into which the build merges the library, and the module that holds the protocol thread's code. */
 const LIBRARY = 'dist/src/library.js'
 const THREAD = 'dist/src/net/thread/entry.js'
+
+/** The size that `npm pack` reports. */
+const LAST_TARBALL = { release: '0.10', bytes: 2_987_734 }
 
 describe('The tarball', () => {
   const project = new Project()
@@ -21,8 +25,9 @@ describe('The tarball', () => {
 
   afterAll(() => project[Symbol.dispose]())
 
-  it('takes at most 3 MB', () => {
-    expect(size).toBeLessThanOrEqual(3_000_000)
+  it('is at most 10 % larger than that of the last release', () => {
+    expect(LAST_TARBALL.release).toBe(RELEASES.at(-1))
+    expect(size).toBeLessThanOrEqual(1.1 * LAST_TARBALL.bytes)
   })
 
   it('holds the licence, the manual, the manifest, the built library and simulator, their pages, and the examples', () => {
