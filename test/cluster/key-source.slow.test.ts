@@ -116,6 +116,16 @@ describe('A keys function', () => {
     expect(keys.fingerprints).toEqual(fingerprintsOf(OLD, NEW))
   })
 
+  it.each([
+    ['32 bytes of text', Buffer.from(NEW.slice(0, 32))],
+    ['base64 that has only hex digits', Buffer.from(NEW, 'base64').toString('hex').slice(0, 43)],
+  ])('may return %s from the first read on, although a half-written file looks the same', async (_, key) => {
+    const { sim, clusters, warnings } = await running(() => ({ keys: () => key }), 2)
+    await sim.run(25_000)
+    for (const { keys } of clusters) expect(keys.fingerprints).toEqual(fingerprintsOf(key))
+    expect(warnings).toEqual([])
+  })
+
   it('drops no key for a file that is briefly cut off after a line', async () => {
     const reads = [[OLD, NEW], [NEW]]
     const {

@@ -7,8 +7,9 @@ import type { Transmit } from '../../src/protocol/outbox.ts'
 import { hashText } from '../../src/protocol/tools/hash.ts'
 import type { Address, Claim, Digest, Given, Life, Message, Packet, Update } from '../../src/protocol/types.ts'
 import { HmacCookies } from '../../src/wire/cookies.ts'
+import { Member } from './member.ts'
 import {
-  addressOf, at, claim, CODEC, eventWords, instance, LAN, NO_DIGEST, nonce, ofKind, packet, randomnessFrom, readUpdates, sequence,
+  addressOf, at, claim, CODEC, eventWords, FULL, instance, LAN, NO_DIGEST, nonce, ofKind, packet, randomnessFrom, readUpdates, sequence,
   sizeOf, STRANGE, update, words, withoutHistory
 } from './support.ts'
 
@@ -388,9 +389,46 @@ describe('R6 A list that mends a difference', () => {
     }
     expect(engine.queueDepth).toBe(news)
   })
+
+  it('admits a member that has not replied since the last one, but does not gossip it', () => {
+    const a = new Member(LAN, 'b')
+    const digest: Digest = { sum: 99, count: 3, quietMs: 60_000 }
+    const repair = (): void => {
+      a.input((engine, now) => engine.greet([addressOf('b')], true, now))
+      const { nonce: asked } = ofKind(a.sent, 'hello').at(-1).message
+      const give = (given: Given, ...updates: readonly Update[]): void => {
+        a.wake()
+        a.hear(packet(B.claim, { kind: 'compared', nonce: asked, given }, ...updates))
+      }
+      a.hear(packet(B.claim, { kind: 'challenge', nonce: asked, cookie: new Uint8Array(16), digest }))
+      give({ what: 'prints', bits: 0, buckets: [0], prints: [{ place: hashText('c'), print: 1 }] })
+      give({ what: 'records', absent: [] }, C)
+    }
+    a.run(4130)
+    repair()
+    a.run(2370)
+    expect(a.engine.knownInstances).toHaveLength(1)
+    repair()
+    a.run(370)
+    expect(a.engine.knownInstances).toHaveLength(2)
+    expect(a.spoken().map((each) => words(each.claim))).not.toContain('c alive 3')
+  })
 })
 
 describe('R4 A member that has no list yet', () => {
+  it('does not gossip its first list, which the others have too', () => {
+    const engine = newEngine()
+    engine.start(at(0), { hasSeeds: true })
+    engine.greet([addressOf('b')], true, at(3))
+    const [{ message: hello }] = ofKind(engine.takeTransmits(), 'hello')
+    const hear = (message: Message, ...updates: readonly Update[]): void =>
+      engine.receive(packet(B.claim, message, ...updates), addressOf('b'), 1400, at(7))
+    hear({ kind: 'challenge', nonce: hello.nonce, cookie: new Uint8Array(16), digest: { sum: 99, count: 2, quietMs: 60_000 } })
+    engine.duties(at(7))
+    hear({ kind: 'page', nonce: hello.nonce, after: '', through: 'c', last: true }, B, C)
+    expect([engine.knownInstances.length, engine.queueDepth]).toEqual([2, 0])
+  })
+
   it('mends no differences: it has asked for the list already', () => {
     const engine = newEngine()
     engine.start(at(0), { hasSeeds: true })
@@ -437,5 +475,24 @@ describe('D3 A member that has said it leaves', () => {
     expect(said(sent()).map((each) => each.split(',')[0])).toEqual(['ack to b'])
     engine.judge(at(9000), at(9000))
     expect([told(), engine.hasVerdictsDue(at(9000)), engine.self.state]).toEqual([[], false, 'left'])
+  })
+
+  const B_LEFT = update('b', { incarnation: 3, state: 'left' })
+
+  it.each([
+    ['announces it', [packet(B.claim, ping(SELF), B_LEFT)]],
+    ['is reported to have left', [packet(C.claim, GOSSIP, B_LEFT)]],
+    ['pings after it', [packet(C.claim, GOSSIP, B_LEFT), packet(B.claim, ping(SELF))]],
+  ])('does not echo the leave of a peer that %s, as one that stays does', (_, packets) => {
+    const [staying, leaving] = [false, true].map((leaves) => {
+      const a = new Member(FULL, 'b', 'c')
+      a.answering.clear()
+      if (leaves) a.input((engine, now) => engine.leave(10_000, now))
+      for (const each of packets) a.hear(each)
+      a.run(370)
+      return said(a.sent).filter((each) => each.startsWith('gossip to b'))
+    })
+    expect(staying).toContainEqual(expect.stringContaining('b left 3'))
+    expect(leaving).toEqual([])
   })
 })

@@ -74,6 +74,19 @@ describe.each([{}, { keys: KEY }, { keys: KEY, thread: true }])('With %j, a stal
     expect(cluster.presence.get('user')).toHaveLength(1)
   })
 
+  it.each([
+    [99.7, 0],
+    [100.3, 73],
+  ])('is left out from 100 ms up: a timeout that is %d ms late gets another %d ms', async (lateMs, moreMs) => {
+    const { town, process, cluster, stall } = await setUp()
+    await town.settled(cluster.start())
+    const resumesAt = process.now() + 73 + lateMs
+    const waiting = cluster.waitFor('nobody', { timeoutMs: 73 })
+    stall(73 + lateMs)
+    await expect(town.settled(waiting)).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT' })
+    expect(process.now() - resumesAt).toBeCloseTo(moreMs, 0)
+  })
+
   it('does not fail the first read of a keys function', async () => {
     const keys = () => new Promise((resolve) => process.timer(7, () => process.timer(7, () => resolve(KEY))))
     const { town, process, cluster, stall } = await setUp({ keys, seeds: [] })

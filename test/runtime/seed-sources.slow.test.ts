@@ -5,6 +5,7 @@ import { formatPeers, parsePeers } from '../../src/runtime/saved-peers/format.ts
 import { EXPIRY_MS } from '../../src/runtime/saved-peers/saved-peers.ts'
 import { parseSeed } from '../../src/runtime/seeds.ts'
 import { FakeSurroundings, settle } from '../cluster/fakes.ts'
+import { Town } from '../cluster/virtual-clusters.ts'
 
 const KEYS = [new Uint8Array(32).fill(7)]
 const converge = (sim: Simulation, withinMs = 3000) => sim.runUntil(() => sim.converged(), { withinMs })
@@ -117,6 +118,26 @@ describe('Saved peers', () => {
       new Set(['10.0.0.1', '10.0.0.2', '10.0.0.3', '10.0.0.9']),
     )
     await cluster.close()
+  })
+
+  it.each([
+    ['during a slow write', 1370],
+    ['in the pause after a write', 7],
+  ])('include one that joins %s, without a further change', async (_, writeMs) => {
+    const town = new Town()
+    const process = town.process('saver')
+    const file = process.storedFile('peers.json')
+    process.storedFile = () => ({
+      ...file,
+      replace: (text) => new Promise((resolve) => process.timer(writeMs, () => resolve(file.replace(text)))),
+    })
+    await town.settled(new Cluster({ cluster: 'test', seedsFile: 'peers.json', keys: KEYS }, process).start())
+    for (const name of ['early', 'late']) {
+      await town.settled(town.make(name, { seeds: 'saver', keys: KEYS }).start())
+      await town.run(53)
+    }
+    await town.run(Math.max(writeMs, 1000) + writeMs)
+    expect(parsePeers('test', await file.read()).peers).toHaveLength(2)
   })
 
   it('survive every truncation as a damaged file, never a foreign one', () => {

@@ -106,6 +106,18 @@ describe('Settled views', () => {
     expect(await after(15_000)).toEqual(expected)
   })
 
+  it.each([
+    ['busy', (sim) => sim.blockService('m1', 9000)],
+    ['indirect', (sim) => sim.cut(['m0'], ['m1'])],
+  ])('do not begin a burst when a peer becomes %s', async (mark, cause) => {
+    const { sim, cluster, after } = await watch({}, { thread: true, ...WITH_KEYS })
+    cause(sim)
+    await sim.runUntil(() => cluster.member('m1')[mark] === true, { withinMs: 60_000 })
+    await after(630)
+    void cluster.setMetadata({ weight: 2 })
+    expect([await after(970), await after(60)]).toEqual([[], ['']])
+  })
+
   it('wait for start()', async () => {
     const town = new Town()
     const cluster = new Cluster({ name: 'a' }, town.process('a'))

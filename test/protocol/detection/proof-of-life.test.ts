@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { UNPROVEN_LIMIT } from '../../../src/protocol/detection/proof-of-life.ts'
+import { FULL_BURST } from '../../../src/protocol/overload/budget.ts'
 import { mayCopy } from '../../../src/protocol/packet-writer.ts'
 import type { Address, Packet } from '../../../src/protocol/types.ts'
 import { GOSSIP, Member } from '../member.ts'
@@ -207,5 +208,17 @@ describe('A1 Copies from a fresh port', () => {
     a.run(5000)
     const pingsTo = (name) => a.sent.map(({ packet }) => packet).filter(({ message }) => message.kind === 'ping' && message.target === name)
     expect(['b', 'n', 'o'].map((name) => [...new Set(pingsTo(name).map(mayCopy))])).toEqual([[true], [false], [false]])
+  })
+})
+
+describe('O2 Address validation', () => {
+  it('sends one burst of pings, and then one more for each ack', () => {
+    const a = new Member(LAN, 'b')
+    const pings = () => ofKind(a.sent, 'ping').map(({ message }) => message)
+    for (let index = 0; index < FULL_BURST + 3; index++) a.gossip('b', update(`n${index}`))
+    expect(pings()).toHaveLength(FULL_BURST)
+    a.ack('n0', pings()[0].sequence)
+    a.wake()
+    expect(pings()).toHaveLength(FULL_BURST + 1)
   })
 })

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { ATTEMPTS, FEW_SILENT, IntroductionRun, peerOf } from '../../../src/protocol/gossip/introduction-run.ts'
+import { FULL_BURST } from '../../../src/protocol/overload/budget.ts'
 import { peerNames, Rig } from '../lifecycle/rig.ts'
 import { addressOf, claim, ofKind, readUpdates, update, words } from '../support.ts'
 
@@ -55,6 +56,32 @@ describe('G7 An introduction', () => {
     const rig = introducing(['b'], { pings: 0 })
     rig.parts.introductions.add([{ claim: claim('c'), unvalidated: undefined, hasReplied: true }], 0, rig.now)
     expect(rig.pinged()).toEqual(['c'])
+  })
+})
+
+describe.each([
+  ['with CPU to spare', 0, FULL_BURST, 0.25],
+  ['under overload', 2, 18, 8],
+])('O2 Introductions %s', (_, cpuWaitMs, burst, packetMs) => {
+  const names = peerNames(burst + 20)
+
+  function afterBurst() {
+    const rig = introducing(names)
+    rig.parts.budget.setCpuWait(cpuWaitMs, rig.now)
+    expect(rig.pinged()).toEqual(names.slice(0, burst))
+    return rig
+  }
+
+  it('leave in one burst, and then at the rate of the budget', () => {
+    const rig = afterBurst()
+    expect(rig.parts.introductions.earliest(rig.now)).toBe(packetMs)
+    expect(rig.pinged(3.7 * packetMs)).toEqual(names.slice(burst, burst + 3))
+  })
+
+  it('go on with one more ping for each ack', () => {
+    const rig = afterBurst()
+    for (const name of names.slice(0, 3)) rig.ack(name)
+    expect(rig.pinged()).toEqual(names.slice(burst, burst + 3))
   })
 })
 

@@ -75,6 +75,14 @@ describe('A new peer', () => {
     expect([pings(0).length, pings(1).length]).toEqual([FULL_BURST, 3])
   })
 
+  it('O2 makes room in the budget for one more ping with its ack', () => {
+    const { roster, hear, pings } = setUp()
+    for (let index = 0; index < FULL_BURST + 3; index++) hear(`m${index}`)
+    const [{ sequence, target }] = pings(0)
+    roster.answered(sequence, claim(target), 0)
+    expect(pings(0)).toHaveLength(1)
+  })
+
   it('on the first list needs no ack, unless it is suspected or shares an address', () => {
     const { roster, hear, ack, listed } = setUp()
     const list = Object.entries({
