@@ -16,6 +16,7 @@ const COMMITS = {
   '0.7': '6ddaed1a6a50fc2bb8f969bd91db3b93f7976f45',
   '0.8': '6382df6b4f7d67e0cbc2a8bd11983b3c0cb3b620',
   '0.9': 'a86616b84602c98430cbae47b4fb36abbb0fd45b',
+  '0.10': 'a266299137c9222c8cf9ce603a38b8a1349255c6',
 } as const
 
 export type Release = keyof typeof COMMITS

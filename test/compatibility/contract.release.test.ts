@@ -63,6 +63,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.7': [],
   '0.8': [],
   '0.9': [],
+  '0.10': [],
 }
 
 /** The suites import nothing else of the package. */

@@ -91,4 +91,5 @@ export const DOUBLES = {
   '0.7': SINCE_0_7,
   '0.8': SINCE_0_7,
   '0.9': SINCE_0_7,
+  '0.10': SINCE_0_7,
 } as const

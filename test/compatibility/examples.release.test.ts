@@ -107,6 +107,21 @@ const SINCE_0_8 = {
   'guide/typed-reply.js': /^3 jobs\n$/,
 }
 
+const SINCE_0_9 = {
+  ...SINCE_0_8,
+  'call-history.js': /pass 1\n/,
+  'guide/key-store-test.mjs': /pass 2\n/,
+  'guide/shutdown-test.mjs': /^$/,
+}
+
+const SINCE_0_10 = {
+  ...SINCE_0_9,
+  'guide/fast-check.js': /pass 1\n/,
+  'guide/indirect.js': /^api-2 is fine\napi-1 is cut off\n$/,
+  'guide/partial-partition.js': /converged: true, state: 'alive', indirect: true/,
+  'guide/rollback-test.mjs': /pass 1\n/,
+}
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -124,13 +139,9 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.6': SINCE_0_6,
   '0.7': SINCE_0_7,
   '0.8': SINCE_0_8,
+  '0.9': SINCE_0_9,
   // The last release lists all of its programs, because the default tier of CI runs no other's.
-  '0.9': {
-    ...SINCE_0_8,
-    'call-history.js': /pass 1\n/,
-    'guide/key-store-test.mjs': /pass 2\n/,
-    'guide/shutdown-test.mjs': /^$/,
-  },
+  '0.10': SINCE_0_10,
 }
 
 const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<

@@ -100,4 +100,5 @@ export const SIMULATIONS = {
   '0.7': clusterTypes('0.7'),
   '0.8': clusterTypes('0.8'),
   '0.9': clusterTypes('0.9'),
+  '0.10': clusterTypes('0.10'),
 }

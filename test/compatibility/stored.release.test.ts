@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { describe, expect, it } from 'vitest'
 import { Fleet } from './fleet.ts'
-import { cli, LIMIT, load, RELEASES, rootOf, since, temporaryFolder, type Version } from './releases.ts'
+import { cli, LIMIT, load, type Release, RELEASES, rootOf, since, temporaryFolder, type Version } from './releases.ts'
 
 const SWARM = 'swarm --members 3..3 --workers 1 --kinds crash --replays 0 --seeds'
 const SIMULATOR = join(rootOf('current'), 'dist/sim/cli/main.js')
@@ -28,6 +28,14 @@ function fieldsOf(value: unknown, path = ''): string[] {
     path,
     ...Object.entries(value).flatMap(([key, inner]) => fieldsOf(inner, `${path}.${key.replace(/^\d+$/, '*')}`)),
   ]
+}
+
+/** The scenario that a swarm of a release plays for a seed. Since 0.10, its flags are first resolved into a plan. */
+function swarmScenario(release: Release, worlds, seed: number) {
+  const { planOf, worldOf } = load(release, './dist/sim/cli/worlds.js')
+  if (!since('0.10').includes(release)) return worldOf(worlds, { seed })
+  const { scenarioFor } = load(release, './dist/sim/search/generator.js')
+  return scenarioFor(planOf(worlds, worlds.isProperty && { property: { faults: worlds.kinds } }), { seed })
 }
 
 function missingFields(before: unknown, now: unknown) {
@@ -180,11 +188,12 @@ describe.each(since('0.6'))('A scenario of %s', LIMIT, (release) => {
 
 describe.each(since('0.7'))('The moving partitions of %s', LIMIT, (release) => {
   it('open whole, and one with a lease replays', async () => {
-    const { worldOf } = load(release, './dist/sim/cli/worlds.js')
     const { HARSH_FAULTS: kinds } = load(release, './dist/sim/scenario/constraints.js')
     // Every eighth seed has one.
     const texts = Array.from({ length: 40 }, (_, index) =>
-      load(release, 'rollcall/sim').scenarioText(worldOf({ generator: 'targeted', kinds }, { seed: 8 * (index + 1) })),
+      load(release, 'rollcall/sim').scenarioText(
+        swarmScenario(release, { generator: 'targeted', kinds }, 8 * (index + 1)),
+      ),
     )
     for (const text of texts) expectOpensWhole(text, text)
     const [shortest] = texts.filter((text) => text.includes('"lease"')).toSorted((a, b) => a.length - b.length)
@@ -197,9 +206,8 @@ describe.each(since('0.7'))('The moving partitions of %s', LIMIT, (release) => {
 
 describe.each(since('0.8'))('The scenarios with ordinary members of %s', LIMIT, (release) => {
   it('open whole, and one with metadata replays', async () => {
-    const { worldOf } = load(release, './dist/sim/cli/worlds.js')
     const texts = Array.from({ length: 200 }, (_, index) =>
-      load(release, 'rollcall/sim').scenarioText(worldOf({ ordinaryMembers: true }, { seed: index + 1 })),
+      load(release, 'rollcall/sim').scenarioText(swarmScenario(release, { ordinaryMembers: true }, index + 1)),
     )
     for (const text of texts) expectOpensWhole(text, text)
     const [shortest] = texts.filter((text) => text.includes('"metadataBytes"')).toSorted((a, b) => a.length - b.length)
@@ -212,10 +220,9 @@ describe.each(since('0.8'))('The scenarios with ordinary members of %s', LIMIT, 
 
 describe.each(since('0.9'))('The deployments of %s', LIMIT, (release) => {
   it.each(['deploy', 'blackout'])('with the fault %s open whole, and one with a grace period replays', async (kind) => {
-    const { worldOf } = load(release, './dist/sim/cli/worlds.js')
     const worlds = { generator: 'targeted', isProperty: true, kinds: [kind] }
     const texts = Array.from({ length: 40 }, (_, index) =>
-      load(release, 'rollcall/sim').scenarioText(worldOf(worlds, { seed: index + 1 })),
+      load(release, 'rollcall/sim').scenarioText(swarmScenario(release, worlds, index + 1)),
     )
     for (const text of texts) expectOpensWhole(text, text)
     const [shortest] = texts.filter((text) => text.includes('"graceMs"')).toSorted((a, b) => a.length - b.length)
@@ -226,10 +233,49 @@ describe.each(since('0.9'))('The deployments of %s', LIMIT, (release) => {
   })
 })
 
+describe.each(since('0.10'))('The rollouts and partial partitions of %s', LIMIT, (release) => {
+  it.each([
+    ['deploy', '"waits"'],
+    ['deploy', '"deployment"'],
+    ['partial-partition', '"cut"'],
+  ])('with the fault %s open whole, and one with %s replays', async (kind, word) => {
+    const worlds = { generator: 'targeted', isProperty: true, kinds: [kind] }
+    const texts = Array.from({ length: 40 }, (_, index) =>
+      load(release, 'rollcall/sim').scenarioText(swarmScenario(release, worlds, index + 1)),
+    )
+    for (const text of texts) expectOpensWhole(text, text)
+    const [shortest] = texts.filter((text) => text.includes(word)).toSorted((a, b) => a.length - b.length)
+    const file = join(folder, `${kind}-${release}.json`)
+    writeFileSync(file, shortest)
+    const now = await simulate('current', 'run --scenario', file)
+    expect(now).toMatchObject({ scenario: JSON.parse(shortest), report: { outcome: { ok: true } } })
+  })
+
+  it('in the results of a swarm merge with all JSON fields, also with a result of this build', async () => {
+    const module = join(folder, 'rollout.mjs')
+    const options = "members: 3, faults: ['deploy', 'partial-partition'], rollout: { maxUnavailable: 1 }"
+    writeFileSync(module, `export default { service() {}, ${options} }`)
+    const save = async (version: Version, seeds: string) => {
+      const file = join(folder, `rollout-${version}-${seeds}.json`)
+      const result = await simulate(version, 'swarm --workers 1 --replays 0 --seeds', seeds, '--service', module)
+      writeFileSync(file, JSON.stringify(result))
+      return file
+    }
+    const [first, second, own] = await Promise.all([
+      save(release, '1..2'),
+      save(release, '3..4'),
+      save('current', '3..4'),
+    ])
+    const { version: _, ...totals } = await simulate(release, 'merge', first, second)
+    expect(totals).toMatchObject({ exercised: { usedRollout: true } })
+    expect(await simulate('current', 'merge', first, second)).toMatchObject(totals)
+    expect(await simulate('current', 'merge', first, own)).toMatchObject({ worlds: 4, flags: totals.flags })
+  })
+})
+
 describe.each(since('0.5'))('The scenarios of a swarm of %s', LIMIT, (release) => {
   const old = load(release, 'rollcall/sim')
-  const { worldOf } = load(release, './dist/sim/cli/worlds.js')
-  const scenarios = Array.from({ length: 500 }, (_, index) => worldOf({}, { seed: index + 1 }))
+  const scenarios = Array.from({ length: 500 }, (_, index) => swarmScenario(release, {}, index + 1))
 
   it('open whole', () => {
     for (const scenario of scenarios) expectOpensWhole(old.scenarioText(scenario), `seed ${scenario.seed}`)
