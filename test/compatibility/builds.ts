@@ -1,10 +1,11 @@
-/** Builds the published releases from git history, with the compiler and dependencies of this checkout. */
-import { cpSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
+/** Builds the published releases from git history on demand, with the compiler and dependencies of this checkout. */
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { output } from '../package/packed.ts'
 import { ROOT } from '../repository.ts'
+import { digest, lockedDependencies, outputSync, storeFolder } from './store.ts'
 
 const COMMITS = {
   '0.1': 'e6f91bfaa02d4f03d79ba76d0a25a2844698b514',
@@ -25,17 +26,30 @@ export type Version = Release | 'current'
 export const RELEASES = Object.keys(COMMITS) as Release[]
 export const TSC = join(ROOT, 'node_modules/typescript/bin/tsc')
 
-/** Inside node_modules, releases resolve this checkout's dependencies and are discarded with them. */
-const CACHE = join(ROOT, 'node_modules/.cache/rollcall-releases')
+/** Inside node_modules, a release resolves this checkout's dependencies. */
+const UNPACKED = join(ROOT, 'node_modules/.cache/rollcall-releases')
+
+const BUILD_CONFIG = {
+  extends: './tsconfig.json',
+  compilerOptions: { noCheck: true, paths: {} },
+  include: ['src', 'sim', 'examples'],
+}
+
+const roots = new Map<Version, string>([['current', ROOT]])
 
 /** A release and all later ones. */
 export function since(release: Release): Release[] {
   return RELEASES.slice(RELEASES.indexOf(release))
 }
 
-/** The root folder of a version's built package. */
+/**
+ * The root folder of a version's built package. The first use of a release blocks for seconds, so it must come before
+ * anything that is timed, and before members start in this process.
+ */
 export function rootOf(version: Version): string {
-  return version === 'current' ? ROOT : join(CACHE, COMMITS[version])
+  const root = roots.get(version) ?? unpack(version as Release)
+  roots.set(version, root)
+  return root
 }
 
 /** Loads an entry point of a version through its `exports`, bypassing the test runner's transforms. */
@@ -48,43 +62,67 @@ export function cli(version: Version, name: 'rollcall' | 'rollcall-sim', ...args
   return output(rootOf(version), process.execPath, load(version, './package.json').bin[name], ...args)
 }
 
-/** Extracts a release into an empty folder, and runs the steps of its build there. */
-async function compile(release: Release, folder: string): Promise<void> {
-  const [archive, modules] = [join(folder, 'source.tar'), join(folder, 'node_modules')]
-  await output(ROOT, 'git', 'archive', '--output', archive, COMMITS[release]).catch((cause) => {
+/** The name by which git knows a release. */
+export function commitOf(release: Release): string {
+  try {
+    return outputSync(ROOT, 'git', 'rev-parse', '--verify', `${COMMITS[release]}^{commit}`).trim()
+  } catch (cause) {
     throw new Error(`Cannot read release ${release} from git. In a shallow clone, run: git fetch --unshallow`, {
       cause,
     })
-  })
-  await output(folder, 'tar', '-xf', 'source.tar')
-  symlinkSync(join(ROOT, 'node_modules'), modules, 'junction')
-  const compilerOptions = { noCheck: true, paths: {} }
-  const config = { extends: './tsconfig.json', compilerOptions, include: ['src', 'sim', 'examples'] }
-  writeFileSync(join(folder, 'build.json'), JSON.stringify(config))
-  await output(folder, process.execPath, TSC, '--project', 'build.json')
-  // Since 0.4, a second step embeds the thread and merges the library's modules.
-  if (existsSync(join(folder, '.ci/bundle.mjs'))) await output(folder, process.execPath, '.ci/bundle.mjs')
-  for (const path of [archive, modules]) rmSync(path)
-}
-
-async function build(release: Release): Promise<void> {
-  const root = rootOf(release)
-  if (existsSync(root)) return
-  mkdirSync(CACHE, { recursive: true })
-  // Not in the cache: the bundling step takes every file below a node_modules for part of a dependency.
-  const workspace = mkdtempSync(join(tmpdir(), 'rollcall-release-'))
-  const staging = mkdtempSync(`${root}-`)
-  try {
-    await compile(release, workspace)
-    // Only a rename within one file system is atomic.
-    cpSync(workspace, staging, { recursive: true })
-    renameSync(staging, root)
-  } catch (error) {
-    // Test files run in parallel, and another one may have finished the same build first.
-    if (!existsSync(root)) throw error
-  } finally {
-    for (const folder of [workspace, staging]) rmSync(folder, { recursive: true, force: true })
   }
 }
 
-await Promise.all(RELEASES.map(build))
+/** Copies the sources of a release into a folder: the given paths, or all. It builds nothing. */
+export function extract(release: Release, folder: string, ...paths: string[]): void {
+  const archive = join(folder, 'source.tar')
+  outputSync(ROOT, 'git', 'archive', '--output', archive, commitOf(release), ...paths)
+  outputSync(folder, 'tar', '-xf', 'source.tar')
+  rmSync(archive)
+}
+
+/** Unpacks the stored build of a release into this checkout. Builds it first if no checkout has done so. */
+function unpack(release: Release): string {
+  const name = `${release}-${digest([COMMITS[release], BUILD_CONFIG, lockedDependencies()])}`
+  return createOnce(join(UNPACKED, name), (root) => {
+    const archive = createOnce(join(storeFolder('releases'), `${name}.tar`), (file) => build(release, file))
+    mkdirSync(root)
+    outputSync(root, 'tar', '-xf', archive)
+  })
+}
+
+function build(release: Release, archive: string): void {
+  // Not in a node_modules: the bundling step takes every file below one for part of a dependency.
+  const folder = mkdtempSync(join(tmpdir(), 'rollcall-release-'))
+  try {
+    extract(release, folder)
+    const modules = join(folder, 'node_modules')
+    symlinkSync(join(ROOT, 'node_modules'), modules, 'junction')
+    writeFileSync(join(folder, 'build.json'), JSON.stringify(BUILD_CONFIG))
+    outputSync(folder, process.execPath, TSC, '--project', 'build.json')
+    // Since 0.4, a second step embeds the thread and merges the library's modules.
+    if (existsSync(join(folder, '.ci/bundle.mjs'))) outputSync(folder, process.execPath, '.ci/bundle.mjs')
+    rmSync(modules)
+    outputSync(folder, 'tar', '-cf', archive, '.')
+  } finally {
+    rmSync(folder, { recursive: true, force: true })
+  }
+}
+
+/** Unless the path exists, lets `create` make it under another name, so that nobody sees it unfinished. */
+function createOnce(path: string, create: (draft: string) => void): string {
+  if (existsSync(path)) return path
+  mkdirSync(dirname(path), { recursive: true })
+  // Only a rename within one file system is atomic.
+  const staging = mkdtempSync(`${path}-`)
+  try {
+    create(join(staging, 'draft'))
+    renameSync(join(staging, 'draft'), path)
+  } catch (error) {
+    // Test files run in parallel, and another one may have finished first.
+    if (!existsSync(path)) throw error
+  } finally {
+    rmSync(staging, { recursive: true, force: true })
+  }
+  return path
+}

@@ -1,9 +1,9 @@
 /** Each release's own contract suite, taken from git history, against this build. */
-import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe } from 'vitest'
 import { simulatedWorld } from './contract/world.ts'
-import { type Release, RELEASES, rootOf, temporaryFolder } from './releases.ts'
+import { extract, type Release, RELEASES, rootOf, since, temporaryFolder } from './releases.ts'
 
 /** Replaces source text in a suite, so that the rest of the affected tests still applies. */
 interface Exception {
@@ -73,11 +73,8 @@ const ENTRY = JSON.stringify(join(rootOf('current'), 'src/index.ts'))
 async function suitesOf(release: Release) {
   const copy = temporaryFolder()
   // Since 0.3, the suites import a helper from the tests of topics.
-  for (const path of ['contract', 'layers/topics']) {
-    const source = join(rootOf(release), 'test', path)
-    if (existsSync(source)) cpSync(source, join(copy, path), { recursive: true })
-  }
-  const folder = join(copy, 'contract')
+  extract(release, copy, 'test/contract', ...(since('0.3').includes(release) ? ['test/layers/topics'] : []))
+  const folder = join(copy, 'test/contract')
   const files = readdirSync(folder).filter((file) => !file.endsWith('.test.ts'))
   const unused = new Set(EXCEPTIONS[release])
   for (const file of files) {

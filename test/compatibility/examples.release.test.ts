@@ -5,14 +5,15 @@
  */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
-import { copyFileSync, cpSync, readFileSync, writeFileSync } from 'node:fs'
+import { copyFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { output } from '../package/packed.ts'
+import { distinct } from './example-sources.ts'
 import { Fleet } from './fleet.ts'
-import { startExample, upgradedProject } from './project.ts'
-import { LIMIT, type Release, RELEASES, since, TSC } from './releases.ts'
+import { createUpgradedProject, startExample } from './project.ts'
+import { LIMIT, type Release, RELEASES, since, temporaryFolder, TSC } from './releases.ts'
 
 const SINCE_0_1 = {
   'quick-start.js': /joined: true[^]*draining[^]*reason: left/,
@@ -52,20 +53,15 @@ const SINCE_0_3 = {
   'orders/simulate.js 2': /keepOnce passes 2 runs/,
 }
 
-const CHANGED_IN_0_4 = {
+const SINCE_0_4 = {
+  ...SINCE_0_3,
   'crash.js': /converged again after \d+ ms/,
-  'cron.js': /a late write is rejected/,
-  'deploy-test.js': /while draining: 503\nexit code: 0/,
   'flush.js': /api-2 got the flush from api-1, and keeps 0 entries/,
-  'partition-property.js': /m0 removes a peer/,
   'pool.js': /(?:(?:resize|encode|upload) done by [bc]\n){3}/,
-  'stranger.js': /m3 is still gone/,
-  'orders/simulate.js 2': /keepOnce passes 2 runs/,
 }
 
 const SINCE_0_5 = {
-  ...SINCE_0_3,
-  ...CHANGED_IN_0_4,
+  ...SINCE_0_4,
   'history.js': /m3 port-closed/,
   'guide/backend.js': /m1 reads the price \d/,
   'guide/bounds.js': /(?:detects a failed host in \d[^]*){3}/,
@@ -133,34 +129,46 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
     'orders/simulate.js 2': /keepOnce: 2 worlds pass/,
   },
   '0.3': SINCE_0_3,
-  // The others are those of 0.3, byte for byte and with all that they import.
-  '0.4': CHANGED_IN_0_4,
+  '0.4': SINCE_0_4,
   '0.5': { ...SINCE_0_5, 'guide/counter-property.mjs': /passed 5 runs/ },
   '0.6': SINCE_0_6,
   '0.7': SINCE_0_7,
   '0.8': SINCE_0_8,
   '0.9': SINCE_0_9,
-  // The last release lists all of its programs, because the default tier of CI runs no other's.
   '0.10': SINCE_0_10,
 }
 
-const projects = Object.fromEntries(RELEASES.map((release) => [release, upgradedProject(release)])) as Record<
-  Release,
-  string
->
-
-// Further passing seeds repeat the same calls, and the lease has its own campaign in test/examples. The search for a
-// failing seed keeps its length, but since 0.3 the failure is hardly shrunk.
-for (const project of [projects['0.1'], projects['0.2']]) {
-  rewrite(join(project, 'dist/examples/lease/property.js'), /numRuns: \d+/, 'numRuns: 10')
-  rewrite(
-    join(project, 'dist/examples/lease/simulate.js'),
-    /<= SEEDS/,
-    '<= (ownership === ownershipByLease ? 10 : SEEDS)',
-  )
+/** The programs of a release, without those that a later release runs unchanged and with the same expectation. */
+function programsOf(release: Release) {
+  return Object.entries(PROGRAMS[release]).filter(([line, expected]) => {
+    const alike = since(release).filter((other) => String(PROGRAMS[other][line]) === String(expected))
+    return distinct(alike, line.split(' ')[0]).includes(release)
+  })
 }
-for (const release of since('0.3')) {
-  const examples = join(projects[release], 'dist/examples')
+
+const workspace = temporaryFolder()
+
+function projectOf(release: Release): string {
+  const project = join(workspace, release)
+  if (!existsSync(project)) {
+    createUpgradedProject(release, project)
+    shortenSearches(release, project)
+  }
+  return project
+}
+
+/**
+ * Further passing seeds repeat the same calls, and the lease has its own campaign in test/examples. The search for a
+ * failing seed keeps its length, but since 0.3 the failure is hardly shrunk.
+ */
+function shortenSearches(release: Release, project: string) {
+  const [examples, guide] = [join(project, 'dist/examples'), join(project, 'examples/guide')]
+  const isSince = (first: Release) => since(first).includes(release)
+  if (!isSince('0.3')) {
+    rewrite(join(examples, 'lease/property.js'), /numRuns: \d+/, 'numRuns: 10')
+    rewrite(join(examples, 'lease/simulate.js'), /<= SEEDS/, '<= (ownership === ownershipByLease ? 10 : SEEDS)')
+    return
+  }
   for (const file of ['lease/property.js', 'partition-property.js']) {
     rewrite(join(examples, file), /faults:/, 'runs: 10, faults:')
   }
@@ -168,20 +176,12 @@ for (const release of since('0.3')) {
   for (const example of ['lease', 'ledger', 'orders']) {
     rewrite(join(examples, example, 'simulate.js'), /runs:/, 'shrinkRuns: 3, runs:')
   }
-}
-
-for (const release of since('0.6')) {
-  rewrite(join(projects[release], 'dist/examples/call-history.js'), /faults:/, 'runs: 10, faults:')
-}
-
-for (const release of since('0.8')) {
-  rewrite(join(projects[release], 'examples/guide/property.mjs'), /faults:/, 'runs: 10, faults:')
-}
-
-for (const release of since('0.9')) {
-  const guide = join(projects[release], 'examples/guide')
-  rewrite(join(guide, 'key-store-test.mjs'), /faults:/g, 'runs: 10, faults:')
-  rewrite(join(guide, 'shutdown-test.mjs'), /faults:/, 'runs: 2, faults:')
+  if (isSince('0.6')) rewrite(join(examples, 'call-history.js'), /faults:/, 'runs: 10, faults:')
+  if (isSince('0.8')) rewrite(join(guide, 'property.mjs'), /faults:/, 'runs: 10, faults:')
+  if (isSince('0.9')) {
+    rewrite(join(guide, 'key-store-test.mjs'), /faults:/g, 'runs: 10, faults:')
+    rewrite(join(guide, 'shutdown-test.mjs'), /faults:/, 'runs: 2, faults:')
+  }
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {
@@ -189,7 +189,7 @@ function rewrite(file: string, pattern: RegExp, replacement: string) {
 }
 
 function node(release: Release, ...args: string[]) {
-  return output(projects[release], process.execPath, ...args)
+  return output(projectOf(release), process.execPath, ...args)
 }
 
 async function freeTcpPort() {
@@ -207,17 +207,17 @@ async function seeded(fleet = new Fleet()) {
 }
 
 describe.each(RELEASES)('The examples of %s run against this build:', LIMIT, (release) => {
-  it.each(Object.entries(PROGRAMS[release]))('%s', async (line, expected) => {
+  it.each(programsOf(release))('%s', async (line, expected) => {
     const folder = line.endsWith('.mjs') ? 'examples' : 'dist/examples'
     expect(await node(release, ...`${folder}/${line}`.split(' '))).toMatch(expected)
   })
+})
 
-  it('service.js', async () => {
-    const service = startExample(projects[release], 'service.js', { ...(await seeded()), NAME: 'api' })
-    await service.prints('join seed')
-    await service.prints(' api 127.0.0.1:')
-    expect(await service.stop()).toBe(0)
-  })
+it.each(distinct(RELEASES, 'service.js'))('The service of %s runs against this build', LIMIT, async (release) => {
+  const service = startExample(projectOf(release), 'service.js', { ...(await seeded()), NAME: 'api' })
+  await service.prints('join seed')
+  await service.prints(' api 127.0.0.1:')
+  expect(await service.stop()).toBe(0)
 })
 
 /**
@@ -234,8 +234,8 @@ const DEMO = `
   const show = new Show(new Screen(process.stdout, process.env), { limitsMs })
   console.log('all scenes passed:', await show.play().finally(() => show.end()))`
 
-it.concurrent.each(RELEASES)('The demo of %s runs against this build', LIMIT, async (release) => {
-  writeFileSync(join(projects[release], 'demo.js'), DEMO)
+it.concurrent.each(distinct(RELEASES, 'demo/'))('The demo of %s runs against this build', LIMIT, async (release) => {
+  writeFileSync(join(projectOf(release), 'demo.js'), DEMO)
   expect(await node(release, 'demo.js')).toContain('all scenes passed: true')
 })
 
@@ -252,39 +252,57 @@ it('The production host of 0.1 runs against this build', LIMIT, async () => {
   expect(await node('0.1', '--input-type=module', '--eval', program)).toBe('a hello\n')
 })
 
-it.each(since('0.4'))('The store of %s passes its property against this build', LIMIT, async (release) => {
-  const program = `
+it.each(distinct(since('0.4'), 'store/property.js'))(
+  'The store of %s passes its property against this build',
+  LIMIT,
+  async (release) => {
+    const program = `
     import property from './dist/examples/store/property.js'
     import { checkProperty } from 'rollcall/sim'
     console.log((await checkProperty({ ...property, runs: 3, seed: 1 })).runs)`
-  expect(await node(release, '--input-type=module', '--eval', program)).toBe('3\n')
-})
+    expect(await node(release, '--input-type=module', '--eval', program)).toBe('3\n')
+  },
+)
 
-it.each(since('0.3'))('The metadata example of %s runs against this build', LIMIT, async (release) => {
-  const { address } = await new Fleet().start('seed', 'current', { metadata: { status: 'draining' } })
-  await expect(
-    startExample(projects[release], `metadata.js api ${address}`).prints('seed is draining'),
-  ).resolves.toBeUndefined()
-})
+it.each(distinct(since('0.3'), 'metadata.js'))(
+  'The metadata example of %s runs against this build',
+  LIMIT,
+  async (release) => {
+    const { address } = await new Fleet().start('seed', 'current', { metadata: { status: 'draining' } })
+    await expect(
+      startExample(projectOf(release), `metadata.js api ${address}`).prints('seed is draining'),
+    ).resolves.toBeUndefined()
+  },
+)
 
-it.each(since('0.5'))('The production example of %s runs against this build', LIMIT, async (release) => {
-  const key = randomBytes(32).toString('base64')
-  const env = await seeded(new Fleet({ cluster: 'shop-production', keys: [key] }))
-  const member = startExample(projects[release], 'guide/production.js', { ...env, ROLLCALL_KEY: key })
-  await expect(member.prints('the cluster has size 2')).resolves.toBeUndefined()
-})
+it.each(distinct(since('0.5'), 'guide/production.js'))(
+  'The production example of %s runs against this build',
+  LIMIT,
+  async (release) => {
+    const key = randomBytes(32).toString('base64')
+    const env = await seeded(new Fleet({ cluster: 'shop-production', keys: [key] }))
+    const member = startExample(projectOf(release), 'guide/production.js', { ...env, ROLLCALL_KEY: key })
+    await expect(member.prints('the cluster has size 2')).resolves.toBeUndefined()
+  },
+)
 
-it.each(since('0.5'))('The singleton job of %s runs against this build', LIMIT, async (release) => {
-  const { SEEDS } = await seeded()
-  const voters = ['a', 'b', 'c'].map((name) => startExample(projects[release], `guide/singleton.js ${name} 0 ${SEEDS}`))
-  await expect(Promise.race(voters.map((voter) => voter.prints('runs a batch')))).resolves.toBeUndefined()
-})
+it.each(distinct(since('0.5'), 'guide/singleton.js'))(
+  'The singleton job of %s runs against this build',
+  LIMIT,
+  async (release) => {
+    const { SEEDS } = await seeded()
+    const voters = ['a', 'b', 'c'].map((name) =>
+      startExample(projectOf(release), `guide/singleton.js ${name} 0 ${SEEDS}`),
+    )
+    await expect(Promise.race(voters.map((voter) => voter.prints('runs a batch')))).resolves.toBeUndefined()
+  },
+)
 
-it.each(since('0.6'))('The tutorial of %s runs against this build', LIMIT, async (release) => {
+it.each(distinct(since('0.6'), 'tutorial/'))('The tutorial of %s runs against this build', LIMIT, async (release) => {
   const env = { ...(await seeded()), NAME: 'api', HTTP_PORT: await freeTcpPort() }
-  await startExample(projects[release], 'tutorial/main.js', env).prints('api is running')
-  const tests = join(projects[release], 'tutorial')
-  cpSync(join(projects[release], 'examples/tutorial'), tests, { recursive: true })
+  await startExample(projectOf(release), 'tutorial/main.js', env).prints('api is running')
+  const tests = join(projectOf(release), 'tutorial')
+  cpSync(join(projectOf(release), 'examples/tutorial'), tests, { recursive: true })
   copyFileSync(join(tests, 'pool-test.ts'), join(tests, 'pool.test.ts'))
   expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('1 passed')
 })
@@ -295,14 +313,14 @@ it.each(since('0.2'))('The examples of %s type-check against this build', LIMIT,
 
 // Later releases changed none of these.
 describe.each(['0.2', '0.3'] as const)('The examples of %s', LIMIT, (release) => {
-  const project = projects[release]
-
   it('pass their own tests', async () => {
+    const project = projectOf(release)
     copyFileSync(join(project, 'examples/testing.ts'), join(project, 'cache.test.ts'))
     expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('2 passed')
   })
 
   it('leave gracefully on SIGINT', async () => {
+    const project = projectOf(release)
     const { SEEDS } = await seeded()
     const a = startExample(project, `member.js a 0 ${SEEDS}`)
     const b = startExample(project, `member.js b 0 ${SEEDS}`)
@@ -312,6 +330,7 @@ describe.each(['0.2', '0.3'] as const)('The examples of %s', LIMIT, (release) =>
   })
 
   it('elect an owner of the ledger', async () => {
+    const project = projectOf(release)
     const env = await seeded()
     const hosts = ['m0', 'm1'].map((NAME) => startExample(project, 'lease/own.js', { ...env, NAME }))
     await Promise.race(hosts.map((host) => host.prints('owns the ledger')))
@@ -319,6 +338,7 @@ describe.each(['0.2', '0.3'] as const)('The examples of %s', LIMIT, (release) =>
   })
 
   it('route a request through the gateway', async () => {
+    const project = projectOf(release)
     const fleet = new Fleet()
     const env = await seeded(fleet)
     const port = await freeTcpPort()

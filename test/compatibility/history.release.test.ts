@@ -1,16 +1,14 @@
 import { expect, it } from 'vitest'
 import { Cluster } from '../../src/index.ts'
-import { cli } from './builds.ts'
-import { LIMIT, load, since } from './releases.ts'
+import { cli, LIMIT, load, rootOf, since } from './releases.ts'
 
-it.concurrent.each(since('0.2'))('history() explains the removal of peers of %s', LIMIT, async (version) => {
+it.each(since('0.2'))('history() explains the removal of peers of %s', LIMIT, async (version) => {
+  const Peer = load(version).Cluster
   const options = { host: '127.0.0.1', port: 0 }
   await using current = new Cluster({ ...options, name: 'current' })
   await current.start()
   const seeds = [current.self.address]
-  const [leaving, closing] = ['leaving', 'closing'].map(
-    (name) => new (load(version).Cluster)({ ...options, name, seeds }),
-  )
+  const [leaving, closing] = ['leaving', 'closing'].map((name) => new Peer({ ...options, name, seeds }))
   await Promise.all([leaving.start(), closing.start()])
   await Promise.all([current, leaving, closing].map((cluster) => cluster.waitFor(({ length }) => length === 3)))
   await leaving.leave()
@@ -20,7 +18,7 @@ it.concurrent.each(since('0.2'))('history() explains the removal of peers of %s'
   expect([causeOf('leaving'), causeOf('closing')]).toEqual(['left', 'port-closed'])
 })
 
-it.concurrent.each(['0.2', '0.4'] as const)('why skips a seed of %s, and asks its peers', LIMIT, async (version) => {
+it.each(['0.2', '0.4'] as const)('why skips a seed of %s, and asks its peers', LIMIT, async (version) => {
   const options = { host: '127.0.0.1', port: 0 }
   await using older = new (load(version).Cluster)({ ...options, name: 'older' })
   await older.start()
@@ -35,10 +33,11 @@ it.concurrent.each(['0.2', '0.4'] as const)('why skips a seed of %s, and asks it
   expect(older.stats().received.dropped.kind).toBe(0)
 })
 
-it.concurrent.each(since('0.5').flatMap((release) => [['current', release] as const, [release, 'current'] as const]))(
+it.each(since('0.5').flatMap((release) => [['current', release] as const, [release, 'current'] as const]))(
   'why of %s reads the history of members of %s',
   LIMIT,
   async (command, members) => {
+    rootOf(command) // builds it before any member runs
     const Member = members === 'current' ? Cluster : load(members).Cluster
     await using witness = new Member({ host: '127.0.0.1', port: 0, name: 'witness' })
     await witness.start()

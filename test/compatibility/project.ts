@@ -5,10 +5,9 @@ import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { ROOT } from '../repository.ts'
-import { type Release, rootOf, temporaryFolder } from './releases.ts'
+import { type Release, rootOf } from './builds.ts'
 
-export function upgradedProject(release: Release): string {
-  const project = temporaryFolder()
+export function createUpgradedProject(release: Release, project: string): void {
   for (const path of ['examples', 'dist/examples', 'tsconfig.json']) {
     cpSync(join(rootOf(release), path), join(project, path), { recursive: true })
   }
@@ -18,7 +17,6 @@ export function upgradedProject(release: Release): string {
   for (const name of ['@types', 'fast-check', 'vitest']) {
     symlinkSync(join(ROOT, 'node_modules', name), join(project, 'node_modules', name), 'junction')
   }
-  return project
 }
 
 /** Starts an example that runs until it is stopped, at the latest when the test ends. */

@@ -15,9 +15,10 @@ it('Members of 0.2 and 0.3 follow a renewal of the encryption counter', LIMIT, a
     await cluster.start()
     return cluster
   }
+  const [V2, V3] = [load('0.2').Cluster, load('0.3').Cluster]
   const current = await start(Cluster, 'current', [])
-  const v2 = await start(load('0.2').Cluster, 'v2', [current.self.address])
-  const v3 = await start(load('0.3').Cluster, 'v3', [current.self.address])
+  const v2 = await start(V2, 'v2', [current.self.address])
+  const v3 = await start(V3, 'v3', [current.self.address])
   const all = [current, v2, v3]
   await expect.poll(() => all.map((cluster) => cluster.members().length), POLL).toEqual([3, 3, 3])
   const trouble = troubleOf(all)

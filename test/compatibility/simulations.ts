@@ -55,8 +55,7 @@ function clusterTypes(release: Release): string {
     sim.converged({ perside: true })`
 }
 
-export const SIMULATIONS = {
-  '0.5': `
+const SIMULATION_OF_0_5 = `
     import { checkProperty, Simulation } from 'rollcall/sim'
     import type { FaultKind, PlayOptions, PropertyFault, PropertyOptions, SimulationOptions } from 'rollcall/sim'
     type Meta = { http: number }
@@ -94,11 +93,8 @@ export const SIMULATIONS = {
     })
     const requested = (fault: keyof typeof coverage.faults): PropertyFault => fault
     const stats = sim.stats()
-    const counted = (fault: keyof typeof stats.faults): FaultKind => fault`,
+    const counted = (fault: keyof typeof stats.faults): FaultKind => fault`
 
-  '0.6': clusterTypes('0.6'),
-  '0.7': clusterTypes('0.7'),
-  '0.8': clusterTypes('0.8'),
-  '0.9': clusterTypes('0.9'),
-  '0.10': clusterTypes('0.10'),
+export function simulationOf(release: Release): string {
+  return release === '0.5' ? SIMULATION_OF_0_5 : clusterTypes(release)
 }

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto'
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
-import { describe, expect, it } from 'vitest'
+import { beforeAll, describe, expect, it } from 'vitest'
 import { Fleet } from './fleet.ts'
 import { cli, LIMIT, load, type Release, RELEASES, rootOf, since, temporaryFolder, type Version } from './releases.ts'
 
@@ -274,8 +274,11 @@ describe.each(since('0.10'))('The rollouts and partial partitions of %s', LIMIT,
 })
 
 describe.each(since('0.5'))('The scenarios of a swarm of %s', LIMIT, (release) => {
-  const old = load(release, 'rollcall/sim')
-  const scenarios = Array.from({ length: 500 }, (_, index) => swarmScenario(release, {}, index + 1))
+  let old, scenarios
+  beforeAll(() => {
+    old = load(release, 'rollcall/sim')
+    scenarios = Array.from({ length: 500 }, (_, index) => swarmScenario(release, {}, index + 1))
+  }, LIMIT.timeout)
 
   it('open whole', () => {
     for (const scenario of scenarios) expectOpensWhole(old.scenarioText(scenario), `seed ${scenario.seed}`)

@@ -6,7 +6,7 @@ import { ROOT } from '../repository.ts'
 import { errorsIn, structuralCopy } from './compiler.ts'
 import { DOUBLES } from './doubles.ts'
 import { LIMIT, load, rootOf, since, type Version } from './releases.ts'
-import { RESTORED, SIMULATIONS, SUPERSEDED } from './simulations.ts'
+import { RESTORED, simulationOf, SUPERSEDED } from './simulations.ts'
 
 /** Users only receive these, or they contain a class. They may gain members. */
 const RECEIVED = new Set(['Host', 'Keys', 'Stranger', 'Tape'])
@@ -120,8 +120,8 @@ it.each(since('0.3'))('Test doubles for %s compile against it and against this b
 })
 
 it.each(since('0.5'))('Simulations for %s compile against it and against this build', LIMIT, async (release) => {
-  expect(await errorsIn(SIMULATIONS[release], release)).toBe('')
-  expect(await errorsIn(SIMULATIONS[release])).toBe('')
+  expect(await errorsIn(simulationOf(release), release)).toBe('')
+  expect(await errorsIn(simulationOf(release))).toBe('')
 })
 
 it.each(RESTORED)('What 0.6 broke compiles again: $title', LIMIT, async ({ program, error }) => {

@@ -17,7 +17,9 @@ const member = (root: string) => `await member(${JSON.stringify(root)}).start()`
 const PARTS = {
   rollcall: member(ROOT),
   copy: member(copy),
-  '0.2': member(rootOf('0.2')),
+  get '0.2'() {
+    return member(rootOf('0.2'))
+  },
   exit3: `require('exit3')(() => log('exit3'))`,
   exit4: `require('exit4').onExit(() => log('exit4'))`,
   whenExit: `await import('when-exit')`,
@@ -50,6 +52,7 @@ beforeAll(async () => {
 }, LIMIT.timeout)
 
 async function launch(parts: Part[], flags: string[] = []) {
+  const steps = parts.map((part) => PARTS[part]).join('\n')
   const seed = new Cluster({ host: '127.0.0.1', port: 0 })
   onTestFinished(() => seed.close())
   const reasons: string[] = []
@@ -73,7 +76,7 @@ async function launch(parts: Part[], flags: string[] = []) {
       setTimeout(() => process.exit(process.kill === kill ? 5 : 6), 100)
     }
     setTimeout(() => process.exit(9), 45_000)
-    ${parts.map((part) => PARTS[part]).join('\n')}
+    ${steps}
     log('ready')`,
     )
   save()

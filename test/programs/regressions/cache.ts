@@ -1,10 +1,14 @@
-/** Keeps the measures of a version on disk. Runs are deterministic, so they hold until the code changes. */
-import { createHash } from 'node:crypto'
+/** Keeps the measures of a version on disk. Runs are deterministic, so they hold until the code or its dependencies change. */
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
+import { profileSettings } from '../../../src/protocol/settings/settings.ts'
+import { digest, lockedDependencies } from '../../compatibility/store.ts'
+import { CHOICES } from './conditions.ts'
 import type { Measures } from './observations.ts'
 
 const MEASURING_MODULES = [
+  '../../../sim/scenario/dice.js',
+  '../../../sim/scenario/scenario.js',
   'measure.js',
   'members.js',
   'observations.js',
@@ -25,7 +29,10 @@ export class Cache {
       ...MEASURING_MODULES.map((name) => join(import.meta.dirname, name)),
       ...['src', 'sim'].flatMap((part) => modulesIn(join(root, 'dist', part))),
     ]
-    this.#folder = join(folder, digest(files.map((file) => readFileSync(file, 'utf8'))))
+    const code = files.map((file) => readFileSync(file, 'utf8'))
+    // The scenarios of every version are timed by the profiles of this checkout.
+    const profiles = CHOICES.profile.map((profile) => profileSettings(profile))
+    this.#folder = join(folder, digest([code, profiles, lockedDependencies(), process.version]))
     mkdirSync(this.#folder, { recursive: true })
   }
 
@@ -48,8 +55,4 @@ export class Cache {
 function modulesIn(folder: string): string[] {
   const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => /\.[cm]?js$/.test(name))
   return names.toSorted().map((name) => join(folder, name))
-}
-
-function digest(value: unknown): string {
-  return createHash('sha256').update(JSON.stringify(value)).digest('hex').slice(0, 24)
 }

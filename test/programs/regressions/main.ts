@@ -12,6 +12,8 @@ import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { RELEASES, rootOf } from '../../compatibility/builds.ts'
+import { storeFolder } from '../../compatibility/store.ts'
 import { ROOT } from '../../repository.ts'
 import { CHOICES, CONDITIONS } from './conditions.ts'
 import { type Job, type Pair, Players } from './pairs.ts'
@@ -42,7 +44,7 @@ async function main(): Promise<number> {
       reseed: { type: 'string' },
       trades: { type: 'string' },
       workers: { type: 'string' },
-      cache: { type: 'string', default: join(ROOT, 'node_modules/.cache/rollcall-regressions') },
+      cache: { type: 'string' },
     },
   })
   const whole = (flag: Exclude<keyof typeof values, 'set'>, atLeast: number): number | undefined => {
@@ -53,18 +55,18 @@ async function main(): Promise<number> {
   }
   const [seed, seconds] = [whole('replay', 0), whole('seconds', 1)]
   const scenarios = whole('scenarios', 1) ?? (seconds === undefined ? DEFAULT_SCENARIOS : Infinity)
-  const base = values.base ?? (await releases()).RELEASES.at(-1) ?? ''
-  const build = await folderOf('build', values.build)
+  const base = values.base ?? RELEASES.at(-1) ?? ''
+  const build = folderOf('build', values.build)
   // The checked-in trades are those of this checkout.
   const file = values.trades ?? (build === resolve(ROOT) ? TRADES : undefined)
   const trades = file === undefined ? [] : readTrades(file).filter((trade) => trade.base === base)
   const players = new Players({
-    base: await folderOf('base', base),
+    base: folderOf('base', base),
     build,
     reseed: whole('reseed', 0) ?? 0,
     fixed: Object.fromEntries(values.set.map(parseCondition)),
     workers: whole('workers', 1) ?? Math.min(MOST_WORKERS, availableParallelism()),
-    cache: values.cache,
+    cache: values.cache ?? storeFolder('comparison'),
   })
   try {
     if (seed === undefined) return await compare(players, trades, whole('from', 0) ?? 1, scenarios, seconds ?? Infinity)
@@ -107,15 +109,9 @@ async function compare(
   return findings.length > 0 || applies.includes(false) ? 1 : 0
 }
 
-/** Importing the module builds every release. */
-function releases(): Promise<typeof import('../../compatibility/builds.ts')> {
-  return import('../../compatibility/builds.ts')
-}
-
-async function folderOf(flag: string, version: string): Promise<string> {
+function folderOf(flag: string, version: string): string {
   if (version === 'current') return resolve(ROOT)
   if (existsSync(join(version, 'dist/sim'))) return resolve(version)
-  const { RELEASES, rootOf } = await releases()
   const release = RELEASES.find((one) => one === version)
   if (release !== undefined) return rootOf(release)
   throw new Error(`--${flag} must be a built folder, current, or one of ${RELEASES.join(', ')}; got ${version}`)

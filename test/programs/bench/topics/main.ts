@@ -10,7 +10,7 @@
 import { cpus } from 'node:os'
 import { resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import type { Release } from '../../../compatibility/builds.ts'
+import { type Release, RELEASES, rootOf } from '../../../compatibility/builds.ts'
 import { median } from '../figures.ts'
 import { idleLatency, type Measure, requestLatency, throughput } from './measures.ts'
 import { besideBrokers, builds, PATHS, type System } from './systems.ts'
@@ -45,7 +45,6 @@ async function chooseSystems(): Promise<readonly System[]> {
   if (values.thread) return builds(paths, { title: 'Thread', thread: true }, { title: 'Inline' })
   if (values.vs !== undefined) return builds(paths, current, { title: values.vs, root: resolve(values.vs) })
   if (values.previous) {
-    const { RELEASES, rootOf } = await import('../../../compatibility/builds.ts') // builds the releases
     const latest = RELEASES.at(-1) as Release
     return builds(paths, current, { title: latest, root: rootOf(latest) })
   }

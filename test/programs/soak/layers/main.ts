@@ -17,6 +17,7 @@ import { endProblems, leaseProblems, memoryTrend, type Report, type Snapshot, ty
 
 /** By ordinal. Members are named like the pods of a StatefulSet, since voters need stable names. */
 const RELEASES = ['current', 'current', '0.3', 'current', 'current', '0.4', '0.6', '0.7', '0.2', '0.2'] as const
+const ROOTS = RELEASES.map(rootOf)
 const nameOf = (ordinal: number) => `checkout-reconciliation-${ordinal}`
 const NAMES = [...RELEASES.keys()].map(nameOf)
 const CURRENT = NAMES.filter((_, ordinal) => RELEASES[ordinal] === 'current')
@@ -93,7 +94,7 @@ class Soak {
       ...(!INLINE.includes(name) && { thread: true }),
     }
     const child = this.#spaces.spawn(SPACE, '../soak/layers/member.js', [
-      rootOf(RELEASES[NAMES.indexOf(name)]),
+      ROOTS[NAMES.indexOf(name)],
       JSON.stringify(options),
       ...VOTERS,
     ])
