@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { replayCommand, scenarioFile, scenarioText } from '../scenario/parse.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { NOTHING_EXERCISED } from '../play/exercised.ts'
+import { hasReadinessNote, withReadinessNote } from '../play/readiness-note.ts'
 import { PLAYS_AT_MOST } from '../play/shrink.ts'
 import { type FailureFiles, saveFailure } from '../search/files.ts'
 import { type Failed, investigate, type Investigation, type ShrinkLimits, unshrunk } from '../search/investigate.ts'
@@ -50,7 +51,9 @@ export async function investigated(
   const { scenario } = investigation.smallest
   const saved = await saveFailure(investigation, () => filesOf(investigation.smallest, folder), async (file) => writeFile(file, await replayer.report(scenario)))
   const note = noteOf(investigation, signal) + (saved.problem === undefined ? '' : `\nIt could not be written to a file: ${saved.problem}`)
-  return { examined, scenario, note, file: saved.scenarioFile ?? null, drawn: saved.originalFile ?? null, html: saved.reportFile ?? null }
+  // The first run's failure is shown with the smallest scenario, which may have lost its deployment.
+  const shown = withReadinessNote(outcome, hasReadinessNote(investigation.smallest.outcome))
+  return { examined: { ...examined, outcome: shown }, scenario, note, file: saved.scenarioFile ?? null, drawn: saved.originalFile ?? null, html: saved.reportFile ?? null }
 }
 
 async function examineAgain(found: Failed, replayer: Replayer, limits: ShrinkLimits): Promise<Investigation> {

@@ -52,6 +52,9 @@ export function askedWords({ what, outcome }: Asked): string {
   return `${what}: ${outcome}`
 }
 
+/** The line break before what {@link Journal.error} has appended. */
+export const LOG_START: RegExp = /\n(?=Seed -?\d+, at )/
+
 /** A message or stack without the seed, time and events that {@link Journal.error} has appended. */
 export function withoutLog(text: string): string {
   return text.replace(/\nSeed -?\d+, at [^]*?(?=\n {4}at |$)/, '')

@@ -59,6 +59,7 @@ export class GracefulRestarts<S, M> {
 
   /** Holds the timetable until a step with `waits` may begin. */
   async waitFor(step: Step): Promise<void> {
+    this.#parts.verdict.hasAwaitedReadiness = true
     if (step.do !== 'restart') return this.#untilReady(endsProcess(step) ? step.host : undefined)
     const { host, graceMs } = step
     if (this.#early.has(host)) return
@@ -85,9 +86,12 @@ export class GracefulRestarts<S, M> {
 
   /** Waits for the last processes to end, and for their successors to be ready. */
   async finish(): Promise<void> {
-    const { scenario, rollout } = this.#parts
+    const { scenario, rollout, verdict } = this.#parts
     if (this.isPending) await this.#sim.runUntil(() => !this.isPending, { withinMs: LONGEST_MS })
-    if (scenario.deployment === true || (rollout !== undefined && hasOrchestrator(scenario))) await this.#untilReady()
+    if (scenario.deployment !== true && (rollout === undefined || !hasOrchestrator(scenario))) return
+    // Shrinking can leave a deployment that starts no process.
+    verdict.hasAwaitedReadiness ||= scenario.steps.some((step) => step.do === 'restart' || step.do === 'add')
+    await this.#untilReady()
   }
 
   /**

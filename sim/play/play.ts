@@ -32,6 +32,7 @@ import type { InternalScenario } from '../scenario/internal.ts'
 import { PLAY_FIELDS, type RunOptions } from './options.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import { programScenario } from './programs.ts'
+import { withReadinessNote } from './readiness-note.ts'
 import { Replays } from './replays.ts'
 import { type FailureKind, Measurement, type Outcome, type PlayFailure, type PlayReport } from './report.ts'
 import { firstHosts, isLeaseStep, namesakesIn, type Scenario, type Step } from '../scenario/scenario.ts'
@@ -141,7 +142,7 @@ export async function runScenario<S, M>(
     await calls.check(conditions.finals(), patienceMs)
   } catch (error) {
     if (sim.record.quietMs === undefined) measured.quietFromMs = parts.timetable.endMs
-    const failure = failureOf(error, sim.now)
+    const failure = withReadinessNote(failureOf(error, sim.now), parts.verdict.hasAwaitedReadiness && options.rollout?.ready === undefined)
     sim.history.failure = failure
     return { ...ended(failure), error }
   }

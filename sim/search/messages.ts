@@ -1,7 +1,7 @@
 /** The text of a failed property test, and the sentences that a swarm shares with it. */
 import { isError } from '../../src/input/realm.ts'
 import { causesOf, isAboutAbsentHost, type SimulationError, userStack } from '../kernel/errors.ts'
-import { withoutLog } from '../kernel/journal.ts'
+import { LOG_START, withoutLog } from '../kernel/journal.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import { endsProcess, type Scenario } from '../scenario/scenario.ts'
 import { counted, scenarioLines } from '../scenario/sentences.ts'
@@ -17,8 +17,6 @@ import type { LocalReplay } from './replayer.ts'
 const MAX_INLINE_LENGTH = 2000
 
 const MAX_FRAMES = 5
-
-const LOG_START = /\n(?=Seed -?\d+, at )/
 
 export const ORIGINAL_HEADING = 'The original scenario, in case the shrunk one shows a different bug:'
 

@@ -29,6 +29,8 @@ const PROBLEMS: Readonly<Record<Problem, { readonly code: SimulationErrorCode; r
 export class RolloutVerdict<S, M> {
   /** The first of each kind. */
   readonly warnings: Map<Problem, string> = new Map()
+  /** Whether the course of the run has depended on when a process counts as ready. */
+  hasAwaitedReadiness = false
   readonly #sim: Simulation<S, M>
   readonly #isStrict: boolean
 

@@ -1,0 +1,21 @@
+/** Tells the reader of a failed deployment what "ready" meant, since the default may be all that is wrong. */
+import { LOG_START } from '../kernel/journal.ts'
+import type { PlayFailure } from './report.ts'
+
+/** It has a line of its own, because shrinking compares the first lines of crashes. */
+const NOTE =
+  '\nThe deployment counted a process as ready once its service was up and its member had started. ' +
+  'If yours needs longer, such as to copy data or warm up, give its readiness check as rollout.ready.'
+
+export function hasReadinessNote({ message }: PlayFailure): boolean {
+  return message.includes(NOTE)
+}
+
+/** Adds the note before the log of the failure, or removes it. */
+export function withReadinessNote(failure: PlayFailure, applies: boolean): PlayFailure {
+  if (applies === hasReadinessNote(failure)) return failure
+  const { message } = failure
+  if (!applies) return { ...failure, message: message.replace(NOTE, '') }
+  const end = LOG_START.exec(message)?.index ?? message.length
+  return { ...failure, message: message.slice(0, end) + NOTE + message.slice(end) }
+}
