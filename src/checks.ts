@@ -3,7 +3,7 @@
  * adds what is wrong with it to a list, each problem with its path and the value received, so that people see all of them at once.
  */
 import { escaped } from './characters.ts'
-import { RollcallError, withoutKeys } from './errors.ts'
+import { OVERLONG, RollcallError, withoutKeys } from './errors.ts'
 
 /** Examines the value at a path, and adds what is wrong to `problems`. */
 export type Check = (value: unknown, path: string, problems: string[]) => void
@@ -121,6 +121,7 @@ export function problemList(begin: string, problems: readonly string[]): string 
 
 /** A value as it would be written in code, shortened if it is long. Of what may be a key it shows only the length. */
 export function printed(value: unknown): string {
+  if (typeof value === 'string' && value.length > OVERLONG) return `a text of ${value.length} characters`
   const text = withoutKeys(typeof value === 'string' ? JSON.stringify(value) : printedObject(value))
   return escaped(text.length <= 120 ? text : `${text.slice(0, 117)}...`)
 }

@@ -62,7 +62,7 @@ export class RollcallError extends Error {
   readonly code: ErrorCode
 
   constructor(code: ErrorCode, message: string, options?: { readonly cause?: unknown }) {
-    super(escapedLines(withoutKeys(message)), options)
+    super(escapedLines(withShortLines(withoutKeys(message))), options)
     this.name = 'RollcallError'
     this.code = code
   }
@@ -120,15 +120,27 @@ function inShort(text: string): string {
   return escaped(told.length <= MESSAGE_LIMIT ? told : `${told.slice(0, MESSAGE_LIMIT)}...`)
 }
 
-/** Forty characters or more that base64 could have, also within a URL. */
-const LONG_RUN = /[\w+/%-]{40,}=?/g
+/** No name, host, key or path is this long. Such a text is a mistake, and is neither parsed nor quoted whole. */
+export const OVERLONG = 16_384
+
+/** Keeps both ends of an overlong line, since the cause may follow the value. Keys must be removed first. */
+export function withShortLines(text: string): string {
+  const shortened = (line: string): string => (line.length > OVERLONG ? `${line.slice(0, 120)}...${line.slice(-240)}` : line)
+  return text.split('\n').map(shortened).join('\n')
+}
+
+/**
+ * Forty characters or more that base64 could have, also within a URL. Here and below, `{n,}` would overflow the stack of the
+ * regular expression engine on a text of megabytes.
+ */
+const LONG_RUN = /[\w+/%-]{40}[\w+/%-]*=?/g
 const KEY_DIGITS = 43
 const BYTES = 'bytes that may be a key'
 
 /** Bytes, or a text taken apart, as JSON and people write them: `1,2,3`, `"0":1,"1":2`, `"a","b"`, `1 -2 3`. */
-const TAKEN_APART = /(?:(?:"[^"]{1,4}"|-?\d{1,3})[,:\s]\s*){15,}(?:"[^"]{1,4}"|-?\d{1,3})/g
+const TAKEN_APART = /(?:(?:"[^"]{1,4}"|-?\d{1,3})[,:\s]\s*){15,65536}(?:"[^"]{1,4}"|-?\d{1,3})/g
 /** Bytes in hexadecimal, with something between each two: `2b 3f`, `2B:3F`, `0x2b, 0x3f`. */
-const SPACED_HEX = /(?:(?:0x)?[\da-f]{2}[\s,:-]{1,2}){15,}(?:0x)?[\da-f]{2}/gi
+const SPACED_HEX = /(?:(?:0x)?[\da-f]{2}[\s,:-]{1,2}){15,65536}(?:0x)?[\da-f]{2}/gi
 
 /**
  * The text without anything that may be a key, as errors end up in logs: they are the same for a key that stands in the wrong place,
@@ -149,7 +161,27 @@ export function withoutWholeKeys(text: string): string {
   return spellings.reduce((rest, key) => rest.replaceAll(key, 'what may be a key'), text)
 }
 
+/** What a seed may have in front of its host. */
+const SEED_PREFIX = /(?<![\w+/%-])(?:dns(?:srv(?:noa)?)?\+|udp:\/\/)/gi
+/** A long DNS label in front of a domain. */
+const LONG_LABEL = /(?<![\w+/%-])[a-z\d][a-z\d-]{39,62}(?=\.\w)/gi
+
+/**
+ * Whether a text that should name hosts may hold a key, and so must not be looked up. Generated names have long labels with
+ * capitals, so a label counts only if it is a whole key. To print such a name, use {@link withoutKeys} all the same.
+ */
+export function mayHoldKey(hosts: string): boolean {
+  if (withoutKeys(hosts) === hosts) return false
+  const rest = hosts.replace(SEED_PREFIX, '').replace(LONG_LABEL, (label) => (label.length === KEY_DIGITS ? label : 'label'))
+  return withoutKeys(rest) !== rest
+}
+
+/** Such as `/Users/dev/Projects/shop`: short words, with capitals only at their start. That is as rare in a key as no capital. */
+function isPlainPath(run: string): boolean {
+  return run.startsWith('/') && run.slice(1).replace(/\/$/, '').split('/').every((word) => /^[\w-][a-z\d_-]{0,30}$/.test(word))
+}
+
 /** The name of a host can be as long, but has small letters, and hyphens in between. Of 10^9 keys less than one has no capital. */
 function mayBeKey(run: string): boolean {
-  return /[A-Z]/.test(run) || /^(?:--|\/\/)?(?:0x)?[\da-f]+$/.test(run) || (run.replace('=', '').length === KEY_DIGITS && !run.includes('-'))
+  return (/[A-Z]/.test(run) && !isPlainPath(run)) || /^(?:--|\/\/|dns(?:srv(?:noa)?)?\+)?(?:0x)?[\da-f]+$/.test(run) || (run.replace('=', '').length === KEY_DIGITS && !run.includes('-'))
 }

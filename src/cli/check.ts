@@ -12,7 +12,7 @@ import { familyOf } from '../runtime/own-address.ts'
 import { SHARED_FLAGS_REMEDY, sharedText } from '../runtime/joining/seed-report.ts'
 import { sendAdvice } from '../runtime/send-warnings.ts'
 import { stallTimer } from '../runtime/stall-timer.ts'
-import { reasonOf } from '../errors.ts'
+import { reasonOf, withoutKeys } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import { type Address, addressText, type Life, type Message, type Nonce, isLoopback } from '../protocol/types.ts'
 import type { Transport } from '../surroundings.ts'
@@ -261,7 +261,7 @@ export const check: Command = command({
   }
   const targets = seeds.map(seedOf)
   if (values.discover?.trim()) {
-    const observer = await observing(values, seeds, console)
+    const observer = await observing(values, seeds, shared, console)
     if (observer === undefined) tell('Discovery', [NOT_DISCOVERED])
     else targets.push(...observer.members().slice(0, DISCOVERED_CHECKS).map(({ address }) => seedOf(address)))
     await observer?.close()
@@ -277,7 +277,7 @@ export const check: Command = command({
   }
   const responders: Responder[] = []
   for (const seed of targets) {
-    const { text } = seed
+    const text = withoutKeys(seed.text)
     const [examined] = await Promise.all([examineSeed(seed), surveyed])
     if (typeof examined === 'string') tell(text, [{ about: 'port', state: 'wrong', says: examined, todo: seed.mistake?.remedy ?? (isNetDenial(examined) ? ALLOW_NET : 'correct the name, or use an IP address') }])
     else {
@@ -293,7 +293,7 @@ export const check: Command = command({
     const { cluster, keys } = resolveOptions(shared)
     // This comes first, because an observer can lead separate groups to each other.
     const unlisted = await unlistedAmong(responders, { cluster, keys, patienceMs })
-    const observer = await observing(values, seeds, console)
+    const observer = await observing(values, seeds, shared, console)
     tell('The cluster', [...(observer === undefined ? [NO_LIST] : aboutMembers(observer.members())), ...aboutSides(sides), ...aboutLinks(brokenLinks), ...unlisted.map(aboutUnlisted)])
     await observer?.close()
   }

@@ -3,8 +3,9 @@
  * made, and a function that runs it. The parser turns text into data, and leaves it to whoever takes the data to check it.
  */
 import { parseArgs } from 'node:util'
+import { escapedLines } from '../characters.ts'
 import { nearest, number, problemsOf } from '../checks.ts'
-import { withoutWholeKeys } from '../errors.ts'
+import { withoutWholeKeys, withShortLines } from '../errors.ts'
 import { causeText } from '../thrown.ts'
 import { parseDuration } from '../input/duration.ts'
 import type { Output } from './text.ts'
@@ -94,7 +95,7 @@ export class UsageError extends Error {
 
   /** Whoever gives a key in place of an address or a file must not find it in a log. */
   constructor(message: string) {
-    super(withoutWholeKeys(message))
+    super(escapedLines(withShortLines(withoutWholeKeys(message))))
   }
 }
 

@@ -4,7 +4,7 @@ import { escaped } from '../characters.ts'
 import type { DepartedMember, Member } from '../client/member.ts'
 import { cut } from './cells.ts'
 import { type Command, command } from './command.ts'
-import { ARGUMENTS, observing, SEEDS } from './observer.ts'
+import { ARGUMENTS, observing, SEEDS, seedsOf, sharedOf } from './observer.ts'
 import { fetchRemovals, removalLines } from './removals.ts'
 import { partialLines } from './survey/links.ts'
 import { splitLines } from './survey/sides.ts'
@@ -30,9 +30,10 @@ export const members: Command = command({
   operands: SEEDS,
   table: ARGUMENTS,
 }, async (values, console, operands) => {
-  const cluster = await observing(values, operands, console)
+  const [seeds, shared] = [seedsOf(operands, values.discover), sharedOf(values)]
+  const cluster = await observing(values, seeds, shared, console)
   if (cluster === undefined) return 'unreached'
-  const { removals, sides, brokenLinks } = await fetchRemovals(cluster, values, operands)
+  const { removals, sides, brokenLinks } = await fetchRemovals(cluster, seeds, shared)
   printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks)])
   const all = cluster.members()
   // It has just come, so these are the ones that members told it of.

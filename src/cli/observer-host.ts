@@ -14,8 +14,8 @@ export async function observerHost(seeds: readonly Seed[]): Promise<'::' | undef
   const answers = await Promise.all(seeds.map((seed) => Promise.race([addressesOf(seed), overdue])))
   const hosts = answers.flatMap((answer) => (typeof answer === 'string' ? [] : answer.map(({ host }) => host)))
   if (hosts.length > 0 && hosts.every((host) => familyOf(host) === 'IPv6')) return '::'
-  // A member at localhost may listen on either family.
-  return hosts.includes('::1') && (await hasDualStack()) ? '::' : undefined
+  // A member behind a name with both families, such as localhost, may listen on either.
+  return hosts.some((host) => familyOf(host) === 'IPv6') && (await hasDualStack()) ? '::' : undefined
 }
 
 /** Whether a socket bound to `::` reaches both loopback addresses. */

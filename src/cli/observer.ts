@@ -1,15 +1,15 @@
 /** What the commands that look at a running cluster have in common. They see its list without being on it: nobody lists an observer. */
-import { readFileSync } from 'node:fs'
 import { resolveOptions } from '../cluster/options.ts'
 import { causeText } from '../thrown.ts'
 import { Cluster, type KeyInput } from '../index.ts'
 import { seedList } from '../input/address.ts'
-import { decodeText } from '../input/text.ts'
+import { KEY_FILE_LIMIT_BYTES } from '../input/keys.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import type { DiscoverScope } from '../runtime/port.ts'
 import { SHARED_FLAGS_REMEDY, sharedText } from '../runtime/joining/seed-report.ts'
 import { type Argument, blaming, type Console, time, UsageError, type Values } from './command.ts'
 import { observerHost } from './observer-host.ts'
+import { readUpTo } from './read-file.ts'
 import { seedOf } from './targets.ts'
 import { print, printWrapped, widthOf, wrapped } from './text.ts'
 
@@ -46,7 +46,10 @@ export interface Shared {
   readonly keys?: KeyInput
 }
 
-/** Throws a {@link UsageError} that says which of the two is wrong, and never holds a key. */
+/**
+ * Call it once per command, as the key file may be a pipe. Throws a {@link UsageError} that says which of the two is wrong, and
+ * never holds a key.
+ */
 export function sharedOf({ cluster: flag, 'key-file': file }: ObserverValues): Shared {
   const variable = process.env['ROLLCALL_CLUSTER']
   const cluster = flag ?? (variable?.trim() ? variable : undefined)
@@ -54,8 +57,9 @@ export function sharedOf({ cluster: flag, 'key-file': file }: ObserverValues): S
   blaming(flag === undefined ? 'ROLLCALL_CLUSTER' : `--cluster ${flag}`, () => resolveOptions(named))
   const source = file === undefined ? 'ROLLCALL_KEY' : `--key-file ${file}`
   return blaming(source, () => {
-    const keys = file === undefined ? (process.env['ROLLCALL_KEY'] ?? '') : readFileSync(file)
-    if ((typeof keys === 'string' ? keys : decodeText(keys)).trim() === '') return named
+    const keys = file === undefined ? (process.env['ROLLCALL_KEY'] ?? '') : readUpTo(file, KEY_FILE_LIMIT_BYTES)
+    // A blank variable counts as unset. An empty file is refused, or a failed pipe would turn encryption off.
+    if (typeof keys === 'string' && keys.trim() === '') return named
     resolveOptions({ keys })
     return { ...named, keys }
   })
@@ -69,10 +73,8 @@ export function silenceAdvice(shared: Shared): string {
 }
 
 /** An observer that has the list; undefined if nobody gave one. Its warnings go to `errors`. */
-export async function observing(values: ObserverValues, operands: readonly string[], { errors }: Pick<Console, 'errors'>): Promise<Cluster | undefined> {
+export async function observing(values: ObserverValues, seeds: readonly string[], shared: Shared, { errors }: Pick<Console, 'errors'>): Promise<Cluster | undefined> {
   const discover = values.discover as DiscoverScope | undefined
-  const seeds = seedsOf(operands, discover)
-  const shared = sharedOf(values)
   blaming(`--discover ${discover}`, () => resolveOptions({ discover, ...shared }))
   blaming(seeds.join(' '), () => resolveOptions({ seeds }))
   // Discovery uses IPv4.

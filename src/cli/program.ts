@@ -1,5 +1,6 @@
 /** The program as a function of its words: finds the command, helps, and turns whatever is thrown into a message and a status. */
 import { createRequire } from 'node:module'
+import { escaped, escapedLines } from '../characters.ts'
 import { thrownText } from '../thrown.ts'
 import { fixedWord } from '../input/text.ts'
 import { type Argument, type Command, type Console, notKnown, type Status, STATUSES, UsageError } from './command.ts'
@@ -20,9 +21,15 @@ export async function runProgram(program: Program, words: readonly string[], con
     return await runCommand(program, words, console)
   } catch (error) {
     const isUsage = error instanceof UsageError
-    print(console.errors, isUsage ? wrapped(error.message, widthOf(console.errors), 4) : [thrownText(error)])
+    print(console.errors, isUsage ? wrapped(usageText(error, words), widthOf(console.errors), 4) : [thrownText(error)])
     return isUsage ? 'usage' : 'crash'
   }
+}
+
+/** A message keeps its own line breaks, but those of the arguments that it quotes are escaped. */
+function usageText({ message }: UsageError, words: readonly string[]): string {
+  const quoted = words.flatMap((word) => [word, word.slice(word.indexOf('=') + 1)]).filter((text) => text.includes('\n'))
+  return quoted.reduce((text, word) => text.replaceAll(escapedLines(word), () => escaped(word)), message)
 }
 
 async function runCommand(program: Program, [first, ...words]: readonly string[], console: Console): Promise<Status> {

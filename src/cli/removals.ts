@@ -4,7 +4,7 @@ import type { Cluster } from '../cluster/cluster.ts'
 import { resolveOptions } from '../cluster/options.ts'
 import type { IncidentCause } from '../layers/history/incident.ts'
 import { realSurroundings } from '../net/surroundings.ts'
-import { type ObserverValues, seedsOf, sharedOf } from './observer.ts'
+import type { Shared } from './observer.ts'
 import { BRIEF_GRACE_MS, BRIEF_LINK_WITNESSES, resolveAll } from './survey/fetch.ts'
 import type { Sides } from './survey/sides.ts'
 import { type Survey, survey } from './survey/survey.ts'
@@ -34,13 +34,9 @@ interface Recent {
   readonly brokenLinks: Survey['brokenLinks']
 }
 
-export async function fetchRemovals(
-  observer: Cluster,
-  values: ObserverValues,
-  operands: readonly string[],
-): Promise<Recent> {
-  const { cluster, keys } = resolveOptions(sharedOf(values))
-  const seeds = await resolveAll(seedsOf(operands, values.discover).map(seedOf))
+export async function fetchRemovals(observer: Cluster, given: readonly string[], shared: Shared): Promise<Recent> {
+  const { cluster, keys } = resolveOptions(shared)
+  const seeds = await resolveAll(given.map(seedOf))
   const hasReplied = (name: string): number => Number(observer.rtt(name) !== undefined)
   const asked = observer
     .members()

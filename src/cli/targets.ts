@@ -4,11 +4,12 @@ import { reasonOf } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import type { Address, Incarnation, Instance, Life } from '../protocol/types.ts'
 import { ALLOW_NET } from '../runtime/net-permission.ts'
+import { familyOf } from '../runtime/own-address.ts'
 import { parseSeed, resolveSeed, type Seed, seedFault } from '../runtime/seeds.ts'
 import { UsageError } from './command.ts'
 import { type Output, printWrapped } from './text.ts'
 
-/** Of a name that stands for more, the first are a fair sample. */
+/** Per name and family, since the members may listen on only one. */
 const MOST_ADDRESSES = 4
 
 export function seedOf(text: string): Seed {
@@ -21,10 +22,15 @@ export async function addressesOf(seed: Seed): Promise<readonly Address[] | stri
   if (seed.mistake !== undefined) return seed.mistake.cause
   try {
     const addresses = await resolveSeed(realSurroundings(), seed)
-    return addresses.length === 0 ? 'has no address' : addresses.slice(0, MOST_ADDRESSES)
+    return addresses.length === 0 ? 'has no address' : firstOfEachFamily(addresses)
   } catch (cause) {
     return `DNS lookup failed (${reasonOf(cause)})`
   }
+}
+
+function firstOfEachFamily(addresses: readonly Address[]): readonly Address[] {
+  const counts = { IPv4: 0, IPv6: 0 }
+  return addresses.filter(({ host }) => ++counts[familyOf(host)] <= MOST_ADDRESSES)
 }
 
 /** True if Node denies the network. A survey would take the sockets that it cannot open for silent members. */

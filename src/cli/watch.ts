@@ -8,7 +8,7 @@ import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import { changesText } from './changes.ts'
 import { type Command, command } from './command.ts'
 import { metadataText } from './live.ts'
-import { ARGUMENTS, observing, SEEDS } from './observer.ts'
+import { ARGUMENTS, observing, SEEDS, seedsOf, sharedOf } from './observer.ts'
 import { fetchRemovals, type Removal, removalLines } from './removals.ts'
 import { clock, type Happened, type Screen, screenLines, type Watched } from './screen.ts'
 import { partialLines } from './survey/links.ts'
@@ -30,9 +30,10 @@ export const watch: Command = command({
 }, async (values, console, operands) => {
   const { output } = console
   const interrupted = console.interruption()
-  const cluster = await observing(values, operands, console)
+  const [seeds, shared] = [seedsOf(operands, values.discover), sharedOf(values)]
+  const cluster = await observing(values, seeds, shared, console)
   if (cluster === undefined) return 'unreached'
-  const { removals, sides, brokenLinks } = await fetchRemovals(cluster, values, operands)
+  const { removals, sides, brokenLinks } = await fetchRemovals(cluster, seeds, shared)
   printWrapped(console.errors, [...splitLines(sides ?? []), ...partialLines(brokenLinks)])
   const ended = new AbortController()
   interrupted.addEventListener('abort', () => ended.abort())

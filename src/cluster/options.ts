@@ -7,7 +7,7 @@ import {
   abortSignal, arrayOf, callable, type Check, type Field, type Fields, flag, isObject, number, objectOf, oneOf, optional, printed, problemList, problemsOf, single,
 } from '../checks.ts'
 import { DEPRECATED_FIELDS, type DeprecatedOptions, withoutExpert } from '../deprecated.ts'
-import { RollcallError, withoutKeys } from '../errors.ts'
+import { mayHoldKey, OVERLONG, RollcallError } from '../errors.ts'
 import { bareHost, hostAmbiguity, seedList } from '../input/address.ts'
 import { keyList } from '../input/keys.ts'
 import { durationMs, fieldsOf, listOf, type Normalizer, numeric, optionsOf, trueOrFalse, type WithText, wordOf } from '../input/normalize.ts'
@@ -218,7 +218,8 @@ const port = (least: number): Check => number({ whole: true, atLeast: least, atM
 
 /** Refuses a key in the wrong place too: it would be looked up, and so told to the servers of names. */
 const host: Check = single((value) => {
-  const isHost = typeof value === 'string' && /^[^\s[\]/@?#]{1,253}$/.test(value) && hiddenAt(value) < 0 && withoutKeys(value) === value
+  if (typeof value === 'string' && value.length > OVERLONG) return 'must be an IP address or a host name of at most 253 characters'
+  const isHost = typeof value === 'string' && /^[^\s[\]/@?#]{1,253}$/.test(value) && hiddenAt(value) < 0 && !mayHoldKey(value)
   return isHost ? hostAmbiguity(value) : 'must be an IP address (without brackets) or a host name'
 })
 

@@ -1,7 +1,7 @@
 /** Encryption keys as text, and the files that hold them. */
 import { splitList } from './list.ts'
 import { isBytes } from './realm.ts'
-import { decodeText } from './text.ts'
+import { decodeText, unquote } from './text.ts'
 
 /** 32 bytes in standard or URL-safe base64. */
 const BASE64 = /^[\w+/-]{43}=?$/
@@ -11,6 +11,9 @@ const INI_COMMENT = /^[ \t\ufeff]*;.*/gm
 const COMMENT_START = /^\s*(?:#|;|\/\/)/
 /** The name is shorter than a key, whose padding is also an equals sign. */
 const ASSIGNMENT = /^[ \t\ufeff]*(?:export +)?[A-Z_][A-Z\d_]{0,31}=(?=["']?[\w+/-]{43})/gm
+
+/** Anything larger is the wrong file, and is refused without being parsed. */
+export const KEY_FILE_LIMIT_BYTES: number = 1024 * 1024
 
 export interface KeyText {
   readonly digits: string
@@ -29,6 +32,7 @@ export function parseKeyText(text: string): KeyText | undefined {
  * it is a raw key, which is too short to contain one, or a mistake to be reported as a whole.
  */
 export function keyEntries(value: unknown): readonly unknown[] {
+  if (isOversized(value)) return [value]
   const text = isBytes(value) ? decodeText(value) : value
   const entries = typeof text === 'string' ? splitKeys(text) : []
   return entries.some((entry) => parseKeyText(entry) !== undefined) ? entries : [value]
@@ -38,9 +42,21 @@ export function keyEntries(value: unknown): readonly unknown[] {
 export function keyList(value: unknown): unknown {
   const items: unknown = typeof value === 'string' || isBytes(value) ? [value] : value
   if (!Array.isArray(items)) return value
-  const filled = Array.from<unknown>(items).filter((item) => typeof item !== 'string' || splitKeys(item).length > 0)
+  const filled = Array.from<unknown>(items).filter(
+    (item) => typeof item !== 'string' || isOversized(item) || splitKeys(item).length > 0,
+  )
   // An empty secret has to fail validation. As an empty list it would turn encryption off.
   return filled.length === 0 ? items : filled.flatMap(keyEntries)
+}
+
+export function isOversized(value: unknown): boolean {
+  return (typeof value === 'string' || isBytes(value)) && value.length > KEY_FILE_LIMIT_BYTES
+}
+
+/** Whether a text or a file holds nothing but padding, as from an unset variable. */
+export function isBlank(value: unknown): boolean {
+  const text = isBytes(value) ? decodeText(value) : value
+  return typeof text === 'string' && unquote(text) === ''
 }
 
 /**

@@ -1,4 +1,5 @@
 /** Lists written as one text: an environment variable, a command-line argument or a file. */
+import { OVERLONG } from '../errors.ts'
 import { unquote } from './text.ts'
 
 /** `//` needs a space after it, because a base64 key can begin with two slashes. */
@@ -14,8 +15,9 @@ export function hasVariable(entry: string): boolean {
   return /\$[\w({]|\{\{|%\w+%/.test(entry)
 }
 
-/** The entries of a list, without padding, quotes, comments and empty entries. */
+/** The entries of a list, without padding, quotes, comments and empty entries. One with an overlong entry stays whole. */
 export function splitList(text: string): string[] {
   const list = unquote(text.replace(COMMENT, '')).replace(JSON_ARRAY, '$1')
+  if (list.length > OVERLONG && list.split(/[\s,;|]+/).some(({ length }) => length > OVERLONG)) return [text]
   return (list.match(ENTRY) ?? []).map(unquote).filter((entry) => entry !== '')
 }

@@ -3,7 +3,7 @@
  * recognise passes through unchanged, so that validation reports what the user wrote.
  */
 import { isObject } from '../checks.ts'
-import { withoutKeys } from '../errors.ts'
+import { mayHoldKey, OVERLONG } from '../errors.ts'
 import { parseDuration } from './duration.ts'
 import { splitList } from './list.ts'
 import { fixedWord, unquote } from './text.ts'
@@ -79,9 +79,9 @@ export function listOf(normalizeEntry: (entry: string) => unknown = (entry) => e
   const entriesOf = (item: unknown): readonly unknown[] => {
     if (typeof item !== 'string') return [item]
     const entries = splitList(item)
-    const joined = entries.join(' ')
+    if (entries.some(({ length }) => length > OVERLONG)) return [item]
     // A misplaced key stays whole, because error messages could not redact its pieces.
-    return withoutKeys(joined) === joined ? entries.map(normalizeEntry) : [item]
+    return mayHoldKey(entries.join(' ')) ? [item] : entries.map(normalizeEntry)
   }
   return (value) => {
     if (typeof value === 'string') return entriesOf(value)

@@ -30,10 +30,15 @@ function hasCode(failure: unknown, ...codes: unknown[]): boolean {
   return codes.includes((failure as NodeJS.ErrnoException | undefined)?.code)
 }
 
+/** Node's default resolver keeps the servers that it first read, even after resolv.conf has changed. Nobody chose those. */
+let firstSystemServers: string | undefined
+
 /** Those of `setServers()` first. `node:dns` and `node:dns/promises` each have that function, and may miss the other's call. */
 function configuredServers(): readonly string[] {
   const system = new dns.Resolver().getServers()
-  const chosen = [dns.getServers(), dns.promises.getServers()].filter((list) => String(list) !== String(system))
+  firstSystemServers ??= String(system)
+  const defaults = [firstSystemServers, String(system)]
+  const chosen = [dns.getServers(), dns.promises.getServers()].filter((list) => !defaults.includes(String(list)))
   return [...new Set([...chosen.flat(), ...system])]
 }
 

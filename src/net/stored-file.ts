@@ -1,8 +1,8 @@
 /** A file that is replaced atomically, through a temporary file beside it. Several processes may share it. */
 import { randomBytes } from 'node:crypto'
 import type { Stats } from 'node:fs'
-import { chmod, type FileHandle, lchown, open, readdir, realpath, rename, rm, stat } from 'node:fs/promises'
-import { basename, dirname, join, resolve } from 'node:path'
+import { chmod, type FileHandle, lchown, open, readdir, readlink, realpath, rename, rm, stat } from 'node:fs/promises'
+import { basename, dirname, isAbsolute, join, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { decodeText } from '../input/text.ts'
 import type { StoredFile } from '../surroundings.ts'
@@ -26,14 +26,25 @@ export function storedFile(location: string): StoredFile {
     path,
     read: (limitBytes) => read(path, limitBytes).catch(undefinedIfMissing),
     async replace(text) {
-      // Renaming onto a symbolic link would replace the link.
-      const target = (await realpath(path).catch(undefinedIfMissing)) ?? path
+      const target = await targetOf(path)
       await replace(target, text)
       if (isSwept) return
       isSwept = true
       await removeAbandoned(target).catch(() => {})
     },
   }
+}
+
+/** Follows symbolic links, also to a file that does not exist yet, because a rename would replace the link. */
+async function targetOf(path: string): Promise<string> {
+  // This rejects a loop of links.
+  const real = await realpath(path).catch(undefinedIfMissing)
+  if (real !== undefined) return real
+  const link = await readlink(path).catch(() => undefined)
+  if (link === undefined) return path
+  // `join` would cancel `..` against a folder that may itself be a link.
+  const next = isAbsolute(link) ? link : `${dirname(path)}${sep}${link}`
+  return targetOf(join(await realpath(dirname(next)), basename(next)))
 }
 
 async function read(path: string, limitBytes: number): Promise<string> {

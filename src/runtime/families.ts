@@ -35,6 +35,21 @@ export function advertisedAddress(addresses: Addresses, bound: Transport['bound'
   return isDualStack ? preferredAddress(addresses, options) : firstOf(addresses, [familyOf(bound.host)])
 }
 
+/** Takes the two families in turn, each in its own order. Resolvers and registries list all of one family first. */
+export function alternating<Entry>(entries: readonly Entry[], isIpv6: (entry: Entry) => boolean): readonly Entry[] {
+  let [ipv4, ipv6] = [0, 0]
+  return entries
+    .map((entry) => ({ entry, rank: isIpv6(entry) ? ipv6++ : ipv4++ }))
+    .sort((one, other) => one.rank - other.rank)
+    .map(({ entry }) => entry)
+}
+
+/** Cuts a list to `limit` addresses without losing a family. */
+export function firstOfBoth(addresses: readonly Address[], limit: number): readonly Address[] {
+  if (addresses.length <= limit) return addresses
+  return alternating(addresses, ({ host }) => familyOf(host) === 'IPv6').slice(0, limit)
+}
+
 /** Leaves out `::1` at each port that is also listed with an IPv4 loopback address. */
 export function withoutIpv6Twins(addresses: readonly Address[]): readonly Address[] {
   const ports = new Set(addresses.filter(({ host }) => isLoopback(host) && host !== '::1').map(({ port }) => port))

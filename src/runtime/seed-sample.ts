@@ -1,6 +1,7 @@
 /** Chooses the seeds of one round from what the `seeds` function returned. */
 import { printed } from '../checks.ts'
 import { seedList } from '../input/address.ts'
+import { alternating } from './families.ts'
 import { seedFault } from './seeds.ts'
 
 /** The most seeds that are taken from a function in one round. */
@@ -27,8 +28,13 @@ export function sampleSeeds(returned: unknown, round: number): SeedSample {
   for (const entry of entries) (seedFault(entry) === undefined ? valid : invalid).push(entry)
   const skipped = invalid.length === 0 ? undefined : faultText(invalid)
   if (skipped !== undefined && valid.length === 0) throw new TypeError(skipped)
-  const seeds = valid.length <= SEEDS_LIMIT ? valid : windowOf(valid, round)
+  const seeds = valid.length <= SEEDS_LIMIT ? valid : windowOf(alternating(valid, isIpv6), round)
   return { seeds, omitted: valid.length - seeds.length, skipped }
+}
+
+/** Of the valid seeds, only an IPv6 address has two colons. */
+function isIpv6(seed: string): boolean {
+  return seed.indexOf(':') !== seed.lastIndexOf(':')
 }
 
 /** Shows one entry. A missing address is common, and must not hide a malformed one. */

@@ -1,6 +1,6 @@
 /** Seeds: how they are written (`host`, `host:port`, an address in brackets, `srv:name`, `dns+name`), and what they stand for. */
 import { hiddenAt } from '../characters.ts'
-import { withoutKeys } from '../errors.ts'
+import { mayHoldKey, OVERLONG } from '../errors.ts'
 import { hostAmbiguity } from '../input/address.ts'
 import { isCloudQuery } from '../input/cloud-query.ts'
 import { hasVariable } from '../input/list.ts'
@@ -54,7 +54,7 @@ const MODE_PREFIX = /^dns(srv(?:noa)?)?\+(.+)$/i
  * So is a key in the wrong place, as it would be looked up, and told to the servers of names.
  */
 export function parseSeed(text: string): Seed | undefined {
-  if (hiddenAt(text) >= 0 || withoutKeys(text) !== text) return undefined
+  if (hiddenAt(text) >= 0 || mayHoldKey(text)) return undefined
   if (isCloudQuery(text)) return { text, host: text, port: DEFAULT_PORT, mistake: CLOUD_QUERY }
   if (hasVariable(text)) return { text, host: text, port: DEFAULT_PORT, mistake: UNEXPANDED_VARIABLE }
   if (SRV_PREFIX.test(text)) {
@@ -92,6 +92,7 @@ export function lacksPort({ text, host, isSrv }: Seed): boolean {
 export function seedFault(value: unknown): string | undefined {
   const form = 'must be "host" or "host:port"'
   if (typeof value !== 'string') return form
+  if (value.length > OVERLONG) return `${form}, with a host of at most 253 characters`
   if (SRV_PREFIX.test(value) && parseSeed(value) === undefined)
     return 'must be "srv:" and a DNS name without a port, such as "srv:_shop._udp.example.com"'
   if (/^(?!udp:)\w+:\/\//i.test(value)) return `${form}: members use UDP, so the only scheme allowed is udp://`
@@ -120,8 +121,8 @@ function isIpv6(text: string): boolean {
 }
 
 /**
- * How many addresses of one name are greeted: the first ones of the answer. A few are enough to meet the others, and whoever
- * controls the name must not be able to make every member greet half the world.
+ * How many addresses of one name are greeted: the first ones that the socket can send to. A few are enough to meet
+ * the others, and whoever controls the name must not be able to make every member greet half the world.
  */
 export const SEED_ADDRESSES_LIMIT = 256
 

@@ -12,7 +12,7 @@
  * | `require` | sealed | only sealed |
  */
 import { createCipheriv, createDecipheriv, createHash, createHmac, createSecretKey, type KeyObject } from 'node:crypto'
-import { isOnlyComments, keyEntries, type KeyText, parseKeyText } from '../input/keys.ts'
+import { isBlank, isOnlyComments, isOversized, keyEntries, type KeyText, parseKeyText } from '../input/keys.ts'
 import { isBytes } from '../input/realm.ts'
 import { BoundedMap } from '../protocol/tools/bounded-map.ts'
 import type { Random } from '../protocol/tools/random.ts'
@@ -284,6 +284,8 @@ export type KeyInput = Uint8Array | string
 /** The key, or what is wrong with it. A problem never quotes the value, which may be all but one character of a secret. */
 export function readKey(written: unknown): RingKey | { readonly problem: string } {
   if (isBytes(written) && written.length === KEY_BYTES) return isOnlyComments(written) ? wrong('a file with only comments') : new RingKey(written)
+  if (isOversized(written)) return wrong('more than 1 MiB, which is too large for a key file')
+  if (isBlank(written)) return wrong('an empty value (generate a key with "npx rollcall key")')
   const [entry, ...others] = keyEntries(written)
   if (others.length > 0) return wrong(`a list of ${others.length + 1} entries`)
   if (isBytes(entry)) return wrong(`${entry.length} bytes`)

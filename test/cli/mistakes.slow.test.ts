@@ -1,8 +1,13 @@
 /** A newcomer's first mistakes with the commands, against real members. */
+import { execFileSync, spawn } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { runProgram } from '../../src/cli/program.ts'
 import { ROLLCALL } from '../../src/cli/rollcall.ts'
 import { Cluster } from '../../src/index.ts'
+import { HAS_POSIX_FILES } from '../platform.ts'
 
 vi.setConfig({ testTimeout: 60_000 })
 afterEach(() => vi.unstubAllEnvs())
@@ -129,4 +134,47 @@ it('watch shows the changed field within 80 columns, and whole members as JSON',
   const event = JSON.parse(json.output.split('\n')[0])
   expect(Object.keys(event)).toEqual(['at', 'type', 'member', 'previous'])
   expect(event.member.metadata).toEqual({ ...METADATA, load: { cpu: expect.any(Number) } })
+})
+
+describe('--key-file', () => {
+  function keyFile() {
+    const folder = mkdtempSync(join(tmpdir(), 'rollcall-key-'))
+    onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+    return join(folder, 'key')
+  }
+
+  it.runIf(HAS_POSIX_FILES).each(['check', 'members'])('may be a pipe for %s', async (command) => {
+    const { members, seed } = await started('api-1')
+    const warnings = []
+    members[0].on('warning', ({ code }) => warnings.push(code))
+    const file = keyFile()
+    execFileSync('mkfifo', [file])
+    // The loop gives a second reader an empty file, so that it does not block.
+    const writer = spawn('sh', ['-c', 'echo "$0" > "$1"; while sleep 1; do : > "$1"; done', KEY, file])
+    onTestFinished(() => void writer.kill())
+    const { status } = await rollcall(command, seed, '--cluster', 'shop', '--key-file', file)
+    expect([status, warnings.includes('ROLLCALL_KEY')]).toEqual(['passed', false])
+  })
+
+  it.each(['check', 'members', 'watch', 'keys', 'history'])('must not be empty for %s', async (command) => {
+    const file = keyFile()
+    writeFileSync(file, '\n')
+    const { status, errors } = await rollcall(command, '127.0.0.1', '--key-file', file)
+    expect([status, errors]).toEqual(['usage', expect.stringMatching(/empty[^]*rollcall\s+key/)])
+  })
+
+  it.runIf(HAS_POSIX_FILES)('is not read beyond 1 MiB', async () => {
+    const { status, errors } = await rollcall('members', '127.0.0.1', '--key-file', '/dev/zero')
+    expect([status, errors]).toEqual(['usage', expect.stringMatching(/1\s+MiB/)])
+  })
+})
+
+it.each([
+  [['members', '127.0.0.1', '--key-file', 'rollcall.key\r'], String.raw`rollcall.key\r`],
+  [['members', '127.0.0.1', '--patience=5\ns'], String.raw`5\ns`],
+  [['\u001b[31mwatch'], String.raw`\u{1b}[31mwatch`],
+])('escapes the control characters of %j in a usage error', async (words, shown) => {
+  const { errors } = await rollcall(...words)
+  expect(errors).toContain(shown)
+  expect(errors.replaceAll('\n', '')).not.toMatch(/\p{Cc}/u)
 })

@@ -6,7 +6,7 @@ import { Cluster } from '../../src/index.ts'
 import { read, repositoryFiles } from '../repository.ts'
 
 const CREATORS = {
-  'src/cli/observer.ts': (errors) => observing({ discover: 'machine' }, [], { errors }),
+  'src/cli/observer.ts': (errors) => observing({ discover: 'machine' }, [], {}, { errors }),
   'src/cli/survey/discovered.ts': () => discoveredSeeds('machine', {}, 100),
 }
 

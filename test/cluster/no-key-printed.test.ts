@@ -124,6 +124,14 @@ describe('A key in the wrong place', () => {
     expect(new UsageError(message).message).toBe(message)
   })
 
+  it('leaves a path of plain words as it is, but no key within one', () => {
+    const folder = '/Users/Dev/Projects/shop-service/var/rollcall'
+    expect(withoutKeys(`${folder}/peers.json`)).toBe(`${folder}/peers.json`)
+    for (const key of [KEY, KEY.slice(1, -1), BYTES.toString('base64url'), BYTES.toString('hex')]) {
+      expect(withoutKeys(`${folder}/${key}.json`)).toMatch(/^\d+ characters that may be a key\.json$/)
+    }
+  })
+
   it('leaves the names of hosts and other long words as they are', () => {
     const life = '0123456789abcdef'
     const address = '2001:1111:2222:3333:4444:5555:6666:7777'

@@ -71,3 +71,17 @@ describe('Keys', () => {
     for (const key of [hex, `0x${hex}`]) expect(new UsageError(`--key-file ${key}`).message).not.toContain(hex)
   })
 })
+
+describe('Wrong key text', () => {
+  it.each(['', ' \n', '""', Buffer.alloc(0), Buffer.from('\r\n')])('says how to get a key if it is empty: %j', (keys) => {
+    expect(() => new Cluster({ keys })).toThrow(/empty.*rollcall key/)
+    expect(() => new Cluster().keys.add(keys)).toThrow(/empty.*rollcall key/)
+  })
+
+  it('is refused above 1 MiB', () => {
+    const full = `${base64}\n#`.padEnd(2 ** 20, '-')
+    expect(fingerprintsOf(full)).toEqual(fingerprintsOf(first))
+    for (const keys of [`${full}-`, Buffer.from(`${full}-`), [hex, `${full}-`]])
+      expect(() => new Cluster({ keys })).toThrow(/more than 1 MiB/)
+  })
+})

@@ -97,3 +97,31 @@ describe('A long list from a function', () => {
     })
   })
 })
+
+describe('A long host name with capitals', () => {
+  const host = 'ShopSt-Gossi-Xq3TzK8mVb2R-0f1e2d3c4b5a6978.elb.example.com'
+  const forms = (name) => [name, `${name}:7390`, `srv:${name}`, `dns+${name}`, `udp://${name}`, `a.test, ${name}`]
+
+  it.each([host, `internal-${host}`, `api.${host}`, host.slice(4)])('is accepted: %s', (name) => {
+    for (const seeds of forms(name)) {
+      expect(resolveOptions({ seeds }).seeds.at(-1).host).toBe(name)
+      expect(sampleSeeds(seeds, 0).skipped).toBeUndefined()
+    }
+    expect(resolveOptions({ host: name, advertise: { host: name } }).advertise.host).toBe(name)
+  })
+
+  it.each(['hex', 'base64', 'base64url'])('is refused and hidden if a label is a key in %s', (encoding) => {
+    const key = Buffer.alloc(32, 'c41e7a905b38d2', 'hex').toString(encoding)
+    const name = `${key}.shop.svc`
+    const mistakes = [...forms(name).map((seeds) => ({ seeds })), { host: name }, { advertise: { host: name } }]
+    for (const options of mistakes) {
+      expect(() => resolveOptions(options)).toThrow(/may be a key/)
+      expect(() => resolveOptions(options)).not.toThrow(key.slice(8, 24))
+    }
+  })
+})
+
+it('samples both families from a long list that has one of them first', () => {
+  const ipv6 = Array.from({ length: 300 }, (_, index) => `[fd00::${index + 1}]:7390`)
+  expect(sampleSeeds([...ipv6, '10.0.0.1:7390'], 0).seeds).toContain('10.0.0.1:7390')
+})

@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../src/cluster/cluster.ts'
+import { SeedLookUps } from '../../src/runtime/joining/seed-lookups.ts'
+import { parseSeed } from '../../src/runtime/seeds.ts'
 import { sendWarning } from '../../src/runtime/send-warnings.ts'
 import { FakeSurroundings, settle, systemError } from '../cluster/fakes.ts'
 
@@ -80,4 +82,18 @@ describe('Causes on other platforms', () => {
     const { message } = sendWarning({ host: '10.0.0.1', port: 1 }, systemError('EHOSTUNREACH'))
     expect(message).toContain('Local Network permission')
   })
+})
+
+it.each([
+  ['known', true, 256],
+  ['not yet known', false, 128],
+])('keeps IPv4 addresses of 300 dual-stack seeds if the socket is %s', async (_, isBound, count) => {
+  const pods = Array.from({ length: 300 }, (_, pod) => pod)
+  const hosts = [...pods.map((pod) => `fd00::${pod + 1}`), ...pods.map((pod) => `10.9.${pod >> 7}.${pod & 127}`)]
+  const bound = { host: '0.0.0.0', port: 7390 }
+  const lookUps = new SeedLookUps({ now: () => 0, resolve: async () => hosts }, [parseSeed('members')], () => {})
+  if (isBound) lookUps.bound = bound
+  lookUps.lookUpAll()
+  await settle()
+  expect(lookUps.addresses(bound)).toHaveLength(count)
 })

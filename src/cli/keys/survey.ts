@@ -1,4 +1,5 @@
 /** Collects the keys of all members. Every seed is asked, since members without a common key form separate clusters. */
+import { withoutKeys } from '../../errors.ts'
 import { saysLiving } from '../../protocol/members/precedence.ts'
 import { type Address, addressText, type Claim, saysHung } from '../../protocol/types.ts'
 import { familyOf } from '../../runtime/own-address.ts'
@@ -43,7 +44,7 @@ export async function survey(seeds: readonly Seed[], options: ListOptions): Prom
   return {
     members: members.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
     silentSeeds: resolved.flatMap(({ seed, addresses }) =>
-      typeof addresses === 'string' ? seed.text : silentAmong(addresses, lists),
+      typeof addresses === 'string' ? withoutKeys(seed.text) : silentAmong(addresses, lists),
     ),
     ...(sides.length > 0 && { sides, hasRemovals: holdsAsFailed(lists, sides.flat()) }),
   }

@@ -1,6 +1,7 @@
 /** Runs a survey with the arguments of a command. */
 import { escaped } from '../../characters.ts'
 import { resolveOptions } from '../../cluster/options.ts'
+import { withoutKeys } from '../../errors.ts'
 import { realSurroundings } from '../../net/surroundings.ts'
 import type { Address, Claim } from '../../protocol/types.ts'
 import type { Seed } from '../../runtime/seeds.ts'
@@ -81,7 +82,7 @@ export async function resolveAll(seeds: readonly Seed[], report?: (problem: stri
     seeds.map(async (seed) => {
       const addresses = await addressesOf(seed)
       if (typeof addresses !== 'string') return addresses
-      report?.(`${seed.text}: ${addresses}`)
+      report?.(`${withoutKeys(seed.text)}: ${addresses}`)
       return []
     }),
   )

@@ -3,6 +3,7 @@ import { hostOf } from '../../layers/evidence/codec.ts'
 import { FEATURES } from '../../layers/features.ts'
 import { saysLiving } from '../../protocol/members/precedence.ts'
 import { type Address, addressText, type Claim, hasFeature, saysBusy, startOf } from '../../protocol/types.ts'
+import { firstOfBoth } from '../../runtime/families.ts'
 import { parseSeed } from '../../runtime/seeds.ts'
 import { addressOf } from '../../wire/fields.ts'
 import { isAbout, type Subject } from '../why/subject.ts'
@@ -57,7 +58,7 @@ const MOST_REMOVED = 12
 
 /** The accounts cover all members. The subject is asked too, if it runs. */
 export function survey(seeds: readonly Address[], options: AccountOptions, subject?: Subject): Promise<Survey> {
-  return new Surveyor(options, subject).run(seeds.slice(0, MOST_SEEDS))
+  return new Surveyor(options, subject).run(firstOfBoth(seeds, MOST_SEEDS))
 }
 
 class Surveyor {

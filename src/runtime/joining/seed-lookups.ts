@@ -2,7 +2,7 @@
 import { reasonOf, type RollcallError } from '../../errors.ts'
 import { type Address, sameAddress } from '../../protocol/types.ts'
 import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
-import { canSend } from '../families.ts'
+import { canSend, firstOfBoth } from '../families.ts'
 import { type MemberAddresses, reusable, SrvTargets } from './member-names.ts'
 import { isLiteral } from '../own-address.ts'
 import {
@@ -65,6 +65,8 @@ interface LookUp extends SeedResult {
 export class SeedLookUps {
   /** Seeds without a port also stand for their hosts at this one. */
   fallbackPort: number | undefined
+  /** Once it is known, a name with too many addresses keeps those that this socket can send to. */
+  bound: Bound | undefined
   readonly #surroundings: Surroundings
   readonly #source: Sampler | undefined
   /** Rounds since the function was asked; undefined while it is not being asked. */
@@ -329,8 +331,9 @@ export class SeedLookUps {
       const { seed } = lookUp
       const known = seed.isSrv && (lookUp.targets ??= new SrvTargets(seed, () => this.#members))
       const addresses = await resolveSeed(this.#surroundings, seed, this.#signal, onSkipped, known)
-      lookUp.surplus = Math.max(0, addresses.length - SEED_ADDRESSES_LIMIT)
-      lookUp.addresses = addresses.slice(0, SEED_ADDRESSES_LIMIT)
+      const candidates = addresses.length > SEED_ADDRESSES_LIMIT ? preferSendable(addresses, this.bound) : addresses
+      lookUp.surplus = Math.max(0, candidates.length - SEED_ADDRESSES_LIMIT)
+      lookUp.addresses = firstOfBoth(candidates, SEED_ADDRESSES_LIMIT)
       lookUp.failure = undefined
       lookUp.lost = undefined
       lookUp.isLossReported = false
@@ -360,6 +363,12 @@ function sendable(results: readonly SeedResult[], bound: Bound): readonly Addres
   const found: Address[] = []
   for (const { addresses = [] } of results) found.push(...addresses.filter(({ host }) => canSend(bound, host)))
   return found
+}
+
+/** If the socket can send to none, all are kept, so that a warning can name their family. */
+function preferSendable(addresses: readonly Address[], bound: Bound | undefined): readonly Address[] {
+  const usable = addresses.filter(({ host }) => bound === undefined || canSend(bound, host))
+  return usable.length > 0 ? usable : addresses
 }
 
 function newLookUp(seed: Seed): LookUp {

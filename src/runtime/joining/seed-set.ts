@@ -83,6 +83,7 @@ export class SeedSet {
   onBound(endpoint: Endpoint): void {
     const { options, lifetime, onChange } = this.#parts
     const { engine, transport } = endpoint
+    this.#lookUps.bound = transport.bound
     this.#portFallback = new PortFallback({
       ...this.#parts,
       defaults: () => this.#lookUps.defaults(transport.bound),

@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import {
   chmodSync,
   lstatSync,
+  mkdirSync,
   mkdtempSync,
   readdirSync,
   readFileSync,
@@ -19,6 +20,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
+import { storedFile } from '../../../src/net/stored-file.ts'
 import { formatPeers, parsePeers } from '../../../src/runtime/saved-peers/format.ts'
 import { HAS_POSIX_FILES } from '../../platform.ts'
 import { ROOT } from '../../repository.ts'
@@ -44,6 +46,24 @@ const savedPorts = (file: string) =>
   parsePeers('shop', readFileSync(file, 'utf8')).peers.map(({ address }) => address.port)
 
 describe('seedsFile', () => {
+  it.runIf(HAS_POSIX_FILES)('follows a chain of relative links to a file that does not exist yet', async () => {
+    const { folder, file } = temporaryFile()
+    mkdirSync(join(folder, 'volume/release'), { recursive: true })
+    symlinkSync('volume/release', join(folder, 'current'))
+    symlinkSync('current/../link.json', file)
+    symlinkSync('shared.json', join(folder, 'volume/link.json'))
+    await storedFile(file).replace('peers')
+    expect(readFileSync(join(folder, 'volume/shared.json'), 'utf8')).toBe('peers')
+    expect(lstatSync(file).isSymbolicLink()).toBe(true)
+  })
+
+  it.runIf(HAS_POSIX_FILES).each(['peers.json', 'missing/peers.json'])('keeps a link to %s', async (target) => {
+    const { file } = temporaryFile()
+    symlinkSync(target, file)
+    await expect(storedFile(file).replace('peers')).rejects.toThrow(/ELOOP|ENOENT/)
+    expect(lstatSync(file).isSymbolicLink()).toBe(true)
+  })
+
   it('reads format 1', () => {
     const text = readFileSync(join(ROOT, 'test/compatibility/peers-format-1.json'), 'utf8')
     expect(parsePeers('shop', text)).toEqual({
