@@ -1,6 +1,7 @@
 /** The command `run`: plays one scenario, which arguments describe or a file holds. */
 import { accessSync, closeSync, constants, existsSync, openSync, writeFileSync, writeSync } from 'node:fs'
 import { basename, dirname } from 'node:path'
+import { escaped } from '../../src/characters.ts'
 import { nestExpertSettings } from './deprecated/expert.ts'
 import { drawLines } from '../kernel/random.ts'
 import { runChart } from '../report/chart.ts'
@@ -118,12 +119,12 @@ export const run: Command = command({
   const output = runsPrograms ? history : undefined
   print(console.output, values.json ? [jsonText(played)] : runLines({ ...played, ...code, output, begun: ended.timetable.delayMs > 0 ? ended.timetable.begun : undefined }, chart, width))
   for (const line of [...refusalLines(exercisedBy(ended)), ...ended.verdict.warnings.values()]) print(console.errors, [line])
-  if (htmlProblem !== undefined) print(console.errors, [htmlProblem])
+  if (htmlProblem !== undefined) print(console.errors, [escaped(htmlProblem)])
   const warning = isSavedFailure(values.scenario, scenario) ? undefined : zeroLengthWarning(ended, { flag: '--for' })
   if (warning !== undefined) print(console.errors, [warning])
   if (!report.outcome.ok) return report.outcome.kind
   if (expected === undefined || expected.toLowerCase() === report.traceHash) return htmlProblem === undefined ? 'passed' : 'usage'
-  print(console.errors, [`--trace-hash ${expected}: the trace hash of the run is ${report.traceHash}`])
+  print(console.errors, [`--trace-hash ${escaped(expected)}: the trace hash of the run is ${report.traceHash}`])
   return 'hash'
 })
 

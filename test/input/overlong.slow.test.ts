@@ -14,7 +14,7 @@ const USES = {
   'allowed address': (allow) => made({ allow }),
   option: (name) => made({ [name]: true }),
   'metadata field': (name) => made({ metadata: { [name]: Number.NaN } }),
-  topic: (topic) => made({}).subscribe(topic, () => {}),
+  topic: (topic) => made({}).topic(topic),
   lease: (name) => made({}).lease(name, { voters: 3 }),
   'presence key': (key) => made({}).presence.set(key, 1),
   recipient: (name) => made({}).ask(name, 1),

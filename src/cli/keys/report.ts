@@ -30,7 +30,7 @@ export function reportLines(
   ])
   const summary = [
     `Key file: ${keysText(fingerprints)}`,
-    ...(ignored.length === 0 ? [] : [`Ignored: ${namesText(ignored)}`]),
+    ...(ignored.length === 0 ? [] : [`Ignored: ${escaped(namesText(ignored))}`]),
     ...(advice.ready ? readyLines(advice, fingerprints) : blockedLines(advice, sides.flat())),
   ]
   return [
