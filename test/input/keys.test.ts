@@ -73,10 +73,13 @@ describe('Keys', () => {
 })
 
 describe('Wrong key text', () => {
-  it.each(['', ' \n', '""', Buffer.alloc(0), Buffer.from('\r\n')])('says how to get a key if it is empty: %j', (keys) => {
-    expect(() => new Cluster({ keys })).toThrow(/empty.*rollcall key/)
-    expect(() => new Cluster().keys.add(keys)).toThrow(/empty.*rollcall key/)
-  })
+  it.each(['', ' \n', '""', Buffer.alloc(0), Buffer.from('\r\n')])(
+    'says how to get a key if it is empty: %j',
+    (keys) => {
+      expect(() => new Cluster({ keys })).toThrow(/empty.*rollcall key/)
+      expect(() => new Cluster().keys.add(keys)).toThrow(/empty.*rollcall key/)
+    },
+  )
 
   it('is refused above 1 MiB', () => {
     const full = `${base64}\n#`.padEnd(2 ** 20, '-')
