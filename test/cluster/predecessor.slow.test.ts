@@ -1,5 +1,7 @@
 import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
 import { Cluster } from '../../src/index.ts'
+import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { Town } from './virtual-clusters.ts'
 
 const KEYS = [new Uint8Array(32).fill(7)]
@@ -96,3 +98,45 @@ it('A port that this process holds is reported as such, until it is closed', asy
   await first.close()
   expect(await started).toMatchObject({ size: 1 })
 })
+
+it.each([
+  ['lan', 4, false],
+  ['wan', 4, true],
+  ['lan', 50, false],
+])(
+  'Under %s, a successor of one of %i keeps its list and its messages, although a pod joins through it (thread: %s)',
+  async (profile, size, thread) => {
+    const [old, ...subscribers] = podNames(size)
+    let hasBegun = false
+    const received = new Map(subscribers.map((name) => [name, []]))
+    await using sim = new Simulation({
+      seed: 1,
+      members: podNames(size),
+      warm: true,
+      options: (host) => ({
+        ...ordinaryOptions(host),
+        name: host === 'successor' ? old : host,
+        seeds: [host === podName(size) ? 'successor' : subscribers[0]],
+        profile,
+        thread,
+      }),
+      service({ name, cluster }) {
+        if (received.has(name)) cluster.topic('orders').subscribe((order) => received.get(name).push(order))
+        return name === old && hasBegun ? { started: cluster.start({ waitForPredecessorMs: 60_000 }) } : {}
+      },
+    })
+    await sim.run(5321)
+    hasBegun = true
+    sim.add('successor')
+    await sim.run(517)
+    sim.add(podName(size))
+    for (const order of [1, 2, 3]) {
+      void sim.cluster('successor').topic('orders').publish(order)
+      await sim.run(profile === 'wan' ? 7100 : 1900)
+    }
+    sim.leave(old)
+    expect(await sim.settle(sim.service('successor').started)).toEqual({ joined: true, size: size + 1 })
+    await sim.run(3000)
+    expect([...received.values()]).toEqual(subscribers.map(() => [1, 2, 3]))
+  },
+)

@@ -5,6 +5,7 @@ import { IS_FULL, sample } from '../full.ts'
 import { FIRST_SEED, PROPERTY_RUNS } from '../seeds.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 import { deploymentProperty } from './deployments.ts'
+import { successionScenario } from './successions.ts'
 
 answersNode()
 
@@ -20,6 +21,11 @@ const RANGES = IS_FULL
       ['lan', { seed: 7, runs: 6 }],
       ['wan', { seed: 7, runs: 6 }],
     ]
+
+/** In the short one, a pod finds a successor long before its name is free. */
+const SUCCESSIONS = IS_FULL
+  ? Array.from({ length: PROPERTY_RUNS / 4 }, (_, index) => [PROFILES[index % PROFILES.length], FIRST_SEED + index])
+  : [['lan', 8]]
 
 const moves = (atMs) => ({ atMs, do: 'restart', host: 'm1', newAddress: true })
 
@@ -64,6 +70,11 @@ it.each(sample(FAILED_SEEDS.flatMap((seed) => PROFILES.map((profile) => [seed, p
     expect(await checkProperty({ ...deploymentProperty(profile), seed, runs: 1 })).toMatchObject({ runs: 1 })
   },
 )
+
+it.each(SUCCESSIONS)('rollcall passes successions under %s, with seed %i', async (profile, seed) => {
+  const replay = successionScenario(seed, profile)
+  expect(await checkProperty({ ...deploymentProperty(profile), replay })).toMatchObject({ runs: 1 })
+})
 
 it.for(RANGES)(
   'rollcall passes its own deployments under %s',

@@ -66,6 +66,12 @@ export interface JoinParts {
   readonly outbox: Outbox
 }
 
+/** The first list, while the name is being settled. */
+interface HeldList extends NewList {
+  readonly claims: readonly Claim[]
+  readonly arrivedAt: Instant
+}
+
 export class Join {
   readonly #parts: JoinParts
   #phase: JoinPhase = 'seeking'
@@ -79,8 +85,7 @@ export class Join {
   #mayAskForList = false
   /** The instances that have pinged this one before its announcement. */
   readonly #knownTo = new BoundedMap<Instance, true>(KNOWN_TO_LIMIT)
-  /** Kept while the name is being settled. */
-  #list: (NewList & { readonly claims: readonly Claim[] }) | undefined
+  #list: HeldList | undefined
   /** Who sent the list, and until when `joined` waits for it to be listed. */
   #seed: { readonly claim: Claim; readonly awaitedUntil: Instant } | undefined
   /** Until when `joined` waits for further acks, once the first has arrived, and at the latest. */
@@ -174,7 +179,7 @@ export class Join {
     const list = { source, unvalidated, credit: (AMPLIFICATION - unvalidated.length) * bytesOf(living, codec) }
     const claims = living.map(({ claim }) => claim)
     if (!this.isSettled) {
-      this.#list = { ...list, claims }
+      this.#list = { ...list, claims, arrivedAt: this.#list?.arrivedAt ?? now }
       return this.#settleName(now)
     }
     roster.trust(claims, now)
@@ -207,7 +212,7 @@ export class Join {
     if (!isIntroduction && !this.awaitsName) this.#announce(now, false)
     if (this.#parts.memberRules.announced || this.#knownTo.has(sender.instance)) return
     this.#knownTo.set(sender.instance, true)
-    if (this.awaitsName) this.#parts.roster.trust([sender], now)
+    if (this.awaitsName) this.#parts.roster.trust([sender], now, this.#list?.arrivedAt)
   }
 
   /** A peer has pinged this instance from that address. */
@@ -281,7 +286,7 @@ export class Join {
 
   #introduce(now: Instant): void {
     const { memberRules, greetings, newcomers, introductions, queue, settings, roster } = this.#parts
-    if (this.#list !== undefined) roster.trust(this.#list.claims, now)
+    if (this.#list !== undefined) roster.trust(this.#list.claims, now, this.#list.arrivedAt)
     const list = memberRules.observes || memberRules.self.state === 'left' ? undefined : this.#list
     this.#phase = 'introducing'
     this.#list = undefined

@@ -150,12 +150,13 @@ export class Roster {
 
   /**
    * Lists the peers on a joining member's first list without an ack, so that `start()` need not wait for the slowest. Not those that
-   * give reason for doubt: suspects, and peers that share an address with each other or with this member.
+   * give reason for doubt: suspects, and peers that share an address with each other or with this member. A list may have
+   * waited since `arrivedAt` for this member's name to be settled.
    */
-  trust(claims: readonly Life[], now: Instant): void {
+  trust(claims: readonly Life[], now: Instant, arrivedAt: Instant = now): void {
     const { members, memberRules, settings } = this.#parts
     // Peers found this member long before a seed answered, so it is no longer starting.
-    const knownBefore = now - KNOWN_AFTER * settings.probeIntervalMs
+    const knownBefore = arrivedAt - KNOWN_AFTER * settings.probeIntervalMs
     if (this.peers.some(({ listingChangedAt }) => listingChangedAt < knownBefore)) return
     const entries = claims.flatMap((claim) => members.member(claim) ?? [])
     const claimants = new Map<string, number>()
