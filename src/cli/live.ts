@@ -30,7 +30,7 @@ export const members: Command = command({
   operands: SEEDS,
   table: ARGUMENTS,
 }, async (values, console, operands) => {
-  const [seeds, shared] = [seedsOf(operands, values.discover), sharedOf(values)]
+  const [seeds, shared] = [seedsOf(operands, values.discover), sharedOf(values, console.errors)]
   const cluster = await observing(values, seeds, shared, console)
   if (cluster === undefined) return 'unreached'
   const { removals, sides, brokenLinks } = await fetchRemovals(cluster, seeds, shared)

@@ -156,11 +156,12 @@ describe('--key-file', () => {
     expect([status, warnings.includes('ROLLCALL_KEY')]).toEqual(['passed', false])
   })
 
-  it.each(['check', 'members', 'watch', 'keys', 'history'])('must not be empty for %s', async (command) => {
+  it.each(['check', 'members', 'history'])('means no keys if it is empty, and %s says so once', async (command) => {
+    const { seed } = await started('api-1')
     const file = keyFile()
     writeFileSync(file, '\n')
-    const { status, errors } = await rollcall(command, '127.0.0.1', '--key-file', file)
-    expect([status, errors]).toEqual(['usage', expect.stringMatching(/empty[^]*rollcall\s+key/)])
+    const { errors } = await rollcall(command, seed, '--cluster', 'shop', '--key-file', file, '--patience', '300')
+    expect(errors.match(/key file is empty, so this command sends\s+plaintext/g)).toHaveLength(1)
   })
 
   it.runIf(HAS_POSIX_FILES)('is not read beyond 1 MiB', async () => {
