@@ -28,7 +28,7 @@ export type MemberEvent<M = unknown> =
  * Self plus the replay of all events so far, and nothing else. It changes one event at a time, before the handlers of that event
  * run, so a user who reads it and then listens misses nothing.
  *
- * A leave freezes that list. Messages and open calls still need to know who comes and goes: see {@link View.current}.
+ * A leave freezes that list, once no lease job runs. Messages and open calls still need to know who comes and goes: see {@link View.current}.
  */
 export class View<M> {
   #self: Member<M>
@@ -65,13 +65,13 @@ export class View<M> {
     return this.#listed.size + (this.#observes ? 0 : 1)
   }
 
-  get #isFrozen(): boolean {
+  get isFrozen(): boolean {
     return this.#listed !== this.#peers
   }
 
   /** From now on, events no longer change the listed peers. */
   freeze(): void {
-    this.#listed = new Map(this.#listed)
+    if (!this.isFrozen) this.#listed = new Map(this.#listed)
   }
 
   /** Like {@link View.get}, but never this member itself. */
@@ -157,7 +157,7 @@ export class View<M> {
   /** The sender of a message, in a state that agrees with the list. Either may have changed without the other. */
   sender(member: Member<M>): Member<M> {
     const listed = this.get(member.name)
-    if (this.#isFrozen && listed?.instance === member.instance) return listed
+    if (this.isFrozen && listed?.instance === member.instance) return listed
     const isStale = (member.state === 'alive' || member.state === 'suspect') && listed === undefined
     return isStale ? changed(member, { state: 'left' }) : member
   }
@@ -169,7 +169,7 @@ export class View<M> {
 
   #put(member: Member<M>): Member<M> {
     this.#peers.set(member.name, member)
-    if (this.#isFrozen) return member
+    if (this.isFrozen) return member
     this.#sortedPeers.put(member)
     if (!this.#observes) this.#sortedMembers.put(member)
     return member
@@ -177,7 +177,7 @@ export class View<M> {
 
   #remove(name: string): void {
     this.#peers.delete(name)
-    if (this.#isFrozen) return
+    if (this.isFrozen) return
     this.#sortedPeers.remove(name)
     if (!this.#observes) this.#sortedMembers.remove(name)
   }

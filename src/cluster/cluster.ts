@@ -84,6 +84,7 @@ const HOLD_MS = 1e12
  * `P` is the type of presence values.
  *
  * No event but `error`, `close` and `warning` is about this member itself. `members()` is this member plus the replay of all events so far, even inside a handler.
+ * The exception is a {@link Cluster.leave} during which a lease's `gain` handler is still running.
  */
 export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisposable {
   /** Resolves when the cluster has ended: with the error that ended it, or undefined if none did. Never rejects. */
@@ -486,7 +487,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    * Leaves gracefully: delivers queued messages, tells the peers and closes. It ends when that is done, and within `timeoutMs`.
    * Peers emit `leave` with the reason `left`, before the `join` of any process that takes over this name or address. A peer that
    * misses the announcement reports `failed` or `replaced` instead. From this call on, this member gets no membership events, and
-   * `members()` keeps its peers.
+   * `members()` keeps its peers. While a lease's `gain` handler is still running, the list and waitFor() stay current.
    *
    * `spread` is true if enough peers have acknowledged the leave: min(3, peers), or one after two probe intervals. A second call
    * returns the same promise. Rejects only for wrong arguments.
@@ -497,7 +498,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       const { timeoutMs = LEAVE_TIMEOUT_MS, signal } = checkArguments<LeaveOptions>('leave', options)
       this.#beforeEnd('leave')
       this.#lifecycle.isLeaveCalled = true
-      this.#view.freeze()
+      this.#freezeIfLeaving()
       this.#settled.onLeave()
       return (this.#leaving ??= this.#awaited(this.#leave(timeoutMs, signal)))
     } catch (wrongArguments) {
@@ -619,7 +620,13 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     }
   }
 
+  /** The list then agrees with the events that the service has had. But a lease job that finishes its work needs current peers. */
+  #freezeIfLeaving(): void {
+    if (this.#lifecycle.isLeaveCalled && !this.#clients.get(LEASE_CLIENT).hasRunningJob) this.#view.freeze()
+  }
+
   #onPeer(event: PeerEvent): void {
+    this.#freezeIfLeaving()
     if (event.type === 'leave') for (const client of this.#clients) client.beforePeerLeaves?.(event.claim.name)
     const shown = this.#view.take(event)
     // After `replaced`, another instance of that name is about to join.
@@ -629,6 +636,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
       this.#counters.countEvent(shown)
       this.#settled.onEvent(shown)
       this.#listeners.tell(shown)
+    } else if (shown !== undefined && !this.#view.isFrozen) {
+      this.#listeners.waits.changed()
     }
     for (const client of this.#clients) client.onPeer?.(event, shown)
   }

@@ -41,6 +41,7 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
   /** Commands, until the layer exists. Bound: the service's own calls. */
   #early: LeaseCommand[] | undefined = []
   #candidacies = 0
+  #runningJobs = 0
   #state: 'open' | 'closing' | 'ended' = 'open'
 
   constructor(context: ClientContext<M, LeaseCommand>) {
@@ -49,6 +50,11 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
 
   get stats(): Readonly<Record<string, LeaseStats>> {
     return Object.fromEntries([...this.#entries].map(([name, entry]) => [name, this.#statsOf(entry)]))
+  }
+
+  /** Whether a `gain` handler has yet to settle, even if its term has ended. */
+  get hasRunningJob(): boolean {
+    return this.#runningJobs > 0
   }
 
   lease(name: string, options: WithText<LeaseOptions>): Lease {
@@ -163,6 +169,10 @@ export class LeaseClient<M> implements Client<M, LeaseEvent> {
       isVoting: () => entry.isVoting && this.#state === 'open',
       retire: () => this.#post({ type: 'retire', lease, candidacy }),
       expire: (token) => this.#post({ type: 'expire', lease, token }),
+      onJob: () => {
+        this.#runningJobs++
+        return () => this.#runningJobs--
+      },
       release: () =>
         this.#context.keepAlive(
           new Promise((resolve) => {
