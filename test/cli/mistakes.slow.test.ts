@@ -160,7 +160,7 @@ describe('--key-file', () => {
     const { seed } = await started('api-1')
     const file = keyFile()
     writeFileSync(file, '\n')
-    const { errors } = await rollcall(command, seed, '--cluster', 'shop', '--key-file', file, '--patience', '300')
+    const { errors } = await rollcall(command, seed, '--cluster', 'shop', '--key-file', file, '--patience', '300ms')
     expect(errors.match(/key file is empty, so this command sends\s+plaintext/g)).toHaveLength(1)
   })
 
