@@ -4,6 +4,7 @@
  */
 import { sample } from '../../src/protocol/tools/random.ts'
 import { fork } from '../kernel/random.ts'
+import { CUT_PROTOCOLS, type CutOptions } from '../network/firewall.ts'
 import { firstHosts, type Step } from '../scenario/scenario.ts'
 import { type Argument, blaming, data, time, UsageError } from '../../src/cli/command.ts'
 
@@ -17,6 +18,8 @@ interface Fault {
   readonly untilMs: number
   /** The whole argument, as typed. */
   readonly argument: string
+  /** Only a cut has any. */
+  readonly options?: CutOptions
 }
 
 type FaultArgument = Argument & { readonly form: string; readonly repeats: true; readonly read: (text: string) => Fault }
@@ -24,7 +27,7 @@ type FaultArgument = Argument & { readonly form: string; readonly repeats: true;
 /** Key: argument. */
 export const FAULTS: Readonly<Record<FaultName, FaultArgument>> = {
   partition: fault('partition', '<groups>@<from>..<until>', '50/50@30s..90s', 'isolates the groups from one another and from all other members. One group is <hosts>: 2, 30% or m0,m1. Several have slashes between them, and are names or proportions of the unnamed hosts: m0,m1/m2 or 50/50'),
-  cut: fault('cut', '<group>/<group>@<from>..<until>', 'm0/m1,m2@30s..60s', 'drops traffic from the first group to the second, one way only. A group is names, or a proportion of the unnamed hosts: 1/3 cuts a quarter from the rest, and m0/1 cuts m0 from all others'),
+  cut: withCutOptions(fault('cut', '<group>/<group>@<from>..<until>', 'm0/m1,m2@30s..60s', 'drops traffic from the first group to the second, one way only. Options may follow the times, as in @30s..60s,stateful,tcp: both, stateful, reject, and tcp or udp. A group is names, or a proportion of the unnamed hosts: 1/3 cuts a quarter from the rest, and m0/1 cuts m0 from all others')),
   crash: fault('crash', '<hosts>@<time>', '3@20s', 'kills processes; their hosts reply with ICMP port unreachable'),
   exit: fault('exit', '<hosts>@<time>', '1@20s', 'processes exit without leaving; their members send an exit notice'),
   vanish: fault('vanish', '<hosts>@<time>', 'm3,m4@20s', 'machines disappear silently'),
@@ -48,6 +51,24 @@ function fault(name: FaultName, form: string, example: string, what: string): Fa
     return { name, whom: text.slice(0, at).trim(), fromMs, untilMs, argument: `--${name} ${text}` }
   }
   return { form, what, example, repeats: true, read }
+}
+
+function withCutOptions(plain: FaultArgument): FaultArgument {
+  const readPlain: (text: string) => Fault = plain.read
+  const read = (text: string): Fault => {
+    const comma = text.indexOf(',', text.lastIndexOf('@'))
+    if (comma === -1 || !text.includes('@')) return readPlain(text)
+    const options = namesIn(text.slice(comma + 1).toLowerCase()).reduce(withCutOption, {})
+    return { ...readPlain(text.slice(0, comma)), options, argument: `--cut ${text}` }
+  }
+  return { ...plain, read }
+}
+
+function withCutOption(options: CutOptions, word: string): CutOptions {
+  if (word === 'both' || word === 'stateful' || word === 'reject') return { ...options, [word]: true }
+  const protocol = CUT_PROTOCOLS.find((one) => one === word)
+  if (protocol !== undefined && options.protocol === undefined) return { ...options, protocol }
+  throw new UsageError('may end only in the options both, stateful, reject, and either tcp or udp')
 }
 
 /**
@@ -100,7 +121,7 @@ class Hosts {
         if (from === undefined || to === undefined || more.length > 0) throw new UsageError('must be two groups, such as m0/m1,m2')
         if (atMs < this.#partitionEndsMs) throw new UsageError(OVERLAP)
         this.#cutEndsMs = Math.max(this.#cutEndsMs, untilMs)
-        return [{ atMs, do: name, from, to }, { atMs: untilMs, do: 'heal', groups: [from, to] }]
+        return [{ atMs, do: name, from, to, ...fault.options }, { atMs: untilMs, do: 'heal', groups: [from, to] }]
       }
       case 'crash':
       case 'exit':

@@ -67,6 +67,8 @@ export class Machine {
   readonly number: number
   /** If false, nothing at its address answers, not even with a refusal. */
   present = true
+  /** How often it has vanished. */
+  powerCuts = 0
   readonly clock: MachineClock
   /** Undefined if it never had anything else to do. */
   load: Load | undefined
@@ -148,6 +150,7 @@ export class Machine {
    */
   vanish(): readonly Loss[] {
     this.present = false
+    this.powerCuts++
     this.tcp?.vanish()
     return this.disk?.losePower() ?? []
   }

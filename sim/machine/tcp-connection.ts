@@ -47,13 +47,16 @@ export interface TcpEvents {
   failed(code: string): void
 }
 
+/** Called when a packet was refused: with a reset, by a machine that has no TCP, or with ICMP port unreachable. */
+export type Refused = (by: 'reset' | 'icmp') => void
+
 export interface TcpSurroundings {
   readonly name: string
   readonly scheduler: Scheduler
   /** Whether this address is one of the machine. */
   has(host: string): boolean
-  /** Returns the system's code if the machine cannot send there. `refused` is called if the other machine has no TCP. */
-  send(from: Address, to: Address, packet: Uint8Array, refused: () => void): string | undefined
+  /** Returns the system's code if the machine cannot send there. */
+  send(from: Address, to: Address, packet: Uint8Array, refused: Refused): string | undefined
   /** Is told of each packet that stays on the machine, with both ports. */
   sentToItself(from: number, to: number, packet: Uint8Array): void
   /** Whether ports where nothing listens stay silent. */
@@ -75,7 +78,7 @@ interface Segment {
 /** What a connection needs of its machine's TCP stack. */
 interface Stack {
   readonly surroundings: TcpSurroundings
-  send(from: Address, to: Address, header: Header, bytes?: Uint8Array, refused?: () => void): string | undefined
+  send(from: Address, to: Address, header: Header, bytes?: Uint8Array, refused?: Refused): string | undefined
   remove(connection: TcpConnection, ended: EndedConnection | undefined): void
 }
 
@@ -469,9 +472,11 @@ export class TcpConnection {
     segment.isAgain = sentMs > 0
     segment.sentMs = this.#stack.surroundings.scheduler.nowMs
     const header = { flags, id: this.id, number, confirmed: this.#expected }
-    return this.#stack.send(this.local, this.remote, header, bytes, () =>
-      this.#fail(this.#isOpen ? 'ECONNRESET' : 'ECONNREFUSED'),
-    )
+    return this.#stack.send(this.local, this.remote, header, bytes, (by) => {
+      // As on Linux, an ICMP error ends only a handshake.
+      if (!this.#isOpen) this.#fail('ECONNREFUSED')
+      else if (by === 'reset') this.#fail('ECONNRESET')
+    })
   }
 
   /** The other side has all segments before this number. `isAll` says that it had nothing else to say. */

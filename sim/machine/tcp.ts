@@ -19,12 +19,12 @@ import type { Address } from '../../src/protocol/types.ts'
 import { systemError } from '../kernel/errors.ts'
 import { HostCall } from '../kernel/scheduler.ts'
 import { isWildcard } from './bound.ts'
-import { LOOPBACK_MS, TcpConnection, type TcpEvents, type TcpSurroundings, type TcpUser } from './tcp-connection.ts'
+import { LOOPBACK_MS, type Refused, TcpConnection, type TcpEvents, type TcpSurroundings, type TcpUser } from './tcp-connection.ts'
 import { type ListenOptions, TcpListener } from './tcp-listener.ts'
 import { EMPTY, type Header, headerOf, keyOf, packetOf, payloadOf, RST, SYN, TCP_PORTS } from './tcp-segment.ts'
 import { type EndedConnection, replyTo, TimeWait } from './tcp-time-wait.ts'
 
-export { TCP_PORTS, type TcpConnection, type TcpUser }
+export { type Refused, TCP_PORTS, type TcpConnection, type TcpUser }
 
 const FIRST_EPHEMERAL_PORT = 32_768
 const EPHEMERAL_PORTS = 28_232
@@ -110,6 +110,14 @@ export class TcpStack {
     if (this.#connections.delete(key) && ended !== undefined) this.#timeWait.add(key, ended)
   }
 
+  /** Whether the packet belongs to a connection that this machine has or just had, which a stateful firewall lets in. */
+  isEstablished(from: Address, to: Address, packet: Uint8Array): boolean {
+    const header = headerOf(packet)
+    if (header === undefined) return false
+    const key = keyOf(to, from, header.id)
+    return this.#connections.has(key) || this.#timeWait.get(key) !== undefined
+  }
+
   receive(from: Address, to: Address, packet: Uint8Array): void {
     const header = headerOf(packet)
     if (header === undefined) return
@@ -125,7 +133,7 @@ export class TcpStack {
   }
 
   /** Returns the system's code if the machine cannot send there. */
-  send(from: Address, to: Address, header: Header, bytes: Uint8Array = EMPTY, refused: () => void = () => {}): string | undefined {
+  send(from: Address, to: Address, header: Header, bytes: Uint8Array = EMPTY, refused: Refused = () => {}): string | undefined {
     const { scheduler, has } = this.surroundings
     const packet = packetOf(header, bytes)
     if (!has(to.host)) return this.surroundings.send(from, to, packet, refused)

@@ -4,18 +4,22 @@
  *
  * Hosts are numbered from 0. The relation is a table with one row of bytes per host, because it is read for every datagram.
  */
+import { type CutOptions, type FirewallRule, type FirewallVerdict, isFirewall, type Protocol, verdictOf } from './firewall.ts'
 
 /** The group of all hosts that the last partition did not name, and of those added later. */
 const REST = 0
 
 const PARTITIONED = 1
 const CUT = 2
+const FIREWALLED = 4
 
 export class Barriers {
   /** Row: the sender; column: the receiver. One row per host; each row is at least as long as there are hosts. */
   readonly #rows: Uint8Array[] = []
   /** The group of each host in the last partition. */
   readonly #groups: number[] = []
+  /** By {@link linkKey}, for the links that are `FIREWALLED`. Bound: one for each cut of a link since its last heal. */
+  readonly #rules = new Map<string, readonly FirewallRule[]>()
   /** Nothing is blocked, as in most runs: then no row needs to be read. */
   #isWhole = true
 
@@ -32,8 +36,28 @@ export class Barriers {
     }
   }
 
+  /** Whether the link stops any packets. */
   blocked(from: number, to: number): boolean {
-    return !this.#isWhole && this.#row(from)[to] !== 0
+    return this.#has(from, to, PARTITIONED | CUT | FIREWALLED)
+  }
+
+  /** Whether a partition or a plain cut drops all packets. */
+  severed(from: number, to: number): boolean {
+    return this.#has(from, to, PARTITIONED | CUT)
+  }
+
+  firewalled(from: number, to: number): boolean {
+    return this.#has(from, to, FIREWALLED)
+  }
+
+  /** What the receiver's firewall rules do to a packet that reaches it. */
+  filter(from: number, to: number, protocol: Protocol, isEstablished: boolean): FirewallVerdict {
+    return this.firewalled(from, to) ? verdictOf(this.#rules.get(linkKey(from, to)) ?? [], protocol, isEstablished) : undefined
+  }
+
+  /** Whether the link stops even the UDP flow that two members keep open. */
+  separates(from: number, to: number): boolean {
+    return this.severed(from, to) || this.filter(from, to, 'udp', true) !== undefined
   }
 
   /** Separates the groups from one another and from the rest. A host may be in one group only. Replaces the last partition. */
@@ -51,11 +75,13 @@ export class Barriers {
     }
   }
 
-  /** Blocks every link from one of `from` to one of `to`. The other direction stays as it is. */
-  cut(from: readonly number[], to: readonly number[]): void {
+  /** Blocks every link from one of `from` to one of `to`. Without `both`, the other direction stays as it is. */
+  cut(from: readonly number[], to: readonly number[], options: CutOptions = {}): void {
     for (const sender of from) {
       for (const receiver of to) {
-        if (sender !== receiver) this.#block(sender, receiver, CUT)
+        if (sender === receiver) continue
+        this.#cutLink(sender, receiver, options)
+        if (options.both === true) this.#cutLink(receiver, sender, options)
       }
     }
   }
@@ -65,6 +91,7 @@ export class Barriers {
     this.#isWhole = true
     this.#groups.fill(REST)
     for (const row of this.#rows) row.fill(0)
+    this.#rules.clear()
   }
 
   /** Unblocks both directions between each two of these groups. All other links stay as they are. */
@@ -72,9 +99,25 @@ export class Barriers {
     for (const group of groups) {
       for (const other of groups) {
         if (group === other) continue
-        for (const from of group) for (const to of other) this.#row(from)[to] = 0
+        for (const from of group) for (const to of other) this.#healLink(from, to)
       }
     }
+  }
+
+  #cutLink(from: number, to: number, rule: FirewallRule): void {
+    if (!isFirewall(rule)) return this.#block(from, to, CUT)
+    const key = linkKey(from, to)
+    this.#rules.set(key, [...(this.#rules.get(key) ?? []), rule])
+    this.#block(from, to, FIREWALLED)
+  }
+
+  #healLink(from: number, to: number): void {
+    if (this.firewalled(from, to)) this.#rules.delete(linkKey(from, to))
+    this.#row(from)[to] = 0
+  }
+
+  #has(from: number, to: number, why: number): boolean {
+    return !this.#isWhole && ((this.#row(from)[to] ?? 0) & why) !== 0
   }
 
   #block(from: number, to: number, why: number): void {
@@ -106,6 +149,10 @@ export function sidesOf(size: number, linked: (one: number, other: number) => bo
     }
   }
   return sides
+}
+
+function linkKey(from: number, to: number): string {
+  return `${from} ${to}`
 }
 
 /** A power of two, so that adding hosts one by one does not copy the table each time. */

@@ -36,6 +36,10 @@ export class MulticastGroups {
     }
   }
 
+  has(port: number): boolean {
+    return this.#byPort.has(port)
+  }
+
   /** An address of each machine that a datagram from `source` reaches, including the sender. It crosses no router. */
   recipients(from: Machine, source: string, port: number): readonly string[] {
     if (isLoopback(source)) return [source]

@@ -1,7 +1,7 @@
 /**
  * The virtual network: takes datagrams from sockets, decides the fate of each, and delivers them when they are due. Barriers and
- * links are consulted when a datagram is sent, so datagrams already in flight arrive. The receiving machine and its port are
- * looked up on arrival.
+ * links are consulted when a datagram is sent, so datagrams already in flight arrive. The receiving machine, its firewall
+ * rules and its port are looked up on arrival.
  *
  * Every datagram is written to the trace with its bytes when it is sent. It has exactly one fate and is counted once under it; a
  * duplicated one has two. So all fates together add up to `sent` plus `duplicated`, less the datagrams in flight or held. A broadcast
@@ -14,14 +14,16 @@ import { type Cause, HostCall, type Scheduler, Task } from '../kernel/scheduler.
 import type { Fate, Trace } from '../kernel/trace.ts'
 import { MachineClock } from '../machine/clock.ts'
 import { Machine, MOST_HOSTS, type PortListener, StrangerMachine } from '../machine/machine.ts'
-import { TCP_PORTS } from '../machine/tcp.ts'
+import { type Refused, TCP_PORTS } from '../machine/tcp.ts'
 import { Barriers } from './barriers.ts'
+import type { CutOptions, FirewallVerdict, Protocol } from './firewall.ts'
 import { MulticastGroups } from './groups.ts'
 import { dnsName } from './host-names.ts'
 import { IcmpLimit } from './icmp-limit.ts'
 import { type LinkOptions, Links, type Passage } from './links.ts'
 import { type HostAddress, type Route, Routes, type SendFailure } from './routes.ts'
 import { HeldPackets, packetKind, type PacketVerdict, simulatedPacket, type SimulatedPacket } from './packets.ts'
+import { UdpFlows } from './udp-flows.ts'
 import { NO_DELAY, Uplink, type UplinkDelay, type UplinkOptions } from './uplink.ts'
 
 /**
@@ -64,6 +66,7 @@ export class Network {
   readonly #trace: Trace
   readonly #links: Links
   readonly #barriers = new Barriers()
+  readonly #flows = new UdpFlows()
   readonly #routes = new Routes()
   /** By name: one entry per host, at most `MOST_HOSTS`. Virtual DNS looks names up here. */
   readonly #byName = new Map<string, Machine>()
@@ -212,12 +215,12 @@ export class Network {
 
   /**
    * Sends a datagram from a socket that is bound to `bound`. The bytes are copied, so the sender may reuse its memory at once.
-   * `refused` is called when nothing listens at the destination and the refusal has come back. Returns the system's code if the
-   * host cannot send there at all; then nothing was sent.
+   * `refused` is called when the destination's port or firewall refuses it and the refusal has come back. Returns the system's code
+   * if the host cannot send there at all; then nothing was sent.
    *
    * `isApplication` marks a datagram from the application's own socket, which is no member's packet whatever its bytes look like.
    */
-  send(from: Machine, bound: Address, destination: Address, bytes: Uint8Array, refused?: () => void, isApplication: boolean = false): SendFailure | undefined {
+  send(from: Machine, bound: Address, destination: Address, bytes: Uint8Array, refused?: Refused, isApplication: boolean = false): SendFailure | undefined {
     const failure = this.#routes.failure(from, bound.host, destination.host)
     if (failure === undefined) this.#send(from, bound, destination, this.#routes.find(from, bound, destination, this.#scheduler.nowMs), bytes, refused, isApplication)
     else this.#notReached(from, destination.host)
@@ -230,7 +233,7 @@ export class Network {
   }
 
   /** Like {@link Network.send}, for an application's socket, which may also broadcast. Each copy meets the faults of its own link. */
-  sendOrBroadcast(from: Machine, bound: Address, destination: Address, bytes: Uint8Array, refused?: () => void): SendFailure | undefined {
+  sendOrBroadcast(from: Machine, bound: Address, destination: Address, bytes: Uint8Array, refused?: Refused): SendFailure | undefined {
     const via = this.#routes.broadcastInterface(from, bound.host, destination.host)
     if (via === undefined) return this.send(from, bound, destination, bytes, refused, true)
     const failure = this.#routes.failure(from, bound.host, via.host)
@@ -258,13 +261,13 @@ export class Network {
     return number
   }
 
-  #deliverSoon(from: Machine, { to, source, destination }: Route, number: number, bytes: Uint8Array, refused?: () => void, isApplication: boolean = false, broadcast?: Broadcast): void {
+  #deliverSoon(from: Machine, { to, source, destination }: Route, number: number, bytes: Uint8Array, refused?: Refused, isApplication: boolean = false, broadcast?: Broadcast): void {
     const { nowMs } = this.#scheduler
     this.#scheduler.schedule(new Delivery(this, nowMs, number, from, source, to, destination, Buffer.from(bytes), refused, isApplication, broadcast), nowMs + STRANGER_MS)
   }
 
   #send(
-    from: Machine, bound: Address, address: Address, route: Route | undefined, bytes: Uint8Array, refused: (() => void) | undefined,
+    from: Machine, bound: Address, address: Address, route: Route | undefined, bytes: Uint8Array, refused: Refused | undefined,
     isApplication: boolean, broadcast?: Broadcast,
   ): void {
     const to = route?.to
@@ -278,6 +281,11 @@ export class Network {
     // Traffic within a machine crosses no link.
     if (isApplication && to === from) return this.#deliverSoon(from, route, number, bytes, refused, isApplication, broadcast)
     const { source, destination } = route
+    if (this.#isUnicastUdp(destination, broadcast)) {
+      // Behind a translated address, the sender still tracks its own port and the address that it used.
+      const local = from.has(source.host) ? source : { host: from.address, port: bound.port }
+      this.#flows.sent(from, local, address, this.#scheduler.nowMs)
+    }
     // Called before the link draws, because a handler may send too.
     const verdict = this.#inspectors.length === 0 ? undefined : this.#verdict(simulatedPacket(number, from.name, to.name, bytes))
     const nowMs = this.#scheduler.nowMs
@@ -306,19 +314,59 @@ export class Network {
   arrive(delivery: Delivery): void {
     const { number, source, to, destination, bytes, changed } = delivery
     const isThere = to.present && to.has(destination.host)
+    const verdict = isThere ? this.#filter(delivery) : undefined
+    if (verdict !== undefined) return this.#stop(delivery, verdict)
     if (delivery.broadcast !== undefined) return this.#spread(delivery, isThere ? to.listenersAt(destination.port, delivery.broadcast.host) : [])
     const listener = isThere ? to.listenerAt(destination.port, destination.host) : undefined
     const fate = listener !== undefined ? 'delivered' : isThere && !this.silentPorts ? 'refused' : 'unanswered'
     this.#end(fate, number, changed ? bytes : undefined)
     if (fate === 'refused') {
       this.#faults.note('refused', this.#scheduler.nowMs)
-      // An error takes a token even if no socket will report it. TCP refuses with a reset, which has no limit.
-      const isSent = destination.port >= TCP_PORTS || this.#icmpLimit.allows(to, delivery.from, this.#scheduler.nowMs)
-      if (isSent && delivery.refused !== undefined) this.#sendBack(delivery, delivery.refused)
+      this.#refuse(delivery, destination.port >= TCP_PORTS ? 'reset' : 'icmp')
     }
     // A member that cannot decode what an application sent to its port has found no bug in another member.
     if (delivery.isApplication && listener !== undefined && listener.isApplication !== true) this.#faults.noteStranger(this.#scheduler.nowMs, to.name)
     listener?.receive(source, bytes)
+  }
+
+  /** The receiver's input chain. It tracks the datagrams that it lets in. */
+  #filter({ from, source, to, destination, bytes, broadcast }: Delivery): FirewallVerdict {
+    if (from.number < 0 || to.number < 0) return undefined
+    const { nowMs } = this.#scheduler
+    const isTracked = this.#isUnicastUdp(destination, broadcast)
+    if (this.#barriers.firewalled(from.number, to.number)) {
+      const isTcp = destination.port >= TCP_PORTS
+      const isEstablished = isTcp
+        ? to.tcp?.isEstablished(source, destination, bytes) === true
+        : isTracked && this.#flows.isEstablished(to, destination, source, nowMs)
+      const verdict = this.#barriers.filter(from.number, to.number, isTcp ? 'tcp' : 'udp', isEstablished)
+      // No ICMP error answers a broadcast or a multicast.
+      if (verdict !== undefined) return isTcp || isTracked ? verdict : 'drop'
+    }
+    if (isTracked) this.#flows.received(to, destination, source, nowMs)
+    return undefined
+  }
+
+  #isUnicastUdp({ port }: Address, broadcast: Broadcast | undefined): boolean {
+    return port < TCP_PORTS && broadcast === undefined && !this.groups.has(port)
+  }
+
+  /** A firewall rule has stopped the packet. */
+  #stop(delivery: Delivery, verdict: 'drop' | 'reject'): void {
+    const { number, from, to, destination, isApplication } = delivery
+    const { nowMs } = this.#scheduler
+    // Only the loss of a member's own datagram can excuse that member.
+    if (isApplication || destination.port >= TCP_PORTS) this.#faults.note('cut', nowMs)
+    else this.#faults.noteDatagram('cut', nowMs, from.name, to.name)
+    this.#end('cut', number)
+    if (verdict === 'reject') this.#refuse(delivery, 'icmp')
+  }
+
+  /** An ICMP error takes a token even if no socket will report it. A reset has no limit. */
+  #refuse(delivery: Delivery, by: 'reset' | 'icmp'): void {
+    const { from, to, refused } = delivery
+    const isSent = by === 'reset' || this.#icmpLimit.allows(to, from, this.#scheduler.nowMs)
+    if (isSent && refused !== undefined) this.#sendBack(delivery, by === 'reset' ? 'tcp' : 'icmp', () => refused(by))
   }
 
   /** Hands a broadcast to all sockets that hear it. A closed port does not refuse one. */
@@ -348,13 +396,19 @@ export class Network {
     this.#barriers.partition(groups.map(numbersOf))
   }
 
-  cut(from: readonly Machine[], to: readonly Machine[]): void {
-    this.#barriers.cut(numbersOf(from), numbersOf(to))
+  cut(from: readonly Machine[], to: readonly Machine[], options: CutOptions = {}): void {
+    this.#barriers.cut(numbersOf(from), numbersOf(to), options)
   }
 
-  /** Whether both have a network, and no partition or cut blocks either direction. */
+  /** Whether the first packet of a flow has a route, and passes all barriers in both protocols. */
+  reaches(from: Machine, to: Machine): boolean {
+    if (!from.present || !to.present || this.#barriers.blocked(from.number, to.number)) return false
+    return from === to || this.#routes.at(from, this.addressFor(from, to)).includes(to)
+  }
+
+  /** Whether both have a network, and no partition or cut separates their members in either direction. */
   linked(one: Machine, other: Machine): boolean {
-    if (this.#barriers.blocked(one.number, other.number) || this.#barriers.blocked(other.number, one.number)) return false
+    if (this.#barriers.separates(one.number, other.number) || this.#barriers.separates(other.number, one.number)) return false
     return one.addresses.length > 0 && other.addresses.length > 0
   }
 
@@ -384,7 +438,7 @@ export class Network {
   /** The fate of a datagram if that is decided as soon as it is sent. Notes the faults that affect it. */
   #fate({ lost, more }: Readonly<Passage>, from: Machine, to: Machine, verdict: PacketVerdict): Fate | undefined {
     const { nowMs } = this.#scheduler
-    if (this.#barriers.blocked(from.number, to.number)) {
+    if (this.#barriers.severed(from.number, to.number)) {
       this.#faults.noteDatagram('cut', nowMs, from.name, to.name)
       return 'cut'
     }
@@ -425,14 +479,16 @@ export class Network {
     this.#scheduler.schedule(delivery, arrivesMs)
   }
 
-  #sendBack({ from, to, isApplication }: Delivery, refused: () => void): void {
+  #sendBack({ from, to, isApplication }: Delivery, protocol: Protocol, refused: () => void): void {
     const { nowMs } = this.#scheduler
     const hear = (latencyMs: number): void => this.#scheduler.schedule(new HostCall(from.name, refused), nowMs + latencyMs)
     if (to.number < 0 || (isApplication && to === from)) return hear(STRANGER_MS)
     const queued = this.#enterUplink(to, from, REFUSAL_BYTES, false)
     if (queued.ms === Infinity) return
     const passage = this.#links.draw(to.number, from.number, REFUSAL_BYTES, nowMs)
-    if (!passage.lost && !this.#barriers.blocked(to.number, from.number)) hear(passage.latencyMs + queued.ms)
+    if (passage.lost || this.#barriers.severed(to.number, from.number)) return
+    // It is about the sender's own flow, so a stateful rule lets it in.
+    if (this.#barriers.filter(to.number, from.number, protocol, true) === undefined) hear(passage.latencyMs + queued.ms)
   }
 
   /** `changed` are the bytes that it arrives with, if they differ from those sent. */
@@ -452,7 +508,7 @@ class Delivery extends Task {
   readonly to: Machine
   readonly destination: Address
   readonly bytes: Uint8Array
-  readonly refused: (() => void) | undefined
+  readonly refused: Refused | undefined
   readonly isApplication: boolean
   /** Set for a copy of a broadcast, whose `destination` is the receiver's address on that network. */
   readonly broadcast: Broadcast | undefined
@@ -463,7 +519,7 @@ class Delivery extends Task {
 
   constructor(
     network: Network, sentMs: number, number: number, from: Machine, source: Address, to: Machine, destination: Address,
-    bytes: Uint8Array, refused: (() => void) | undefined, isApplication: boolean, broadcast: Broadcast | undefined,
+    bytes: Uint8Array, refused: Refused | undefined, isApplication: boolean, broadcast: Broadcast | undefined,
   ) {
     super()
     this.#network = network

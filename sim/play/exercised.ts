@@ -1,5 +1,6 @@
 /** What runs have exercised of the user's code, and whether that is enough for a pass to mean something. */
 import { isDeepStrictEqual } from 'node:util'
+import { isFirewall } from '../network/firewall.ts'
 import { effectiveSteps } from '../record/periods.ts'
 import { PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
 import { allDownAtMs, graceMsOf, hasOrchestrator } from '../scenario/deploy/running.ts'
@@ -76,7 +77,8 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
 
 function hadOneWayCut<S, M>({ sim }: Run<S, M>): boolean {
   const cuts = effectiveSteps(sim.record.entries, sim.hosts).filter((step) => step.do === 'cut')
-  return cuts.some((cut) => !cuts.some((other) => isDeepStrictEqual(other, { ...cut, from: cut.to, to: cut.from })))
+  const oneWay = cuts.filter((cut) => cut.both !== true && !isFirewall(cut))
+  return oneWay.some((cut) => !cuts.some((other) => isDeepStrictEqual(other, { ...cut, from: cut.to, to: cut.from })))
 }
 
 export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {

@@ -5,6 +5,7 @@
  */
 import { callable, type Field, number, objectOf, optional, problemsOf } from '../../src/checks.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
+import { CUT_FIELDS } from '../network/firewall.ts'
 import { allDownAtMs, graceMsOf, hasOrchestrator, mostMissing } from '../scenario/deploy/running.ts'
 import { markGenerated } from '../scenario/generated.ts'
 import type { InternalScenario } from '../scenario/internal.ts'
@@ -332,6 +333,12 @@ function* fewerOptions(start: Scenario): Walk {
     if (aimed !== undefined && aimOf(aimed) !== undefined) {
       const timed = withStep(current, index, { ...aimed, after: undefined } as Step)
       if (yield timed) current = timed
+    }
+    for (const name of Object.keys(CUT_FIELDS)) {
+      const cut = current.steps[index]
+      if (cut?.do !== 'cut' || !(name in cut)) continue
+      const plainer = withStep(current, index, withoutKey(cut, name))
+      if (yield plainer) current = plainer
     }
     const optionsOf = ({ steps }: Scenario): object => {
       const step = steps[index]

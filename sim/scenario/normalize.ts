@@ -5,6 +5,7 @@ import { durationMs, numeric } from '../../src/input/normalize.ts'
 import { fixedWord } from '../../src/input/text.ts'
 import { PROFILES } from '../../src/protocol/settings/settings.ts'
 import { MOMENTS } from '../kernel/moments.ts'
+import { CUT_PROTOCOLS } from '../network/firewall.ts'
 import { DISTRIBUTIONS } from '../network/link-options.ts'
 import { SEARCH_FAULTS } from './constraints.ts'
 import { TRIGGER_EVENTS } from './scenario.ts'
@@ -20,6 +21,7 @@ const WORDS: ReadonlyMap<string, readonly string[]> = new Map(
     moment: MOMENTS,
     moments: MOMENTS,
     profiles: PROFILES,
+    protocol: CUT_PROTOCOLS,
   }),
 )
 

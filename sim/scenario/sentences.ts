@@ -3,6 +3,7 @@ import { escaped } from '../../src/characters.ts'
 import type { AddressOptions } from '../../src/cluster/options.ts'
 import type { ClockOptions } from '../machine/clock.ts'
 import type { LatencyOptions } from '../kernel/latency.ts'
+import { isFirewall } from '../network/firewall.ts'
 import type { LinkOptions } from '../network/link-options.ts'
 import type { HostAddress } from '../network/routes.ts'
 import { membersAt } from './deploy/running.ts'
@@ -145,12 +146,20 @@ function everyLink(options: LinkOptions): string {
   return text === '' ? 'every link has the defaults' : `every link ${text}`
 }
 
+function cutClause(step: Extract<Step, { readonly do: 'cut' }>): string {
+  const way = `from ${enumerated(step.from)} to ${enumerated(step.to)}`
+  if (!isFirewall(step)) return `nothing gets ${way}${step.both === true ? ' or back' : ''} any more`
+  const protocol = step.protocol?.toUpperCase()
+  const what = step.stateful === true ? ['new', protocol, protocol === 'TCP' ? 'connections' : 'flows'] : ['all', protocol, 'packets']
+  return `a firewall ${step.reject === true ? 'rejects' : 'drops'} ${what.filter(Boolean).join(' ')} ${way}${step.both === true ? ' and back' : ''}`
+}
+
 function clause(step: Step): string {
   switch (step.do) {
     case 'partition':
       return partitionClause(step.groups)
     case 'cut':
-      return `nothing gets from ${enumerated(step.from)} to ${enumerated(step.to)} any more`
+      return cutClause(step)
     case 'hold':
       return `what ${enumerated(step.from)} sends to ${enumerated(step.to)} is held for ${lengthText(step.forMs)}`
     case 'heal':

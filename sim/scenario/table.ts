@@ -12,6 +12,7 @@ import { nameFault } from '../../src/wire/text.ts'
 import { LOAD_FIELDS } from '../machine/load.ts'
 import { MOST_HOSTS } from '../machine/machine.ts'
 import { MOMENTS } from '../kernel/moments.ts'
+import { CUT_FIELDS } from '../network/firewall.ts'
 import { linkCheck } from '../network/link-options.ts'
 import { addressCheck, addressesCheck, portsCheck } from '../network/routes.ts'
 import type { InternalScenario } from './internal.ts'
@@ -96,7 +97,7 @@ function burst(maxBytes: number): Fields {
 /** Key: the action. Its fields besides `atMs` and `do`. */
 const STEP_FIELDS: Readonly<Record<Step['do'], Fields>> = {
   partition: { groups: required(groups(1)), upon },
-  cut: { from: required(hosts), to: required(hosts), upon },
+  cut: { from: required(hosts), to: required(hosts), ...CUT_FIELDS, upon },
   hold: { from: required(hosts), to: required(hosts), forMs: time, upon },
   heal: { groups: optional(groups(2)), upon },
   link: { from: required(host), to: required(host), options: required(linkCheck) },

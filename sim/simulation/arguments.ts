@@ -8,6 +8,7 @@ import { isBytes } from '../../src/input/realm.ts'
 import { nameFault } from '../../src/wire/text.ts'
 import { refuseIf } from '../kernel/errors.ts'
 import { LOAD_FIELDS } from '../machine/load.ts'
+import { CUT_FIELDS } from '../network/firewall.ts'
 import { isLoop } from '../network/links.ts'
 import { addressCheck, addressesCheck, portsCheck } from '../network/routes.ts'
 import { UPLINK_FIELDS } from '../network/uplink.ts'
@@ -69,7 +70,7 @@ const CALLS: Readonly<Record<Call, Fields>> = {
   on: { event: required(oneOf(EVENTS)), handler: then },
   release: { test: then },
   partition: { groups: required(partitioned) },
-  cut: { from: required(names), to: required(names) },
+  cut: { from: required(names), to: required(names), options: required(objectOf(CUT_FIELDS)) },
   heal: { groups: required(healed) },
   link: { options: linkOptions },
   network: { options: linkOptions },

@@ -73,7 +73,7 @@ export class Commands<M> {
       }
       case 'cut': {
         const [from, to] = [hosts.machines(command.from), hosts.machines(command.to)]
-        return () => network.cut(from, to)
+        return () => network.cut(from, to, command)
       }
       case 'heal': {
         const groups = (command.groups ?? []).map((group) => hosts.machines(group))

@@ -37,6 +37,7 @@ import type { LoadOptions } from '../machine/load.ts'
 import type { Machine } from '../machine/machine.ts'
 import { GRANTED_BUFFER_BYTES } from '../process/standstill.ts'
 import type { Moment } from '../kernel/moments.ts'
+import type { CutOptions } from '../network/firewall.ts'
 import type { LinkOptions } from '../network/links.ts'
 import { Network, NOBODY, type Watcher } from '../network/network.ts'
 import type { HostAddress } from '../network/routes.ts'
@@ -475,13 +476,26 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     this.#noEffect.partition(groups, this.#hosts.all.length)
   }
 
-  /** Blocks every link from one of `from` to one of `to`. The other direction stays as it is. Datagrams in flight arrive. */
-  cut(from: readonly string[], to: readonly string[]): void {
-    checkArguments('cut', { from, to })
+  /**
+   * Blocks every link from one of `from` to one of `to`. Without `both`, the other direction stays as it is. Datagrams in flight arrive.
+   *
+   * With `stateful`, `reject` or `protocol` it is a firewall rule on the receivers, which judges each packet on arrival. Cuts of one
+   * link add up: a packet must pass them all, and a drop prevails over a reject.
+   */
+  cut(from: readonly string[], to: readonly string[], options: CutOptions = {}): void {
+    checkArguments('cut', { from, to, options })
     this.#hosts.machines([...from, ...to])
     refuseLoop('cut', from, to)
     this.#noEffect.cut(from, to)
-    this.carryOut({ do: 'cut', from, to })
+    this.carryOut({ do: 'cut', from, to, ...options })
+  }
+
+  /**
+   * Whether the first packet of a new flow would get from one host to the other now, over both TCP and UDP. It considers partitions,
+   * cuts, routes and lost machines. It ignores link options such as `loss`, the way back, and whether a process listens.
+   */
+  reaches(from: string, to: string): boolean {
+    return this.#network.reaches(this.#hosts.named(from).machine, this.#hosts.named(to).machine)
   }
 
   /** Undoes all partitions and cuts or, if groups are given, those between each two of the groups. Link options stay as set. */

@@ -5,8 +5,11 @@ import { Barriers } from '../../network/barriers.ts'
 import { HEADERS_BYTES, type LinkOptions } from '../../network/link-options.ts'
 import { applyBarrierChange, type BarrierChange, changesBarriers } from '../barrier-changes.ts'
 
-/** `broken` drops all datagrams, or all large ones. `poor` drops or delays some, so that no time can be promised. */
-export type Quality = 'good' | 'poor' | 'broken'
+/**
+ * `broken` drops all datagrams, or all large ones. `poor` drops or delays some, so that no time can be promised. `stateful` is good
+ * while the receiver keeps the flow open, and broken otherwise.
+ */
+export type Quality = 'good' | 'stateful' | 'poor' | 'broken'
 
 /** The steps of a scenario that change a path. */
 export type PathCommand =
@@ -53,7 +56,8 @@ export class Paths {
   }
 
   quality(from: string, to: string): Quality {
-    if (this.#barriers.blocked(this.#numberOf(from), this.#numberOf(to))) return 'broken'
+    const [sender, receiver] = [this.#numberOf(from), this.#numberOf(to)]
+    if (this.#barriers.separates(sender, receiver)) return 'broken'
     const own = this.#links.get(this.#linkKey(from, to))
     const option = <Name extends keyof LinkOptions>(name: Name): LinkOptions[Name] => own?.[name] ?? this.#default[name]
     if (option('loss') === 1 || (option('mtu') ?? Infinity) < DATAGRAM_LIMIT + HEADERS_BYTES) return 'broken'
@@ -62,7 +66,8 @@ export class Paths {
     const isSlow = longestMs(option('latencyMs') ?? 1) * factor + addMs + heldMs > DELAY_LIMIT_MS
     const isLossy = Boolean(option('loss') || option('corruption') || option('bursts'))
     const isNarrow = option('bytesPerSecond') !== undefined || this.#limitedUplinks.has(from)
-    return isSlow || isLossy || isNarrow ? 'poor' : 'good'
+    if (isSlow || isLossy || isNarrow) return 'poor'
+    return this.#barriers.filter(sender, receiver, 'udp', false) === undefined ? 'good' : 'stateful'
   }
 
   #linkKey(from: string, to: string): string {

@@ -15,7 +15,7 @@ const SAMPLE_MS = 500
 
 /**
  * - `direct`: both links are good.
- * - `relayed`: one is broken, and a third member has good links to and from both.
+ * - `relayed`: one is broken or stateful, and a third member has good links to and from both.
  * - `none`: one is broken, and so is a link of every third member.
  * - `poor`: it depends on chance.
  */
@@ -34,13 +34,13 @@ export function readyMs({ faults }: CheckedWorld, { host, unreadMs }: WatchedLif
 
 export function reachBetween(world: CheckedWorld, one: WatchedLife, other: WatchedLife): Reach {
   const direct = qualityBetween(world, one, other)
-  if (direct !== 'broken') return direct === 'good' ? 'direct' : 'poor'
-  let reach: Reach = world.nowMs < world.paths.replayUntilMs ? 'poor' : 'none'
+  if (direct === 'good' || direct === 'poor') return direct === 'good' ? 'direct' : 'poor'
+  let reach: Reach = direct === 'stateful' || world.nowMs < world.paths.replayUntilMs ? 'poor' : 'none'
   for (const relay of world.lives) {
     if (relay === one || relay === other || !areConnected(relay, one) || !areConnected(relay, other)) continue
     const legs = [qualityBetween(world, one, relay), qualityBetween(world, relay, other)]
     if (legs.includes('broken') || !isRecognized(world, one, relay) || !isRecognized(world, other, relay)) continue
-    if (!legs.includes('poor') && readyMs(world, relay) < world.nowMs - SAMPLE_MS) return 'relayed'
+    if (legs.every((leg) => leg === 'good') && readyMs(world, relay) < world.nowMs - SAMPLE_MS) return 'relayed'
     reach = 'poor'
   }
   return reach
@@ -58,7 +58,8 @@ function qualityBetween(world: CheckedWorld, one: WatchedLife, other: WatchedLif
   const qualities = [world.paths.quality(one.host, other.host), world.paths.quality(other.host, one.host)]
   const isAddressed = one.reachable && other.reachable && isFound(world, one, other) && isFound(world, other, one)
   if (!isAddressed || qualities.includes('broken')) return 'broken'
-  return qualities.includes('poor') ? 'poor' : 'good'
+  if (qualities.includes('poor')) return 'poor'
+  return qualities.includes('stateful') ? 'stateful' : 'good'
 }
 
 /** The time to find a relay, or to warn that there is none. A member may have to try all others, four a second. */
