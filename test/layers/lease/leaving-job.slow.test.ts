@@ -70,7 +70,7 @@ describe.each([
   it("a restarted peer is listed with its own presence entries, and not with its predecessor's", async () => {
     const { sim, cluster, events } = await holding(({ sleep }) => sleep(9000))
     await using _sim = sim
-    const deleted = []
+    const [deleted, predecessor] = [[], cluster.member(WORKER).instance]
     cluster.presence.on('change', (change) => deleted.push(...change.deleted))
     void cluster.leave({ timeoutMs: 15_000 })
     await sim.run(311)
@@ -79,7 +79,7 @@ describe.each([
     const { instance } = sim.cluster(WORKER).self
     expect(cluster.member(WORKER).instance).toBe(instance)
     expect([...cluster.presence.of(WORKER).keys()]).toEqual([instance])
-    expect([events, deleted]).toEqual([[], []])
+    expect([events, deleted]).toEqual([[], [predecessor]])
   })
 
   it.each([
