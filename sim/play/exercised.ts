@@ -2,7 +2,13 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isFirewall } from '../network/firewall.ts'
 import { effectiveSteps } from '../record/periods.ts'
-import { PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
+import {
+  isPartialKind,
+  PROPERTY_FAULTS,
+  type PropertyFault,
+  type SearchFault,
+  THOROUGH_FAULTS,
+} from '../scenario/constraints.ts'
 import { allDownAtMs, graceMsOf, hasOrchestrator } from '../scenario/deploy/running.ts'
 import { LONG_OUTAGE_MS } from '../scenario/harsh/long-outage.ts'
 import { isTimed, type Step } from '../scenario/scenario.ts'
@@ -85,7 +91,7 @@ export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
   if (fault === 'long-outage') return longestOutageMs(run) >= LONG_OUTAGE_MS
   if (fault === 'blackout') return (allDownAtMs(run.scenario) ?? Infinity) <= run.report.endedAtMs
   if (fault === 'deploy') return isDeployment(run)
-  if (fault === 'partial-partition') return hadPartialPartition(run)
+  if (isPartialKind(fault)) return hadPartialPartition(run, fault)
   if (fault === 'partition')
     return effectiveSteps(run.sim.record.entries, run.sim.hosts).some((step) => step.do === fault)
   if (fault === 'leave' || fault === 'add') return reachedStep(fault, run)

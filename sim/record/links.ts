@@ -35,6 +35,14 @@ export class BlockedLinks {
     return this.#barriers.blocked(from, to)
   }
 
+  isSevered(from: number, to: number): boolean {
+    return this.#barriers.severed(from, to)
+  }
+
+  hasFirewall(from: number, to: number): boolean {
+    return this.#barriers.firewalled(from, to)
+  }
+
   /** Leaves out the hosts that do not exist yet. */
   numbered(hosts: readonly string[]): readonly number[] {
     return hosts.flatMap((host) => this.#numbers.get(host) ?? [])

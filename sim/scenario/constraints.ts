@@ -27,11 +27,27 @@ export const THOROUGH_FAULTS: readonly PropertyFault[] = [
   'clock-jump',
 ]
 
+/** Faults that separate two sides beside a bridge: by plain cuts, or by a firewall rule. */
+export const PARTIAL_KINDS = ['partial-partition', 'firewall'] as const
+
+export type PartialKind = (typeof PARTIAL_KINDS)[number]
+
+export function isPartialKind(word: string): word is PartialKind {
+  return PARTIAL_KINDS.some((kind) => kind === word)
+}
+
 /** Only targeted scenarios have these. */
-const TARGETED_KINDS = ['reset', 'long-outage', 'deploy', 'blackout', 'partial-partition'] as const
+const TARGETED_KINDS = ['reset', 'long-outage', 'deploy', 'blackout', ...PARTIAL_KINDS] as const
 
 /** Any kind of fault that a search can inject. This union is open: later releases may add kinds. */
-export type SearchFault = PropertyFault | 'reset' | 'long-outage' | 'deploy' | 'blackout' | 'partial-partition'
+export type SearchFault =
+  | PropertyFault
+  | 'reset'
+  | 'long-outage'
+  | 'deploy'
+  | 'blackout'
+  | 'partial-partition'
+  | 'firewall'
 
 export const SEARCH_FAULTS: readonly SearchFault[] = [...PROPERTY_FAULTS, ...TARGETED_KINDS]
 
@@ -39,7 +55,7 @@ export const SEARCH_FAULTS: readonly SearchFault[] = [...PROPERTY_FAULTS, ...TAR
 export const HARSH_SHAPE_FAULTS: readonly SearchFault[] = [...THOROUGH_FAULTS, 'reset', 'long-outage']
 
 /** What `faults: 'harsh'` stands for. It has no `blackout`, since a store in memory may rightly assume a survivor. */
-export const HARSH_FAULTS: readonly SearchFault[] = [...HARSH_SHAPE_FAULTS, 'deploy', 'partial-partition']
+export const HARSH_FAULTS: readonly SearchFault[] = [...HARSH_SHAPE_FAULTS, 'deploy', ...PARTIAL_KINDS]
 
 /** The words that stand for several kinds. */
 export const FAULT_SETS: ReadonlyMap<string, readonly SearchFault[]> = new Map([
@@ -88,7 +104,7 @@ export type SearchFaults = 'thorough' | 'harsh' | readonly (SearchFault | 'thoro
 /** The kinds under which these faults are counted, in the same order. A leave, a new host and most targeted kinds have none. */
 export function faultKinds(faults: readonly SearchFault[]): readonly FaultKind[] {
   const kinds = faults
-    .map((fault) => (fault === 'partial-partition' ? 'cut' : fault))
+    .map((fault) => (isPartialKind(fault) ? 'cut' : fault))
     .filter(isPropertyFault)
     .flatMap((fault) => (fault === 'leave' || fault === 'add' ? [] : fault === 'partition' ? 'cut' : fault))
   return [...new Set(kinds)]

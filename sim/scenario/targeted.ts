@@ -14,6 +14,7 @@ import { chainable, drawChain } from './chain.ts'
 import {
   HARSH_SHAPE_FAULTS,
   includesSet,
+  isPartialKind,
   isPropertyFault,
   PROPERTY_FAULTS,
   type PropertyFault,
@@ -156,9 +157,10 @@ interface Draft {
 
 /** Undefined if the scenario is no partial partition. */
 function partialFaults(full: TargetedPlan, cast: Cast, { theme, faults, without }: Target): Draft | undefined {
-  const turn = theme === 'partial-partition' ? partialTurn(full.seed, faults) : undefined
+  if (!isPartialKind(theme)) return undefined
+  const turn = partialTurn(full.seed, faults, theme)
   if (turn === undefined || full.members < MIN_PARTIAL_MEMBERS) return undefined
-  const { steps, load, healedMs } = drawPartialPartition(full, cast, turn, without)
+  const { steps, load, healedMs } = drawPartialPartition(full, cast, theme, turn, without)
   const plan = { ...full, lengthMs: Math.min(full.latestStartMs, healedMs) }
   return { plan, steps: [...steps, ...randomIncidents(plan, chainable(plan))], load }
 }

@@ -1,9 +1,9 @@
 /** Which scenarios a seed has, and the order in which a search plays them. */
-import { HARSH_SHAPE_FAULTS, includesSet, type SearchFault } from './constraints.ts'
+import { HARSH_SHAPE_FAULTS, includesSet, PARTIAL_KINDS, type PartialKind, type SearchFault } from './constraints.ts'
 import { deploymentTurn } from './deploy/turns.ts'
 import { partialTurn } from './partial/turns.ts'
 
-export type Theme = 'usual' | 'partial-partition' | 'deployment'
+export type Theme = 'usual' | PartialKind | 'deployment'
 
 export interface Turn {
   readonly seed: number
@@ -35,6 +35,5 @@ export function* turnsFrom(firstSeed: number, faults: readonly SearchFault[]): G
 function specialThemes(seed: number, faults: readonly SearchFault[]): readonly Theme[] {
   const themes: Theme[] = []
   if (deploymentTurn(seed, faults) !== undefined) themes.push('deployment')
-  if (partialTurn(seed, faults) !== undefined) themes.push('partial-partition')
-  return themes
+  return [...themes, ...PARTIAL_KINDS.filter((kind) => partialTurn(seed, faults, kind) !== undefined)]
 }

@@ -23,6 +23,7 @@ import {
   type DrawConstraints,
   FAULT_SETS,
   faultSet,
+  isPartialKind,
   type PropertyFault,
   SEARCH_FAULTS,
   type SearchConstraints,
@@ -62,10 +63,11 @@ export interface PropertyOptions<
   /**
    * The faults to inject. Default: `partition`, `crash` and `pause`. `'thorough'`, alone or in the list, has those and adds power loss,
    * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks. `'harsh'` adds connection resets, outages of
-   * minutes, partitions that move, faults of backends, faults while the service reacts to another, deployments and partial
-   * partitions. Later releases may add more.
+   * minutes, partitions that move, faults of backends, faults while the service reacts to another, deployments, partial
+   * partitions and firewalls. Later releases may add more.
    * `'deploy'` rolls members over through their `SIGTERM` handlers, and `'blackout'` stops and restarts all at once.
    * `'partial-partition'` breaks the links between two sides that both still reach a third. It needs three members.
+   * `'firewall'` does the same with a rule that keeps state, rejects, or blocks only TCP.
    */
   readonly faults?: Faults | undefined
   /** The exact number of hosts at the start, or their names, instead of a range. */
@@ -82,7 +84,7 @@ export interface PropertyOptions<
   readonly sealed?: boolean | undefined
   /** Whether a second process may start under a name in use. Default: false. */
   readonly namesakes?: boolean | undefined
-  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 120 with `'harsh'`. */
+  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 128 with `'harsh'`. */
   readonly runs?: number | undefined
   /** The seed of the first scenario; the others count up from it. Default: 1. */
   readonly seed?: number | undefined
@@ -113,8 +115,8 @@ export const DEFAULTS = {
   thoroughRuns: 60,
   /** Ninety seeds, and the deployments of every fifth. */
   harshRuns: 108,
-  /** The partial partitions of every seventh, given enough members. */
-  harshPartialRuns: 12,
+  /** The partial partitions of every seventh and the firewalls of every eleventh, given enough members. */
+  harshPartialRuns: 20,
   shrinkRuns: 60,
 } as const
 
@@ -253,9 +255,7 @@ function normalized<S, M>(options: GivenOptions<S, M>): GivenOptions<S, M> {
 
 function kindsOf(choice: SearchFaults, membersAtMost: number): readonly SearchFault[] {
   const isPossible = (fault: SearchFault): boolean =>
-    fault === 'partial-partition'
-      ? membersAtMost >= MIN_PARTIAL_MEMBERS
-      : membersAtMost > 1 || !BETWEEN_MEMBERS.includes(fault)
+    isPartialKind(fault) ? membersAtMost >= MIN_PARTIAL_MEMBERS : membersAtMost > 1 || !BETWEEN_MEMBERS.includes(fault)
   return [...new Set([choice].flat().flatMap((fault) => faultSet(fault)?.filter(isPossible) ?? (fault as SearchFault)))]
 }
 

@@ -1,6 +1,7 @@
 /** The scenarios that a property ranges over. */
 import { PROFILES, profileSettings } from '../../src/protocol/settings/settings.ts'
 import type { FaultKind } from '../kernel/faults.ts'
+import { isPartialKind } from '../scenario/constraints.ts'
 import { Dice } from '../scenario/dice.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import { MIN_PARTIAL_MEMBERS } from '../scenario/partial/turns.ts'
@@ -30,7 +31,7 @@ export function propertyScenario(plan: PropertyPlan, job: Job): Scenario {
   const { limits, application, firstTurn, programSettings = [] } = plan
   const { seed, theme = themeOf(seed, limits.faults), without } = job
   const dice = new Dice(seed, 'property')
-  const needed = theme === 'partial-partition' && limits.membersAtMost >= MIN_PARTIAL_MEMBERS ? MIN_PARTIAL_MEMBERS : 1
+  const needed = isPartialKind(theme) && limits.membersAtMost >= MIN_PARTIAL_MEMBERS ? MIN_PARTIAL_MEMBERS : 1
   const members = dice.whole(Math.max(needed, limits.membersAtLeast), limits.membersAtMost)
   const profile = dice.one(limits.profiles)
   const assumed = plan.settings[profile]?.slice(0, members) ?? [profileSettings(profile)]

@@ -1,6 +1,8 @@
 /** Recognizes partial partitions by the links that they block, so also in a scenario that was shrunk or written by hand. */
 import { applyBarrierChange, changesBarriers } from '../../checks/barrier-changes.ts'
 import { Barriers } from '../../network/barriers.ts'
+import { isFirewall } from '../../network/firewall.ts'
+import type { PartialKind } from '../constraints.ts'
 import { membersAt } from '../deploy/running.ts'
 import { hostsOf, isTimed, type Scenario, type Step } from '../scenario.ts'
 
@@ -26,4 +28,9 @@ export function partialPartitionsOf(scenario: Scenario): ReadonlyMap<Step, reado
     if (bridges.length > 0 && bridges.length < members.length) found.set(step, bridges)
   }
   return found
+}
+
+export function hasPartialKind(scenario: Scenario, kind: PartialKind): boolean {
+  const cuts = [...partialPartitionsOf(scenario).keys()]
+  return cuts.some((step) => step.do === 'cut' && isFirewall(step) === (kind === 'firewall'))
 }

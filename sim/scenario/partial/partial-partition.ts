@@ -1,17 +1,16 @@
-/** The fault `partial-partition`: two sides lose their links to each other, and both still reach a bridge. */
+/** The faults `partial-partition` and `firewall`: two sides lose their links to each other, and both still reach a bridge. */
 import type { FaultKind } from '../../kernel/faults.ts'
 import { DRAWS, MIN_LEAVE_MS } from '../chain.ts'
-import { faultKinds, type PropertyFault } from '../constraints.ts'
+import { faultKinds, type PartialKind, type PropertyFault } from '../constraints.ts'
 import { Dice } from '../dice.ts'
 import { calls, type Cast, omitting } from '../harsh/steps.ts'
 import type { Period, TargetedPlan } from '../outages.ts'
 import { firstHosts, type Step } from '../scenario.ts'
+import { firewallCuts, plainCuts } from './cuts.ts'
 
 /** With the `lan` settings or faster ones: when the cluster has formed, and how long the fault lasts. */
 const FORMED_MS = 3000
 const LENGTH_MS = { least: 20_000, most: 90_000 } as const
-/** The share of partial partitions that block only one direction. */
-const ONE_WAY = 1 / 3
 const MAX_BRIDGES = 2
 const MIN_OUTAGE_MS = 300
 /** The rounds of calls that are spread over it. */
@@ -44,10 +43,11 @@ export interface PartialPartition {
 export function drawPartialPartition(
   plan: TargetedPlan,
   cast: Cast,
+  kind: PartialKind,
   turn: number,
   without: FaultKind | undefined,
 ): PartialPartition {
-  const dice = new Dice(plan.seed, 'partial partition')
+  const dice = new Dice(plan.seed, kind === 'firewall' ? kind : 'partial partition')
   // The timeouts of a service do not shrink with a faster profile.
   const scale = Math.max(1, plan.scale)
   const atMs = Math.min(dice.time(FORMED_MS * scale, 2 * FORMED_MS * scale), Math.floor(plan.latestStartMs / 2))
@@ -58,11 +58,8 @@ export function drawPartialPartition(
   const others = dice.shuffled(members).slice(bridgeCount)
   const shape = SHAPES[turn % SHAPES.length] as Shape
   const [from = [], to = []] = shape(others, dice).map((side) => members.filter((host) => side.includes(host)))
-  const directions: readonly Step[] = [
-    { atMs, do: 'cut', from, to },
-    { atMs, do: 'cut', from: to, to: from },
-  ]
-  const cuts = dice.chance(ONE_WAY) ? [dice.one(directions)] : directions
+  const sides = { atMs, from, to }
+  const cuts = kind === 'firewall' ? firewallCuts(dice, sides, turn) : plainCuts(dice, sides)
   const load = parts(times, ROUNDS).flatMap((part) =>
     calls(dice, plan, cast, timeIn(dice, part), [dice.one(from), dice.one(to), dice.one(members)]),
   )

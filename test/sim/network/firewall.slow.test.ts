@@ -1,6 +1,7 @@
 import dgram from 'node:dgram'
 import net from 'node:net'
 import { describe, expect, it } from 'vitest'
+import { datagramsFailed } from '../../../sim/checks/excuses.ts'
 import { Simulation } from '../../../sim/index.ts'
 import { ordinaryOptions } from '../../ordinary.ts'
 import { answersNode } from '../node/hosts.ts'
@@ -91,6 +92,18 @@ describe('A cut', () => {
   })
 })
 
+it.each([
+  ['tcp', 'connect', false],
+  ['udp', 'send', false],
+  ['udp', 'probe', true],
+])("Under a rule for %s, a blocked %s may excuse a member's removal: %s", async (protocol, method, excuses) => {
+  const { sim, act } = await started(excuses ? ordinaryOptions : undefined)
+  sim.cut(['a'], ['b'], { protocol })
+  await (excuses ? sim.settle(sim.cluster('a').probe('b')) : act('a', method, 'b'))
+  expect(sim.stats().faults.cut).toBeGreaterThan(0)
+  expect(datagramsFailed(sim.checks, 0, ...sim.checks.lives)).toBe(excuses)
+})
+
 describe('A stateful rule', () => {
   it('passes an older TCP connection, however long it is idle', async () => {
     const { sim, act } = await started()
@@ -155,7 +168,7 @@ describe('A stateful rule', () => {
     const { sim } = await started(ordinaryOptions)
     await sim.run(9300)
     sim.cut(['a'], ['b', 'c'], { stateful: true, both: true })
-    await sim.run(200_000)
+    await sim.run(130_000)
     expect([sim.converged(), sim.converged({ perSide: true })]).toEqual([true, true])
     expect(sim.stats().membership.leaves.failed).toBe(0)
   })

@@ -115,6 +115,16 @@ it.each([
   expect(occurred('partial-partition', await run(...steps))).toBe(expected)
 })
 
+it.each([
+  [{ both: true }, 'partial-partition'],
+  [{ stateful: true }, 'firewall'],
+  [{ protocol: 'tcp', both: true }, 'firewall'],
+])('counts a cut with %j only as %s', async (options, kind) => {
+  const ended = await run({ ...cut, ...options }, heal)
+  expect(['partial-partition', 'firewall'].filter((fault) => occurred(fault, ended))).toEqual([kind])
+  expect(exercisedBy(ended).faults).not.toContain('cut')
+})
+
 it.each([split, cut])('counts a $do as tried only if it lasted', async (step) => {
   expect(exercisedBy(await run(step)).faults).not.toContain(step.do)
   expect(exercisedBy(await run(step, heal)).faults).toContain(step.do)

@@ -15,7 +15,7 @@ function generate(options) {
   const property = resolveProperty({ calls: ['a', 'b'], call: () => true, ...options })
   const turns = turnsFrom(property.seed, property.faults)
   return Array.from({ length: property.runs }, () => turns.next().value)
-    .filter(({ theme }) => theme !== 'partial-partition')
+    .filter(({ theme }) => theme === 'usual' || theme === 'deployment')
     .map(({ seed, theme }) => generateScenario(property, seed, { theme }))
 }
 

@@ -16,3 +16,16 @@ it.each([
   const [m0, m1] = ['m0', 'm1'].map((name) => sim.checks.lives.find((life) => life.name === name))
   expect([reachBetween(sim.checks, m0, m1), reachBetween(sim.checks, m1, m0)]).toEqual([reach, reach])
 })
+
+it.each([
+  [{ protocol: 'tcp' }, ['m1', 'm2'], 'direct'],
+  [{ reject: true }, ['m1', 'm2'], 'none'],
+  [{ stateful: true }, ['m1'], 'relayed'],
+  [{ stateful: true }, ['m1', 'm2'], 'poor'],
+])('Under the rule %j on %j, the progress checkers expect: %s', async (rule, to, reach) => {
+  await using sim = new Simulation({ seed: 1, members: 3 })
+  await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
+  sim.checks.paths.apply({ do: 'cut', from: ['m0'], to, ...rule })
+  const [m0, m1] = ['m0', 'm1'].map((name) => sim.checks.lives.find((life) => life.name === name))
+  expect(reachBetween(sim.checks, m0, m1)).toBe(reach)
+})
