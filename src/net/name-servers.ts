@@ -30,21 +30,35 @@ function hasCode(failure: unknown, ...codes: unknown[]): boolean {
   return codes.includes((failure as NodeJS.ErrnoException | undefined)?.code)
 }
 
-/** Node's default resolver keeps the servers that it first read, even after resolv.conf has changed. Nobody chose those. */
-let firstSystemServers: string | undefined
+/** `node:dns` and `node:dns/promises` each have a default resolver, and may miss the other's call of `setServers()`. */
+const MODULES = [dns, dns.promises]
 
-/** Those of `setServers()` first. `node:dns` and `node:dns/promises` each have that function, and may miss the other's call. */
-function configuredServers(): readonly string[] {
+/** `setServers()` replaces the functions of its module, which shows a later call even if it sets the same servers. */
+const AT_IMPORT = {
+  system: String(new dns.Resolver().getServers()),
+  getters: MODULES.map(({ getServers }) => getServers),
+}
+
+interface Configuration {
+  /** Those of the default resolvers first, then the system's. */
+  readonly servers: readonly string[]
+  /** The default resolvers keep the servers that they first read, even after resolv.conf has changed. */
+  readonly outdated: readonly string[]
+}
+
+function readConfiguration(): Configuration {
   const system = new dns.Resolver().getServers()
-  firstSystemServers ??= String(system)
-  const defaults = [firstSystemServers, String(system)]
-  const chosen = [dns.getServers(), dns.promises.getServers()].filter((list) => !defaults.includes(String(list)))
-  return [...new Set([...chosen.flat(), ...system])]
+  const lists = MODULES.map((module) => module.getServers())
+  const own = lists.filter((list) => String(list) !== String(system)).flat()
+  const isChosen =
+    lists.some((list) => String(list) !== AT_IMPORT.system) ||
+    MODULES.some(({ getServers }, index) => getServers !== AT_IMPORT.getters[index])
+  return { servers: [...new Set([...own, ...system])], outdated: isChosen ? [] : own }
 }
 
 /** Serves the queries for one seed in one round, and must then be closed. */
 export class NameServers {
-  readonly #servers = configuredServers()
+  readonly #configuration = readConfiguration()
   readonly #lifetime = new AbortController()
   readonly #late = new Set<string>()
   /** Bound: one for each query. */
@@ -77,19 +91,23 @@ export class NameServers {
     for (const resolver of this.#resolvers.splice(0)) resolver.cancel()
   }
 
-  /** The first records win. A negative answer is final once all servers before it have failed, as they may know more names. */
+  /**
+   * The first records win. A negative answer is final once all servers before it have failed, as they may know more names.
+   * That of an outdated server never is.
+   */
   async #askInTurn<Answer>(query: Query<Answer>, retry: Query<Answer>, onNegative?: () => void): Promise<Answer> {
     const attempts: Promise<Answer>[] = []
     const decided = new AbortController()
     const decision = once(decided.signal, 'abort')
-    for (const server of this.#servers) {
+    const { servers, outdated } = this.#configuration
+    for (const server of servers) {
       const attempt = this.#ask(server, query, retry)
       attempts.push(attempt)
       const settled = attempt.then(
         () => decided.abort(),
         (failure) => {
           if (!isNegative(failure)) return
-          decided.abort()
+          if (!outdated.includes(server)) decided.abort()
           onNegative?.()
         },
       )

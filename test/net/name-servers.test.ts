@@ -1,19 +1,51 @@
 import dns from 'node:dns'
 import { afterEach, expect, it, vi } from 'vitest'
-import { NameServers } from '../../src/net/name-servers.ts'
 
-afterEach(() => vi.restoreAllMocks())
+const [OLD, NEW, CHOSEN] = ['127.0.0.2', '127.0.0.3', '127.0.0.4']
+const original = dns.getServers()
 
-it('follows resolv.conf, although the default resolver keeps its first servers', async () => {
-  for (const module of [dns, dns.promises]) vi.spyOn(module, 'getServers').mockReturnValue(['127.0.0.2'])
-  const system = vi.spyOn(dns.Resolver.prototype, 'getServers')
-  const asked = vi.spyOn(dns.promises.Resolver.prototype, 'setServers')
-  vi.spyOn(dns.promises.Resolver.prototype, 'resolveSrv').mockResolvedValue([])
-  for (const server of ['127.0.0.2', '127.0.0.3']) {
-    system.mockReturnValue([server])
-    const servers = new NameServers()
-    await servers.srv('shop.test')
-    servers.close()
-    expect(asked).toHaveBeenLastCalledWith([server])
-  }
+afterEach(() => {
+  vi.restoreAllMocks()
+  dns.setServers(original)
+})
+
+/** resolv.conf names OLD at the import, and `current` by the first query. Returns the servers that were asked. */
+async function askedServers({ knowing, current = [NEW], beforeImport = [OLD], afterImport = undefined }) {
+  let system = [OLD]
+  dns.setServers(beforeImport)
+  vi.spyOn(dns, 'Resolver').mockImplementation(
+    class {
+      getServers = () => system
+    },
+  )
+  vi.resetModules()
+  const { NameServers } = await import('../../src/net/name-servers.ts')
+  if (afterImport !== undefined) dns.setServers(afterImport)
+  system = current
+  const asked = []
+  vi.spyOn(dns.promises.Resolver.prototype, 'resolveSrv').mockImplementation(async function () {
+    asked.push(...this.getServers())
+    if (asked.at(-1) === knowing) return []
+    throw Object.assign(new Error('no such name'), { code: 'ENOTFOUND' })
+  })
+  const servers = new NameServers()
+  const isFound = await servers.srv('shop.test').then(Boolean, () => false)
+  servers.close()
+  return { asked, isFound }
+}
+
+it.each([[[NEW]], [[NEW, OLD]]])('follows a resolv.conf that changed to %j before the first query', async (current) => {
+  expect(await askedServers({ knowing: NEW, current })).toEqual({ asked: [OLD, NEW], isFound: true })
+})
+
+it('keeps a server that setServers() may have taken from the first resolv.conf', async () => {
+  expect(await askedServers({ knowing: OLD })).toEqual({ asked: [OLD], isFound: true })
+})
+
+it.each([
+  [{ beforeImport: [CHOSEN] }, CHOSEN],
+  [{ afterImport: [CHOSEN] }, CHOSEN],
+  [{ afterImport: [OLD] }, OLD],
+])('takes a negative answer as final after setServers(): %j', async (calls, server) => {
+  expect(await askedServers({ knowing: NEW, ...calls })).toEqual({ asked: [server], isFound: false })
 })
