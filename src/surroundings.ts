@@ -99,6 +99,8 @@ export interface Multicast {
 export interface StoredFile {
   /** For messages. */
   readonly path: string
+  /** For messages: where symbolic links led the last write, if not to `path`. */
+  readonly linkTarget?: string | undefined
   /** Undefined if there is no such file. Reads at most `limitBytes`. */
   read(limitBytes: number): Promise<string | undefined>
   /** Atomic: after a crash at any point, the file has either its old or its new contents. */

@@ -22,11 +22,16 @@ export function storedFile(location: string): StoredFile {
   // Resolved now, as the process may change its directory later.
   const path = /^file:/i.test(location) ? fileURLToPath(location) : resolve(location)
   let isSwept = false
+  let linkTarget: string | undefined
   return {
     path,
+    get linkTarget() {
+      return linkTarget
+    },
     read: (limitBytes) => read(path, limitBytes).catch(undefinedIfMissing),
     async replace(text) {
       const target = await targetOf(path)
+      linkTarget = target === path ? undefined : target
       await replace(target, text)
       if (isSwept) return
       isSwept = true
@@ -44,7 +49,8 @@ async function targetOf(path: string): Promise<string> {
   if (link === undefined) return path
   // `join` would cancel `..` against a folder that may itself be a link.
   const next = isAbsolute(link) ? link : `${dirname(path)}${sep}${link}`
-  return targetOf(join(await realpath(dirname(next)), basename(next)))
+  const folder = await realpath(dirname(next)).catch(undefinedIfMissing)
+  return folder === undefined ? next : targetOf(join(folder, basename(next)))
 }
 
 async function read(path: string, limitBytes: number): Promise<string> {

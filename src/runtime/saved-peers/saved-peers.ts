@@ -163,9 +163,11 @@ export class SavedPeers implements AddressSource {
       await this.#file?.replace(formatPeers(cluster, peers))
       this.#saved = peers
     } catch (cause) {
+      const target = this.#file?.linkTarget
+      const directory = target === undefined ? 'its directory' : `the directory of its link target ${target}`
       this.#warn(
         `cannot be written (${reasonOf(cause)})`,
-        'create its directory and let this process write there',
+        `create ${directory} and let this process write there`,
         cause,
       )
     }

@@ -64,6 +64,13 @@ describe('seedsFile', () => {
     expect(lstatSync(file).isSymbolicLink()).toBe(true)
   })
 
+  it.runIf(HAS_POSIX_FILES)('names the target of a link into a missing directory', async () => {
+    const { file } = temporaryFile()
+    symlinkSync('volume.d/saved.json', file)
+    const { warnings } = await member({ seeds: [(await member()).address], seedsFile: file })
+    await expect.poll(() => warnings, PATIENT).toEqual([expect.stringMatching(/link target .*\.d\/saved\.json/)])
+  })
+
   it('reads format 1', () => {
     const text = readFileSync(join(ROOT, 'test/compatibility/peers-format-1.json'), 'utf8')
     expect(parsePeers('shop', text)).toEqual({
