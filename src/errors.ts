@@ -161,6 +161,21 @@ export function withoutWholeKeys(text: string): string {
   return spellings.reduce((rest, key) => rest.replaceAll(key, 'what may be a key'), text)
 }
 
+/** Finds each stretch between hyphens that decodes to 32 bytes. The last digit of a key has two bits that are zero. */
+const KEY_BETWEEN_HYPHENS = /(?<!\w)(?=([\w-]{42}[AEIMQUYcgkosw048])(?!\w))/g
+/** A long word or a generated suffix between hyphens. Fewer than one key in 10,000 has one. */
+const NAME_PART = /(?<!\w)(?:[A-Z]?[a-z]{7,43}|[\da-f]{8,43})(?!\w)/
+
+/** Whether hyphens join a whole key to other text, as in `KEY-0`. */
+function hasJoinedKey(word: string): boolean {
+  return [...word.matchAll(KEY_BETWEEN_HYPHENS)].some(([, key = '']) => /[A-Z]/.test(key) && !NAME_PART.test(key))
+}
+
+/** The text without words such as `KEY-0`, which {@link withoutWholeKeys} leaves. */
+export function withoutJoinedKeys(text: string): string {
+  return text.replace(/[\w-]{44}[\w-]*/g, (word) => (hasJoinedKey(word) ? 'what may be a key' : word))
+}
+
 /** What a seed may have in front of its host. */
 const SEED_PREFIX = /(?<![\w+/%-])(?:dns(?:srv(?:noa)?)?\+|udp:\/\/)/gi
 /** A long DNS label in front of a domain. */
@@ -168,12 +183,18 @@ const LONG_LABEL = /(?<![\w+/%-])[a-z\d][a-z\d-]{39,62}(?=\.\w)/gi
 
 /**
  * Whether a text that should name hosts may hold a key, and so must not be looked up. Generated names have long labels with
- * capitals, so a label counts only if it is a whole key. To print such a name, use {@link withoutKeys} all the same.
+ * capitals, so a label counts only if it holds a whole key. To print such a name, use {@link withoutKeys} all the same.
  */
 export function mayHoldKey(hosts: string): boolean {
   if (withoutKeys(hosts) === hosts) return false
-  const rest = hosts.replace(SEED_PREFIX, '').replace(LONG_LABEL, (label) => (label.length === KEY_DIGITS ? label : 'label'))
+  const rest = hosts.replace(SEED_PREFIX, '').replace(LONG_LABEL, (label) => (label.length === KEY_DIGITS || hasJoinedKey(label) ? label : 'label'))
   return withoutKeys(rest) !== rest
+}
+
+/** A resolver's error repeats the name in its message, stack and `hostname`. If that may hold a key, this is a copy without it. */
+export function lookupCause(cause: unknown, host: string): unknown {
+  if (withoutKeys(host) === host) return cause
+  return Object.assign(new Error(messageOf(cause)), { code: (cause as NodeJS.ErrnoException | undefined)?.code })
 }
 
 /** Such as `/Users/dev/Projects/shop`: short words, with capitals only at their start. That is as rare in a key as no capital. */

@@ -5,7 +5,7 @@
 import { parseArgs } from 'node:util'
 import { escapedLines } from '../characters.ts'
 import { nearest, number, problemsOf } from '../checks.ts'
-import { withoutWholeKeys, withShortLines } from '../errors.ts'
+import { withoutJoinedKeys, withoutWholeKeys, withShortLines } from '../errors.ts'
 import { causeText } from '../thrown.ts'
 import { parseDuration } from '../input/duration.ts'
 import type { Output } from './text.ts'
@@ -95,7 +95,7 @@ export class UsageError extends Error {
 
   /** Whoever gives a key in place of an address or a file must not find it in a log. */
   constructor(message: string) {
-    super(escapedLines(withShortLines(withoutWholeKeys(message))))
+    super(escapedLines(withShortLines(withoutJoinedKeys(withoutWholeKeys(message)))))
   }
 }
 

@@ -1,6 +1,6 @@
 /** For the commands that contact members directly instead of through an observer. */
 import { randomBytes } from 'node:crypto'
-import { reasonOf } from '../errors.ts'
+import { reasonOf, withoutKeys } from '../errors.ts'
 import { realSurroundings } from '../net/surroundings.ts'
 import type { Address, Incarnation, Instance, Life } from '../protocol/types.ts'
 import { ALLOW_NET } from '../runtime/net-permission.ts'
@@ -14,7 +14,7 @@ const MOST_ADDRESSES = 4
 
 export function seedOf(text: string): Seed {
   const fault = seedFault(text)
-  if (fault !== undefined) throw new UsageError(`${text}: ${fault}`)
+  if (fault !== undefined) throw new UsageError(`${withoutKeys(text)}: ${fault}`)
   return parseSeed(text) as Seed
 }
 

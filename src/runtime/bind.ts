@@ -1,4 +1,4 @@
-import { reasonOf, RollcallError } from '../errors.ts'
+import { lookupCause, reasonOf, RollcallError } from '../errors.ts'
 import { type Address, isLoopback } from '../protocol/types.ts'
 import type { Surroundings, Transport, TransportHandlers } from '../surroundings.ts'
 import { isHost } from '../wire/fields.ts'
@@ -126,7 +126,7 @@ async function hostAddresses(
 ): Promise<readonly [string, ...string[]]> {
   const [first, ...others] = await surroundings.resolve(host, signal).catch((cause: unknown) => {
     const message = withNetAdvice(`${option}: ${host} cannot be looked up (${reasonOf(cause)})`)
-    throw new RollcallError('ROLLCALL_ADDRESS', message, { cause })
+    throw new RollcallError('ROLLCALL_ADDRESS', message, { cause: lookupCause(cause, host) })
   })
   if (first === undefined) throw new RollcallError('ROLLCALL_ADDRESS', `${option}: ${host} has no address`)
   return [first, ...others]

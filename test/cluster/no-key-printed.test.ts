@@ -105,12 +105,29 @@ describe('A key in the wrong place', () => {
     ['in place of a file', ['members', '10.0.0.1', '--key-file', KEY]],
     ['in place of a file, in the form for URLs', ['members', '10.0.0.1', '--key-file', BYTES.toString('base64url')]],
     ['as an argument that there is not', ['watch', '10.0.0.1', `--key=${KEY}`]],
+    ['within a host name', ['members', `${BYTES.toString('base64url')}-0.shop.test`]],
+    ['in part within a seed', ['members', `${BYTES.toString('base64url').slice(1)}.shop.test`]],
+    ['in part within the seed of a survey', ['history', `${BYTES.toString('base64url').slice(1)}.shop.test`]],
+    ['within a host name in place of a command', [`shop-${BYTES.toString('base64url')}.test`]],
     ['in place of a number', ['sim', 'run', '--seed', KEY]],
   ])('is refused %s of the command line, and no part of it is printed', async (_, words) => {
     const console = fakeConsole()
     expect(await runProgram(ROLLCALL, words, console)).toBe('usage')
     const { output, errors } = console.written
     expect([errors.length > 0, PARTS.filter((part) => (output + errors).includes(part))]).toEqual([true, []])
+  })
+
+  it.each(['host', 'advertise'])('is not in the cause if a part of it is looked up as %s', async (option) => {
+    const part = 'xB56kMQeepBbONL24QeaTI1jtfIOfBmk1ggxW3LOkU'
+    const host = `${part}.shop.test`
+    const surroundings = new FakeSurroundings()
+    surroundings.resolve = async (hostname) => {
+      throw Object.assign(new Error(`getaddrinfo ENOTFOUND ${hostname}`), { code: 'ENOTFOUND', hostname })
+    }
+    const cluster = new Cluster(option === 'host' ? { host } : { advertise: { host } }, surroundings)
+    const error = await cluster.start().catch((thrown) => thrown)
+    expect(error).toMatchObject({ code: 'ROLLCALL_ADDRESS', cause: { code: 'ENOTFOUND' } })
+    expect(inspect([error, error.cause])).not.toContain(part.slice(8, 24))
   })
 
   it('is not printed where Windows repeats it as a path', () => {

@@ -102,12 +102,25 @@ describe('A long host name with capitals', () => {
   const host = 'ShopSt-Gossi-Xq3TzK8mVb2R-0f1e2d3c4b5a6978.elb.example.com'
   const forms = (name) => [name, `${name}:7390`, `srv:${name}`, `dns+${name}`, `udp://${name}`, `a.test, ${name}`]
 
-  it.each([host, `internal-${host}`, `api.${host}`, host.slice(4)])('is accepted: %s', (name) => {
+  /** Each has 43 characters between hyphens that would decode as a key. */
+  const lookalikes = [`internal-X${host}`, 'ShopStack-Membership-Gateway-WestEurope-Pr0-a.test']
+
+  it.each([host, `internal-${host}`, `api.${host}`, host.slice(4), ...lookalikes])('is accepted: %s', (name) => {
     for (const seeds of forms(name)) {
       expect(resolveOptions({ seeds }).seeds.at(-1).host).toBe(name)
       expect(sampleSeeds(seeds, 0).skipped).toBeUndefined()
     }
     expect(resolveOptions({ host: name, advertise: { host: name } }).advertise.host).toBe(name)
+  })
+
+  it.each(['KEY-0.shop.test', 'shop-KEY.test', 'a.shop-KEY-0.test'])('is refused and hidden as %s', (form) => {
+    const key = Buffer.alloc(32, 'c41e7a905b38d2', 'hex').toString('base64url')
+    const name = form.replace('KEY', key)
+    const mistakes = [...forms(name).map((seeds) => ({ seeds })), { host: name }, { advertise: { host: name } }]
+    for (const options of mistakes) {
+      expect(() => resolveOptions(options)).toThrow(/may be a key/)
+      expect(() => resolveOptions(options)).not.toThrow(key.slice(8, 24))
+    }
   })
 
   it.each(['hex', 'base64', 'base64url'])('is refused and hidden if a label is a key in %s', (encoding) => {
