@@ -1,6 +1,6 @@
 /** The program as a function of its words: finds the command, helps, and turns whatever is thrown into a message and a status. */
 import { createRequire } from 'node:module'
-import { escaped, escapedLines } from '../characters.ts'
+import { escaped } from '../characters.ts'
 import { thrownText } from '../thrown.ts'
 import { fixedWord } from '../input/text.ts'
 import { type Argument, type Command, type Console, notKnown, type Status, STATUSES, UsageError } from './command.ts'
@@ -26,10 +26,9 @@ export async function runProgram(program: Program, words: readonly string[], con
   }
 }
 
-/** A message keeps its own line breaks, but those of the arguments that it quotes are escaped. */
+/** A message may quote any argument, so its line breaks are known to be its own only if no argument has one. */
 function usageText({ message }: UsageError, words: readonly string[]): string {
-  const quoted = words.flatMap((word) => [word, word.slice(word.indexOf('=') + 1)]).filter((text) => text.includes('\n'))
-  return quoted.reduce((text, word) => text.replaceAll(escapedLines(word), () => escaped(word)), message)
+  return words.some((word) => word.includes('\n')) ? escaped(message) : message
 }
 
 async function runCommand(program: Program, [first, ...words]: readonly string[], console: Console): Promise<Status> {

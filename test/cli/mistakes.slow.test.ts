@@ -172,6 +172,7 @@ describe('--key-file', () => {
 
 it.each([
   [['members', '127.0.0.1', '--key-file', 'rollcall.key\r'], String.raw`rollcall.key\r`],
+  [['members', '127.0.0.1', '--key-file', `${KEY}\n${KEY}`], String.raw`key\nwhat`],
   [['members', '127.0.0.1', '--patience=5\nx'], String.raw`5\nx`],
   [['\u001b[31mwatch'], String.raw`\u{1b}[31mwatch`],
 ])('escapes the control characters of %j in a usage error', async (words, shown) => {
