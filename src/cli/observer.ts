@@ -1,5 +1,6 @@
 /** What the commands that look at a running cluster have in common. They see its list without being on it: nobody lists an observer. */
 import { resolveOptions } from '../cluster/options.ts'
+import { type RollcallError, withoutKeys } from '../errors.ts'
 import { causeText } from '../thrown.ts'
 import { Cluster, type KeyInput } from '../index.ts'
 import { seedList } from '../input/address.ts'
@@ -13,6 +14,7 @@ import { observerHost } from './observer-host.ts'
 import { readUpTo } from './read-file.ts'
 import { seedOf } from './targets.ts'
 import { type Output, print, printWrapped, widthOf, wrapped } from './text.ts'
+import { isAboutUnusedFamily, unsendableHost } from './used-families.ts'
 
 export const SEEDS = {
   form: '<host>[:<port>] ...',
@@ -82,13 +84,23 @@ export function silenceAdvice(shared: Shared): string {
 export async function observing(values: ObserverValues, seeds: readonly string[], shared: Shared, { errors }: Pick<Console, 'errors'>): Promise<Cluster | undefined> {
   const discover = values.discover as DiscoverScope | undefined
   blaming(`--discover ${discover}`, () => resolveOptions({ discover, ...shared }))
-  blaming(seeds.join(' '), () => resolveOptions({ seeds }))
+  blaming(withoutKeys(seeds.join(' ')), () => resolveOptions({ seeds }))
+  const parsed = seeds.map(seedOf)
   // Discovery uses IPv4.
-  const host = discover?.trim() ? undefined : await observerHost(seeds.map(seedOf))
+  const host = discover?.trim() ? undefined : await observerHost(parsed)
   const cluster = new Cluster({ observe: true, host, port: 0, seeds, discover, ...shared }, { ...realSurroundings(), isCommand: true })
-  cluster.on('warning', ({ message }) => print(errors, wrapped(message, widthOf(errors), 2)))
+  const report = (warning: RollcallError): void => {
+    if (!isAboutUnusedFamily(warning, cluster.members(), parsed)) print(errors, wrapped(warning.message, widthOf(errors), 2))
+  }
+  // Failed sends wait for the list, which shows the families in use. Bound: one a minute for each error code.
+  const held: RollcallError[] = []
+  let isStarting = true
+  cluster.on('warning', (warning) => (isStarting && unsendableHost(warning) !== undefined ? void held.push(warning) : report(warning)))
   try {
-    const { joined } = await cluster.start({ joinTimeoutMs: values.patience ?? PATIENCE_MS })
+    const { joined } = await cluster.start({ joinTimeoutMs: values.patience ?? PATIENCE_MS }).finally(() => {
+      isStarting = false
+      for (const warning of held) report(warning)
+    })
     if (joined) return cluster
     // Only the warning about a silent seed has the remedy.
     if (discover?.trim()) printWrapped(errors, [silenceAdvice(shared)])

@@ -46,7 +46,10 @@ export async function fetchRemovals(observer: Cluster, given: readonly string[],
   const slowestMs = Math.max(0, ...observer.members().map(({ name }) => observer.rtt(name)?.smoothedMs ?? 0))
   const graceMs = BRIEF_GRACE_MS + 2 * slowestMs
   const options = { cluster, keys, patienceMs: PATIENCE_MS, graceMs, surroundings: realSurroundings() }
-  const found = await survey([...asked, ...seeds], { ...options, linkWitnesses: BRIEF_LINK_WITNESSES })
+  const found = await survey([...asked.map((address) => [address]), ...seeds], {
+    ...options,
+    linkWitnesses: BRIEF_LINK_WITNESSES,
+  })
   const { accounts, sides, brokenLinks } = found
   return { removals: accounts.length === 0 ? undefined : removalsOf(found), sides, brokenLinks }
 }

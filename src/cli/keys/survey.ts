@@ -2,7 +2,6 @@
 import { withoutKeys } from '../../errors.ts'
 import { saysLiving } from '../../protocol/members/precedence.ts'
 import { type Address, addressText, type Claim, saysHung } from '../../protocol/types.ts'
-import { familyOf } from '../../runtime/own-address.ts'
 import type { Seed } from '../../runtime/seeds.ts'
 import { parseKeyReport } from '../../wire/key-report.ts'
 import type { Sealing } from '../../wire/key-ring.ts'
@@ -10,6 +9,7 @@ import type { ListOptions } from '../survey/list-request.ts'
 import { ListSurvey } from '../survey/lists.ts'
 import type { Sides } from '../survey/sides.ts'
 import { addressesOf } from '../targets.ts'
+import { inUsedFamilies } from '../used-families.ts'
 
 export interface MemberKeys {
   readonly name: string
@@ -55,14 +55,10 @@ function holdsAsFailed({ outcomes }: ListSurvey, names: readonly string[]): bool
   return claims.some(({ name, state }) => state === 'failed' && names.includes(name))
 }
 
-/** A dual-stack name also has addresses in a family that the cluster does not use. */
-function silentAmong(addresses: readonly Address[], { outcomes }: ListSurvey): readonly string[] {
-  const replying = addresses.filter((address) => typeof outcomes.get(addressText(address)) === 'object')
-  const families = new Set(replying.map(({ host }) => familyOf(host)))
-  return addresses
-    .filter(({ host }) => families.size === 0 || families.has(familyOf(host)))
+function silentAmong(addresses: readonly Address[], lists: ListSurvey): readonly string[] {
+  return inUsedFamilies(addresses, lists)
     .map(addressText)
-    .filter((address) => outcomes.get(address) === 'silent')
+    .filter((address) => lists.outcomes.get(address) === 'silent')
 }
 
 function memberKeys(claim: Claim): MemberKeys {

@@ -3,7 +3,7 @@ import { escaped } from '../../characters.ts'
 import { resolveOptions } from '../../cluster/options.ts'
 import { withoutKeys } from '../../errors.ts'
 import { realSurroundings } from '../../net/surroundings.ts'
-import type { Address, Claim } from '../../protocol/types.ts'
+import type { Claim } from '../../protocol/types.ts'
 import type { Seed } from '../../runtime/seeds.ts'
 import { blaming } from '../command.ts'
 import { type ObserverValues, PATIENCE_MS, seedsOf, type Shared, sharedOf, silenceAdvice } from '../observer.ts'
@@ -14,7 +14,7 @@ import { discoveredSeeds } from './discovered.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
 import { ListSurvey, STRAGGLER_MS } from './lists.ts'
 import type { Sides } from './sides.ts'
-import { type Survey, survey } from './survey.ts'
+import { type SeedAddresses, type Survey, survey } from './survey.ts'
 
 /** For commands that survey on the side. Health checks run them, so a dead member must not hold them up for long. */
 export const BRIEF_GRACE_MS = 400
@@ -65,7 +65,7 @@ interface Partitions {
 export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, patienceMs: number): Promise<Partitions> {
   const { cluster, keys } = resolveOptions(shared)
   const lists = new ListSurvey({ cluster, keys, patienceMs: Math.min(patienceMs, STRAGGLER_MS), onlyActiveKey: true })
-  const ofSeeds = await lists.askSeeds(await resolveAll(seeds), BRIEF_GRACE_MS)
+  const ofSeeds = await lists.askSeeds((await resolveAll(seeds)).flat(), BRIEF_GRACE_MS)
   const isSeed = ({ name }: Claim): number => Number(ofSeeds.some(({ owner }) => owner.name === name))
   const witnesses = lists.membership().claims.toSorted((one, other) => isSeed(other) - isSeed(one))
   const surroundings = realSurroundings()
@@ -77,8 +77,8 @@ export async function fetchPartitions(seeds: readonly Seed[], shared: Shared, pa
 }
 
 /** `report` is told of each seed that has no address. */
-export async function resolveAll(seeds: readonly Seed[], report?: (problem: string) => void): Promise<Address[]> {
-  const resolved = await Promise.all(
+export async function resolveAll(seeds: readonly Seed[], report?: (problem: string) => void): Promise<SeedAddresses> {
+  return Promise.all(
     seeds.map(async (seed) => {
       const addresses = await addressesOf(seed)
       if (typeof addresses !== 'string') return addresses
@@ -86,5 +86,4 @@ export async function resolveAll(seeds: readonly Seed[], report?: (problem: stri
       return []
     }),
   )
-  return resolved.flat()
 }

@@ -6,6 +6,7 @@ import { type Address, addressText, type Claim, hasFeature, saysBusy, startOf } 
 import { firstOfBoth } from '../../runtime/families.ts'
 import { parseSeed } from '../../runtime/seeds.ts'
 import { addressOf } from '../../wire/fields.ts'
+import { inUsedFamilies } from '../used-families.ts'
 import { isAbout, type Subject } from '../why/subject.ts'
 import { type AccountOptions, AccountRequest } from './account.ts'
 import { askForLinks, type BrokenLink, brokenLinksIn } from './links.ts'
@@ -56,9 +57,12 @@ export const MOST_SUBJECTS = 4
 const REMOVED_PER_WAVE = 3
 const MOST_REMOVED = 12
 
+/** The addresses of each seed. */
+export type SeedAddresses = readonly (readonly Address[])[]
+
 /** The accounts cover all members. The subject is asked too, if it runs. */
-export function survey(seeds: readonly Address[], options: AccountOptions, subject?: Subject): Promise<Survey> {
-  return new Surveyor(options, subject).run(firstOfBoth(seeds, MOST_SEEDS))
+export function survey(seeds: SeedAddresses, options: AccountOptions, subject?: Subject): Promise<Survey> {
+  return new Surveyor(options, subject).run(seeds)
 }
 
 class Surveyor {
@@ -79,13 +83,17 @@ class Surveyor {
     this.#subject = subject
   }
 
-  async run(seeds: readonly Address[]): Promise<Survey> {
-    const witnessed = this.#askWitnesses(await this.#lists.askSeeds(seeds, this.#graceMs))
+  async run(seeds: SeedAddresses): Promise<Survey> {
+    const asked = firstOfBoth(seeds.flat(), MOST_SEEDS)
+    const witnessed = this.#askWitnesses(await this.#lists.askSeeds(asked, this.#graceMs))
     const unasked = this.#lists.membership().claims.filter(({ name }) => !this.#asked.has(name))
     const linkRequests = askForLinks(unasked, { ...this.#options, patienceMs: this.#graceMs })
     await witnessed
     await this.#askWitnesses(await this.#lists.askRemoved(this.#formerAddresses(), this.#graceMs))
-    return this.#result(seeds.map(addressText), await linkRequests)
+    const expected = seeds
+      .flatMap((ofSeed) => inUsedFamilies(ofSeed, this.#lists))
+      .filter((each) => asked.includes(each))
+    return this.#result(expected.map(addressText), await linkRequests)
   }
 
   #result(seeds: readonly string[], linkRequests: readonly AccountRequest[]): Survey {

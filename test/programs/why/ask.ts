@@ -19,7 +19,7 @@ export function hostOf(sim: Simulation, name: string): string {
 function surveyOf(sim: Simulation, seeds: readonly string[], key?: string, subject?: Subject) {
   const { cluster, keys } = resolveOptions({ keys: key })
   const options = { cluster, keys, patienceMs: 5000, surroundings: sim.surroundingsOf(OPERATOR) }
-  const addresses = seeds.map((name) => ({ host: hostOf(sim, name), port: 7390 }))
+  const addresses = seeds.map((name) => [{ host: hostOf(sim, name), port: 7390 }])
   return sim.settle(survey(addresses, options, subject))
 }
 
