@@ -10,7 +10,7 @@ afterEach(() => {
 })
 
 /** resolv.conf names OLD at the import, and `current` by the first query. Returns the servers that were asked. */
-async function askedServers({ knowing, current = [NEW], beforeImport = [OLD], afterImport = undefined }) {
+async function askedServers({ knowing, current = [NEW], beforeImport = [OLD], afterImport = [] }) {
   let system = [OLD]
   dns.setServers(beforeImport)
   vi.spyOn(dns, 'Resolver').mockImplementation(
@@ -20,7 +20,7 @@ async function askedServers({ knowing, current = [NEW], beforeImport = [OLD], af
   )
   vi.resetModules()
   const { NameServers } = await import('../../src/net/name-servers.ts')
-  if (afterImport !== undefined) dns.setServers(afterImport)
+  if (afterImport.length > 0) dns.setServers(afterImport)
   system = current
   const asked = []
   vi.spyOn(dns.promises.Resolver.prototype, 'resolveSrv').mockImplementation(async function () {
