@@ -122,6 +122,7 @@ describe('A key in the wrong place', () => {
     const host = `${part}.shop.test`
     const surroundings = new FakeSurroundings()
     surroundings.resolve = async (hostname) => {
+      if (hostname !== host) return [hostname]
       throw Object.assign(new Error(`getaddrinfo ENOTFOUND ${hostname}`), { code: 'ENOTFOUND', hostname })
     }
     const cluster = new Cluster(option === 'host' ? { host } : { advertise: { host } }, surroundings)

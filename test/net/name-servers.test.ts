@@ -9,8 +9,14 @@ afterEach(() => {
   dns.setServers(original)
 })
 
-/** resolv.conf names OLD at the import, and `current` by the first query. Returns the servers that were asked. */
-async function askedServers({ knowing, current = [NEW], beforeImport = [OLD], afterImport = [] }) {
+/** resolv.conf names OLD at the import, and `current` by the query. Returns the servers that were asked. */
+async function askedServers({
+  knowing,
+  current = [NEW],
+  beforeImport = [OLD],
+  afterImport = [],
+  isUsedEarlier = false,
+}) {
   let system = [OLD]
   dns.setServers(beforeImport)
   vi.spyOn(dns, 'Resolver').mockImplementation(
@@ -21,6 +27,7 @@ async function askedServers({ knowing, current = [NEW], beforeImport = [OLD], af
   vi.resetModules()
   const { NameServers } = await import('../../src/net/name-servers.ts')
   if (afterImport.length > 0) dns.setServers(afterImport)
+  if (isUsedEarlier) new NameServers().close()
   system = current
   const asked = []
   vi.spyOn(dns.promises.Resolver.prototype, 'resolveSrv').mockImplementation(async function () {
@@ -39,7 +46,7 @@ it.each([[[NEW]], [[NEW, OLD]]])('follows a resolv.conf that changed to %j befor
 })
 
 it('keeps a server that setServers() may have taken from the first resolv.conf', async () => {
-  expect(await askedServers({ knowing: OLD })).toEqual({ asked: [OLD], isFound: true })
+  expect(await askedServers({ knowing: OLD, isUsedEarlier: true })).toEqual({ asked: [OLD], isFound: true })
 })
 
 it.each([
