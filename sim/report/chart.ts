@@ -7,8 +7,9 @@ import { type Band, type Picture, pictureOf, sampled, type Seen } from './pictur
 import type { Stretch } from './views.ts'
 import { hostsText } from './words.ts'
 
-const [BY_ALL, BY_SOME, BY_NONE, SUSPECTED, NOBODY] = ['█', '▄', '·', '?', ' ']
+const [BY_ALL, BY_SOME, BY_NONE, SUSPECTED, INDIRECT, NOBODY] = ['█', '▄', '·', '?', '▒', ' ']
 const LEGEND = `${BY_ALL} listed by all others  ${BY_SOME} by some  ${BY_NONE} by none  ${SUSPECTED} suspected by some`
+const LEGEND_INDIRECT = `${INDIRECT} indirect: some have no direct link`
 const LEGEND_ALONE = `${BY_ALL} runs  ${BY_NONE} does not run`
 
 /** More would push the picture off the screen. */
@@ -45,13 +46,15 @@ export function runChart(history: History, width: number): readonly string[] {
     ...rows.slice(0, MOST_LINES),
     ...(rows.length > MOST_LINES ? [`and ${rows.length - MOST_LINES} more lines: the HTML report shows them all`] : []),
     ...(width >= legend.length ? [legend] : legend.split('  ')),
+    ...(picture.indirect.length > 0 ? [LEGEND_INDIRECT] : []),
   ]
 }
 
-function lineOf({ alive, suspect, doubted, removed }: Seen): string {
+function lineOf({ alive, suspect, doubted, removed, indirect }: Seen): string {
   const signs = [...alive].map((share, step) => {
     if (Number.isNaN(share)) return NOBODY
     if ((suspect[step] as number) > 0 || doubted[step] === 1) return SUSPECTED
+    if (share === 1 && (indirect[step] as number) > 0) return INDIRECT
     return share === 1 ? BY_ALL : share === 0 ? BY_NONE : BY_SOME
   })
   const showsRemoval = (step: number): boolean => signs.slice(step, step + 2).some((sign) => sign === BY_SOME || sign === BY_NONE)

@@ -60,24 +60,25 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
 
   // Areas.
   const areas = { gone: '', alive: '', suspect: '' }
-  let busyArea = ''
+  const flagAreas = { busy: '', indirect: '' }
   let removals = ''
   for (const row of rows) {
     const shown = row.height > 4 ? row.height - 1 : row.height
     const seen = row.members.map((member) => samples.seen[row.panel]?.[member]).filter((one) => one !== undefined)
     const runs = runsOf(seen, Math.max(1, shown))
     for (const step of briefRemovals(seen, runs, shown)) removals += `M${short(Math.min(across(step / STEPS), width - 5))} ${row.y}h3v${shown}h-3z`
-    for (const { from, to, alive, suspect, busy } of runs) {
+    for (const { from, to, alive, suspect, busy, indirect } of runs) {
       const [x0, x1] = [across(from / STEPS), across(to / STEPS)]
       const box = (y: number, high: number, least = 0): string => (high <= 0 ? '' : `M${short(x0)} ${short(y)}H${short(Math.max(x1, x0 + least))}v${short(high)}H${short(x0)}z`)
       areas.gone += box(row.y, shown - alive - suspect)
       areas.suspect += box(row.y + shown - alive - suspect, suspect, 2)
       areas.alive += box(row.y + shown - alive, alive)
-      busyArea += box(row.y + shown - alive, busy)
+      flagAreas.busy += box(row.y + shown - alive, busy)
+      flagAreas.indirect += box(row.y + shown - indirect, indirect, 2)
     }
   }
   for (const [name, path] of Object.entries(areas)) out.push(`<path class="${name}" d="${path}"/>`)
-  if (busyArea !== '') out.push(`<path class="busy" d="${busyArea}"/>`)
+  for (const [name, path] of Object.entries(flagAreas)) if (path !== '') out.push(`<path class="${name}" d="${path}"/>`)
   const marksRemovals = removals !== ''
   if (marksRemovals) out.push(`<path class="removed" d="${removals}"/>`)
 
@@ -164,9 +165,9 @@ interface Label {
 
 /**
  * In each panel a block for each group of members. Members that something was done to have high rows of their own; those that no observer
- * ever doubted share one. If the others are too many to be named, they are sorted by when they were first doubted: then noise becomes a curve.
+ * ever doubted or marked as indirect share one. If the others are too many to be named, they are sorted by when they were first doubted: then noise becomes a curve.
  */
-function rowsOf({ hosts, bands, events, panels, headings, memberless, backends }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
+function rowsOf({ hosts, bands, events, indirect, panels, headings, memberless, backends }: Picture, top: number): { readonly rows: readonly Row[]; readonly texts: readonly Label[]; readonly height: number } {
   const special = new Set(bands.flatMap((band) => band.hosts))
   if (special.size * panels.length > 24) special.clear()
   const doubtedMs = panels.map((panel) => {
@@ -174,6 +175,9 @@ function rowsOf({ hosts, bands, events, panels, headings, memberless, backends }
     const first = new Map<number, number>()
     for (const { atMs, kind, observer, subject } of events) {
       if (kind !== KINDS.indexOf('join') && kind < KINDS.indexOf('start') && observers.has(observer) && !first.has(subject)) first.set(subject, atMs)
+    }
+    for (const { fromMs, observer, subject } of indirect) {
+      if (observers.has(observer)) first.set(subject, Math.min(fromMs, first.get(subject) ?? Infinity))
     }
     return first
   })
@@ -232,8 +236,9 @@ interface Run {
   /** Heights, in whole units of the drawing. */
   readonly alive: number
   readonly suspect: number
-  /** Drawn over part of `alive`. */
+  /** Drawn over part of `alive`: from its top, and from its bottom. */
   readonly busy: number
+  readonly indirect: number
 }
 
 /** A narrower gap in a row is easily overlooked. */
@@ -260,9 +265,13 @@ function runsOf(seen: readonly Seen[], height: number): readonly Run[] {
     const suspect = Math.max(least, Math.round((suspected / count) * height))
     const alive = Math.min(height - suspect, Math.round((living / count) * height))
     const busy = Math.min(alive, Math.round((watched.reduce((sum, one) => sum + (one.busy[step] as number), 0) / count) * height))
+    const marked = watched.reduce((sum, one) => sum + (one.indirect[step] as number), 0)
+    // One broken link among many members must show, and must not hide that a member is busy.
+    const room = Math.max(alive - busy, Math.ceil(alive / 2))
+    const indirect = marked === 0 ? 0 : Math.min(room, Math.max(Math.ceil(height / 4), Math.round((marked / count) * height)))
     const last = runs.at(-1)
-    if (last?.to === step && last.alive === alive && last.suspect === suspect && last.busy === busy) runs[runs.length - 1] = { ...last, to: step + 1 }
-    else runs.push({ from: step, to: step + 1, alive, suspect, busy })
+    if (last?.to === step && last.alive === alive && last.suspect === suspect && last.busy === busy && last.indirect === indirect) runs[runs.length - 1] = { ...last, to: step + 1 }
+    else runs.push({ from: step, to: step + 1, alive, suspect, busy, indirect })
   }
   return runs
 }

@@ -3,6 +3,7 @@
  * page gets this function as source text, so it refers to nothing outside itself but types and what it is given.
  */
 import type { Mark, Term } from './application.ts'
+import type { FlagPeriod } from './flag-periods.ts'
 import type { Event, RecordedHost, Said } from './history.ts'
 import type { Band } from './picture.ts'
 import type { Drawing } from './drawing.ts'
@@ -18,6 +19,8 @@ export interface PageData {
   readonly shownMs: number
   readonly facts: readonly Fact[]
   readonly bands: readonly Band[]
+  readonly busy: readonly FlagPeriod[]
+  readonly indirect: readonly FlagPeriod[]
   /** What services said and what their disks lost, in the order of the times. */
   readonly said: readonly Said[]
   readonly requests: readonly Said[]
@@ -166,6 +169,8 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
 
   const colour = (name: string): string => browser.getComputedStyle(document.documentElement).getPropertyValue(`--${name}`)
 
+  const current = (periods: readonly FlagPeriod[]): readonly FlagPeriod[] => periods.filter(({ fromMs, toMs }) => fromMs <= nowMs && nowMs < toMs)
+
   const drawMatrix = (): void => {
     const matrix = find('#matrix')
     const count = size - data.memberless.length
@@ -174,6 +179,12 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     const side = matrix.clientWidth
     const [ink, soft, paper] = [colour('ink'), colour('soft'), colour('paper')]
     const fills = [colour('gone'), colour('alive'), colour('suspect')]
+    /** Key: index in `view.seen`. */
+    const flagFills = new Map<number, string>()
+    for (const flag of ['busy', 'indirect'] as const) {
+      const fill = colour(flag)
+      for (const { observer, subject } of current(data[flag])) flagFills.set(observer * size + subject, fill)
+    }
     const isNamed = count <= 16
     const margin = isNamed ? 36 : 18
     const cell = Math.min(30, (side - margin - 3 * (panels.length - 1)) / count)
@@ -209,7 +220,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
         const seen = view.seen[row.host * size + column.host] as number
         const [left, top] = [Math.round(column.at), Math.round(row.at)]
         const [wide, tall] = [Math.max(1, Math.round(column.at + cell) - left - gap), Math.max(1, Math.round(row.at + cell) - top - gap)]
-        canvas.fillStyle = row.host === column.host ? ink : (fills[seen] as string)
+        canvas.fillStyle = row.host === column.host ? ink : (flagFills.get(row.host * size + column.host) ?? (fills[seen] as string))
         canvas.fillRect(left, top, wide, tall)
         if (cell < 9 || fact === undefined || view.isRight(row.host, column.host, fact) !== false) continue
         canvas.fillStyle = seen === 0 ? ink : paper
@@ -288,6 +299,23 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     }))
   }
 
+  /** Who has no direct link to whom; those that miss the same peers are named together. */
+  const brokenLinksText = (): string => {
+    const peersOf = new Map<number, number[]>()
+    for (const { observer, subject } of current(data.indirect)) {
+      const peers = peersOf.get(observer) ?? []
+      peers.push(subject)
+      peersOf.set(observer, peers)
+    }
+    const observersOf = new Map<string, readonly number[]>()
+    for (const [observer, peers] of [...peersOf].sort(([one], [other]) => one - other)) {
+      const names = listed(peers)
+      observersOf.set(names, [...(observersOf.get(names) ?? []), observer])
+    }
+    const links = [...observersOf].slice(0, 4).map(([names, observers]) => `from ${listed(observers)} to ${names}`)
+    return links.length === 0 ? '' : ` No direct link ${links.join('; ')}${observersOf.size > links.length ? '; and more' : ''}.`
+  }
+
   const draw = (): void => {
     const last = events[view.next - 1]
     if (last !== undefined && last.atMs > nowMs) view = new View(events, hosts)
@@ -298,7 +326,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     // Beside a failure, praise for the member lists would read as a verdict on the run.
     const right = share < 1 ? `${Math.floor(100 * share)}% of the views are correct.` : data.hasFailed ? '' : 'The member lists are up to date.'
     find('aside h2').textContent = `${size === 1 ? 'What happened until' : 'Who sees whom at'} ${seconds(nowMs)}`
-    find('#now').textContent = `${size === 1 ? '' : `${right} `}${going.length === 0 ? 'No fault is active.' : `Now: ${going.slice(0, 5).join('; ')}${going.length > 5 ? ` and ${going.length - 5} more` : ''}.`}`
+    find('#now').textContent = `${size === 1 ? '' : `${right} `}${going.length === 0 ? 'No fault is active.' : `Now: ${going.slice(0, 5).join('; ')}${going.length > 5 ? ` and ${going.length - 5} more` : ''}.`}${brokenLinksText()}`
     for (const [name, { left, width }] of Object.entries(data.drawings)) {
       const plot = find(`.plot.${name}`)
       const part = scale.at(nowMs)
@@ -339,7 +367,8 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       const observers = (panels[row.panel] ?? []).filter((host) => view.up[host] === 1)
       const count = (state: number): number => observers.filter((host) => row.members.some((member) => host !== member && view.seen[host * size + member] === state)).length
       const others = observers.filter((host) => row.members.length > 1 || host !== row.members[0]).length
-      tip.textContent = `${listed(row.members)}: ${count(1)} of ${others} list ${row.members.length > 1 ? 'them' : 'it'}${count(2) > 0 ? `, ${count(2)} suspect ${row.members.length > 1 ? 'some' : 'it'}` : ''}${pinned ? ` at ${seconds(nowMs)}` : ''}`
+      const marking = new Set(current(data.indirect).filter(({ observer, subject }) => observers.includes(observer) && row.members.includes(subject)).map(({ observer }) => observer))
+      tip.textContent = `${listed(row.members)}: ${count(1)} of ${others} list ${row.members.length > 1 ? 'them' : 'it'}${marking.size > 0 ? `, ${marking.size} as indirect` : ''}${count(2) > 0 ? `, ${count(2)} suspect ${row.members.length > 1 ? 'some' : 'it'}` : ''}${pinned ? ` at ${seconds(nowMs)}` : ''}`
       tip.style['left'] = `${x + 14 + tip.offsetWidth > room ? Math.max(0, x - 14 - tip.offsetWidth) : x + 14}px`
       tip.style['top'] = `${y + 16}px`
     })
@@ -369,7 +398,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     plot.addEventListener('keydown', (event) => {
       // Changes that follow one another closely are one press of the key.
       const [earlier, later] = [scale.at(nowMs) - 1 / 400, scale.at(nowMs) + 1 / 400]
-      const moments = [0, ...events.map(({ atMs }) => atMs), ...facts.map(({ fromMs }) => fromMs), ...[...data.said, ...data.marks].map(({ atMs }) => atMs), ...data.terms.map(({ fromMs }) => fromMs), endMs].sort((one, other) => one - other)
+      const moments = [0, ...events.map(({ atMs }) => atMs), ...facts.map(({ fromMs }) => fromMs), ...[...data.said, ...data.marks].map(({ atMs }) => atMs), ...data.terms.map(({ fromMs }) => fromMs), ...[...data.busy, ...data.indirect].flatMap(({ fromMs, toMs }) => [fromMs, Math.min(toMs, endMs)]), endMs].sort((one, other) => one - other)
       const moves: Readonly<Record<string, () => number | undefined>> = {
         ArrowRight: () => moments.find((ms) => scale.at(ms) >= later), ArrowLeft: () => moments.findLast((ms) => scale.at(ms) <= earlier), Home: () => 0, End: () => endMs,
       }

@@ -1,7 +1,7 @@
 /** How a report looks: colours with a contrast of at least 4.5 for text, in light and in dark, and fills that differ in lightness too. */
 
-const LIGHT = `--paper:#fcfbf8;--ink:#1c2126;--soft:#586069;--line:#cfcbc2;--alive:#7ba7c4;--busy:#e8c34f;--suspect:#b84a00;--gone:#ece8df;--split:#7a5195;--link:#857f70;--alarm:#a8320a;--caution:#7a5a00`
-const DARK = `--paper:#14181c;--ink:#ebe8e1;--soft:#a3adb6;--line:#414950;--alive:#41718f;--busy:#8f8f3d;--suspect:#ffa436;--gone:#262d34;--split:#b58fd0;--link:#8b959d;--alarm:#ff8a5c;--caution:#e8c34f`
+const LIGHT = `--paper:#fcfbf8;--ink:#1c2126;--soft:#586069;--line:#cfcbc2;--alive:#7ba7c4;--busy:#e8c34f;--indirect:#6b3fb8;--suspect:#b84a00;--gone:#ece8df;--split:#7a5195;--link:#857f70;--alarm:#a8320a;--caution:#7a5a00`
+const DARK = `--paper:#14181c;--ink:#ebe8e1;--soft:#a3adb6;--line:#414950;--alive:#41718f;--busy:#8f8f3d;--indirect:#c79bff;--suspect:#ffa436;--gone:#262d34;--split:#b58fd0;--link:#8b959d;--alarm:#ff8a5c;--caution:#e8c34f`
 
 /** Of the drawing, by the names of the colours. */
 const DRAWING = `
@@ -9,8 +9,8 @@ svg text{fill:var(--ink);font-size:11.5px;font-family:system-ui,'Segoe UI',Robot
 svg .soft{fill:var(--soft)} svg .head{font-weight:600;font-size:12.5px} svg .alarm{fill:var(--alarm);font-weight:700}
 svg .label,svg .soft,svg .head{paint-order:stroke;stroke:var(--paper);stroke-width:3px;stroke-linejoin:round}
 svg .delay{fill:var(--soft);font-size:11px} svg .loss{fill:var(--alarm)} .paper{fill:var(--paper)} .cut{fill:none;stroke:var(--ink)}
-path.alive{fill:var(--alive)} path.busy{fill:var(--busy)} path.suspect{fill:var(--suspect)} path.gone{fill:var(--gone)} path.removed{fill:var(--ink)}
-path.alive,path.busy,path.suspect,path.gone{shape-rendering:crispEdges}
+path.alive{fill:var(--alive)} path.busy{fill:var(--busy)} path.indirect{fill:var(--indirect)} path.suspect{fill:var(--suspect)} path.gone{fill:var(--gone)} path.removed{fill:var(--ink)}
+path.alive,path.busy,path.indirect,path.suspect,path.gone{shape-rendering:crispEdges}
 .guide,.band,.truth,.curve,.under{fill:none;stroke:var(--ink)}
 .guide{opacity:.22} .guide.split{stroke:var(--split);opacity:.75} .guide.failure{stroke:var(--alarm);stroke-width:2;opacity:1} .guide.link{stroke:var(--link)}
 .band{stroke-width:4} .band.split{stroke:var(--split)} .band.link{stroke:var(--link)} .band.still{stroke-dasharray:3 2}
@@ -53,7 +53,7 @@ main{display:grid;grid-template-columns:minmax(0,1fr) 300px;gap:28px;align-items
 aside{position:sticky;top:14px;min-width:0;overflow-wrap:anywhere}
 .legend{font-size:12.5px;color:var(--soft);margin:0 0 10px} .legend span{white-space:nowrap;margin-right:14px}
 .legend i,.legend svg{display:inline-block;width:18px;height:10px;margin-right:6px}
-.legend .alive{background:var(--alive)} .legend .busy{background:var(--busy)} .legend .suspect{background:var(--suspect)} .legend .gone{background:var(--gone);outline:1px solid var(--line)}
+.legend .alive{background:var(--alive)} .legend .busy{background:var(--busy)} .legend .indirect{background:var(--indirect)} .legend .suspect{background:var(--suspect)} .legend .gone{background:var(--gone);outline:1px solid var(--line)}
 .legend .removed{background:var(--ink);width:3px} .legend .down,.legend .still{height:0;border-top:2px solid var(--ink);vertical-align:4px} .legend .still{border-top-style:dotted}
 .plot{position:relative;cursor:crosshair;touch-action:pan-y;outline-offset:6px;user-select:none} .plot svg{display:block;width:100%;height:auto}
 .plot.medium,.plot.narrow{display:none}

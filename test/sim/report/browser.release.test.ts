@@ -29,6 +29,30 @@ afterAll(async () => {
 })
 
 describe('In a browser, a report', { timeout: 60_000 }, () => {
+  it('names the broken links of a partial partition, and fills their cells in the matrix', async () => {
+    await using sim = new Simulation({ seed: 7, members: 4, warm: true })
+    await sim.run(1370)
+    sim.cut(['m0'], ['m1'])
+    await sim.run(41_300)
+    const marked = join(folder, 'marked.html')
+    await sim.report(marked)
+    await using browser = await Chromium.start()
+    await browser.open(marked, { width: 1280, scheme: 'light' })
+    await browser.evaluate(`document.querySelector('.plot.wide').focus()`)
+    const look = () => browser.evaluate(`(() => {
+      const matrix = document.querySelector('#matrix')
+      const hex = (bytes) => [...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')
+      const fill = getComputedStyle(document.documentElement).getPropertyValue('--indirect').slice(1)
+      const isFilled = hex(matrix.getContext('2d').getImageData(0, 0, matrix.width, matrix.height).data).includes(fill + 'ff')
+      return { isFilled, now: document.querySelector('#now').textContent }
+    })()`)
+    await browser.press('End', 35)
+    expect(await look()).toEqual({ isFilled: true, now: expect.stringContaining('No direct link from m0 to m1; from m1 to m0.') })
+    await browser.press('Home', 36)
+    expect(await look()).toEqual({ isFilled: false, now: expect.not.stringContaining('No direct link') })
+    expect(browser.exceptions).toEqual([])
+  })
+
   it.each(LOOKS)('is drawn $width px wide in $scheme, all of it fits, and nothing else is asked for', async (look) => {
     await chromium.open(file, look)
     const seen = await chromium.evaluate(`({
@@ -52,7 +76,7 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
         return 0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05
       }
       const contrast = (one, other) => Math.max(light(one) / light(other), light(other) / light(one))
-      const fills = [['--alive', '--suspect'], ['--alive', '--gone'], ['--suspect', '--gone']].map(([one, other]) => [one + ' beside ' + other, 2.3 * contrast(one, other)])
+      const fills = [['--alive', '--suspect'], ['--alive', '--indirect'], ['--alive', '--gone'], ['--suspect', '--gone']].map(([one, other]) => [one + ' beside ' + other, 2.3 * contrast(one, other)])
       return Object.fromEntries([...fills, ...['--ink', '--soft', '--alarm', '--caution'].flatMap((text) => ['--paper', '--gone'].map((ground) => [text + ' on ' + ground, contrast(text, ground)]))])
     })()`)
     expect(Object.entries(contrasts).filter(([, contrast]) => contrast < 4.5)).toEqual([])
