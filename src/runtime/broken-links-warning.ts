@@ -12,7 +12,8 @@ export function brokenLinksWarning(self: Claim, peers: readonly Claim[], { isCom
     'ROLLCALL_SEND',
     `${subject} has no direct link to ${named.slice(0, NAMED_LIMIT).join(', ')}${more}, ` +
       'which other members still reach. This is a partial partition: such a peer stays listed with `indirect: true`, ' +
-      "but your service's own connections to it may fail; check the firewalls and routes between these hosts. " +
+      "but your service's own connections to it may fail. Check the firewalls and routes between these hosts, " +
+      'and that the members have the same keys. ' +
       `Further peers may be affected${isCommand ? '' : ': stats().indirect counts them'}`,
   )
 }

@@ -21,8 +21,10 @@ const MOST_LINK_WITNESSES = 128
 
 const MOST_GROUPS = 4
 
-export const LINK_CAUSE = 'a firewall rule or a broken route drops the packets between them, in one direction or both'
-export const LINK_REMEDY = 'check the firewalls and routes between these hosts, and allow UDP in both directions'
+export const LINK_CAUSE =
+  'a firewall rule or a broken route drops the packets between them, in one direction or both, or their keys do not match'
+export const LINK_REMEDY =
+  'check the firewalls and routes between these hosts, allow UDP in both directions, and compare their keys with `rollcall keys`'
 
 /** Returns the requests that got a reply. Their accounts are good only for {@link brokenLinksIn}. */
 export async function askForLinks(

@@ -23,7 +23,7 @@ const ADVICE: Readonly<Record<TimeoutCause, string>> = {
   ...STALL_ADVICE,
   // A request can time out before a crashed peer has been removed.
   silent:
-    'nothing is received from it, so its process may have crashed; if it runs, check its event loop, and that firewalls let UDP pass both ways',
+    'nothing is received from it, so its process may have crashed; if it runs, check its event loop, that firewalls let UDP pass both ways, and that it has the same keys',
   local:
     'that is this member; its "message" handler is missing, is slow or does not call reply(), or its readMessage refuses the request',
   unanswered:

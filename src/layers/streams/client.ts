@@ -38,6 +38,6 @@ function warnAbout(
     )
   }
   const problem = `the direct link between ${JSON.stringify(view.self.name)} and ${peer} is broken`
-  const remedy = 'check the firewalls, routes and MTU between the two'
+  const remedy = 'check the firewalls, routes and MTU between the two, and that they have the same keys'
   warn(key, 'ROLLCALL_SEND', `${problem}, so messages go through ${JSON.stringify(event.relay)}; ${remedy}`)
 }

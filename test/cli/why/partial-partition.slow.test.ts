@@ -28,7 +28,9 @@ it.each([[7, 3, 3], [7, 1, 1], ...(IS_FULL ? [[50, 24, 25]] : [])])(
     const onBridge = await why(far[0])
     expect(onBridge.partialPartition).toMatchObject({ unreachableFrom: near, cannotReach: near })
     expect(onBridge.survey.brokenLinks).toHaveLength(2 * one * other)
-    expect(onBridge.text).toMatch(/partial partition.*\n.*cannot reach it.*\nIt cannot reach.*\nCause.*\nRemedy/)
+    expect(onBridge.text).toMatch(
+      /partial partition.*\n.*cannot reach it.*\nIt cannot reach.*\nCause.*keys.*\nRemedy.*keys/,
+    )
     expect(onBridge.text).not.toContain('No incident')
     expect((await why(bridge)).partialPartition).toBeUndefined()
     for (const text of [(await why(bridge)).text, await history()]) expect(text).toMatch(/^The cluster has a partial/)
