@@ -15,11 +15,16 @@ groups:
           and sum by (job, cluster, instance) (increase(rollcall_joins_total[15m])) > 2.5)
         annotations:
           summary: Three times in 15 minutes members of {{ $labels.job }} {{ $labels.cluster }} disappeared without a graceful leave and rejoined. If it is always the same member, it is in a crash loop or its network is flapping. `node_modules/.bin/rollcall watch`, run in the service's folder, shows who returns how often.
+      # Members are scraped at different moments, so a difference counts only if recent joins and graceful leaves cannot explain it.
+      # Without two scrapes in two minutes, increase() has no result, and any difference counts.
       - alert: ListsDiffer
-        expr: max by (job, cluster) (rollcall_members{state="alive"}) - min by (job, cluster) (rollcall_members{state="alive"}) > 0
+        expr: >-
+          max by (job, cluster) (rollcall_members{state="alive"}) - min by (job, cluster) (rollcall_members{state="alive"})
+          > (max by (job, cluster) (increase(rollcall_joins_total[2m]) + ignoring (reason) increase(rollcall_leaves_total{reason="left"}[2m]))
+          or 0 * max by (job, cluster) (rollcall_members{state="alive"}))
         for: 2m
         annotations:
-          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} see fewer than others. The network is partitioned, or a member is unreachable. Check that UDP passes between them.
+          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} see fewer than others. The network is partitioned, or a member is unreachable. Check that UDP passes between them, and that their keys match.
       - alert: NotJoined
         expr: rollcall_joined == 0
         for: 2m
@@ -37,13 +42,13 @@ groups:
         expr: max by (job, cluster) (rollcall_members_indirect) > 0
         for: 2m
         annotations:
-          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} reach each other only through others, so their own connections may fail. `node_modules/.bin/rollcall history SEED` names them; check the firewalls and routes in between.
+          summary: Some members of {{ $labels.job }} {{ $labels.cluster }} reach each other only through others, so their own connections may fail. `node_modules/.bin/rollcall history SEED` names them; check the firewalls and routes in between, and that their keys match.
       # For what probes do not notice, such as a path that drops only large datagrams.
       - alert: LinkBroken
         expr: rollcall_stream_relayed_peers > 0 unless rollcall_members_indirect > 0
         for: 2m
         annotations:
-          summary: "{{ $labels.instance }} reaches some peers only through a relay. Its ROLLCALL_SEND warning names them; check the firewalls, routes and MTU in between."
+          summary: "{{ $labels.instance }} reaches some peers only through a relay. Its ROLLCALL_SEND warning names them; check the firewalls, routes and MTU in between, and that their keys match."
       - alert: PeerUnreachable
         expr: rollcall_stream_unreachable_peers > 0
         for: 1m

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Cluster, type ClusterOptions, prometheusText } from '../../src/index.ts'
+import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { freePort } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
 
@@ -14,22 +15,27 @@ function promtool(args: string[], input = '') {
   expect(status, error?.message ?? stdout + stderr).toBe(0)
 }
 
-function expectAlerts(series: Record<string, string>, alerts: string[]) {
+const FIRING = { expr: 'ALERTS{alertstate="firing"}', atSeconds: 900, stepSeconds: 60 }
+
+function expectAlerts(series: Record<string, string>, alerts: string[], { expr, atSeconds, stepSeconds } = FIRING) {
   const folder = mkdtempSync(join(tmpdir(), 'rollcall-alerts-'))
   onTestFinished(() => rmSync(folder, { recursive: true }))
   const test = {
-    interval: '1m',
+    interval: `${stepSeconds}s`,
     input_series: Object.entries(series).map(([name, values]) => ({ series: name, values })),
     promql_expr_test: [
       {
-        expr: 'group by (alertname) (ALERTS{alertstate="firing"})',
-        eval_time: '15m',
+        expr: `group by (alertname) (${expr})`,
+        eval_time: `${atSeconds}s`,
         exp_samples: alerts.map((name) => ({ labels: `{alertname="${name}"}`, value: 1 })),
       },
     ],
   }
   const file = join(folder, 'test.yml')
-  writeFileSync(file, JSON.stringify({ rule_files: [join(ROOT, 'examples/alerts.yml')], tests: [test] }))
+  writeFileSync(
+    file,
+    JSON.stringify({ rule_files: [join(ROOT, 'examples/alerts.yml')], evaluation_interval: '30s', tests: [test] }),
+  )
   promtool(['test', 'rules', file])
 }
 
@@ -123,4 +129,64 @@ it.each([
   for (const name of sim.hosts) sim.cluster(name).lease('job', { voters })
   await sim.run(6000)
   expectAlerts(steady(page(sim.hosts.map((name) => sim.cluster(name)))), alerts)
+})
+
+function deployment() {
+  const sim = new Simulation({
+    seed: 1,
+    members: podNames(6),
+    options: (name) => ({ ...ordinaryOptions(name), seeds: () => sim.running }),
+    checks: false,
+  })
+  return sim
+}
+
+/** Runs for eight minutes, and scrapes each host at its own offset. `alerts` are all that fire at any time. */
+async function expectAlertsOfRun(sim, scrapeSeconds: number, alerts: string[]) {
+  const [stepSeconds, atSeconds] = [2, 480]
+  const samples = new Map<string, string[]>()
+  const scraped = new Map()
+  for (let second = 0; second < atSeconds; second += stepSeconds) {
+    await sim.run(1000 * stepSeconds)
+    for (const [index, host] of sim.hosts.entries()) {
+      if (second % scrapeSeconds !== (14 * index) % scrapeSeconds) continue
+      const labels = { job: 'shop', instance: host }
+      const text = sim.running.includes(host) ? prometheusText(sim.cluster(host).stats(), { labels }) : ''
+      const lines = [...text.matchAll(/^(rollcall_(?:members|joins|leaves|observer)\S*) (\S+)$/gm)]
+      for (const [, name] of scraped.get(host) ?? []) samples.get(name)[second / stepSeconds] = 'stale'
+      for (const [, name, value] of lines) {
+        if (!samples.has(name)) samples.set(name, [])
+        samples.get(name)[second / stepSeconds] = value
+      }
+      scraped.set(host, lines)
+    }
+  }
+  const series = [...samples].map(([name, values]) => [name, Array.from(values, (value) => value ?? '_').join(' ')])
+  const expr = `count_over_time(${FIRING.expr}[${atSeconds}s])`
+  expectAlerts(Object.fromEntries(series), alerts, { expr, atSeconds, stepSeconds })
+}
+
+it.each([30, 60])('a healthy rollout that is scraped every %i s fires nothing', async (scrapeSeconds) => {
+  await using sim = deployment()
+  for (let index = 0; index < 6; index++) {
+    sim.at(40_000 + 29_000 * index, () => sim.add(podName(6 + index)))
+    sim.at(57_000 + 29_000 * index, () => sim.leave(podName(index)))
+  }
+  await expectAlertsOfRun(sim, scrapeSeconds, [])
+})
+
+it('a split fires ClusterSplit while an autoscaler replaces a pod each minute', async () => {
+  await using sim = deployment()
+  sim.partition(podNames(2))
+  for (let index = 0; index < 8; index++) {
+    sim.at(10_000 + 60_000 * index, () => sim.add(podName(6 + index)))
+    sim.at(17_000 + 60_000 * index, () => sim.leave(podName(2 + index)))
+  }
+  await expectAlertsOfRun(sim, 30, ['ClusterSplit'])
+})
+
+it.each([30, 120, 180])('a split that is scraped every %i s fires both alerts', async (scrapeSeconds) => {
+  await using sim = deployment()
+  sim.partition(podNames(2))
+  await expectAlertsOfRun(sim, scrapeSeconds, ['ClusterSplit', 'ListsDiffer'])
 })
