@@ -256,6 +256,11 @@ export class Engine {
     return new Set([...[this.self, ...alive].map(({ address }) => addressText(address)), ...greetings.seeds.aliases])
   }
 
+  /** The addresses on those hosts at which a member is, or was before it departed. */
+  addressesAt(hosts: ReadonlySet<string>): readonly Address[] {
+    return this.#parts.members.at(hosts).map(({ shown, claim }) => (shown ?? claim).address)
+  }
+
   /** The instances of all peers, listed or departed. */
   get knownInstances(): readonly Instance[] {
     const { peers, failed, left } = this.#parts.members

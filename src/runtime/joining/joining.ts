@@ -6,6 +6,7 @@
  * | seed-set.ts        | merges the sources of addresses                   |
  * | start-wait.ts      | decides when `start()` stops waiting              |
  * | balancer-search.ts | looks behind a seed that has led to this member   |
+ * | island-watch.ts    | warns if half of the named hosts never reply      |
  * | seed-report.ts     | words the warnings and errors about the seeds     |
  */
 import { seedlessObserverWarning } from '../../deprecated.ts'

@@ -4,7 +4,7 @@ import { type Address, sameAddress } from '../../protocol/types.ts'
 import type { Surroundings, Timer, Transport } from '../../surroundings.ts'
 import { canSend, firstOfBoth } from '../families.ts'
 import { type MemberAddresses, reusable, SrvTargets } from './member-names.ts'
-import { isLiteral } from '../own-address.ts'
+import { familyOf, isLiteral } from '../own-address.ts'
 import {
   apartWarning,
   crowdedWarning,
@@ -114,6 +114,11 @@ export class SeedLookUps {
       known.map((lookUp) => this.#withFallback(lookUp)),
       bound,
     )
+  }
+
+  /** Those that a registry lists as running: from the function, or of a name with several. A static list may have spare hosts. */
+  registered(bound: Bound): readonly Address[] {
+    return sendable(this.#source === undefined ? this.#lookUps.filter(isService) : this.#lookUps, bound)
   }
 
   /** The last addresses of the seeds that are being looked up again. */
@@ -363,6 +368,11 @@ function sendable(results: readonly SeedResult[], bound: Bound): readonly Addres
   const found: Address[] = []
   for (const { addresses = [] } of results) found.push(...addresses.filter(({ host }) => canSend(bound, host)))
   return found
+}
+
+/** The name of one host has at most one address in each family. */
+function isService({ addresses = [] }: SeedResult): boolean {
+  return addresses.length > new Set(addresses.map(({ host }) => familyOf(host))).size
 }
 
 /** If the socket can send to none, all are kept, so that a warning can name their family. */

@@ -205,6 +205,18 @@ export function aloneWarning(results: readonly SeedResult[]): RollcallError {
   )
 }
 
+/** `hosts` have been named for `forMs`. */
+export function islandWarning(hosts: readonly string[], members: number, forMs: number): RollcallError {
+  const named = abridged(hosts, ITEMS_LIMIT, String).join(', ')
+  return new RollcallError(
+    'ROLLCALL_ADDRESS',
+    `the cluster may be split: it has ${members} ${members === 1 ? 'member' : 'members'} here, but for ${Math.round(forMs / 1000)} s ` +
+      `the seeds have also named ${named}, where no member has ever replied. If members run there, check that UDP passes ` +
+      'between these hosts, and that their options cluster, keys and allow match. Otherwise remove those hosts from the DNS ' +
+      'records or the seeds function',
+  )
+}
+
 function isUnexpectedlyLoopback({ seed, addresses = [] }: SeedResult): boolean {
   const isMeant = isLiteral(seed.host) || /(?:^|\.)localhost\.?$/i.test(seed.host)
   return !isMeant && addresses.some(({ host }) => isLoopback(host))

@@ -8,6 +8,7 @@ import type { RuntimeOptions } from '../port.ts'
 import { SavedPeers } from '../saved-peers/saved-peers.ts'
 import type { Warnings } from '../warnings.ts'
 import type { AddressSource } from './address-source.ts'
+import { IslandWatch } from './island-watch.ts'
 import { type Sampler, SeedLookUps } from './seed-lookups.ts'
 import { PortFallback } from './seed-port.ts'
 import { aloneWarning, type OutcomeOf, sharedText } from './seed-report.ts'
@@ -42,6 +43,7 @@ export class SeedSet {
   readonly isGiven: boolean
   readonly #parts: SeedSetParts
   readonly #lookUps: SeedLookUps
+  readonly #islandWatch: IslandWatch
   readonly #hasConfiguredSeeds: boolean
   /** Bound: one for each option that supplies seeds. */
   readonly #sources: AddressSource[] = []
@@ -60,6 +62,7 @@ export class SeedSet {
     this.#hasConfiguredSeeds = seeds === 'dynamic' || seeds.length > 0
     this.isGiven = this.#hasConfiguredSeeds || discover !== undefined || seedsFile !== undefined
     this.#lookUps = new SeedLookUps(parts.surroundings, source, parts.onChange, parts.lifetime)
+    this.#islandWatch = new IslandWatch({ ...parts, lookUps: this.#lookUps })
   }
 
   /** The seeds function has been called, and has not answered yet. */
@@ -130,6 +133,7 @@ export class SeedSet {
   /** Begins a seed round. */
   lookUp(endpoint: Endpoint): void {
     const members = endpoint.engine.memberAddresses
+    this.#islandWatch.review(endpoint, members)
     this.#skipped = new Set(this.#portFallback?.skipped(this.#round++, members).map(addressText))
     this.#lookUps.lookUpAll(this.#backoffMs(endpoint), members)
     for (const source of this.#sources) source.lookUp()
