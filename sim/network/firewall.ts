@@ -45,7 +45,12 @@ export function cutWords(options: CutOptions): readonly string[] {
 
 /** A packet must pass every rule. If one drops it and another rejects it, it is dropped. */
 export function verdictOf(rules: readonly FirewallRule[], protocol: Protocol, isEstablished: boolean): FirewallVerdict {
-  const matching = rules.filter((rule) => (rule.protocol ?? protocol) === protocol && !(rule.stateful && isEstablished))
+  const matching = rules.filter((rule) => covers(rule, protocol) && !(rule.stateful && isEstablished))
   if (matching.length === 0) return undefined
   return matching.every(({ reject }) => reject) ? 'reject' : 'drop'
+}
+
+/** A rule that rejects leaves ICMP alone. Otherwise two such rules would discard each other's errors, and act like a drop. */
+function covers(rule: FirewallRule, protocol: Protocol): boolean {
+  return protocol === 'icmp' ? rule.protocol === undefined && rule.reject !== true : (rule.protocol ?? protocol) === protocol
 }

@@ -1,5 +1,5 @@
 /** The `cut` steps between the two sides of a partial partition. */
-import { CUT_PROTOCOLS, type FirewallRule } from '../../network/firewall.ts'
+import type { FirewallRule } from '../../network/firewall.ts'
 import type { Dice } from '../dice.ts'
 import type { Step } from '../scenario.ts'
 
@@ -9,12 +9,10 @@ type Sides = Pick<Extract<Step, { readonly do: 'cut' }>, 'atMs' | 'from' | 'to'>
 const ONE_WAY_CUTS = 1 / 3
 const ONE_WAY_FIREWALLS = 1 / 2
 
-const REJECT_ALL: FirewallRule = { reject: true }
-
 /** Their number is coprime to that of the shapes, and to the cycles of turns. */
 const RULES: readonly FirewallRule[] = [
   { stateful: true },
-  REJECT_ALL,
+  { reject: true },
   { protocol: 'tcp' },
   { stateful: true, reject: true },
   { stateful: true, reject: true, protocol: 'tcp' },
@@ -29,10 +27,7 @@ export function plainCuts(dice: Dice, sides: Sides): readonly Step[] {
 export function firewallCuts(dice: Dice, sides: Sides, turn: number): readonly Step[] {
   const rule = RULES[turn % RULES.length] as FirewallRule
   const cut = { ...dice.one(directionsOf(sides)), ...rule }
-  if (dice.chance(ONE_WAY_FIREWALLS)) return [cut]
-  // Two hosts that reject all packets also discard each other's ICMP errors, which makes a plain drop.
-  if (rule === REJECT_ALL) return CUT_PROTOCOLS.map((protocol) => ({ ...cut, both: true, protocol }))
-  return [{ ...cut, both: true }]
+  return [dice.chance(ONE_WAY_FIREWALLS) ? cut : { ...cut, both: true }]
 }
 
 function directionsOf({ atMs, from, to }: Sides): readonly Extract<Step, { readonly do: 'cut' }>[] {

@@ -54,7 +54,7 @@ describe('A cut', () => {
     [{ stateful: true }, ['', '', 'connected', 'datagram']],
     [{ stateful: true, both: true }, ['', '', '', '']],
     [{ reject: true }, [REFUSED, REFUSED, '', 'datagram']],
-    [{ reject: true, both: true }, ['', '', '', '']],
+    [{ reject: true, both: true }, [REFUSED, REFUSED, REFUSED, REFUSED]],
     [{ reject: true, stateful: true, both: true }, [REFUSED, REFUSED, REFUSED, REFUSED]],
     [{ protocol: 'tcp' }, ['', 'datagram', '', 'datagram']],
     [{ protocol: 'udp' }, ['connected', '', 'connected', 'datagram']],
