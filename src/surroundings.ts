@@ -32,6 +32,9 @@ export const CONNECTED_SENDS_LIMIT = 16
 /** How long each waits for a refusal: a round trip between continents, or less if another needs its place. */
 export const CONNECTED_SEND_MS = { most: 500, least: 150 } as const
 
+/** Datagrams that need a fresh port share one for this long. */
+export const FRESH_PORT_MS = 500
+
 /** A bound datagram socket. */
 export interface Transport {
   /**
@@ -46,6 +49,11 @@ export interface Transport {
    * datagram, which may be sealed. `mayCopy`: a reply is due, and if the address is silent a copy may leave from another port.
    */
   send(to: Address, bytes: Uint8Array, message?: Message, mayCopy?: boolean): void
+  /**
+   * Sends from another port than the bound one, so that a stateful firewall sees a new flow. That port receives replies for at
+   * least `waitMs`. A failure is not reported: the host may allow only the bound port.
+   */
+  sendFresh(to: Address, bytes: Uint8Array, waitMs: number): void
   /**
    * Whether a send would have to wait now. If so, `then` is called once when sends go out again, however often this was called
    * with it. Absent where sends never wait, as with UDP.

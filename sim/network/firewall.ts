@@ -52,5 +52,7 @@ export function verdictOf(rules: readonly FirewallRule[], protocol: Protocol, is
 
 /** A rule that rejects leaves ICMP alone. Otherwise two such rules would discard each other's errors, and act like a drop. */
 function covers(rule: FirewallRule, protocol: Protocol): boolean {
-  return protocol === 'icmp' ? rule.protocol === undefined && rule.reject !== true : (rule.protocol ?? protocol) === protocol
+  return protocol === 'icmp'
+    ? rule.protocol === undefined && rule.reject !== true
+    : (rule.protocol ?? protocol) === protocol
 }

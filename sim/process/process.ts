@@ -29,6 +29,7 @@ import type { Network } from '../network/network.ts'
 import { Disk } from '../machine/disk.ts'
 import { type Machine, type PortListener } from '../machine/machine.ts'
 import { CpuMeter } from './cpu-meter.ts'
+import { FreshPorts } from './fresh-ports.ts'
 import { MessageMoments } from './message-moments.ts'
 import { VirtualMulticast } from './multicast.ts'
 import { type SocketQueue, Standstill } from './standstill.ts'
@@ -508,6 +509,7 @@ export class VirtualSocket implements Transport, PortListener {
   /** Bound: {@link CONNECTED_SENDS_LIMIT}. */
   readonly #connected = new Set<ConnectedSocket>()
   readonly #moments = new MessageMoments()
+  #freshPorts: FreshPorts | undefined
   #closed = false
   readonly #read = (from: Address, bytes: Uint8Array): void => {
     if (!this.#closed) this.#handlers.datagram(from, bytes)
@@ -532,6 +534,12 @@ export class VirtualSocket implements Transport, PortListener {
     if (code === undefined) return moments.forEach((moment) => this.#process.moment(moment))
     const cause = systemError(code, 'send', addressText(to))
     this.#soon(() => this.#handlers.trouble({ type: 'send-failed', to, cause }))
+  }
+
+  sendFresh(to: Address, bytes: Uint8Array, waitMs: number): void {
+    if (this.#closed) return
+    this.#freshPorts ??= new FreshPorts(this.#process, this.bound.host, this)
+    this.#freshPorts.send(to, bytes, waitMs)
   }
 
   sendConnected(to: Address, bytes: Uint8Array, refused: () => void): void {
@@ -574,6 +582,7 @@ export class VirtualSocket implements Transport, PortListener {
     this.#queue.close()
     this.#process.machine.release(this.bound.port, this)
     for (const socket of this.#connected) socket.end()
+    this.#freshPorts?.close()
     for (const callBack of this.#callBacks) this.#process.scheduler.cancel(callBack)
     this.#callBacks.clear()
   }

@@ -93,6 +93,7 @@ function sharedTransport(transport: Transport, call: Call): Required<Transport> 
     bound: transport.bound,
     receiveBufferBytes: transport.receiveBufferBytes,
     send: (to, bytes, message) => transport.send(to, bytes, message),
+    sendFresh: (to, bytes, waitMs) => transport.sendFresh(to, bytes, waitMs),
     waits: (then) => transport.waits?.(shared(then)) ?? false,
     sendConnected: (to, bytes, refused) => transport.sendConnected(to, bytes, () => call(refused)),
     whenDrained: (then) => transport.whenDrained(() => call(then)),
@@ -130,6 +131,7 @@ export function unwatched(inner: Surroundings, checks: Checkers): Pick<Surroundi
       return {
         ...transport,
         send: (...given) => checks.sendUnwatched(() => transport.send(...given)),
+        sendFresh: (...given) => checks.sendUnwatched(() => transport.sendFresh(...given)),
         sendConnected: (...given) => checks.sendUnwatched(() => transport.sendConnected(...given)),
       }
     },

@@ -104,6 +104,14 @@ class UdpTransport implements Transport {
     for (const socket of this.#paths.socketsForRequest(to, performance.now())) this.#sendOrOverflow(socket, to, bytes)
   }
 
+  sendFresh(to: Address, bytes: Uint8Array, waitMs: number): void {
+    if (this.#closed !== undefined) return
+    // Without a spare socket, silence would be taken for a firewall.
+    const socket = this.#spares.fresh() ?? this.#socket
+    this.#spares.retain(socket, waitMs)
+    this.#send(socket, to, bytes, 0, false)
+  }
+
   /**
    * Stream data waits if it has filled the send buffer itself, or it would fill the interface's queue ahead of probes. It overflows
    * only from a buffer that other datagrams hold.
@@ -130,15 +138,15 @@ class UdpTransport implements Transport {
     if (next !== undefined) this.#send(next, to, bytes, 0)
   }
 
-  #send(socket: Socket, to: Address, bytes: Uint8Array, refusals: number): void {
+  #send(socket: Socket, to: Address, bytes: Uint8Array, refusals: number, reportsFailure = true): void {
     if (this.#closed !== undefined) return
     // Without a callback a datagram that is too large would vanish, and other failures would surface as errors of the socket.
     const sent = (cause: NodeJS.ErrnoException | null): void => {
       // Closing a spare socket cancels what is still queued on it.
       if (cause === null || cause.code === 'ECANCELED') return
       // In Bun, once a port has refused a datagram, the next one fails, whoever it is for; the one after that is sent.
-      if (cause.code === 'ECONNREFUSED' && refusals < REFUSALS_AT_MOST) this.#send(socket, to, bytes, refusals + 1)
-      else this.#sendFailed(to, withoutMark(cause))
+      if (cause.code === 'ECONNREFUSED' && refusals < REFUSALS_AT_MOST) this.#send(socket, to, bytes, refusals + 1, reportsFailure)
+      else if (reportsFailure) this.#sendFailed(to, withoutMark(cause))
     }
     try {
       // Deno does not tell the size of the queue.
@@ -146,7 +154,7 @@ class UdpTransport implements Transport {
       socket.send(bytes, to.port, immediateHost(this.#overIpv6 ? mapped(to.host) : to.host), sent)
     } catch (cause) {
       // Reported later, like any other failure: the sender must not be called back from within its own call.
-      queueMicrotask(() => this.#sendFailed(to, cause))
+      if (reportsFailure) queueMicrotask(() => this.#sendFailed(to, cause))
     }
   }
 

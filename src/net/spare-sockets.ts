@@ -3,6 +3,7 @@
  * buffer and starts its own NAT flows. Peers accept them as they accept a member behind address translation.
  */
 import { createSocket, type RemoteInfo, type Socket } from 'node:dgram'
+import { FRESH_PORT_MS } from '../surroundings.ts'
 import { socketType } from './ip.ts'
 import { immediateHost, takeAsIs } from './lookup.ts'
 
@@ -11,9 +12,6 @@ export const SPARE_SOCKETS_LIMIT = 24
 
 /** Beyond this many sockets `fresh` reuses the open ones, which leaves the rest for `writable`. */
 const FRESH_LIMIT = 8
-
-/** Callers of `fresh` share one socket for this long. */
-const FRESH_MS = 500
 
 /** How long a socket waits for replies after its last use. */
 const LINGER_MS = 3000
@@ -71,7 +69,7 @@ export class SpareSockets {
       const { size } = this.#open
       const socket = size < FRESH_LIMIT ? this.#bind() : [...this.#open.keys()][this.#reuses++ % size]
       if (socket === undefined) return undefined
-      this.#fresh = { socket, until: now + FRESH_MS }
+      this.#fresh = { socket, until: now + FRESH_PORT_MS }
     }
     return this.retain(this.#fresh.socket) ? this.#fresh.socket : undefined
   }

@@ -48,6 +48,11 @@ export class PacketWriter {
     outbox.send(to, { sender, message, updates, isLimited: true })
   }
 
+  /** Sends a message alone as a new flow, which a firewall treats like a new connection of the service. */
+  fresh(to: Address, message: Message, waitMs: number): void {
+    this.#parts.outbox.sendFresh(to, { sender: this.#parts.memberRules.self, message, updates: NO_UPDATES }, waitMs)
+  }
+
   /** Sends a message from a socket of its own, with what is held of `entries`: it may be the only packet that arrives. */
   sendConnected(to: Address, message: Message, probe: Sequence, entries: readonly Entry[]): void {
     const { codec, outbox } = this.#parts

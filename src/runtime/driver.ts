@@ -231,10 +231,11 @@ export class Driver {
 
   #send(): void {
     if (this.#transport.waits?.(this.#passable) === true) return
-    for (const { to, packet, connectedPing } of this.#engine.takeTransmits()) {
+    for (const { to, packet, connectedPing, freshWaitMs } of this.#engine.takeTransmits()) {
       const bytes = this.#codec.encode(packet)
       this.#counters.countSent(packet.message.kind, bytes.length)
-      if (connectedPing === undefined) this.#transport.send(to, bytes, packet.message, mayCopy(packet))
+      if (freshWaitMs !== undefined) this.#transport.sendFresh(to, bytes, freshWaitMs)
+      else if (connectedPing === undefined) this.#transport.send(to, bytes, packet.message, mayCopy(packet))
       else this.#transport.sendConnected(to, bytes, () => this.input((engine, now) => engine.refused(connectedPing, now)))
     }
   }

@@ -23,6 +23,10 @@ export class LoopbackPair implements Transport {
     this.#transportFor(to).send(to, bytes, message, mayCopy)
   }
 
+  sendFresh(to: Address, bytes: Uint8Array, waitMs: number): void {
+    this.#transportFor(to).sendFresh(to, bytes, waitMs)
+  }
+
   sendConnected(to: Address, bytes: Uint8Array, refused: () => void): void {
     this.#transportFor(to).sendConnected(to, bytes, refused)
   }

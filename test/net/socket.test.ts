@@ -273,6 +273,30 @@ async function closedPort(host = '127.0.0.1'): Promise<Address> {
   return { host, port }
 }
 
+describe('sending from a fresh port', () => {
+  it('leaves from another port than the bound one, and receives the reply there', async () => {
+    const [here, there] = [new Inbox(), new Inbox()]
+    const [sender, receiver] = [await bound(here), await bound(there)]
+    sender.sendFresh(receiver.bound, bytesOf('ping'), 6000)
+    await there.until(() => there.datagrams.length === 1)
+    const [{ from }] = there.datagrams
+    expect(from.port).not.toBe(sender.bound.port)
+    receiver.send(from, bytesOf('ack'))
+    await here.until(() => here.datagrams.length === 1)
+    expect(here.datagrams[0].from.port).toBe(receiver.bound.port)
+  })
+
+  it('reports no failure, since the host may allow only the bound port', async () => {
+    const trouble = vi.fn()
+    const transport = await bound({ datagram() {}, trouble })
+    transport.sendFresh({ host: '::1', port: 1 }, bytesOf('ping'), 6000)
+    transport.send({ host: '::1', port: 2 }, bytesOf('ping'))
+    await vi.waitFor(() => expect(trouble).toHaveBeenCalled())
+    await new Promise<void>((drained) => transport.whenDrained(drained))
+    expect(trouble.mock.calls.map(([{ to }]) => to.port)).toEqual([2])
+  })
+})
+
 describe('sending from a connected socket', () => {
   it.for(['127.0.0.1', '::1'])('is told that nothing listens there, on %s', async (host, { skip }) => {
     skip(!REPORTS_CLOSED_PORTS || (host === '::1' && !HAS_IPV6))
