@@ -31,8 +31,9 @@ export interface Member<M = unknown> {
    */
   readonly busy?: boolean
   /**
-   * True while this member reaches that peer only through other members, as in a partial partition, and otherwise absent.
+   * True while this member cannot open a new flow to a peer that others reach, as in a partial partition, and otherwise absent.
    * Your own connections to it are then likely to fail. It is this member's own observation. A change is an `update`.
+   * A stateful firewall is found only after `probe()`.
    */
   readonly indirect?: boolean
   /** Rises each time the member changes its metadata, address, keys or `busy`, or refutes a suspicion. */

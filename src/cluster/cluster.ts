@@ -273,6 +273,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
    *
    * It is asked via others too, and its port is tried. The call alone removes nobody, and a suspect is still a member. Only 20 members a
    * second are asked; for any more, and after the end, it resolves at once with whether the list has them. Never rejects.
+   *
+   * If a firewall blocks new flows to that member, it becomes `indirect` within ten `probeIntervalMs`.
    */
   async probe(name: string): Promise<boolean> {
     const isMember = this.#view.get(name) !== undefined

@@ -33,7 +33,7 @@ import { Gossip, type GossipParts } from './gossip/gossip.ts'
 import { Introductions } from './gossip/introductions.ts'
 import { GossipQueue } from './gossip/queue.ts'
 import { type IncomingParts, receivePacket } from './incoming.ts'
-import type { Backpressure, JoinRefusal, LayerDefinition, PathLimits } from './layer.ts'
+import type { Backpressure, JoinRefusal, LayerContext, LayerDefinition, PathLimits } from './layer.ts'
 import { Layers } from './layers.ts'
 import { ackReserveMs, Departure, flushReserveMs, tellEnd } from './lifecycle/departure.ts'
 import { FollowUp } from './lifecycle/follow-up.ts'
@@ -176,14 +176,15 @@ export class Engine {
     parts.listServer = new ListServer(parts, now)
     parts.greetings = new Greetings(parts, now)
     const ping = (peer: Entry, at: Instant): Sequence | undefined => (this.#isActive ? parts.detector.probeNow(peer, at) : undefined)
-    const { isolation } = parts.detector
+    const { isolation, helpers, links } = parts.detector
+    const bridges: LayerContext['bridges'] = { to: (name) => helpers.bridgesTo(name), onRelayed: (name, relay, at) => links.onRelayFound(name, relay, at) }
     const listed = new ListedMembers(members, parts.roster)
     parts.absences = this.#absences = new Absences({
       settings, wallClock, ping, members: listed, counters: parts.counters, memberRules: parts.memberRules, isolation, reach: parts.reach,
       wantsQuietCheck: () => parts.layers.wantsQuietCheck,
       report: (absence, at) => parts.layers.onAbsence(absence, at),
     }, now)
-    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, isolation, randomness, wallClock, cpuTime, absences: this.#absences, onActivity: options.onActivity, paths: options.paths }, now)
+    parts.layers = new Layers(options.layers ?? [], { ...parts, members: listed, isolation, bridges, randomness, wallClock, cpuTime, absences: this.#absences, onActivity: options.onActivity, paths: options.paths }, now)
     parts.admission = new Admission(parts, now)
     parts.responder = new Responder(parts)
     parts.intake = new UpdateIntake(parts)

@@ -66,6 +66,13 @@ export interface LayerContext<Event = unknown> {
   readonly budget: { readonly shortOfCpuSince: number | undefined }
   /** When a probe last got any reply, and whether so many have failed since that this member seems to be cut off. */
   readonly isolation: { readonly repliedAt: Instant; readonly isCutOff: boolean }
+  /** The detector's memory of the members that reach a peer when this member does not. */
+  readonly bridges: {
+    /** The likeliest first. */
+    to(name: string): readonly string[]
+    /** A layer has reached that peer only through `relay`. This starts a check of the link. */
+    onRelayed(name: string, relay: string, now: Instant): void
+  }
   readonly absences: Pick<Absences, 'ageMs'>
   readonly observes: boolean
   /** False for a claim at an address that `allow` excludes. */

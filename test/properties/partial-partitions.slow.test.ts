@@ -9,6 +9,10 @@ it.each(SEEDS)('Lists and marks converge while a partial partition lasts, with s
   expect(await runPartialPartition(seed)).toMatchObject({ problems: [] })
 })
 
+it.each(SEEDS)('They converge behind firewalls, with seed %i', async (seed) => {
+  expect(await runPartialPartition(seed, { firewall: true })).toMatchObject({ problems: [] })
+})
+
 // Every seed that has ever failed.
 it.each([
   ['a refutation misses the far side of a one-way link', 77],

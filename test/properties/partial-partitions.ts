@@ -24,6 +24,31 @@ const SHAPES = {
 
 const DIRECTIONS = [(link) => [link], (link) => [link.toReversed()], (link) => [link, link.toReversed()]]
 
+/** What the firewalls do, unless they simply drop. */
+const RULES = [
+  { stateful: true },
+  { stateful: true, reject: true },
+  { stateful: true, protocol: 'udp' },
+  { reject: true },
+  { reject: true, protocol: 'udp' },
+  { protocol: 'tcp' },
+]
+
+/** A service calls `probe()` for a peer to which it cannot connect, and now and then for any other. */
+function probeAfterFailedCalls(sim, dice) {
+  for (const host of sim.running) {
+    const cluster = sim.cluster(host)
+    for (const { name } of cluster.peers())
+      if (dice.chance(sim.reaches(host, name) ? 0.005 : 0.2)) void cluster.probe(name)
+  }
+}
+
+/** A stateful rule lets replies pass, so it breaks only its own direction. Members use no TCP. */
+function isBroken(links, { stateful, protocol }, host, peer) {
+  const blocks = (from, to) => links.some((link) => link[0] === from && link[1] === to)
+  return protocol !== 'tcp' && (blocks(host, peer) || (!stateful && blocks(peer, host)))
+}
+
 /** Any member may end, but the bridge always returns. */
 async function changeMembers(sim, dice, bridge) {
   for (let changes = dice.whole(0, 3); changes > 0; changes--) {
@@ -36,21 +61,23 @@ async function changeMembers(sim, dice, bridge) {
   }
 }
 
-function* problemsOf(sim, links, warned) {
+function* problemsOf(sim, links, rule, warned) {
   if (!sim.converged()) yield sim.why()
   for (const host of sim.running) {
     const cluster = sim.cluster(host)
     for (const { name, indirect = false } of cluster.peers()) {
-      const isBroken = links.some((link) => link.includes(host) && link.includes(name))
-      if (indirect !== isBroken) yield `${host} lists ${name} with indirect: ${indirect}`
-      if (isBroken && !warned.has(cluster)) yield `${host} has not warned`
+      const isDue = isBroken(links, rule, host, name)
+      if (indirect !== isDue) yield `${host} lists ${name} with indirect: ${indirect}`
+      if (isDue && !warned.has(cluster)) yield `${host} has not warned`
     }
   }
 }
 
 /** Returns when the last membership event came, counted from the last change, and what is wrong after the quiet time. */
-export async function runPartialPartition(seed: number, onSimulation = (_sim) => {}) {
+export async function runPartialPartition(seed: number, { firewall = false, onSimulation = (_sim) => {} } = {}) {
   const dice = new Dice(seed, 'partial partition')
+  const calls = new Dice(seed, 'firewall')
+  const rule = firewall ? calls.one(RULES) : {}
   const members = podNames(dice.whole(3, 13))
   const [bridge, ...others] = dice.shuffled(members)
   const shape = dice.one(Object.keys(SHAPES))
@@ -65,12 +92,15 @@ export async function runPartialPartition(seed: number, onSimulation = (_sim) =>
   for (const event of ['join', 'update', 'suspect', 'recover', 'leave']) sim.on(event, () => (eventAt = sim.now))
 
   await sim.run(dice.whole(1000, 6000))
-  for (const [from, to] of links) sim.cut([from], [to])
+  for (const [from, to] of links) sim.cut([from], [to], rule)
   await changeMembers(sim, dice, bridge)
   const changedAt = (eventAt = sim.now)
-  while (sim.now - eventAt < QUIET_MS && eventAt - changedAt <= CONVERGES_WITHIN_MS) await sim.run(1000)
+  while (sim.now - eventAt < QUIET_MS && eventAt - changedAt <= CONVERGES_WITHIN_MS) {
+    if (firewall) probeAfterFailedCalls(sim, calls)
+    await sim.run(1000)
+  }
 
   const tookMs = Math.round(eventAt - changedAt)
   const late = tookMs > CONVERGES_WITHIN_MS ? [`there is an event after ${tookMs} ms`] : []
-  return { shape, size: members.length, tookMs, problems: [...late, ...problemsOf(sim, links, warned)] }
+  return { shape, rule, size: members.length, tookMs, problems: [...late, ...problemsOf(sim, links, rule, warned)] }
 }

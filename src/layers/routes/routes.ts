@@ -5,7 +5,7 @@
  * it gets a few probes and no second copy of its data.
  */
 import type { LayerContext, Origin } from '../../protocol/layer.ts'
-import { onLinkReported } from '../../protocol/members/reachability.ts'
+import { isCutOff, onLinkReported } from '../../protocol/members/reachability.ts'
 import type { PeerEvent } from '../../protocol/outbox.ts'
 import type { Task } from '../../protocol/schedule.ts'
 import { BoundedMap } from '../../protocol/tools/bounded-map.ts'
@@ -81,9 +81,8 @@ export class Routes implements Task {
   readonly #open = new BoundedMap<Sequence, OpenProbe>(OPEN_PROBES_LIMIT)
   /** The names of possible relays by address. Built on demand, since most members never need it. */
   #byAddress: Map<string, string> | undefined
-  #latestRelay: string | undefined
-  /** The stalls that have tried a relay which had worked before. */
-  readonly #triedKnown = new WeakSet<Stall>()
+  /** The relays that each stall has tried because they had worked before. Bound: the members. */
+  readonly #triedKnown = new WeakMap<Stall, readonly string[]>()
   #rotation: number | undefined
 
   constructor(context: LayerContext<RouteEvent>, onChange: (name: string, now: Instant) => void, now: Instant) {
@@ -176,22 +175,27 @@ export class Routes implements Task {
 
   /** A relay that has worked comes first, as soon as there is one. Otherwise all take turns. */
   #chooseRelays(name: string, stall: Stall, now: Instant): readonly string[] {
-    const { members, sequences } = this.#context
+    const { members, sequences, bridges } = this.#context
     const current = this.relayOf(name)
     const candidates = members.peers
-      .filter(({ claim, verdict }) => verdict !== 'suspect' && hasFeature(claim, FEATURES.relay))
+      .filter((peer) => peer.verdict !== 'suspect' && !isCutOff(peer) && hasFeature(peer.claim, FEATURES.relay))
       .map(({ claim }) => claim.name)
       .filter((other) => other !== name && other !== current && !this.#detours.has(other))
-    const known = this.#returnRelays.get(name) ?? this.#latestRelay
-    if (!this.#triedKnown.has(stall) && known !== undefined && candidates.includes(known)) {
-      this.#triedKnown.add(stall)
-      return [known]
-    }
     const width = members.get(name)?.verdict === 'suspect' ? 1 : searchWidth(stall.searches, candidates.length)
     const count = this.#tokens.count(Math.min(candidates.length, width), now)
+    const tried = this.#triedKnown.get(stall) ?? []
+    const known = [...new Set([this.#returnRelays.get(name), ...bridges.to(name)])]
+      .filter((relay): relay is string => relay !== undefined && candidates.includes(relay) && !tried.includes(relay))
+      .slice(0, count)
+    this.#triedKnown.set(stall, [...tried, ...known])
+    if (known.length === count) return known
     const first = this.#rotation ?? sequences.next()
-    this.#rotation = first + count
-    return Array.from({ length: count }, (_, index) => candidates[(first + index) % candidates.length] as string)
+    this.#rotation = first + count - known.length
+    const inTurn = Array.from(
+      { length: count - known.length },
+      (_, index) => candidates[(first + index) % candidates.length] as string,
+    )
+    return [...new Set([...known, ...inTurn])]
   }
 
   #probe(peer: Claim, padding: number, search: OpenProbe['search']): void {
@@ -223,7 +227,8 @@ export class Routes implements Task {
       this.#detours.set(name, detour)
       this.#checks.set(detour, later(now, QUICK_CHECK_MS))
     }
-    detour.relay = this.#latestRelay = relay
+    detour.relay = relay
+    this.#context.bridges.onRelayed(name, relay, now)
     this.#context.onActivity?.({ type: 'route', peer: name, relay })
     this.#onChange(name, now)
   }

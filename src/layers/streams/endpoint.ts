@@ -1,4 +1,5 @@
 import type { LayerContext } from '../../protocol/layer.ts'
+import { isIndirect } from '../../protocol/members/reachability.ts'
 import { TokenBucket } from '../../protocol/tools/bucket.ts'
 import { Deadlines } from '../../protocol/tools/deadlines.ts'
 import type { Claim, Instant, Sequence } from '../../protocol/types.ts'
@@ -70,8 +71,10 @@ export class Endpoint<Connection> {
    * undefined if it sent nothing, as on a broken link, where a firewall may refuse too.
    */
   checkPort(peer: Claim, segment: Segment | undefined, id: Sequence | undefined, now: Instant): Sequence | undefined {
-    const { settings, sequences, writer } = this.context
-    if (!settings.rules.refusals || this.routes.isBroken(peer.name) || !this.#portChecks.take(now)) return undefined
+    const { settings, sequences, writer, members } = this.context
+    const entry = members.get(peer.name)
+    const isBroken = this.routes.isBroken(peer.name) || (entry !== undefined && isIndirect(entry))
+    if (!settings.rules.refusals || isBroken || !this.#portChecks.take(now)) return undefined
     id ??= sequences.next()
     const message = { kind: 'stream', targetInstance: peer.instance, segment, ack: undefined } as const
     writer.sendConnected(peer.address, message, id, [])

@@ -1,14 +1,23 @@
 /**
- * Marks the peers that this member reaches only through others, and clears the marks again (P11 to P13).
+ * Marks the peers that a new flow from this member does not reach, and clears the marks again (P11 to P13, P15).
  * An *episode* lasts while any peer is marked, and is reported once.
  */
-import { plainPing } from '../gossip/introduction.ts'
-import { isIndirect, onLinkBroken, onLinkReported, onLinkRestored } from '../members/reachability.ts'
+import {
+  type Flow,
+  forgetLink,
+  isCutOff,
+  isIndirect,
+  onLinkBroken,
+  onLinkReported,
+  onLinkRestored,
+  onMainFlowWorks,
+} from '../members/reachability.ts'
 import type { Entry } from '../members/table.ts'
 import type { Outbox, PeerEvent } from '../outbox.ts'
 import { type Claim, type Instant, type Life, type Sequence } from '../types.ts'
 import type { Helpers } from './helpers.ts'
 import { LinkChecks, type LinkChecksParts } from './link-checks.ts'
+import { isReplyTo } from './sequences.ts'
 
 /** The report waits so many intervals at most for the open checks, so that it can name their peers too. */
 const REPORT_WITHIN = 5
@@ -27,17 +36,20 @@ interface Episode {
 export class BrokenLinks {
   readonly checks: LinkChecks
   readonly #parts: BrokenLinksParts
+  readonly #helpers: Helpers
   /** Least recently pinged first. It may have peers that have left or restarted since. Bound: the peers. */
   readonly #marked = new Set<Entry>()
   #episode: Episode | undefined
-  /** Since this part was last idle. */
+  /** Since no check was last open. */
   #hasCheckedAll = false
 
   constructor(parts: BrokenLinksParts, helpers: Helpers) {
     this.#parts = parts
+    this.#helpers = helpers
     this.checks = new LinkChecks(parts, helpers, {
       onRelayed: (now) => this.#checkAllOnce(now),
-      onBroken: (peer, now) => this.#mark(peer, now),
+      onBroken: (peer, flow, now) => this.#mark(peer, flow, now),
+      onNoFreshPort: (peer, now) => this.#restore(peer, now),
     })
   }
 
@@ -46,18 +58,33 @@ export class BrokenLinks {
     return Math.min(this.checks.nextAt, this.#episode?.nextPingAt ?? Infinity)
   }
 
-  /** Any direct ack shows that the link works both ways. Returns whether the ack belongs to a check. */
+  /** Returns whether the ack belongs to a check. */
   onAck(sequence: Sequence, target: Life, helper: string | undefined, now: Instant): boolean {
     const peer = this.#parts.members.member(target)
     if (peer === undefined) return false
     if (helper !== undefined) return this.checks.onRelayedAck(peer, sequence, helper, now)
-    if (isIndirect(peer)) {
-      onLinkRestored(peer)
-      this.#show(peer, now)
-      // Links that broke together are mostly repaired together.
-      this.#pingNext(now)
-    }
-    return this.checks.onDirectAck(peer, sequence)
+    const isOwn = this.checks.flowOf(peer, sequence) !== undefined
+    this.onDirectAck(peer, sequence, now)
+    return isOwn
+  }
+
+  /** Any direct ack shows that the link works both ways. If the service doubts that, it takes an ack to a fresh port (P15). */
+  onDirectAck(peer: Entry, sequence: Sequence, now: Instant): void {
+    const { doubt } = peer.reachability
+    this.#helpers.forget(peer.name)
+    if (doubt === undefined || isReplyTo(doubt, sequence) || this.checks.flowOf(peer, sequence) === 'fresh')
+      return this.#restore(peer, now)
+    // It is known to refuse new flows, or that is being checked.
+    if (isIndirect(peer) && !isCutOff(peer)) return this.checks.end(peer, 'main')
+    onMainFlowWorks(peer)
+    if (!this.checks.checkNewFlows(peer, now)) this.#restore(peer, now)
+  }
+
+  /** Messages have found a relay to that peer, so its link may be broken. */
+  onRelayFound(name: string, relay: string, now: Instant): void {
+    const peer = this.#parts.members.get(name)
+    this.#helpers.onRelayedAck(name, relay)
+    if (peer !== undefined && !isCutOff(peer)) this.checks.check(peer, now)
   }
 
   /** Call from {@link BrokenLinks.nextAt} on. */
@@ -65,7 +92,7 @@ export class BrokenLinks {
     if (now >= this.checks.nextAt) this.checks.duties(now)
     if (now >= (this.#episode?.nextPingAt ?? Infinity)) this.#pingNext(now)
     if (this.#episode !== undefined) this.#reportIfDue(this.#episode, now)
-    else if (this.checks.nextAt === Infinity) this.#hasCheckedAll = false
+    if (this.checks.nextAt === Infinity) this.#hasCheckedAll = false
   }
 
   /** Links seldom break alone, and a large cluster takes minutes to probe them all. */
@@ -74,13 +101,24 @@ export class BrokenLinks {
     this.#hasCheckedAll = true
   }
 
-  #mark(peer: Entry, now: Instant): void {
-    if (isIndirect(peer)) return
+  #mark(peer: Entry, flow: Flow, now: Instant): void {
     const { probeIntervalMs } = this.#parts.settings
-    onLinkBroken(peer, now)
+    const wasMarked = isIndirect(peer)
+    onLinkBroken(peer, flow, now)
+    if (wasMarked) return
     this.#show(peer, now)
     this.#marked.add(peer)
     this.#episode ??= { reportBy: now + REPORT_WITHIN * probeIntervalMs, nextPingAt: now + probeIntervalMs }
+  }
+
+  #restore(peer: Entry, now: Instant): void {
+    const wasMarked = isIndirect(peer)
+    this.checks.end(peer)
+    if (!wasMarked) return forgetLink(peer)
+    onLinkRestored(peer)
+    this.#show(peer, now)
+    // Links that broke together are mostly repaired together.
+    this.#pingNext(now)
   }
 
   #show({ shown, returns }: Entry, now: Instant): void {
@@ -89,20 +127,19 @@ export class BrokenLinks {
 
   /** Pings the marked peer whose turn it is, or ends the episode. */
   #pingNext(now: Instant): void {
-    const { settings, writer, sequences, budget } = this.#parts
+    const { settings, sequences, budget } = this.#parts
     for (const each of this.#marked) if (!isIndirect(each)) this.#marked.delete(each)
     const [peer] = this.#marked
     if (peer === undefined || this.#episode === undefined) {
       this.#episode = undefined
-      this.#hasCheckedAll = false
       return
     }
     this.#episode.nextPingAt = now + settings.probeIntervalMs
     if (!budget.take('probe', now)) return
     this.#marked.delete(peer)
     this.#marked.add(peer)
-    const target = peer.shown as Claim
-    writer.limited(target.address, plainPing(target, sequences.next()))
+    const doubt = isCutOff(peer) ? undefined : peer.reachability.doubt
+    this.checks.ping(peer.shown as Claim, doubt === undefined ? 'main' : 'fresh', doubt ?? sequences.next())
   }
 
   #reportIfDue(episode: Episode, now: Instant): void {

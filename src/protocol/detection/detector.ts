@@ -100,7 +100,7 @@ export class Detector {
       timing: this.#timing,
       sender: this.sender,
       helpers: this.helpers,
-      linkChecks: this.links.checks,
+      links: this.links,
       isolation: this.isolation,
       conflict: this.conflict,
       search: this.search,

@@ -1,5 +1,8 @@
-/** Whom to ask for an indirect ping (P3). If only a few members reach the target, random choices would mostly miss them. */
-import { isIndirect } from '../members/reachability.ts'
+/**
+ * Whom to ask for an indirect ping (P3). If only a few members reach the target, random choices would mostly miss them.
+ * This is the one memory of such bridges, which the relays of messages use too.
+ */
+import { isCutOff } from '../members/reachability.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Settings } from '../settings/settings.ts'
 import { type Random, sample } from '../tools/random.ts'
@@ -53,6 +56,11 @@ export class Helpers {
     this.#reachedVia.set(target, helper)
   }
 
+  /** The members that are likely to reach that peer, the likeliest first. */
+  bridgesTo(target: string): readonly string[] {
+    return [this.#reachedVia.get(target), this.#latest].filter((name) => name !== undefined)
+  }
+
   has(target: string): boolean {
     return this.#reachedVia.has(target)
   }
@@ -67,7 +75,7 @@ export class Helpers {
     const { members, helperRandom } = this.#parts
     // A remembered helper may have had this member's own name.
     const mayHelp = (peer: Entry): boolean =>
-      peer.name !== target && peer.name !== members.self && peer.verdict === 'alive' && !isIndirect(peer)
+      peer.name !== target && peer.name !== members.self && peer.verdict === 'alive' && !isCutOff(peer)
     const known = [this.#reachedVia.get(target), this.isBridgeSlow ? undefined : this.#latest].flatMap(
       (name) => members.get(name ?? '') ?? [],
     )

@@ -1,5 +1,6 @@
 /**
- * Tells a broken link from packet loss (P11). A check begins when a probe gets no direct ack, and any direct ack ends it.
+ * Tells a broken link from packet loss (P11). A check tests one flow, and a direct ack on that flow ends it. The main port's
+ * is tested when a probe gets no direct ack, and a new one when `probe()` gets an ack only at the main port (P15).
  *
  * ```
  *            12 pings             a helper relays an ack               12 pings
@@ -7,17 +8,18 @@
  * ```
  *
  * The relayed ack in the middle shows that the peer is running, so neither a crash nor a stall passes for a broken link.
+ * In a check of new flows it goes to a fresh port too, and so shows that this member's own firewall admits it.
  * A check suspects nobody, and can therefore afford to try every helper.
  */
 import { pingRequest, plainPing } from '../gossip/introduction.ts'
-import { isIndirect } from '../members/reachability.ts'
+import { type Flow, isIndirect } from '../members/reachability.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
-import { type Claim, type Instant, later, sameAddress, type Sequence } from '../types.ts'
+import { type Claim, type Instant, later, type Message, sameAddress, type Sequence } from '../types.ts'
 import type { Helpers } from './helpers.ts'
-import type { Sequences } from './sequences.ts'
+import { freshTwinOf, type Sequences } from './sequences.ts'
 
 /** At 20 % loss each way, both series and the probe's own three pings fail by chance once in 10^12 probes. */
 const PINGS_PER_SERIES = 12
@@ -32,6 +34,11 @@ const RELAY_TIMES_PER_SEARCH = 16
 /** {@link LinkChecks.checkAll} waits while so many checks are open, since the searches of all members may meet at one bridge. */
 const AT_ONCE = 4
 
+/** Intervals for which a fresh port waits for its ack: as long as a check takes, so that a slow link is not marked. */
+const FRESH_PORT_WAITS = 6
+
+const FLOWS: readonly Flow[] = ['main', 'fresh']
+
 export interface LinkChecksParts {
   readonly settings: Settings
   readonly members: MemberTable
@@ -43,11 +50,15 @@ export interface LinkChecksParts {
 export interface LinkFindings {
   /** A peer is running, and its link is very likely broken. */
   onRelayed(now: Instant): void
-  onBroken(peer: Entry, now: Instant): void
+  onBroken(peer: Entry, flow: Flow, now: Instant): void
+  /** No helper has relayed an ack to a fresh port, so nothing shows that such ports work at all. */
+  onNoFreshPort(peer: Entry, now: Instant): void
 }
 
 interface Check {
   readonly target: Claim
+  flow: Flow
+  /** For the main port. Fresh ports use its twin. */
   readonly sequence: Sequence
   readonly startsAt: Instant
   phase: 'pinging' | 'searching' | 'confirming'
@@ -78,27 +89,46 @@ export class LinkChecks {
     this.#begin(peer, now)
   }
 
+  /** The main port has had an ack, so only new flows are left to check. Returns false if no member could help with that. */
+  checkNewFlows(peer: Entry, now: Instant): boolean {
+    const check = this.#open.get(peer) ?? this.#begin(peer, now, isIndirect(peer) ? now : undefined)
+    if (check === undefined) return false
+    // The search must be repeated from a fresh port.
+    if (check.flow === 'main' && check.phase !== 'pinging') enter(check, 'pinging', PINGS_PER_SERIES)
+    check.flow = 'fresh'
+    return true
+  }
+
   /** A working link costs one ping. */
   checkAll(now: Instant): void {
     this.#waiting = [...this.#parts.members.peers]
     this.nextAt = Math.min(this.nextAt, now)
   }
 
-  /** Returns whether the ack is to a ping of the check. */
-  onDirectAck(peer: Entry, sequence: Sequence): boolean {
+  /** The flow on which a check has sent that ping, if one has. */
+  flowOf(peer: Entry, sequence: Sequence): Flow | undefined {
     const check = this.#open.get(peer)
-    this.#open.delete(peer)
-    this.#helpers.forget(peer.name)
-    return check?.sequence === sequence
+    return check && FLOWS.find((flow) => sequenceOf(check, flow) === sequence)
+  }
+
+  /** Ends the peer's check. With `flow`, only if it tests that one. */
+  end(peer: Entry, flow?: Flow): void {
+    if (flow === undefined || this.#open.get(peer)?.flow === flow) this.#open.delete(peer)
+  }
+
+  /** A plain ping, which no transport copies to another flow. */
+  ping(target: Claim, flow: Flow, sequence: Sequence): void {
+    if (flow === 'main') this.#parts.writer.limited(target.address, plainPing(target, sequence))
+    else this.#sendFresh(target, plainPing(target, sequence))
   }
 
   /** False if no check waits for it. */
   onRelayedAck(peer: Entry, sequence: Sequence, helper: string, now: Instant): boolean {
     const check = this.#open.get(peer)
-    if (check?.sequence !== sequence || check.phase !== 'searching') return false
+    if (check?.phase !== 'searching' || sequenceOf(check, check.flow) !== sequence) return false
     enter(check, 'confirming')
     this.#helpers.onRelayedAck(peer.name, helper)
-    this.#findings.onRelayed(now)
+    if (check.flow === 'main') this.#findings.onRelayed(now)
     return true
   }
 
@@ -115,17 +145,17 @@ export class LinkChecks {
 
   #pingAndCheck(peer: Entry, now: Instant): void {
     const check = isIndirect(peer) ? undefined : this.#begin(peer, now)
-    if (check !== undefined) this.#ping(check)
+    if (check !== undefined) this.#pingOnce(peer, check)
   }
 
-  /** It waits for an interval, in which a direct ack usually turns out to have been merely slow. */
-  #begin(peer: Entry, now: Instant): Check | undefined {
+  /** It usually waits for an interval, in which the missing ack turns out to have been merely slow. */
+  #begin(peer: Entry, now: Instant, startsAt = later(now, this.#parts.settings.probeIntervalMs)): Check | undefined {
     const { settings, members, sequences } = this.#parts
     const hasHelpers = settings.indirectProbes > 0 && members.peers.length > 1
     if (!hasHelpers || !peer.isListed || this.#open.has(peer)) return undefined
-    const startsAt = later(now, settings.probeIntervalMs)
     const check: Check = {
       target: peer.shown as Claim,
+      flow: 'main',
       sequence: sequences.next(),
       startsAt,
       phase: 'pinging',
@@ -137,8 +167,14 @@ export class LinkChecks {
     return check
   }
 
-  #ping({ target, sequence }: Check): void {
-    this.#parts.writer.limited(target.address, plainPing(target, sequence))
+  /** A doubted link gets pings on both flows from the start, so that a slow one has the whole check to reply on either. */
+  #pingOnce(peer: Entry, check: Check): void {
+    const flow = peer.reachability.doubt !== undefined && check.steps % 2 === 1 ? 'fresh' : check.flow
+    this.ping(check.target, flow, sequenceOf(check, flow))
+  }
+
+  #sendFresh({ address }: Claim, message: Message): void {
+    this.#parts.writer.fresh(address, message, FRESH_PORT_WAITS * this.#parts.settings.probeIntervalMs)
   }
 
   #applies({ target }: Check, { isListed, shown }: Entry): boolean {
@@ -146,12 +182,13 @@ export class LinkChecks {
   }
 
   #step(peer: Entry, check: Check, now: Instant): void {
-    if (!this.#parts.budget.take('probe', now)) return
+    // The service waits for the result of a doubt, and `probe()` has a limit of its own.
+    if (peer.reachability.doubt === undefined && !this.#parts.budget.take('probe', now)) return
     if (check.phase === 'pinging' && check.steps === PINGS_PER_SERIES) return this.#beginSearch(peer, check, now)
-    if (check.phase === 'searching') return this.#search(peer, check)
-    if (check.steps++ < PINGS_PER_SERIES) return this.#ping(check)
+    if (check.phase === 'searching') return this.#search(peer, check, now)
+    if (check.steps++ < PINGS_PER_SERIES) return this.#pingOnce(peer, check)
     this.#open.delete(peer)
-    this.#findings.onBroken(peer, now)
+    this.#findings.onBroken(peer, check.flow, now)
   }
 
   /** The likeliest helper is asked alone, and then the others take turns. */
@@ -163,20 +200,29 @@ export class LinkChecks {
     this.#askNext(1, check)
   }
 
-  #search(peer: Entry, check: Check): void {
-    if (check.untried.length > 0) this.#askNext(this.#parts.settings.indirectProbes, check)
-    else if (++check.steps === SEARCH_PATIENCE_STEPS) this.#open.delete(peer)
+  #search(peer: Entry, check: Check, now: Instant): void {
+    if (check.untried.length > 0) return this.#askNext(this.#parts.settings.indirectProbes, check)
+    if (++check.steps < SEARCH_PATIENCE_STEPS) return
+    this.#open.delete(peer)
+    if (check.flow === 'fresh') this.#findings.onNoFreshPort(peer, now)
   }
 
-  #askNext(count: number, { untried, target, sequence }: Check): void {
-    for (const { shown } of untried.splice(0, count))
-      this.#parts.writer.bare((shown as Claim).address, pingRequest(target, sequence))
+  #askNext(count: number, check: Check): void {
+    const request = pingRequest(check.target, sequenceOf(check, check.flow))
+    for (const { shown } of check.untried.splice(0, count)) {
+      if (check.flow === 'main') this.#parts.writer.bare((shown as Claim).address, request)
+      else this.#sendFresh(shown as Claim, request)
+    }
   }
 }
 
-function enter(check: Check, phase: Check['phase']): void {
+function enter(check: Check, phase: Check['phase'], steps = 0): void {
   check.phase = phase
-  check.steps = 0
+  check.steps = steps
+}
+
+function sequenceOf({ sequence }: Check, flow: Flow): Sequence {
+  return flow === 'main' ? sequence : freshTwinOf(sequence)
 }
 
 /** After a failed probe, a check waits for the peer's refutation. A real failure therefore costs no further packet. */

@@ -3,21 +3,22 @@
  * suspicion. Only `MemberRules.judgeSuspects` declares a failure.
  */
 import type { Counters } from '../counters.ts'
-import { type Ack, isIndirect, onDirectAck, onNoDirectAck } from '../members/reachability.ts'
+import { type Ack, isCutOff, isIndirect, onDirectAck, onLinkDoubted, onNoDirectAck } from '../members/reachability.ts'
 import { hasRefused } from '../members/suspicion.ts'
 import type { Entry } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
 import { type Address, type Instant, type Life, sameAddress, type Sequence } from '../types.ts'
 import { type AccusationParts, suspectAndTell } from './accusation.ts'
+import type { BrokenLinks } from './broken-links.ts'
 import type { Helpers } from './helpers.ts'
 import type { Isolation } from './isolation.ts'
-import type { LinkChecks } from './link-checks.ts'
 import type { LocalHealth } from './local-health.ts'
 import type { NameConflict } from './name-conflict.ts'
 import type { ProbeSender } from './probe-sender.ts'
 import type { ProbeTiming } from './probe-timing.ts'
-import { isProvenGone, isTarget, type Probe, type Prober } from './prober.ts'
+import { isFreshReply, isProvenGone, isTarget, type Probe, type Prober } from './prober.ts'
 import type { Search } from './search.ts'
+import { freshTwinOf } from './sequences.ts'
 
 export interface ProbeResultsParts extends AccusationParts {
   readonly roster: { onAck(entry: Entry, ack: Ack, now: Instant): void }
@@ -32,7 +33,7 @@ export interface Probing {
   readonly timing: ProbeTiming
   readonly sender: ProbeSender
   readonly helpers: Helpers
-  readonly linkChecks: LinkChecks
+  readonly links: BrokenLinks
   readonly isolation: Isolation
   readonly conflict: NameConflict
   readonly search: Search
@@ -53,13 +54,13 @@ export class ProbeResults {
 
   /** An ack of `target`, sent directly or relayed by `helper`. False if no probe waits for it. */
   onAck(sequence: Sequence, target: Life, helper: string | undefined, now: Instant): boolean {
-    const { prober, timing, helpers, isolation, search, conflict } = this.#probing
+    const { prober, timing, helpers, links, isolation, search, conflict } = this.#probing
     const probe = prober.find(sequence)
     if (probe === undefined && helper === undefined) timing.onLateAck(sequence, target, now)
     if (probe === undefined || !isTarget(probe, target)) return false
     const entry = this.#entryOf(probe)
     if (helper === undefined) {
-      timing.onDirectAck(probe, sequence, entry, now)
+      timing.onDirectAck(probe, isFreshReply(probe, sequence) ? freshTwinOf(sequence) : sequence, entry, now)
       helpers.forget(target.name)
     } else {
       timing.onRelayedAck()
@@ -71,6 +72,7 @@ export class ProbeResults {
     search.onAck(target.name)
     this.#parts.health.probeAnswered()
     if (entry !== undefined) this.#confirmRunning(entry, probe, helper === undefined, now)
+    if (probe.isRequested && entry !== undefined && helper === undefined) links.onDirectAck(entry, sequence, now)
     if (probe.isRequested) this.#parts.outbox.tell({ type: 'answered', name: target.name })
     if (probe.policy.subject === 'rival') conflict.onAck(probe, now)
     return true
@@ -98,13 +100,15 @@ export class ProbeResults {
     search.onSilence(now)
   }
 
-  /** The target's port has refused a connected ping (S8). */
+  /** The target's port has refused a connected ping (S8). Over a broken link, a firewall has done so (P16). */
   onRefusal(sequence: Sequence, now: Instant): void {
     const { prober, sender, isolation } = this.#probing
     const probe = prober.find(sequence)
     if (probe === undefined || isProvenGone(probe)) return
+    const entry = this.#entryOf(probe)
+    if (entry !== undefined && isIndirect(entry)) return
     isolation.onReply(now)
-    const next = prober.onRefusal(probe, hasRefused(this.#entryOf(probe)), now)
+    const next = prober.onRefusal(probe, hasRefused(entry), now)
     this.#recordRefusal(probe)
     if (next === 'proven') this.onProvenGone(probe, now)
     else if (next === 'ask-helpers') sender.pingIndirectly(probe, now)
@@ -149,11 +153,11 @@ export class ProbeResults {
 
   /** SWIM's suspicion: the result of a failed probe of a peer (S1). */
   #suspect(probe: Probe, now: Instant): void {
-    const { helpers, linkChecks, isolation, search, onSuspected } = this.#probing
+    const { helpers, links, isolation, search, onSuspected } = this.#probing
     const entry = this.#entryOf(probe)
     this.#parts.counters.failedProbes++
     if (entry?.shown === undefined || !sameAddress(entry.shown.address, probe.target.address)) return
-    linkChecks.check(entry, now)
+    links.checks.check(entry, now)
     // A newer claim counts as an ack (P4).
     if (probe.isOvertaken || (entry.claim.state === 'alive' && entry.heldSince > probe.startedAt)) return
     onNoDirectAck(entry, probe.target.address)
@@ -173,7 +177,7 @@ export class ProbeResults {
     else onNoDirectAck(entry, target.address)
     memberRules.answered(entry, now)
     roster.onAck(entry, { address: isDirect ? target.address : undefined, askedAt: startedAt }, now)
-    if (!isDirect && !isIndirect(entry)) this.#probing.linkChecks.check(entry, now)
+    if (!isDirect && !isCutOff(entry)) this.#probing.links.checks.check(entry, now)
     if (entry.verdict === 'suspect') this.#probing.onUnrefuted(entry)
   }
 
@@ -189,9 +193,12 @@ export class ProbeResults {
     if (refusals > 0 && suspicion !== undefined) suspicion.wasRefused = true
   }
 
+  /** Whatever the result of a requested probe, the link is in doubt until a fresh port gets an ack (P15). */
   #end(probe: Probe): void {
     this.#probing.prober.end(probe)
     this.#probing.timing.onEnded(probe)
+    const entry = probe.isRequested ? this.#entryOf(probe) : undefined
+    if (entry?.isListed === true) onLinkDoubted(entry, freshTwinOf(probe.sequence))
   }
 
   /** Undefined if the table shows another instance under that name. */

@@ -1,16 +1,17 @@
 /** The packets of a probe: pings, connected pings, and ping-reqs to helpers. relays.ts is the helper's end. */
 import type { Counters } from '../counters.ts'
 import { pingRequest } from '../gossip/introduction.ts'
+import { isCutOff, isIndirect } from '../members/reachability.ts'
 import { hasRefused, type Suspicions } from '../members/suspicion.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
 import { accusedOf, type PacketWriter } from '../packet-writer.ts'
 import type { Settings } from '../settings/settings.ts'
-import type { Claim, Instant, Message } from '../types.ts'
+import type { Claim, Instant, Message, Sequence } from '../types.ts'
 import type { Helpers } from './helpers.ts'
 import type { Probe, Prober, Step } from './prober.ts'
 import type { ReplyTimes } from './reply-times.ts'
-import { retryOf } from './sequences.ts'
+import { freshTwinOf, retryOf } from './sequences.ts'
 
 export interface ProbeSenderParts {
   readonly settings: Settings
@@ -39,7 +40,7 @@ export class ProbeSender {
     if (subject === 'tombstone') return this.#pingTombstone(probe, now)
     this.ping(probe, now)
     const entry = this.#entryOf(probe)
-    if (entry?.reachability.indirectSince !== undefined) this.#askHelpers(probe, 1, now)
+    if (entry !== undefined && isCutOff(entry)) this.#askHelpers(probe, 1, now)
     const expectsRefusal = hasRefused(entry) || entry?.verdict === 'gone'
     if (connectsAtOnce === 'yes' || (connectsAtOnce === 'if-refused' && expectsRefusal)) this.connectedPing(probe, now)
   }
@@ -67,15 +68,14 @@ export class ProbeSender {
 
   connectedPing(probe: Probe, now: Instant): void {
     const { settings, writer, budget } = this.#parts
-    const isAllowed = settings.rules.refusals && (probe.isRequested || budget.take('retry', now))
+    const entry = this.#entryOf(probe)
+    // Over a broken link a refusal is the firewall's. Only a requested probe has a use for the ack.
+    const isUseful = entry === undefined || !isIndirect(entry)
+    const isAllowed = settings.rules.refusals && (probe.isRequested || (isUseful && budget.take('retry', now)))
     this.#prober.onSent(probe, isAllowed ? 'connected-ping' : 'connected-ping-skipped', now)
     if (!isAllowed) return
-    writer.sendConnected(
-      probe.target.address,
-      this.#pingOf(probe, now),
-      probe.sequence,
-      accusedOf(this.#entryOf(probe)),
-    )
+    const first = probe.isRequested ? freshTwinOf(probe.sequence) : probe.sequence
+    writer.sendConnected(probe.target.address, this.#pingOf(probe, now, first), probe.sequence, accusedOf(entry))
   }
 
   /** SWIM's indirect ping, beside a second direct one: under random loss, that is as good as a helper's (P3). */
@@ -114,10 +114,10 @@ export class ProbeSender {
     if (this.#entryOf(probe)?.claim.state === 'alive') this.#askHelpers(probe, settings.indirectProbes, now)
   }
 
-  #pingOf({ sequence, target, startedAt }: Probe, now: Instant): Message {
+  #pingOf({ sequence, target, startedAt }: Probe, now: Instant, first: Sequence = sequence): Message {
     return {
       kind: 'ping',
-      sequence: now === startedAt ? sequence : retryOf(sequence),
+      sequence: now === startedAt ? first : retryOf(first),
       target: target.name,
       targetInstance: target.instance,
       digest: this.#parts.members.digest(now),

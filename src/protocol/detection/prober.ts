@@ -15,7 +15,7 @@
  */
 import { type Address, type Instance, type Instant, later, type Life, type Sequence } from '../types.ts'
 import { PROBE_POLICIES, type ProbeCause, type ProbePolicy } from './probe-policy.ts'
-import { isReplyTo } from './sequences.ts'
+import { freshTwinOf, isReplyTo } from './sequences.ts'
 
 /** One refusal proves nothing, since the process may be restarting. The second ping follows after this pause (S8). */
 const REFUSALS_FOR_PROOF = 2
@@ -126,7 +126,7 @@ export class Prober {
 
   /** The probe that a reply with this number is for. */
   find(sequence: Sequence): Probe | undefined {
-    return this.#open.find((probe) => isReplyTo(probe.sequence, sequence))
+    return this.#open.find((probe) => isReplyTo(probe.sequence, sequence) || isFreshReply(probe, sequence))
   }
 
   /** The probes of the peer or tombstone of that name. */
@@ -244,6 +244,11 @@ export class Prober {
 /** Only the probed instance can ack. Another one with its name or at its address proves nothing (P2). */
 export function isTarget({ target }: Probe, { name, instance }: Life): boolean {
   return instance === target.instance && name === target.name
+}
+
+/** Whether a reply is to a connected ping of a requested probe, which also tests whether the link admits a new flow (P15). */
+export function isFreshReply(probe: Probe, sequence: Sequence): boolean {
+  return probe.isRequested && isReplyTo(freshTwinOf(probe.sequence), sequence)
 }
 
 /** Whether the probe has shown that its target is no longer at that address (S8). */

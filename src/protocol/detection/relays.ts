@@ -11,6 +11,7 @@
  */
 import type { Counters } from '../counters.ts'
 import type { GossipQueue } from '../gossip/queue.ts'
+import { isIndirect } from '../members/reachability.ts'
 import type { Entry } from '../members/table.ts'
 import type { Budget } from '../overload/budget.ts'
 import { accusedOf, type PacketWriter } from '../packet-writer.ts'
@@ -124,7 +125,8 @@ export class Relays implements Task {
     writer.withGossip(address, ping, now, entry)
     // The witnesses of a suspect try its port themselves.
     if (entry.verdict === 'suspect' && replyTimes.suspectMayBeBehind) return
-    if (settings.rules.refusals && budget.take('retry', now)) writer.sendConnected(address, ping, sequence, accusedOf(entry))
+    // Over a broken link, a refusal would be the firewall's (P16).
+    if (settings.rules.refusals && !isIndirect(entry) && budget.take('retry', now)) writer.sendConnected(address, ping, sequence, accusedOf(entry))
   }
 
   #ack(sequence: Sequence, relayed: Life | undefined, now: Instant): Message {

@@ -20,6 +20,11 @@ export function retryOf(sequence: Sequence): Sequence {
   return ((sequence ^ 1) >>> 0) as Sequence
 }
 
+/** The number that a ping carries when it leaves from a fresh port, and the reverse. Its ack then shows which flow has worked. */
+export function freshTwinOf(sequence: Sequence): Sequence {
+  return ((sequence ^ 2) >>> 0) as Sequence
+}
+
 /** Whether a reply with that number is to the ping `first` or to one of its repetitions. */
 export function isReplyTo(first: Sequence, sequence: Sequence): boolean {
   return sequence === first || sequence === retryOf(first)

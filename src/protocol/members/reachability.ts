@@ -9,12 +9,14 @@
  * | missing   | `onProbeFailed` | `onAck`, `onLivingClaim`  | after many misses only an ack ends a suspicion       |
  * | lost      | `onRemoved`     | a restart, move or leave  | a peer lost at the same time may vouch for it        |
  * | retried   | `onRetried`     | `resetBackoff`            | the next attempt to contact it waits twice as long   |
- * | indirect  | `onLinkBroken`  | `onLinkRestored`          | the user sees it, and probes start with its helper   |
+ * | doubted   | `onLinkDoubted` | `onLinkRestored`          | only an ack to a fresh port shows a working link     |
+ * | indirect  | `onLinkBroken`  | `onLinkRestored`          | the user sees it, and its refusals are no evidence   |
+ * | cut off   | `onLinkBroken`  | `onMainFlowWorks`         | probes start with its helper, and it helps nobody    |
  *
  * States are immutable, so all healthy peers share one. Only this module replaces a peer's state.
  */
 import type { Settings } from '../settings/settings.ts'
-import { type Address, type Claim, type Instant, sameAddress } from '../types.ts'
+import { type Address, type Claim, type Instant, sameAddress, type Sequence } from '../types.ts'
 
 export interface Reachability {
   /** The address at which it was probed and has never replied directly. */
@@ -25,8 +27,12 @@ export interface Reachability {
   readonly lostAt: Instant | undefined
   /** When it was last contacted after a removal. */
   readonly retriedAt: Instant | undefined
-  /** Since when it is known that only helpers reach it. */
+  /** The service has called `probe()`, and no fresh port has had an ack since. This is the number of the ping from one. */
+  readonly doubt: Sequence | undefined
+  /** Since when it is known that a new flow from this member does not reach it. */
   readonly indirectSince: Instant | undefined
+  /** Neither does the main port's flow, which a stateful firewall may keep open. */
+  readonly isCutOff: true | undefined
   /** A warning has named its broken link. */
   readonly isLinkReported: true | undefined
 }
@@ -36,9 +42,14 @@ export const REACHABLE: Reachability = {
   missedProbes: 0,
   lostAt: undefined,
   retriedAt: undefined,
+  doubt: undefined,
   indirectSince: undefined,
+  isCutOff: undefined,
   isLinkReported: undefined,
 }
+
+/** Which port a packet leaves from. A stateful firewall may pass the main port's flow, and block all new ones. */
+export type Flow = 'main' | 'fresh'
 
 /** What an ack shows. */
 export interface Ack {
@@ -58,15 +69,29 @@ interface Peer {
 
 export function onDirectAck(peer: Peer): void {
   set(peer, 'silentAt', undefined)
-  set(peer, 'isLinkReported', undefined)
+  if (!isIndirect(peer)) set(peer, 'isLinkReported', undefined)
 }
 
 export function isIndirect({ reachability }: Pick<Peer, 'reachability'>): boolean {
   return reachability.indirectSince !== undefined
 }
 
-export function onLinkBroken(peer: Peer, now: Instant): void {
-  set(peer, 'indirectSince', now)
+export function isCutOff({ reachability }: Pick<Peer, 'reachability'>): boolean {
+  return reachability.isCutOff === true
+}
+
+export function onLinkDoubted(peer: Peer, freshPing: Sequence): void {
+  set(peer, 'doubt', freshPing)
+}
+
+/** `flow` is the one whose pings were lost. */
+export function onLinkBroken(peer: Peer, flow: Flow, now: Instant): void {
+  set(peer, 'indirectSince', peer.reachability.indirectSince ?? now)
+  if (flow === 'main') set(peer, 'isCutOff', true)
+}
+
+export function onMainFlowWorks(peer: Peer): void {
+  set(peer, 'isCutOff', undefined)
 }
 
 /** The detector and the relays of messages can both find a broken link, and only the first warns. */
@@ -76,11 +101,13 @@ export function onLinkReported(peer: Peer): void {
 
 /** It is no longer listed, or has restarted or moved. Its next link is untried, but needs no second warning. */
 export function forgetLink(peer: Peer): void {
+  set(peer, 'isCutOff', undefined)
   set(peer, 'indirectSince', undefined)
+  set(peer, 'doubt', undefined)
 }
 
 export function onLinkRestored(peer: Peer): void {
-  set(peer, 'indirectSince', undefined)
+  forgetLink(peer)
   set(peer, 'isLinkReported', undefined)
 }
 
@@ -134,6 +161,7 @@ function set<Key extends keyof Reachability>(peer: Peer, key: Key, value: Reacha
   const next: Reachability = { ...peer.reachability, [key]: value }
   const isHealthy =
     next.missedProbes === 0 &&
-    (next.silentAt ?? next.lostAt ?? next.retriedAt ?? next.indirectSince ?? next.isLinkReported) === undefined
+    (next.silentAt ?? next.lostAt ?? next.retriedAt ?? next.doubt ?? next.indirectSince ?? next.isLinkReported) ===
+      undefined
   peer.reachability = isHealthy ? REACHABLE : next
 }

@@ -3,7 +3,7 @@
  *
  * | The ping was                      | Sent by       | The ack                                        |
  * |-----------------------------------|---------------|------------------------------------------------|
- * | part of a link check (P11)        | BrokenLinks   | ends or advances it; any direct ack ends it    |
+ * | part of a link check (P11)        | BrokenLinks   | ends or advances it, as other direct acks may  |
  * | an introduction (G7)              | Introductions | validates the peer, and carries a counter-ping |
  * | on behalf of another member (P6)  | Relays        | is passed on                                   |
  * | this member's leave (D1)          | Departure     | is counted                                     |
@@ -17,7 +17,7 @@ import { withSample } from '../detection/round-trip.ts'
 import type { Recipient } from '../gossip/introduction-run.ts'
 import type { Departure } from '../lifecycle/departure.ts'
 import type { Join } from '../lifecycle/join.ts'
-import { type Ack, onDirectAck } from '../members/reachability.ts'
+import { type Ack, isCutOff, onDirectAck } from '../members/reachability.ts'
 import type { Roster } from '../members/roster.ts'
 import type { Entry } from '../members/table.ts'
 import type { Instant, Life } from '../types.ts'
@@ -79,7 +79,7 @@ export class AckRouter {
   }
 
   #onIntroductionAck(recipient: Recipient, ack: AckMessage, received: Received, now: Instant): void {
-    const { introductions, join, detector, responder, reach, addressReports } = this.#parts
+    const { introductions, join, detector, responder, reach, addressReports, members } = this.#parts
     const {
       packet: { sender },
       from,
@@ -93,6 +93,10 @@ export class AckRouter {
       // A counter-ping shows that the peer reaches this member's address, as a ping would (V5).
       if (ack.counterPing !== undefined) reach.asked(now)
       if (this.departure === undefined) addressReports.onAck(ack, sender, from, now)
+    } else {
+      // As after a probe that only a helper has answered (P11).
+      const peer = members.member(recipient.claim)
+      if (peer !== undefined && !isCutOff(peer)) detector.links.checks.check(peer, now)
     }
     join.onAck(now)
     introductions.onAck(recipient, ack.sequence, isDirect ? size : undefined, now)

@@ -1,0 +1,276 @@
+/** What a service sees behind firewalls that keep state or reject, and when its marks come. */
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { IS_FULL, sample } from '../full.ts'
+import { ordinaryOptions, podNames } from '../ordinary.ts'
+
+const [A, B, C] = podNames(3)
+
+async function pods(members, { options = (_host) => ({}), ...rest } = {}) {
+  const sim = new Simulation({
+    seed: 1,
+    members: typeof members === 'number' ? podNames(members) : members,
+    warm: true,
+    options: (host) => ({ ...ordinaryOptions(host), ...options(host) }),
+    ...rest,
+  })
+  await sim.run(5311)
+  const [events, warnings] = [[], []]
+  for (const event of ['join', 'update', 'suspect', 'leave']) sim.on(event, () => events.push(event))
+  sim.on('warning', (host, { message }) => message.includes('partial partition') && warnings.push(host))
+  const marksAt = (host) =>
+    sim
+      .cluster(host)
+      .peers()
+      .flatMap(({ name, indirect }) => (indirect ? name : []))
+  const probe = (host, peer) => sim.settle(sim.cluster(host).probe(peer))
+  async function datagramsIn(act) {
+    const before = sim.stats().network.sent
+    await act()
+    return sim.stats().network.sent - before
+  }
+  return { sim, events, warnings, marksAt, probe, datagramsIn }
+}
+
+describe.each([
+  ['inline', {}, 1000],
+  ['with the thread', { thread: true }, 1000],
+  ['under wan', { profile: 'wan' }, 5000],
+])('A stateful rule, %s,', (_, more, intervalMs) => {
+  const options = () => more
+
+  it.each([
+    [3, {}],
+    [3, { both: true }],
+    [7, { reject: true }],
+    ...sample([
+      [50, { both: true }],
+      [50, {}],
+    ]),
+  ])('among %i, with %j, is marked within ten intervals of probe() until it is repaired', async (size, rule) => {
+    const { sim, events, warnings, marksAt, probe } = await pods(size, { options })
+    sim.cut([A], [B], { stateful: true, ...rule })
+    const marked = sim.runUntil(() => marksAt(A).length > 0, { withinMs: 10 * intervalMs })
+    const [answered] = await Promise.all([sim.cluster(A).probe(B), marked])
+    expect([answered, marksAt(A)]).toEqual([true, [B]])
+
+    // The peer's own pings open the main ports' flow, which must not clear the mark.
+    let updates = 0
+    sim.cluster(A).on('update', () => updates++)
+    await sim.run(7 * intervalMs)
+    await probe(B, A)
+    await sim.run((size < 50 || IS_FULL ? 140 : 12) * intervalMs)
+    expect([marksAt(A), updates, warnings.filter((host) => host === A)]).toEqual([[B], 0, [A]])
+
+    sim.heal()
+    await sim.run(2 * intervalMs)
+    expect([marksAt(A), events.includes('leave')]).toEqual([[], false])
+  })
+})
+
+describe('A stateful rule', () => {
+  it('changes nothing for a service that never calls probe()', async () => {
+    const { sim, events, datagramsIn } = await pods(4)
+    const idle = await datagramsIn(() => sim.run(60_000))
+    sim.cut([A], [B], { stateful: true, both: true })
+    expect([await datagramsIn(() => sim.run(60_000)), events]).toEqual([idle, []])
+  })
+
+  it('is marked once, although the flow between the main ports opens during the check', async () => {
+    const { sim, events, marksAt } = await pods(4)
+    sim.cut([A], [B], { stateful: true })
+    sim.link(A, B, { loss: 1 })
+    sim.at(sim.now + 5713, () => sim.link(A, B, {}))
+    void sim.cluster(A).probe(B)
+    await sim.runUntil(() => marksAt(A).includes(B), { withinMs: 10_000 })
+    await sim.run(30_000)
+    expect([marksAt(A), events]).toEqual([[B], ['update']])
+  })
+
+  it('is not marked in the direction that it allows', async () => {
+    const { sim, events, probe } = await pods(4)
+    sim.cut([A], [B], { stateful: true })
+    await probe(B, A)
+    await sim.run(20_000)
+    expect(events).toEqual([])
+  })
+
+  it.each([
+    ['the shortest name calls the longest', ['a', 'b'.repeat(96), 'c'.repeat(96)], {}],
+    [
+      'the same has no keys and the largest metadata',
+      ['a', 'b'.repeat(96), 'c'],
+      { keys: [], metadata: 'x'.repeat(509) },
+    ],
+  ])('is marked, and nothing else, if %s', async (_, names, more) => {
+    const options = (host) => ({ name: names[Number(host.slice(1))], ...more })
+    const { sim, marksAt, probe } = await pods(['m0', 'm1', 'm2'], { options })
+    sim.cut(['m0'], ['m1'], { stateful: true })
+    for (const name of names.slice(1)) await probe('m0', name)
+    await sim.run(10_000)
+    expect(marksAt('m0')).toEqual([names[1]])
+  })
+
+  it('marks nobody at a member whose fresh ports never work, and still clears its other marks', async () => {
+    const { sim, events, marksAt, probe } = await pods(4)
+    sim.cut([A], sim.hosts.slice(1), { stateful: true })
+    await probe(A, B)
+    await sim.run(30_000)
+    expect(events).toEqual([])
+
+    sim.link(A, C, { loss: 1 })
+    await probe(A, C)
+    await sim.runUntil(() => marksAt(A).includes(C), { withinMs: 10_000 })
+    sim.link(A, C, {})
+    await sim.runUntil(() => marksAt(A).length === 0, { withinMs: 10_000 })
+  })
+
+  it('leaves a marked peer its role as the only bridge and relay', async () => {
+    const { sim, events, marksAt, probe } = await pods(4)
+    const D = sim.hosts[3]
+    sim.cluster(C).on('message', ({ reply }) => reply('pong'))
+    sim.cut([A], [B], { stateful: true })
+    await probe(A, B)
+    await sim.runUntil(() => marksAt(A).includes(B), { withinMs: 10_000 })
+    sim.cut([A, D], [C], { both: true })
+    await sim.run(30_000)
+    events.length = 0
+    await sim.run(60_000)
+    expect([events, await sim.settle(sim.cluster(A).ask(C, 'ping'))]).toEqual([[], 'pong'])
+  })
+})
+
+describe('probe()', () => {
+  it('of a healthy peer takes two pings and their acks', async () => {
+    const costOf = async (act) => {
+      const { sim, datagramsIn } = await pods(3, { checks: false })
+      return datagramsIn(() => Promise.all([act(sim), sim.run(20_000)]))
+    }
+    expect(await costOf((sim) => sim.cluster(A).probe(B))).toBe((await costOf(() => {})) + 4)
+  })
+
+  it('stays within its limit of 20 a second among 100', async () => {
+    const { sim, datagramsIn } = await pods(100, { checks: false })
+    const idle = await datagramsIn(() => sim.run(5000))
+    const probing = await datagramsIn(async () => {
+      for (let second = 0; second < 5; second++) {
+        for (const { name } of sim.cluster(A).peers()) void sim.cluster(A).probe(name)
+        await sim.run(1000)
+      }
+    })
+    expect(probing - idle).toBeLessThanOrEqual(1.1 * 4 * 20 * 5)
+  })
+
+  it('of a lost host starts no link check', async () => {
+    const { sim, datagramsIn } = await pods(40, { checks: false })
+    const [lost, ...others] = sim.hosts
+    sim.vanish(lost)
+    const sent = await datagramsIn(async () => {
+      for (let call = 0; call < 16; call++) {
+        for (const host of others) void sim.cluster(host).probe(lost)
+        await sim.run(500)
+      }
+    })
+    // The probes and the removal take about 80 datagrams for each member, and a check would add 50.
+    expect(sent / others.length).toBeLessThan(100)
+  })
+
+  it.each([{}, { stateful: true }])(
+    'clears the mark of one repaired link among ten at once, after %j',
+    async (rule) => {
+      const { sim, marksAt, probe } = await pods(21)
+      const far = sim.hosts.slice(-10)
+      sim.cut([A], far, { both: true, ...rule })
+      for (const name of far) void sim.cluster(A).probe(name)
+      await sim.runUntil(() => marksAt(A).length === 10, { withinMs: 15_000 })
+      sim.heal([A], [far[4]])
+      await probe(A, far[4])
+      await sim.run(10)
+      expect(marksAt(A)).toEqual(far.toSpliced(4, 1).toSorted())
+    },
+  )
+
+  it.each([
+    ['a round trip of five intervals', { latencyMs: 2490 }, {}],
+    ['a round trip of 4.5 s under wan', { latencyMs: 2250 }, { profile: 'wan' }],
+    ['20 % loss', { loss: 0.2 }, {}],
+  ])('sets no mark despite %s', async (_, link, more) => {
+    const { sim, events } = await pods(4, { options: () => more })
+    sim.link(A, B, link)
+    sim.link(B, A, link)
+    for (let call = 0; call < 30; call++) {
+      void sim.cluster(A).probe(B)
+      await sim.run(3137)
+    }
+    expect(events).not.toContain('update')
+  })
+})
+
+describe('A rule that rejects', () => {
+  it('causes no suspicion once it is marked, and a short stall no removal', async () => {
+    const { sim, events, marksAt } = await pods(12)
+    const zone = (number) => sim.hosts.filter((_, index) => index % 3 === number)
+    sim.cut(zone(1), zone(2), { both: true, reject: true })
+    await sim.runUntil(() => [...zone(1), ...zone(2)].every((host) => marksAt(host).length === 4), { withinMs: 60_000 })
+    await sim.run(10_000)
+    events.length = 0
+    for (const peer of zone(2)) void sim.cluster(zone(1)[0]).probe(peer)
+    await sim.run(20_000)
+    expect(events).toEqual([])
+    for (const host of sim.hosts) {
+      sim.pause(host, 1500)
+      await sim.run(3137)
+    }
+    expect(events).not.toContain('leave')
+  })
+})
+
+describe('A mark comes', () => {
+  it('within ten intervals of probe() although all members wait for a CPU', async () => {
+    const { sim, marksAt } = await pods(7)
+    for (const host of sim.hosts) sim.busy(host, 200_000, { lateMs: 30 })
+    await sim.run(6000)
+    const [west, east] = [sim.hosts.slice(1, 4), sim.hosts.slice(4)]
+    sim.cut(west, east, { both: true })
+    void sim.cluster(B).probe(east[0])
+    await sim.runUntil(() => marksAt(B).includes(east[0]), { withinMs: 10_000 })
+  })
+
+  it('for a lost zone as soon beside an older mark as without one', async () => {
+    const { sim, marksAt, probe } = await pods(36, { checks: false })
+    const zone = sim.hosts.slice(20, 28)
+    sim.cut([A], [B])
+    await probe(A, B)
+    await sim.run(20_000)
+    sim.cut([A], zone, { both: true })
+    await probe(A, zone[0])
+    await sim.runUntil(() => marksAt(A).length === 9, { withinMs: 25_000 })
+  })
+
+  it('within 12 s at a new process, whose introduction only a helper has acked', async () => {
+    const { sim, marksAt } = await pods(40)
+    const [gateway, peer] = [sim.hosts[11], sim.hosts[30]]
+    sim.cut([gateway], [peer], { both: true })
+    sim.leave(gateway)
+    await sim.run(2000)
+    sim.restart(gateway, { newAddress: true })
+    await sim.runUntil(() => marksAt(gateway).includes(peer), { withinMs: 12_000 })
+  })
+
+  it('within ten intervals of a message that needed a relay', async () => {
+    const { sim, marksAt } = await pods(40)
+    sim.cluster(B).on('message', () => {})
+    sim.cut([A], [B])
+    sim.cluster(A).send(B, 'hello')
+    await sim.runUntil(() => marksAt(A).includes(B), { withinMs: 10_000 })
+  })
+})
+
+it("The first request to a marked peer takes the detector's bridge", async () => {
+  const { sim, marksAt } = await pods(25, { checks: false })
+  const far = sim.hosts.slice(13)
+  sim.cluster(far[7]).on('message', ({ reply }) => reply('pong'))
+  sim.cut(sim.hosts.slice(1, 13), far)
+  await sim.runUntil(() => marksAt(B).length === 12, { withinMs: 120_000 })
+  expect(await sim.settle(sim.cluster(B).ask(far[7], 'ping'))).toBe('pong')
+})
