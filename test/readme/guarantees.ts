@@ -17,6 +17,8 @@ export const GUARANTEE_TESTS = {
   'A partial partition is visible': [
     ['scenarios/partial-partition.slow.test.ts', 'is marked within ten intervals of probe() among 50'],
     ['scenarios/partial-partition.slow.test.ts', 'is not set by'],
+    ['scenarios/firewalls.slow.test.ts', 'is marked within ten intervals of probe() until it is repaired'],
+    ['scenarios/firewalls.slow.test.ts', 'sets no mark despite'],
     ['properties/partial-partitions.slow.test.ts', 'converge while a partial partition lasts'],
   ],
   'Overload slows a cluster down': [
