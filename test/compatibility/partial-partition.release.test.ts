@@ -1,7 +1,9 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
 import { expect, it, onTestFinished } from 'vitest'
+import { ordinaryOptions, podNames } from '../ordinary.ts'
 import { Fleet } from './fleet.ts'
 import { cli, LIMIT, load, rootOf, since } from './releases.ts'
 
@@ -73,3 +75,39 @@ it('watch reports its own broken link and the repair, beside a member of 0.9', L
   await near.run(({ state }) => delete state.drops)
   await printed(/update +near +\S+ +no longer indirect\n/)
 })
+
+it.for(['0.2', '0.10'])(
+  'probe() marks a member of %s behind a stateful rule, and no healthy one',
+  LIMIT,
+  async (release) => {
+    const fleet = new Fleet({ profile: 'local' })
+    const [nearName, bridgeName, farName] = podNames(3)
+    const bridge = await fleet.start(bridgeName, release, ordinaryOptions(bridgeName))
+    const far = await fleet.start(farName, release, ordinaryOptions(farName))
+    const near = await fleet.start(nearName, 'current', ordinaryOptions(nearName))
+    await far.run(filterSockets)
+    // Only the flows between the main ports are established.
+    await far.run(({ state }, ports) => void (state.drops = (port) => !ports.includes(port)), [near.port, bridge.port])
+
+    const answers = await near.run(
+      async ({ cluster, state }, names) => {
+        state.updates = []
+        cluster.on('update', ({ name, indirect }) => state.updates.push([name, indirect === true]))
+        const results = await Promise.all(names.map((name) => cluster.probe(name)))
+        await cluster.waitFor((members) => members.some(({ indirect }) => indirect))
+        return results
+      },
+      [bridgeName, farName],
+    )
+    expect(answers).toEqual([true, true])
+    // Ten intervals, in which the bridge would be marked too, or an ack to the main port would clear the mark.
+    await sleep(5000)
+    expect(await near.run(({ state }) => state.updates)).toEqual([[farName, true]])
+
+    await far.run(({ state }) => delete state.drops)
+    await near.run(async ({ cluster }) => {
+      await cluster.waitFor((members) => !members.some(({ indirect }) => indirect))
+    })
+    await fleet.expectNoFailures()
+  },
+)
