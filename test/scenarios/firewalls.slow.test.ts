@@ -206,6 +206,32 @@ describe('probe()', () => {
   })
 })
 
+describe('After probe(),', () => {
+  it('a slow link gets no mark although its check has almost ended', async () => {
+    const { sim, events } = await pods(3)
+    sim.link(A, B, { latencyMs: 2250 })
+    sim.link(B, A, { latencyMs: 2250 })
+    const { indirectProbes } = sim.cluster(A).stats().protocol
+    await sim.runUntil(() => sim.cluster(A).stats().protocol.indirectProbes > indirectProbes)
+    await sim.run(3700)
+    void sim.cluster(A).probe(B)
+    await sim.run(10_000)
+    expect(events).not.toContain('update')
+  })
+
+  it('the marks of distant peers are cleared in about one round trip each', async () => {
+    const { sim, marksAt } = await pods(12)
+    const far = sim.hosts.slice(2)
+    for (const name of far) sim.link(A, name, { latencyMs: 150 })
+    sim.cut([A], far, { both: true })
+    for (const name of far) void sim.cluster(A).probe(name)
+    await sim.runUntil(() => marksAt(A).length === far.length, { withinMs: 15_000 })
+    sim.heal()
+    await sim.runUntil(() => marksAt(A).length < far.length, { withinMs: 2000 })
+    await sim.runUntil(() => marksAt(A).length === 0, { withinMs: 151 * far.length })
+  })
+})
+
 describe('A rule that rejects', () => {
   it('causes no suspicion once it is marked, and a short stall no removal', async () => {
     const { sim, events, marksAt } = await pods(12)
@@ -273,4 +299,20 @@ it("The first request to a marked peer takes the detector's bridge", async () =>
   sim.cut(sim.hosts.slice(1, 13), far)
   await sim.runUntil(() => marksAt(B).length === 12, { withinMs: 120_000 })
   expect(await sim.settle(sim.cluster(B).ask(far[7], 'ping'))).toBe('pong')
+})
+
+it("A lost ping's helper does not displace the only relay that carries large datagrams", async () => {
+  const { sim } = await pods(10)
+  const [near, far] = [sim.hosts.slice(1, 5), sim.hosts.slice(5)]
+  for (const one of near) for (const other of far) sim.link(one, other, { mtu: 1000 })
+  for (const name of far) sim.cluster(name).on('message', ({ reply }) => reply('pong'))
+  const ask = (name, timeoutMs) => sim.settle(sim.cluster(B).ask(name, 'x'.repeat(1100), { timeoutMs }))
+  await ask(far[0], 10_000)
+  for (const name of far.slice(1)) {
+    sim.link(B, C, { loss: 1 })
+    await sim.settle(sim.cluster(B).probe(C))
+    sim.link(B, C, {})
+    await sim.run(2000)
+    expect(await ask(name, 400)).toBe('pong')
+  }
 })

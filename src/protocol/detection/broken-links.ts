@@ -78,12 +78,13 @@ export class BrokenLinks {
     if (isIndirect(peer) && !isCutOff(peer)) return this.checks.end(peer, 'main')
     onMainFlowWorks(peer)
     if (!this.checks.checkNewFlows(peer, now)) this.#restore(peer, now)
+    else if (isIndirect(peer)) this.#pingNext(now)
   }
 
   /** Messages have found a relay to that peer, so its link may be broken. */
   onRelayFound(name: string, relay: string, now: Instant): void {
     const peer = this.#parts.members.get(name)
-    this.#helpers.onRelayedAck(name, relay)
+    this.#helpers.onRelayedMessage(name, relay)
     if (peer !== undefined && !isCutOff(peer)) this.checks.check(peer, now)
   }
 
@@ -117,7 +118,6 @@ export class BrokenLinks {
     if (!wasMarked) return forgetLink(peer)
     onLinkRestored(peer)
     this.#show(peer, now)
-    // Links that broke together are mostly repaired together.
     this.#pingNext(now)
   }
 
@@ -125,7 +125,7 @@ export class BrokenLinks {
     this.#parts.roster.tell({ type: 'update', claim: shown as Claim, returns }, now)
   }
 
-  /** Pings the marked peer whose turn it is, or ends the episode. */
+  /** Pings the marked peer whose turn it is, or ends the episode. A repair calls it too, as links mostly heal together. */
   #pingNext(now: Instant): void {
     const { settings, sequences, budget } = this.#parts
     for (const each of this.#marked) if (!isIndirect(each)) this.#marked.delete(each)

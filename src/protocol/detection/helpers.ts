@@ -21,6 +21,8 @@ export class Helpers {
   /** The helper that last reached a peer without a direct path. Key: that peer's name. Bound: the members. */
   readonly #reachedVia = new Map<string, string>()
   #latest: string | undefined
+  /** Unlike a probe's helper, it is known to carry large datagrams. */
+  #latestRelay: string | undefined
   #sample: { readonly target: string; readonly tookMs: number } | undefined
 
   constructor(parts: HelpersParts) {
@@ -48,6 +50,11 @@ export class Helpers {
     this.#latest = helper
   }
 
+  onRelayedMessage(target: string, relay: string): void {
+    this.onRelayedAck(target, relay)
+    this.#latestRelay = relay
+  }
+
   /** That helper is said to reach the target. */
   remember(target: string, helper: string): void {
     this.#reachedVia.delete(target)
@@ -56,9 +63,11 @@ export class Helpers {
     this.#reachedVia.set(target, helper)
   }
 
-  /** The members that are likely to reach that peer, the likeliest first. */
+  /** The likely relays to that peer, the likeliest first. Unless it is cut off, a helper may only show that a ping was lost. */
   bridgesTo(target: string): readonly string[] {
-    return [this.#reachedVia.get(target), this.#latest].filter((name) => name !== undefined)
+    const [peer, helper] = [this.#parts.members.get(target), this.#reachedVia.get(target)]
+    const bridge = peer !== undefined && isCutOff(peer) ? helper : undefined
+    return [bridge, this.#latestRelay, helper, this.#latest].filter((name) => name !== undefined)
   }
 
   has(target: string): boolean {

@@ -34,8 +34,8 @@ const RELAY_TIMES_PER_SEARCH = 16
 /** {@link LinkChecks.checkAll} waits while so many checks are open, since the searches of all members may meet at one bridge. */
 const AT_ONCE = 4
 
-/** Intervals for which a fresh port waits for its ack: as long as a check takes, so that a slow link is not marked. */
-const FRESH_PORT_WAITS = 6
+/** The longest round trip that is no broken link, in intervals. The two series of a check take as long. */
+const SLOWEST_LINK = 5
 
 const FLOWS: readonly Flow[] = ['main', 'fresh']
 
@@ -64,6 +64,7 @@ interface Check {
   phase: 'pinging' | 'searching' | 'confirming'
   /** Within the phase. */
   steps: number
+  firstFreshPingAt: Instant | undefined
   /** The helpers whose turn is still to come. Bound: the members. */
   untried: Entry[]
 }
@@ -91,11 +92,13 @@ export class LinkChecks {
 
   /** The main port has had an ack, so only new flows are left to check. Returns false if no member could help with that. */
   checkNewFlows(peer: Entry, now: Instant): boolean {
-    const check = this.#open.get(peer) ?? this.#begin(peer, now, isIndirect(peer) ? now : undefined)
+    const check = this.#open.get(peer) ?? this.#begin(peer, now)
     if (check === undefined) return false
     // The search must be repeated from a fresh port.
     if (check.flow === 'main' && check.phase !== 'pinging') enter(check, 'pinging', PINGS_PER_SERIES)
     check.flow = 'fresh'
+    // A repaired link should not keep its mark for another interval.
+    if (isIndirect(peer)) this.#pingOnce(peer, check, now)
     return true
   }
 
@@ -145,14 +148,15 @@ export class LinkChecks {
 
   #pingAndCheck(peer: Entry, now: Instant): void {
     const check = isIndirect(peer) ? undefined : this.#begin(peer, now)
-    if (check !== undefined) this.#pingOnce(peer, check)
+    if (check !== undefined) this.#pingOnce(peer, check, now)
   }
 
-  /** It usually waits for an interval, in which the missing ack turns out to have been merely slow. */
-  #begin(peer: Entry, now: Instant, startsAt = later(now, this.#parts.settings.probeIntervalMs)): Check | undefined {
+  /** It waits for an interval, in which the missing ack usually turns out to have been merely slow. */
+  #begin(peer: Entry, now: Instant): Check | undefined {
     const { settings, members, sequences } = this.#parts
     const hasHelpers = settings.indirectProbes > 0 && members.peers.length > 1
     if (!hasHelpers || !peer.isListed || this.#open.has(peer)) return undefined
+    const startsAt = later(now, settings.probeIntervalMs)
     const check: Check = {
       target: peer.shown as Claim,
       flow: 'main',
@@ -160,6 +164,7 @@ export class LinkChecks {
       startsAt,
       phase: 'pinging',
       steps: 0,
+      firstFreshPingAt: undefined,
       untried: [],
     }
     this.#open.set(peer, check)
@@ -167,14 +172,15 @@ export class LinkChecks {
     return check
   }
 
-  /** A doubted link gets pings on both flows from the start, so that a slow one has the whole check to reply on either. */
-  #pingOnce(peer: Entry, check: Check): void {
+  /** A doubted link gets pings on both flows from the start, so that the check need not begin again if the main one opens. */
+  #pingOnce(peer: Entry, check: Check, now: Instant): void {
     const flow = peer.reachability.doubt !== undefined && check.steps % 2 === 1 ? 'fresh' : check.flow
+    if (flow === 'fresh') check.firstFreshPingAt ??= now
     this.ping(check.target, flow, sequenceOf(check, flow))
   }
 
   #sendFresh({ address }: Claim, message: Message): void {
-    this.#parts.writer.fresh(address, message, FRESH_PORT_WAITS * this.#parts.settings.probeIntervalMs)
+    this.#parts.writer.fresh(address, message, (SLOWEST_LINK + 1) * this.#parts.settings.probeIntervalMs)
   }
 
   #applies({ target }: Check, { isListed, shown }: Entry): boolean {
@@ -186,9 +192,14 @@ export class LinkChecks {
     if (peer.reachability.doubt === undefined && !this.#parts.budget.take('probe', now)) return
     if (check.phase === 'pinging' && check.steps === PINGS_PER_SERIES) return this.#beginSearch(peer, check, now)
     if (check.phase === 'searching') return this.#search(peer, check, now)
-    if (check.steps++ < PINGS_PER_SERIES) return this.#pingOnce(peer, check)
+    if (check.steps++ < PINGS_PER_SERIES || this.#mayBeSlow(check, now)) return this.#pingOnce(peer, check, now)
     this.#open.delete(peer)
     this.#findings.onBroken(peer, check.flow, now)
+  }
+
+  /** A check that has turned to new flows late has not yet given them the time of a slow link. */
+  #mayBeSlow({ flow, firstFreshPingAt }: Check, now: Instant): boolean {
+    return flow === 'fresh' && now < (firstFreshPingAt ?? now) + SLOWEST_LINK * this.#parts.settings.probeIntervalMs
   }
 
   /** The likeliest helper is asked alone, and then the others take turns. */

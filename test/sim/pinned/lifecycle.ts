@@ -67,7 +67,7 @@ export const LIFECYCLE_CASES: readonly Case[] = [
   pinned(
     'join-and-leave-far-away',
     5,
-    [each(213, 'add', pods(5, 7)), separate(2917, pods(3, 4), pods(4, 5)), each(2917, 'leave', pods(3, 4))],
+    [each(213, 'add', pods(5, 7)), separate(2917, pods(3, 4), pods(4, 5)), each(2917, 'leave', pods(3, 4)), heal(7917)],
     { settings: { profile: 'wan' }, network: { latencyMs: [60, 120] } },
   ),
   pinned('join-first', 3, [], {
