@@ -46,6 +46,11 @@ export class ReplyTimeouts {
     this.#drain = drain
   }
 
+  /** The total of this process's stalls. Only its growth while a wait is open has a meaning. */
+  get stalledMs(): number {
+    return this.#observe()
+  }
+
   /** The timer keeps the process alive, because a caller is waiting. */
   start(timeoutMs: number, expire: () => void, id?: number): ReplyTimeout {
     if (this.#open.size === 0) this.#tick()

@@ -84,6 +84,11 @@ export class View<M> {
     return name === this.#self.name && !this.#observes ? this.#self : this.#peers.get(name)
   }
 
+  /** By name, with the events since the list was frozen. */
+  currentPeers(): ReadonlyMap<string, Member<M>> {
+    return this.#peers
+  }
+
   /** Whether that peer advertises no features, and so runs 0.2. Known before the handlers of its join run, which may send to it. */
   isLegacy(name: string): boolean {
     return this.#legacy.has(name)

@@ -132,6 +132,12 @@ export function oldestOf<Each extends Pick<Member, 'name' | 'startedAtMs'>>(memb
 
 /** The same members in the order in which to try them: responsive ones, then busy ones, then `indirect` ones, then suspects. */
 export function suspectsLast<Each extends Pick<Member, 'state' | 'busy'>>(members: readonly Each[]): readonly Each[] {
-  const rank = ({ state, busy, indirect }: Pick<Member, 'state' | 'busy' | 'indirect'>): number => (state === 'suspect' ? 3 : indirect === true ? 2 : Number(busy === true))
-  return members.toSorted((one, other) => rank(one) - rank(other))
+  return members.toSorted((one, other) => suspicionRank(one) - suspicionRank(other))
+}
+
+export const SUSPICION_RANKS = 4
+
+/** A member's place in {@link suspectsLast}, from 0 to below {@link SUSPICION_RANKS}. */
+export function suspicionRank({ state, busy, indirect }: Pick<Member, 'state' | 'busy' | 'indirect'>): number {
+  return state === 'suspect' ? 3 : indirect === true ? 2 : Number(busy === true)
 }

@@ -47,6 +47,8 @@ import { changed, type DepartedMember, departedMembers, type Member, memberOf } 
 import { optionMistakes } from './mistakes.ts'
 import { checkArguments, type ClusterOptionsInput, type ObserverOptions, type ResolvedOptions, resolveOptions, type UncheckedOptions } from './options.ts'
 import { OwnPort } from './own-port.ts'
+import { Pools } from './pool/pools.ts'
+import type { Pool, PoolOptions } from './pool/types.ts'
 import { PendingProbes } from './probes.ts'
 import type { SettledOptions, SettledView } from './settled/types.ts'
 import { SettledViews } from './settled/views.ts'
@@ -113,6 +115,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   readonly #messages: MessagingClient<M, D>
   readonly #announcements: Announcements
   readonly #probes: PendingProbes
+  readonly #pools: Pools<M>
   readonly #ownPort: OwnPort
   /** Held until the socket is bound, because nobody can listen for warnings during construction. */
   readonly #mistakes: RollcallError[]
@@ -175,6 +178,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#announcements = new Announcements(surroundings)
     const patienceMs = PROBE_INTERVALS * settings.probeIntervalMs
     this.#probes = new PendingProbes(this.#view, surroundings, patienceMs, (name) => this.#port.post({ type: 'probe', name }))
+    this.#pools = new Pools<M>({ view: this.#view, surroundings, warnings: this.#warnings, answersProbe: (name) => this.#answersProbe(name) })
     const onChange = (): void => this.#port.post({ type: 'set-keys', keys: ring.state })
     const ended = (): RollcallError | undefined => (this.#lifecycle.state === 'closed' ? this.#lifecycle.error('its keys can no longer be changed') : undefined)
     this.keys = new Keys(ring, this.#options, ended, onChange)
@@ -226,7 +230,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /** What was counted since the start, and how things stand now: a frozen copy. `prometheusText` formats it for Prometheus. */
   stats(): ClusterStats {
-    return this.#counters.snapshot(this.#port.stats(), this.keys, this.joined, this.#options.observe, this.#clients.stats)
+    return this.#counters.snapshot(this.#port.stats(), this.keys, this.joined, this.#options.observe, { ...this.#clients.stats, pools: this.#pools.stats })
   }
 
   /** The smoothed round-trip time to a member and its variation, as in RFC 6298; undefined until it has answered a probe. */
@@ -279,6 +283,23 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
   async probe(name: string): Promise<boolean> {
     const isMember = this.#view.get(name) !== undefined
     return isMember && this.#lifecycle.isActive ? this.#probes.add(name) : isMember
+  }
+
+  /**
+   * Spreads the service's own calls over its peers, and avoids those whose calls fail. This member is never in the pool.
+   * It works before start() too, and closes with the cluster. Throws `ROLLCALL_OPTIONS`, or `ROLLCALL_STATE` after the end.
+   *
+   * ```ts
+   * const api = cluster.pool({ endpoint: ({ host }) => `http://${host}:8080` })
+   * const price = await api.run((url, { signal }) => fetch(`${url}/price`, { signal }).then((reply) => reply.json()), { retry: true })
+   * ```
+   */
+  pool(options: PoolOptions<M> & { readonly open?: undefined }): Pool<string, M>
+  /** With `open`, each call gets the client that it has created for the chosen peer. */
+  pool<Client>(options: PoolOptions<M, Client>): Pool<Client, M>
+  pool<Client>(options: PoolOptions<M, Client>): Pool<Client, M> {
+    if (this.#lifecycle.state === 'closed') throw this.#lifecycle.error('a pool can no longer follow its members')
+    return this.#pools.create(options)
   }
 
   /** Calls the handler at each event of that name, once `members()` reflects it. What the handler throws is an uncaught error. */
@@ -550,6 +571,11 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     return call
   }
 
+  /** `probe()` also resolves with true for a suspect, and without asking once this member leaves. */
+  async #answersProbe(name: string): Promise<boolean> {
+    return (await this.probe(name)) && this.#lifecycle.isActive && this.#view.current(name)?.state === 'alive'
+  }
+
   /** Not at once: whoever adds a handler does not expect that it is called before on() has returned. */
   #tellUnheardSoon(): void {
     if (this.#listeners.hasUnheard) this.#surroundings.timer(0, () => this.#port.post({ type: 'turn' }), { unref: this.#options.unref })
@@ -633,6 +659,8 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     const shown = this.#view.take(event)
     // After `replaced`, another instance of that name is about to join.
     if (event.type === 'join' || (event.type === 'leave' && event.reason !== 'replaced')) this.#probes.settle(event.claim.name)
+    // First, so that a handler can use its pool.
+    if (shown !== undefined) this.#pools.onEvent(shown)
     // A handler could no longer act on the event.
     if (shown !== undefined && !this.#lifecycle.isLeaveCalled) {
       this.#counters.countEvent(shown)
@@ -725,6 +753,7 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
     this.#announcements.end()
     this.#probes.end()
     this.#settled.end()
+    this.#pools.end()
     const failure = this.#lifecycle.error('no more replies can arrive; await requests before leave() or close()')
     this.#clients.inbox.end()
     for (const client of this.#clients) client.end?.(failure, reason)

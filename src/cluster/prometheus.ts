@@ -4,6 +4,7 @@ import { printed } from '../checks.ts'
 import { counter, gauge, type StatRule, sum } from '../client/metrics.ts'
 import { CLIENTS } from '../layers/index.ts'
 import { refused } from './options.ts'
+import { POOL_METRICS } from './pool/stats.ts'
 import type { ClusterStats } from './stats.ts'
 
 /** Options of {@link prometheusText} and {@link metricFamilies}. */
@@ -167,7 +168,7 @@ function labelProblems(labels: unknown): readonly string[] {
 
 /** Each number of `stats()` has exactly one rule. */
 export function statRules(): readonly StatRule[] {
-  return [...CORE_RULES, ...CLIENTS.flatMap(({ metrics = [] }) => metrics)]
+  return [...CORE_RULES, ...CLIENTS.flatMap(({ metrics = [] }) => metrics), ...POOL_METRICS]
 }
 
 const CORE_RULES: readonly StatRule[] = [

@@ -4,6 +4,7 @@ import type { Condition, Counters } from '../protocol/counters.ts'
 import type { LeaveReason } from '../protocol/outbox.ts'
 import type { RuntimeStats, TrafficStats } from '../runtime/traffic.ts'
 import type { Keys } from './keys.ts'
+import type { PoolStats } from './pool/stats.ts'
 import type { MemberEvent } from '../client/view.ts'
 
 /** The numbers of a cluster. Each datagram received is counted in `received.accepted` or in exactly one of `received.dropped`. */
@@ -30,6 +31,8 @@ export interface ClusterStats extends Condition, TrafficStats, FeatureStats {
   }
   /** By fingerprint, the keys that this member holds: 1 for the one with which it seals, 0 for those that only open. */
   readonly keys: Readonly<Record<string, number>>
+  /** It always exists. */
+  readonly pools?: PoolStats
 }
 
 /** What is counted on the user's side of the port. */

@@ -1,0 +1,62 @@
+/** Checks the arguments of `pool()` and `run()`. */
+import { abortSignal, callable, objectOf, optional, problemsOf, required, single } from '../../checks.ts'
+import { durationMs, optionsOf } from '../../input/normalize.ts'
+import { refused } from '../options.ts'
+import type { PoolOptions, PoolRunOptions } from './types.ts'
+
+export const DEFAULT_TIMEOUT_MS = 10_000
+const LONGEST_TIMEOUT_MS = 2_147_483_647
+
+export type PoolSettings<M, Client> = Omit<PoolOptions<M, Client>, 'timeoutMs'> & { readonly timeoutMs: number }
+export type RunSettings = Omit<PoolRunOptions, 'timeoutMs'> & { readonly timeoutMs?: number | undefined }
+
+const timeout = single((value) => {
+  const isValid = typeof value === 'number' && value >= 1 && (value <= LONGEST_TIMEOUT_MS || value === Infinity)
+  return isValid ? undefined : `must be a number from 1 to ${LONGEST_TIMEOUT_MS}, or Infinity`
+})
+
+const retry = single((value) =>
+  typeof value === 'boolean' || typeof value === 'function' ? undefined : 'must be true, false or a function',
+)
+
+const key = single((value) =>
+  typeof value === 'string' || typeof value === 'bigint' || Number.isFinite(value)
+    ? undefined
+    : 'must be a string, a finite number or a bigint',
+)
+
+const POOL_OPTIONS = objectOf({
+  endpoint: required(callable),
+  open: optional(callable),
+  close: optional(callable),
+  check: optional(callable),
+  weight: optional(callable),
+  timeoutMs: optional(timeout),
+})
+
+const RUN_OPTIONS = objectOf({
+  retry: optional(retry),
+  key: optional(key),
+  timeoutMs: optional(timeout),
+  signal: optional(abortSignal),
+})
+
+const normalize = optionsOf({ timeoutMs: durationMs })
+
+/** Throws `ROLLCALL_OPTIONS` with all problems. */
+export function poolSettings<M, Client>(given: PoolOptions<M, Client>): PoolSettings<M, Client> {
+  const options = normalize(given) as Partial<PoolSettings<M, Client>> & Pick<PoolOptions<M, Client>, 'endpoint'>
+  const problems = problemsOf(options, POOL_OPTIONS)
+  if (problems.length > 0) throw refused(problems, ' of pool()')
+  const { endpoint, open, close, check, weight, timeoutMs = DEFAULT_TIMEOUT_MS } = options
+  return { endpoint, open, close, check, weight, timeoutMs }
+}
+
+/** Throws `ROLLCALL_OPTIONS` with all problems. */
+export function runSettings(call: unknown, given: PoolRunOptions = {}): RunSettings {
+  const options = normalize(given) as RunSettings
+  const problems = problemsOf(options, RUN_OPTIONS)
+  callable(call, 'the first argument', problems)
+  if (problems.length > 0) throw refused(problems, ' of run()')
+  return options
+}

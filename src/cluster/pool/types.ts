@@ -1,0 +1,62 @@
+/** The public types of `Cluster.pool`. */
+import type { Member } from '../../client/member.ts'
+import type { TextFor } from '../../input/normalize.ts'
+
+/** What a call or a check gets beside its client. */
+export interface PoolCallContext<M = unknown> {
+  /** The peer that was chosen. */
+  readonly member: Member<M>
+  /** Aborted when the pool no longer waits for this try. Pass it on to your request. */
+  readonly signal: AbortSignal
+}
+
+/** Options of `Cluster.pool`. A callback that throws for one peer causes a warning, and the other peers stay in use. */
+export interface PoolOptions<M = unknown, Client = string> {
+  /** Where to call a peer, or `undefined` to leave it out. It is called again whenever that peer changes. */
+  readonly endpoint: (member: Member<M>) => string | undefined
+  /** Creates the client for one process and endpoint, at its first use. Default: the client is the endpoint. */
+  readonly open?: ((endpoint: string, member: Member<M>) => Client | PromiseLike<Client>) | undefined
+  /** Called once for each client, after its last call. It may be async. */
+  readonly close?: ((client: Client) => unknown) | undefined
+  /** Tests a peer that was set aside, which gets no trial call while this throws, rejects or returns `false`. */
+  readonly check?: ((client: Client, context: PoolCallContext<M>) => unknown) | undefined
+  /** A peer's share of the calls, compared with the others. With 0 it is left out. Default: 1. */
+  readonly weight?: ((member: Member<M>) => number) | undefined
+  /** The limit for each try, 1 to 2^31 - 1 ms or `Infinity`. Stalls of this process extend it. Default: 10,000. */
+  readonly timeoutMs?: number | TextFor<number>
+}
+
+/** Options of {@link Pool.run}. */
+export interface PoolRunOptions {
+  /**
+   * Whether a failed call may be repeated on another peer. It may have had its effect already, whatever the error says.
+   * Default: false.
+   */
+  readonly retry?: boolean | ((error: unknown) => boolean) | undefined
+  /** Calls with the same key go to its owner by `ownersOf`, while that peer is healthy. This gives affinity, not exclusion. */
+  readonly key?: string | number | bigint | undefined
+  /** The limit for each try. Default: the pool's. */
+  readonly timeoutMs?: number | TextFor<number>
+  /** When aborted, the call rejects with the signal's reason. A `TimeoutError` counts as a failure of the peer. */
+  readonly signal?: AbortSignal | undefined
+}
+
+/** Chooses a peer for each call, and avoids those whose calls fail. `Cluster.pool` creates it. */
+export interface Pool<Client = string, M = unknown> extends AsyncDisposable {
+  /**
+   * Runs `call` with the client of one peer, and resolves with its result. Whatever it throws counts as a failure of that peer,
+   * so return application errors instead. Read the whole reply within `call`.
+   *
+   * Rejects with the error of the last try, unchanged, or with:
+   * - `ROLLCALL_TIMEOUT` if that try took longer than `timeoutMs`.
+   * - `ROLLCALL_NO_MEMBER` if the pool is empty, or if the peer was removed and `retry` allowed the call to be aborted.
+   * - `ROLLCALL_STATE` once the pool or its cluster is closed.
+   * - `ROLLCALL_OPTIONS` for wrong arguments.
+   */
+  run<Result>(
+    call: (client: Client, context: PoolCallContext<M>) => Result,
+    options?: PoolRunOptions,
+  ): Promise<Awaited<Result>>
+  /** Refuses new calls, and resolves once the open ones have ended and all clients are closed. Never rejects. */
+  close(): Promise<void>
+}
