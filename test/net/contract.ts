@@ -6,6 +6,7 @@ import { contextContract } from '../contract/context.ts'
 import { furtherContract } from '../contract/edge-cases.ts'
 import { leaseContract } from '../contract/lease.ts'
 import { localRequestsContract } from '../contract/local-requests.ts'
+import { poolContract } from '../contract/pool.ts'
 import { messagesContract } from '../contract/messages.ts'
 import { presenceContract } from '../contract/presence.ts'
 import { topicsContract } from '../contract/topics.ts'
@@ -76,6 +77,7 @@ export function udpContract({ thread }: { readonly thread: boolean }): void {
   furtherContract(driver)
   messagesContract(driver)
   localRequestsContract(driver)
+  poolContract(driver)
   topicsContract(driver)
   presenceContract(driver)
   leaseContract(driver)
