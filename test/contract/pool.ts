@@ -19,7 +19,7 @@ export function poolContract(driver: ContractDriver): void {
     it("avoids a hung peer with a warning, keeps the caller's context, and closes its clients with the cluster", async () => {
       const storage = new AsyncLocalStorage()
       const caller = await first()
-      const [contexts, closed] = [[], []]
+      const [contexts, closed]: string[][] = [[], []]
       const pool = caller.pool({
         endpoint: ({ name }) => name,
         open: (name) => (contexts.push(`open ${String(storage.getStore())}`), name),

@@ -13,7 +13,7 @@ import { atOnce } from '../../checks.ts'
 import type { Member } from '../../client/member.ts'
 import type { MemberEvent, View } from '../../client/view.ts'
 import { hashText } from '../../protocol/tools/hash.ts'
-import type { Failure, Outcome } from './attempt.ts'
+import type { Failure } from './attempt.ts'
 import { Balancer } from './balancer.ts'
 import { type Callback, callbackWarning, closedPoolError, emptyPoolError, wrongResult } from './errors.ts'
 import { type PoolSettings, runSettings, type RunSettings } from './options.ts'
@@ -85,27 +85,24 @@ export class PeerPool<M, Client> {
     const mayRepeat: TryOptions['mayRepeat'] = (error, name) =>
       typeof retry === 'boolean' ? retry : Boolean(this.#guarded('retry', name, () => atOnce(retry(error), 'retry')))
     const tried: Peer<M, Client>[] = []
-    let peer = this.#balancer.choose(key, tried)
-    if (peer === undefined) throw emptyPoolError(this.#view.currentPeers().size)
-    for (;;) {
-      const outcome: Outcome<Result> = await peer.try(call, {
-        timeoutMs,
-        signal,
-        mayRepeat,
-        isFirst: tried.length === 0,
-      })
-      if (outcome.ending === 'returned') return outcome.result
-      tried.push(peer)
-      // The budget protects running peers from repeated work.
-      const isFree: boolean = !outcome.hasBegun || peer.isRetired
-      const goesOn: boolean =
-        tried.length < TRIES_LIMIT && (isFree || this.#budget.allowsRetry) && allowsRetry(outcome, peer.name, mayRepeat)
-      peer = goesOn ? this.#balancer.choose(key, tried) : undefined
-      if (peer === undefined) throw outcome.error
+    let failure: Failure | undefined
+    let isCharged = false
+    while (tried.length < TRIES_LIMIT) {
       signal?.throwIfAborted()
-      if (!isFree) this.#budget.onRetry()
-      this.#context.counters.retries++
+      const peer = this.#balancer.choose(key, tried)
+      if (peer === undefined) break
+      if (isCharged) this.#budget.onRetry()
+      if (failure !== undefined) this.#context.counters.retries++
+
+      const outcome = await peer.try(call, { timeoutMs, signal, mayRepeat, isFirst: failure === undefined })
+      if (outcome.ending === 'returned') return outcome.result
+      failure = outcome
+      tried.push(peer)
+      // Moving on from a peer that has gone, or that was never called, repeats no work.
+      isCharged = failure.hasBegun && !peer.isRetired
+      if ((isCharged && !this.#budget.allowsRetry) || !allowsRetry(failure, peer.name, mayRepeat)) break
     }
+    throw failure === undefined ? emptyPoolError(this.#view.currentPeers().size) : failure.error
   }
 
   #follow(member: Member<M>): void {

@@ -9,7 +9,7 @@ const STEADY = { perSecond: 100, forMs: 4000 }
 describe('Without a key', () => {
   it.each([2, 50])('%i peers take turns, and the caller is none of them', async (size) => {
     const { run } = await poolWorld(size)
-    const chosen = []
+    const chosen: string[] = []
     for (let call = 0; call < 2 * size; call++) chosen.push(await run((peer) => peer))
     expect(chosen.slice(0, size).toSorted()).toEqual(PEERS.slice(0, size).toSorted())
     expect(chosen.slice(size)).toEqual(chosen.slice(0, size))

@@ -7,8 +7,8 @@ import { CALLER, coded, never, PEERS, poolWorld } from './world.ts'
 const [A, B, C, D] = PEERS
 
 /** Its clients count their calls and closes. `delay` may make `open` slow. */
-async function clientWorld(peers, { delay = (_world, _count) => undefined, ...options } = {}) {
-  const clients = []
+async function clientWorld(peers, { delay = (_world, _count): unknown => undefined, ...options } = {}) {
+  const clients: { endpoint: string; calls: number; closes: number }[] = []
   const wrong = []
   const world = await poolWorld(
     peers,
@@ -40,7 +40,7 @@ async function clientWorld(peers, { delay = (_world, _count) => undefined, ...op
 describe('A client', () => {
   it('exists once for each process and endpoint, and is closed once, after its calls', async () => {
     const { sim, pool, load, clients, wrong, call, closes } = await clientWorld(4)
-    const steps = [
+    const steps: (() => unknown)[] = [
       () => sim.cluster(A).setMetadata({ port: 80, load: 7 }),
       () => sim.cluster(B).setMetadata({ port: 81 }),
       () => sim.cluster(C).setMetadata({ port: 80, draining: true }),
@@ -156,7 +156,7 @@ describe('A callback that fails for one peer', () => {
 describe('A pool', () => {
   it('has a peer within its join handler, and has lost it within its leave handler', async () => {
     const { sim, cluster, pool } = await poolWorld(0)
-    const results = []
+    const results: Promise<string>[] = []
     for (const event of ['join', 'leave'])
       cluster.on(event, () => results.push(pool.run((peer) => peer).catch(({ code }) => code)))
     sim.add(A)
@@ -181,7 +181,7 @@ describe('A pool', () => {
   it("runs every try in its caller's async context", async () => {
     const { sim, pool } = await poolWorld(3, { timeoutMs: 500 })
     const storage = new AsyncLocalStorage()
-    const seen = []
+    const seen: string[] = []
     const call = (id) =>
       storage.run(id, () => pool.run(() => (seen.push(storage.getStore()), never()), { retry: true }))
     await sim.settle(Promise.allSettled([call('a'), call('b')]))

@@ -28,7 +28,7 @@ export async function poolWorld(peers: number, options = {}, members = (_host) =
 
   /** Makes calls at a steady rate, and resolves once they have all ended. */
   async function load({ perSecond, forMs }, call, runOptions = (_index) => ({})) {
-    const calls = []
+    const calls: Promise<unknown>[] = []
     for (let index = 0; index < (perSecond * forMs) / 1000; index++) {
       const made = sleep((1000 * index) / perSecond).then(() =>
         pool.run((peer, context) => call(peer, context, index), runOptions(index)),

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { ownersOf } from '../../../src/index.ts'
-import { ordinaryOptions, podName, podNames } from '../../ordinary.ts'
+import { ordinaryOptions, podNames } from '../../ordinary.ts'
 
 const [HOLDER, WORKER] = podNames(2)
 const namesOf = (members) => members.map(({ name }) => name)
