@@ -7,22 +7,22 @@ import { isError } from './input/realm.ts'
  *
  * | code | when |
  * |---|---|
- * | `ROLLCALL_OPTIONS` | wrong options or arguments; the message lists all problems with the values received |
+ * | `ROLLCALL_OPTIONS` | wrong options or arguments; the message lists all problems with the values received; as a warning also: a pool's callback failed |
  * | `ROLLCALL_NAME_TAKEN` | another living process has this member's name ({@link NameConflictError}); as a warning: another process claims it |
  * | `ROLLCALL_ADDRESS` | the port is taken, a host cannot be looked up, or an address is not this machine's or of no use to others |
  * | `ROLLCALL_NO_SEED` | no seed sent its member list in time, and one was `required`; as a warning: none did, and this member goes on trying |
  * | `ROLLCALL_CUT_OFF` | only as a warning: no member answers this one any more |
  * | `ROLLCALL_REMOVED` | only as a warning: others had removed this member as failed |
- * | `ROLLCALL_SEND` | only as a warning: the system refused to send datagrams, and `cause` is its error; or the direct link to a peer is broken, and a relay is in use |
- * | `ROLLCALL_STATE` | the call does not fit the cluster's state (a second start, a change after the end), or the end cut it short |
+ * | `ROLLCALL_SEND` | only as a warning: the system refused to send datagrams, and `cause` is its error; or the direct link to a peer is broken, and a relay is in use; or a pool's calls to a peer fail, although it answers probes |
+ * | `ROLLCALL_STATE` | the call does not fit the cluster's state (a second start, a change after the end), the end cut it short, or its pool is closed |
  * | `ROLLCALL_METADATA_SIZE` | metadata takes more than 512 bytes encoded, or holds more than 64 arrays, objects and byte arrays |
  * | `ROLLCALL_METADATA_TYPE` | metadata would not arrive as it was given, or `readMetadata` threw at it |
  * | `ROLLCALL_MESSAGE` | a message is too large (1 MiB; 900 bytes for a broadcast or a 0.2 peer), or would not arrive as it was given; as a warning: one that arrived cannot be read |
- * | `ROLLCALL_NO_MEMBER` | who was asked is no other member, or is gone without an answer |
+ * | `ROLLCALL_NO_MEMBER` | who was asked is no other member, or is gone without an answer; a pool is empty, or the peer of its call was removed |
  * | `ROLLCALL_REFUSED` | only as a warning: `admit` did not admit a member, which stays hidden |
  * | `ROLLCALL_KEY` | a key is malformed, not held, in use or one too many, or the first read of a `keys` function failed; as a warning: the seal of datagrams does not fit the keys or `sealing` here |
  * | `ROLLCALL_CLUSTER` | only as a warning: datagrams of another cluster arrive |
- * | `ROLLCALL_TIMEOUT` | what `waitFor` waited for did not happen in time, or who was asked has not answered; as a warning: messages to a listed peer are stuck on every path |
+ * | `ROLLCALL_TIMEOUT` | what `waitFor` waited for did not happen in time, who was asked has not answered, or a pool's call took too long; as a warning: messages to a listed peer are stuck on every path |
  * | `ROLLCALL_OVERFLOW` | a reader of `events()` or a blocked service fell too far behind; as a warning: messages were dropped, or may not have arrived |
  * | `ROLLCALL_LIMIT` | subscribe() beyond 4,096 topics, lease() beyond 256 leases, presence.set() beyond a size limit; as a warning: a limit was reached, and what exceeds it is ignored, or the process is short of CPU |
  * | `ROLLCALL_THREAD` | the protocol thread cannot start, or has died |

@@ -1,4 +1,4 @@
-/** The tutorial's service. It responds with its pool. */
+/** The tutorial's service. It responds with the name of a peer that it has called. */
 // #region main
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
@@ -16,9 +16,21 @@ const cluster = new Cluster({
   leaveOn: ['SIGINT', 'SIGTERM'],
 })
 cluster.on('warning', (warning) => console.warn(warning.message))
-const pool = createPool(cluster) // before start(), so that it sees every join
+const pool = createPool(cluster)
 
-createServer((_request, response) => response.end(JSON.stringify([...pool]))).listen(httpPort, HOST)
+async function fetchName(url: string, { signal }: { signal: AbortSignal }) {
+  const reply = await fetch(`${url}/name`, { signal })
+  if (!reply.ok) throw new Error(`status ${reply.status}`)
+  return reply.text()
+}
+
+createServer((request, response) => {
+  if (request.url === '/name') return void response.end(NAME)
+  pool.run(fetchName, { retry: true }).then(
+    (name) => response.end(`${name}\n`),
+    (error) => response.writeHead(502).end(error.message),
+  )
+}).listen(httpPort, HOST)
 await cluster.start()
 console.log(NAME, 'is running')
 

@@ -11,18 +11,19 @@ it('drops a peer during a partition, and takes it back afterwards', async () => 
     options: () => ({ metadata: { httpPort: 8080 }, readMetadata }),
     service: ({ cluster }) => createPool(cluster),
   })
-  const peersOf = (name: string) => [...sim.service(name).keys()].sort()
+  const call = (from: string) => sim.call(from, (pool) => pool.run((_url, { member }) => member.name))
+  const peersOf = async (from: string) => new Set(await Promise.all(Array.from({ length: 10 }, () => call(from))))
 
   await sim.runUntil(() => sim.converged())
-  expect(peersOf('m0')).toEqual(['m1', 'm2'])
+  expect(await peersOf('m0')).toEqual(new Set(['m1', 'm2']))
 
   sim.partition(['m2']) // cuts it off from the other two
   await sim.runUntil(() => sim.converged({ perSide: true }))
-  expect(peersOf('m0')).toEqual(['m1'])
-  expect(peersOf('m2')).toEqual([])
+  expect(await peersOf('m0')).toEqual(new Set(['m1']))
+  await expect(call('m2')).rejects.toThrow('the pool is empty')
 
   sim.heal()
   await sim.runUntil(() => sim.converged())
-  expect(peersOf('m0')).toEqual(['m1', 'm2'])
+  expect(await peersOf('m0')).toEqual(new Set(['m1', 'm2']))
 })
 // #endregion

@@ -1,6 +1,6 @@
 /** The tutorial's pool of peers. */
 // #region pool
-import type { Cluster, Member } from 'rollcall'
+import type { Cluster, Pool } from 'rollcall'
 
 export interface Metadata {
   httpPort: number
@@ -12,15 +12,7 @@ export function readMetadata(raw: unknown): Metadata {
   return { httpPort }
 }
 
-/** The HTTP endpoint of each peer, by name. */
-export type Pool = Map<string, { host: string; port: number }>
-
-export function createPool(cluster: Cluster<Metadata>): Pool {
-  const pool: Pool = new Map()
-  const add = ({ name, host, metadata }: Member<Metadata>) => pool.set(name, { host, port: metadata.httpPort })
-  cluster.on('join', add)
-  cluster.on('update', add)
-  cluster.on('leave', ({ name }) => pool.delete(name))
-  return pool
+export function createPool(cluster: Cluster<Metadata>): Pool<string, Metadata> {
+  return cluster.pool({ endpoint: ({ host, metadata }) => `http://${host}:${metadata.httpPort}` })
 }
 // #endregion

@@ -74,8 +74,12 @@ describe.runIf(process.platform === 'linux').each([
     const [shared, ...lines] = commands.replaceAll(/\d{4}/g, (port) => ports[port]).split('\n')
     const [, , interruptLast] = lines.map((line) => openTerminal(`${shared}\n${line}`))
     const pool = async () => {
-      const response = await fetch(`http://127.0.0.1:${ports[8081]}`)
-      return Object.keys(Object.fromEntries(await response.json())).toSorted()
+      const names = new Set<string>()
+      for (let call = 0; call < 10; call++) {
+        const response = await fetch(`http://127.0.0.1:${ports[8081]}`)
+        names.add((await response.text()).trim())
+      }
+      return [...names].toSorted()
     }
 
     await expect.poll(pool, { timeout: 60_000 }).toEqual(['m1', 'm2'])

@@ -1,0 +1,28 @@
+/** An HTTP service that gets prices from its peers through a pool, and finishes its calls before it exits. */
+// #region service
+import { createServer } from 'node:http'
+import { Cluster } from 'rollcall'
+import { createPool, getPrice } from './pool-fetch.mjs'
+
+const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
+const cluster = new Cluster({ name: NAME, host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS })
+cluster.on('warning', (warning) => console.warn(warning.message))
+const pool = createPool(cluster)
+await cluster.start() // the pool is empty until a peer has joined
+
+const server = createServer((request, response) => {
+  getPrice(pool, request.url.slice(1)).then(
+    (price) => response.writeHead(price === undefined ? 404 : 200).end(price),
+    (error) => response.writeHead(502).end(error.message),
+  )
+}).listen(Number(HTTP_PORT), HOST)
+
+process.once('SIGTERM', async () => {
+  await new Promise((resolve) => server.close(resolve)) // 1. finish the work that needs the pool
+  await pool.close() // 2. wait for open calls, and close the clients
+  await cluster.leave() // 3. leave
+})
+
+const error = await cluster.closed
+if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+// #endregion

@@ -1,0 +1,230 @@
+/** The examples and the traps of src/docs/pool.md, with real clients and servers. */
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
+import { createServer, get } from 'node:http'
+import { createRequire } from 'node:module'
+import { join } from 'node:path'
+import { text } from 'node:stream/consumers'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
+import { Cluster } from '../../src/index.ts'
+import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
+import { read } from '../repository.ts'
+
+const PACKAGES = ['undici@7.30.5', '@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0.8.1', 'axios@1.23.0']
+const FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
+const FILES = ['pool-fetch.mjs', 'pool-undici.mjs', 'pool-grpc.mjs', 'prices.proto']
+const HOST = '127.0.0.1'
+const PATIENCE = { timeout: 40_000 }
+
+const project = new Project()
+const installed = createRequire(join(project.folder, 'package.json'))
+
+beforeAll(async () => {
+  const { file } = await pack(project.folder)
+  await output(project.folder, 'npm', 'install', ...FLAGS, file, ...PACKAGES)
+  for (const name of FILES) project.write(name, read(`examples/integrations/${name}`))
+}, LIMIT_MS)
+
+afterAll(() => project[Symbol.dispose](), LIMIT_MS)
+
+async function startMember(options = {}) {
+  const cluster = new Cluster({ host: HOST, port: 0, ...options })
+  cluster.on('warning', () => {})
+  onTestFinished(() => cluster.close())
+  await cluster.start()
+  return cluster
+}
+
+async function listen(handler, port = 0) {
+  const server = createServer(handler).listen(port, HOST)
+  const stop = () => server.close().closeAllConnections()
+  onTestFinished(stop)
+  await once(server, 'listening')
+  return { port: server.address().port, stop }
+}
+
+/** `answer(item, cancelled)` resolves with a price, or with undefined for an unknown item. */
+function serveHttp(answer, port) {
+  return listen((request, response) => {
+    const item = new URL(request.url, 'http://backend').searchParams.get('item') ?? 'ready'
+    answer(item, once(response, 'close')).then(
+      (price) => response.writeHead(price === undefined ? 404 : 200).end(price),
+      () => response.writeHead(500).end(),
+    )
+  }, port)
+}
+
+async function serveGrpc(answer, port = 0) {
+  const { loadPackageDefinition, Server, ServerCredentials, status } = installed('@grpc/grpc-js')
+  const definition = installed('@grpc/proto-loader').loadSync(join(project.folder, 'prices.proto'))
+  const server = new Server()
+  server.addService(loadPackageDefinition(definition).Prices.service, {
+    get: (call, reply) =>
+      answer(call.request.item, once(call, 'cancelled')).then(
+        (price) => (price === undefined ? reply({ code: status.NOT_FOUND }) : reply(null, { price })),
+        () => reply({ code: status.INTERNAL }),
+      ),
+  })
+  const stop = () => server.forceShutdown()
+  onTestFinished(stop)
+  const bound = await new Promise((resolve, reject) => {
+    server.bindAsync(`${HOST}:${port}`, ServerCredentials.createInsecure(), (error, given) =>
+      error ? reject(error) : resolve(given),
+    )
+  })
+  return { port: bound, stop }
+}
+
+describe.skipIf(process.platform === 'win32').each([
+  { client: 'fetch', serve: serveHttp, field: 'httpPort' },
+  { client: 'undici', serve: serveHttp, field: 'httpPort' },
+  { client: 'grpc', serve: serveGrpc, field: 'grpcPort' },
+])('The example service with $client', ({ client, serve, field }) => {
+  /** Its price is its name. A test breaks it by replacing `answer`. */
+  async function startBackend(name, seeds) {
+    const healthy = async (item) => (item === 'unknown' ? undefined : name)
+    const backend = { name, healthy, answer: healthy }
+    const start = (port) => serve((...given) => backend.answer(...given), port)
+    const { port, stop } = await start()
+    const cluster = await startMember({ name, seeds, metadata: { [field]: port } })
+    return Object.assign(backend, { cluster, port, stop, restart: () => start(port) })
+  }
+
+  async function launch() {
+    const first = await startBackend('a', [])
+    const second = await startBackend('b', [first.cluster.self.address])
+    const { port, stop } = await listen()
+    stop()
+    const source = read('examples/integrations/pool-service.mjs').replace('pool-fetch', `pool-${client}`)
+    project.write('service.mjs', source)
+    const env = { NAME: 'front', HOST, UDP_PORT: '0', HTTP_PORT: `${port}`, ROLLCALL_SEEDS: first.cluster.self.address }
+    const child = spawn(process.execPath, ['service.mjs'], { cwd: project.folder, env })
+    onTestFinished(() => void child.kill('SIGKILL'))
+    let warnings = ''
+    child.stderr.on('data', (part) => (warnings += part))
+
+    async function request(item) {
+      const [response] = await once(get({ host: HOST, port, path: `/${item}`, agent: false }), 'response')
+      return `${response.statusCode} ${await text(response)}`
+    }
+    /** The different replies to ten requests. */
+    async function replies(item = 'tea') {
+      const all = new Set<string>()
+      for (let count = 0; count < 10; count++) all.add(await request(item))
+      return [...all].toSorted()
+    }
+    const usesBoth = () => expect.poll(replies, PATIENCE).toEqual(['200 a', '200 b'])
+    await usesBoth()
+    return { first, second, child, request, replies, usesBoth, warnings: () => warnings }
+  }
+
+  it('loses no request while a backend fails, hangs, stops or drains', { timeout: LIMIT_MS }, async () => {
+    const { second, replies, usesBoth, warnings } = await launch()
+    expect(await replies('unknown')).toEqual(['404 '])
+    expect(warnings()).not.toContain('calls to')
+
+    second.answer = () => Promise.reject(new Error('broken'))
+    expect(await replies()).toEqual(['200 a'])
+    await expect.poll(warnings, PATIENCE).toMatch(new RegExp(`calls to "b" at .*:${second.port} fail`))
+    second.answer = second.healthy
+    await usesBoth()
+
+    const cancellations: Promise<unknown>[] = []
+    second.answer = (_item, cancelled) => new Promise(() => cancellations.push(cancelled))
+    expect(await replies()).toEqual(['200 a'])
+    second.answer = second.healthy
+    expect(cancellations).not.toEqual([])
+    await Promise.all(cancellations)
+    await usesBoth()
+
+    second.stop()
+    expect(await replies()).toEqual(['200 a'])
+    await second.restart()
+    await usesBoth()
+
+    await second.cluster.setMetadata({ [field]: second.port, draining: true })
+    await expect.poll(replies, PATIENCE).toEqual(['200 a'])
+  })
+
+  it('finishes an open call at SIGTERM, leaves, and exits by itself', async () => {
+    const { first, second, child, request } = await launch()
+    const left = new Promise((resolve) => first.cluster.on('leave', ({ name }, reason) => resolve([name, reason])))
+    const exited = once(child, 'exit')
+    first.answer = second.answer = async () => {
+      if (!child.killed) child.kill('SIGTERM')
+      return sleep(300, 'late')
+    }
+    expect(await request('tea')).toBe('200 late')
+    expect(await left).toEqual(['front', 'left'])
+    expect(await exited).toEqual([0, null])
+  })
+})
+
+/** A pool of two HTTP backends. The handler also gets a function that closes its server's port. */
+async function poolOf(handler) {
+  const caller = await startMember()
+  for (const name of ['a', 'b']) {
+    const { port, stop } = await listen((request, response) => handler(request, response, stop))
+    await startMember({ name, seeds: [caller.self.address], metadata: { port } })
+  }
+  await caller.waitFor(3)
+  return { caller, pool: caller.pool({ endpoint: ({ host, metadata }) => `http://${host}:${metadata.port}` }) }
+}
+
+describe.each([
+  { client: 'fetch', send: (method, url, signal) => fetch(url, { method, signal }).then((reply) => reply.text()) },
+  { client: 'axios', send: (method, url, signal) => installed('axios')({ method, url, signal, proxy: false }) },
+])('A refused connection of $client', ({ send }) => {
+  const isRefused = (error) => error.cause?.code === 'ECONNREFUSED'
+
+  describe.each([
+    { scene: 'a redirect', status: 303, call: (url, { signal }) => send('POST', `${url}/orders`, signal) },
+    {
+      scene: 'an earlier request of the same call',
+      status: 201,
+      call: (url, { signal }) =>
+        send('POST', `${url}/orders`, signal).then(() => send('GET', `${url}/receipt`, signal)),
+    },
+  ])('after $scene', ({ status, call }) => {
+    it.each([
+      { title: 'does not repeat the POST', options: {}, expected: ['POST'] },
+      { title: 'repeats the POST if retry trusts it', options: { retry: isRefused }, expected: ['POST', 'POST'] },
+    ])('$title', async ({ options, expected }) => {
+      const executed = []
+      const { pool } = await poolOf((request, response, stop) => {
+        executed.push(request.method)
+        response.writeHead(status, { location: '/receipt', connection: 'close' }).end(stop)
+      })
+      await expect(pool.run(call, options)).rejects.toSatisfy(isRefused)
+      expect(executed).toEqual(expected)
+    })
+  })
+})
+
+describe('A body that stalls', () => {
+  const timeoutMs = 1000
+
+  it('times out, and counts as a failure, if the call reads it', async () => {
+    const { caller, pool } = await poolOf((_request, response) => response.write('first'))
+    const call = (url, { signal }) => fetch(url, { signal }).then((reply) => reply.text())
+    await expect(pool.run(call, { timeoutMs })).rejects.toMatchObject({ code: 'ROLLCALL_TIMEOUT' })
+    expect(caller.stats().pools.failures).toBe(1)
+  })
+
+  it("escapes the timeout and the caller's signal if it is read after the call", async () => {
+    let finish
+    const { caller, pool } = await poolOf((_request, response) => {
+      response.write('first')
+      finish = () => response.end(', last')
+    })
+    const controller = new AbortController()
+    const reply = await pool.run((url, { signal }) => fetch(url, { signal }), { timeoutMs, signal: controller.signal })
+    const body = reply.text()
+    controller.abort()
+    expect(await Promise.race([body, sleep(2.5 * timeoutMs, 'pending')])).toBe('pending')
+    finish()
+    expect(await body).toBe('first, last')
+    expect(caller.stats().pools.failures).toBe(0)
+  })
+})
