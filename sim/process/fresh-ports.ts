@@ -2,8 +2,15 @@
 import { isIPv6 } from 'node:net'
 import type { Address } from '../../src/protocol/types.ts'
 import { FRESH_PORT_MS } from '../../src/surroundings.ts'
-import type { PortListener } from '../machine/machine.ts'
-import type { VirtualProcess } from './process.ts'
+import type { Scheduler } from '../kernel/scheduler.ts'
+import type { Machine, PortListener } from '../machine/machine.ts'
+import type { Network } from '../network/network.ts'
+
+interface Owner {
+  readonly machine: Machine
+  readonly network: Network
+  readonly scheduler: Scheduler
+}
 
 interface FreshPort extends PortListener {
   readonly openedAtMs: number
@@ -11,14 +18,14 @@ interface FreshPort extends PortListener {
 }
 
 export class FreshPorts {
-  readonly #process: VirtualProcess
+  readonly #process: Owner
   readonly #host: string
   readonly #main: PortListener
   /** Oldest first. Key: the port. Bound: two for each second that a sender waits. */
   readonly #open = new Map<number, FreshPort>()
 
   /** Replies go to `main`, like those at the bound port. */
-  constructor(process: VirtualProcess, host: string, main: PortListener) {
+  constructor(process: Owner, host: string, main: PortListener) {
     this.#process = process
     this.#host = host
     this.#main = main
