@@ -287,11 +287,16 @@ export class Cluster<M = unknown, D = unknown, P = unknown> implements AsyncDisp
 
   /**
    * Spreads the service's own calls over its peers, and avoids those whose calls fail. This member is never in the pool.
-   * It works before start() too, and closes with the cluster. Throws `ROLLCALL_OPTIONS`, or `ROLLCALL_STATE` after the end.
+   * It works before start() too, and closes with the cluster, which does not wait for its open calls.
+   * Throws `ROLLCALL_OPTIONS`, or `ROLLCALL_STATE` after the end.
    *
    * ```ts
    * const api = cluster.pool({ endpoint: ({ host }) => `http://${host}:8080` })
-   * const price = await api.run((url, { signal }) => fetch(`${url}/price`, { signal }).then((reply) => reply.json()), { retry: true })
+   * const price = await api.run(async (url, { signal }) => {
+   *   const reply = await fetch(`${url}/price`, { signal })
+   *   if (reply.status >= 500) throw new Error(`status ${reply.status}`)
+   *   return reply.json()
+   * }, { retry: true })
    * ```
    */
   pool(options: PoolOptions<M> & { readonly open?: undefined }): Pool<string, M>

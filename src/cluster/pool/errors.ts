@@ -12,7 +12,7 @@ export interface Target {
 const CONSEQUENCES: Readonly<Record<Callback, string>> = {
   endpoint: 'That peer is left out until it changes; return a string or undefined for every peer',
   weight: 'That peer is left out until it changes; return a number from 0 up for every peer',
-  open: 'Its calls go to other peers, and a later one opens it again; check that peer, and the function',
+  open: 'Its calls go to other peers, and a later one calls open() again; check that peer, and the function',
   close: 'Its client may still be open; handle that error in the function',
   retry: 'The call is not repeated; return true or false for every error',
 }

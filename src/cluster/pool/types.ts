@@ -57,6 +57,6 @@ export interface Pool<Client = string, M = unknown> extends AsyncDisposable {
     call: (client: Client, context: PoolCallContext<M>) => Result,
     options?: PoolRunOptions,
   ): Promise<Awaited<Result>>
-  /** Refuses new calls, and resolves once the open ones have ended and all clients are closed. Never rejects. */
+  /** Refuses new calls and retries. Resolves once the open tries have ended and all clients are closed. Never rejects. */
   close(): Promise<void>
 }
