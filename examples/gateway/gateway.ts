@@ -2,8 +2,8 @@
 import { once } from 'node:events'
 import { createServer, request } from 'node:http'
 import { buffer } from 'node:stream/consumers'
-import { pipeline } from 'node:stream/promises'
-import { Cluster, ownersOf, suspectsLast } from 'rollcall'
+import { finished } from 'node:stream/promises'
+import { Cluster } from 'rollcall'
 
 const { HOST = '127.0.0.1', UDP_PORT = 7400, HTTP_PORT = 8080, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402', CHOICE = 'turn' } = process.env
 const cluster = new Cluster({
@@ -12,41 +12,28 @@ const cluster = new Cluster({
   readMetadata: (raw) => Object.assign({ role: '', http: 0, weight: 1, draining: false }, raw),
 })
 cluster.on('warning', (warning) => console.warn(warning.message))
-const running = new Map() // how many requests each service has at the moment
-let turn = 0
+const services = cluster.pool({
+  endpoint: ({ host, metadata }) => (metadata.role === 'api' && !metadata.draining ? `${host}:${metadata.http}` : undefined),
+  weight: ({ metadata }) => (CHOICE === 'weight' ? metadata.weight : 1),
+  timeoutMs: Infinity, // a download may take long, so only a silent connection times out
+})
 
 const server = createServer(async (incoming, outgoing) => {
   const { method = '', url, headers, socket } = incoming
   const body = await buffer(incoming).catch(() => undefined)
   if (body === undefined) return // the client aborted its upload
-  const services = suspectsLast(cluster.peers().filter(({ metadata }) => metadata.role === 'api' && !metadata.draining))
-  const alive = services.filter(({ state, busy, indirect }) => state === 'alive' && !busy && !indirect)
-  const first =
-    CHOICE === 'weight' ? ownersOf(alive, `${turn++}`, { weight: ({ metadata }) => metadata.weight })
-    : CHOICE === 'load' ? alive.toSorted((one, other) => (running.get(one.name) ?? 0) - (running.get(other.name) ?? 0))
-    : CHOICE === 'client' ? ownersOf(alive, `${socket.remoteAddress}`) // the same client has the same service
-    : alive.slice(turn++ % alive.length)
-
-  for (const { name, host, metadata } of new Set([...first, ...services])) {
-    running.set(name, (running.get(name) ?? 0) + 1)
-    try {
-      const sent = request({ host, port: metadata.http, method, path: url, headers, timeout: 2000 })
-      sent.on('timeout', () => sent.destroy(new Error(`${name} does not answer`)))
-      sent.on('error', () => {}) // after the headers, pipeline() reports the failure
-      sent.end(body)
-      const [answer] = await once(sent, 'response')
-      outgoing.writeHead(answer.statusCode, answer.headers)
-      return await pipeline(answer, outgoing)
-    } catch (error) {
-      cluster.probe(name) // if it has crashed, it is removed in about a second
-      const isUndone = Object(error).code === 'ECONNREFUSED' || ['GET', 'HEAD', 'PUT', 'DELETE'].includes(method)
-      if (outgoing.headersSent || !isUndone) break // a second try could do it twice
-    } finally {
-      running.set(name, running.get(name) - 1)
-    }
-  }
-  if (outgoing.headersSent) outgoing.destroy()
-  else outgoing.writeHead(503).end('no service has answered\n')
+  await services.run(async (endpoint, { member, signal }) => {
+    const sent = request({ host: member.host, port: member.metadata.http, method, path: url, headers, signal, timeout: 2000 })
+    sent.on('timeout', () => sent.destroy(new Error(`${endpoint} does not answer`)))
+    sent.on('error', () => {}) // after the headers, the answer reports the failure
+    const [answer] = await once(sent.end(body), 'response')
+    answer.pipe(outgoing.writeHead(answer.statusCode, answer.headers))
+    await Promise.race([finished(answer), finished(outgoing).catch(() => answer.destroy())]) // a client's abort is not the service's failure
+  }, {
+    key: CHOICE === 'client' ? socket.remoteAddress : undefined,
+    // A try is one request and follows no redirect, so it has sent nothing if it could not connect.
+    retry: (error) => !outgoing.headersSent && (['GET', 'HEAD', 'PUT', 'DELETE'].includes(method) || Object(error).syscall === 'connect'),
+  }).catch(() => (outgoing.headersSent ? outgoing.destroy() : outgoing.writeHead(503).end('no service has answered\n')))
 })
 server.listen(Number(HTTP_PORT), HOST, () => cluster.start().catch((error) => {
   if (error.code !== 'ROLLCALL_STATE') throw error // SIGTERM during the join is no failure

@@ -30,6 +30,10 @@ const HOSTS = [...Object.keys(EXAMPLES), ...Object.keys(MEMBERS)]
 const REQUESTS_PER_ROUND = 6
 /** How long a fault lasts once it is noticed: longer than a suspicion, and than the wait for the warning. */
 const HOLD_MS = 7300
+/** A peer that the pool has set aside gets trial calls until it is marked `indirect`. */
+const MOST_TRIALS = 3
+/** Longer than the backoff after those trials, so only the mark keeps the gateway away for so long. */
+const AVOIDED_MS = 11_300
 
 const hostOf = (space: string) => `10.0.0.${HOSTS.indexOf(space) + 1}`
 const nameOf = (space: string) => podName(HOSTS.indexOf(space))
@@ -76,8 +80,13 @@ async function checkGateway(spaces: Namespaces, fault: Fault): Promise<void> {
 
   const repair = breakLinks(spaces, fault, [['gateway'], ['api-2']], hostOf)
   await until('it avoids api-2', isAvoided)
-  const repairAt = performance.now() + HOLD_MS
-  while (performance.now() < repairAt) assert.ok(await isAvoided(), 'it tried api-2 again before the repair')
+  let trials = 0
+  for (let triedAt = performance.now(); performance.now() < triedAt + AVOIDED_MS;) {
+    if (await isAvoided()) continue
+    assert.ok(++trials <= MOST_TRIALS, 'it kept trying api-2 before the repair')
+    triedAt = performance.now()
+  }
+  console.log(`  ${'trial calls'.padEnd(38)}${trials}`)
   repair()
   await until('it uses api-2 again', async () => (await get()).startsWith('api-2'))
   console.log('  passed')

@@ -1,0 +1,159 @@
+/** What the example gateway does with each request, in front of backends that the test controls. */
+import { once } from 'node:events'
+import { createServer, type Server, type ServerResponse } from 'node:http'
+import { connect } from 'node:net'
+import { join } from 'node:path'
+import { expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { podNames } from '../ordinary.ts'
+import { ROOT } from '../repository.ts'
+import { answersNode } from '../sim/node/hosts.ts'
+
+answersNode()
+
+const BACKENDS = podNames(4)
+const [BROKEN] = BACKENDS
+
+/** A backend replies with its name, unless it is in `hung` or the path says otherwise. */
+async function start({ CHOICE = 'turn', weights = [1, 1, 1, 1] } = {}) {
+  const received: { name: string; path: string; response: ServerResponse }[] = []
+  const servers = new Map<string, Server>()
+  const hung = new Set<string>()
+  const serve = (name: string) =>
+    createServer(({ url: path, socket }, response) => {
+      received.push({ name, path, response })
+      if (hung.has(name) || path === '/late') return
+      if (path === '/reset') socket.destroy()
+      else if (path === '/download') response.write('part ')
+      else response.end(name)
+    }).listen(8080)
+  const env = { CHOICE, HOST: '0.0.0.0', UDP_PORT: '7390', ROLLCALL_SEEDS: BACKENDS.join() }
+  const sim = new Simulation({
+    seed: 1,
+    members: [...BACKENDS, 'gateway', 'client'],
+    options: (name) =>
+      BACKENDS.includes(name) ? { metadata: { role: 'api', http: 8080, weight: weights[BACKENDS.indexOf(name)] } } : {},
+    program: (name) =>
+      name === 'gateway' ? { entry: join(ROOT, 'dist/examples/gateway/gateway.js'), env } : undefined,
+    service: ({ name }) => {
+      if (BACKENDS.includes(name)) servers.set(name, serve(name))
+    },
+  })
+  await sim.run(5317)
+
+  const send = (method: string, path = '/') =>
+    fetch(`http://gateway:8080${path}`, { method })
+      .then((reply) => (reply.ok ? reply.text() : `${reply.status}`))
+      .catch(() => 'cut')
+  /** Sends requests at intervals, without waiting for their replies. */
+  const load = async (count: number, method: string, path?: string) => {
+    const replies: Promise<string>[] = []
+    while (replies.length < count) {
+      await sim.call('client', () => void replies.push(send(method, path)))
+      await sim.run(97)
+    }
+    return { replies: () => sim.call('client', () => Promise.all(replies)) }
+  }
+  const repliesTo = async (count: number, method: string, path?: string) => (await load(count, method, path)).replies()
+  return { sim, received, servers, hung, load, repliesTo, [Symbol.asyncDispose]: () => sim[Symbol.asyncDispose]() }
+}
+
+const countOf = (replies: string[], wanted: string) => replies.filter((reply) => reply === wanted).length
+const countsOf = (replies: string[]) => BACKENDS.map((name) => countOf(replies, name))
+
+it('avoids a hung backend, runs no POST twice, and uses the backend again after its repair', async () => {
+  await using scene = await start()
+  scene.hung.add(BROKEN)
+  const lost = countOf(await scene.repliesTo(200, 'POST'), '503')
+  expect(lost).toBeGreaterThan(0)
+  expect(lost).toBeLessThanOrEqual(8)
+  expect(scene.received).toHaveLength(200)
+
+  scene.hung.clear()
+  expect(await scene.repliesTo(150, 'POST')).toContain(BROKEN)
+})
+
+it.each([
+  ['POST', 1],
+  ['PATCH', 1],
+  ['GET', 3],
+  ['PUT', 3],
+])('sends a %s whose connection is reset to %i backends', async (method, tries) => {
+  await using scene = await start()
+  expect(await scene.repliesTo(1, method, '/reset')).toEqual(['503'])
+  expect(scene.received).toHaveLength(tries)
+})
+
+it('sends a POST to another backend if the connection is refused', async () => {
+  await using scene = await start()
+  await scene.sim.call(BROKEN, () => void scene.servers.get(BROKEN).close())
+  expect(await scene.repliesTo(12, 'POST')).toEqual(scene.received.map(({ name }) => name))
+})
+
+it('does not repeat a GET after its headers', async () => {
+  await using scene = await start()
+  expect(await scene.repliesTo(1, 'GET', '/download')).toEqual(['cut'])
+  expect(scene.received).toHaveLength(1)
+})
+
+it.each(['nothing happens', 'its backend is removed', 'the gateway gets SIGTERM'])(
+  'completes a long download while %s',
+  async (incident) => {
+    await using scene = await start()
+    const { sim, received } = scene
+    const download = await scene.load(1, 'GET', '/download')
+    const [{ name, response }] = received
+    if (incident === 'the gateway gets SIGTERM') sim.signal('gateway', 'SIGTERM')
+    if (incident === 'its backend is removed')
+      sim.cut(
+        [name],
+        sim.hosts.filter((host) => host !== name),
+        { both: true, protocol: 'udp' },
+      )
+    for (let part = 0; part < 17; part++) {
+      await sim.run(1310)
+      await sim.call(name, () => response.write('part '))
+    }
+    expect(sim.cluster('gateway').member(name) === undefined).toBe(incident === 'its backend is removed')
+    await sim.call(name, () => void response.end())
+    expect(await download.replies()).toEqual(['part '.repeat(18)])
+    expect(received).toHaveLength(1)
+  },
+)
+
+it.each([
+  ['before the headers', ['/late']],
+  ['during a download', ['/download']],
+  ['with pipelined requests', ['/late', '/']],
+])('keeps its backend for a client that hangs up %s', async (_, paths) => {
+  await using scene = await start({ CHOICE: 'client' })
+  const { sim, received } = scene
+  for (let round = 0; round < 5; round++) {
+    const socket = await sim.call('client', async () => {
+      const opened = connect(8080, 'gateway')
+      await once(opened, 'connect')
+      for (const path of paths) opened.write(`GET ${path} HTTP/1.1\r\nHost: gateway\r\n\r\n`)
+      return opened
+    })
+    await sim.run(97)
+    await sim.call('client', () => void socket.destroy())
+    await sim.run(97)
+    const { name, path, response } = received.at(-paths.length)
+    if (path === '/late') await sim.call(name, () => response.write('part '))
+    await sim.run(97)
+    expect(response.destroyed).toBe(true)
+  }
+  expect(received.map(({ name }) => name)).toEqual(Array(5 * paths.length).fill(received[0].name))
+  // A call that had stayed open would hold up the exit.
+  sim.signal('gateway', 'SIGTERM')
+  await sim.runUntil(() => sim.hasEnded('gateway'), { withinMs: 3170 })
+})
+
+it.each([
+  ['turn', [10, 10, 10, 10]],
+  ['load', [10, 10, 10, 10]],
+  ['weight', [25, 10, 5, 0]],
+])('shares the requests by %s', async (CHOICE, counts) => {
+  await using scene = await start({ CHOICE, weights: [5, 2, 1, 0] })
+  expect(countsOf(await scene.repliesTo(40, 'GET'))).toEqual(counts)
+})
