@@ -116,9 +116,13 @@ it('gives each program of the real hosts a step of its own', () => {
 
 it('runs the checks that need an idle machine right after the install', () => {
   const calls = wholeRun('release').calls.split('\n')
-  const idle = (program) => ['node .ci/busy.mjs at its start', `node ${program}`, 'node .ci/busy.mjs at its end']
-  const programs = ['dist/test/programs/hosts/why.js', 'dist/test/programs/rollouts/main.js']
-  expect(calls.slice(0, 7)).toEqual(['npm ci', ...programs.flatMap(idle)])
+  const idle = (program) => [
+    'node .ci/busy.mjs at its start',
+    `node dist/test/programs/${program}`,
+    'node .ci/busy.mjs at its end',
+  ]
+  const programs = ['hosts/why.js', 'rollouts/main.js', 'routing/main.js --faults port,hung']
+  expect(calls.slice(0, 10)).toEqual(['npm ci', ...programs.flatMap(idle)])
 })
 
 it('says in the summary that the machine was busy, also if the check fails', () => {

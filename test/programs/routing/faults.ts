@@ -1,0 +1,125 @@
+/** Breaks one backend in one way after another, while all routers get the same load. */
+import assert from 'node:assert/strict'
+import { type ChildProcess, execFileSync } from 'node:child_process'
+import { setTimeout as sleep } from 'node:timers/promises'
+import type { Mode } from './backend-process.ts'
+import { startBackend } from './backends.ts'
+import { INTERVAL_MS, type Reply, SteadyClient } from './client.ts'
+import { BACKENDS, HTTP_PORT, TIMEOUT_MS } from './layout.ts'
+import { hostOf, ROUTERS } from './routers.ts'
+
+/** For each router and fault. They take 20 s. */
+export const REQUESTS = 800
+
+const VICTIM = BACKENDS[3]
+/** A fault lasts until its last request has ended, or has had the time to time out. */
+const LONGEST_FAULT_MS = REQUESTS * INTERVAL_MS + TIMEOUT_MS
+const WORK_MS = 10
+/** A request that succeeds later than this is slow. */
+const SLOW_MS = 1000
+/** Longer than a pool's longest backoff. */
+const RECOVERY_LIMIT_MS = 40_000
+/** So many requests in a row must succeed before a fault. They take as long as a router's timeout. */
+const CLEAN_REQUESTS = 80
+
+interface Fault {
+  readonly signal?: 'SIGKILL' | 'SIGSTOP'
+  /** An nftables expression for the packets that do not reach the backend. */
+  readonly drop?: string
+  readonly mode?: Mode
+}
+
+export const FAULTS: Readonly<Record<string, Fault>> = {
+  killed: { signal: 'SIGKILL' },
+  frozen: { signal: 'SIGSTOP' },
+  silent: { drop: 'ip protocol { tcp, udp }' },
+  // A security group has changed, and the connections from before have closed.
+  stateful: { drop: 'ct state new', mode: 'no-keep-alive' },
+  port: { drop: `tcp dport ${HTTP_PORT}` },
+  mtu: { drop: 'meta length gt 1400' },
+  hung: { mode: 'hung' },
+  closed: { mode: 'closed' },
+}
+
+export interface Cost {
+  readonly failed: number
+  readonly slow: number
+  /** From the repair to the backend's first reply through this router. */
+  readonly recoverySeconds: number
+}
+
+/** Keys: fault, then router. */
+export type Costs = Record<string, Record<string, Cost>>
+
+export async function measureFaults(names: readonly string[]): Promise<Costs> {
+  setFirewall()
+  const backends: ChildProcess[] = []
+  for (const host of BACKENDS) backends.push(await startBackend(host, WORK_MS))
+  let victim = backends[BACKENDS.indexOf(VICTIM)]
+  const routers = Object.keys(ROUTERS)
+  for (const router of routers) ROUTERS[router](hostOf(router))
+  const clients = routers.map((router) => new SteadyClient(hostOf(router)))
+
+  const costs: Costs = {}
+  for (const name of names) {
+    await Promise.all(clients.map((client, index) => untilClean(client, routers[index])))
+    const replying = Promise.all(clients.map((client) => client.next(REQUESTS)))
+    // The requests that are open when the fault begins count too.
+    await sleep(INTERVAL_MS)
+    inject(FAULTS[name], victim)
+    await Promise.race([replying, sleep(LONGEST_FAULT_MS)])
+    victim = await repair(FAULTS[name], victim)
+    const recoveryMs = await Promise.all(clients.map((client) => client.msUntilReplyOf(VICTIM, RECOVERY_LIMIT_MS)))
+    const replies = await replying
+    const row = routers.map((router, index) => [router, costOf(replies[index], recoveryMs[index])] as const)
+    costs[name] = Object.fromEntries(row)
+    const cells = row.map(([, cost]) => `${cost.failed} + ${cost.slow} slow, ${cost.recoverySeconds.toFixed(1)} s`)
+    console.error(`${name}: ${cells.join(' | ')}`)
+  }
+  return costs
+}
+
+/** Waits until the router uses all backends and loses nothing, so that no fault is charged for an earlier one. */
+async function untilClean(client: SteadyClient, router: string): Promise<void> {
+  const deadline = performance.now() + RECOVERY_LIMIT_MS
+  for (;;) {
+    const used = new Set((await client.next(CLEAN_REQUESTS)).map(({ backend }) => backend))
+    if (!used.has(undefined) && used.size === BACKENDS.length) return
+    assert(performance.now() < deadline, `Without a fault, "${router}" loses requests or leaves out a backend.`)
+  }
+}
+
+function inject({ signal, drop, mode }: Fault, victim: ChildProcess): void {
+  if (signal !== undefined) victim.kill(signal)
+  if (drop !== undefined) setFirewall(`ip daddr ${VICTIM} ${drop} drop`)
+  if (mode !== undefined) victim.send(mode)
+}
+
+/** Resolves with the backend's process, which is a new one after a kill. */
+async function repair({ signal, drop, mode }: Fault, victim: ChildProcess): Promise<ChildProcess> {
+  if (signal === 'SIGKILL') return startBackend(VICTIM, WORK_MS)
+  if (signal === 'SIGSTOP') victim.kill('SIGCONT')
+  if (drop !== undefined) setFirewall()
+  if (mode !== undefined) victim.send('healthy' satisfies Mode)
+  return victim
+}
+
+/** The first rule only makes the kernel track connections, so that a stateful rule knows those from before it. */
+function setFirewall(rule = ''): void {
+  const input = `add table ip fault
+    add chain ip fault input { type filter hook input priority 0; }
+    flush chain ip fault input
+    add rule ip fault input ct state invalid accept
+    ${rule && `add rule ip fault input ${rule}`}
+  `
+  execFileSync('nft', ['-f', '-'], { input })
+}
+
+function costOf(replies: readonly Reply[], recoveryMs: number): Cost {
+  const answered = replies.filter(({ backend }) => backend !== undefined)
+  return {
+    failed: replies.length - answered.length,
+    slow: answered.filter(({ ms }) => ms > SLOW_MS).length,
+    recoverySeconds: recoveryMs / 1000,
+  }
+}

@@ -1,0 +1,113 @@
+/**
+ * What one broken backend of four costs the example gateway, HAProxy and a pool, as real processes:
+ * `node dist/test/programs/routing/main.js`. Needs root, `ip`, `nft`, `haproxy`, the git history and an idle machine.
+ * The exit status is 1 if the gateway misses a limit.
+ *
+ * --faults A,B   Only these faults. Each takes about half a minute.
+ * --runs N       Prints the medians of N runs. Default: 1.
+ * --parallel N   How many namespaces share the faults of a run. Each needs about half a core. Default: 2.
+ * --throughput   Instead compares the requests a second of the gateway with those of 0.10's, for a minute.
+ */
+import assert from 'node:assert/strict'
+import { spawnSync } from 'node:child_process'
+import { fileURLToPath } from 'node:url'
+import { parseArgs } from 'node:util'
+import { rootOf } from '../../compatibility/builds.ts'
+import { launchNode, nextMessage } from '../../processes/launch.ts'
+import { median } from '../bench/figures.ts'
+import { UNSHARE } from '../comparison/linux.ts'
+import { obstacle } from '../hosts/namespaces.ts'
+import { type Cost, type Costs, FAULTS, REQUESTS } from './faults.ts'
+import { BASE, GATEWAY, OLD_GATEWAY, ROUTERS } from './routers.ts'
+import type { Pair } from './throughput.ts'
+
+const MOST_FAILED = 8
+const MOST_RECOVERY_SECONDS = 15
+const LEAST_THROUGHPUT = 0.95
+
+/** The arguments are those of run.ts. */
+function runIsolated<Result>(...args: string[]): Promise<Result> {
+  return nextMessage(launchNode(fileURLToPath(new URL('run.js', import.meta.url)), args, { wrapper: UNSHARE }))
+}
+
+async function runFaults(faults: readonly string[], parallel: number): Promise<Costs> {
+  const shares = Array.from({ length: Math.min(parallel, faults.length) }, (_, share) =>
+    faults.filter((_fault, index) => index % parallel === share),
+  )
+  return Object.assign({}, ...(await Promise.all(shares.map((share) => runIsolated<Costs>('faults', ...share)))))
+}
+
+function printTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
+  const lines = [head, head.map((_, column) => (column === 0 ? '---' : '---:')), ...rows]
+  console.log(`${lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}\n`)
+}
+
+function judge(claim: string, holds: boolean): void {
+  console.log(`${holds ? 'passed' : 'FAILED'}: ${claim}`)
+  if (!holds) process.exitCode = 1
+}
+
+async function compareFaults(faults: readonly string[], runCount: number, parallel: number): Promise<void> {
+  const runs: Costs[] = []
+  while (runs.length < runCount) runs.push(await runFaults(faults, parallel))
+
+  const routers = Object.keys(ROUTERS)
+  const costOf = (fault: string, router: string): Cost => {
+    const middle = (field: keyof Cost) => median(runs.map((run) => run[fault][router][field]))
+    return { failed: middle('failed'), slow: middle('slow'), recoverySeconds: middle('recoverySeconds') }
+  }
+  const print = (title: string, cell: (cost: Cost) => string) =>
+    printTable(
+      [title, ...routers],
+      faults.map((fault) => [fault, ...routers.map((router) => cell(costOf(fault, router)))]),
+    )
+  console.log(runCount === 1 ? '' : `\nMedians of ${runCount} runs\n`)
+  print(`Failed requests of ${REQUESTS}`, ({ failed, slow }) => `${failed}${slow > 0 ? `, and ${slow} slow` : ''}`)
+  print('Seconds until it is used again', ({ recoverySeconds }) =>
+    recoverySeconds === Infinity ? 'never' : recoverySeconds.toFixed(1),
+  )
+
+  const worst = (field: keyof Cost) => Math.max(...faults.map((fault) => costOf(fault, GATEWAY)[field]))
+  judge(`the gateway loses at most ${MOST_FAILED} requests under each fault`, worst('failed') <= MOST_FAILED)
+  judge(
+    `the gateway uses a repaired backend within ${MOST_RECOVERY_SECONDS} s`,
+    worst('recoverySeconds') <= MOST_RECOVERY_SECONDS,
+  )
+}
+
+async function compareThroughput(): Promise<void> {
+  const pairs = await runIsolated<Pair[]>('throughput')
+  printTable(
+    [`Medians of ${pairs.length} pairs`, 'Requests a second', 'CPU µs per request'],
+    [OLD_GATEWAY, GATEWAY].map((router) => [
+      router,
+      median(pairs.map((pair) => pair[router].perSecond)).toFixed(0),
+      median(pairs.map((pair) => pair[router].cpuMicros)).toFixed(0),
+    ]),
+  )
+  const ratios = pairs.map((pair) => pair[GATEWAY].perSecond / pair[OLD_GATEWAY].perSecond)
+  const [middle, least, most] = [median(ratios), Math.min(...ratios), Math.max(...ratios)]
+  console.log(`The median ratio is ${middle.toFixed(2)}, in a range of ${least.toFixed(2)} to ${most.toFixed(2)}.`)
+  judge(`the gateway serves at least ${LEAST_THROUGHPUT} of the requests of ${OLD_GATEWAY}`, middle >= LEAST_THROUGHPUT)
+}
+
+const { values } = parseArgs({
+  options: {
+    faults: { type: 'string' },
+    runs: { type: 'string', default: '1' },
+    parallel: { type: 'string', default: '2' },
+    throughput: { type: 'boolean', default: false },
+  },
+})
+const all = Object.keys(FAULTS)
+const faults = values.faults?.split(',') ?? all
+for (const name of faults) assert(all.includes(name), `There is no fault "${name}". Choose from ${all.join(', ')}.`)
+for (const flag of ['runs', 'parallel'] as const)
+  assert(/^[1-9]\d*$/.test(values[flag]), `--${flag} must be a positive integer; got "${values[flag]}"`)
+const lacksHaproxy = !values.throughput && spawnSync('haproxy', ['-v']).status !== 0
+const problem = lacksHaproxy ? 'it needs haproxy on the PATH' : obstacle()
+assert(problem === undefined, `This check cannot run: ${problem}`)
+
+// Builds the release now, before anything is timed.
+rootOf(BASE)
+await (values.throughput ? compareThroughput() : compareFaults(faults, Number(values.runs), Number(values.parallel)))

@@ -1,0 +1,62 @@
+/** The routers that are compared. */
+import type { ChildProcess } from 'node:child_process'
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { type Release, rootOf, type Version } from '../../compatibility/builds.ts'
+import { launch, launchNode } from '../../processes/launch.ts'
+import { BACKENDS, GOSSIP_PORTS, HTTP_PORT, seedsAt, TIMEOUT_MS } from './layout.ts'
+
+/** The last release whose gateway has no pool. */
+export const BASE: Release = '0.10'
+export const OLD_GATEWAY = `${BASE}'s gateway`
+export const GATEWAY = 'gateway'
+
+/** Each starts a process that listens on that host. */
+export const ROUTERS: Readonly<Record<string, (host: string) => ChildProcess>> = {
+  [OLD_GATEWAY]: (host) => startGateway(host, GOSSIP_PORTS.oldGateway, BASE),
+  'HAProxy, default checks': (host) => startHaproxy(host, 'roundrobin', ''),
+  'HAProxy, tuned': (host) =>
+    startHaproxy(host, 'leastconn', 'inter 1s observe layer7 error-limit 1 on-error mark-down'),
+  [GATEWAY]: (host) => startGateway(host, GOSSIP_PORTS.gateway, 'current'),
+  pool: (host) => startPool(host, GOSSIP_PORTS.pool),
+  'pool with `check`': (host) => startPool(host, GOSSIP_PORTS.checkingPool, 'check'),
+}
+
+export function hostOf(router: string): string {
+  return `127.0.2.${Object.keys(ROUTERS).indexOf(router) + 1}`
+}
+
+function startGateway(host: string, port: number, version: Version): ChildProcess {
+  const env = { HOST: host, UDP_PORT: `${port}`, HTTP_PORT: `${HTTP_PORT}`, ROLLCALL_SEEDS: seedsAt(port) }
+  // It would log a warning for each fault.
+  return launch(process.execPath, [join(rootOf(version), 'dist/examples/gateway/gateway.js')], { env, stdio: 'ignore' })
+}
+
+function startPool(host: string, port: number, ...flags: string[]): ChildProcess {
+  return launchNode(fileURLToPath(new URL('pool-process.js', import.meta.url)), [host, `${port}`, ...flags])
+}
+
+function startHaproxy(host: string, balance: string, checkOptions: string): ChildProcess {
+  const folder = mkdtempSync(join(tmpdir(), 'rollcall-routing-'))
+  process.once('exit', () => rmSync(folder, { recursive: true }))
+  const file = join(folder, 'haproxy.cfg')
+  writeFileSync(
+    file,
+    `global
+  maxconn 400
+listen service
+  bind ${host}:${HTTP_PORT}
+  mode http
+  timeout connect ${TIMEOUT_MS}
+  timeout server ${TIMEOUT_MS}
+  timeout client 30s
+  balance ${balance}
+  option redispatch
+  option httpchk GET /
+${BACKENDS.map((backend) => `  server ${backend} ${backend}:${HTTP_PORT} check ${checkOptions}`).join('\n')}
+`,
+  )
+  return launch('haproxy', ['-q', '-db', '-f', file], { stdio: 'ignore' })
+}
