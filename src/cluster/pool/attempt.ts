@@ -34,7 +34,7 @@ export class Attempt<Result> {
   #onEnd: ((outcome: Outcome<Result>) => void) | undefined
 
   constructor(context: AttemptContext, target: Target, timeoutMs: number, onEnd: (outcome: Outcome<Result>) => void) {
-    const expire = (): void => this.abort('timed-out', timeoutError(target, timeoutMs))
+    const expire = (): void => this.abort('timed-out', timeoutError(target, this.hasBegun, timeoutMs))
     this.#context = context
     this.#onEnd = onEnd
     this.#timeout = context.timeouts.start(Math.min(timeoutMs, NEVER_MS), expire)

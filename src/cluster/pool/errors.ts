@@ -35,9 +35,21 @@ export function setAsideWarning(target: Target, cause: unknown): RollcallError {
   )
 }
 
-export function timeoutError(target: Target, timeoutMs: number): RollcallError {
-  const remedy = 'check that peer, or raise timeoutMs'
-  return new RollcallError('ROLLCALL_TIMEOUT', `the call to ${targetText(target)} took over ${timeoutMs} ms; ${remedy}`)
+export function budgetWarning(): RollcallError {
+  return new RollcallError(
+    'ROLLCALL_LIMIT',
+    'so many calls of a pool fail that it repeats only some, since retries could keep its peers overloaded. ' +
+      'The others reject with their last error; check the peers, or make fewer calls at once',
+  )
+}
+
+export function timeoutError(target: Target, hasBegun: boolean, timeoutMs: number): RollcallError {
+  const problem = `${hasBegun ? 'the call to' : 'open() for'} ${targetText(target)} took over ${timeoutMs} ms`
+  return new RollcallError('ROLLCALL_TIMEOUT', `${problem}; check that peer, or raise timeoutMs`)
+}
+
+export function hungCallbackError(limitMs: number): RollcallError {
+  return new RollcallError('ROLLCALL_TIMEOUT', `it has not settled within ${limitMs} ms`)
 }
 
 export function goneError(target: Target): RollcallError {

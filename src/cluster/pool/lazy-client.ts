@@ -1,14 +1,20 @@
 /** The client of one process and endpoint. It is opened at its first use, and again if that has failed. */
 import { Pending } from '../../client/pending.ts'
 import { inStartContext, type Surroundings } from '../../surroundings.ts'
+import { hungCallbackError } from './errors.ts'
+
+/**
+ * The least time that each callback gets. A hung `open` must not keep its peer unusable, although later calls can use a client
+ * that was too slow for the first. A hung `close` must not block a shutdown.
+ */
+const PATIENCE_MS = { open: 30_000, close: 10_000 } as const
 
 export interface ClientLifecycle<Client> {
   readonly surroundings: Surroundings
   readonly open: () => Client | PromiseLike<Client>
   readonly close: (client: Client) => unknown
-  /** After so long an `open` counts as failed, or one that hangs would keep its peer unusable for ever. */
-  readonly openTimeoutMs: number | undefined
-  readonly timeoutError: () => Error
+  /** The pool's limit for a try. */
+  readonly timeoutMs: number
   readonly onError: (callback: 'open' | 'close', cause: unknown) => void
 }
 
@@ -33,17 +39,12 @@ export class LazyClient<Client> {
   }
 
   #open(): Pending<Client> {
-    const { surroundings, open, openTimeoutMs, timeoutError, onError } = this.#lifecycle
-    const onRejected = (cause: unknown): void => {
+    const { open, onError } = this.#lifecycle
+    const opening = this.#pending<Client>('open', (cause) => {
       if (this.#opening !== opening) return
       this.#opening = undefined
       onError('open', cause)
-    }
-    const opening = new Pending<Client>(
-      surroundings,
-      { timeoutMs: openTimeoutMs, unref: true, onRejected },
-      timeoutError,
-    )
+    })
     this.#opening = opening
     this.#detached(open).then(
       (client) => (opening.isSettled ? this.#close(client) : opening.resolve(client)),
@@ -54,7 +55,19 @@ export class LazyClient<Client> {
 
   async #close(client: Client): Promise<void> {
     const { close, onError } = this.#lifecycle
-    await this.#detached(() => close(client)).catch((cause: unknown) => onError('close', cause))
+    const closing = this.#pending<unknown>('close')
+    this.#detached(() => close(client)).then(
+      (result) => closing.resolve(result),
+      (cause: unknown) => closing.reject(cause),
+    )
+    await closing.promise.catch((cause: unknown) => onError('close', cause))
+  }
+
+  #pending<Value>(callback: 'open' | 'close', onRejected?: (cause: unknown) => void): Pending<Value> {
+    const { surroundings, timeoutMs } = this.#lifecycle
+    const limitMs = Math.max(PATIENCE_MS[callback], timeoutMs)
+    const options = { timeoutMs: limitMs === Infinity ? undefined : limitMs, unref: true, onRejected }
+    return new Pending(surroundings, options, () => hungCallbackError(limitMs))
   }
 
   /** A client outlives the call that first needs it, and must not keep that call's async context. */

@@ -6,7 +6,7 @@ import type { Surroundings, Timer } from '../../surroundings.ts'
 import { suspicionRank, SUSPICION_RANKS } from '../choices.ts'
 import { Attempt, type AttemptContext, type Failure, type Outcome } from './attempt.ts'
 import type { Standing } from './balancer.ts'
-import { type Callback, goneError, setAsideWarning, timeoutError } from './errors.ts'
+import { type Callback, goneError, setAsideWarning } from './errors.ts'
 import { Health, type HealthState, LONGEST_BACKOFF_MS, type Ticket } from './health.ts'
 import { LazyClient } from './lazy-client.ts'
 import { DEFAULT_TIMEOUT_MS, type PoolSettings } from './options.ts'
@@ -20,15 +20,14 @@ export const RANKS: number = SUSPICION_RANKS + 1
 /** A failed check costs no call, so it is repeated without backoff. */
 const CHECK_INTERVAL_MS = 1000
 
-/** An `open` gets at least this long, since later calls can use a client that was too slow for the first. */
-const OPEN_TIMEOUT_MS = 30_000
-
 /** How long a client stays open for callbacks that go on although their signal is aborted. */
 const CLOSE_GRACE_MS = 1000
 
 export interface PeerContext<M, Client> extends AttemptContext {
   readonly surroundings: Surroundings
   readonly settings: PoolSettings<M, Client>
+  /** Unlike those of calls, they do not keep the process alive. */
+  readonly checkTimeouts: AttemptContext['timeouts']
   readonly signals: SharedSignals
   readonly counters: PoolCounters
   readonly warnings: Pick<Warnings, 'warn'>
@@ -78,7 +77,6 @@ export class Peer<M, Client> {
   constructor(context: PeerContext<M, Client>, member: Member<M>, endpoint: string, weight: number) {
     const { surroundings, settings } = context
     const { open = () => endpoint as Client, close } = settings
-    const openTimeoutMs = Math.max(OPEN_TIMEOUT_MS, settings.timeoutMs)
     this.name = member.name
     this.endpoint = endpoint
     this.member = member
@@ -88,8 +86,7 @@ export class Peer<M, Client> {
       surroundings,
       open: () => open(endpoint, this.member),
       close: (client) => close?.(client),
-      openTimeoutMs: openTimeoutMs === Infinity ? undefined : openTimeoutMs,
-      timeoutError: () => timeoutError(this, openTimeoutMs),
+      timeoutMs: settings.timeoutMs,
       onError: (callback, cause) => context.onCallbackError(callback, this.name, cause),
     })
   }
@@ -202,15 +199,21 @@ export class Peer<M, Client> {
     const { check, timeoutMs } = this.#context.settings
     const allowTrial = (): void => this.#updateHealth(() => this.#health.onDue())
     if (check === undefined) return allowTrial()
-    const attempt = new Attempt(this.#context, this, Math.min(timeoutMs, DEFAULT_TIMEOUT_MS), (outcome) => {
-      this.#check = undefined
-      if (outcome.ending === 'withdrawn') return
-      if (outcome.ending === 'returned' && outcome.result !== false) return allowTrial()
-      this.#checkAfter(CHECK_INTERVAL_MS)
-      if (this.#unreported !== undefined) void this.#probe()
-    })
+    const { surroundings, checkTimeouts: timeouts } = this.#context
+    const attempt = new Attempt(
+      { surroundings, timeouts },
+      this,
+      Math.min(timeoutMs, DEFAULT_TIMEOUT_MS),
+      (outcome) => {
+        this.#check = undefined
+        if (outcome.ending === 'withdrawn') return
+        if (outcome.ending === 'returned' && outcome.result !== false) return allowTrial()
+        this.#checkAfter(CHECK_INTERVAL_MS)
+        if (this.#unreported !== undefined) void this.#probe()
+      },
+    )
     this.#check = attempt
-    this.#context.surroundings.handedOver()
+    surroundings.handedOver()
     this.#run(attempt, check)
   }
 

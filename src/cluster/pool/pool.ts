@@ -15,7 +15,14 @@ import type { MemberEvent, View } from '../../client/view.ts'
 import { hashText } from '../../protocol/tools/hash.ts'
 import type { Failure } from './attempt.ts'
 import { Balancer } from './balancer.ts'
-import { type Callback, callbackWarning, closedPoolError, emptyPoolError, wrongResult } from './errors.ts'
+import {
+  budgetWarning,
+  type Callback,
+  callbackWarning,
+  closedPoolError,
+  emptyPoolError,
+  wrongResult,
+} from './errors.ts'
 import { type PoolSettings, runSettings, type RunSettings } from './options.ts'
 import { type Call, Peer, type PeerContext, RANKS, type Retirement, type TryOptions } from './peer.ts'
 import { RetryBudget } from './retry-budget.ts'
@@ -90,19 +97,24 @@ export class PeerPool<M, Client> {
     while (tried.length < TRIES_LIMIT) {
       signal?.throwIfAborted()
       const peer = this.#balancer.choose(key, tried)
-      if (peer === undefined) break
-      if (isCharged) this.#budget.onRetry()
+      if (peer === undefined || (isCharged && !this.#takeRetry())) break
       if (failure !== undefined) this.#context.counters.retries++
 
       const outcome = await peer.try(call, { timeoutMs, signal, mayRepeat, isFirst: failure === undefined })
       if (outcome.ending === 'returned') return outcome.result
       failure = outcome
       tried.push(peer)
+      if (!allowsRetry(failure, peer.name, mayRepeat)) break
       // Moving on from a peer that has gone, or that was never called, repeats no work.
       isCharged = failure.hasBegun && !peer.isRetired
-      if ((isCharged && !this.#budget.allowsRetry) || !allowsRetry(failure, peer.name, mayRepeat)) break
     }
     throw failure === undefined ? emptyPoolError(this.#view.currentPeers().size) : failure.error
+  }
+
+  #takeRetry(): boolean {
+    if (this.#budget.take()) return true
+    this.#context.warnings.warn({ kind: 'pool-budget' }, budgetWarning)
+    return false
   }
 
   #follow(member: Member<M>): void {

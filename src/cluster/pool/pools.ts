@@ -1,13 +1,14 @@
 /** The pools of one cluster, and what they share. */
 import { ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import type { MemberEvent } from '../../client/view.ts'
+import type { Surroundings } from '../../surroundings.ts'
 import { poolSettings } from './options.ts'
 import { PeerPool, type PoolContext } from './pool.ts'
 import { SharedSignals } from './shared-signals.ts'
 import type { PoolStats } from './stats.ts'
 import type { Pool, PoolOptions } from './types.ts'
 
-type PoolsContext<M> = Omit<PoolContext<M>, 'counters' | 'signals' | 'timeouts'>
+type PoolsContext<M> = Omit<PoolContext<M>, 'counters' | 'signals' | 'timeouts' | 'checkTimeouts'>
 
 export class Pools<M> {
   readonly #context: PoolContext<M>
@@ -15,13 +16,10 @@ export class Pools<M> {
   readonly #open = new Set<Pick<PeerPool<M, unknown>, 'setAside' | 'onEvent' | 'close'>>()
 
   constructor(context: PoolsContext<M>) {
-    const { surroundings } = context
-    const expire = (): void => timeouts.onDrained()
-    // A timeout expires only after the event loop has read the service's sockets once more.
-    const timeouts = new ReplyTimeouts(surroundings, () => surroundings.immediate?.(expire) ?? expire())
     this.#context = {
       ...context,
-      timeouts,
+      timeouts: timeoutsOf(context.surroundings, { unref: false }),
+      checkTimeouts: timeoutsOf(context.surroundings, { unref: true }),
       signals: new SharedSignals(),
       counters: { calls: 0, failures: 0, retries: 0 },
     }
@@ -53,4 +51,15 @@ export class Pools<M> {
     for (const pool of this.#open) void pool.close()
     this.#open.clear()
   }
+}
+
+/** They expire only after the event loop has read the service's sockets once more. */
+function timeoutsOf(surroundings: Surroundings, options: { readonly unref: boolean }): ReplyTimeouts {
+  const clock: Pick<Surroundings, 'now' | 'timer'> = {
+    now: () => surroundings.now(),
+    timer: (afterMs, then) => surroundings.timer(afterMs, then, options),
+  }
+  const expire = (): void => timeouts.onDrained()
+  const timeouts = new ReplyTimeouts(clock, () => (surroundings.immediate ? surroundings.immediate(expire) : expire()))
+  return timeouts
 }

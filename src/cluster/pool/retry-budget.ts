@@ -8,16 +8,15 @@ const RESERVE = 100
 export class RetryBudget {
   #retries = RESERVE
 
-  get allowsRetry(): boolean {
-    return this.#retries >= 1
-  }
-
   /** The more calls are open, the more a crash can fail, and the more may be saved up. */
   onCall(openCalls: number): void {
     this.#retries = Math.min(this.#retries + RETRIES_PER_CALL, RESERVE + openCalls)
   }
 
-  onRetry(): void {
+  /** False if the budget is spent. */
+  take(): boolean {
+    if (this.#retries < 1) return false
     this.#retries--
+    return true
   }
 }

@@ -16,7 +16,7 @@ export interface PoolOptions<M = unknown, Client = string> {
   readonly endpoint: (member: Member<M>) => string | undefined
   /** Creates the client for one process and endpoint, at its first use. Default: the client is the endpoint. */
   readonly open?: ((endpoint: string, member: Member<M>) => Client | PromiseLike<Client>) | undefined
-  /** Called once for each client, after its last call. It may be async. */
+  /** Called once for each client, after its last call. It may be async. A call that ignores its aborted signal gets a second to end. */
   readonly close?: ((client: Client) => unknown) | undefined
   /** Tests a peer that was set aside, which gets no trial call while this throws, rejects or returns `false`. */
   readonly check?: ((client: Client, context: PoolCallContext<M>) => unknown) | undefined

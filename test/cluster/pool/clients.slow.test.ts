@@ -92,7 +92,7 @@ describe('A client', () => {
   it('that opens slowly serves later calls, and is closed even if none comes', async () => {
     const { sim, pool, run, call, closes } = await clientWorld(1, { delay: ({ sleep }) => sleep(15_000) })
     expect([await run((client) => call(client)), await run((client) => call(client))]).toMatchObject([
-      { code: 'ROLLCALL_TIMEOUT' },
+      { code: 'ROLLCALL_TIMEOUT', message: expect.stringMatching(/^open\(\) for/) },
       `${A}:80`,
     ])
     sim.restart(A)
@@ -101,6 +101,13 @@ describe('A client', () => {
     await sim.settle(pool.close(), { withinMs: 1001 })
     await sim.run(15_000)
     expect(closes()).toEqual([1, 1])
+  })
+
+  it('whose close() hangs delays the end of its pool only for a while, with a warning', async () => {
+    const { sim, pool, run, warnings } = await poolWorld(1, { close: never })
+    await run(() => {})
+    await sim.settle(pool.close(), { withinMs: 10_001 })
+    expect(warnings).toMatchObject([{ message: expect.stringMatching(/close\(\) has failed.*not settled/) }])
   })
 
   it('is opened again if open() hangs', async () => {

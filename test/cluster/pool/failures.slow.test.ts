@@ -169,13 +169,14 @@ describe('A call', () => {
   })
 
   it('is repeated about once in ten while all fail, and succeeds again afterwards', async () => {
-    const { load, stats } = await poolWorld(4)
+    const { load, stats, warnings } = await poolWorld(4)
     await load(
       { perSecond: 1000, forMs: 5000 },
       () => fail(),
       () => ({ retry: true }),
     )
     expect(stats().retries / stats().calls).toBeCloseTo(0.12, 2)
+    expect(warnings.filter(({ code }) => code === 'ROLLCALL_LIMIT')).toHaveLength(1)
     expect((await load({ perSecond: 100, forMs: 1000 }, (peer) => peer)).failed).toBe(0)
   })
 
