@@ -44,11 +44,11 @@ export class SteadyClient {
     void this.#send(host)
   }
 
-  /** The replies to the next `count` requests. */
-  async next(count: number): Promise<Reply[]> {
+  /** Resolves once the next `count` requests are sent, with their replies to come. */
+  async next(count: number): Promise<Promise<Reply>[]> {
     const replies: Promise<Reply>[] = []
     for await (const [reply] of on(this.#requests, 'sent')) if (replies.push(reply) === count) break
-    return Promise.all(replies)
+    return replies
   }
 
   /** The time until that backend has answered a request that is sent from now on, or `Infinity`. */

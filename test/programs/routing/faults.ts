@@ -12,8 +12,8 @@ import { hostOf, ROUTERS } from './routers.ts'
 export const REQUESTS = 800
 
 const VICTIM = BACKENDS[3]
-/** A fault lasts until its last request has ended, or has had the time to time out. */
-const LONGEST_FAULT_MS = REQUESTS * INTERVAL_MS + TIMEOUT_MS
+/** If the requests of a fault are sent later than this, the machine is too busy for the figures to mean much. */
+const MOST_LAG_MS = 250
 const WORK_MS = 10
 /** A request that succeeds later than this is slow. */
 const SLOW_MS = 1000
@@ -63,11 +63,16 @@ export async function measureFaults(names: readonly string[]): Promise<Costs> {
   const costs: Costs = {}
   for (const name of names) {
     await Promise.all(clients.map((client, index) => untilClean(client, routers[index])))
-    const replying = Promise.all(clients.map((client) => client.next(REQUESTS)))
+    const dueAt = performance.now() + REQUESTS * INTERVAL_MS
+    const sending = Promise.all(clients.map((client) => client.next(REQUESTS)))
     // The requests that are open when the fault begins count too.
     await sleep(INTERVAL_MS)
     inject(FAULTS[name], victim)
-    await Promise.race([replying, sleep(LONGEST_FAULT_MS)])
+    const replying = Promise.all((await sending).map((sent) => Promise.all(sent)))
+    const lagMs = Math.round(performance.now() - dueAt)
+    if (lagMs > MOST_LAG_MS) console.log(`NOTE the machine is too busy: under "${name}", the load ran ${lagMs} ms late`)
+    // The fault lasts until its last request has ended, or has had the time to time out.
+    await Promise.race([replying, sleep(TIMEOUT_MS)])
     victim = await repair(FAULTS[name], victim)
     const recoveryMs = await Promise.all(clients.map((client) => client.msUntilReplyOf(VICTIM, RECOVERY_LIMIT_MS)))
     const replies = await replying
@@ -83,7 +88,8 @@ export async function measureFaults(names: readonly string[]): Promise<Costs> {
 async function untilClean(client: SteadyClient, router: string): Promise<void> {
   const deadline = performance.now() + RECOVERY_LIMIT_MS
   for (;;) {
-    const used = new Set((await client.next(CLEAN_REQUESTS)).map(({ backend }) => backend))
+    const replies = await Promise.all(await client.next(CLEAN_REQUESTS))
+    const used = new Set(replies.map(({ backend }) => backend))
     if (!used.has(undefined) && used.size === BACKENDS.length) return
     assert(performance.now() < deadline, `Without a fault, "${router}" loses requests or leaves out a backend.`)
   }
