@@ -63,11 +63,14 @@ export class Helpers {
     this.#reachedVia.set(target, helper)
   }
 
-  /** The likely relays to that peer, the likeliest first. Unless it is cut off, a helper may only show that a ping was lost. */
+  /**
+   * The likely relays to that peer, the likeliest first. Its helper counts only once it is cut off. Before that, the helper may
+   * only show that a ping was lost, and a whole site's data would bury the bridge while probes are still looking for it (P14).
+   */
   bridgesTo(target: string): readonly string[] {
-    const [peer, helper] = [this.#parts.members.get(target), this.#reachedVia.get(target)]
-    const bridge = peer !== undefined && isCutOff(peer) ? helper : undefined
-    return [bridge, this.#latestRelay, helper, this.#latest].filter((name) => name !== undefined)
+    const peer = this.#parts.members.get(target)
+    const bridge = peer !== undefined && isCutOff(peer) ? this.#reachedVia.get(target) : undefined
+    return [bridge, this.#latestRelay].filter((name) => name !== undefined)
   }
 
   has(target: string): boolean {

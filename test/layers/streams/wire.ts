@@ -34,7 +34,8 @@ class End {
     this.#wire = wire
     this.#tables = tables({ self })
     const emit = (event) => event.type === 'checkpoint' && this.#checkpoints.push({ ...event, since: wire.now })
-    this.streams = STREAMS.create({ ...this.#tables, emit, use() {} }, wire.now)
+    const bridges = { to: () => [], onRelayed() {} }
+    this.streams = STREAMS.create({ ...this.#tables, bridges, emit, use() {} }, wire.now)
     const numberOf = (data) => Buffer.from(data).readUInt32BE()
     this.#channel = this.streams.open(CHANNELS.messaging, {
       onMessage: (_from, data) => this.received.push(numberOf(data)),
