@@ -13,15 +13,14 @@ describe.each([
 ])('A leaving member, %s,', (_, more) => {
   const options = (host) => ({ ...ordinaryOptions(host), ...more })
 
-  /** `leave()` lasts for 20 s, because the job of a lease does not end. */
+  /** `leave()` lasts for 20 s, because a large message is on a narrow link. */
   async function beforeLongLeave() {
     const sim = new Simulation({ seed: 1, members: podNames(5), warm: true, options })
     await sim.run(1137)
     for (const host of sim.hosts) sim.cluster(host).on('message', () => {})
     const [leaver, ...others] = sim.hosts.slice(1).map((host) => sim.cluster(host))
-    const lease = leaver.lease('job', { voters: [leaver.self.name], leaseMs: 2000 })
-    lease.on('gain', () => new Promise(() => {}))
-    await sim.runUntil(() => lease.isHeld)
+    sim.link(leaver.self.name, podName(0), { bytesPerSecond: 40_000 })
+    leaver.send(podName(0), new Uint8Array(1_000_000))
     await sim.run(53)
     return { sim, leaver, others, leave: () => leaver.leave({ timeoutMs: 20_000 }) }
   }

@@ -67,19 +67,19 @@ describe.each([
     expect(sim.now - began).toBeLessThan(2000)
   })
 
-  it("a restarted peer is listed with its own presence entries, and not with its predecessor's", async () => {
+  it('a restarted peer is listed, while presence stays as it was', async () => {
     const { sim, cluster, events } = await holding(({ sleep }) => sleep(9000))
     await using _sim = sim
-    const [deleted, predecessor] = [[], cluster.member(WORKER).instance]
-    cluster.presence.on('change', (change) => deleted.push(...change.deleted))
+    const predecessor = cluster.member(WORKER).instance
+    cluster.presence.on('change', () => events.push('change'))
     void cluster.leave({ timeoutMs: 15_000 })
     await sim.run(311)
     sim.restart(WORKER)
     await sim.run(3000)
     const { instance } = sim.cluster(WORKER).self
     expect(cluster.member(WORKER).instance).toBe(instance)
-    expect([...cluster.presence.of(WORKER).keys()]).toEqual([instance])
-    expect([events, deleted]).toEqual([[], [predecessor]])
+    expect(cluster.presence.get(predecessor)).toMatchObject([{ member: { instance: predecessor } }])
+    expect([events, cluster.presence.get(instance)]).toEqual([[], []])
   })
 
   it.each([
