@@ -18,10 +18,13 @@ export function seedOf(text: string): Seed {
   return parseSeed(text) as Seed
 }
 
-export async function addressesOf(seed: Seed): Promise<readonly Address[] | string> {
+export async function addressesOf(
+  seed: Seed,
+  resolver: Parameters<typeof resolveSeed>[0] = realSurroundings(),
+): Promise<readonly Address[] | string> {
   if (seed.mistake !== undefined) return seed.mistake.cause
   try {
-    const addresses = await resolveSeed(realSurroundings(), seed)
+    const addresses = await resolveSeed(resolver, seed)
     return addresses.length === 0 ? 'has no address' : firstOfEachFamily(addresses)
   } catch (cause) {
     return `DNS lookup failed (${reasonOf(cause)})`

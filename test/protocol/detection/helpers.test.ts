@@ -26,6 +26,6 @@ it("P3 asks the target's own helper first, and then the one that last relayed an
 it('P3 asks no helper behind a broken link', () => {
   const { peers, helpers, namesFor } = among(50)
   helpers.onRelayedAck('m0', 'm2')
-  for (const peer of peers.slice(2)) onLinkBroken(peer, 0)
+  for (const peer of peers.slice(2)) onLinkBroken(peer, 'main', 0)
   expect(namesFor('m0')).toEqual(['m1'])
 })

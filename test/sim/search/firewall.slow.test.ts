@@ -35,8 +35,11 @@ describe("The fault 'firewall'", () => {
     const rules = generate({ runs: 60 }).map(({ steps }) =>
       steps.flatMap((step) => (step.do === 'cut' ? cutWords(step).join(' ') : [])).join(', '),
     )
-    const either = ['stateful', 'tcp', 'stateful reject', 'stateful reject tcp'].flatMap((one) => [one, `both ${one}`])
-    expect(new Set(rules)).toEqual(new Set([...either, 'reject', 'both reject tcp, both reject udp']))
+    const either = ['stateful', 'reject', 'tcp', 'stateful reject', 'stateful reject tcp'].flatMap((one) => [
+      one,
+      `both ${one}`,
+    ])
+    expect(new Set(rules)).toEqual(new Set(either))
   })
 
   it("adds eight runs to 'harsh', and changes no other", () => {
