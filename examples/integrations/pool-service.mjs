@@ -17,6 +17,7 @@ const server = createServer((request, response) => {
   )
 }).listen(Number(HTTP_PORT), HOST)
 
+process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
   await new Promise((resolve) => server.close(resolve)) // 1. finish the work that needs the pool
   await pool.close() // 2. wait for open calls, and close the clients
