@@ -9,7 +9,7 @@ import { LIMIT, load, rootOf, since, type Version } from './releases.ts'
 import { RESTORED, simulationOf, SUPERSEDED } from './simulations.ts'
 
 /** Users only receive these, or they contain a class. They may gain members. */
-const RECEIVED = new Set(['Host', 'Keys', 'Stranger', 'Tape'])
+const RECEIVED = new Set(['Host', 'Keys', 'Stranger', 'Tape', 'TestedCluster'])
 
 /** Users only pass these: unions that were released as open, and a callback whose argument is a class. They may accept more. */
 const PASSED = new Set(['SearchFault', 'SearchFaults', 'Final'])
