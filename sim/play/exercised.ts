@@ -2,23 +2,15 @@
 import { isDeepStrictEqual } from 'node:util'
 import { isFirewall } from '../network/firewall.ts'
 import { effectiveSteps } from '../record/periods.ts'
-import {
-  isPartialKind,
-  PROPERTY_FAULTS,
-  type PropertyFault,
-  type SearchFault,
-  THOROUGH_FAULTS,
-} from '../scenario/constraints.ts'
-import { allDownAtMs, graceMsOf, hasOrchestrator } from '../scenario/deploy/running.ts'
-import { LONG_OUTAGE_MS } from '../scenario/harsh/long-outage.ts'
-import { isTimed, type Step } from '../scenario/scenario.ts'
+import { PROPERTY_FAULTS, type PropertyFault, type SearchFault, THOROUGH_FAULTS } from '../scenario/constraints.ts'
+import { hasOrchestrator } from '../scenario/deploy/running.ts'
 import { counted, enumerated } from '../scenario/sentences.ts'
 import { durationText } from '../report/words.ts'
 import { type BackendCoverage, backendCoverage, combinedBackend, sparedOf } from './backend-coverage.ts'
 import type { CallCounts } from './calls.ts'
 import { KILL_WARNING } from './checks/rollout.ts'
+import { FAULT_TABLE } from './fault-table.ts'
 import { longestOutageMs } from './outage-length.ts'
-import { hadPartialPartition } from './partial-partition.ts'
 import type { Run } from './run.ts'
 
 /** Later addresses are not counted. */
@@ -69,7 +61,7 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
       [...sim.record.connections].map(([address, { accepted }]) => [address, accepted > 0]),
     ),
     // A partition is counted as a cut too, but says nothing about one-way cuts.
-    faults: PROPERTY_FAULTS.filter((fault) => (fault === 'cut' ? hadOneWayCut(run) : occurred(fault, run))),
+    faults: PROPERTY_FAULTS.filter((fault) => (fault === 'cut' ? hadOneWayCut(run) : FAULT_TABLE[fault].occurred(run))),
     wroteToDisk: [...sim.record.diskWriters].some((host) => scenario.backends?.includes(host) !== true),
     longestOutageMs: longestOutageMs(run),
     runsWithBrokenConnection: sim.record.connections.broken > 0 ? 1 : 0,
@@ -85,31 +77,6 @@ function hadOneWayCut<S, M>({ sim }: Run<S, M>): boolean {
   const cuts = effectiveSteps(sim.record.entries, sim.hosts).filter((step) => step.do === 'cut')
   const oneWay = cuts.filter((cut) => cut.both !== true && !isFirewall(cut))
   return oneWay.some((cut) => !cuts.some((other) => isDeepStrictEqual(other, { ...cut, from: cut.to, to: cut.from })))
-}
-
-export function occurred<S, M>(fault: SearchFault, run: Run<S, M>): boolean {
-  if (fault === 'long-outage') return longestOutageMs(run) >= LONG_OUTAGE_MS
-  if (fault === 'blackout') return (allDownAtMs(run.scenario) ?? Infinity) <= run.report.endedAtMs
-  if (fault === 'deploy') return isDeployment(run)
-  if (isPartialKind(fault)) return hadPartialPartition(run, fault)
-  if (fault === 'partition')
-    return effectiveSteps(run.sim.record.entries, run.sim.hosts).some((step) => step.do === fault)
-  if (fault === 'leave' || fault === 'add') return reachedStep(fault, run)
-  const { faults, resets = 0 } = run.report.stats
-  return (fault === 'reset' ? resets : faults[fault]) > 0
-}
-
-/** The graceful stops of a blackout do not count, unless there is only one member to roll over. */
-function isDeployment<S, M>({ scenario, report }: Run<S, M>): boolean {
-  const firstMs = scenario.steps.find((step) => graceMsOf(step) !== undefined)?.atMs ?? Infinity
-  return firstMs <= report.endedAtMs && (scenario.members === 1 || allDownAtMs(scenario) === undefined)
-}
-
-function reachedStep<S, M>(kind: Step['do'], { scenario, report, sim }: Run<S, M>): boolean {
-  // A step that waits may never be carried out. For a program, the record has a leave as a signal.
-  const wasDone =
-    sim.record.steps.some((step) => step.do === kind) || (kind === 'leave' && sim.record.signals.length > 0)
-  return scenario.steps.some((step) => step.do === kind && (isTimed(step) ? step.atMs <= report.endedAtMs : wasDone))
 }
 
 /** The values do not depend on the order of the two, so neither does a swarm's verdict on which worker was faster. */

@@ -1,20 +1,31 @@
-/** Measures the outages of a run from its record. */
-import type { Entry } from '../record/command.ts'
+/** Measures the outages of a run from its record, and those of a scenario from its steps. */
+import type { Entry, RecordedStep } from '../record/command.ts'
 import { linkStates } from '../record/links.ts'
 import { periodsOf } from '../record/periods.ts'
 import { traitsOf } from '../scenario/actions.ts'
+import { endMs as lastStepMs, hostsOf, isTimed, type Scenario, type Step } from '../scenario/scenario.ts'
 import type { Run } from './run.ts'
 
 /** The longest time for which a link was blocked, or a host was stalled, disconnected, or down before a restart. */
 export function longestOutageMs<S, M>({ sim: { record, hosts }, report }: Run<S, M>): number {
-  const endMs = record.quietMs ?? report.endedAtMs
-  const { steps, downtimes } = periodsOf(record.entries, hosts)
+  return longestMsOf(record.entries, hosts, record.quietMs ?? report.endedAtMs)
+}
+
+/** The same for the timed steps of a scenario. */
+export function longestPlannedOutageMs(scenario: Scenario): number {
+  const isRecorded = (step: Step): step is RecordedStep => step.do !== 'call' && traitsOf(step).effect !== 'message'
+  const hosts = [...hostsOf(scenario), ...(scenario.backends ?? [])]
+  return longestMsOf(scenario.steps.filter(isRecorded).filter(isTimed), hosts, lastStepMs(scenario))
+}
+
+function longestMsOf(entries: readonly Entry[], hosts: readonly string[], endMs: number): number {
+  const { steps, downtimes } = periodsOf(entries, hosts)
   const outages = [
     ...steps.filter(({ step }) => ['silence', 'stall'].includes(traitsOf(step).effect)),
     ...downtimes.filter(({ toMs }) => toMs <= endMs),
   ]
   const longestMs = outages.reduce((most, { fromMs, toMs }) => Math.max(most, Math.min(toMs, endMs) - fromMs), 0)
-  return Math.round(Math.max(longestMs, longestBarrierMs(record.entries, hosts, endMs)))
+  return Math.round(Math.max(longestMs, longestBarrierMs(entries, hosts, endMs)))
 }
 
 /** By link, since one may stay blocked through several partitions and partial heals. */

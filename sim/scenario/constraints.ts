@@ -5,6 +5,7 @@ import { type Profile, PROFILES } from '../../src/protocol/settings/settings.ts'
 import { FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
 import { type Moment, MOMENTS } from '../kernel/moments.ts'
 import { MOST_HOSTS } from '../machine/machine.ts'
+import { faultName } from './fault-names.ts'
 import type { JsonData } from './scenario.ts'
 import { clientCount, json, LONGEST_MS } from './table.ts'
 
@@ -62,6 +63,9 @@ export const FAULT_SETS: ReadonlyMap<string, readonly SearchFault[]> = new Map([
   ['thorough', THOROUGH_FAULTS],
   ['harsh', HARSH_FAULTS],
 ])
+
+/** All that a list of faults may have. */
+export const FAULT_WORDS: readonly string[] = [...SEARCH_FAULTS, ...FAULT_SETS.keys()]
 
 /** The kinds that a word stands for, in any letter case. Undefined if it names no set. */
 export function faultSet(word: unknown): readonly SearchFault[] | undefined {
@@ -158,7 +162,7 @@ export const CONSTRAINT_FIELDS: Readonly<Record<keyof DrawConstraints, Field>> =
   membersAtMost: optional(members),
   lengthAtMostMs: optional(number({ whole: false, atLeast: 0, atMost: LONGEST_MS })),
   profiles: optional(arrayOf(oneOf(PROFILES), 'profiles', 1)),
-  faults: optional(arrayOf(oneOf(SEARCH_FAULTS), 'kinds of faults')),
+  faults: optional(arrayOf(faultName(SEARCH_FAULTS), 'kinds of faults')),
   namesakes: optional(flag),
   calls: optional(arrayOf(json, 'JSON data')),
   clients: optional(clientCount),

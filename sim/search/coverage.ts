@@ -7,13 +7,13 @@ import {
   exercisedBy,
   extentLines,
   NOTHING_EXERCISED,
-  occurred,
   refusedAddresses,
   sparedFaults,
   untriedFaults,
   untriedLines,
   warningLines,
 } from '../play/exercised.ts'
+import { FAULT_TABLE } from '../play/fault-table.ts'
 import type { Run } from '../play/run.ts'
 import type { Property } from './options.ts'
 
@@ -97,7 +97,7 @@ export class Coverage<S, M> implements PropertyCoverage {
     this.#exercise(exercisedBy(run))
     increment(
       this.faults,
-      [...this.#countedFaults].filter((fault) => occurred(fault, run)),
+      [...this.#countedFaults].filter((fault) => FAULT_TABLE[fault].occurred(run)),
     )
     if (!run.report.outcome.ok) return
     increment(this.invariants, Object.keys(this.invariants))

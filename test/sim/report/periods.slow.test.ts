@@ -2,7 +2,8 @@
 import { expect, it } from 'vitest'
 import '../../../sim/node/index.ts'
 import { checkProperty, Simulation } from '../../../sim/index.ts'
-import { exercisedBy, occurred } from '../../../sim/play/exercised.ts'
+import { exercisedBy } from '../../../sim/play/exercised.ts'
+import { FAULT_TABLE } from '../../../sim/play/fault-table.ts'
 import { runScenario } from '../../../sim/play/play.ts'
 import { pictureOf } from '../../../sim/report/picture.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
@@ -112,7 +113,7 @@ it.each([
   ['a cut whose bridge is down', false, [crash, cut, heal]],
   ['a cut whose bridge returns', true, [crash, cut, { atMs: 3170, do: 'restart', host: c }, heal]],
 ])('takes %s for a partial partition: %s', async (_, expected, steps) => {
-  expect(occurred('partial-partition', await run(...steps))).toBe(expected)
+  expect(FAULT_TABLE['partial-partition'].occurred(await run(...steps))).toBe(expected)
 })
 
 it.each([
@@ -121,7 +122,7 @@ it.each([
   [{ protocol: 'tcp', both: true }, 'firewall'],
 ])('counts a cut with %j only as %s', async (options, kind) => {
   const ended = await run({ ...cut, ...options }, heal)
-  expect(['partial-partition', 'firewall'].filter((fault) => occurred(fault, ended))).toEqual([kind])
+  expect(['partial-partition', 'firewall'].filter((fault) => FAULT_TABLE[fault].occurred(ended))).toEqual([kind])
   expect(exercisedBy(ended).faults).not.toContain('cut')
 })
 
