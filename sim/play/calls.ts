@@ -3,11 +3,13 @@
  * compared in the end with what the services then hold.
  */
 import { causeText } from '../../src/thrown.ts'
-import { causesOf, isMisuse, SimulationError } from '../kernel/errors.ts'
+import { causesOf, isAboutAbsentHost, isMisuse, SimulationError, type SimulationErrorOptions } from '../kernel/errors.ts'
 import { runHandler } from '../service/owner.ts'
 import { errorText } from '../simulation/plain-text.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { JsonData } from '../scenario/scenario.ts'
+import { counted } from '../scenario/sentences.ts'
+import { watchCall } from './call-timeout.ts'
 
 /** A step `call`, and what came of it. It has neither an answer nor an error while it is under way. */
 export interface Called {
@@ -20,6 +22,8 @@ export interface Called {
   readonly error?: unknown
   /** The virtual time at which it returned or failed. Not enumerable, so that calls compare equal whatever their timing. */
   readonly settledAtMs?: number
+  /** True if the call was never made, since its host had no process or its service was not up yet. It has an `error` too. Not enumerable. */
+  readonly skipped?: boolean
 }
 
 /** Carries out a step `call`. */
@@ -53,6 +57,7 @@ export interface CallCounts {
 export class Calls<S, M> {
   readonly #sim: Simulation<S, M>
   readonly #call: Call<S> | undefined
+  readonly #timeoutMs: number | undefined
   /** Bound: one for each step, and five a second for each client. */
   readonly #calls: Called[] = []
   #open = 0
@@ -62,9 +67,10 @@ export class Calls<S, M> {
   #misuse: SimulationError | undefined
   #unsettled: CallCounts['unsettled']
 
-  constructor(sim: Simulation<S, M>, call: Call<S> | undefined) {
+  constructor(sim: Simulation<S, M>, call: Call<S> | undefined, timeoutMs?: number) {
     this.#sim = sim
     this.#call = call
+    this.#timeoutMs = timeoutMs
   }
 
   get all(): readonly Called[] {
@@ -84,7 +90,8 @@ export class Calls<S, M> {
   begin({ atMs, host, with: what }: Pick<Called, 'atMs' | 'host' | 'with'>, onSettled?: () => void): void {
     const call = this.#call
     if (call === undefined) return
-    const index = this.#calls.push({ atMs, host, with: what }) - 1
+    const begun = { atMs, host, with: what }
+    const index = this.#calls.push(begun) - 1
     let wasMade = false
     const make = (service: S): unknown => {
       wasMade = true
@@ -93,7 +100,9 @@ export class Calls<S, M> {
     }
     const settle = (result: Pick<Called, 'answer' | 'error'>): void => {
       if (this.#sim.isDisposed) return
-      this.#calls[index] = Object.defineProperty({ atMs, host, with: what, ...result }, 'settledAtMs', { value: this.#sim.now })
+      const isSkipped = !wasMade && causesOf(result.error).some(isAboutAbsentHost)
+      const hidden = { settledAtMs: { value: this.#sim.now }, ...(isSkipped && { skipped: { value: true } }) }
+      this.#calls[index] = Object.defineProperties({ ...begun, ...result }, hidden)
       this.#open--
       if ('answer' in result) this.#succeeded++
       else if (wasMade) this.#firstError ??= errorText(result.error)
@@ -102,6 +111,9 @@ export class Calls<S, M> {
       onSettled?.()
     }
     this.#open++
+    if (this.#timeoutMs !== undefined) {
+      watchCall(this.#sim, { host, description: described(begun), isOpen: () => this.#calls[index] === begun }, this.#timeoutMs)
+    }
     // As in a handler, where it lets no time pass by itself.
     runHandler(() => this.#sim.callWith(host, what, make)).then((answer) => settle({ answer }), (error: unknown) => settle({ error }))
   }
@@ -109,11 +121,11 @@ export class Calls<S, M> {
   /** Rejects if a condition does not hold, or a call gets no answer although nothing is in its way any more. */
   async check(finals: Readonly<Record<string, Final<S, M>>>, patienceMs: number): Promise<void> {
     const all = Object.entries(finals)
-    if (all.length === 0) return
-    await this.#settled(patienceMs)
+    if (all.length === 0 && this.#timeoutMs === undefined) return
+    await this.#settled(patienceMs + (this.#timeoutMs ?? 0))
     for (const [name, test] of all) {
       const holds: unknown = await this.#tested(name, test)
-      if (holds !== true) throw this.#sim.failure('SIMULATION_FINALLY', `final check failed: ${name}`, { checker: name })
+      if (holds !== true) throw this.#finalFailure(name, { checker: name })
     }
   }
 
@@ -125,7 +137,7 @@ export class Calls<S, M> {
 
   #stillOpen(): CallCounts['unsettled'] {
     const open = this.#calls.find(({ settledAtMs }) => settledAtMs === undefined)
-    return open && { count: this.#open, example: `the call of ${open.host} with ${JSON.stringify(open.with)}, made at ${open.atMs} ms` }
+    return open && { count: this.#open, example: described(open) }
   }
 
   async #settled(patienceMs: number): Promise<void> {
@@ -145,7 +157,18 @@ export class Calls<S, M> {
       return await test(this.#sim, this.#calls)
     } catch (cause) {
       if (cause instanceof SimulationError && cause.checker !== undefined) throw cause
-      throw this.#sim.failure('SIMULATION_FINALLY', `final check failed: ${name}: ${causeText(cause)}`, { cause, checker: name })
+      throw this.#finalFailure(`${name}: ${causeText(cause)}`, { cause, checker: name })
     }
   }
+
+  #finalFailure(reason: string, options: SimulationErrorOptions): SimulationError {
+    const skipped = this.#calls.filter((call) => call.skipped === true).length
+    const share = `${skipped} of ${counted(this.#calls.length, 'call')} ${skipped === 1 ? 'was' : 'were'} skipped`
+    const note = `\n${share}, since the host was down or starting. Such a call has an error, and skipped: true.`
+    return this.#sim.failure('SIMULATION_FINALLY', `final check failed: ${reason}${skipped === 0 ? '' : note}`, options)
+  }
+}
+
+function described({ atMs, host, with: what }: Called): string {
+  return `the call of ${host} with ${JSON.stringify(what)}, made at ${atMs} ms`
 }

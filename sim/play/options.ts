@@ -1,6 +1,7 @@
 /** The user's code in a run. */
-import { callable, type Check, type Field, flag, isObject, optional, problem } from '../../src/checks.ts'
+import { callable, type Check, type Field, flag, isObject, number, optional, problem } from '../../src/checks.ts'
 import type { Application } from '../scenario/assemble.ts'
+import { LONGEST_MS } from '../scenario/table.ts'
 import type { SimulationOptions } from '../simulation/options.ts'
 import { backendsCheck, resolveBackend } from '../simulation/programs.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -30,6 +31,11 @@ export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknow
    * `finally`.
    */
   readonly call?: Call<S> | undefined
+  /**
+   * Fails the run if a call takes longer than this to return or throw, in virtual milliseconds. The time in which its own host is
+   * paused does not count. Default: no limit.
+   */
+  readonly callTimeoutMs?: number | undefined
   /**
    * Each must be true when all faults are over and all calls have settled. It may be async and let time pass, as with
    * {@link Simulation.call}. Key: its name.
@@ -63,6 +69,7 @@ export const PLAY_FIELDS: Readonly<Record<keyof RunOptions, Field>> = {
   checks: optional(flag),
   invariants: optional(invariants),
   call: optional(callable),
+  callTimeoutMs: optional(number({ whole: false, atLeast: 1, atMost: LONGEST_MS })),
   finally: optional(invariants),
   onSimulation: optional(callable),
   program: optional(callable),

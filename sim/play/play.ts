@@ -134,7 +134,7 @@ export async function runScenario<S, M>(
   const conditions = new Conditions(options)
   conditions.watch(sim)
   options.onSimulation?.(sim)
-  const calls = new Calls(sim, options.call)
+  const calls = new Calls(sim, options.call, options.callTimeoutMs)
   const parts = { calls, timetable: new Timetable(sim, scenario), verdict: new RolloutVerdict(sim, options.rollout !== undefined) }
   const ended = (outcome: Outcome): Run<S, M> => ({ scenario, options, report: measured.report(outcome), sim, conditions, ...parts })
   try {

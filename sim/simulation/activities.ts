@@ -23,7 +23,7 @@ interface Holdings {
 }
 
 interface CallOutcome {
-  readonly answered: (text: string) => void
+  readonly answered: (text: string | undefined) => void
   readonly failed: (error: unknown) => void
 }
 
@@ -63,15 +63,15 @@ export class Activities {
     const given = payload === undefined ? '' : ` with ${brief(plainText(payload))}`
     const event = { kind: 'call' as const, atMs: fromMs, who: '', what: 'call', detail: `${host.name}${given}` }
     this.#journal.add(event)
-    const settle = (kind: 'call' | 'failed-call', verb: string, result: string): void => {
+    const settle = (kind: 'call' | 'failed-call', result: string): void => {
       const { nowMs } = this.#history
-      const outcome = `${nowMs - fromMs < 1 ? '' : `after ${durationText(nowMs - fromMs)}, `}${verb} ${result}`
+      const outcome = `${nowMs - fromMs < 1 ? '' : `after ${durationText(nowMs - fromMs)}, `}${result}`
       event.detail += `: ${outcome}`
       application.mark(kind, host.number, nowMs, `call${given}: ${outcome}`)
     }
     return {
-      answered: (text) => settle('call', 'answers', brief(text)),
-      failed: (error) => settle('failed-call', 'fails:', errorText(error)),
+      answered: (text) => settle('call', text === undefined ? 'succeeds' : `answers ${brief(text)}`),
+      failed: (error) => settle('failed-call', `fails: ${errorText(error)}`),
     }
   }
 
