@@ -6,6 +6,7 @@
 import { callable, type Field, number, objectOf, optional, problemsOf } from '../../src/checks.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
 import { CUT_FIELDS } from '../network/firewall.ts'
+import { actionOf } from '../scenario/actions.ts'
 import { allDownAtMs, graceMsOf, hasOrchestrator, mostMissing } from '../scenario/deploy/running.ts'
 import { markGenerated } from '../scenario/generated.ts'
 import type { InternalScenario } from '../scenario/internal.ts'
@@ -15,6 +16,7 @@ import { play } from './play.ts'
 import { Progress } from './progress.ts'
 import type { Outcome, PlayFailure } from './report.ts'
 import { withHostKeys } from '../scenario/renaming.ts'
+import { repeatedKind, repetitionStarts } from '../scenario/repeats/repetitions.ts'
 import { aimOf, endMs, endsProcess, firstHosts, isLeaseStep, namedIn, type Scenario, seedRunsInTheEnd, type Step, withOtherHosts } from '../scenario/scenario.ts'
 
 export interface ShrinkOptions {
@@ -58,8 +60,11 @@ const OPTIONS: Readonly<Record<keyof ShrinkOptions, Field>> = {
 
 const DOES_NOT_FAIL = 'the scenario cannot be shrunk, as it does not fail: give the test the same service, options and invariants as the play that failed'
 
-/** The pass that removes most comes first. */
-const PASSES: readonly Pass[] = [nothingAfterFailure, noCalls, fewerRestarts, fewerFaults, fewerPayloads, fewerCalls, plainEnd, fewerHosts, lessInternal, fewerOptions, smallerGroups, shorterTimes]
+/** The plays may run out. So what would mislead the reader goes first, and then what removes most. */
+const PASSES: readonly Pass[] = [
+  nothingAfterFailure, noCalls, noBackground, fewerRestarts, fewerRepetitions, fewerFaults, lessBackground, fewerPayloads, fewerCalls,
+  plainEnd, fewerHosts, lessInternal, fewerOptions, smallerGroups, shorterTimes,
+]
 /** Programs that start in one millisecond may fail for that reason alone, and then every step would seem needless. So this comes after all else. */
 const LAST_PASSES: readonly Pass[] = [noStartTimes]
 
@@ -210,6 +215,37 @@ function* noCalls(start: Scenario): Walk {
   return (yield candidate) ? candidate : start
 }
 
+/** Removes each kind of fault that comes on top of the outages, in one play. Most bugs need none of them. */
+function* noBackground(start: Scenario): Walk {
+  let current = start
+  for (const name of ['clocks', 'network', 'receiveBufferBytes', 'sealed'] as const) {
+    const candidate = withoutKey(current, name)
+    if (yield candidate) current = candidate
+  }
+  for (const action of ['leap', 'drift', 'reset'] as const) {
+    const candidate = lastingUntil(withoutSteps(current, (step) => actionOf(step) === action, 0, Infinity), endMs(current))
+    if (yield candidate) current = candidate
+  }
+  return current
+}
+
+/** Removes each wrong clock and each link option. */
+function* lessBackground(start: Scenario): Walk {
+  const orNone = <Options extends object>(options: Options): Options | undefined => (Object.keys(options).length > 0 ? options : undefined)
+  const current = yield* eachWithout(start, (scenario) => scenario.clocks ?? {}, (scenario, clocks) => ({ ...scenario, clocks: orNone(clocks) }))
+  return yield* eachWithout(current, (scenario) => scenario.network ?? {}, (scenario, network) => ({ ...scenario, network: orNone(network) }))
+}
+
+/** Removes whole repetitions of a fault, each with its end and its calls. Step by step, that would take most of the plays. */
+function* fewerRepetitions(start: Scenario): Walk {
+  const kind = repeatedKind(start.steps)
+  if (kind === undefined) return start
+  return yield* fewerParts(start, ({ steps }) => repetitionStarts(steps, kind).length, (scenario, from, to) => {
+    const starts = repetitionStarts(scenario.steps, kind)
+    return lastingUntil(withoutSteps(scenario, () => true, starts[from] ?? Infinity, starts[to] ?? Infinity), endMs(scenario))
+  })
+}
+
 /** Leaves one host after the other out of a rollout, as its restart cannot go without its stop. */
 function* fewerRestarts(start: Scenario): Walk {
   let current = start
@@ -244,16 +280,22 @@ function* fewerCalls(start: Scenario): Walk {
   return yield* fewerSteps(start, isCall)
 }
 
+function* fewerSteps(start: Scenario, isTried: (step: Step) => boolean): Walk {
+  return yield* fewerParts(start, ({ steps }) => steps.filter(isTried).length, (scenario, from, to) => withoutSteps(scenario, isTried, from, to))
+}
+
 /**
- * Removes half of these steps at once, then a quarter, and finally each alone; the last ones first, as steps depend on earlier
+ * Removes half of the parts at once, then a quarter, and finally each alone; the last ones first, as steps depend on earlier
  * ones.
  */
-function* fewerSteps(start: Scenario, isTried: (step: Step) => boolean): Walk {
+function* fewerParts(
+  start: Scenario, countOf: (scenario: Scenario) => number, without: (scenario: Scenario, from: number, to: number) => Scenario,
+): Walk {
   let current = start
-  const count = (): number => current.steps.filter(isTried).length
+  const count = (): number => countOf(current)
   for (let size = Math.ceil(count() / 2); size >= 1; size = size === 1 ? 0 : Math.ceil(size / 2)) {
     for (let end = count(); end > 0; end = Math.min(end - size, count())) {
-      const candidate = withoutSteps(current, isTried, Math.max(0, end - size), end)
+      const candidate = without(current, Math.max(0, end - size), end)
       if (yield candidate) current = candidate
     }
   }
@@ -296,9 +338,7 @@ function* lessInternal(start: InternalScenario): Walk {
 function* fewerOptions(start: Scenario): Walk {
   let current = start
   current = yield* eachWithout(current, (scenario) => scenario.settings ?? {}, (scenario, settings) => ({ ...scenario, settings }))
-  current = yield* eachWithout(current, (scenario) => scenario.network ?? {}, (scenario, network) => ({ ...scenario, network }))
   current = yield* eachWithout(current, (scenario) => scenario.options ?? {}, (scenario, options) => ({ ...scenario, options }))
-  current = yield* eachWithout(current, (scenario) => scenario.clocks ?? {}, (scenario, clocks) => ({ ...scenario, clocks }))
   current = yield* closerStarts(current)
   current = yield* eachSmaller(current, ({ clients }) => clients?.count ?? 0, (scenario, count) => ({ ...scenario, clients: scenario.clients && { ...scenario.clients, count } }))
   const { warm: _warm, ...cold } = current
@@ -307,10 +347,6 @@ function* fewerOptions(start: Scenario): Walk {
   if (yield inline) current = inline
   const { mtu: _mtu, ...small } = current
   if (yield small) current = small
-  const { sealed: _sealed, ...open } = current
-  if (yield open) current = open
-  const { receiveBufferBytes: _bytes, ...unbounded } = current
-  if (yield unbounded) current = unbounded
   const { silentPorts: _silent, ...refusing } = current
   if (yield refusing) current = refusing
   for (let index = 0; index < current.steps.length; index++) {

@@ -2,7 +2,8 @@
  * Generates the scenarios of property tests. A swarm has thousands of runs, so `drawScenario` can leave each fault to chance. A test has
  * a few dozen, so here most scenarios contain every requested fault, and an outage that lasts until the failure detector reacts. Long
  * scenarios have one such outage of each kind (`outages.ts`); short ones have faults at any distance from each other (`chain.ts`).
- * A harsh search mixes in three more shapes (`harsh/`), deployments (`deploy/`) and partial partitions (`partial/`).
+ * A harsh search mixes in three more shapes (`harsh/`), deployments (`deploy/`), partial partitions (`partial/`) and repeated
+ * faults (`repeats/`).
  */
 import { suspicionSpan } from '../../src/protocol/settings/formulas.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
@@ -36,6 +37,7 @@ import { MAX_IN_TURN, OUTAGES, outages, REPEATED, startTime, type TargetedPlan }
 import { drawPartialPartition } from './partial/partial-partition.ts'
 import { MIN_PARTIAL_MEMBERS, partialTurn } from './partial/turns.ts'
 import type { Plan } from './plan.ts'
+import { drawRepeats } from './repeats/repeats.ts'
 import { endMs, firstHosts, type Scenario, type Step } from './scenario.ts'
 import type { Theme } from './turns.ts'
 import type { Workload } from './workload.ts'
@@ -93,13 +95,13 @@ export function targetedScenario(seed: number, target: Target): Scenario {
   const turn = target.theme === 'deployment' ? deploymentTurn(seed, faults) : undefined
   if (turn !== undefined) return deployment(full, cast, target, turn)
   const isShort = isShortSeed(seed) && chainable(full).length > 0
-  const partial = partialFaults(full, cast, target)
-  const draft = partial ?? harshFaults(full, cast, target) ?? (isShort ? shortFaults : longFaults)(full, without)
+  const themed = (target.theme === 'repeats' ? repeatedFaults : partialFaults)(full, cast, target)
+  const draft = themed ?? harshFaults(full, cast, target) ?? (isShort ? shortFaults : longFaults)(full, without)
   const scenario = completed(draft, target)
   const isHarsh = includesSet(faults, HARSH_SHAPE_FAULTS)
   const hasResets = faults.includes('reset') && (!isHarsh || new Dice(seed, 'include', 'reset').chance(WITH_RESETS))
-  // The heal of a backend's cut would also end a long outage or a partial partition.
-  const hasBackendFaults = isHarsh && draft.calmMs === undefined && partial === undefined
+  // The heal of a backend's cut would also end a long outage, a partial partition or a broken link.
+  const hasBackendFaults = isHarsh && draft.calmMs === undefined && themed === undefined
   // These come first, so that one which waits for a call is ready when the call is made.
   const steps = [
     ...(hasResets ? resets(draft.plan, cast, scenario) : []),
@@ -165,19 +167,27 @@ function partialFaults(full: TargetedPlan, cast: Cast, { theme, faults, without 
   return { plan, steps: [...steps, ...randomIncidents(plan, chainable(plan))], load }
 }
 
+function repeatedFaults(full: TargetedPlan, cast: Cast, { without }: Target): Draft {
+  return withOtherIncidents(full, drawRepeats(full, cast), without)
+}
+
 /** Undefined if the seed has one of the usual shapes. */
 function harshFaults(full: TargetedPlan, cast: Cast, { faults, without }: Target): Draft | undefined {
   const shape = faults.some(isPropertyFault) ? HARSH_SHAPES.at((full.seed - 1) % HARSH_SHAPES.length) : 'long-outage'
   const outage = shape === 'long-outage' && faults.includes(shape) ? drawLongOutage(full, cast) : undefined
   const draw = shape === 'episodes' ? drawEpisodes : shape === 'moving' ? drawMovingPartition : undefined
   const steps = outage?.steps ?? (includesSet(faults, HARSH_SHAPE_FAULTS) ? draw?.(full, cast) : undefined) ?? []
-  if (steps.length === 0) return undefined
+  return steps.length === 0 ? undefined : { ...withOtherIncidents(full, steps, without), calmMs: outage?.forMs }
+}
+
+/** Adds the faults of the plan that harsh shapes do not generate themselves. */
+function withOtherIncidents(full: TargetedPlan, steps: readonly Step[], without: FaultKind | undefined): Draft {
   const plan = { ...full, lengthMs: Math.min(full.latestStartMs, endMs({ steps })) }
   const others = randomIncidents(
     plan,
     THOROUGH_FAULTS.filter((fault) => !CLOCK_FAULTS.includes(fault)),
   )
-  return { plan, steps: [...omitting(without, steps), ...others], calmMs: outage?.forMs }
+  return { plan, steps: [...omitting(without, steps), ...others] }
 }
 
 function longFaults(plan: TargetedPlan, without: FaultKind | undefined): Draft {

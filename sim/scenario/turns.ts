@@ -1,9 +1,19 @@
 /** Which scenarios a seed has, and the order in which a search plays them. */
-import { HARSH_SHAPE_FAULTS, includesSet, PARTIAL_KINDS, type PartialKind, type SearchFault } from './constraints.ts'
+import {
+  HARSH_SHAPE_FAULTS,
+  includesSet,
+  PARTIAL_KINDS,
+  type PartialKind,
+  type SearchConstraints,
+  type SearchFault,
+} from './constraints.ts'
 import { deploymentTurn } from './deploy/turns.ts'
 import { partialTurn } from './partial/turns.ts'
+import { hasRepeats } from './repeats/turns.ts'
 
-export type Theme = 'usual' | PartialKind | 'deployment'
+export type Theme = 'usual' | PartialKind | 'deployment' | 'repeats'
+
+type TurnLimits = Pick<SearchConstraints, 'faults' | 'membersAtMost'>
 
 export interface Turn {
   readonly seed: number
@@ -20,16 +30,15 @@ export function playsEveryTheme(faults: readonly SearchFault[]): boolean {
   return includesSet(faults, HARSH_SHAPE_FAULTS)
 }
 
-export function turnsOf(seed: number, faults: readonly SearchFault[]): readonly Turn[] {
-  const themes: readonly Theme[] = playsEveryTheme(faults)
-    ? ['usual', ...specialThemes(seed, faults)]
-    : [themeOf(seed, faults)]
+export function turnsOf(seed: number, { faults = [], membersAtMost }: TurnLimits): readonly Turn[] {
+  const themes: Theme[] = playsEveryTheme(faults) ? ['usual', ...specialThemes(seed, faults)] : [themeOf(seed, faults)]
+  if (hasRepeats(seed, faults, membersAtMost)) themes.push('repeats')
   return themes.map((theme) => ({ seed, theme }))
 }
 
 /** The runs of a property test. */
-export function* turnsFrom(firstSeed: number, faults: readonly SearchFault[]): Generator<Turn, never> {
-  for (let seed = firstSeed; ; seed++) yield* turnsOf(seed, faults)
+export function* turnsFrom(firstSeed: number, limits: TurnLimits): Generator<Turn, never> {
+  for (let seed = firstSeed; ; seed++) yield* turnsOf(seed, limits)
 }
 
 function specialThemes(seed: number, faults: readonly SearchFault[]): readonly Theme[] {

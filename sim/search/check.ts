@@ -91,7 +91,7 @@ async function search<S, M>(property: Property<S, M>, time: Timekeeper<S, M>): P
   const options = time.watching(runOptionsOf(property))
   let plan = propertyPlan(property)
   let misuse: SimulationError | undefined
-  const turns = turnsFrom(property.seed, property.faults)
+  const turns = turnsFrom(property.seed, property)
   let lastSeed = property.seed
   for (let index = 0; index < property.runs; index++) {
     time.enter(`searching, run ${grouped(index + 1)} of ${grouped(property.runs)}`)

@@ -7,7 +7,6 @@ import {
   isObject,
   number,
   objectOf,
-  oneOf,
   optional,
   problem,
   problemsOf,
@@ -22,6 +21,7 @@ import {
   CONSTRAINT_FIELDS,
   type DrawConstraints,
   FAULT_SETS,
+  FAULT_WORDS,
   faultSet,
   isPartialKind,
   type PropertyFault,
@@ -30,6 +30,7 @@ import {
   type SearchFault,
   type SearchFaults,
 } from '../scenario/constraints.ts'
+import { faultName } from '../scenario/fault-names.ts'
 import { normalizeFields } from '../scenario/normalize.ts'
 import { MIN_PARTIAL_MEMBERS, partialSizeProblem } from '../scenario/partial/turns.ts'
 import type { JsonData, Scenario } from '../scenario/scenario.ts'
@@ -64,7 +65,7 @@ export interface PropertyOptions<
    * The faults to inject. Default: `partition`, `crash` and `pause`. `'thorough'`, alone or in the list, has those and adds power loss,
    * one-way cuts, delayed packets, quick restarts, graceful leaves and wrong clocks. `'harsh'` adds connection resets, outages of
    * minutes, partitions that move, faults of backends, faults while the service reacts to another, deployments, partial
-   * partitions and firewalls. Later releases may add more.
+   * partitions, firewalls, and repeated faults such as crash loops. Later releases may add more.
    * `'deploy'` rolls members over through their `SIGTERM` handlers, and `'blackout'` stops and restarts all at once.
    * `'partial-partition'` breaks the links between two sides that both still reach a third. It needs three members.
    * `'firewall'` does the same with a rule that keeps state, rejects, or blocks only TCP.
@@ -84,7 +85,7 @@ export interface PropertyOptions<
   readonly sealed?: boolean | undefined
   /** Whether a second process may start under a name in use. Default: false. */
   readonly namesakes?: boolean | undefined
-  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 128 with `'harsh'`. */
+  /** The number of scenarios. Default: 20, 60 with `'thorough'`, or 150 with `'harsh'`. */
   readonly runs?: number | undefined
   /** The seed of the first scenario; the others count up from it. Default: 1. */
   readonly seed?: number | undefined
@@ -113,8 +114,8 @@ export const DEFAULTS = {
   encryptEvery: 10,
   runs: 20,
   thoroughRuns: 60,
-  /** Ninety seeds, and the deployments of every fifth. */
-  harshRuns: 108,
+  /** Ninety seeds, the deployments of every fifth, and the repeated faults of every fourth. */
+  harshRuns: 130,
   /** The partial partitions of every seventh and the firewalls of every eleventh, given enough members. */
   harshPartialRuns: 20,
   shrinkRuns: 60,
@@ -190,7 +191,7 @@ export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   ...PLAY_FIELDS,
   ...CONSTRAINT_FIELDS,
   faults: optional(
-    arrayOf(oneOf([...SEARCH_FAULTS, ...FAULT_SETS.keys()]), 'kinds of faults, or "thorough" or "harsh"'),
+    faultName(FAULT_WORDS, arrayOf(faultName(FAULT_WORDS), 'kinds of faults, or "thorough" or "harsh"')),
   ),
   members: optional(membersCheck),
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),
@@ -247,10 +248,13 @@ function defaultRuns(faults: readonly unknown[], membersAtMost: number): number 
 
 /** Accepts durations and any letter case, as `drawScenario` does. */
 function normalized<S, M>(options: GivenOptions<S, M>): GivenOptions<S, M> {
-  const { lengthAtMostMs, moments, profiles, rollout, timeLimitMs } = options
+  const { callTimeoutMs, lengthAtMostMs, moments, profiles, rollout, timeLimitMs } = options
   const listed = typeof options.faults === 'string' && faultSet(options.faults) ? [options.faults] : options.faults
   const faults = Array.isArray(listed) ? listed.map((fault) => fixedWord(fault, [...FAULT_SETS.keys()])) : listed
-  return { ...options, ...normalizeFields({ faults, lengthAtMostMs, moments, profiles, rollout, timeLimitMs }) }
+  return {
+    ...options,
+    ...normalizeFields({ callTimeoutMs, faults, lengthAtMostMs, moments, profiles, rollout, timeLimitMs }),
+  }
 }
 
 function kindsOf(choice: SearchFaults, membersAtMost: number): readonly SearchFault[] {
@@ -286,6 +290,7 @@ function conflicts<S, M>(options: GivenOptions<S, M>): readonly string[] {
   if (call !== undefined && calls.length === 0 && replay === undefined)
     problems.push('call needs calls, the payloads to call it with')
   if (options.clients !== undefined && call === undefined) problems.push('clients needs call and calls')
+  if (options.callTimeoutMs !== undefined && call === undefined) problems.push('callTimeoutMs needs call and calls')
   if (call === undefined && calls.length > 0) problems.push('calls needs call, the function that performs them')
   return problems
 }

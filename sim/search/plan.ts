@@ -54,7 +54,7 @@ export function propertyPlan<S, M>(property: Property<S, M>): PropertyPlan {
   return {
     isProperty: true,
     limits,
-    firstTurn: turnsOf(property.seed, property.faults)[0],
+    firstTurn: turnsOf(property.seed, limits)[0],
     generator: 'targeted',
     hasUserCode: true,
     application: applicationOf(property),

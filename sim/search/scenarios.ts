@@ -23,8 +23,8 @@ export interface Job {
 }
 
 /** The scenarios of a seed, in the order in which they are played. */
-export function jobsOf({ generator, limits: { faults = [] } }: SearchPlan, seed: number): readonly Job[] {
-  return generator === 'targeted' && playsEveryTheme(faults) ? turnsOf(seed, faults) : [{ seed }]
+export function jobsOf({ generator, limits }: SearchPlan, seed: number): readonly Job[] {
+  return generator === 'targeted' && playsEveryTheme(limits.faults ?? []) ? turnsOf(seed, limits) : [{ seed }]
 }
 
 export function propertyScenario(plan: PropertyPlan, job: Job): Scenario {

@@ -48,6 +48,13 @@ export function transient(dice: Dice, fault: Transient, period: Period, hosts: r
   return [{ atMs, do: 'hold', from, to, forMs }]
 }
 
+export function crashAndRestart({ host, atMs, forMs }: Period): readonly Step[] {
+  return [
+    { atMs, do: 'crash', host },
+    { atMs: atMs + forMs, do: 'restart', host },
+  ]
+}
+
 export function reset(host: string, atMs: number, after?: Aim): Step {
   return { atMs, do: 'disconnect', host, forMs: 0, reset: true, after }
 }

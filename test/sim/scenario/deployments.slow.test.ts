@@ -13,7 +13,7 @@ answersNode()
 /** The scenarios of a search, without its partial partitions. */
 function generate(options) {
   const property = resolveProperty({ calls: ['a', 'b'], call: () => true, ...options })
-  const turns = turnsFrom(property.seed, property.faults)
+  const turns = turnsFrom(property.seed, property)
   return Array.from({ length: property.runs }, () => turns.next().value)
     .filter(({ theme }) => theme === 'usual' || theme === 'deployment')
     .map(({ seed, theme }) => generateScenario(property, seed, { theme }))

@@ -14,10 +14,10 @@ const isFirewall = (scenario) => hasPartialKind(scenario, KIND)
 
 function generate(options) {
   const property = resolveProperty({ faults: [KIND], ...options })
-  const turns = turnsFrom(property.seed, property.faults)
-  return Array.from({ length: property.runs }, () => turns.next().value).map(({ seed, theme }) =>
-    generateScenario(property, seed, { theme }),
-  )
+  const turns = turnsFrom(property.seed, property)
+  return Array.from({ length: property.runs }, () => turns.next().value)
+    .filter(({ theme }) => theme !== 'repeats')
+    .map(({ seed, theme }) => generateScenario(property, seed, { theme }))
 }
 
 describe("The fault 'firewall'", () => {

@@ -27,7 +27,7 @@ const cut = (from, to) => ({ atMs: 3217, do: 'cut', from, to })
 /** The partial partitions of a search. */
 function generate(options) {
   const property = resolveProperty({ calls: ['a', 'b'], call: () => true, faults: [KIND], ...options })
-  const turns = turnsFrom(property.seed, property.faults)
+  const turns = turnsFrom(property.seed, property)
   return Array.from({ length: property.runs }, () => turns.next().value)
     .filter(({ theme }) => theme === KIND)
     .map(({ seed, theme }) => generateScenario(property, seed, { theme }))
@@ -87,7 +87,7 @@ describe("The fault 'partial-partition'", () => {
     async (size) => {
       await expect(checkProperty({ ...size, faults: [KIND] })).rejects.toThrow('needs at least 3 members')
       expect(resolveProperty({ ...size, faults: 'harsh' })).toMatchObject({
-        runs: 108,
+        runs: 130,
         faults: expect.not.arrayContaining([KIND]),
       })
     },

@@ -62,7 +62,7 @@ it.each([
   expectSame(source, [`--seeds 1..${seeds}`]),
 )
 
-it('The shards of a harsh swarm play all 128 runs for 90 seeds, and add hosts', async () => {
+it('The shards of a harsh swarm play all 150 runs for 90 seeds, and add hosts', async () => {
   await expectSame(
     `faults: 'harsh'`,
     [1, 2, 3].map((index) => `--seeds 1..90 --shard ${index}/3`),
@@ -73,4 +73,4 @@ it('The shards of a harsh swarm play all 128 runs for 90 seeds, and add hosts', 
 it.each([
   ['--kinds harsh', { faults: 'harsh' }],
   ['--kinds harsh --members 4 --length 17s', { faults: 'harsh', members: 4, lengthAtMostMs: 17_000 }],
-])('%s means what the options do', (flags, options) => expectSame('runs: 27', [`--seeds 1..20 ${flags}`], options))
+])('%s means what the options do', (flags, options) => expectSame('runs: 32', [`--seeds 1..20 ${flags}`], options))
