@@ -2,7 +2,7 @@
 // #region fast-check
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import fc from 'fast-check'
+import * as fc from 'fast-check'
 import { type Host, play } from 'rollcall/sim'
 import { scenario } from 'rollcall/sim/arbitraries'
 

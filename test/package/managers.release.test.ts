@@ -21,6 +21,7 @@ const FILES = {
   'member.mjs': blocksIn(readme).find(({ text }) => text.includes('process.argv')).text,
   'scenarios.mts': TYPED_SCENARIOS,
   'arbitraries.mjs': USE_OF_ARBITRARIES,
+  'manual.mts': read('examples/guide/fast-check.ts'),
   'a.test.mjs': "import { it } from 'vitest'\nit('generates', () => import('./arbitraries.mjs'), 120_000)",
 }
 
@@ -73,6 +74,10 @@ describe.runIf(process.platform === 'linux')('With the current tools', () => {
 
     it('the arbitraries work in Vitest', async () => {
       expect(await shell('NO_COLOR=1 node_modules/.bin/vitest run')).toContain('1 passed')
+    })
+
+    it("the manual's fast-check example passes", async () => {
+      expect(await shell('node --test-reporter=tap manual.mts')).toContain('# pass 1\n')
     })
   })
 
