@@ -1,5 +1,4 @@
 /** A property test over partitions. Run it with `node dist/examples/partition-property.js`. */
-// #region property
 import { test } from 'node:test'
 import { checkProperty } from 'rollcall/sim'
 
@@ -13,4 +12,3 @@ test('the cluster survives partitions', { timeout: 120_000 }, async ({ signal })
   })
   console.log(String(coverage))
 })
-// #endregion

@@ -1,5 +1,4 @@
 /** Shows that the oldest member is no safe leader under a partition. */
-// #region service
 import { oldestOf } from 'rollcall'
 import { Simulation } from 'rollcall/sim'
 
@@ -16,4 +15,3 @@ console.log('leaders before:', leaders())
 sim.partition(['m0', 'm1'])
 await sim.runUntil(() => sim.converged({ perSide: true }))
 console.log('leaders while split:', leaders())
-// #endregion

@@ -1,11 +1,17 @@
-import { writeFileSync } from 'node:fs'
+import { readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { reportSvg } from '../../sim/report/html.ts'
 import { Simulation } from '../../sim/simulation/simulation.ts'
+import { GUIDE, HELLO_TEST, runHelloTest } from '../examples/hello.ts'
 import { read, ROOT } from '../repository.ts'
 
 const PICTURE = 'sim/report/picture.svg'
+
+function expectRecorded(path: string, current: string): void {
+  if (process.env['UPDATE_TABLES'] === '1') writeFileSync(join(ROOT, path), current)
+  expect(read(path), 'if the code is right, update it: npm run record').toBe(current)
+}
 
 it('The picture in the READMEs is what the simulator draws now', { timeout: 60_000 }, async () => {
   await using sim = new Simulation({ seed: 7, members: 12 })
@@ -19,6 +25,35 @@ it('The picture in the READMEs is what the simulator draws now', { timeout: 60_0
   sim.restart('m3')
   sim.pause('m8', 8000)
   await sim.run(14_000)
-  if (process.env['UPDATE_TABLES'] === '1') writeFileSync(join(ROOT, PICTURE), reportSvg(sim.history))
-  expect(read(PICTURE), 'if the code is right, redraw it: npm run record').toBe(reportSvg(sim.history))
+  expectRecorded(PICTURE, reportSvg(sim.history))
 })
+
+it(
+  'The first simulation guide shows the failure that its test prints, and the picture of its replay',
+  { timeout: 240_000 },
+  () => {
+    const { status, stdout } = runHelloTest()
+    expect(status).toBe(1)
+    const [printed = '', replay] = /PropertyError: [^]*?(replay: .*)/.exec(stdout) ?? []
+    // The guide's prose relies on these.
+    expect(printed).toMatch(/no request fails[^]*bridged by m\d[^]*is called with/)
+    expect(stdout).toMatch(/The requests [^]*The last events/)
+    const message = printed
+      .replaceAll(/^ {2}/gm, '')
+      .replaceAll(/(?<=: ).*(rollcall-seed-\d+)-\w+[/\\]/g, '/tmp/$1-XXXXXX/')
+    expect(read(GUIDE)).toContain('```log\n')
+    expectRecorded(
+      GUIDE,
+      read(GUIDE).replace(/(?<=```log\n)[^]*?(?=```)/, () => `${message}\n`),
+    )
+
+    // A run that fails at its end is repeated with more time, but the report shows the first.
+    const replayed = runHelloTest({
+      test: `let first
+      ${HELLO_TEST.replace('faults:', `${replay} onSimulation: (sim) => (first ??= sim), faults:`)}
+      test.after(() => first.report('failure.svg'))`,
+    })
+    expect(replayed.stdout).toContain('final check failed: no request fails')
+    expectRecorded('sim/docs/failure.svg', readFileSync(join(replayed.folder, 'failure.svg'), 'utf8'))
+  },
+)
