@@ -38,7 +38,8 @@ export const SUITES: Readonly<Record<string, TestUserConfig>> = {
   all: { include: ['**/!(*.release).test.ts'] },
   // Release tests need a process each.
   only: { include: ['**/*.test.ts'], isolate: true, reporters: ['default'] },
-  record: { include: [...RECORDED], isolate: true, update: true, env: { UPDATE_TABLES: '1' } },
+  // Two of these rewrite the same page.
+  record: { include: [...RECORDED], isolate: true, fileParallelism: false, update: true, env: { UPDATE_TABLES: '1' } },
   scenarios: {
     include: ['scenarios/named/*.test.ts'],
     env: { ROLLCALL_SEEDS: process.env['ROLLCALL_SEEDS'] || '20' },

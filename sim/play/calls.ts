@@ -101,7 +101,7 @@ export class Calls<S, M> {
     const settle = (result: Pick<Called, 'answer' | 'error'>): void => {
       if (this.#sim.isDisposed) return
       const isSkipped = !wasMade && causesOf(result.error).some(isAboutAbsentHost)
-      const hidden = { settledAtMs: { value: this.#sim.now }, ...(isSkipped && { skipped: { value: true } }) }
+      const hidden = { settledAtMs: { value: this.#sim.now }, ...(isSkipped && { skipped: { value: true, writable: true, configurable: true } }) }
       this.#calls[index] = Object.defineProperties({ ...begun, ...result }, hidden)
       this.#open--
       if ('answer' in result) this.#succeeded++

@@ -191,7 +191,7 @@ export const PROPERTY_FIELDS: Readonly<Record<keyof PropertyOptions, Field>> = {
   ...PLAY_FIELDS,
   ...CONSTRAINT_FIELDS,
   faults: optional(
-    faultName(FAULT_WORDS, arrayOf(faultName(FAULT_WORDS), 'kinds of faults, or "thorough" or "harsh"')),
+    faultName([...FAULT_SETS.keys()], arrayOf(faultName(FAULT_WORDS), 'kinds of faults, or "thorough" or "harsh"')),
   ),
   members: optional(membersCheck),
   runs: optional(number({ whole: true, atLeast: 1, atMost: MAX_RUNS })),

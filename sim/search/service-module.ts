@@ -37,6 +37,8 @@ function searchOptionsIn(module: Readonly<Record<string, unknown>>): readonly st
 export const serviceModuleCheck: Check = (value, path, problems) => {
   const service = isObject(value) && value['program'] !== undefined ? optional(callable) : required(callable)
   const misplaced = isObject(value) ? searchOptionsIn(value) : []
+  if (isObject(value) && value['callTimeoutMs'] !== undefined && value['call'] === undefined)
+    problems.push('callTimeoutMs needs call')
   if (misplaced.length > 0)
     problems.push(
       `worlds cannot be combined with ${misplaced.join(', ')}; move its fields to the top level of the default export, and remove worlds`,

@@ -41,7 +41,8 @@ export function repeat(stage: Stage, fromMs: number): readonly Step[] {
   for (let count = 0; atMs <= plan.latestStartMs && (count < route.length || endMs({ steps }) < untilMs); count++) {
     const period = { host: route[count % route.length] as string, atMs, forMs: faultMs(stage) }
     const faults = [...fault(stage, pattern.first, period), ...secondFault(stage, period)]
-    const overMs = endMs({ steps: faults })
+    // A restart takes no time, but visits in quick succession would wipe the memory of every member.
+    const overMs = pattern.route === 'visiting' ? atMs + period.forMs : endMs({ steps: faults })
     steps.push(...faults, ...load(stage, { ...period, forMs: overMs - atMs }))
     atMs = overMs + recoveryMs(stage)
   }
@@ -71,10 +72,16 @@ function secondFault(stage: Stage, first: Period): readonly Step[] {
   const { dice, plan, pattern, members } = stage
   if (!pattern.isPair) return []
   const isOnPeer = pattern.isSecondOnPeer && members.length >= MIN_PAIR_MEMBERS
-  const host = isOnPeer ? dice.one(peersOf(first.host, members)) : first.host
+  const host = isOnPeer ? peerOf(stage, first.host) : first.host
   const atMs = first.atMs + dice.delay(1, MAX_PAIR_GAP_MS)
   if (atMs > plan.latestStartMs) return []
   return fault(stage, pattern.second, { host, atMs, forMs: first.atMs + first.forMs - atMs })
+}
+
+/** A pair that recurs keeps its peer, since it leaves no time to recover. */
+function peerOf({ dice, pattern, members }: Stage, host: string): string {
+  if (pattern.route === 'visiting') return dice.one(peersOf(host, members))
+  return members.at(members.indexOf(host) - 1) as string
 }
 
 /** With too few hosts for a cut or a bridge, the host is isolated instead. */

@@ -3,6 +3,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
 import { checkProperty, play } from '../../../sim/index.ts'
+import { serviceModuleCheck } from '../../../sim/search/service-module.ts'
+import { problemsOf } from '../../../src/checks.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { answersNode } from '../node/hosts.ts'
 
@@ -70,6 +72,11 @@ it('A search shrinks a slow success to that call', async () => {
   const search = checkProperty({ ...SLEEPER, members: 2, calls: [10, 10_000], callTimeoutMs: '2s', reportDirectory })
   const { counterexample } = await search.catch((error) => error)
   expect(counterexample.scenario.steps).toMatchObject([{ do: 'call', with: 10_000 }])
+})
+
+it("A swarm's module may have the option only with call", () => {
+  const problems = (module) => problemsOf({ ...module, callTimeoutMs: 1000, worlds: {} }, serviceModuleCheck)
+  expect([SLEEPER, { service() {} }].map(problems)).toEqual([[], ['callTimeoutMs needs call']])
 })
 
 it.each([

@@ -29,6 +29,8 @@ it.each([
   const error = expect.objectContaining({ code: 'SIMULATION_STATE' })
   expect(calls).toStrictEqual([{ atMs: expect.any(Number), host: 'm1', with: 'ping', error }])
   expect(calls[0].skipped).toBe(skipped)
+  // A test for an earlier release may set this mark itself.
+  expect(Reflect.set(calls[0], 'skipped', false)).toBe(true)
   expect(message.includes('1 of 1 call was skipped')).toBe(skipped === true)
 })
 

@@ -48,6 +48,10 @@ describe('A misspelt fault', () => {
     expect(checkProperty({ faults })).rejects.toThrow(`did you mean "${meant}"?`),
   )
 
+  it.each(['crash', 'crash,pause'])('is not suspected in %j, which lacks its array', (faults) =>
+    expect(checkProperty({ faults })).rejects.toThrow('must be an array'),
+  )
+
   it.each([
     ['--kinds thorogh', 'thorough'],
     ['--with crashes', 'crash'],

@@ -79,6 +79,18 @@ describe('Repeated faults', () => {
     }
   })
 
+  it('in pairs do not end all three members within ten seconds', () => {
+    for (const scenario of generate({ members: 3, runs: 900 })) {
+      const losses = scenario.steps.filter(
+        (step) => ['crash', 'restart'].includes(step.do) && membersAt(scenario, step.atMs - 1).includes(step.host),
+      )
+      for (const { atMs } of losses) {
+        const near = losses.filter((other) => other.atMs >= atMs && other.atMs <= atMs + 10_000)
+        expect(new Set(near.map(({ host }) => host)).size).toBeLessThan(3)
+      }
+    }
+  })
+
   it('keep a link broken through the heals of other faults', () => {
     // The eleventh pattern always has one.
     const degraded = generate({ members: 4, runs: 3000 }).filter((_, turn) => turn % 22 === 10)
