@@ -416,17 +416,17 @@ export class Simulation<S = undefined, M = unknown, D = unknown, P = unknown, V 
     this.#scheduler.schedule(new Appointment(this.#settling, () => this.#observations.guard(then)), ms)
   }
 
-  /**
-   * The events that any member emits about another, as on `Cluster`; `observer` is the name of the member's host. `datagram` is
-   * emitted for every datagram that is sent, whatever its fate; the bytes are to be read, not kept, as the sender reuses them.
-   * `trace` is emitted, as a line of text, for each thing that {@link Simulation.traceHash} covers.
-   */
+  /** A member suspects a peer. The handler gets the name of the member's host, the peer and its accuser. */
   on(event: 'suspect', handler: SuspectHandler<M>): this
+  /** A member emits this event, as on `Cluster`. The handler gets the name of the member's host, and the peer. */
   on(event: 'join' | 'update' | 'suspect' | 'recover', handler: JoinHandler<M>): this
+  /** A member removes a peer. The handler gets the name of the member's host, the peer and the reason. */
   on(event: 'leave', handler: LeaveHandler<M>): this
   /** The warnings of all members. The report lists them too. */
   on(event: 'warning', handler: WarningHandler): this
+  /** Every datagram that is sent, whatever its fate. Do not keep the bytes, since the sender reuses them. */
   on(event: 'datagram', handler: DatagramHandler): this
+  /** A line of text for each thing that {@link Simulation.traceHash} covers. */
   on(event: 'trace', handler: LineHandler): this
   /**
    * A host has just done something, and its code is still running: a fault that the handler brings about comes before all that follows.

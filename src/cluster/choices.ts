@@ -40,7 +40,7 @@ const OPTIONS = objectOf({
 
 /**
  * The members that own a key, the first one first: fewer than `count` if there are fewer. Give it `cluster.members()`, this member
- * included. So an owner may be this member, which `ask()` and `send()` do not reach: compare its name with `cluster.self.name`.
+ * included. So an owner may be this member, which `ask()` reaches with `{ local: true }`.
  *
  * When a member joins, it takes keys from the others, and no other key moves. When it leaves, its keys go to all others alike, each to the
  * member that was second for it without `zone`. A suspect keeps its keys until it leaves. (Rendezvous hashing: Thaler and Ravishankar, 1998.)
