@@ -2,11 +2,15 @@
 // #region discover
 import { Cluster } from 'rollcall'
 
-const cluster = new Cluster({ cluster: 'shop', discover: 'machine', leaveOn: ['SIGINT'] })
+const { ROLLCALL_CLUSTER = 'shop' } = process.env
+const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, discover: 'machine', leaveOn: ['SIGINT'] })
 cluster.on('join', (member) => console.log('join', member.name))
 cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

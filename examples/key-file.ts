@@ -3,10 +3,17 @@
 import { readFile } from 'node:fs/promises'
 import { Cluster } from 'rollcall'
 
-const cluster = new Cluster({ seeds: process.env['ROLLCALL_SEEDS'], keys: () => readFile('rollcall.key') })
+const cluster = new Cluster({
+  cluster: process.env['ROLLCALL_CLUSTER'],
+  seeds: process.env['ROLLCALL_SEEDS'],
+  keys: () => readFile('rollcall.key'),
+})
 cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

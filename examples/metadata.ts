@@ -14,6 +14,7 @@ function readStatus(raw: unknown): Status {
 
 const [name, ...seeds] = process.argv.slice(2)
 const cluster = new Cluster<Status>({
+  cluster: process.env['ROLLCALL_CLUSTER'],
   name,
   seeds,
   host: '127.0.0.1',
@@ -27,5 +28,8 @@ cluster.on('warning', (warning) => console.warn(warning.message))
 await cluster.start()
 console.log('listening on', cluster.self.address)
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})

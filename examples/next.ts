@@ -7,6 +7,7 @@ const shared = globalThis as { rollcall?: Promise<Cluster> }
 
 async function start(): Promise<Cluster> {
   const cluster = new Cluster({
+    cluster: process.env['ROLLCALL_CLUSTER'],
     seeds: process.env['ROLLCALL_SEEDS']?.split(',') ?? [],
     thread: true,
     leaveOn: ['SIGTERM', 'SIGINT'],

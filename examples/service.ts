@@ -5,8 +5,9 @@
 // #region life cycle
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS = '' } = process.env
+const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS = '' } = process.env
 const cluster = new Cluster({
+  cluster: ROLLCALL_CLUSTER,
   name: NAME, // undefined: the host name and a random suffix
   host: HOST, // undefined: 0.0.0.0
   port: UDP_PORT === undefined ? undefined : Number(UDP_PORT), // undefined: 7390
@@ -24,9 +25,9 @@ cluster.start().then(
 )
 
 // Resolves when the cluster has ended: with undefined after leave(), with the reason if it ended by itself.
-const reason = await cluster.closed
-if (reason !== undefined) {
-  console.error(reason.message)
-  process.exitCode = 1
-}
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

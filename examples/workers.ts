@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 const WORKERS = 3
-const { UDP_PORT = 7390, SLOT, NODE_APP_INSTANCE } = process.env
+const { UDP_PORT = 7390, ROLLCALL_CLUSTER, SLOT, NODE_APP_INSTANCE } = process.env
 
 function fail(error = new Error()) {
   console.error(error)
@@ -26,6 +26,7 @@ if (processes.isPrimary) {
   const slot = Number(SLOT ?? NODE_APP_INSTANCE) // the latter with PM2, which does what the lines above do
   const slots = [...Array(WORKERS).keys()]
   const cluster = new Cluster({
+    cluster: ROLLCALL_CLUSTER,
     name: `worker-${slot}`, // a worker that is started again keeps its name and its port
     host: '127.0.0.1',
     port: Number(UDP_PORT) + slot,

@@ -63,10 +63,10 @@ cluster.start().then(
 )
 
 // After leave(), or because another living process has this name. Requests that are under way are still answered.
-const reason = await cluster.closed
-if (reason !== undefined) {
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error.message)
+  process.exitCode = 1
   isEnding = true
   server.close()
-  console.error(reason.message)
-  process.exitCode = 1
-}
+})

@@ -5,8 +5,10 @@ import { buffer } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
 import { Cluster } from 'rollcall'
 
-const { HOST = '127.0.0.1', UDP_PORT = 7400, HTTP_PORT = 8080, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402', CHOICE = 'turn' } = process.env
+const { HOST = '127.0.0.1', UDP_PORT = 7400, HTTP_PORT = 8080, CHOICE = 'turn' } = process.env
+const { ROLLCALL_CLUSTER, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
 const cluster = new Cluster({
+  cluster: ROLLCALL_CLUSTER,
   name: 'gateway', host: HOST, port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','),
   metadata: { role: 'gateway', http: Number(HTTP_PORT), weight: 0, draining: false },
   readMetadata: (raw) => Object.assign({ role: '', http: 0, weight: 1, draining: false }, raw),
@@ -41,5 +43,8 @@ server.listen(Number(HTTP_PORT), HOST, () => cluster.start().catch((error) => {
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', () => server.close(() => cluster.leave()))
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})

@@ -2,9 +2,9 @@
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST = '127.0.0.1', UDP_PORT, HTTP_PORT, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
+const { NAME, HOST = '127.0.0.1', UDP_PORT, HTTP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
 const metadata = { role: 'api', http: Number(HTTP_PORT), weight: 1, draining: false }
-const cluster = new Cluster({ name: NAME, host: HOST, port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','), metadata })
+const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: HOST, port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','), metadata })
 cluster.on('warning', (warning) => console.warn(warning.message))
 
 const server = createServer((request, response) => {
@@ -16,10 +16,13 @@ server.listen(metadata.http, HOST, () => cluster.start().catch((error) => {
 
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
-  await cluster.setMetadata({ ...metadata, draining: true }).catch(console.error) // gateways stop sending as the update reaches them
+  await cluster.setMetadata({ ...cluster.self.metadata, draining: true }).catch(console.error) // gateways stop sending as the update reaches them
   await new Promise((answered) => server.close(answered)) // what still runs is finished
   await cluster.leave()
 })
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})

@@ -4,8 +4,9 @@ import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, ownersOf } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
+const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
 const cluster = new Cluster({
+  cluster: ROLLCALL_CLUSTER,
   name: NAME,
   host: HOST,
   port: UDP_PORT,
@@ -14,7 +15,9 @@ const cluster = new Cluster({
 })
 cluster.on('warning', (warning) => console.warn(warning.message))
 void cluster.closed.then((error) => {
-  if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
 })
 
 // Sharding: each key is counted by its owner.

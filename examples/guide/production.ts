@@ -2,9 +2,10 @@
 // #region production
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
+const { NAME, HOST, UDP_PORT } = process.env
+const { ROLLCALL_CLUSTER = 'shop-production', ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env // an empty key is refused
 const cluster = new Cluster({
-  cluster: 'shop-production',
+  cluster: ROLLCALL_CLUSTER,
   name: NAME,
   host: HOST,
   port: UDP_PORT,
@@ -16,6 +17,9 @@ cluster.on('warning', (warning) => console.warn(warning.code, warning.message))
 const { size } = await cluster.start()
 console.log('started, and the cluster has size', size)
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

@@ -4,9 +4,10 @@ import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, ownersOf } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, ROLLCALL_SEEDS, ROLLCALL_KEY = '', DRAIN_MS = 7000 } = process.env
+const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, DRAIN_MS = 7000 } = process.env
+const { ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY = '' } = process.env
 const options = { name: NAME, host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS, keys: ROLLCALL_KEY }
-const cluster = new Cluster({ ...options, metadata: { draining: false } })
+const cluster = new Cluster({ ...options, cluster: ROLLCALL_CLUSTER, metadata: { draining: false } })
 cluster.on('warning', (warning) => console.warn(warning.message))
 cluster.on('message', ({ data: path, reply }) => reply(`${cluster.self.name} serves ${String(path)}\n`))
 
@@ -30,7 +31,7 @@ const server = createServer((request, response) => {
 
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
-  await cluster.setMetadata({ draining: true }) // 1. announce
+  await cluster.setMetadata({ ...cluster.self.metadata, draining: true }) // 1. announce
   await sleep(Number(DRAIN_MS)) // 2. wait
   await new Promise((resolve) => server.close(resolve)) // 3. drain
   await cluster.leave() // 4. leave
@@ -39,6 +40,9 @@ process.once('SIGTERM', async () => {
 await cluster.start().catch((error) => {
   if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
 })
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

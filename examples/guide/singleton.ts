@@ -4,7 +4,8 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 const [name, port, ...seeds] = process.argv.slice(2)
-const cluster = new Cluster({ name, host: '127.0.0.1', port: Number(port), seeds, leaveOn: ['SIGINT'] })
+const options = { name, host: '127.0.0.1', port: Number(port), seeds }
+const cluster = new Cluster({ ...options, cluster: process.env['ROLLCALL_CLUSTER'], leaveOn: ['SIGINT'] })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const lease = cluster.lease('billing', { voters: ['a', 'b', 'c'], leaseMs: 2000 })
 lease.on('gain', async ({ token, signal }) => {
@@ -15,6 +16,9 @@ lease.on('gain', async ({ token, signal }) => {
 })
 await cluster.start()
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

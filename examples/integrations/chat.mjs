@@ -7,7 +7,7 @@ import { Server } from 'socket.io'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 
 const [httpPort, port, ...seeds] = process.argv.slice(2)
-const cluster = new Cluster({ host: '127.0.0.1', port: Number(port), seeds })
+const cluster = new Cluster({ cluster: process.env.ROLLCALL_CLUSTER, host: '127.0.0.1', port: Number(port), seeds })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const http = createServer()
 const io = new Server(http, { adapter: createAdapter(cluster, ClusterAdapterWithHeartbeat) })
@@ -27,6 +27,9 @@ process.once('SIGTERM', async () => {
   await cluster.leave()
 })
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

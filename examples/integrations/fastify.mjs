@@ -5,8 +5,21 @@ import Fastify from 'fastify'
 import { Cluster } from 'rollcall'
 import routes from './routes.mjs'
 
-const { HOST = '127.0.0.1', HTTP_PORT = 3000, UDP_PORT, ROLLCALL_SEEDS, DRAIN_MS = 7000 } = process.env
-const cluster = new Cluster({ host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS, metadata: { draining: false } })
+const {
+  HOST = '127.0.0.1',
+  HTTP_PORT = 3000,
+  UDP_PORT,
+  ROLLCALL_CLUSTER,
+  ROLLCALL_SEEDS,
+  DRAIN_MS = 7000,
+} = process.env
+const cluster = new Cluster({
+  cluster: ROLLCALL_CLUSTER,
+  host: HOST,
+  port: UDP_PORT,
+  seeds: ROLLCALL_SEEDS,
+  metadata: { draining: false },
+})
 cluster.on('warning', (warning) => console.warn(warning.message))
 const app = Fastify().decorate('cluster', cluster).register(routes)
 app.addHook('preClose', async () => {
@@ -25,6 +38,9 @@ await cluster.start().catch((error) => {
   if (error.code !== 'ROLLCALL_STATE') throw error // a shutdown during the join is no failure
 })
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

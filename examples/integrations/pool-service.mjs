@@ -4,8 +4,14 @@ import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 import { createPool, getPrice } from './pool-fetch.mjs'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
-const cluster = new Cluster({ name: NAME, host: HOST, port: UDP_PORT, seeds: ROLLCALL_SEEDS })
+const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
+const cluster = new Cluster({
+  cluster: ROLLCALL_CLUSTER,
+  name: NAME,
+  host: HOST,
+  port: UDP_PORT,
+  seeds: ROLLCALL_SEEDS,
+})
 cluster.on('warning', (warning) => console.warn(warning.message))
 const pool = createPool(cluster)
 await cluster.start() // the pool is empty until a peer has joined
@@ -24,6 +30,9 @@ process.once('SIGTERM', async () => {
   await cluster.leave() // 3. leave
 })
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

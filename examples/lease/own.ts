@@ -5,8 +5,8 @@
 import { Cluster } from 'rollcall'
 import { ownershipByLease } from './service.ts'
 
-const { NAME, PORT = '0', SEEDS } = process.env
-const cluster = new Cluster({ name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS })
+const { NAME, PORT = '0', SEEDS, ROLLCALL_CLUSTER } = process.env
+const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const ledger = ownershipByLease(cluster, ['m0', 'm1', 'm2'])
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
@@ -18,8 +18,10 @@ setInterval(() => {
   if (ledger.owns() === owned) return
   owned = !owned
   console.log(owned ? 'owns the ledger' : 'no longer owns it')
-}, 5)
+}, 5).unref()
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
-process.exit()
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})

@@ -4,9 +4,10 @@ import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 import { createPool, readMetadata } from './pool.ts'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
+const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
 const httpPort = Number(HTTP_PORT)
 const cluster = new Cluster({
+  cluster: ROLLCALL_CLUSTER,
   name: NAME,
   host: HOST,
   port: UDP_PORT,
@@ -34,6 +35,9 @@ createServer((request, response) => {
 await cluster.start()
 console.log(NAME, 'is running')
 
-const error = await cluster.closed
-if (error !== undefined) throw error // exit, so that the supervisor restarts the process
+void cluster.closed.then((error) => {
+  if (error === undefined) return
+  console.error(error)
+  process.exit(1) // so that the supervisor restarts it
+})
 // #endregion

@@ -36,10 +36,21 @@ describe.each(recipes)('The recipe in $path', ({ code }) => {
     expect(code).toMatch(/\.on\('warning', \(warning\) => console\.warn\(.*warning\.message/)
   })
 
+  // A rejection would not end a process that logs unhandled ones, as PM2 and Next.js do.
   it('fails if its cluster closes with an error', () => {
-    const [, awaited, passed, rest = ''] =
-      /(?:const (\w+) = await \w+\.closed|\.closed\.then\(\((\w+)\) =>)([^]*)/.exec(code) ?? []
-    const error = awaited ?? passed
-    expect(rest).toMatch(new RegExp(`throw ${error}|fail\\(${error}\\)|console\\.error\\(${error}[^]*process\\.exit`))
+    const [, handler = ''] = /void \w+\.closed\.then\(\(error\) =>([^]*)/.exec(code) ?? []
+    expect(handler).toMatch(/fail\(error\)|console\.error\(error.*\s+process\.exit(?:\(1\)|Code = 1)/)
+  })
+
+  it('finishes loading while its cluster runs', () => {
+    expect(code).not.toMatch(/await \w+\.closed/)
+  })
+
+  it('reads the name of its cluster from the variable that the commands read', () => {
+    expect(code).toMatch(/(?:cluster:|CLUSTER =) \S*ROLLCALL_CLUSTER/)
+  })
+
+  it('keeps its other metadata when it changes some', () => {
+    expect(code).not.toMatch(/setMetadata\((?!\{ \.\.\.\w+\.self\.metadata,)/)
   })
 })

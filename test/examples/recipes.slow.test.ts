@@ -1,0 +1,105 @@
+/** The recipes that need no other package, run as entry files. test/readme/recipes.test.ts checks the text of all. */
+import { spawnSync } from 'node:child_process'
+import { dirname, join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { describe, expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { ORDINARY_KEY } from '../ordinary.ts'
+import { read, ROOT } from '../repository.ts'
+import { answersNode } from '../sim/node/hosts.ts'
+import { entryFiles } from '../sim/node/process/programs.ts'
+
+answersNode()
+const save = entryFiles()
+
+const SHUTDOWN = { path: 'examples/guide/shutdown.mjs', keys: ORDINARY_KEY }
+const DEPLOY = { path: 'dist/examples/deploy/service.js', keys: ORDINARY_KEY, defaultName: 'hello' }
+const BACKEND = { path: 'dist/examples/gateway/service.js' }
+const RECIPES = [
+  SHUTDOWN,
+  DEPLOY,
+  BACKEND,
+  { path: 'dist/examples/guide/production.js', keys: ORDINARY_KEY, defaultName: 'shop-production' },
+  { path: 'dist/examples/gateway/gateway.js' },
+  { path: 'dist/examples/guide/singleton.js' },
+  { path: 'dist/examples/member.js' },
+  { path: 'dist/examples/service.js' },
+  { path: 'dist/examples/tutorial/main.js' },
+  { path: 'examples/guide/counter.mjs' },
+  { path: 'examples/integrations/pool-service.mjs' },
+]
+const ENV = { NAME: 'a', HOST: '127.0.0.1', ROLLCALL_KEY: ORDINARY_KEY }
+
+/** The source of a recipe, with imports that work from any folder. */
+function sourceOf(path) {
+  return read(path).replaceAll("from './", `from '${pathToFileURL(join(ROOT, dirname(path))).href}/`)
+}
+
+/** Runs a recipe, and exports its cluster. Some bind the loopback address, so the peer is in the same process. */
+async function simulate({ path, keys, defaultName }, env = {}) {
+  const cluster = env.ROLLCALL_CLUSTER ?? defaultName
+  const peer = { cluster, keys, host: ENV.HOST, port: 0, seeds: '127.0.0.1:7001', metadata: { httpPort: 1 } }
+  const entry = save(`${sourceOf(path)}
+    export { cluster }
+    export const join = () => new Cluster(${JSON.stringify(peer)}).start()`)
+  const ports = { UDP_PORT: '7001', HTTP_PORT: '8080', ROLLCALL_SEEDS: '127.0.0.1:7001' }
+  const program = () => ({ entry, argv: ['a', '7001'], env: { ...ENV, ...ports, ...env } })
+  const sim = new Simulation({ seed: 1, members: 1, program })
+  await sim.run(6000)
+  return sim
+}
+
+describe.each(RECIPES)('$path', (recipe) => {
+  it('shows its exports to a simulation', async () => {
+    await using sim = await simulate(recipe)
+    expect(sim.service('m0').cluster.state).toBe('running')
+  })
+
+  it.each([
+    ['its default cluster', {}],
+    ['the cluster that ROLLCALL_CLUSTER names', { ROLLCALL_CLUSTER: 'staging' }],
+  ])('is in %s', async (_, env) => {
+    await using sim = await simulate(recipe, env)
+    expect(await sim.call('m0', (program) => program.join())).toMatchObject({ joined: true, size: 2 })
+  })
+
+  // It listens on all interfaces.
+  if (recipe === DEPLOY) return
+
+  it('exits with 1 after a fatal error, even if unhandled rejections are only logged', () => {
+    const entry = save(`import { Cluster as Real } from 'rollcall'
+      process.on('unhandledRejection', console.warn)
+      class Cluster extends Real {
+        constructor(options) {
+          super({ ...options, seeds: [] })
+          const value = new Promise((resolve) => setTimeout(resolve, 100, new Error('a fatal error')))
+          Object.defineProperty(this, 'closed', { value })
+        }
+      }
+      ${sourceOf(recipe.path).replace(/import \{ Cluster,?/, 'import {')}`)
+    const options = { env: { ...ENV, UDP_PORT: '0', HTTP_PORT: '0' }, encoding: 'utf8', timeout: 30_000 }
+    const { status, stderr } = spawnSync(process.execPath, [entry, 'a', '0'], options)
+    expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining('a fatal error') })
+  })
+})
+
+it.each([SHUTDOWN, DEPLOY, BACKEND])('$path keeps its other metadata when it drains', async (recipe) => {
+  await using sim = await simulate(recipe)
+  const { cluster } = sim.service('m0')
+  await sim.call('m0', () => cluster.setMetadata({ zone: 'west', draining: false }))
+  sim.signal('m0', 'SIGTERM')
+  await sim.run(100)
+  expect(cluster.self.metadata).toEqual({ zone: 'west', draining: true })
+})
+
+it.each([SHUTDOWN, DEPLOY])('$path exits with 1 if it loses its name after it has started', async ({ path }) => {
+  const env = { NAME: 'twin', ROLLCALL_SEEDS: 'm0,m1', ROLLCALL_KEY: ORDINARY_KEY }
+  const program = () => ({ entry: join(ROOT, path), env })
+  await using sim = new Simulation({ seed: 1, members: 2, checks: false, program })
+  sim.partition(['m0'])
+  await sim.run(5500)
+  expect([...sim.services.keys()]).toHaveLength(2)
+  sim.heal()
+  await sim.run(30_000)
+  expect(new Set(sim.hosts.map((host) => sim.process(host).exitCode))).toEqual(new Set([1, undefined]))
+})
