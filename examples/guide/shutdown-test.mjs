@@ -1,5 +1,4 @@
 /** Deploys shutdown.mjs on simulated hosts while requests arrive: `node examples/guide/shutdown-test.mjs`. */
-// #region test
 import 'rollcall/sim/node'
 import assert from 'node:assert/strict'
 import { checkProperty } from 'rollcall/sim'
@@ -15,4 +14,3 @@ await checkProperty({
   finally: { 'no request fails': (sim) => assert.deepEqual(sim.service('balancer').failures, []) },
   sometimes: { 'all serve': (sim) => sim.service('balancer').served.size === 3 },
 })
-// #endregion

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
-import { runFrontPageTest } from '../examples/front-page.ts'
+import { runRolloutTest } from '../examples/http-rollout.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { blocksIn, freePort } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
@@ -219,7 +219,7 @@ it('the Fastify recipe leaves when the application calls close()', { timeout: 30
   expect(await ended).toEqual({ status: 0, errors: '' })
 })
 
-it("the Fastify recipe passes the README's deployment test with stock routes", () => {
+it("the Fastify recipe passes the manual's deployment test with stock routes", () => {
   const routes = `async function routes(app) {
     const isReady = () => app.cluster.state === 'running' && !app.cluster.self.metadata.draining
     app.get('/ready', (_, reply) => reply.code(isReady() ? 200 : 503).send())
@@ -227,6 +227,6 @@ it("the Fastify recipe passes the README's deployment test with stock routes", (
   }
   Object.assign(process.env, { HOST: '0.0.0.0', HTTP_PORT: '8080' })`
   const service = read('examples/integrations/fastify.mjs').replace(/^import routes .*/m, routes)
-  const { status, stderr } = runFrontPageTest(service, { project: project.folder, runs: 4 })
+  const { status, stderr } = runRolloutTest(service, { project: project.folder, runs: 4 })
   expect(status, stderr).toBe(0)
 })

@@ -1,4 +1,4 @@
-/** The examples that the manual links to without quoting them. */
+/** The examples that the manual links to without quoting them, or quotes without their output. */
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { ROOT } from '../repository.ts'
@@ -62,6 +62,8 @@ the job has moved, and a late write is rejected`,
   pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
   flush: `
 api-2 got the flush from api-1, and keeps 0 entries`,
+  'guide/call': `
+answered by healthy`,
   'lease/property': /^60 runs, [^]*always "one owner": 60 runs\n.*failover": [1-9]/m,
   'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
   stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,

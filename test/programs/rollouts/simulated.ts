@@ -1,4 +1,4 @@
-/** Sends its parent the verdict of the README's deployment test. It has its own process, since it patches Node. */
+/** Sends its parent the verdict of the manual's deployment test. It has its own process, since it patches Node. */
 import 'rollcall/sim/node'
 import { join } from 'node:path'
 import { checkProperty, type PropertyError } from 'rollcall/sim'

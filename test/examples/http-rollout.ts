@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { read, ROOT } from '../repository.ts'
 
-export const FRONT_PAGE_TEST = read('examples/guide/shutdown-test.mjs')
+export const ROLLOUT_TEST = read('examples/guide/shutdown-test.mjs')
 
-/** Runs the README's deployment test on the source of a service, in a new folder of `project`. Other options go to the search. */
-export function runFrontPageTest(service, { project = join(ROOT, 'dist'), test = FRONT_PAGE_TEST, ...options } = {}) {
-  const cwd = mkdtempSync(join(project, 'front-page-'))
+/** Runs the manual's deployment test on the source of a service, in a new folder of `project`. Other options go to the search. */
+export function runRolloutTest(service, { project = join(ROOT, 'dist'), test = ROLLOUT_TEST, ...options } = {}) {
+  const cwd = mkdtempSync(join(project, 'http-rollout-'))
   onTestFinished(() => rmSync(cwd, { recursive: true, force: true }))
   writeFileSync(join(cwd, 'shutdown.mjs'), service)
   writeFileSync(join(cwd, 'balancer.mjs'), read('examples/guide/balancer.mjs'))

@@ -1,8 +1,8 @@
-/** The README's deployment test gives the verdicts that real processes get behind HAProxy. */
+/** The manual's deployment test gives the verdicts that real processes get behind HAProxy. */
 import { describe, expect, it } from 'vitest'
 import { IS_FULL } from '../full.ts'
 import { read } from '../repository.ts'
-import { FRONT_PAGE_TEST, runFrontPageTest } from './front-page.ts'
+import { ROLLOUT_TEST, runRolloutTest } from './http-rollout.ts'
 
 const RECIPE = read('examples/guide/shutdown.mjs')
 
@@ -18,14 +18,14 @@ function expectPass({ status, stderr }) {
   expect(stderr).not.toContain('[PROPERTY_')
 }
 
-describe('The test on the front page passes', () => {
+describe('The deployment test passes', () => {
   it('the recipe', () => {
-    expectPass(runFrontPageTest(RECIPE, { seed: 2, runs: 1 }))
+    expectPass(runRolloutTest(RECIPE, { seed: 2, runs: 1 }))
   })
 
   it.runIf(IS_FULL)('the recipe without the option rollout, as in 0.9', () => {
-    const test = edited(FRONT_PAGE_TEST, [/ *rollout:.*\n/, ''])
-    expectPass(runFrontPageTest(RECIPE, { test, seed: 2, runs: 1 }))
+    const test = edited(ROLLOUT_TEST, [/ *rollout:.*\n/, ''])
+    expectPass(runRolloutTest(RECIPE, { test, seed: 2, runs: 1 }))
   })
 
   it.runIf(IS_FULL)('a plain server.close() with slow responses, which health checks do not hold open', () => {
@@ -34,11 +34,11 @@ describe('The test on the front page passes', () => {
       [/.*'connection', 'close'.*/, ''],
       ['response.end(answer)', 'setTimeout(() => response.end(answer), 4130)'],
     )
-    expectPass(runFrontPageTest(service, { runs: 2 }))
+    expectPass(runRolloutTest(service, { runs: 2 }))
   })
 })
 
-describe('The test on the front page fails a service that', () => {
+describe('The deployment test fails a service that', () => {
   const lock = `
     import { existsSync, writeFileSync } from 'node:fs'
     const isLocked = existsSync('/data/lock')
@@ -47,7 +47,7 @@ describe('The test on the front page fails a service that', () => {
 
   it('waits for only two health checks', () => {
     const service = edited(RECIPE, [/DRAIN_MS = \d+/, 'DRAIN_MS = 4130'])
-    expect(runFrontPageTest(service).stderr).toMatch(/no request fails[^]*ECONNREFUSED/)
+    expect(runRolloutTest(service).stderr).toMatch(/no request fails[^]*ECONNREFUSED/)
   })
 
   it.runIf(IS_FULL).for([
@@ -64,6 +64,6 @@ describe('The test on the front page fails a service that', () => {
       ['createServer(', 'createServer({ keepAliveTimeout: 72_000 }, '],
     ],
   ])('%s', ([, failure, ...edits]) => {
-    expect(runFrontPageTest(edited(RECIPE, ...edits)).stderr).toMatch(failure)
+    expect(runRolloutTest(edited(RECIPE, ...edits)).stderr).toMatch(failure)
   })
 })
