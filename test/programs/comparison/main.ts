@@ -1,5 +1,5 @@
 /**
- * Prints the comparison table of src/docs/benchmarks.md, which describes the method. After a build:
+ * Prints the comparison table of src/docs/benchmarks.md. After a build:
  *
  *     node dist/test/programs/comparison/main.js [--rounds 5] [--idle 30] [--wait 80] [--cache FOLDER] [LIBRARY...]
  *

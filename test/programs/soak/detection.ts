@@ -1,5 +1,5 @@
 /**
- * Measures failure detection under `fast`, and the thread's memory. src/docs/benchmarks.md has the method.
+ * Measures failure detection under `fast`, and the thread's memory. src/docs/internals/benchmarks.md has the method.
  *
  *     node dist/test/programs/soak/detection.js [--failures 11]
  */

@@ -1,5 +1,5 @@
 /**
- * Topics and requests beside Redis, NATS and bare datagrams. src/docs/benchmarks.md has the method.
+ * Topics and requests beside Redis, NATS and bare datagrams. src/docs/internals/benchmarks.md has the method.
  *
  *     node dist/test/programs/bench/topics/main.js [--quick] [--vs FOLDER | --previous | --thread]
  *       [--path 1500|machine] [--warm-up SECONDS] [--rounds 5]

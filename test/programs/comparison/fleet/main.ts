@@ -1,4 +1,4 @@
-/** Measures large clusters of real processes. src/docs/benchmarks.md describes the method, and `--help` the options. */
+/** Measures large clusters of real processes. src/docs/internals/benchmarks.md describes the method, and `--help` the options. */
 import { spawnSync } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync, mkdirSync } from 'node:fs'
