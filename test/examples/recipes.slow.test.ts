@@ -72,7 +72,7 @@ describe.each(RECIPES)('$path', (recipe) => {
       class Cluster extends Real {
         constructor(options) {
           super({ ...options, seeds: [] })
-          const value = new Promise((resolve) => setTimeout(resolve, 100, new Error('a fatal error')))
+          const value = Promise.resolve(new Error('a fatal error'))
           Object.defineProperty(this, 'closed', { value })
         }
       }

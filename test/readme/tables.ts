@@ -103,6 +103,9 @@ function constraints(): Rows {
   return [...names].map((name) => [name, ...columns.flatMap((rows) => rows.find(([each]) => each === name)?.slice(1) ?? ['n/a'])])
 }
 
+/** The overloads of `sim.on` that the manual describes under "Events", and not in a row each. */
+const LISTED_AS_EVENTS = /^on\((?:event|'leave'|'datagram'|'trace'),/
+
 /** The cluster for which the manual shows bounds. */
 const SHOWN = { members: 50, loss: 0.05 }
 
@@ -134,7 +137,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
     return partsOf('Bounds').map(({ name }) => [name, ...computed.map((each) => rounded(each[name as keyof Bounds]))])
   },
   'simulation-options': () => options('SimulationOptions', 'MemberChoices'),
-  'simulation-calls': () => calls('Simulation'),
+  'simulation-calls': () => calls('Simulation').filter(([call = '']) => !LISTED_AS_EVENTS.test(call)),
   'simulation-errors': () => codes('SimulationErrorCode'),
   links: () => options('LinkOptions'),
   clocks: () => options('ClockOptions'),
