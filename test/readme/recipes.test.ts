@@ -5,7 +5,14 @@ import { PAGES } from './pages.ts'
 import { blocksIn } from './programs.ts'
 
 /** The first two start their own processes to play a scene, and the simulator runs the others. */
-const NOT_DEPLOYED = ['demo/service.ts', 'pool.ts', 'guide/server.mjs', 'postgres/service.mjs', 'store/server.ts']
+const NOT_DEPLOYED = [
+  'demo/service.ts',
+  'pool.ts',
+  'guide/hello.mjs',
+  'guide/server.mjs',
+  'postgres/service.mjs',
+  'store/server.ts',
+]
 
 /** A service is configured from outside, or runs until a signal. Other examples play a scene and end. */
 function isService(code) {
