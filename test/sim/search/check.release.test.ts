@@ -185,7 +185,7 @@ describe('A failing property', () => {
 it.each([
   [{ sometime: {} }, 'did you mean sometimes?'],
   [{ always: {} }, 'did you mean invariants?'],
-  [{ faults: ['partitions'] }, 'faults[0] must be one of'],
+  [{ faults: ['partitions'] }, 'did you mean "partition"?'],
   [{ faults: 'partition' }, 'faults must be an array'],
   [{ runs: 0 }, 'runs must be'],
   [{ members: 1 }, 'at least 2 members'],

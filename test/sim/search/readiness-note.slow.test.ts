@@ -72,7 +72,8 @@ describe('A deployment that outruns a copying store', () => {
     const { code, message, counterexample } = await failure(property)
     const again = await failure({ ...property, replay: counterexample.scenario })
     expect(code).toBe('PROPERTY_FAILED')
-    for (const text of [message, again.message]) expect(text).toMatch(/^.*key-\d+ is lost\n.*rollout\.ready\.\n/)
+    for (const text of [message, again.message])
+      expect(text).toMatch(/^.*key-\d+ is lost\n.* were skipped.*\n.*rollout\.ready\.\n/)
   })
 
   it('passes with rollout.ready', async () => {
