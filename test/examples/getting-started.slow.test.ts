@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it, vi } from 'vitest'
 import { read, ROOT } from '../repository.ts'
-import { GUIDE, HELLO, runHelloTest } from './hello.ts'
+import { GUIDE, HELLO, HELLO_TEST, runHelloTest } from './hello.ts'
 
 vi.setConfig({ testTimeout: 120_000 })
 
@@ -11,6 +11,15 @@ const FIXED = HELLO.replace(bug, fix)
 
 it('the property test passes with the fix that the guide shows', () => {
   const { status, stdout } = runHelloTest({ service: FIXED })
+  expect(status, stdout).toBe(0)
+})
+
+it('the fixed service passes a short harsh search with the conditions that the guide shows', () => {
+  const [, before, after] = /^```diff\n-( +finally.*)\n([^]*?)^```/m.exec(read(GUIDE))
+  const test = HELLO_TEST.replace("['firewall']", "'harsh', runs: 5").replace(before, () =>
+    after.replaceAll(/^\+/gm, ''),
+  )
+  const { status, stdout } = runHelloTest({ test, service: FIXED })
   expect(status, stdout).toBe(0)
 })
 
