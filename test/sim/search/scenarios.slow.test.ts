@@ -93,6 +93,6 @@ describe("faults: 'thorough'", () => {
   })
 
   it('is named when the option is misspelt', () => {
-    expect(() => resolveProperty({ faults: 'thorogh' })).toThrow('an array of kinds of faults, or "thorough"')
+    expect(() => resolveProperty({ faults: 'thorogh' })).toThrow('did you mean "thorough"?')
   })
 })
