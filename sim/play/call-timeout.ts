@@ -18,15 +18,18 @@ interface Pause {
 export interface WatchedCall {
   readonly host: string
   readonly description: string
-  isOpen(): boolean
 }
 
-/** Fails the run if a call that begins now is still open once its host has run for `timeoutMs`. */
-export function watchCall<S, M>(sim: Simulation<S, M>, call: WatchedCall, timeoutMs: number): void {
+/**
+ * Fails the run if a call that begins now is still open once its host has run for `timeoutMs`.
+ * Call the returned function when it settles.
+ */
+export function watchCall<S, M>(sim: Simulation<S, M>, call: WatchedCall, timeoutMs: number): () => void {
   const startMs = sim.now
   const limitMs = timeoutMs + TOLERANCE_MS
+  let isOpen = true
   const check = (): void => {
-    if (!call.isOpen()) return
+    if (!isOpen) return
     const dueMs = deadlineMs(startMs, limitMs, pausesOf(sim, call.host))
     if (sim.now < dueMs) return sim.at(dueMs === Infinity ? sim.now + limitMs : dueMs, check)
     const pausedMs = Math.round(dueMs - startMs - limitMs)
@@ -35,6 +38,11 @@ export function watchCall<S, M>(sim: Simulation<S, M>, call: WatchedCall, timeou
     sim.fail('SIMULATION_CHECK', headline, { checker: 'callTimeoutMs' })
   }
   sim.at(startMs + limitMs, check)
+  return () => {
+    // The end of a SIGSTOP is not known in advance, so the deadline can pass between two checks.
+    if (sim.now >= startMs + limitMs) check()
+    isOpen = false
+  }
 }
 
 /** The pauses are in the order of their starts, and may overlap. */

@@ -92,6 +92,7 @@ export class Calls<S, M> {
     if (call === undefined) return
     const begun = { atMs, host, with: what }
     const index = this.#calls.push(begun) - 1
+    const endWatch = this.#timeoutMs === undefined ? undefined : watchCall(this.#sim, { host, description: described(begun) }, this.#timeoutMs)
     let wasMade = false
     const make = (service: S): unknown => {
       wasMade = true
@@ -104,6 +105,7 @@ export class Calls<S, M> {
       const hidden = { settledAtMs: { value: this.#sim.now }, ...(isSkipped && { skipped: { value: true, writable: true, configurable: true } }) }
       this.#calls[index] = Object.defineProperties({ ...begun, ...result }, hidden)
       this.#open--
+      endWatch?.()
       if ('answer' in result) this.#succeeded++
       else if (wasMade) this.#firstError ??= errorText(result.error)
       // A payload may name a host that only larger scenarios have, and such a call simply fails.
@@ -111,9 +113,6 @@ export class Calls<S, M> {
       onSettled?.()
     }
     this.#open++
-    if (this.#timeoutMs !== undefined) {
-      watchCall(this.#sim, { host, description: described(begun), isOpen: () => this.#calls[index] === begun }, this.#timeoutMs)
-    }
     // As in a handler, where it lets no time pass by itself.
     runHandler(() => this.#sim.callWith(host, what, make)).then((answer) => settle({ answer }), (error: unknown) => settle({ error }))
   }

@@ -13,6 +13,7 @@ answersNode()
 const names = podNames(2)
 const [host, peer] = names
 const CALLED_MS = 3217
+const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms))
 /** The payload is the length of the call. */
 const SLEEPER = {
   options: ordinaryOptions,
@@ -52,13 +53,27 @@ it.each([
   expect(outcome.message).toContain(`the call of ${host} with "forever", made at 3217 ms, took longer than`)
 })
 
-it('SIGSTOP is a pause too', async () => {
+/** The call has 1,217 ms left when its host is stopped. */
+function playedWithStop(call, continuedMs) {
   const onSimulation = (sim) => {
     sim.at(3500, () => sim.signal(host, 'SIGSTOP'))
-    sim.at(8500, () => sim.signal(host, 'SIGCONT'))
+    sim.at(continuedMs, () => sim.signal(host, 'SIGCONT'))
   }
-  const { outcome } = await played('forever', [{ atMs: 20_000, do: 'heal' }], { onSimulation })
+  return played(0, [{ atMs: 20_000, do: 'heal' }], { call, onSimulation })
+}
+
+it('SIGSTOP is a pause too', async () => {
+  const { outcome } = await playedWithStop(() => new Promise(() => {}), 8500)
   expect(outcome.message).toContain('not counting 5000 ms')
+})
+
+it.each([4013, 4801, 5507, 6229])('After a SIGCONT at %i ms, a call gets exactly the rest of its limit', async (atMs) => {
+  const endingAfter = (restMs) => async () => {
+    await sleep(400) // until the host continues
+    await sleep(restMs)
+  }
+  expect((await playedWithStop(endingAfter(1217), atMs)).outcome).toMatchObject({ ok: true })
+  expect((await playedWithStop(endingAfter(1218), atMs)).outcome).toMatchObject({ checker: 'callTimeoutMs' })
 })
 
 it('A run without a final condition waits for a limit beyond its end', async () => {
