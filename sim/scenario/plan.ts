@@ -35,6 +35,11 @@ const AT_THE_END = 0.2
 /** The longest time between what belongs together, such as a crash and the restart, with `lan` settings. */
 const LATER_MS = 30_000
 
+/** The plan's scale for times that concern a service, whose timeouts do not shrink with a faster profile. */
+export function serviceScale({ scale }: Plan): number {
+  return Math.max(1, scale)
+}
+
 /** The longest delay between steps that race with each other, with `lan` settings. */
 export const NEAR_MS = 3000
 

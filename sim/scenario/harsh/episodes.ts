@@ -6,7 +6,7 @@
  */
 import { Dice } from '../dice.ts'
 import type { TargetedPlan } from '../outages.ts'
-import { NEAR_MS } from '../plan.ts'
+import { NEAR_MS, serviceScale } from '../plan.ts'
 import { endMs, firstHosts, type Step, type Trigger } from '../scenario.ts'
 import {
   allHosts,
@@ -74,7 +74,7 @@ class Episodes {
     this.#plan = plan
     this.#cast = cast
     this.#hosts = allHosts(plan, cast)
-    this.#reactionMs = Math.ceil(REACTION_MS * Math.max(1, plan.scale))
+    this.#reactionMs = Math.ceil(REACTION_MS * serviceScale(plan))
   }
 
   /** A step that waits is listed before the one that brings its event about. */

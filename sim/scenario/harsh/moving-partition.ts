@@ -4,7 +4,7 @@
  */
 import { Dice } from '../dice.ts'
 import type { TargetedPlan } from '../outages.ts'
-import { NEAR_MS } from '../plan.ts'
+import { NEAR_MS, serviceScale } from '../plan.ts'
 import { firstHosts, type Step } from '../scenario.ts'
 import { allHosts, calls, type Cast, REACTION_MS } from './steps.ts'
 
@@ -86,7 +86,7 @@ function restartAfterMove(dice: Dice, plan: TargetedPlan, previous: Phase | unde
   if (previous === undefined || !dice.chance(RESTARTED)) return []
   const inBoth = membersOutside(plan, [...previous.minority, ...phase.minority])
   const host = phase.bridge ?? dice.one(inBoth.length > 0 ? inBoth : previous.minority)
-  const reactionMs = REACTION_MS * Math.max(1, plan.scale)
+  const reactionMs = REACTION_MS * serviceScale(plan)
   const atMs = Math.min(plan.latestStartMs, phase.atMs + dice.delay(1, reactionMs))
   if (!dice.chance(POWER_LOSS)) return [{ atMs, do: 'restart', host }]
   return [
@@ -116,7 +116,7 @@ function load(dice: Dice, plan: TargetedPlan, cast: Cast, phase: Phase, next: Ph
 
 /** Every voter competes for one lease, from its start and again after each restart. */
 function candidacies(dice: Dice, plan: TargetedPlan, steps: readonly Step[]): readonly Step[] {
-  const lease = { voters: Math.min(plan.members, dice.one([3, 5])), leaseMs: 4000 * Math.max(1, plan.scale) }
+  const lease = { voters: Math.min(plan.members, dice.one([3, 5])), leaseMs: 4000 * serviceScale(plan) }
   const voters = firstHosts({ members: lease.voters })
   const restarts = steps.filter((step) => step.do === 'restart').filter(({ host }) => voters.includes(host))
   return [...voters.map((host) => ({ atMs: 0, host })), ...restarts].map(({ atMs, host }) => ({

@@ -5,6 +5,7 @@ import { faultKinds, type PartialKind, type PropertyFault } from '../constraints
 import { Dice } from '../dice.ts'
 import { calls, type Cast, omitting } from '../harsh/steps.ts'
 import type { Period, TargetedPlan } from '../outages.ts'
+import { serviceScale } from '../plan.ts'
 import { firstHosts, type Step } from '../scenario.ts'
 import { firewallCuts, plainCuts } from './cuts.ts'
 
@@ -49,7 +50,7 @@ export function drawPartialPartition(
 ): PartialPartition {
   const dice = new Dice(plan.seed, kind === 'firewall' ? kind : 'partial partition')
   // The timeouts of a service do not shrink with a faster profile.
-  const scale = Math.max(1, plan.scale)
+  const scale = serviceScale(plan)
   const atMs = Math.min(dice.time(FORMED_MS * scale, 2 * FORMED_MS * scale), Math.floor(plan.latestStartMs / 2))
   const times = { atMs, forMs: dice.time(LENGTH_MS.least * scale, LENGTH_MS.most * scale) }
   const healedMs = atMs + times.forMs

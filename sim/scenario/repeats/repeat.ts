@@ -3,6 +3,7 @@ import type { Dice } from '../dice.ts'
 import { allHosts, calls, type Cast, crashAndRestart, REACTION_MS, transient } from '../harsh/steps.ts'
 import { cutOff, type Period, type TargetedPlan } from '../outages.ts'
 import { MIN_PARTIAL_MEMBERS } from '../partial/turns.ts'
+import { serviceScale } from '../plan.ts'
 import { endMs, type Step } from '../scenario.ts'
 import type { Pattern, RepeatedFault } from './patterns.ts'
 
@@ -35,7 +36,7 @@ export function membersNeeded({ first, isPair }: Pattern): number {
 export function repeat(stage: Stage, fromMs: number): readonly Step[] {
   const { dice, plan, pattern, members } = stage
   const route = dice.shuffled(dice.some(members, pattern.route === 'recurring' ? 1 : MAX_VISITED))
-  const untilMs = fromMs + LENGTH_MS * scaleOf(plan)
+  const untilMs = fromMs + LENGTH_MS * serviceScale(plan)
   const steps: Step[] = []
   let atMs = fromMs
   for (let count = 0; atMs <= plan.latestStartMs && (count < route.length || endMs({ steps }) < untilMs); count++) {
@@ -49,13 +50,8 @@ export function repeat(stage: Stage, fromMs: number): readonly Step[] {
   return steps
 }
 
-/** The timeouts of a service do not shrink with a faster profile. */
-function scaleOf({ scale }: TargetedPlan): number {
-  return Math.max(1, scale)
-}
-
 function faultMs({ dice, plan, pattern: { route, first } }: Stage): number {
-  const scale = scaleOf(plan)
+  const scale = serviceScale(plan)
   if (route === 'recurring') return dice.time(FLAP_MS.least * scale, FLAP_MS.most * scale)
   if (first === 'partial-partition') return dice.time(PARTIAL_VISIT_MS.least * scale, PARTIAL_VISIT_MS.most * scale)
   return Math.max(FLAP_MS.most, dice.time(plan.removalMs, 1.2 * plan.removalMs))
@@ -64,7 +60,7 @@ function faultMs({ dice, plan, pattern: { route, first } }: Stage): number {
 /** Before the next visit, a service gets the time to restore its replicas. */
 function recoveryMs({ dice, plan, pattern }: Stage): number {
   const leastMs = pattern.route === 'recurring' ? FLAP_MS.least : FLAP_MS.most / 2
-  return dice.delay(leastMs * scaleOf(plan), FLAP_MS.most * scaleOf(plan))
+  return dice.delay(leastMs * serviceScale(plan), FLAP_MS.most * serviceScale(plan))
 }
 
 /** It ends together with the first, since a heal would end both. */
@@ -104,7 +100,7 @@ function behindBridge({ dice, pattern, members }: Stage, period: Period): readon
 
 /** The host is busy when the fault strikes. More calls come before it is detected, late in the fault, and just after it. */
 function load({ dice, plan, cast, members }: Stage, { host, atMs, forMs }: Period): readonly Step[] {
-  const nearMs = (): number => dice.delay(1, REACTION_MS * scaleOf(plan))
+  const nearMs = (): number => dice.delay(1, REACTION_MS * serviceScale(plan))
   const during = forMs === 0 ? [] : [atMs + nearMs(), dice.time(atMs + forMs / 2, atMs + forMs)]
   return [atMs - nearMs(), ...during, atMs + forMs + nearMs()].flatMap((ms) =>
     calls(dice, plan, cast, ms, [host, dice.one(members)]),

@@ -3,7 +3,7 @@ import { Dice } from '../dice.ts'
 import type { Cast } from '../harsh/steps.ts'
 import type { TargetedPlan } from '../outages.ts'
 import { MIN_PARTIAL_MEMBERS } from '../partial/turns.ts'
-import { NEAR_MS } from '../plan.ts'
+import { NEAR_MS, serviceScale } from '../plan.ts'
 import { firstHosts, type Step } from '../scenario.ts'
 import { type FaultsAmong, withBrokenLink, withMemberDown } from './degrade.ts'
 import { drawPattern } from './patterns.ts'
@@ -17,7 +17,7 @@ const SETTLED_MS = { least: 12_000, most: 18_000 } as const
 export function drawRepeats(plan: TargetedPlan, cast: Cast): readonly Step[] {
   const dice = new Dice(plan.seed, 'repeats')
   const pattern = drawPattern(dice, repeatsTurn(plan.seed))
-  const scale = Math.max(1, plan.scale)
+  const scale = serviceScale(plan)
   const earlyMs = Math.floor(plan.latestStartMs / 4)
   const degradedMs = Math.min(earlyMs, dice.time(SETTLED_MS.least * scale, SETTLED_MS.most * scale))
   const fromMs = degradedMs + Math.min(earlyMs, dice.time(1000, 2 * NEAR_MS * scale))

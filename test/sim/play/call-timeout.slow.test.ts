@@ -67,14 +67,17 @@ it('SIGSTOP is a pause too', async () => {
   expect(outcome.message).toContain('not counting 5000 ms')
 })
 
-it.each([4013, 4801, 5507, 6229])('After a SIGCONT at %i ms, a call gets exactly the rest of its limit', async (atMs) => {
-  const endingAfter = (restMs) => async () => {
-    await sleep(400) // until the host continues
-    await sleep(restMs)
-  }
-  expect((await playedWithStop(endingAfter(1217), atMs)).outcome).toMatchObject({ ok: true })
-  expect((await playedWithStop(endingAfter(1218), atMs)).outcome).toMatchObject({ checker: 'callTimeoutMs' })
-})
+it.each([4013, 4801, 5507, 6229])(
+  'After a SIGCONT at %i ms, a call gets exactly the rest of its limit',
+  async (atMs) => {
+    const endingAfter = (restMs) => async () => {
+      await sleep(400) // until the host continues
+      await sleep(restMs)
+    }
+    expect((await playedWithStop(endingAfter(1217), atMs)).outcome).toMatchObject({ ok: true })
+    expect((await playedWithStop(endingAfter(1218), atMs)).outcome).toMatchObject({ checker: 'callTimeoutMs' })
+  },
+)
 
 it('A run without a final condition waits for a limit beyond its end', async () => {
   const { outcome } = await played('forever', [], { callTimeoutMs: 700_000 })
