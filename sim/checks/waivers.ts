@@ -1,6 +1,6 @@
 /** How often checkers let a case pass because of a fault. A rule that is always waived proves nothing. */
 
-/** The checkers that accept a fault as an excuse. */
+/** The checkers that accept a fault as an excuse. `heal` did so up to 0.10, and stored results have its count. */
 const WAIVING = [
   'blameless',
   'repair',

@@ -23,15 +23,25 @@ export class Wiretap {
   }
 
   claimsIn(sender: WatchedLife, datagram: Uint8Array): readonly Claim[] | undefined {
+    const decoded = this.#codecOf(sender).decode(datagram)
+    if (decoded.ok) return decoded.packet.updates.map(({ claim }) => claim)
+    return decoded.reason === 'replayed' ? [] : undefined
+  }
+
+  /** The name that a ping is meant for, whoever has its address by now. Undefined for other datagrams. */
+  pingTargetIn(sender: WatchedLife, datagram: Uint8Array): string | undefined {
+    const decoded = this.#codecOf(sender).decode(datagram)
+    return decoded.ok && decoded.packet.message.kind === 'ping' ? decoded.packet.message.target : undefined
+  }
+
+  #codecOf(sender: WatchedLife): WireCodec {
     const tap = this.#taps.get(sender) ?? tapFor(sender)
     this.#taps.set(sender, tap)
     if (tap.keys !== sender.keys) {
       tap.keys = sender.keys
       tap.ring.adopt({ secrets: tap.keys.map(({ secret }) => secret), sealing: 'accept' })
     }
-    const decoded = tap.codec.decode(datagram)
-    if (decoded.ok) return decoded.packet.updates.map(({ claim }) => claim)
-    return decoded.reason === 'replayed' ? [] : undefined
+    return tap.codec
   }
 }
 
