@@ -271,7 +271,9 @@ export class Connection {
     if (ack.credit === 0 || sender.progressAt === now) this.#reportProgress(ack.credit === 0, now)
     const mtu = context.paths?.mtu
     if (mtu !== undefined && sender.runLength.takeAlarm()) context.emit({ type: 'narrow', name: this.#peer.name, mtu })
-    this.#window.onAcknowledged(this, sender.flight, sender.takeSample(), now)
+    const sample = sender.takeSample()
+    if (sample !== undefined) context.detector.onDelivered(this.#peer, sample.sentAt, now)
+    this.#window.onAcknowledged(this, sender.flight, sample, now)
     if (outcome !== 'reset') return this.#settle(outcome, 'onDelivered', now)
     counts.resets++
     this.#stream = ack.stream

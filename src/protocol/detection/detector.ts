@@ -215,6 +215,14 @@ export class Detector {
     for (const probe of this.#prober.takeRetries(sender, now)) if (this.#parts.budget.take('retry', now)) this.sender.ping(probe, now)
   }
 
+  /**
+   * That member has acknowledged stream data that left at `sentAt`. Later pings may be queued behind such data (L4).
+   * The youngest probes are left out, since the acknowledgement may have waited in the socket for less than a stall.
+   */
+  onDelivered(peer: Life, sentAt: Instant, now: Instant): void {
+    this.#prober.overtakeBetween(peer, sentAt, later(now, -this.#parts.settings.probeTimeoutMs / 2))
+  }
+
   /** This process has stalled for `lateMs` (W2). */
   stalled(lateMs: number, now: Instant): void {
     this.#timing.onStall()

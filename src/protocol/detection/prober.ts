@@ -52,7 +52,7 @@ interface OpenProbe {
   /** It is `direct`, and its policy lets it turn `indirect`. */
   mayEscalate: boolean
   readonly startedAt: Instant
-  /** The target has acked an introduction since. */
+  /** The target has acked an introduction since, or data that was queued before the ping (L4). */
   isOvertaken: boolean
   /** When the latest ping left, from any socket. */
   pingedAt: Instant
@@ -89,6 +89,12 @@ export class Prober {
 
   overtake(name: string): void {
     for (const probe of this.#open) if (probe.target.name === name) probe.isOvertaken = true
+  }
+
+  /** Overtakes the probes of that instance that started between these times. */
+  overtakeBetween(peer: Life, earliest: Instant, latest: Instant): void {
+    for (const probe of this.#open)
+      if (probe.startedAt >= earliest && probe.startedAt <= latest && isTarget(probe, peer)) probe.isOvertaken = true
   }
 
   begin(cause: ProbeCause, target: Target, sequence: Sequence, timing: Timing, isRepeat: boolean, now: Instant): Probe {

@@ -35,7 +35,8 @@ class End {
     this.#tables = tables({ self })
     const emit = (event) => event.type === 'checkpoint' && this.#checkpoints.push({ ...event, since: wire.now })
     const bridges = { to: () => [], onRelayed() {} }
-    this.streams = STREAMS.create({ ...this.#tables, bridges, emit, use() {} }, wire.now)
+    const detector = { onDelivered() {} }
+    this.streams = STREAMS.create({ ...this.#tables, bridges, detector, emit, use() {} }, wire.now)
     const numberOf = (data) => Buffer.from(data).readUInt32BE()
     this.#channel = this.streams.open(CHANNELS.messaging, {
       onMessage: (_from, data) => this.received.push(numberOf(data)),

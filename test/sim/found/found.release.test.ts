@@ -20,6 +20,7 @@ const FOUND: Readonly<Record<string, string>> = {
   'a-suspend-that-both-clocks-miss': 'a skipped message gets its publisher’s gap, although it seems older than the subscription',
   'a-restart-in-the-moment-of-a-pause': 'the standstill of a process is not that of its successor, which begins in the same millisecond',
   'last-words-in-the-moment-of-a-restart': 'what a process said last is not answered to its successor, which begins in the same millisecond',
+  'an-uplink-that-suddenly-slows': 'a publisher does not suspect subscribers whose pings are queued behind its own data',
   'two-lives-of-one-millisecond': 'a process that started in the same millisecond as its predecessor, by a clock set back meanwhile, is another one',
   'two-that-neither-reaches': 'two members that are alone find each other through a balancer, though both advertise what the other cannot use',
   'two-of-one-name-that-ask-each-other': 'only the younger one ends, and not both',
