@@ -73,7 +73,7 @@ export interface LayerContext<Event = unknown> {
     /** A layer has reached that peer only through `relay`. This starts a check of the link. */
     onRelayed(name: string, relay: string, now: Instant): void
   }
-  /** For a layer whose data can delay probes: the peer has acknowledged a datagram that left at `sentAt`. */
+  /** While a layer has enough in flight to delay probes: the peer has acknowledged a datagram that left at `sentAt`. */
   readonly detector: { onDelivered(peer: Life, sentAt: Instant, now: Instant): void }
   readonly absences: Pick<Absences, 'ageMs'>
   readonly observes: boolean

@@ -3,61 +3,75 @@ import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { ordinaryOptions, podNames } from '../ordinary.ts'
 
-const [sender, peer] = podNames(2)
+const members = podNames(7)
+const [sender, peer] = members
 
-/** Every other member subscribes to the sender's topic. `suspects` are those that the sender has suspected. */
-async function started(members, network = {}) {
-  const sim = new Simulation({
-    seed: 1,
-    members: podNames(members),
-    warm: true,
-    checks: false,
-    network,
-    options: ordinaryOptions,
-  })
+/** All others subscribe to the sender's topic. `suspects` are those that the sender has suspected. */
+async function started(network = {}) {
+  const sim = new Simulation({ seed: 1, members, warm: true, checks: false, network, options: ordinaryOptions })
   const suspects = []
   sim.on('suspect', (host, { name }) => host === sender && suspects.push(name))
   const topicOf = (host) => sim.cluster(host).topic('t')
-  for (const host of sim.hosts.slice(1)) topicOf(host).subscribe(() => {})
+  for (const host of members.slice(1)) topicOf(host).subscribe(() => {})
+  const publish = (count, bytes = 5000) => {
+    for (let index = 0; index < count; index++)
+      topicOf(sender)
+        .publish(new Uint8Array(bytes))
+        .catch(() => {})
+  }
   await sim.run(113)
-  void topicOf(sender).publish('opens the streams')
+  publish(1)
   await sim.run(3217)
-  // A call of probe() would join a probe that is still open.
-  const probes = () => sim.cluster(sender).stats().protocol.probes
-  const before = probes()
-  await sim.runUntil(() => probes() > before, { withinMs: 2000 })
+  // The tests start in the pause after a round, since probe() would join a probe that is still open.
+  const counters = () => sim.cluster(sender).stats().protocol
+  const before = counters().probes
+  await sim.runUntil(() => counters().probes > before, { withinMs: 2000 })
   await sim.run(97)
-  return Object.assign(sim, { suspects, topic: topicOf(sender) })
+  return Object.assign(sim, { suspects, publish, counters })
 }
 
-it.each([2, 5])('A publisher among %i members suspects nobody when its uplink suddenly slows', async (members) => {
-  await using sim = await started(members)
-  sim.uplink(sender, { bytesPerSecond: 2_000_000 })
-  for (let count = 0; count < 400; count++) sim.topic.publish(new Uint8Array(5000)).catch(() => {})
-  await sim.run(613)
-  sim.uplink(sender, { bytesPerSecond: 40_000 })
+it('A publisher suspects nobody when its uplink suddenly slows', async () => {
+  await using sim = await started()
+  sim.uplink(sender, { bytesPerSecond: 20_000_000 })
+  sim.publish(200)
+  await sim.run(213)
+  sim.uplink(sender, { bytesPerSecond: 175_000 })
   void sim.cluster(sender).probe(peer)
-  await sim.run(4000)
-  expect(sim.cluster(sender).stats().protocol.failedProbes).toBeGreaterThan(0)
+  await sim.run(3000)
+  expect(sim.counters().failedProbes).toBeGreaterThan(0)
   expect(sim.suspects).toEqual([])
 })
 
-it('An acknowledgement from just before a crash does not delay the suspicion', async () => {
-  await using sim = await started(2, { latencyMs: 20 })
-  void sim.topic.publish('the last one')
-  await sim.run(31)
-  sim.crash(peer)
+it('Acknowledgements from just before a failure do not delay the suspicion', async () => {
+  await using sim = await started({ latencyMs: 20 })
+  sim.publish(200)
+  await sim.run(311)
+  let isAcknowledging = false
+  sim.on('packet', ({ from, kind }) => void (isAcknowledging ||= from === peer && kind === 'stream'))
+  await sim.runUntil(() => isAcknowledging, { withinMs: 100 })
+  sim.vanish(peer)
   void sim.cluster(sender).probe(peer)
-  await sim.run(400)
+  await sim.run(1013)
+  expect(sim.suspects).toEqual([peer])
+})
+
+it('Acknowledgements from the queue of a dead peer do not delay the suspicion', async () => {
+  await using sim = await started()
+  sim.on('packet', ({ from }) => (from === peer ? { delayMs: 400 } : 'pass'))
+  sim.publish(1, 100)
+  await sim.run(31)
+  sim.vanish(peer)
+  void sim.cluster(sender).probe(peer)
+  await sim.run(1013)
   expect(sim.suspects).toEqual([peer])
 })
 
 it('Data that overtakes a ping does not excuse its loss', async () => {
-  await using sim = await started(2)
-  sim.on('packet', ({ from, kind }) => (from === sender && kind === 'ping' ? 'drop' : 'pass'))
+  await using sim = await started({ latencyMs: 20 })
+  sim.on('packet', ({ to, kind }) => (to === peer && kind === 'ping' ? 'drop' : 'pass'))
   void sim.cluster(sender).probe(peer)
-  await sim.run(613)
-  void sim.topic.publish('after the ping')
-  await sim.run(400)
+  await sim.run(313)
+  sim.publish(200)
+  await sim.run(700)
   expect(sim.suspects).toEqual([peer])
 })

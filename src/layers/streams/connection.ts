@@ -272,7 +272,8 @@ export class Connection {
     const mtu = context.paths?.mtu
     if (mtu !== undefined && sender.runLength.takeAlarm()) context.emit({ type: 'narrow', name: this.#peer.name, mtu })
     const sample = sender.takeSample()
-    if (sample !== undefined) context.detector.onDelivered(this.#peer, sample.sentAt, now)
+    if (sample !== undefined && this.#window.mayDelayProbes)
+      context.detector.onDelivered(this.#peer, sample.sentAt, now)
     this.#window.onAcknowledged(this, sender.flight, sample, now)
     if (outcome !== 'reset') return this.#settle(outcome, 'onDelivered', now)
     counts.resets++

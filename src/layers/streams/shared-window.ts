@@ -1,4 +1,5 @@
 import type { Instant } from '../../protocol/types.ts'
+import { DATAGRAM_LIMIT } from '../../wire/limits.ts'
 import { CREDIT_LIFETIME_MS, MAX_ACK_DELAY_MS } from './limits.ts'
 import { type DelaySample, type Flight, Path } from './path.ts'
 
@@ -66,6 +67,11 @@ export class SharedWindow<Stream> {
   /** In segments. */
   get size(): number {
     return this.#size
+  }
+
+  /** Whether more is in flight than the slowest supported uplink carries within a probe timeout. */
+  get mayDelayProbes(): boolean {
+    return this.#bytesInFlight > DIRECT_SIZES.normal * DATAGRAM_LIMIT
   }
 
   /** When any stream was last acknowledged. */
