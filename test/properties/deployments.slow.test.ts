@@ -22,6 +22,16 @@ const RANGES = IS_FULL
       ['wan', { seed: 7, runs: 6 }],
     ]
 
+/** A predecessor defends its name while its successor waits, and then crashes or vanishes. */
+const FAILED_SUCCESSIONS = [
+  ['lan', 241_447_943],
+  ['lan', 241_447_927],
+  ['wan', 241_447_924],
+  ['wan', 241_447_944],
+  ['wan', 241_447_964],
+  ['wan', 241_447_972],
+]
+
 /** In the short one, a pod finds a successor long before its name is free. */
 const SUCCESSIONS = IS_FULL
   ? Array.from({ length: PROPERTY_RUNS / 4 }, (_, index) => [PROFILES[index % PROFILES.length], FIRST_SEED + index])
@@ -71,10 +81,13 @@ it.each(sample(FAILED_SEEDS.flatMap((seed) => PROFILES.map((profile) => [seed, p
   },
 )
 
-it.each(SUCCESSIONS)('rollcall passes successions under %s, with seed %i', async (profile, seed) => {
-  const replay = successionScenario(seed, profile)
-  expect(await checkProperty({ ...deploymentProperty(profile), replay })).toMatchObject({ runs: 1 })
-})
+it.each([...SUCCESSIONS, ...sample(FAILED_SUCCESSIONS)])(
+  'rollcall passes successions under %s, with seed %i',
+  async (profile, seed) => {
+    const replay = successionScenario(seed, profile)
+    expect(await checkProperty({ ...deploymentProperty(profile), replay })).toMatchObject({ runs: 1 })
+  },
+)
 
 it.for(RANGES)(
   'rollcall passes its own deployments under %s',

@@ -84,7 +84,7 @@ export class NameConflict {
     const { memberRules, outbox, waitsForNameUntil } = this.#parts
     outbox.tell(memberRules.announced ? { type: 'namesake', claim } : { type: 'name-contested' })
     if (!memberRules.announced && waitsForNameUntil !== undefined) {
-      this.#predecessor = new PredecessorWait(waitsForNameUntil)
+      this.#predecessor = new PredecessorWait(claim, waitsForNameUntil)
       outbox.tell({ type: 'predecessor', isAwaited: true })
     }
     this.#probe(claim, now)
@@ -104,9 +104,9 @@ export class NameConflict {
    * A newcomer closes; of two that start together, only the younger one. An established member keeps running, or anybody could close
    * it by acking under its name. It takes the name back from a younger process, and leaves it to an older one.
    */
-  onAck({ target: { name, address }, sequence }: Probe, now: Instant): void {
+  onAck({ target: { name, address }, sequence }: Probe, sender: Life, now: Instant): void {
     this.#silentRival = undefined
-    if (this.#probeAgain(this.#predecessor?.onAck(now))) return
+    if (this.#probeAgain(this.#predecessor?.onAck(sender, now))) return
     const { memberRules, outbox, settings, writer } = this.#parts
     const isFirst = this.#rival !== undefined && isOlder(memberRules.self, this.#rival)
     if ((isFirst && memberRules.announced) || memberRules.isKnown(now)) this.#settle(isFirst, now)
@@ -137,7 +137,7 @@ export class NameConflict {
 
   #settle(takesName: boolean, now: Instant): void {
     const { memberRules, outbox, settings } = this.#parts
-    if (takesName && this.#rival !== undefined) memberRules.overrule(this.#rival, now)
+    if (takesName && this.#rival !== undefined) memberRules.overrule(this.#predecessor?.claim ?? this.#rival, now)
     this.#hasName = takesName
     this.#rival = undefined
     this.#isRetry = false

@@ -1,5 +1,5 @@
 /** A newcomer's wait for the process that still has its name. The detector sends the probes. */
-import { type Instant, later } from '../types.ts'
+import { type Claim, type Instant, later, type Life } from '../types.ts'
 
 /** Peers tell a newcomer nothing, so it has to poll. */
 const POLL_INTERVAL_MS = 200
@@ -11,13 +11,21 @@ export class PredecessorWait {
   readonly #deadline: Instant
   /** Consecutive unanswered probes. Undefined until one is answered. */
   #misses: number | undefined
+  #claim: Claim
 
-  constructor(deadline: Instant) {
+  constructor(claim: Claim, deadline: Instant) {
+    this.#claim = claim
     this.#deadline = deadline
   }
 
+  /** What the newcomer must overrule. The predecessor's incarnation can rise during the wait, as when it defends its name. */
+  get claim(): Claim {
+    return this.#claim
+  }
+
   /** When to probe again; undefined if the wait is over. */
-  onAck(now: Instant): Instant | undefined {
+  onAck({ incarnation }: Life, now: Instant): Instant | undefined {
+    if (incarnation > this.#claim.incarnation) this.#claim = { ...this.#claim, incarnation }
     this.#misses = 0
     return now < this.#deadline ? later(now, Math.min(POLL_INTERVAL_MS, this.#deadline - now)) : undefined
   }
