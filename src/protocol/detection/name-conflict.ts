@@ -123,8 +123,10 @@ export class NameConflict {
   }
 
   /** The rival is not at its address, so the name is free. */
-  onGone({ target }: Probe, now: Instant): void {
-    this.#silentRival = target.instance
+  onGone(probe: Probe, now: Instant): void {
+    // Without any reply this member may be the one that is cut off, and must not outbid a predecessor that still runs.
+    if (this.#predecessor !== undefined && probe.refusals + probe.nacks > 0) this.#rival = this.#predecessor.claim
+    this.#silentRival = probe.target.instance
     this.#settle(true, now)
   }
 
@@ -137,7 +139,7 @@ export class NameConflict {
 
   #settle(takesName: boolean, now: Instant): void {
     const { memberRules, outbox, settings } = this.#parts
-    if (takesName && this.#rival !== undefined) memberRules.overrule(this.#predecessor?.claim ?? this.#rival, now)
+    if (takesName && this.#rival !== undefined) memberRules.overrule(this.#rival, now)
     this.#hasName = takesName
     this.#rival = undefined
     this.#isRetry = false

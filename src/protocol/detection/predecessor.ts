@@ -1,4 +1,5 @@
 /** A newcomer's wait for the process that still has its name. The detector sends the probes. */
+import { ABOVE_ANOTHER } from '../members/rules.ts'
 import { type Claim, type Instant, later, type Life } from '../types.ts'
 
 /** Peers tell a newcomer nothing, so it has to poll. */
@@ -11,14 +12,15 @@ export class PredecessorWait {
   readonly #deadline: Instant
   /** Consecutive unanswered probes. Undefined until one is answered. */
   #misses: number | undefined
+  readonly #firstClaim: Claim
   #claim: Claim
 
   constructor(claim: Claim, deadline: Instant) {
-    this.#claim = claim
+    this.#firstClaim = this.#claim = claim
     this.#deadline = deadline
   }
 
-  /** What the newcomer must overrule. The predecessor's incarnation can rise during the wait, as when it defends its name. */
+  /** With the incarnation of its last ack. That can rise during the wait, as when it defends its name. */
   get claim(): Claim {
     return this.#claim
   }
@@ -32,6 +34,9 @@ export class PredecessorWait {
 
   /** When to probe again; undefined if the name counts as free. */
   onTimeout(now: Instant): Instant | undefined {
-    return this.#misses !== undefined && ++this.#misses < MISSES_LIMIT ? now : undefined
+    const hasDefended = this.#claim.incarnation - this.#firstClaim.incarnation >= ABOVE_ANOTHER
+    // One that has defended its name is in backoff, and could not take it back at once after a stall.
+    const limit = MISSES_LIMIT + Number(hasDefended)
+    return this.#misses !== undefined && ++this.#misses < limit ? now : undefined
   }
 }
