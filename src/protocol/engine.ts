@@ -108,6 +108,7 @@ const NOBODY = ''
 
 /** What the rules share. Each names the parts that it uses, and is given all. */
 interface Parts extends MemberRulesParts, PacketWriterParts, GossipParts, DetectorParts, ListServerParts, GreetingParts, IncomingParts {
+  readonly detector: Detector
   readonly memberRules: MemberRules
   readonly roster: Roster
   readonly gossip: Gossip

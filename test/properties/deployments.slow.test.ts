@@ -22,7 +22,7 @@ const RANGES = IS_FULL
       ['wan', { seed: 7, runs: 6 }],
     ]
 
-/** A predecessor defends its name while its successor waits, and then crashes or vanishes. */
+/** In these, a pod takes its list from a successor that still waits for its name. */
 const FAILED_SUCCESSIONS = [
   ['lan', 241_447_943],
   ['lan', 241_447_927],
@@ -30,6 +30,7 @@ const FAILED_SUCCESSIONS = [
   ['wan', 241_447_944],
   ['wan', 241_447_964],
   ['wan', 241_447_972],
+  ['fast', 1_100_024],
 ]
 
 /** In the short one, a pod finds a successor long before its name is free. */

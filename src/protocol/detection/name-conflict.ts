@@ -46,6 +46,11 @@ export class NameConflict {
     return this.#rival
   }
 
+  /** The process that this newcomer waits for, once it has acked. */
+  get predecessor(): Claim | undefined {
+    return this.#predecessor?.hasAcked === true && !this.#parts.memberRules.announced ? this.#rival : undefined
+  }
+
   get isOpen(): boolean {
     return this.#rival !== undefined
   }
@@ -84,7 +89,7 @@ export class NameConflict {
     const { memberRules, outbox, waitsForNameUntil } = this.#parts
     outbox.tell(memberRules.announced ? { type: 'namesake', claim } : { type: 'name-contested' })
     if (!memberRules.announced && waitsForNameUntil !== undefined) {
-      this.#predecessor = new PredecessorWait(claim, waitsForNameUntil)
+      this.#predecessor = new PredecessorWait(waitsForNameUntil)
       outbox.tell({ type: 'predecessor', isAwaited: true })
     }
     this.#probe(claim, now)
@@ -104,9 +109,9 @@ export class NameConflict {
    * A newcomer closes; of two that start together, only the younger one. An established member keeps running, or anybody could close
    * it by acking under its name. It takes the name back from a younger process, and leaves it to an older one.
    */
-  onAck({ target: { name, address }, sequence }: Probe, sender: Life, now: Instant): void {
+  onAck({ target: { name, address }, sequence }: Probe, now: Instant): void {
     this.#silentRival = undefined
-    if (this.#probeAgain(this.#predecessor?.onAck(sender, now))) return
+    if (this.#probeAgain(this.#predecessor?.onAck(now))) return
     const { memberRules, outbox, settings, writer } = this.#parts
     const isFirst = this.#rival !== undefined && isOlder(memberRules.self, this.#rival)
     if ((isFirst && memberRules.announced) || memberRules.isKnown(now)) this.#settle(isFirst, now)
@@ -123,10 +128,8 @@ export class NameConflict {
   }
 
   /** The rival is not at its address, so the name is free. */
-  onGone(probe: Probe, now: Instant): void {
-    // Without any reply this member may be the one that is cut off, and must not outbid a predecessor that still runs.
-    if (this.#predecessor !== undefined && probe.refusals + probe.nacks > 0) this.#rival = this.#predecessor.claim
-    this.#silentRival = probe.target.instance
+  onGone({ target }: Probe, now: Instant): void {
+    this.#silentRival = target.instance
     this.#settle(true, now)
   }
 

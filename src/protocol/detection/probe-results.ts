@@ -74,7 +74,7 @@ export class ProbeResults {
     if (entry !== undefined) this.#confirmRunning(entry, probe, helper === undefined, now)
     if (probe.isRequested && entry !== undefined && helper === undefined) links.onDirectAck(entry, sequence, now)
     if (probe.isRequested) this.#parts.outbox.tell({ type: 'answered', name: target.name })
-    if (probe.policy.subject === 'rival') conflict.onAck(probe, target, now)
+    if (probe.policy.subject === 'rival') conflict.onAck(probe, now)
     return true
   }
 

@@ -12,7 +12,8 @@
 import type { MemberRules } from '../members/rules.ts'
 import { bucketCount, type Entry, type MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
-import type { Address, Codec, Fingerprint, Given, Nonce, Wanted } from '../types.ts'
+import type { Address, Fingerprint, Given, Nonce, Wanted } from '../types.ts'
+import { servedRecord, type ServedRecordParts } from './served-record.ts'
 import type { Compare } from './session.ts'
 
 const SUM_BYTES = 4
@@ -23,9 +24,8 @@ const PLACE_BYTES = 4
 /** Bytes by which the headers of a page's lists may be longer than those of empty lists. */
 const LENGTHS_RESERVE = 4
 
-export interface ComparisonServerParts {
+export interface ComparisonServerParts extends ServedRecordParts {
   readonly members: MemberTable
-  readonly codec: Codec
   readonly outbox: Outbox
   readonly memberRules: Pick<MemberRules, 'self'>
 }
@@ -96,7 +96,7 @@ export class ComparisonServer {
     let page: { readonly absent: number[]; readonly updates: Uint8Array[] } = { absent: [], updates: [] }
     let left = room
     for (const place of places) {
-      const found = [...this.#parts.members.list.at(place)].map((entry) => this.#parts.codec.encodeUpdate(entry))
+      const found = [...this.#parts.members.list.at(place)].map((entry) => servedRecord(this.#parts, entry))
       for (const bytes of found.length === 0 ? [undefined] : found) {
         const length = bytes?.length ?? PLACE_BYTES
         if (length > left) {

@@ -24,8 +24,9 @@ import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { hashText } from '../tools/hash.ts'
-import type { Address, Claim, Codec, Cookies, Instant, Life, Message } from '../types.ts'
+import type { Address, Claim, Cookies, Instant, Life, Message } from '../types.ts'
 import { ComparisonServer } from './comparison-server.ts'
+import { servedRecord, type ServedRecordParts } from './served-record.ts'
 import { type Compare, type Page, REQUEST_ATTEMPTS, type Want } from './session.ts'
 
 type Hello = Extract<Message, { kind: 'hello' }>
@@ -54,9 +55,8 @@ export type Service = 'given' | 'cookie' | 'repeated' | 'busy'
 /** A page says after and through which name it goes; room for the longest name is kept free. */
 const THROUGH_RESERVE = 98
 
-export interface ListServerParts {
+export interface ListServerParts extends ServedRecordParts {
   readonly members: MemberTable
-  readonly codec: Codec
   readonly cookies: Cookies
   readonly writer: PacketWriter
   readonly outbox: Outbox
@@ -146,7 +146,7 @@ export class ListServer {
     for (;;) {
       const next = queued.shift() ?? (rest.next().value as Entry | undefined)
       if (next === undefined) break
-      const bytes = codec.encodeUpdate(next)
+      const bytes = servedRecord(this.#parts, next)
       if (bytes.length > room) {
         const message: Page = { ...empty, through }
         return { message, packet: { sender, message, updates }, over: [next, ...queued] }

@@ -99,7 +99,7 @@ export const BELIEVED_UNHEARD = 10
  * new metadata bring it one higher. When one more was enough, two processes of one name that told new metadata each second replaced each
  * other 200 times in ten minutes. Incarnations begin as clock times in milliseconds, so a process that starts a second later is above it.
  */
-export const ABOVE_ANOTHER = 1000
+const ABOVE_ANOTHER = 1000
 
 /** Layers repair what a member missed in a shorter partition. After a longer one it is warned. */
 export const LONG_PARTITION_MS = 120_000

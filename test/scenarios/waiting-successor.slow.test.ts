@@ -1,0 +1,48 @@
+/** N4: a successor that waits for its name is a seed, and members that join through it must not spread its claim. */
+import { expect, it } from 'vitest'
+import { Simulation } from '../../sim/index.ts'
+import { ordinaryOptions, podName } from '../ordinary.ts'
+
+const [PREDECESSOR, NEWCOMER, SUCCESSOR] = ['m0', 'm3', 'm100']
+const nameOf = (host) => podName(Number(host.slice(1)) % 100)
+
+/** `events` are the warnings and removals from the newcomer's start on. */
+async function waiting(seedsOfNewcomer) {
+  const seedsOf = (host) => (host === NEWCOMER ? seedsOfNewcomer : ['m0', 'm1', 'm2'])
+  const sim = new Simulation({
+    seed: 1,
+    members: 3,
+    options: (host) => ({ name: nameOf(host), ...ordinaryOptions(nameOf(host)), seeds: seedsOf(host) }),
+    service: ({ cluster }) => void cluster.start({ waitForPredecessorMs: 120_000 }).catch(() => {}),
+  })
+  await sim.run(4137)
+  sim.add(SUCCESSOR)
+  await sim.run(1511)
+  const events = []
+  sim.on('leave', (host, { name }, reason) => events.push(`${host}: ${name} ${reason}`))
+  sim.cluster(PREDECESSOR).on('warning', ({ code }) => events.push(code))
+  sim.add(NEWCOMER)
+  await sim.run(3311)
+  const listedBy = (host) => sim.cluster(host).member(nameOf(SUCCESSOR))?.instance
+  return Object.assign(sim, { events, listedBy })
+}
+
+const SEEDS = [
+  ['only the successor', [SUCCESSOR]],
+  ['a member and the successor', ['m1', SUCCESSOR]],
+]
+
+it.each(SEEDS)('A newcomer whose seeds are %s lists the predecessor, and nobody is replaced', async (_, seeds) => {
+  await using sim = await waiting(seeds)
+  expect(sim.cluster(NEWCOMER).size).toBe(4)
+  expect(sim.listedBy(NEWCOMER)).toBe(sim.cluster(PREDECESSOR).self.instance)
+  expect(sim.events).toEqual([])
+})
+
+it.each(['leave', 'crash', 'vanish'])('After a %s, all list the successor as soon as it has started', async (fault) => {
+  await using sim = await waiting(['m1', SUCCESSOR])
+  sim[fault](PREDECESSOR)
+  await sim.runUntil(() => sim.cluster(SUCCESSOR).state === 'running', { withinMs: 5000 })
+  await sim.run(200)
+  for (const host of ['m1', 'm2', NEWCOMER]) expect(sim.listedBy(host)).toBe(sim.cluster(SUCCESSOR).self.instance)
+})
