@@ -29,7 +29,7 @@ interface Conditions {
 function takeList(table: Tables, { loss, random, change }: Conditions): Outcome {
   const { members, writer, outbox } = table
   const cookies = new HmacCookies({ secret: new Uint8Array(16) })
-  const server = new ListServer({ members, detector: { conflict: {} }, codec: CODEC, cookies, writer, outbox, memberRules: table.memberRules }, at(0))
+  const server = new ListServer({ members, detector: { conflict: { runningPredecessor() {} } }, codec: CODEC, cookies, writer, outbox, memberRules: table.memberRules }, at(0))
   const cookie = cookies.bake(STRANGE, nonce(1), at(0))
   const client = new ListClient({ partner: { address: addressOf('a'), nonce: nonce(1), cookie }, settings: LAN, now: at(0) })
   const arrives = (): boolean => below(random, 100) >= loss

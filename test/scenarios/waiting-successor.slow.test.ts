@@ -6,12 +6,12 @@ import { ordinaryOptions, podName } from '../ordinary.ts'
 const [PREDECESSOR, NEWCOMER, SUCCESSOR] = ['m0', 'm3', 'm100']
 const nameOf = (host) => podName(Number(host.slice(1)) % 100)
 
-/** `events` are the warnings and removals from the newcomer's start on. */
-async function waiting(seedsOfNewcomer) {
-  const seedsOf = (host) => (host === NEWCOMER ? seedsOfNewcomer : ['m0', 'm1', 'm2'])
+/** `events` are the warnings and removals from now on. */
+async function waiting(seedsOfNewcomer, members = 3) {
+  const seedsOf = (host) => (host === NEWCOMER ? seedsOfNewcomer : ['m0'])
   const sim = new Simulation({
     seed: 1,
-    members: 3,
+    members,
     options: (host) => ({ name: nameOf(host), ...ordinaryOptions(nameOf(host)), seeds: seedsOf(host) }),
     service: ({ cluster }) => void cluster.start({ waitForPredecessorMs: 120_000 }).catch(() => {}),
   })
@@ -21,8 +21,6 @@ async function waiting(seedsOfNewcomer) {
   const events = []
   sim.on('leave', (host, { name }, reason) => events.push(`${host}: ${name} ${reason}`))
   sim.cluster(PREDECESSOR).on('warning', ({ code }) => events.push(code))
-  sim.add(NEWCOMER)
-  await sim.run(3311)
   const listedBy = (host) => sim.cluster(host).member(nameOf(SUCCESSOR))?.instance
   return Object.assign(sim, { events, listedBy })
 }
@@ -34,6 +32,8 @@ const SEEDS = [
 
 it.each(SEEDS)('A newcomer whose seeds are %s lists the predecessor, and nobody is replaced', async (_, seeds) => {
   await using sim = await waiting(seeds)
+  sim.add(NEWCOMER)
+  await sim.run(3311)
   expect(sim.cluster(NEWCOMER).size).toBe(4)
   expect(sim.listedBy(NEWCOMER)).toBe(sim.cluster(PREDECESSOR).self.instance)
   expect(sim.events).toEqual([])
@@ -41,8 +41,19 @@ it.each(SEEDS)('A newcomer whose seeds are %s lists the predecessor, and nobody 
 
 it.each(['leave', 'crash', 'vanish'])('After a %s, all list the successor as soon as it has started', async (fault) => {
   await using sim = await waiting(['m1', SUCCESSOR])
+  sim.add(NEWCOMER)
+  await sim.run(3311)
   sim[fault](PREDECESSOR)
   await sim.runUntil(() => sim.cluster(SUCCESSOR).state === 'running', { withinMs: 5000 })
   await sim.run(200)
   for (const host of ['m1', 'm2', NEWCOMER]) expect(sim.listedBy(host)).toBe(sim.cluster(SUCCESSOR).self.instance)
+})
+
+it('A predecessor that has vanished does not keep a newcomer from joining its successor', async () => {
+  await using sim = await waiting([SUCCESSOR], 1)
+  sim.vanish(PREDECESSOR)
+  await sim.run(431)
+  sim.add(NEWCOMER)
+  await sim.run(97)
+  expect(sim.cluster(NEWCOMER).joined).toBe(true)
 })

@@ -46,11 +46,6 @@ export class NameConflict {
     return this.#rival
   }
 
-  /** The process that this newcomer waits for, once it has acked. */
-  get predecessor(): Claim | undefined {
-    return this.#predecessor?.hasAcked === true && !this.#parts.memberRules.announced ? this.#rival : undefined
-  }
-
   get isOpen(): boolean {
     return this.#rival !== undefined
   }
@@ -62,6 +57,11 @@ export class NameConflict {
 
   get nextProbeAt(): number {
     return this.#next?.at ?? Infinity
+  }
+
+  /** The process that this newcomer waits for, while it responds. */
+  runningPredecessor(now: Instant): Claim | undefined {
+    return this.#predecessor?.isResponding(now) === true ? this.#rival : undefined
   }
 
   /** Whether that instance was the last rival, and did not ack. */

@@ -11,19 +11,21 @@ export class PredecessorWait {
   readonly #deadline: Instant
   /** Consecutive unanswered probes. Undefined until one is answered. */
   #misses: number | undefined
+  #ackedAt = -Infinity
 
   constructor(deadline: Instant) {
     this.#deadline = deadline
   }
 
-  /** Whether the predecessor has shown that it runs. */
-  get hasAcked(): boolean {
-    return this.#misses !== undefined
+  /** Whether the predecessor has acked the latest poll, or the one before it. */
+  isResponding(now: Instant): boolean {
+    return now - this.#ackedAt < 2 * POLL_INTERVAL_MS
   }
 
   /** When to probe again; undefined if the wait is over. */
   onAck(now: Instant): Instant | undefined {
     this.#misses = 0
+    this.#ackedAt = now
     return now < this.#deadline ? later(now, Math.min(POLL_INTERVAL_MS, this.#deadline - now)) : undefined
   }
 

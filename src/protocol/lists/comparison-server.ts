@@ -12,8 +12,7 @@
 import type { MemberRules } from '../members/rules.ts'
 import { bucketCount, type Entry, type MemberTable } from '../members/table.ts'
 import type { Outbox } from '../outbox.ts'
-import type { Address, Fingerprint, Given, Nonce, Wanted } from '../types.ts'
-import { servedRecord, type ServedRecordParts } from './served-record.ts'
+import type { Address, Codec, Fingerprint, Given, Nonce, Wanted } from '../types.ts'
 import type { Compare } from './session.ts'
 
 const SUM_BYTES = 4
@@ -24,11 +23,15 @@ const PLACE_BYTES = 4
 /** Bytes by which the headers of a page's lists may be longer than those of empty lists. */
 const LENGTHS_RESERVE = 4
 
-export interface ComparisonServerParts extends ServedRecordParts {
+export interface ComparisonServerParts {
   readonly members: MemberTable
+  readonly codec: Codec
   readonly outbox: Outbox
   readonly memberRules: Pick<MemberRules, 'self'>
 }
+
+/** The record that is served for an entry. */
+export type EncodeEntry = (entry: Entry) => Uint8Array
 
 export class ComparisonServer {
   readonly #parts: ComparisonServerParts
@@ -38,8 +41,8 @@ export class ComparisonServer {
   }
 
   /** Only for an asker that has shown its cookie. `allowed` is asked before each page, and ends the answer if it says no. */
-  answer({ nonce, wanted, credit }: Compare, to: Address, allowed: () => boolean): void {
-    const pages = this.#pages(nonce, wanted)
+  answer({ nonce, wanted, credit }: Compare, to: Address, encode: EncodeEntry, allowed: () => boolean): void {
+    const pages = this.#pages(nonce, wanted, encode)
     for (let left = credit; left > 0 && allowed(); left--) {
       const page = pages.next()
       if (page.done === true) return
@@ -48,14 +51,14 @@ export class ComparisonServer {
     }
   }
 
-  #pages(nonce: Nonce, wanted: Wanted): Generator<GivenPage> {
+  #pages(nonce: Nonce, wanted: Wanted, encode: EncodeEntry): Generator<GivenPage> {
     switch (wanted.what) {
       case 'sums':
         return this.#sums(wanted, this.#room(nonce, { ...wanted, sums: [] }))
       case 'prints':
         return this.#prints(wanted, this.#room(nonce, { ...wanted, buckets: [], prints: [] }))
       case 'records':
-        return this.#records(wanted.places, this.#room(nonce, { what: 'records', absent: [] }))
+        return this.#records(wanted.places, encode, this.#room(nonce, { what: 'records', absent: [] }))
       default:
         return wanted satisfies never
     }
@@ -92,11 +95,11 @@ export class ComparisonServer {
     if (page.buckets.length > 0) yield { given: { what: 'prints', bits, ...page } }
   }
 
-  *#records(places: readonly number[], room: number): Generator<GivenPage> {
+  *#records(places: readonly number[], encode: EncodeEntry, room: number): Generator<GivenPage> {
     let page: { readonly absent: number[]; readonly updates: Uint8Array[] } = { absent: [], updates: [] }
     let left = room
     for (const place of places) {
-      const found = [...this.#parts.members.list.at(place)].map((entry) => servedRecord(this.#parts, entry))
+      const found = [...this.#parts.members.list.at(place)].map(encode)
       for (const bytes of found.length === 0 ? [undefined] : found) {
         const length = bytes?.length ?? PLACE_BYTES
         if (length > left) {

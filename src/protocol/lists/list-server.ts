@@ -24,9 +24,8 @@ import type { Outbox } from '../outbox.ts'
 import type { PacketWriter } from '../packet-writer.ts'
 import { TokenBucket } from '../tools/bucket.ts'
 import { hashText } from '../tools/hash.ts'
-import type { Address, Claim, Cookies, Instant, Life, Message } from '../types.ts'
-import { ComparisonServer } from './comparison-server.ts'
-import { servedRecord, type ServedRecordParts } from './served-record.ts'
+import type { Address, Claim, Codec, Cookies, Instant, Life, Message } from '../types.ts'
+import { ComparisonServer, type EncodeEntry } from './comparison-server.ts'
 import { type Compare, type Page, REQUEST_ATTEMPTS, type Want } from './session.ts'
 
 type Hello = Extract<Message, { kind: 'hello' }>
@@ -55,12 +54,14 @@ export type Service = 'given' | 'cookie' | 'repeated' | 'busy'
 /** A page says after and through which name it goes; room for the longest name is kept free. */
 const THROUGH_RESERVE = 98
 
-export interface ListServerParts extends ServedRecordParts {
+export interface ListServerParts {
   readonly members: MemberTable
+  readonly codec: Codec
   readonly cookies: Cookies
   readonly writer: PacketWriter
   readonly outbox: Outbox
   readonly memberRules: Pick<MemberRules, 'self'>
+  readonly detector: { readonly conflict: { runningPredecessor(now: Instant): Claim | undefined } }
 }
 
 export class ListServer {
@@ -90,7 +91,7 @@ export class ListServer {
     if (credit === 0) return 'repeated'
     const summed = wanted.what === 'sums' ? this.#parts.members.digest(now).count + bucketCount(wanted.bits) : 0
     for (let cost = Math.floor(summed / SUMMED_PER_PAGE); cost > 0; cost--) if (!this.#pages.take(now)) return 'busy'
-    this.#comparisons.answer({ ...message, credit }, from, () => this.#pages.take(now))
+    this.#comparisons.answer({ ...message, credit }, from, this.#encoder(now), () => this.#pages.take(now))
     return 'given'
   }
 
@@ -102,8 +103,9 @@ export class ListServer {
     if (credit === 0) return 'repeated'
     let waiting = after === '' ? this.#onAskersName(asker) : []
     const rest = this.#records(message, asker, now)
+    const encode = this.#encoder(now)
     for (; credit > 0 && this.#pages.take(now); credit--) {
-      const page = this.#fill(message, after, waiting, rest)
+      const page = this.#fill(message, after, waiting, rest, encode)
       waiting = page.over
       // The asker's own tombstone can leave no room for the largest record. The asker would refuse a page that does not advance,
       // so the tombstone is left out: whoever hears the asker below it will answer.
@@ -113,6 +115,13 @@ export class ListServer {
       after = page.message.through
     }
     return 'given'
+  }
+
+  /** A waiting successor serves its predecessor's claim. The asker would spread its own, and so replace a running member (N4). */
+  #encoder(now: Instant): EncodeEntry {
+    const { codec, detector } = this.#parts
+    const claim = detector.conflict.runningPredecessor(now)
+    return (entry) => codec.encodeUpdate(entry.name === claim?.name ? { claim, accuser: undefined, refused: false } : entry)
   }
 
   /** An asker whose name is held as gone must hear of it, or it would speak below its own tombstone for ever. */
@@ -135,7 +144,7 @@ export class ListServer {
     }
   }
 
-  #fill(want: Want, after: string, first: readonly Entry[], rest: Iterator<Entry>): FilledPage {
+  #fill(want: Want, after: string, first: readonly Entry[], rest: Iterator<Entry>, encode: EncodeEntry): FilledPage {
     const { codec, memberRules } = this.#parts
     const sender = memberRules.self
     const empty: Page = { kind: 'page', nonce: want.nonce, after, through: after, last: false }
@@ -146,7 +155,7 @@ export class ListServer {
     for (;;) {
       const next = queued.shift() ?? (rest.next().value as Entry | undefined)
       if (next === undefined) break
-      const bytes = servedRecord(this.#parts, next)
+      const bytes = encode(next)
       if (bytes.length > room) {
         const message: Page = { ...empty, through }
         return { message, packet: { sender, message, updates }, over: [next, ...queued] }

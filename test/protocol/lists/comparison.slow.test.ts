@@ -38,7 +38,7 @@ interface Cost {
 /** Runs the session to its end over a network that loses `loss` packets of a hundred and, if any, duplicates some and mixes up their order. */
 function converse(session: Session, source: Tables, { loss = 0, random = seeded(1) }: { readonly loss?: number; readonly random?: Random } = {}): Cost {
   const { members, writer, outbox } = source
-  const server = new ListServer({ members, detector: { conflict: {} }, codec: CODEC, cookies: COOKIES, writer, outbox, memberRules: source.memberRules }, at(0))
+  const server = new ListServer({ members, detector: { conflict: { runningPredecessor() {} } }, codec: CODEC, cookies: COOKIES, writer, outbox, memberRules: source.memberRules }, at(0))
   const cost: Cost = { packets: 0, bytes: 0, done: false }
   const arrives = (packet: OutgoingPacket): boolean => {
     cost.packets++

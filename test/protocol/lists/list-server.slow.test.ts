@@ -33,7 +33,7 @@ function rig(options: { readonly self?: Claim } = {}): Rig {
   const table = tables(options)
   const { members, writer, outbox } = table
   const cookies = new HmacCookies({ secret: new Uint8Array(16) })
-  const server = new ListServer({ members, detector: { conflict: {} }, codec: CODEC, cookies, writer, outbox, memberRules: table.memberRules }, at(0))
+  const server = new ListServer({ members, detector: { conflict: { runningPredecessor() {} } }, codec: CODEC, cookies, writer, outbox, memberRules: table.memberRules }, at(0))
   const want = (change: Partial<Want> = {}): Want => ({
     kind: 'want', nonce: nonce(1), cookie: cookies.bake(STRANGE, nonce(1), at(0)), after: '', credit: 32, ...change,
   })
