@@ -135,6 +135,9 @@ const WAYS: Readonly<Record<string, () => Promise<void>>> = {
   async 'own-listener'() {
     const member = await start(way, { leaveOn: ['SIGTERM'] })
     process.once('SIGTERM', () => void member.closed.then(() => setTimeout(() => process.exit(5), 50)))
+    // The seed sees it join before start() resolves, so a signal from there could precede that listener.
+    await message
+    process.kill(process.pid, 'SIGTERM')
   },
 }
 

@@ -96,7 +96,7 @@ describe('D4 A process', () => {
   it.runIf(HAS_SIGNALS)('that listens to the signal itself leaves too, and ends when it likes', async () => {
     const child = await started('own-listener')
     const ended = once(child, 'exit')
-    child.kill('SIGTERM')
+    child.send('end')
     await gone('own-listener')
     expect(await ended).toEqual([5, null])
     expect(stories.get('own-listener')).toEqual(['join', 'left'])
