@@ -49,7 +49,6 @@ export function drawPartialPartition(
   without: FaultKind | undefined,
 ): PartialPartition {
   const dice = new Dice(plan.seed, kind === 'firewall' ? kind : 'partial partition')
-  // The timeouts of a service do not shrink with a faster profile.
   const scale = serviceScale(plan)
   const atMs = Math.min(dice.time(FORMED_MS * scale, 2 * FORMED_MS * scale), Math.floor(plan.latestStartMs / 2))
   const times = { atMs, forMs: dice.time(LENGTH_MS.least * scale, LENGTH_MS.most * scale) }
