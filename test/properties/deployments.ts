@@ -4,15 +4,14 @@
  */
 import assert from 'node:assert/strict'
 import { oldestOf } from '../../src/index.ts'
-import { ordinaryMetadata, ordinaryOptions, podName } from '../ordinary.ts'
-import { SUCCESSOR } from './successions.ts'
+import { ordinaryMetadata, ordinaryOptions } from '../ordinary.ts'
+import { nameOf } from './successions.ts'
 
 const FAULTS = ['deploy', 'add', 'blackout', 'crash', 'vanish', 'new-address']
 const EVENTS = ['join', 'update', 'suspect', 'recover', 'leave']
 /** After a start. The last is within the probe interval of `wan`. */
 const PUBLISHES_AT_MS = [1, 13, 59, 131, 397, 887, 2311, 4703]
 
-const nameOf = (host: string) => podName(Number(host.slice(1)) % SUCCESSOR)
 const stays = ({ cluster, signal }) => !signal.aborted && (cluster.state === 'starting' || cluster.state === 'running')
 
 const pagesOf = (cluster) => cluster.stats().received.byKind.page.packets

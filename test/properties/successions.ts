@@ -4,9 +4,12 @@
  */
 import { Dice } from '../../sim/scenario/dice.ts'
 import { profileSettings } from '../../src/protocol/settings/settings.ts'
+import { podName } from '../ordinary.ts'
 
 /** The host whose number is higher by this has the same pod. */
-export const SUCCESSOR = 100
+const SUCCESSOR = 100
+
+export const nameOf = (host: string) => podName(Number(host.slice(1)) % SUCCESSOR)
 
 export function successionScenario(seed: number, profile) {
   const dice = new Dice(seed, 'successions')

@@ -1,10 +1,10 @@
 /** N4: a successor that waits for its name is a seed, and members that join through it must not spread its claim. */
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
-import { ordinaryOptions, podName } from '../ordinary.ts'
+import { ordinaryOptions } from '../ordinary.ts'
+import { nameOf } from '../properties/successions.ts'
 
 const [PREDECESSOR, NEWCOMER, SUCCESSOR] = ['m0', 'm3', 'm100']
-const nameOf = (host) => podName(Number(host.slice(1)) % 100)
 
 /** `events` are the warnings and removals from now on. */
 async function waiting(seedsOfNewcomer, members = 3) {
