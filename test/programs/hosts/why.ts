@@ -17,7 +17,7 @@ const LIMIT_MS = 60_000
 const FAULT_MS = 9000
 
 const MEMBERS = ['seed', 'peer', 'killed', 'stopped', 'busy', 'walled']
-const JOINERS = {
+const JOINERS: Readonly<Record<string, object>> = {
   key: { keys: randomBytes(32).toString('base64') },
   cluster: { cluster: 'staging' },
   blocked: {},
@@ -89,12 +89,12 @@ class Stage {
 async function playWhy(stage: Stage): Promise<void> {
   for (const name of HOSTS) stage.connect(name)
   stage.drop('seed', `ip saddr ${addressOf('blocked')} udp dport 7390`)
-  for (const name of MEMBERS) stage.start(name)
-  for (const [name, options] of Object.entries(JOINERS)) stage.start(name, options)
-  await stage.until(
-    'all members join',
-    (lists) => lists.size === HOSTS.length && MEMBERS.every((name) => lists.get(name)?.length === MEMBERS.length),
-  )
+  // Processes that start together are short of CPU, which `why` would give as the first cause of a stall soon after.
+  for (const name of HOSTS) {
+    stage.start(name, JOINERS[name])
+    await stage.until(`${name} starts`, (lists) => lists.has(name))
+  }
+  await stage.until('all members join', (lists) => MEMBERS.every((name) => lists.get(name)?.length === MEMBERS.length))
 
   stage.process('killed').kill('SIGKILL')
   stage.process('stopped').kill('SIGSTOP')
