@@ -5,7 +5,7 @@
  *
  * --faults A,B   Only these faults. Each takes about half a minute.
  * --runs N       Prints the medians of N runs. Default: 1.
- * --parallel N   How many namespaces share the faults of a run. Each needs about half a core. Default: 2.
+ * --parallel N   How many namespaces share the faults of a run. Each needs about a core. Default: 1.
  * --throughput   Instead compares the requests a second of the gateway with those of 0.10's, for a minute.
  */
 import assert from 'node:assert/strict'
@@ -95,7 +95,7 @@ const { values } = parseArgs({
   options: {
     faults: { type: 'string' },
     runs: { type: 'string', default: '1' },
-    parallel: { type: 'string', default: '2' },
+    parallel: { type: 'string', default: '1' },
     throughput: { type: 'boolean', default: false },
   },
 })
