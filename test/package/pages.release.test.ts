@@ -20,6 +20,9 @@ const PATIENCE = 3
 /** What a block prints in the end, without what differs from run to run. */
 const steady = (text: string): string => text.trimEnd().replaceAll(/127\.0\.0\.1:\d+/g, '127.0.0.1:port')
 
+/** Either backend may get the gateway's first request, and the page shows api-1. */
+const fromFirstBackend = (text: string): string => (text.startsWith('api-2') ? text.replaceAll(/api-2(.*\n)api-1/g, 'api-1$1api-2') : text)
+
 /** Runs all blocks of a page, in its order, and gives each output that differs from what the page shows. */
 async function runPage(page: string): Promise<readonly unknown[]> {
   const markdown = readFileSync(join(ROOT, page), 'utf8')
@@ -45,7 +48,7 @@ async function runPage(page: string): Promise<readonly unknown[]> {
       const own = onFreePorts(lines.filter((line) => !isInClone(line)).join('\n')).replaceAll(/sleep (\d+)/g, (_, seconds) => `sleep ${PATIENCE * Number(seconds)}`)
       printed = await output(project, 'bash', '-c', own)
     }
-    if (shown !== undefined && printed !== undefined && steady(printed) !== steady(shown)) differences.push({ page, text, printed, shown })
+    if (shown !== undefined && printed !== undefined && steady(fromFirstBackend(printed)) !== steady(shown)) differences.push({ page, text, printed, shown })
   }
   return differences
 }
