@@ -1,5 +1,6 @@
 /** The test suites of package.json. `--mode NAME` selects one, and `npm test` gets the first. */
 import { defaultExclude, defineConfig, type TestUserConfig } from 'vitest/config'
+import { SEED_SHIFT_PLUGINS } from './seed-shift.ts'
 
 /** The tests that compare a recorded file with what the code produces now. */
 export const RECORDED: readonly string[] = [
@@ -52,6 +53,7 @@ export default defineConfig(({ mode }) => {
   const suite = SUITES[mode]
   if (suite === undefined) throw new Error(`There is no suite "${mode}". Use one of ${Object.keys(SUITES).join(', ')}.`)
   return {
+    plugins: SEED_SHIFT_PLUGINS,
     test: {
       dir: 'test',
       testTimeout: 60_000,
