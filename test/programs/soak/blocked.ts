@@ -8,7 +8,7 @@ import { parseArgs } from 'node:util'
 import { podName } from '../../ordinary.ts'
 import { machineMs } from '../../processes/clock.ts'
 import { startFastFleet, until } from './fast-fleet.ts'
-import type { Told } from './findings.ts'
+import type { Told } from './fleet.ts'
 
 const LONGEST_BURST_MS = 10_000
 const HUNG = podName(7)

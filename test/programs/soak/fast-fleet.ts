@@ -1,13 +1,12 @@
 /** Eight processes under the `fast` profile, which end with this one. */
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { ClusterOptions } from '../../../src/index.ts'
-import { ROOT } from '../../repository.ts'
 import { Fleet } from './fleet.ts'
 
 const MEMBERS = 8
 
 export async function startFastFleet(options: ClusterOptions): Promise<Fleet> {
-  const fleet = new Fleet(ROOT, { profile: 'fast', ...options })
+  const fleet = new Fleet({ profile: 'fast', ...options })
   for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => process.exit(1))
   // Startup is CPU-bound: all at once would starve the members that already run.
   while (fleet.names.length < MEMBERS) await fleet.start()

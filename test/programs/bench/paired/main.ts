@@ -8,14 +8,11 @@ import { load, type Version } from '../../../compatibility/builds.ts'
 import { childEnvironment } from '../../../processes/environment.ts'
 import { CHANGES, LOSSES, measureAgreement } from '../agreement.ts'
 import { measureIdle, measureImport } from './member-process.ts'
-import { measurePartition } from './partition.ts'
-import { measureScenarios } from './scenarios.ts'
 
 type Row = Record<string, number>
 
 /** Run once for each version. */
 const SIMULATED: Record<string, (version: Version, size?: number) => Promise<Row>> = {
-  partition: (version, members = 500) => measurePartition(load(version, 'rollcall/sim').Simulation, members),
   async agreement(version, members = 150) {
     const row: Row = {}
     for (const loss of LOSSES) {
@@ -28,7 +25,6 @@ const SIMULATED: Record<string, (version: Version, size?: number) => Promise<Row
     }
     return row
   },
-  scenarios: (version, runs = 200) => measureScenarios(version, runs),
 }
 
 /** Interleave their own samples, and return this build's row and the baseline's. */
@@ -62,6 +58,4 @@ if (measure in REAL) print(await REAL[measure](size), measure === 'idle' ? 'Bare
 else if (!(measure in SIMULATED))
   throw new Error(`MEASURE must be one of ${Object.keys({ ...SIMULATED, ...REAL }).join(', ')}`)
 else if (version !== undefined) console.log(JSON.stringify(await SIMULATED[measure](version as Version, size)))
-else if (measure === 'agreement')
-  print(await Promise.all([inProcess(measure, sizeText, 'current'), inProcess(measure, sizeText, '0.2')]), '0.2')
-else print([await inProcess(measure, sizeText, 'current'), await inProcess(measure, sizeText, '0.2')], '0.2')
+else print(await Promise.all([inProcess(measure, sizeText, 'current'), inProcess(measure, sizeText, '0.2')]), '0.2')
