@@ -1,14 +1,12 @@
 import { Simulation } from '../../sim/index.ts'
 import type { Machine } from '../../sim/machine/machine.ts'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { departedMembers } from '../../src/client/member.ts'
 import type { Traffic } from '../../src/runtime/traffic.ts'
 import type { Instant } from '../../src/protocol/types.ts'
 import { claim } from '../protocol/support.ts'
 import { addressOf, claimOf, Town } from './virtual-clusters.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const words = (cluster: Cluster): readonly string[] => cluster.departed().map(({ name, reason }) => `${name} ${reason}`)
 

@@ -234,7 +234,7 @@ const CODES: Readonly<Record<ErrorCode, () => Promise<unknown>>> = {
 }
 
 describe('An error', () => {
-  it.each(Object.entries(CODES))('comes with the code %s', { timeout: 60_000 }, async (code, brings) => {
+  it.each(Object.entries(CODES))('comes with the code %s', async (code, brings) => {
     const error = await brings()
     expect(error).toBeInstanceOf(RollcallError)
     expect(error).toMatchObject({ code, name: code === 'ROLLCALL_NAME_TAKEN' ? 'NameConflictError' : 'RollcallError' })
@@ -255,7 +255,7 @@ describe('A warning', () => {
     expect(warning?.message).toBe('another process at 192.0.2.7:7 claims this member\'s name "a". While both run, the others list only the one that started first, which is this one: stop or rename one to resolve the name conflict')
     expect(warning).not.toBeInstanceOf(NameConflictError)
   })
-  it.runIf(IS_FULL)('of the kind limit is given once where the list is full; who is on it already is still heard of', { timeout: 120_000 }, async () => {
+  it.runIf(IS_FULL)('of the kind limit is given once where the list is full; who is on it already is still heard of', async () => {
     const town = new Town()
     const cluster = town.make('m0')
     await town.settled(cluster.start())

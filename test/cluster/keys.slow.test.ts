@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
 import type { RollcallError } from '../../src/errors.ts'
@@ -6,8 +6,6 @@ import type { Incarnation, Instance, Message } from '../../src/protocol/types.ts
 import { RingKey } from '../../src/wire/key-ring.ts'
 import { claim, NO_DIGEST, nonce, sequence } from '../protocol/support.ts'
 import { addressOf, claimOf, Town } from './virtual-clusters.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const [k1, k2, k3] = [1, 2, 3].map((byte) => new Uint8Array(32).fill(byte)) as [Uint8Array, Uint8Array, Uint8Array]
 const printOf = (key: Uint8Array): string => new RingKey(key).fingerprint

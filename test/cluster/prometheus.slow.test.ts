@@ -1,12 +1,10 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { prometheusText, statRules } from '../../src/cluster/prometheus.ts'
 import type { ClusterStats } from '../../src/cluster/stats.ts'
 import { RollcallError } from '../../src/errors.ts'
 import { Cluster } from '../../src/index.ts'
 import { parseExposition } from './exposition.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const idle = new Cluster({ host: '127.0.0.1' })
 idle.lease('job', { voters: ['a'] })

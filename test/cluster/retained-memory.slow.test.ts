@@ -1,11 +1,9 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import type { Update } from '../../src/protocol/types.ts'
 import { pack } from '../../src/wire/msgpack.ts'
 import { machineMeter } from '../programs/bench/meter.ts'
 import { claim, CODEC } from '../protocol/support.ts'
 import { addressOf, Town } from './virtual-clusters.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const MEMBERS = 1000
 

@@ -1,5 +1,5 @@
 /** What a stranger, or a member that does not mean well, drives up to its limit where no other test does. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../src/cluster/cluster.ts'
 import { SEED_ADDRESSES_LIMIT } from '../../src/runtime/seeds.ts'
 import { WARNINGS_PER_KIND } from '../../src/runtime/warnings.ts'
@@ -16,8 +16,6 @@ import { FakeSurroundings, type FakeTransport, settle } from './fakes.ts'
 import { addressOf, Town } from './virtual-clusters.ts'
 import { Member } from '../protocol/member.ts'
 import { addressOf as placeOf, at, claim, CODEC, LAN, nonce, packet, sequence, STRANGE, tables, update } from '../protocol/support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** As many updates as surely fit into a datagram. */
 const A_PACKET = 16

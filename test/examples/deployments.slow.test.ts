@@ -20,7 +20,7 @@ function runExample(file, options, env = {}) {
     env: { ...process.env, BUG: '', ...env },
     input,
     encoding: 'utf8',
-    timeout: 55_000,
+    timeout: 600_000,
   })
 }
 

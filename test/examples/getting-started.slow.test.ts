@@ -1,10 +1,8 @@
 /** What the first simulation guide says of its examples. readme/picture.release.test.ts records the failure that it shows. */
 import { execFileSync } from 'node:child_process'
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { read, ROOT } from '../repository.ts'
 import { GUIDE, HELLO, HELLO_TEST, runHelloTest } from './hello.ts'
-
-vi.setConfig({ testTimeout: 120_000 })
 
 const [, bug, fix] = /^```diff\n-(.*)\n\+(.*)\n```/m.exec(read(GUIDE))
 const FIXED = HELLO.replace(bug, fix)
@@ -46,6 +44,6 @@ it.each([
   sometimes "m0 removes a peer": 20 runs`,
   ],
 ])('examples/%s.ts prints its result', (name, expected) => {
-  const options = { cwd: ROOT, encoding: 'utf8', timeout: 110_000 }
+  const options = { cwd: ROOT, encoding: 'utf8', timeout: 600_000 }
   expect(execFileSync(process.execPath, [`dist/examples/${name}.js`], options)).toContain(expected)
 })

@@ -18,7 +18,7 @@ export function runHelloTest({ service = HELLO, test = HELLO_TEST } = {}) {
     cwd: folder,
     env: { ...process.env, TMPDIR: folder, FORCE_COLOR: '0' },
     encoding: 'utf8',
-    timeout: 110_000,
+    timeout: 600_000,
   })
   return { folder, status, stdout }
 }

@@ -14,5 +14,5 @@ export function runRolloutTest(service, { project = join(ROOT, 'dist'), test = R
   writeFileSync(join(cwd, 'balancer.mjs'), read('examples/guide/balancer.mjs'))
   const search = JSON.stringify({ shrinkRuns: 0, reportDirectory: 'reports', ...options })
   const input = test.replace('faults:', `...${search}, faults:`)
-  return spawnSync(process.execPath, ['--input-type=module'], { cwd, input, encoding: 'utf8', timeout: 55_000 })
+  return spawnSync(process.execPath, ['--input-type=module'], { cwd, input, encoding: 'utf8', timeout: 600_000 })
 }

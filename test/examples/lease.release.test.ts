@@ -10,8 +10,6 @@ answersNode()
 /** How many worlds the mended service goes through: `ROLLCALL_SEEDS=1000` for those of a release. */
 const SEEDS = Number(process.env['ROLLCALL_SEEDS'] ?? 30)
 
-const LIMIT = { timeout: 300_000 }
-
 /** By seed, the smallest scenarios of those of the first 50 worlds in which the list gives two owners at a time, one after the other. */
 async function* stories(): AsyncGenerator<readonly [seed: number, smallest: Scenario]> {
   for (let seed = 1; seed <= 50; seed++) {
@@ -24,7 +22,7 @@ async function* stories(): AsyncGenerator<readonly [seed: number, smallest: Scen
 }
 
 describe('the owner by list', () => {
-  it('is twice there in a world that the example searches and in others, which shrink to at most 4 steps and 5 hosts, and one to a partition', LIMIT, async () => {
+  it('is twice there in a world that the example searches and in others, which shrink to at most 4 steps and 5 hosts, and one to a partition', async () => {
     let first: number | undefined
     for await (const [seed, smallest] of stories()) {
       expect((first ??= seed)).toBeLessThanOrEqual(SEARCHED)
@@ -39,7 +37,7 @@ describe('the owner by list', () => {
 })
 
 describe('the owner by lease', () => {
-  it(`is never twice there, in ${SEEDS} worlds`, LIMIT, async () => {
+  it(`is never twice there, in ${SEEDS} worlds`, async () => {
     const failed: string[] = []
     let whole = 0
     for (let seed = 1; seed <= SEEDS; seed++) {

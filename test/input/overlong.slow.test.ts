@@ -23,7 +23,7 @@ const USES = {
 describe.each(['x', 'é.'])('Ten million characters of %j', (unit) => {
   const text = ''.padEnd(10_000_000, unit)
 
-  it.each(Object.keys(USES))('get a short refusal as a %s', { timeout: 30_000 }, async (use) => {
+  it.each(Object.keys(USES))('get a short refusal as a %s', async (use) => {
     const error = await (async () => USES[use](text))().catch((thrown) => thrown)
     expect(error.code).toMatch(/^ROLLCALL_/)
     expect(error.message.length).toBeLessThan(1000)

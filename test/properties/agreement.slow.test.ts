@@ -1,14 +1,12 @@
 /** Whatever the network did: some time after it has come to rest, all know all again, as they are. */
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { below } from '../../src/protocol/tools/random.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
 import { sameAddress } from '../../src/protocol/types.ts'
 import { podNames } from '../ordinary.ts'
 import { addressOf, at, LAN, seeded } from '../protocol/support.ts'
 import { type Process, World } from '../protocol/world.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const NAMES = ['a', 'b', 'c', 'd'] as const
 

@@ -1,6 +1,6 @@
 /** Nobody can have a member send more to an address than three times what was sent in that address's name. */
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { LAYERS } from '../../src/layers/index.ts'
 import { Engine } from '../../src/protocol/engine.ts'
 import type { Settings } from '../../src/protocol/settings/settings.ts'
@@ -12,8 +12,6 @@ import { HmacCookies } from '../../src/wire/cookies.ts'
 import {
   addressOf, at, claim, CODEC, FULL, instance, LAN, NO_DIGEST, nonce, packet, randomnessFrom, sequence, sizeOf, STRANGE, update,
 } from '../protocol/support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const NAMES = ['b', 'c', 'd', 'e', 'f', 'gone', 'left', 'suspected'] as const
 /** Those that are not simply alive. */

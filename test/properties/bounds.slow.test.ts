@@ -1,5 +1,5 @@
 /** What is promised in closed formulas, measured: each bound holds for the product in the simulator, and is not far from what it bounds. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { bounds } from '../../src/index.ts'
 import { below, fraction } from '../../src/protocol/tools/random.ts'
 import { Simulation } from '../../sim/index.ts'
@@ -8,8 +8,6 @@ import { seeded } from '../protocol/support.ts'
 import { Diary } from '../scenarios/diary.ts'
 import { IS_FULL, sample } from '../full.ts'
 import { type Options, rested } from './rested.ts'
-
-vi.setConfig({ testTimeout: 120_000 })
 
 function mean(values: readonly number[]): number {
   return values.reduce((sum, value) => sum + value, 0) / values.length

@@ -1,9 +1,7 @@
 /** The rate of false suspicions that `bounds()` predicts, measured over thousands of probes. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { bounds } from '../../src/index.ts'
 import { type Options, rested } from './rested.ts'
-
-vi.setConfig({ testTimeout: 120_000 })
 
 describe('P3 Where every fifth packet is lost', () => {
   it.each<Options>([{}, { indirectProbes: 1 }, { indirectProbes: 0 }])(

@@ -1,6 +1,6 @@
 /** The list of one member, given to another over a network that loses, repeats and reorders, while it changes. */
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { ListClient } from '../../src/protocol/lists/list-client.ts'
 import { ListServer } from '../../src/protocol/lists/list-server.ts'
 import { below, type Random, shuffle } from '../../src/protocol/tools/random.ts'
@@ -9,8 +9,6 @@ import { HmacCookies } from '../../src/wire/cookies.ts'
 import {
   addressOf, at, claim, CODEC, LAN, nonce, ofKind, read, seeded, STRANGE, type Tables, tables, update,
 } from '../protocol/support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 interface Outcome {
   readonly client: ListClient

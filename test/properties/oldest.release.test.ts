@@ -14,7 +14,7 @@ function oldest(sim: Simulation): readonly string[] {
   })
 }
 
-it.each([3, 12])('When the oldest of %i members vanishes there are never two, and none for as long as it takes to notice', { timeout: 60_000 }, async (members) => {
+it.each([3, 12])('When the oldest of %i members vanishes there are never two, and none for as long as it takes to notice', async (members) => {
   await using sim = new Simulation({ seed: 4, members: podNames(members), options: (name) => drawnOptions(4, name) })
   await sim.run(10_000)
   const { detectionMostMs } = bounds({ members })
@@ -29,7 +29,7 @@ it.each([3, 12])('When the oldest of %i members vanishes there are never two, an
   }
 })
 
-it('After the last fault of a drawn world there may be two, but not for longer than it takes until all see the same', { timeout: 120_000 }, async () => {
+it('After the last fault of a drawn world there may be two, but not for longer than it takes until all see the same', async () => {
   let disputed = 0
   for (let seed = 1; seed <= 20; seed++) {
     let lastMs = 0

@@ -1,11 +1,9 @@
 /** The promise of the rotation, under any joins and leaves; and that two simpler rotations do not keep it. */
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { below, type Random, shuffle } from '../../src/protocol/tools/random.ts'
 import { NamedRotation } from '../protocol/detection/named-rotation.ts'
 import { seeded } from '../protocol/support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 interface Turns {
   add(name: string): void

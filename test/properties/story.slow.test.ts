@@ -1,13 +1,11 @@
 /** What users are told and what members hold, under any claims in any order. */
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { EngineEvent } from '../../src/protocol/outbox.ts'
 import { compareClaims } from '../../src/protocol/members/precedence.ts'
 import { shuffle } from '../../src/protocol/tools/random.ts'
 import type { Claim, Update } from '../../src/protocol/types.ts'
 import { at, eventWords, seeded, type Tables, tables, update } from '../protocol/support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** Contents are a function of (incarnation, instance), as members see to: see `test/protocol/members/precedence.test.ts`. */
 const updates: fc.Arbitrary<Update> = fc.record({

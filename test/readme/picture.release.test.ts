@@ -13,7 +13,7 @@ function expectRecorded(path: string, current: string): void {
   expect(read(path), 'if the code is right, update it: npm run record').toBe(current)
 }
 
-it('The picture in the READMEs is what the simulator draws now', { timeout: 60_000 }, async () => {
+it('The picture in the READMEs is what the simulator draws now', async () => {
   await using sim = new Simulation({ seed: 7, members: 12 })
   await sim.run(8000)
   sim.crash('m3')
@@ -30,7 +30,6 @@ it('The picture in the READMEs is what the simulator draws now', { timeout: 60_0
 
 it(
   'The first simulation guide shows the failure that its test prints, and the picture of its replay',
-  { timeout: 240_000 },
   () => {
     const { status, stdout } = runHelloTest()
     expect(status).toBe(1)

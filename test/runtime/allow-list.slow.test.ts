@@ -1,11 +1,9 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { AllowList, parseBlock, type AddressBlock } from '../../src/runtime/allow-list.ts'
 import type { Cluster } from '../../src/index.ts'
 import { IS_FULL } from '../full.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 function list(...texts: readonly string[]): AllowList {
   return new AllowList(texts.map((text) => parseBlock(text) as AddressBlock), [])

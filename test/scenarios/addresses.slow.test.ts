@@ -315,7 +315,7 @@ describe('H4 Seeds that led to the member itself', () => {
       sim.forward('10.96.0.7', Array.from({ length: 12 }, (_, number) => `m${number}`))
       await sim.runUntil(() => sim.converged(), { withinMs: 15_000 })
     }
-  }, 60_000)
+  })
 
   it('join two sides though the balancer leads each member to its own side, and keeps it there', async () => {
     const sim = new Simulation({ seed: 1, members: 2, options: () => ({ seeds: ['10.96.0.7'] }) })

@@ -1,12 +1,10 @@
 /** Machines that are busy with something else: their members wake late all the time, and find out all the same. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Diary, lines, seeds } from './diary.ts'
 
 /** How many seeds each scenario is run with; raise it for a longer search. */
 const SEED_COUNT = 1
-
-vi.setConfig({ testTimeout: 60_000 })
 
 describe.each([
   { lateMs: 50, withinMs: 4000 },

@@ -1,12 +1,10 @@
 /** Members that start together find one another, whatever the size, the seed and a fair amount of loss. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { sample } from '../full.ts'
 import { podNames } from '../ordinary.ts'
 import { drawnOptions } from '../properties/drawn-members.ts'
 import { seeds } from './diary.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 describe.each(sample([[3, 10], [10, 10], [30, 3], [100, 1]] as const, 3))('R1 %i members that start at once', (members, seedCount) => {
   it.each(sample(seeds(seedCount)))('see all of one another within 5 s without loss, and nobody is taken for gone (seed %i)', async (seed) => {

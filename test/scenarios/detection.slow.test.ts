@@ -9,8 +9,6 @@ import { Diary, lines, names, seeds } from './diary.ts'
 const SEED_COUNT = 1
 const SEEDS = seeds(SEED_COUNT)
 
-vi.setConfig({ testTimeout: 60_000 })
-
 describe.each(sample([
   [8, 0],
   [8, 0.05],

@@ -1,8 +1,6 @@
 /** Members that stand still: what one slept through must not be held against the others. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const SEED_COUNT = 3
 const SEEDS = Array.from({ length: SEED_COUNT }, (_, index) => index + 1)

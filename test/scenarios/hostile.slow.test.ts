@@ -2,7 +2,7 @@
  * What a stranger can do who knows the format and holds no secret: members may be deceived for a while, but they neither flood
  * nor stall, nor are they led to flood others.
  */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Machine } from '../../sim/machine/machine.ts'
 import type { Network } from '../../sim/network/network.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
@@ -16,8 +16,6 @@ import { encodeMetadata } from '../../src/wire/metadata.ts'
 import { addressOf, type Caught, claimOf, type Stranger, Town } from '../cluster/virtual-clusters.ts'
 import { claim, CODEC, NO_DIGEST, nonce, sequence, update } from '../protocol/support.ts'
 import { IS_FULL, sample } from '../full.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const LAST_INSTANCE = 'ffffffffffffffff' as Instance
 
@@ -183,7 +181,7 @@ describe('A4 50,000 claims that somebody failed', () => {
     for (const cluster of members) {
       expect(cluster.members().map(({ name, state }) => `${name} ${state}`)).toEqual(['m0 alive', 'm1 alive', 'm2 alive'])
     }
-  }, 20_000)
+  })
 })
 
 describe('A5 A seed that does not mean well', () => {
@@ -241,7 +239,7 @@ describe('A5 A seed that does not mean well', () => {
     }
     expect(await town.settled(newcomer.start({ joinTimeoutMs: 5000 }))).toEqual({ joined: true, size: 3 })
     expect(stranger.inbox.some(({ packet }) => packet.message.kind === 'want')).toBe(true)
-  }, 20_000)
+  })
 })
 
 /** Metadata: a text of so many letters. */

@@ -1,5 +1,5 @@
 /** What it costs when a member delivers its own join, return or leave, and what a forger gains from that. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { DatagramCodec, Simulation } from '../../sim/index.ts'
 import { isIntroduction, PLAIN_DIGEST } from '../../src/protocol/gossip/introduction.ts'
 import { compareNames } from '../../src/protocol/members/table.ts'
@@ -8,8 +8,6 @@ import { Town } from '../cluster/virtual-clusters.ts'
 import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { claim, CODEC, sequence } from '../protocol/support.ts'
 import { recordPackets } from './traffic.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const NEWCOMER = podName(1000)
 /** Few probes fall into a measurement. */

@@ -1,8 +1,6 @@
 /** What a handler may conclude from `join` and `leave`: one listed peer per address, and no `join` without an ack. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const KEYS = [Buffer.alloc(32, 7).toString('base64')]
 

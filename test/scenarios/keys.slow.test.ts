@@ -2,7 +2,7 @@
  * Keys change and sealing is turned on while a cluster works: each step is taken by one member after the other, and nobody
  * notices. And clusters that are not meant for each other stay apart, however often they meet.
  */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import type { ClusterOptions } from '../../src/cluster/options.ts'
@@ -12,8 +12,6 @@ import { Diary, lines, names, seeds } from './diary.ts'
 /** How many seeds each scenario is run with; raise it for a longer search. */
 const SEED_COUNT = 1
 const SEEDS = seeds(SEED_COUNT)
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const MEMBERS = 10
 /** From one member's step to the next one's: most of the time the cluster is in the middle of a step. */

@@ -2,12 +2,10 @@
  * What somebody achieves where nothing is sealed who has joined, or who speaks in the name of members from their addresses: any list has
  * all that this takes.
  */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { DatagramCodec, type ForgedClaim, Simulation, type SimulationOptions, type Stranger } from '../../sim/index.ts'
 import { MOST_AHEAD_MS } from '../../src/protocol/members/admission.ts'
 import { RENEWALS_AT_ONCE } from '../../src/protocol/members/rules.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const CODEC = new DatagramCodec()
 const NO_DIGEST = { sum: 0, count: 0, quietMs: 0 }

@@ -1,5 +1,5 @@
 /** What living members must come through: nobody of 32 is removed within minutes, whatever goes on all that time. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Task } from '../../sim/kernel/scheduler.ts'
 import type { Machine } from '../../sim/machine/machine.ts'
@@ -11,8 +11,6 @@ import { Diary, lines, seeds } from './diary.ts'
 
 /** How many seeds each is run with; raise it for a longer search. */
 const SEED_COUNT = 1
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const MEMBERS = 32
 const LENGTH_MS = 300_000

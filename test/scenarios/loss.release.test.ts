@@ -1,13 +1,11 @@
 /** Members that are well stay, however many packets the network loses: they are suspected at times, and refute it. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Diary, lines, seeds } from './diary.ts'
 
 /** How many seeds each scenario is run with; raise it for a longer search. */
 const SEED_COUNT = 1
 const SEEDS = seeds(SEED_COUNT)
-
-vi.setConfig({ testTimeout: 60_000 })
 
 describe.each([2, 3, 32])('S6 %i members that lose every fifth packet', (members) => {
   it.each(SEEDS)('remove nobody in ten minutes, although they do suspect one another (seed %i)', async (seed) => {

@@ -2,14 +2,12 @@
  * What somebody achieves who speaks to services in the name of members, where nothing is sealed or as one who has the key: he can say
  * anything, but what the members themselves say still arrives, once, and costs little.
  */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { DatagramCodec, Simulation, type Stranger } from '../../sim/index.ts'
 import { COMPARED_PER_SECOND } from '../../src/layers/broadcast/broadcasts.ts'
 import { REMEMBERED_LIMIT } from '../../src/layers/direct/legacy/remembered.ts'
 import { REPEATED_PER_SECOND, SPEAKERS_LIMIT } from '../../src/layers/broadcast/speakers.ts'
 import { IS_FULL } from '../full.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const CODEC = new DatagramCodec()
 /** The value null. */

@@ -1,11 +1,9 @@
 /** Members among noise: bytes that mean nothing, and datagrams of theirs that were changed, cut short or sent again. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { below, type Random } from '../../src/protocol/tools/random.ts'
 import { addressOf, type Stranger, Town } from '../cluster/virtual-clusters.ts'
 import { seeded } from '../protocol/support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const OF_EACH_KIND = 5000
 const KEY: Uint8Array = new Uint8Array(32).fill(7)

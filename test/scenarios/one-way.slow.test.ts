@@ -1,10 +1,8 @@
 /** Links that carry packets in one direction only: what one member cannot hear is not taken for what all cannot hear. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { sample } from '../full.ts'
 import { Diary, lines, names, seeds } from './diary.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** How many seeds each scenario is run with; raise it for a longer search. */
 const SEED_COUNT = 3

@@ -1,13 +1,11 @@
 /** What somebody without a place in the cluster achieves where nothing is sealed, so that all it says is well-formed. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { Cluster } from '../../src/cluster/cluster.ts'
 import { MOST_AHEAD_MS } from '../../src/protocol/members/admission.ts'
 import { hashText } from '../../src/protocol/tools/hash.ts'
 import { type Incarnation, INCARNATION_LIMIT, type Instance, type Update } from '../../src/protocol/types.ts'
 import { addressOf, claimOf, Town } from '../cluster/virtual-clusters.ts'
 import { claim, update } from '../protocol/support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 function plain(of: Update['claim']): Update {
   return { claim: of, accuser: undefined, refused: false }

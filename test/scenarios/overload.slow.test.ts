@@ -304,7 +304,6 @@ it('Work in slices is no wait for a CPU, also where datagrams have a cost', asyn
 
 it(
   'With CPU to spare, a member that reaches only one of 19 peers mostly stays listed',
-  { timeout: 240_000 },
   async () => {
     const runs = 95
     let removals = 0

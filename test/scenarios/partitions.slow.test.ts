@@ -1,5 +1,5 @@
 /** Partitions heal by themselves, and nobody is taken for gone by those who could hear it all the time. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation, type SimulationOptions } from '../../sim/index.ts'
 import { IS_FULL } from '../full.ts'
 import { Diary, lines, names, seeds, together } from './diary.ts'
@@ -7,8 +7,6 @@ import { Diary, lines, names, seeds, together } from './diary.ts'
 /** How many seeds each scenario is run with; raise it for a longer search. */
 const SEED_COUNT = 1
 const SEEDS = seeds(SEED_COUNT)
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** A converged cluster, and the diary from then on. */
 async function settled(options: SimulationOptions): Promise<{ sim: Simulation; diary: Diary }> {

@@ -1,5 +1,5 @@
 /** A name that comes back is the same member to nobody, and a member to everybody, soon and for good. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { sample } from '../full.ts'
 import { Diary, lines, names, seeds } from './diary.ts'
@@ -7,8 +7,6 @@ import { Diary, lines, names, seeds } from './diary.ts'
 /** How many seeds each scenario is run with; raise it for a longer search. */
 const SEED_COUNT = 2
 const SEEDS = sample(seeds(SEED_COUNT))
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const MEMBERS = 16
 

@@ -1,9 +1,7 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { fork } from '../../sim/kernel/random.ts'
 import { fraction } from '../../src/protocol/tools/random.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** Each of these stands still again and again, for `forMs` in each `everyMs` on the average. */
 function standStill(sim: Simulation, names: readonly string[], forMs: number, everyMs: number): void {

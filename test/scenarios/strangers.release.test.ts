@@ -2,10 +2,8 @@
  * What somebody can do who hears and sends datagrams of a sealed cluster and holds no key: nothing that lasts, nothing that hides a
  * failure, and nothing that costs others more than it costs him.
  */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { DatagramCodec, Simulation, type SimulationOptions } from '../../sim/index.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const KEYS = [new Uint8Array(32).fill(5)]
 const SEEDS = [1, 2, 3]

@@ -1,11 +1,9 @@
-import { expect, it, vi } from 'vitest'
+import { expect, it } from 'vitest'
 import { runCampaign, Tally } from '../../sim/cli/campaign.ts'
 import { findingLines } from '../../sim/cli/failure.ts'
 import { type Examined } from '../../sim/cli/worlds.ts'
 import { COMMON_FAULTS, type FaultKind } from '../../sim/kernel/faults.ts'
 import { playerOf, worldOf } from '../sim/plans.ts'
-
-vi.setConfig({ testTimeout: 300_000 })
 
 const ORDINARY = { ordinaryMembers: true }
 

@@ -33,4 +33,4 @@ it('Members in trouble have the cluster send at most half as much again as plain
   const own = await sent()
   expect(own / swim).toBeGreaterThan(0.5)
   expect(own / swim).toBeLessThan(1.5)
-}, 120_000)
+})

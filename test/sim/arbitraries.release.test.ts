@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { linkOptions, scenario, type ScenarioConstraints, settings, step } from '../../sim/arbitraries.ts'
 import { FAULT_KINDS, type FaultKind } from '../../sim/kernel/faults.ts'
 import { linkCheck } from '../../sim/network/link-options.ts'
@@ -21,8 +21,6 @@ const ownPlan = { ...planFor(3, { faults: [], lengthAtMostMs: 20_000 }), hasServ
 const traffic = fc.tuple(fc.constantFrom(...allowedDraws(ownPlan, [])), fc.array(fc.nat(999).map((n) => n / 1000), { minLength: 14 }))
   .map(([draw, choices]) => chosenIncident(draw, choices, ownPlan).filter((one) => TRAFFIC.includes(one.do)))
   .filter((steps) => steps.length > 0)
-
-vi.setConfig({ testTimeout: 60_000 })
 
 describe('Arbitrary scenarios', () => {
   it('are scenarios, in which a seed runs in the end, and the same after a file', () => {
@@ -74,7 +72,7 @@ describe('Arbitrary scenarios', () => {
     expect(kinds(['address-reuse'])).toEqual(new Set(['leave', 'add', 'restart', 'addresses']))
   })
 
-  it('can have each kind of fault', { timeout: 120_000 }, async () => {
+  it('can have each kind of fault', async () => {
     const missing: string[] = []
     // The port of a process that has ended refuses, and the buffer of one that stands still overflows.
     const others: { readonly [Kind in FaultKind]?: FaultKind } = { refused: 'crash', buffer: 'pause' }

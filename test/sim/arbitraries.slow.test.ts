@@ -84,6 +84,6 @@ it.each([
 
 it("The manual's fast-check test passes", () => {
   const args = ['--test-reporter=tap', 'dist/examples/guide/fast-check.js']
-  const result = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8', timeout: 60_000 })
+  const result = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8', timeout: 600_000 })
   expect(result).toMatchObject({ status: 0, stdout: expect.stringContaining('# pass 1'), stderr: '' })
 })

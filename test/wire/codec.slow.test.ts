@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { KINDS } from '../../src/layers/index.ts'
 import { RANGES_LISTED } from '../../src/layers/broadcast/digests.ts'
 import { MESSAGE_LIMIT } from '../../src/layers/payload/datagram.ts'
@@ -11,8 +11,6 @@ import { type Decoded, WireCodec } from '../../src/wire/codec.ts'
 import type { DropReason } from '../../src/wire/header.ts'
 import { DATAGRAM_LIMIT, HEADER_BYTES, HELLO_MIN_BYTES, PLAIN_LIMIT, SEAL_BYTES, UPDATE_LIMIT } from '../../src/wire/limits.ts'
 import { damages, lives, longestName, messages, messagesByKind, names, updates, withChecksum } from './arbitraries.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const codec = new WireCodec({ kinds: KINDS, cluster: 'prod' })
 

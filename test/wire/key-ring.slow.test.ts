@@ -1,7 +1,7 @@
 import { createHash, hkdfSync } from 'node:crypto'
 import { inspect } from 'node:util'
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { KINDS } from '../../src/layers/index.ts'
 import type { Random } from '../../src/protocol/tools/random.ts'
 import type { Incarnation, Instance, Life, Message, Update } from '../../src/protocol/types.ts'
@@ -12,8 +12,6 @@ import { DATAGRAM_LIMIT, HELLO_MIN_BYTES, KEY_LIMIT, OPENED_LIVES_LIMIT, PLAIN_L
 import { AGED_LIMIT, GENERATION_LIMIT, GENERATION_MS, LATE_AFTER } from '../../src/wire/replay-window.ts'
 import { seeded } from '../protocol/support.ts'
 import { damages, lives, messages, updates } from './arbitraries.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const cluster = 'prod'
 const [k1, k2, k3, k4, k5] = [1, 2, 3, 4, 5].map((byte) => new RingKey(new Uint8Array(32).fill(byte))) as [RingKey, RingKey, RingKey, RingKey, RingKey]

@@ -1,10 +1,8 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { DEPTH_LIMIT, METADATA_LIMIT } from '../../src/wire/limits.ts'
 import { decodeMetadata, encodeMetadata, type Metadata } from '../../src/wire/metadata.ts'
 import { pack } from '../../src/wire/msgpack.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const hex = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text.replaceAll(' ', ''), 'hex'))
 

@@ -7,5 +7,4 @@ it.each(Object.keys(FAULTS).map((fault, seed) => ({ fault, seed })))(
     const { isNamed, text } = await play(seed)
     expect(isNamed, text).toBe(true)
   },
-  30_000,
 )

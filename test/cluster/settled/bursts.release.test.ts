@@ -9,5 +9,4 @@ it.each(Object.entries(BURSTS))(
     expect(survivors).toBeGreaterThanOrEqual(90)
     expect(once).toBe(survivors)
   },
-  120_000,
 )

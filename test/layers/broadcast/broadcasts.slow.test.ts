@@ -150,7 +150,7 @@ describe('M1 A broadcast', () => {
 })
 
 describe('M2 What services say has a budget', () => {
-  it('so that much of it waits, and all arrives in the end', { timeout: 60_000 }, () => {
+  it('so that much of it waits, and all arrives in the end', () => {
     const world = new World()
     const processes = world.cluster({ names: names(8), settings: FULL })
     const [a] = processes as [Process]

@@ -125,7 +125,6 @@ describe.each([
 
   it(
     'wait for room if they are requests or replies, also across an asynchronous port',
-    { timeout: 240_000 },
     async () => {
       const { town, a, b } = await trioBehind((surroundings) => (runtimeOptions, onEvent) => {
         const delayed = (call) => (value) => void surroundings.timer(1, () => call(value), { unref: false })

@@ -1,9 +1,7 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { type Cluster, prometheusText } from '../../../src/index.ts'
 import { HISTORY_LIMITS } from '../../../src/layers/history/log.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const KEY = Buffer.alloc(32, 1).toString('base64')
 const OTHER_KEY = Buffer.alloc(32, 2).toString('base64')

@@ -13,7 +13,6 @@ const CASES = [
 
 it.each(sample(CASES, 2))(
   '$voters voters and $followers followers, $latencyMs ms apart, name a live holder steadily and forget a dead one',
-  { timeout: 300_000 },
   async ({ voters, followers, latencyMs, loss = 0, options }) => {
     const network = { latencyMs, loss }
     const members = voters + followers

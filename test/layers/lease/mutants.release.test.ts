@@ -351,7 +351,7 @@ async function install(files: Record<string, string>): Promise<void> {
   onTestFinished(() => spy.mockRestore())
 }
 
-it('Each mutant also applies to the source in another style', { timeout: 120_000 }, () => {
+it('Each mutant also applies to the source in another style', () => {
   const files = reformatted()
   for (const [, , original, mutated] of MUTANTS) expect(mutateSource(files, original, mutated)).not.toEqual(files)
 })

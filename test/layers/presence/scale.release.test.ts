@@ -5,13 +5,12 @@ import { churn } from './churn.ts'
 import { started } from './support.ts'
 
 describe.each(KEYS)('Presence, %s,', (_title, keys) => {
-  it.each([false, true])('converges for three more seeds (thread: %s)', { timeout: 120_000 }, async (thread) => {
+  it.each([false, true])('converges for three more seeds (thread: %s)', async (thread) => {
     for (const seed of range(3)) expect(await churn(2 + seed, { ...keys, thread }), `seed ${2 + seed}`).toEqual([])
   })
 
   it(
     'carries 16 MiB with the longest keys and values, refuses more, and replaces them all',
-    { timeout: 120_000 },
     async () => {
       const { sim, a, b } = await started(() => keys)
       for (const round of range(2)) {

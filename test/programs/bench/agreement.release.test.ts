@@ -6,7 +6,6 @@ const page = readFileSync(new URL('../../../src/docs/benchmarks.md', import.meta
 
 test.each(LOSSES)(
   'the convergence table has the simulated times for a loss of %d',
-  { timeout: 300_000 },
   async (loss) => {
     const { medianMs, removedAlive } = await measureAgreement({ members: 24, loss, seeds: 9 })
     const label = `| ${100 * loss}% |`

@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { measureAgreement } from './agreement.ts'
 import { wishOf } from './arguments.ts'
 import { measureDatagrams } from './datagrams.ts'
@@ -10,8 +10,6 @@ import { machineMeter } from './meter.ts'
 import { measurePhases, type Progress } from './phases.ts'
 import { measureSockets } from './sockets.ts'
 import { agreementLine, broadcastsLine, datagramTable, deathsLine, phasesLine, progressLine, socketsLine } from './text.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** Each look at it takes a second, and finds a MiB more. */
 function fakeMeter(): Meter {

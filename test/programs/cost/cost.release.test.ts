@@ -7,7 +7,7 @@ import { read, ROOT } from '../../repository.ts'
 const RECORDED = 'test/programs/cost/recorded.json'
 const ALLOWED_RISE = 1.03
 
-it('A start, an idle second and a split run at most 3 % more functions than recorded', { timeout: 300_000 }, () => {
+it('A start, an idle second and a split run at most 3 % more functions than recorded', () => {
   const output = execFileSync(process.execPath, [join(ROOT, 'dist/test/programs/cost/main.js')], { encoding: 'utf8' })
   if (process.env['UPDATE_TABLES'] === '1') writeFileSync(join(ROOT, RECORDED), output)
   const [counts, recorded] = [JSON.parse(output), JSON.parse(read(RECORDED))]

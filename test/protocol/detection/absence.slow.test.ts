@@ -1,11 +1,9 @@
 /** A member that was away for half an hour. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { ABSENCE_MS, ClockWatch } from '../../../src/protocol/detection/stall.ts'
 import { GOSSIP, Member } from '../member.ts'
 import { at, claim, FULL, nonce, ofKind, packet, update } from '../support.ts'
 import { type Process, World } from '../world.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const MINUTE = 60_000
 

@@ -97,7 +97,7 @@ describe('P9 A member whom others do not answer', () => {
 })
 
 describe('P3 A member that only one other reaches', () => {
-  it('is suspected once or twice, and then always asked via that one', { timeout: 60_000 }, () => {
+  it('is suspected once or twice, and then always asked via that one', () => {
     const { world, all } = clusterOf(8)
     const [a, b, ...others] = all as readonly [Process, Process, ...Process[]]
     world.loses = ({ from, to }) => others.some((other) => (sameAddress(from, a.address) && sameAddress(to, other.address)) || (sameAddress(to, a.address) && sameAddress(from, other.address)))

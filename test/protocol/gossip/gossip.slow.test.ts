@@ -1,12 +1,10 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { ANSWER_LIMIT, ANSWER_NAMES_LIMIT, Gossip, GossipRing } from '../../../src/protocol/gossip/gossip.ts'
 import type { Entry, MemberTable } from '../../../src/protocol/members/table.ts'
 import type { Transmit } from '../../../src/protocol/outbox.ts'
 import type { Random } from '../../../src/protocol/tools/random.ts'
 import { addressText } from '../../../src/protocol/types.ts'
 import { addressOf, at, drawing, LAN, readUpdates, seeded, STRANGE, type Tables, tables, update, words } from '../support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 interface Rig extends Tables {
   readonly gossip: Gossip

@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { bitsFor, ComparisonClient } from '../../../src/protocol/lists/comparison-client.ts'
 import { ListServer } from '../../../src/protocol/lists/list-server.ts'
 import { ListClient } from '../../../src/protocol/lists/list-client.ts'
@@ -10,8 +10,6 @@ import { below, shuffle, type Random } from '../../../src/protocol/tools/random.
 import type { OutgoingPacket, Update } from '../../../src/protocol/types.ts'
 import { HmacCookies } from '../../../src/wire/cookies.ts'
 import { addressOf, at, claim, CODEC, LAN, nonce, read, seeded, STRANGE, type Tables, tables, update } from '../support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const COOKIES = new HmacCookies({ secret: new Uint8Array(16) })
 const PARTNER = { address: addressOf('b'), nonce: nonce(1), cookie: COOKIES.bake(STRANGE, nonce(1), at(0)) }

@@ -1,8 +1,6 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { hashText } from '../../../src/protocol/tools/hash.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const WORD = 0xffff_ffffn
 

@@ -5,8 +5,6 @@ import { Simulation } from '../../../sim/simulation/simulation.ts'
 import type { Standing } from '../../../src/protocol/members/precedence.ts'
 import { claimOf, History, memberOf, type Writer } from './history.ts'
 
-vi.setConfig({ testTimeout: 60_000 })
-
 type Past = (a: Writer, history: History) => unknown
 
 interface Pasts {

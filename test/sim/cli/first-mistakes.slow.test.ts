@@ -6,7 +6,7 @@ import { MIN_BYTES_PER_MEMBER, MIN_BYTES_PER_PAIR } from '../../../sim/simulatio
 import { ROOT } from '../../repository.ts'
 import { said } from './support.ts'
 
-const node = (...args) => spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8', timeout: 60_000 })
+const node = (...args) => spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8', timeout: 600_000 })
 const evaluate = (flag, code) =>
   node(flag, '--input-type=module', '-e', `import { Simulation } from 'rollcall/sim'\n${code}`)
 

@@ -38,7 +38,7 @@ function sim(line: string) {
 const SHORT = '--seeds 1..4 --length 10s --members 3 --replays 0 --workers 1 --out .'
 const MEMBER = written('await new Cluster({ name, seeds, keys }).start()')
 
-describe.concurrent('--program', { timeout: 120_000 }, () => {
+describe.concurrent('--program', () => {
   it.each([
     ['creates no member', 'console.log(name)'],
     [

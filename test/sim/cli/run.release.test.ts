@@ -1,15 +1,13 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { afterAll, describe, expect, it, vi } from 'vitest'
+import { afterAll, describe, expect, it } from 'vitest'
 import { failureLines, Timeline } from '../../../sim/cli/report.ts'
 import { parseScenario } from '../../../sim/scenario/parse.ts'
 import { play } from '../../../sim/play/play.ts'
 import type { PlayReport } from '../../../sim/play/report.ts'
 import type { Scenario, Step } from '../../../sim/scenario/scenario.ts'
 import { said } from './support.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-run-'))
 afterAll(() => rmSync(folder, { recursive: true }))

@@ -7,7 +7,6 @@ import { afterAll, describe, expect, it } from 'vitest'
 import { THOROUGH_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { built, program } from './support.ts'
 
-const LIMIT = { timeout: 120_000 }
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-service-'))
 afterAll(() => rmSync(folder, { recursive: true }))
 
@@ -17,7 +16,7 @@ function written(name: string, text: string): string {
 }
 
 describe('The program, with a service of a user', () => {
-  it('finds its bug, and prints the command that shows it again', LIMIT, async () => {
+  it('finds its bug, and prints the command that shows it again', async () => {
     const shop = fileURLToPath(built('examples/orders/orders.sim.js'))
     const { code, output } = await program(`swarm --seeds 1..1 --service ${shop} --out ${folder}`)
     const [, again = ''] = /^npx rollcall-sim (run .*)$/m.exec(output) ?? []
@@ -38,7 +37,7 @@ describe('The program, with a service of a user', () => {
     })
   })
 
-  it('stops at an API that is not simulated, and shrinks nothing', LIMIT, async () => {
+  it('stops at an API that is not simulated, and shrinks nothing', async () => {
     const module = written('unsupported.mjs', 'export default { service: () => new MessageChannel() }')
     const { output } = await program(
       `swarm --seeds 1..9 --workers 1 --stop-after 5 --service ${module} --out ${folder}`,
@@ -47,7 +46,7 @@ describe('The program, with a service of a user', () => {
     expect(output).toMatch(/used a MessageChannel[^]*nothing was shrunk/)
   })
 
-  it('takes the options of checkProperty', LIMIT, async () => {
+  it('takes the options of checkProperty', async () => {
     const property = written(
       'property.mjs',
       `import assert from 'node:assert'
@@ -68,7 +67,7 @@ describe('The program, with a service of a user', () => {
       'worlds',
       "worlds: { membersAtLeast: 3, membersAtMost: 3, profiles: ['wan'], sealed: true, faults: ['crash'], calls: [1], lengthAtMostMs: 5000 }",
     ],
-  ])('shrinks to the same error, within the limits of %s', LIMIT, async (name, limits) => {
+  ])('shrinks to the same error, within the limits of %s', async (name, limits) => {
     const module = written(
       `${name.at(-1)}.mjs`,
       `import assert from 'node:assert/strict'
@@ -86,7 +85,7 @@ describe('The program, with a service of a user', () => {
     ['--kinds', '', ' --kinds thorough'],
     ['faults', "faults: 'thorough'", ''],
     ['worlds', "worlds: { faults: 'thorough' }", ''],
-  ])('takes thorough in %s', LIMIT, async (name, option, flag) => {
+  ])('takes thorough in %s', async (name, option, flag) => {
     const module = written(`thorough${name}.mjs`, `export default { service() {}, ${option} }`)
     const { output } = await program(
       `swarm --seeds 1 --members 3 --length 5s --replays 0 --json --service ${module}${flag}`,
@@ -94,7 +93,7 @@ describe('The program, with a service of a user', () => {
     expect(JSON.parse(output).flags.worlds).toMatchObject({ kinds: THOROUGH_FAULTS, generator: 'targeted' })
   })
 
-  it('does not silently mix the seeds of two generators', LIMIT, async () => {
+  it('does not silently mix the seeds of two generators', async () => {
     const swarm = `swarm --members 3 --length 2s --kinds crash --replays 0 --json --service ${written('plain.mjs', 'export default { service() {} }')}`
     const random = written('random.json', (await program(`${swarm} --seeds 1 --generator random`)).output)
     const targeted = written('targeted.json', (await program(`${swarm} --seeds 2`)).output)
@@ -108,7 +107,7 @@ describe('The program, with a service of a user', () => {
     })
   })
 
-  it('is not proven if no call succeeds, also across shards', LIMIT, async () => {
+  it('is not proven if no call succeeds, also across shards', async () => {
     const lacking = written(
       'lacking.mjs',
       `export default { service() {}, call: () => fetch('http://127.0.0.1:5984'), worlds: { calls: [1], membersAtMost: 3, faults: [] } }`,
@@ -123,7 +122,7 @@ describe('The program, with a service of a user', () => {
     expect(output).toMatch(/to 127.0.0.1:5984 was refused[^]*NOT PROVEN: none of \d+ calls succeeded in 2 runs/)
   })
 
-  it('goes on when that never ends: the world has crashed', LIMIT, async () => {
+  it('goes on when that never ends: the world has crashed', async () => {
     const endless = written(
       'endless.mjs',
       `import fs from 'node:fs'
@@ -158,12 +157,12 @@ describe('The program, with a service of a user', () => {
     ],
     ['throws', 'throw new Error("no database")', /loaded: Error: no database at .*own\.mjs:1:7 $/],
     ['has a call that is never made', 'export default { service() {}, call() {} }', 'so worlds.calls must list'],
-  ])('says what is wrong with a module that %s', LIMIT, async (_, text, message) => {
+  ])('says what is wrong with a module that %s', async (_, text, message) => {
     const { code, errors } = await program(`swarm --service ${written('own.mjs', text)}`)
     expect([code, errors.replaceAll(/\s+/g, ' ')]).toEqual([2, expect.stringMatching(message)])
   })
 
-  it('says so if the file is not there', LIMIT, async () => {
+  it('says so if the file is not there', async () => {
     expect(await program('swarm --service gone.js')).toMatchObject({
       code: 2,
       errors: '--service gone.js: there is no such file\n',

@@ -26,7 +26,7 @@ const merged = (results: readonly unknown[], flags = '') =>
 let shards: { kinds: object[]; flags: object }[]
 beforeAll(async () => {
   shards = await Promise.all([1, 2, 3].map((index) => resultOf(`${SWARM} --seeds 1..7 --shard ${index}/3`)))
-}, 60_000)
+})
 
 describe('swarm --shard', () => {
   it('covers every seed once, in even parts', () => {

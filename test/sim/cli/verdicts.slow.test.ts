@@ -63,7 +63,7 @@ it('Every shard fits its outages to a wan program, as checkProperty does', () =>
   const shards = [1, 2].map((index) => JSON.parse(swarm(`--service wan.mjs --seeds 1..4 --shard ${index}/2 --json`)))
   expect(played()).toEqual(expected)
   expect(shards[1].exercised.sometimes.removed).toBeGreaterThan(0)
-}, 120_000)
+})
 
 it('A swarm keeps the warnings of checkProperty, and then does not say that it passed', async () => {
   write(
@@ -80,7 +80,7 @@ it('A swarm keeps the warnings of checkProperty, and then does not say that it p
   expect(output).toContain('Warning: Some calls failed because they misused')
   expect(output).toMatch(/Warning: .*partition/)
   expect(output).toMatch(/No scenario failed, but see the warnings above\.\n$/)
-}, 120_000)
+})
 
 describe('Harsh results of different releases', () => {
   const old = JSON.parse(readFileSync(new URL('harsh-0.8.json', import.meta.url), 'utf8'))
@@ -100,7 +100,7 @@ describe('Harsh results of different releases', () => {
     })
     expect(status).toBe('passed')
     expect(errors).toMatch(/rollcall 0\.8\.0[^]*harsh had fewer kinds/)
-  }, 120_000)
+  })
 
   it('do not merge with other kinds of the same release', async () => {
     expect((await merge(old, result(old.version, 4, { kinds: HARSH_FAULTS }))).errors).toContain('other flags')

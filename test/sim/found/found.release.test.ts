@@ -3,12 +3,10 @@
  * what is found again is found here first.
  */
 import { readdirSync, readFileSync } from 'node:fs'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { parseScenario } from '../../../sim/scenario/parse.ts'
 import { play } from '../../../sim/play/play.ts'
 import type { Scenario } from '../../../sim/scenario/scenario.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const FOLDER = new URL('.', import.meta.url)
 

@@ -79,7 +79,7 @@ describe('a connection', () => {
     ['loses in bursts', { latencyMs: 5, bursts: { begin: 0.05, end: 0.5, loss: 1 } }],
     ['duplicates, reorders and corrupts', { latencyMs: [1, 20], duplication: 0.2, reordering: { chance: 0.2, byMs: 50 }, corruption: 0.1 }],
     ['is narrow', { latencyMs: 5, bytesPerSecond: 50_000, queueBytes: 10_000 }],
-  ])('carries all, in its order and once, over a link that %s', { timeout: 60_000 }, (_, link) => {
+  ])('carries all, in its order and once, over a link that %s', (_, link) => {
     for (let seed = 1; seed <= 20; seed++) {
       const { world, client, server } = pair(link, 80, seed)
       world.runTo(120_000)

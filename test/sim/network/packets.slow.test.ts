@@ -1,10 +1,8 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { type PacketVerdict, type SimulatedPacket, Simulation } from '../../../sim/index.ts'
 import { MOST_HELD, packetKind } from '../../../sim/network/packets.ts'
 import { type Peer, texts, VirtualWorld } from '../virtual-world.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** Two processes 1 ms apart, and what happens to packets between them by their text. */
 async function pair(verdictOf: (text: string, packet: SimulatedPacket) => PacketVerdict): Promise<{ world: VirtualWorld; a: Peer; b: Peer }> {

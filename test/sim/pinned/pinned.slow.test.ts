@@ -1,5 +1,5 @@
 /** Runs that must stay what they are until somebody means to change them; `npm run record` rewrites the pins. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { FAULT_KINDS, type Step } from '../../../sim/index.ts'
 import { STEP_KINDS } from '../../../sim/scenario/table.ts'
 import { answersNode } from '../node/hosts.ts'
@@ -7,7 +7,6 @@ import { CASES } from './cases.ts'
 import { differenceOf, pinProblem } from './compare.ts'
 import { differingLine, NAMES, pinOf, readPins, traced, type Traced } from './pins.ts'
 
-vi.setConfig({ testTimeout: 60_000 })
 answersNode()
 
 const pinned = readPins()

@@ -7,7 +7,6 @@ import { differenceOf } from './compare.ts'
 import type { Pins } from './pins.ts'
 
 const MAIN = join(ROOT, 'dist/test/sim/pinned/main.js')
-const LIMIT = { timeout: 180_000 }
 /** A few, as each process needs its time; that all are as they are pinned shows the same of them. */
 const PLAYED = ['lives', 'mangled', 'sealed', 'service', 'drawn-1']
 
@@ -18,7 +17,7 @@ async function printed(...words: readonly string[]): Promise<string> {
 }
 
 describe('The same run in two processes', () => {
-  it('has the same trace hash; else the first line that differs is shown', LIMIT, async () => {
+  it('has the same trace hash; else the first line that differs is shown', async () => {
     const [one, other] = (await Promise.all([printed(...PLAYED), printed(...PLAYED)])).map((text) => JSON.parse(text) as Pins)
     expect(Object.keys(one ?? {})).toEqual(PLAYED)
     const name = PLAYED.find((each) => one?.[each]?.traceHash !== other?.[each]?.traceHash)
@@ -29,7 +28,7 @@ describe('The same run in two processes', () => {
     expect(one).toEqual(other)
   })
 
-  it('does not depend on the time zone, the language or what else was played before', LIMIT, async () => {
+  it('does not depend on the time zone, the language or what else was played before', async () => {
     const [alone, first] = ['service', 'sealed']
     const env = { ...process.env, TZ: 'Pacific/Chatham', LANG: 'tr_TR.UTF-8', LC_ALL: 'tr_TR.UTF-8' }
     const elsewhere = promisify(execFile)(process.execPath, [MAIN, first, alone], { env })

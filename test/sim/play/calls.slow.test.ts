@@ -46,7 +46,7 @@ describe('a step `call`', () => {
     ])
   })
 
-  it('is drawn, told in a sentence, written to a file and read again, and goes when it does not matter', { timeout: 60_000 }, async () => {
+  it('is drawn, told in a sentence, written to a file and read again, and goes when it does not matter', async () => {
     const drawn = drawScenario(3, { membersAtMost: 3, profiles: ['local'], lengthAtMostMs: 5_000, faults: [], calls: ['a', 'b'] })
     const without = drawScenario(3, { membersAtMost: 3, profiles: ['local'], lengthAtMostMs: 5_000, faults: [], calls: [] })
     expect(drawn.steps.filter((step) => step.do !== 'call')).toEqual(without.steps)

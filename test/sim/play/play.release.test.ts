@@ -1,4 +1,4 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import type { SimulationError } from '../../../sim/kernel/errors.ts'
 import { drawScenario } from '../../../sim/scenario/draw.ts'
 import { play } from '../../../sim/play/play.ts'
@@ -6,8 +6,6 @@ import type { Scenario } from '../../../sim/scenario/scenario.ts'
 import type { Host } from '../../../sim/service/host.ts'
 import { bounds } from '../../../src/index.ts'
 import { SETTING_NAMES, SETTING_RULES } from '../../../src/protocol/settings/settings.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const QUIET: Scenario = { seed: 7, members: 5, steps: [] }
 

@@ -1,11 +1,9 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { drawScenario } from '../../../sim/scenario/draw.ts'
 import { parseScenario } from '../../../sim/scenario/parse.ts'
 import { play } from '../../../sim/play/play.ts'
 import { endMs, type Scenario, type Step } from '../../../sim/scenario/scenario.ts'
 import { failsLike, shrink, shrinkWithin } from '../../../sim/play/shrink.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 /** Much that goes wrong, drawn, and two steps that matter. */
 const NOISE = drawScenario(12, { membersAtLeast: 12, membersAtMost: 12 })

@@ -46,12 +46,12 @@ const node = (...args) =>
     )
   })
 
-it('play and replay pass, and a real failure keeps its trace', { timeout: 120_000 }, async () => {
+it('play and replay pass, and a real failure keeps its trace', async () => {
   const failure = ['PROPERTY_FAILED', true]
   expect(await node('replay.mjs')).toEqual({ short: false, played: true, replayed: true, failure })
 })
 
-it('sim run --scenario passes', { timeout: 120_000 }, async () => {
+it('sim run --scenario passes', async () => {
   const main = fileURLToPath(built('sim/cli/main.js'))
   const { report } = await node(main, 'run', '--scenario', 'scenario.json', '--service', './service.mjs', '--json')
   expect(report.outcome).toEqual({ ok: true })

@@ -1,7 +1,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { expect, it, onTestFinished, vi } from 'vitest'
+import { expect, it, onTestFinished } from 'vitest'
 import { investigated } from '../../../sim/cli/failure.ts'
 import { inlineReplayer } from '../../../sim/cli/replayer.ts'
 import { type Worlds } from '../../../sim/cli/worlds.ts'
@@ -15,8 +15,6 @@ import { hostsOf } from '../../../sim/scenario/scenario.ts'
 import { encodeMetadata, type Metadata } from '../../../src/wire/metadata.ts'
 import { ordinaryMetadata, podNames } from '../../ordinary.ts'
 import { planOfFlags, playerOf, worldOf } from '../plans.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 const SEEDS = Array.from({ length: 300 }, (_, index) => index + 1)
 const ORDINARY: Worlds = { ordinaryMembers: true }

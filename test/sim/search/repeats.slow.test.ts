@@ -110,7 +110,7 @@ describe('Repeated faults', () => {
     expect(faults.filter(({ atMs }) => atMs > lengthAtMostMs)).toEqual([])
   })
 
-  it('are survived by ordinary members', { timeout: 300_000 }, async () => {
+  it('are survived by ordinary members', async () => {
     for (const scenario of generate({ members: podNames(4), ...(IS_FULL ? { seed: FIRST_SEED } : { runs: 20 }) })) {
       const { report } = await examine(scenario, { options: ordinaryOptions })
       expect(report.outcome).toEqual({ ok: true })

@@ -1,9 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { drawScenario, play, playTwice, Simulation, type Host } from '../../../sim/index.ts'
 import { answersNode } from '../node/hosts.ts'
 
-vi.setConfig({ testTimeout: 60_000 })
 answersNode()
 
 const STATE = { code: 'SIMULATION_STATE' }

@@ -1,8 +1,6 @@
 /** What users can set on single hosts of a simulation and see of them, beside faults. */
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 describe('a namesake of a living member', () => {
   it('ends with a NameConflictError, and the run goes on', async () => {

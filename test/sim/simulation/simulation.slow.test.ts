@@ -302,7 +302,7 @@ describe('a run', () => {
     return { hash: sim.traceHash, stats: sim.stats() }
   }
 
-  it('is the same for the same seed, to the last byte, and another for another', { timeout: 60_000 }, async () => {
+  it('is the same for the same seed, to the last byte, and another for another', async () => {
     const first = await story(1)
     expect(first.hash).toMatch(/^[0-9a-f]{16}$/)
     expect(await story(1)).toEqual(first)

@@ -1,7 +1,5 @@
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { type Host, parseScenario, play, Simulation } from '../../../sim/index.ts'
-
-vi.setConfig({ testTimeout: 60_000 })
 
 describe('Members that know one another from the beginning', () => {
   it('all have joined before any time has passed, and each has told of every other', async () => {

@@ -110,7 +110,7 @@ it('A server that nobody asks changes nothing in a run, and adds no event to it'
 })
 
 describe('Sockets of simulated hosts', () => {
-  it('carry both directions, also half-open, and as much as one likes', { timeout: 60_000 }, async () => {
+  it('carry both directions, also half-open, and as much as one likes', async () => {
     const echo = (): net.Server => net.createServer({ allowHalfOpen: true }, (socket) => socket.pipe(socket)).listen(7)
     const sim = hosts({ a: echo, b: () => {} }, { network: { latencyMs: 1, loss: 0.02 } })
     await sim.run(100)

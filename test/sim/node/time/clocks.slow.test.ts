@@ -80,7 +80,7 @@ describe('On a simulated host', () => {
     expect(await said((say) => say(hostname()))).toEqual(['a'])
   })
 
-  it('a loop that waits for the clock ends the run with the name of the host', { timeout: 60_000 }, async () => {
+  it('a loop that waits for the clock ends the run with the name of the host', async () => {
     const program = (): void => {
       const until = Date.now() + 10
       while (Date.now() < until);

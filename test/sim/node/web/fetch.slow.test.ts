@@ -4,8 +4,6 @@ import { answersNode, hosts } from '../hosts.ts'
 
 answersNode()
 
-const LIMIT = { timeout: 60_000 }
-
 const hello = (): http.Server => http.createServer((request, response) => response.end(`hello ${request.socket.remoteAddress} ${request.socket.remotePort}`)).listen(80)
 
 async function failure(url: string, timeoutMs?: number): Promise<string> {
@@ -29,7 +27,7 @@ it('fetch reaches simulated hosts, with a pool of connections for each process',
   expect(answers).toEqual(['hello ::ffff:10.0.0.2 32768', 'hello ::ffff:10.0.0.2 32768', 'hello ::ffff:10.0.0.3 32768'])
 })
 
-it('fetch fails as in reality, at its time', LIMIT, async () => {
+it('fetch fails as in reality, at its time', async () => {
   const silent = (): http.Server => http.createServer((request, response) => void (request.url === '/part' && response.write('a part'))).listen(80)
   const sim = hosts({ a: silent, b: () => {}, c: () => {} })
   await sim.run(100)
@@ -47,7 +45,7 @@ it('fetch fails as in reality, at its time', LIMIT, async () => {
   expect(await timed('http://a/')).toBe('UND_ERR_CONNECT_TIMEOUT after 10 s')
 })
 
-it('more requests than Node keeps timings of need no real timer', LIMIT, async () => {
+it('more requests than Node keeps timings of need no real timer', async () => {
   const sim = hosts({ a: hello, b: () => {} })
   await sim.run(100)
   expect(await sim.call('b', async () => {
