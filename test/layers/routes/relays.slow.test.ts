@@ -1,6 +1,7 @@
 /** Broken links between members that stay listed, at the public API. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { sample } from '../../full.ts'
 import { ordinaryOptions, podNames } from '../../ordinary.ts'
 import { range, WITH_KEYS } from '../topics/support.ts'
 
@@ -285,9 +286,8 @@ it.each([
   expect(seen.bytes).toBeGreaterThan(100_000)
 })
 
-it('The only bridge between two groups sheds relayed data before its probes suffer', async () => {
-  // A replay: with about half of all seeds, this load is too much for the bridge.
-  await using sim = await started(17, {}, { seed: 9, checks: false })
+it.each(sample(range(6), 2))('The only bridge sheds relayed data before its probes suffer (seed %i)', async (seed) => {
+  await using sim = await started(17, {}, { seed, checks: false })
   const [senders, receivers] = [sim.hosts.slice(0, 8), sim.hosts.slice(8, 16)]
   const inboxes = receivers.map((name) => inboxOf(sim.cluster(name)))
   const trouble = []
@@ -295,7 +295,8 @@ it('The only bridge between two groups sheds relayed data before its probes suff
   sim.on('leave', () => trouble.push('removed'))
   sim.cut(senders, receivers)
   sim.cut(receivers, senders)
-  sim.work('m16', 20_000, 250)
+  // The longest delay of a bridge that the guarantees allow.
+  sim.work('m16', 20_000, 200)
   for (const [index, name] of senders.entries())
     for (const _ of range(50)) sim.cluster(name).send(receivers[index], new Uint8Array(4000))
   await sim.run(20_000)
