@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { freePort, Terminal } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
 
-const LIMIT = { timeout: 60_000, retry: 1 }
+const LIMIT = { timeout: 60_000 }
 
 describe.skipIf(process.platform === 'win32')('The service for containers', () => {
   interface Service extends AsyncDisposable {

@@ -7,8 +7,8 @@ import { Cluster, prometheusText } from '../../src/index.ts'
 import { freePort, Terminal } from '../readme/programs.ts'
 import { ROOT } from '../repository.ts'
 
-it('Workers of one machine see each other, and one that is killed comes back', { timeout: 240_000, retry: 1 }, async () => {
-  await using workers = new Terminal(join(ROOT, 'dist/examples/workers.js'), [], { UDP_PORT: `${await freePort()}` })
+it('Workers of one machine see each other, and one that is killed comes back', { timeout: 240_000 }, async () => {
+  await using workers = new Terminal(join(ROOT, 'dist/examples/workers.js'), [], { UDP_PORT: `${await freePort(3)}` })
   for (const worker of [0, 1, 2]) await workers.hasPrinted(`worker-${worker} sees all`)
   const pid = Number(/worker-1 is process (\d+)/.exec(workers.output)?.[1])
   process.kill(pid, 'SIGKILL')

@@ -54,6 +54,7 @@ async function runPage(page: string): Promise<readonly unknown[]> {
 }
 
 describe.skipIf(process.platform === 'win32')('A newcomer who does what the pages say', () => {
+  // The retry covers a slow registry, and a machine so busy that the services outlast a page's `sleep` before they listen.
   it('sees what they show', { timeout: 4 * LIMIT_MS, retry: 1 }, async () => {
     for (const path of repositoryFiles()) {
       mkdirSync(dirname(join(clone, path)), { recursive: true })

@@ -73,7 +73,8 @@ answered by healthy`,
 
 it.each(Object.entries(OUTPUTS))(
   'examples/%s.ts prints its result',
-  { timeout: 240_000, retry: 1 },
+  // The retry covers a machine that stalls a real-time example for seconds, so that its members suspect each other.
+  { retry: 1 },
   async (name, expected) => {
     await using program = new Terminal(join(ROOT, `dist/examples/${name}.js`), [])
     expect(await program.ended).toBe(0)

@@ -28,31 +28,28 @@ it('The picture in the READMEs is what the simulator draws now', async () => {
   expectRecorded(PICTURE, reportSvg(sim.history))
 })
 
-it(
-  'The first simulation guide shows the failure that its test prints, and the picture of its replay',
-  () => {
-    const { status, stdout } = runHelloTest()
-    expect(status).toBe(1)
-    const [printed = '', replay] = /PropertyError: [^]*?(replay: .*)/.exec(stdout) ?? []
-    // The guide's prose relies on these.
-    expect(printed).toMatch(/no request fails[^]*bridged by m\d[^]*is called with/)
-    expect(stdout).toMatch(/The requests [^]*The last events/)
-    const message = printed
-      .replaceAll(/^ {2}/gm, '')
-      .replaceAll(/(?<=: ).*(rollcall-seed-\d+)-\w+[/\\]/g, '/tmp/$1-XXXXXX/')
-    expect(read(GUIDE)).toContain('```log\n')
-    expectRecorded(
-      GUIDE,
-      read(GUIDE).replace(/(?<=```log\n)[^]*?(?=```)/, () => `${message}\n`),
-    )
+it('The first simulation guide shows the failure that its test prints, and the picture of its replay', () => {
+  const { status, stdout } = runHelloTest()
+  expect(status).toBe(1)
+  const [printed = '', replay] = /PropertyError: [^]*?(replay: .*)/.exec(stdout) ?? []
+  // The guide's prose relies on these.
+  expect(printed).toMatch(/no request fails[^]*bridged by m\d[^]*is called with/)
+  expect(stdout).toMatch(/The requests [^]*The last events/)
+  const message = printed
+    .replaceAll(/^ {2}/gm, '')
+    .replaceAll(/(?<=: ).*(rollcall-seed-\d+)-\w+[/\\]/g, '/tmp/$1-XXXXXX/')
+  expect(read(GUIDE)).toContain('```log\n')
+  expectRecorded(
+    GUIDE,
+    read(GUIDE).replace(/(?<=```log\n)[^]*?(?=```)/, () => `${message}\n`),
+  )
 
-    // A run that fails at its end is repeated with more time, but the report shows the first.
-    const replayed = runHelloTest({
-      test: `let first
+  // A run that fails at its end is repeated with more time, but the report shows the first.
+  const replayed = runHelloTest({
+    test: `let first
       ${HELLO_TEST.replace('faults:', `${replay} onSimulation: (sim) => (first ??= sim), faults:`)}
       test.after(() => first.report('failure.svg'))`,
-    })
-    expect(replayed.stdout).toContain('final check failed: no request fails')
-    expectRecorded('sim/docs/failure.svg', readFileSync(join(replayed.folder, 'failure.svg'), 'utf8'))
-  },
-)
+  })
+  expect(replayed.stdout).toContain('final check failed: no request fails')
+  expectRecorded('sim/docs/failure.svg', readFileSync(join(replayed.folder, 'failure.svg'), 'utf8'))
+})

@@ -4,14 +4,16 @@
  * prints.
  */
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
+import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
+import { createServer } from 'node:net'
 import { promisify } from 'node:util'
 import { expect } from 'vitest'
 import { read, repositoryFiles, ROOT } from '../repository.ts'
 
 /** Far more than any of them takes: one that hangs is ended. */
-const LONGEST_MS = 180_000
+const LONGEST_MS = 540_000
 
 /** A page shows what a test prints, without the runner's report. */
 const REPORT_TO_STDERR = ['--test-reporter=tap', '--test-reporter-destination=stderr']
@@ -116,11 +118,24 @@ export async function expectTwoTerminals(readme: string, member: string): Promis
   expect([one.output, `${other.output}^C\n`]).toEqual([0, 1].map((column) => `${shown.map((line) => line[column]).join('\n')}\n`))
 }
 
-/** A UDP port that nobody used a moment ago. */
-export async function freePort(): Promise<number> {
-  const socket = createSocket('udp4').bind(0, '127.0.0.1')
-  await once(socket, 'listening')
-  const { port } = socket.address()
-  socket.close()
-  return port
+/** Below the ephemeral ports, of which the system may give any to another socket before the program has bound it. */
+const PORTS = { first: 20_000, count: 12_000 }
+let portsTried = randomInt(PORTS.count)
+
+/** The first of `count` consecutive ports that are free for both UDP and TCP. */
+export async function freePort(count = 1): Promise<number> {
+  for (let tries = 0; tries < 100; tries++) {
+    const first = PORTS.first + (portsTried % PORTS.count)
+    portsTried += count
+    const areFree = await Promise.all(Array.from({ length: count }, (_, offset) => isFree(first + offset)))
+    if (!areFree.includes(false)) return first
+  }
+  throw new Error(`Found no free port from ${PORTS.first} on.`)
+}
+
+async function isFree(port: number): Promise<boolean> {
+  const sockets = [createSocket('udp4').bind(port, '127.0.0.1'), createServer().listen(port, '127.0.0.1')]
+  const results = await Promise.allSettled(sockets.map((socket) => once(socket, 'listening')))
+  await Promise.all(sockets.map((socket) => once(socket.close(), 'close')))
+  return results.every(({ status }) => status === 'fulfilled')
 }

@@ -10,11 +10,11 @@ import { read, ROOT } from '../repository.ts'
 import { PAGES } from './pages.ts'
 import { expectTwoTerminals, freePort, Terminal, withOutputs } from './programs.ts'
 
-/** Programs run in real time here: one that an overloaded machine has stopped for seconds gets a second chance. */
-const LIMIT = { timeout: 240_000, retry: 1 }
+/** Covers a machine that stalls a process for seconds. Its peers then rightly remove it, or take over its lease. */
+const RETRY = { retry: 1 }
 const HOW = 'if the code is right, update the page: npm run record'
 
-it.each(PAGES)('%s shows what its programs print', LIMIT, async (path) => {
+it.each(PAGES)('%s shows what its programs print', RETRY, async (path) => {
   const current = await withOutputs(read(path))
   if (process.env['UPDATE_TABLES'] === '1') writeFileSync(join(ROOT, path), current)
   expect(read(path), HOW).toBe(current)
@@ -22,7 +22,7 @@ it.each(PAGES)('%s shows what its programs print', LIMIT, async (path) => {
 
 it.skipIf(process.platform === 'win32')(
   'a job moves to another terminal, as the page on leases says',
-  LIMIT,
+  RETRY,
   async () => {
     const commands = [...read('src/docs/lease.md').matchAll(/^node job\.mjs (.*)/gm)].map(([, words]) => words)
     const ports = { 7001: await freePort(), 7002: await freePort(), 7003: await freePort() }
@@ -44,11 +44,11 @@ it.skipIf(process.platform === 'win32')(
 )
 
 describe.skipIf(process.platform === 'win32')('The services in the READMEs', () => {
-  it('see each other from two terminals, as the front page shows', LIMIT, async () => {
+  it('see each other from two terminals, as the front page shows', RETRY, async () => {
     await expectTwoTerminals(read('README.md'), join(ROOT, 'dist/examples/member.js'))
   })
 
-  it('end in order when they are told to', LIMIT, async () => {
+  it('end in order when they are told to', async () => {
     await using service = new Terminal(join(ROOT, 'dist/examples/service.js'), [], {
       NAME: 'one',
       HOST: '127.0.0.1',
@@ -59,7 +59,7 @@ describe.skipIf(process.platform === 'win32')('The services in the READMEs', () 
     expect(await service.end('SIGTERM')).toBe(0)
   })
 
-  it('start with a key, as the page on deployment shows', LIMIT, async () => {
+  it('start with a key, as the page on deployment shows', async () => {
     await using service = new Terminal(join(ROOT, 'dist/examples/guide/production.js'), [], {
       NAME: 'one',
       HOST: '127.0.0.1',

@@ -47,7 +47,7 @@ describe.concurrent('The demo', () => {
     expect(output).not.toContain('\u001b')
   })
 
-  it('starts nothing when a setting is wrong, and says which', LIMIT, async () => {
+  it('starts nothing when a setting is wrong, and says which', { ...LIMIT, retry: 0 }, async () => {
     const scene = await runDemo({ sabotage: 'jion' })
     const limit = await runDemo({ limitsMs: 'join=soon' })
     expect(scene).toMatchObject({ exitCode: 2, output: '', errors: expect.stringContaining('ROLLCALL_DEMO_SABOTAGE') })

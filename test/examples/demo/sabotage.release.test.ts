@@ -20,7 +20,10 @@ const SABOTAGES: readonly (readonly [scene: SceneName, observers: readonly strin
  */
 const LIMITS_MS: Readonly<Partial<Record<SceneName, number>>> = { join: 20_000, keys: 4000 }
 
-/** Most of them wait for their turn. For what an overloaded machine does, see `demo.release.test.ts`. */
+/**
+ * Most of them wait for their turn. The retries cover a machine that stalls a process for longer than the sabotaged scene's limit, or
+ * than a suspicion lasts. Other members then miss the scene too.
+ */
 const LIMIT = { timeout: SABOTAGES.length * LONGEST_MS, retry: 2 }
 
 describe.concurrent('The demo', () => {

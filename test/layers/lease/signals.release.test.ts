@@ -42,12 +42,16 @@ it.concurrent.for([false, true])(
       if (signal === 'SIGSTOP') children[name].kill('SIGCONT')
       else await start(name)
     }
-    // Only the protocol thread can renew for a blocked service. Retried, because a busy machine can stall that thread too.
-    await vi.waitFor(async () => {
+    const keepsTermWhileBlocked = async (): Promise<boolean> => {
       const child = children[await holder()]
       child.send(1.5 * LEASE_MS)
-      expect((await once(child, 'message'))[0]).toBe(thread)
-    }, PATIENCE)
+      return (await once(child, 'message'))[0]
+    }
+    // Only the protocol thread can renew for a blocked service. It gets two retries, since a busy machine can stall
+    // that thread, or the other voters, for most of a lease.
+    let isKept = await keepsTermWhileBlocked()
+    for (let retry = 0; thread && !isKept && retry < 2; retry++) isKept = await keepsTermWhileBlocked()
+    expect(isKept).toBe(thread)
 
     const all = reads()
     expect(new Set(all.map(({ token }) => token)).size).toBeGreaterThanOrEqual(4)
