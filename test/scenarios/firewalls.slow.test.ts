@@ -125,6 +125,32 @@ describe('A stateful rule', () => {
     await sim.runUntil(() => marksAt(A).length === 0, { withinMs: 10_000 })
   })
 
+  it('loses its mark if the main flow returns when no helper is left to check new flows', async () => {
+    const { sim, marksAt, probe } = await pods(3)
+    sim.link(A, B, { loss: 1 })
+    sim.cut([A], [B], { stateful: true })
+    await probe(A, B)
+    await sim.runUntil(() => marksAt(A).includes(B), { withinMs: 10_000 })
+    sim.leave(C)
+    await sim.runUntil(() => sim.cluster(A).size === 2)
+    sim.link(A, B, {})
+    await sim.runUntil(() => marksAt(A).length === 0, { withinMs: 3000 })
+    expect(sim.cluster(A).member(B)).toBeDefined()
+  })
+
+  it('is checked again if it later blocks the main flow too, so that probes start with the helper', async () => {
+    const { sim, marksAt, probe } = await pods(4)
+    sim.cut([A], [B], { stateful: true })
+    await probe(A, B)
+    await sim.runUntil(() => marksAt(A).includes(B), { withinMs: 10_000 })
+    await sim.run(10_000)
+    sim.link(A, B, { loss: 1 })
+    await sim.run(20_000)
+    const beganMs = sim.now
+    expect(await probe(A, B)).toBe(true)
+    expect(sim.now - beganMs).toBeLessThan(10)
+  })
+
   it('leaves a marked peer its role as the only bridge and relay', async () => {
     const { sim, events, marksAt, probe } = await pods(4)
     const D = sim.hosts[3]

@@ -4,6 +4,7 @@ import { linkStates } from '../../../sim/record/links.ts'
 import { HARSH_SHAPE_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { allDownAtMs, membersAt } from '../../../sim/scenario/deploy/running.ts'
 import { partialPartitionsOf } from '../../../sim/scenario/partial/bridges.ts'
+import { repetitionStarts } from '../../../sim/scenario/repeats/repetitions.ts'
 import { firstHosts } from '../../../sim/scenario/scenario.ts'
 import { turnsFrom } from '../../../sim/scenario/turns.ts'
 import { examine } from '../../../sim/search/examine.ts'
@@ -91,6 +92,18 @@ describe('Repeated faults', () => {
     }
   })
 
+  it('leave a service four seconds to recover between visits', () => {
+    // The second pattern crashes each member in turn.
+    const visits = generate({ members: 3, runs: 900 }).filter((_, turn) => turn % 22 === 1)
+    const gaps = visits.flatMap((scenario) =>
+      stepsOf(scenario, 'crash')
+        .slice(1)
+        .map(({ atMs }) => atMs - stepsOf(scenario, 'restart').findLast((restart) => restart.atMs <= atMs).atMs),
+    )
+    expect(gaps.length).toBeGreaterThan(10)
+    expect(Math.min(...gaps)).toBeGreaterThanOrEqual(4000)
+  })
+
   it('keep a link broken through the heals of other faults', () => {
     // The eleventh pattern always has one.
     const degraded = generate({ members: 4, runs: 3000 }).filter((_, turn) => turn % 22 === 10)
@@ -142,6 +155,16 @@ describe('Shrinking', () => {
     const { scenario } = await shrink({ seed: 1, members: 3, steps }, fails, { playsAtMost: 12 })
     expect(stepsOf(scenario, fault.do)).toHaveLength(3)
     expect(stepsOf(scenario, 'call')).toHaveLength(6)
+  })
+
+  it('takes the steps of one instant for one repetition', () => {
+    const steps = [5003, 9114, 13_225].flatMap((atMs) => [
+      call(atMs - 70),
+      { atMs, do: 'cut', from: ['m1'], to: ['m2'] },
+      { atMs, do: 'cut', from: ['m2'], to: ['m1'] },
+      { atMs: atMs + 1900, do: 'heal' },
+    ])
+    expect(repetitionStarts(steps, 'cut')).toEqual([0, 4, 8])
   })
 
   const withClocks = {
