@@ -110,14 +110,18 @@ async function chaos(seed: number, members: number): Promise<number> {
 }
 
 describe('H2 After the last fault', () => {
-  it.each(IS_FULL ? [[8, 40], [30, 4]] : [[8, 12]])('all of %i members see the same within the bound, and in the worst of %i or more runs need a hundredth of it', { timeout: 600_000 }, async (members, runs) => {
-    const took: number[] = []
+  it.each(IS_FULL ? [[8, 40], [30, 4]] : [[8, 12]])('all of %i members see the same within the bound in each of %i runs', async (members, runs) => {
     const { convergenceMs } = bounds({ members })
-    // Many runs end with little to repair, so a few seeds may have no slow one.
-    const needsMore = (): boolean => took.length < 40 && Math.max(...took) <= convergenceMs / 100
-    for (let seed = 1; seed <= runs || needsMore(); seed++) took.push(await chaos(seed, members))
-    expect(Math.max(...took)).toBeLessThanOrEqual(convergenceMs)
-    expect(Math.max(...took)).toBeGreaterThan(convergenceMs / 100)
+    for (let seed = 1; seed <= runs; seed++) expect(await chaos(seed, members), `seed ${seed}`).toBeLessThanOrEqual(convergenceMs)
+  })
+
+  it.each(sample([8, 30]))('%i members need over a hundredth of the bound, if that fault was the loss of a host', async (members) => {
+    await using sim = await rested(1, members, {})
+    const { convergenceMs } = bounds({ members })
+    const beganMs = sim.now
+    sim.vanish(podName(1))
+    await sim.runUntil(() => sim.converged(), { withinMs: convergenceMs })
+    expect(sim.now - beganMs).toBeGreaterThan(convergenceMs / 100)
   })
 })
 

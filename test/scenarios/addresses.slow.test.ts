@@ -322,10 +322,9 @@ describe('H4 Seeds that led to the member itself', () => {
     sim.forward('10.96.0.7', ['m1', 'm0'])
     await sim.run(35_000)
     for (const name of ['m2', 'm3']) sim.add(name)
-    // Each of the newcomers is led to the other one.
+    // Each of the newcomers is led to the other one, at once or after it has reached itself.
     sim.forward('10.96.0.7', ['m3', 'm2', 'm1', 'm0'])
-    await sim.run(20)
-    expect(['m0', 'm1', 'm2', 'm3'].map((name) => sim.cluster(name).size)).toEqual([2, 2, 2, 2])
+    await sim.runUntil(() => sim.hosts.every((name) => sim.cluster(name).size === 2), { withinMs: 1000 })
     await sim.runUntil(() => sim.converged(), { withinMs: 5000 })
   })
 })

@@ -10,6 +10,9 @@ export function collect(iterator) {
   return views
 }
 
+/** The default of `settled()`. */
+const QUIET_MS = 1000
+
 const victims = (sim) => range(10).map((index) => `m${(sim.seed + 7 * index) % 100}`)
 
 export const BURSTS = {
@@ -18,20 +21,34 @@ export const BURSTS = {
   '10 hosts vanish': (sim) => victims(sim).forEach((name) => sim.vanish(name)),
 }
 
-/** `once` counts the survivors that saw exactly one view, of exactly the running members. */
+/**
+ * `once` counts the survivors that saw exactly one view, of exactly the running members. `asPromised` allows another view
+ * for each pause of `quietMs` between the changes that a survivor saw.
+ */
 export async function runBurst(burst, seed) {
   const sim = new Simulation({ seed, members: 100, warm: true, checks: false })
   await sim.run(100)
   const logs = new Map(sim.running.map((name) => [name, collect(sim.cluster(name).settled())]))
   await sim.run(4000 + ((seed * 137) % 2000))
   for (const views of logs.values()) views.length = 0
+  const changedAt = new Map()
+  const pauses = new Map()
+  for (const event of ['join', 'leave']) {
+    sim.on(event, (name) => {
+      if (sim.now - (changedAt.get(name) ?? sim.now) >= QUIET_MS) pauses.set(name, (pauses.get(name) ?? 0) + 1)
+      changedAt.set(name, sim.now)
+    })
+  }
   burst(sim)
   await sim.run(15_000)
   const expected = sim.running.toSorted().join()
-  const survivors = sim.running.filter((name) => logs.has(name)).map((name) => logs.get(name))
-  const once = survivors.filter(
-    (views) => views.length === 1 && views[0].members.map(({ name }) => name).join() === expected,
-  )
+  const survivors = sim.running.filter((name) => logs.has(name))
+  const asPromised = survivors.filter((survivor) => {
+    const views = logs.get(survivor)
+    const listed = views.at(-1)?.members.map(({ name }) => name)
+    return views.length <= 1 + (pauses.get(survivor) ?? 0) && listed?.join() === expected
+  })
+  const once = asPromised.filter((name) => logs.get(name).length === 1)
   await sim[Symbol.asyncDispose]()
-  return { survivors: survivors.length, once: once.length }
+  return { survivors: survivors.length, once: once.length, asPromised: asPromised.length }
 }
