@@ -302,22 +302,19 @@ it('Work in slices is no wait for a CPU, also where datagrams have a cost', asyn
   expect(overloadOf(sim, 'm0').cpuWaitMs).toBe(0)
 })
 
-it(
-  'With CPU to spare, a member that reaches only one of 19 peers mostly stays listed',
-  async () => {
-    const runs = 95
-    let removals = 0
-    for (let seed = 1; seed <= runs; seed++) {
-      await using sim = await started(20, {}, { seed, checks: false })
-      const hidden = sim.hosts.slice(0, -1).toSpliced(seed % 19, 1)
-      sim.cut(['m19'], hidden)
-      sim.cut(hidden, ['m19'])
-      await sim.run(10_000)
-      if (sim.stats().membership.leaves.failed > 0) removals++
-    }
-    expect(removals).toBeLessThan(runs / 4)
-  },
-)
+it('With CPU to spare, a member that reaches only one of 19 peers mostly stays listed', async () => {
+  const runs = 95
+  let removals = 0
+  for (let seed = 1; seed <= runs; seed++) {
+    await using sim = await started(20, {}, { seed, checks: false })
+    const hidden = sim.hosts.slice(0, -1).toSpliced(seed % 19, 1)
+    sim.cut(['m19'], hidden)
+    sim.cut(hidden, ['m19'])
+    await sim.run(10_000)
+    if (sim.stats().membership.leaves.failed > 0) removals++
+  }
+  expect(removals).toBeLessThan(runs / 4)
+})
 
 it('A repair that began under overload retries at the usual pace afterwards', async () => {
   const load = { atMs: 8786, do: 'busy', lateMs: 180, datagramMs: 2.8 }

@@ -123,25 +123,22 @@ describe.each([
     expect(range(17).filter(() => a.send('m1', LARGE))).toEqual(range(15))
   })
 
-  it(
-    'wait for room if they are requests or replies, also across an asynchronous port',
-    async () => {
-      const { town, a, b } = await trioBehind((surroundings) => (runtimeOptions, onEvent) => {
-        const delayed = (call) => (value) => void surroundings.timer(1, () => call(value), { unref: false })
-        const port = cloningPort(surroundings)(runtimeOptions, delayed(onEvent))
-        return { ...port, post: delayed(port.post) }
-      })
-      const received = listen(b, ({ length }) => length)
-      listen(a, () => LARGE)
-      expect(range(16).filter(() => a.send('m1', LARGE))).toEqual(range(15))
-      const calls = [
-        a.ask('m1', LARGE, { timeoutMs: 20_000 }),
-        b.ask('m0', 1, { timeoutMs: 20_000 }).then(({ length }) => length),
-      ]
-      expect(await town.settled(Promise.all(calls))).toEqual([LARGE.length, LARGE.length])
-      expect([received.length, a.stats().messaging.lost]).toEqual([16, 0])
-    },
-  )
+  it('wait for room if they are requests or replies, also across an asynchronous port', async () => {
+    const { town, a, b } = await trioBehind((surroundings) => (runtimeOptions, onEvent) => {
+      const delayed = (call) => (value) => void surroundings.timer(1, () => call(value), { unref: false })
+      const port = cloningPort(surroundings)(runtimeOptions, delayed(onEvent))
+      return { ...port, post: delayed(port.post) }
+    })
+    const received = listen(b, ({ length }) => length)
+    listen(a, () => LARGE)
+    expect(range(16).filter(() => a.send('m1', LARGE))).toEqual(range(15))
+    const calls = [
+      a.ask('m1', LARGE, { timeoutMs: 20_000 }),
+      b.ask('m0', 1, { timeoutMs: 20_000 }).then(({ length }) => length),
+    ]
+    expect(await town.settled(Promise.all(calls))).toEqual([LARGE.length, LARGE.length])
+    expect([received.length, a.stats().messaging.lost]).toEqual([16, 0])
+  })
 
   it('drop and count the replies that exceed the waiting limit', async () => {
     const { sim, a, b } = await trio()

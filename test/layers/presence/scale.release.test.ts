@@ -9,20 +9,17 @@ describe.each(KEYS)('Presence, %s,', (_title, keys) => {
     for (const seed of range(3)) expect(await churn(2 + seed, { ...keys, thread }), `seed ${2 + seed}`).toEqual([])
   })
 
-  it(
-    'carries 16 MiB with the longest keys and values, refuses more, and replaces them all',
-    async () => {
-      const { sim, a, b } = await started(() => keys)
-      for (const round of range(2)) {
-        for (const key of a.presence.of('a').keys()) a.presence.delete(key)
-        for (const index of range(251)) a.presence.set(`${round}/${index}`.padEnd(1024), 'v'.repeat(65_536))
-        const rest = 'v'.repeat(16 * MIB - a.stats().presence.ownBytes - 68)
-        a.presence.set('x', rest)
-        expect(() => a.presence.set('x', `${rest}v`)).toThrow(expect.objectContaining({ code: 'ROLLCALL_LIMIT' }))
-        await sim.run(10_000)
-        expect(b.stats().presence).toMatchObject({ heldBytes: 16 * MIB, stagedBytes: 0, rejected: 0 })
-        expect(isDeepStrictEqual(b.presence.of('a'), a.presence.of('a'))).toBe(true)
-      }
-    },
-  )
+  it('carries 16 MiB with the longest keys and values, refuses more, and replaces them all', async () => {
+    const { sim, a, b } = await started(() => keys)
+    for (const round of range(2)) {
+      for (const key of a.presence.of('a').keys()) a.presence.delete(key)
+      for (const index of range(251)) a.presence.set(`${round}/${index}`.padEnd(1024), 'v'.repeat(65_536))
+      const rest = 'v'.repeat(16 * MIB - a.stats().presence.ownBytes - 68)
+      a.presence.set('x', rest)
+      expect(() => a.presence.set('x', `${rest}v`)).toThrow(expect.objectContaining({ code: 'ROLLCALL_LIMIT' }))
+      await sim.run(10_000)
+      expect(b.stats().presence).toMatchObject({ heldBytes: 16 * MIB, stagedBytes: 0, rejected: 0 })
+      expect(isDeepStrictEqual(b.presence.of('a'), a.presence.of('a'))).toBe(true)
+    }
+  })
 })

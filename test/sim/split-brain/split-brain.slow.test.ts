@@ -18,7 +18,11 @@ const RUNS = { broken: 200, corrected: 3 }
 
 async function command(version, ...words) {
   const args = ['dist/sim/cli/main.js', ...words, '--service', `dist/test/sim/split-brain/${version}.js`]
-  const { status, stdout, stderr } = spawnSync(process.execPath, args, { cwd: ROOT, encoding: 'utf8', timeout: 600_000 })
+  const { status, stdout, stderr } = spawnSync(process.execPath, args, {
+    cwd: ROOT,
+    encoding: 'utf8',
+    timeout: 600_000,
+  })
   if (status !== 0) throw new Error(`status ${status}: ${stdout}${stderr}`.replaceAll(/\s+/g, ' '))
 }
 
