@@ -188,6 +188,9 @@ it('A key is rotated on a detour', async () => {
 it('A loss of 20 % is not reported as a broken link', async () => {
   await using sim = await started(4)
   sim.network({ loss: 0.2 })
+  // Loss alone seldom sends a stream through a relay, so these lose all their first datagrams.
+  sim.cut(['m0', 'm1'], ['m2'], { both: true })
+  sim.at(sim.now + 750, () => sim.heal())
   for (const _ of range(120)) {
     for (const name of sim.hosts) void sim.cluster(name).topic('t').publish(1)
     await sim.run(500)
