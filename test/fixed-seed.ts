@@ -1,4 +1,4 @@
-/** Makes every test that uses fast-check repeatable. Release tests and full runs get the seed of the version. */
+/** Makes every test that uses fast-check repeatable. Release tests and full runs get `FIRST_SEED`. */
 import fc from 'fast-check'
 import { expect } from 'vitest'
 import { IS_FULL } from './full.ts'

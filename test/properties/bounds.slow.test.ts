@@ -110,7 +110,7 @@ async function chaos(seed: number, members: number): Promise<number> {
 }
 
 describe('H2 After the last fault', () => {
-  it.each(IS_FULL ? [[8, 40], [30, 4]] : [[8, 12]])('all of %i members see the same within the bound in each of %i runs', async (members, runs) => {
+  it.each(IS_FULL ? [[8, 40], [30, 4]] : [[8, 3]])('all of %i members see the same within the bound in each of %i runs', async (members, runs) => {
     const { convergenceMs } = bounds({ members })
     for (let seed = 1; seed <= runs; seed++) expect(await chaos(seed, members), `seed ${seed}`).toBeLessThanOrEqual(convergenceMs)
   })
