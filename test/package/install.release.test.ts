@@ -3,6 +3,7 @@ import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
+import { IS_FULL } from '../full.ts'
 import { HAS_SIGNALS } from '../platform.ts'
 import { blocksIn, expectTwoTerminals } from '../readme/programs.ts'
 import { read, repositoryFiles, ROOT } from '../repository.ts'
@@ -14,6 +15,8 @@ vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
 
 const readme = readFileSync(join(ROOT, 'README.md'), 'utf8')
 const clone = new Project()
+/** For the further installs from git. It has the same hook, but its build copies this checkout's, unless the run is full. */
+const prebuilt = new Project()
 
 const npm = (folder, ...words) => output(folder, 'npm', ...words, '--prefer-offline', '--no-audit', '--no-fund')
 
@@ -25,16 +28,24 @@ function example(text) {
   return { program: blocks[index].text, printed: blocks[index + 1]?.text }
 }
 
-// A repository of its own, so that uncommitted changes are tested too and no build touches the dist/ of other tests.
-beforeAll(async () => {
-  for (const path of repositoryFiles()) cpSync(join(ROOT, path), join(clone.folder, path))
+/** A repository of its own, so that uncommitted changes are tested too and no build touches the dist/ of other tests. */
+async function snapshot(project, scripts = {}) {
+  for (const path of repositoryFiles()) cpSync(join(ROOT, path), join(project.folder, path))
+  const manifest = JSON.parse(read('package.json'))
+  project.write('package.json', JSON.stringify({ ...manifest, scripts: { ...manifest.scripts, ...scripts } }))
   const settings = ['user.name=test', 'user.email=test@example.invalid', 'commit.gpgsign=false']
   for (const words of [['init'], ['add', '.'], ['commit', '--quiet', '--message', 'Snapshot']]) {
-    await output(clone.folder, 'git', ...settings.flatMap((setting) => ['-c', setting]), ...words)
+    await output(project.folder, 'git', ...settings.flatMap((setting) => ['-c', setting]), ...words)
   }
+}
+
+beforeAll(async () => {
+  await snapshot(clone)
+  const copyBuild = `mkdir -p dist && cp -R '${ROOT}dist/src' '${ROOT}dist/sim' dist`
+  await snapshot(prebuilt, IS_FULL ? {} : { build: copyBuild })
 })
 
-afterAll(() => clone[Symbol.dispose]())
+afterAll(() => [clone, prebuilt].forEach((project) => project[Symbol.dispose]()))
 
 async function tarball() {
   await npm(clone.folder, 'ci', '--ignore-scripts')
@@ -85,7 +96,7 @@ describe.runIf(process.platform === 'linux')("The manual's command for a git URL
       await pathWithManagers(),
       'sh',
       '-ec',
-      script.replace('../rollcall', `../${basename(clone.folder)}`),
+      script.replace('../rollcall', `../${basename(prebuilt.folder)}`),
     )
 
   it.each([
@@ -111,8 +122,8 @@ describe.runIf(process.platform === 'linux')("The manual's command for a git URL
 
 it('pnpm 10 installs a git URL with the flag that the manual names', async () => {
   using project = new Project()
-  const commit = await output(clone.folder, 'git', 'rev-parse', 'HEAD')
-  const url = `git+${pathToFileURL(clone.folder).href}#${commit.trim()}`
+  const commit = await output(prebuilt.folder, 'git', 'rev-parse', 'HEAD')
+  const url = `git+${pathToFileURL(prebuilt.folder).href}#${commit.trim()}`
   const flags = [`--allow-build=rollcall@${url}`, '--store-dir=store']
   await output(project.folder, 'npx', '--yes', 'pnpm@10.34.10', 'add', ...flags, url)
   expect(await project.program('life.mjs', LIFE_IN_ESM)).toEqual(LIFE_OF_ONE)
