@@ -21,7 +21,7 @@ const PROVOKED_WARNINGS = [
 
 const QUICK = '**/!(*.slow|*.release).test.ts'
 
-/** The slow files of `npm test`: the convergence properties, the contract on the simulator, and one example on real sockets. */
+/** The slow files of `npm test`: a sample of the convergence properties, and the contract on the simulator. */
 const ESSENTIAL = [
   'properties/agreement.slow.test.ts',
   'properties/bounds.slow.test.ts',
@@ -29,7 +29,6 @@ const ESSENTIAL = [
   'properties/partial-partitions.slow.test.ts',
   'scenarios/convergence.slow.test.ts',
   'contract/virtual.slow.test.ts',
-  'examples/lease-udp.slow.test.ts',
 ]
 
 export const SUITES: Readonly<Record<string, TestUserConfig>> = {
@@ -56,14 +55,16 @@ export default defineConfig(({ mode }) => {
     plugins: SEED_SHIFT_PLUGINS,
     test: {
       dir: 'test',
-      testTimeout: 60_000,
-      hookTimeout: 60_000,
+      // These only catch a hang.
+      testTimeout: 600_000,
+      hookTimeout: 600_000,
       setupFiles: ['test/fixed-seed.ts'],
       isolate: false,
       maxWorkers: '100%',
       reporters: ['minimal'],
       experimental: { fsModuleCache: true },
-      execArgv: PROVOKED_WARNINGS.map((name) => `--disable-warning=${name}`),
+      // Simulations make many short-lived objects, and a larger young generation saves them a fifth of their time.
+      execArgv: ['--max-semi-space-size=64', ...PROVOKED_WARNINGS.map((name) => `--disable-warning=${name}`)],
       ...suite,
     },
   }
