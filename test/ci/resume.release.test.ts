@@ -2,7 +2,8 @@
 import { rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { Checkout } from './checkout.ts'
+import { Checkout, sumOfBudgets, summaryOf } from './checkout.ts'
+import { read } from '../repository.ts'
 
 const STEPS = ['npm ci', 'types:', 'lint:', 'format:']
 const RESUME = ['--resume', ...STEPS]
@@ -16,7 +17,7 @@ const [INSTALL, BUILD, TYPES, LINT, FORMAT] = [
 const ALL = INSTALL + TYPES + LINT + FORMAT
 
 const inLint = (code) => `if [ "$2" = lint ]; then ${code}; fi`
-const verdictsOf = ({ stdout }) => stdout.match(/(?<=^ *\d+ s {2})(?:passed|failed|stored)/gm)
+const verdictsOf = (run) => summaryOf(run).map(({ verdict }) => verdict)
 
 function passedCheckout() {
   const checkout = new Checkout()
@@ -86,17 +87,82 @@ describe('--resume', () => {
   it('keeps the time and the notes of a stored step', () => {
     const checkout = new Checkout()
     const first = checkout.run(STEPS, inLint('sleep 1; echo "NOTE passed only on a retry: a test"'))
-    const [, seconds] = /^ *([1-9]\d*) s {2}passed {2}lint/m.exec(first.stdout)
     const resumed = checkout.run(RESUME)
-    expect(resumed.stdout).toMatch(new RegExp(`^ *${seconds} s {2}stored {2}lint`, 'm'))
+    const lint = summaryOf(first)[2]
+    expect(lint.seconds).toBeGreaterThan(0)
+    expect(summaryOf(resumed)[2]).toEqual({ ...lint, verdict: 'stored' })
     for (const { stdout } of [first, resumed]) expect(stdout).toMatch(/^NOTE lint: .*only on a retry: a test$/m)
   })
 
   it('repeats a search that is given more time', () => {
     const checkout = new Checkout()
-    const search = (minutes) => checkout.run(['search', '--resume', '--from', '7', '--minutes', minutes, 'comparison'])
+    const search = (minutes) => checkout.run(['search', '--resume', '--from', '7', '--minutes', minutes, 'comparison:'])
     expect(['4', '4', '8'].map((minutes) => verdictsOf(search(minutes)))).toEqual([['passed'], ['stored'], ['passed']])
   })
+})
+
+describe("A step's verdict", () => {
+  const FILES = {
+    'CHANGELOG.md': '',
+    'src/index.ts': '',
+    'src/docs/pool.md': '',
+    'src/docs/lease.md': '',
+    'test/ordinary.ts': '',
+    'test/adapters/a.release.test.ts': "read('src/docs/pool.md')",
+    'test/adapters/b.slow.test.ts': '',
+    'test/package/a.release.test.ts': '',
+    'test/programs/soak/a.release.test.ts': 'repositoryFiles()',
+    'test/programs/hosts/srv.ts': '',
+    'test/programs/hosts/starts.ts': '',
+  }
+  // The last three use the whole tree: by an unknown form, by their folder, and by listing the files.
+  const [SRV, ADAPTERS, ...WHOLE] = ['SRV', 'Socket.IO', 'demo:', 'from a git URL', 'soak: members']
+  const EVERY = [SRV, ADAPTERS, ...WHOLE]
+
+  function repeatedAfter(change) {
+    const checkout = new Checkout(FILES)
+    expect(checkout.run(['release', ...EVERY]).status).toBe(0)
+    change(checkout)
+    const repeated = summaryOf(checkout.run(['release', '--resume', ...EVERY])).filter(
+      (step) => step.verdict === 'passed',
+    )
+    return EVERY.filter((word) => repeated.some(({ title }) => title.includes(word)))
+  }
+
+  it.each([
+    ['src/index.ts', EVERY],
+    ['test/ordinary.ts', EVERY],
+    ['CHANGELOG.md', WHOLE],
+    ['src/docs/lease.md', WHOLE],
+    ['src/docs/pool.md', [ADAPTERS, ...WHOLE]],
+    ['test/adapters/a.release.test.ts', [ADAPTERS, ...WHOLE]],
+    ['test/adapters/new.release.test.ts', [ADAPTERS, ...WHOLE]],
+    ['test/adapters/b.slow.test.ts', WHOLE],
+    ['test/programs/hosts/srv.ts', [SRV, ...WHOLE]],
+    ['test/programs/hosts/starts.ts', WHOLE],
+  ])('after an edit of %s is void for %j', (path, repeated) => {
+    expect(repeatedAfter((checkout) => checkout.write(path, 'edited'))).toEqual(repeated)
+  })
+
+  it.each([
+    ['every budget', [/step \d+/g, 'step 1'], WHOLE],
+    ['the second line of another step', ['--faults port,hung', '--faults port'], WHOLE],
+    ['its command', ['on_hosts hosts/srv', 'on_hosts hosts/srv --again'], [SRV, ...WHOLE]],
+    ['a function of the steps', ['require ip iproute2', 'true'], EVERY],
+  ])('after an edit of %s is void for the steps that it can affect', (_, [from, to], repeated) => {
+    const edited = read('.ci/steps').replace(from, to)
+    expect(repeatedAfter((checkout) => checkout.write('.ci/steps', edited))).toEqual(repeated)
+  })
+})
+
+it('repeats at most a quarter of the release tier after an edit of the changelog, and all of it after one in src', () => {
+  const checkout = new Checkout()
+  const repeated = () => summaryOf(checkout.run(['release', '--resume'])).filter(({ verdict }) => verdict === 'passed')
+  const all = repeated()
+  checkout.write('CHANGELOG.md', '')
+  expect(sumOfBudgets(repeated())).toBeLessThanOrEqual(sumOfBudgets(all) / 4)
+  checkout.write('src/index.ts', '')
+  expect(repeated()).toHaveLength(all.length)
 })
 
 it('runs every step without --resume', () => {

@@ -4,7 +4,7 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeF
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { expect, it, onTestFinished } from 'vitest'
-import { ci } from './checkout.ts'
+import { Checkout, ci, stepsOf, sumOfBudgets, summaryOf } from './checkout.ts'
 import { RELEASES } from '../compatibility/builds.ts'
 import { read, repositoryFiles, ROOT } from '../repository.ts'
 import { RECORDED, SUITES } from '../vitest.config.ts'
@@ -12,6 +12,7 @@ import { RECORDED, SUITES } from '../vitest.config.ts'
 const TIERS = { default: [], release: ['release'] }
 const runs = {}
 const wholeRun = (tier = 'default') => (runs[tier] ??= ci(TIERS[tier]))
+const longChecks = () => (runs['long'] ??= ci(['search', 'long']))
 
 /** The files that a test script of package.json selects. */
 function filesOf(script: string): string[] {
@@ -20,8 +21,45 @@ function filesOf(script: string): string[] {
   return listed.trimEnd().split('\n')
 }
 
+it.each([
+  ['default', 18],
+  ['release', 45],
+])('budgets the %s tier at most %i minutes', (tier, minutes) => {
+  expect(sumOfBudgets(stepsOf(TIERS[tier]))).toBeLessThanOrEqual(minutes * 60)
+})
+
+it('gives every step a limit of at least twice its budget, so that a limit only catches a hang', () => {
+  const steps = [...read('.ci/steps').matchAll(/^ *step (\d+) (\d+) .*/gm)]
+  expect(steps.length).toBeGreaterThan(50)
+  expect(steps.filter(([, budget, limit]) => Number(limit) < 2 * Number(budget)).map(([line]) => line)).toEqual([])
+})
+
+it('prints a step that overruns its budget, and passes it', () => {
+  const steps = read('.ci/steps')
+    .replace(/step \d+(?= \d+ 'lint)/, 'step 0')
+    .replace(/step \d+(?= \d+ 'types)/, 'step 99')
+  const { status, lines } = new Checkout({ '.ci/steps': steps }).run(['types:', 'lint:'], 'sleep 1')
+  expect(lines.slice(-3)).toEqual([
+    expect.stringMatching(/^ *\d+ s of +99 {2}in all/),
+    expect.stringMatching(/^OVER BUDGET by \d+ s: lint/),
+    '2 passed, 0 failed',
+  ])
+  expect(status).toBe(0)
+})
+
+it('gives the default and the release tier the same commands in every run', () => {
+  for (const [tier, words] of Object.entries(TIERS)) expect(ci(words).calls).toBe(wholeRun(tier).calls)
+})
+
+it('runs the long checks in the search, with constant seeds', () => {
+  const { calls } = longChecks()
+  for (const check of ['swarm --seeds 1..250', 'a-day.', 'at-rest-large.', 'rollouts/main.js', '--scenarios 600'])
+    expect(calls).toContain(check)
+  expect(ci(['search', 'long']).calls).toBe(calls)
+})
+
 it('runs every test file whole in a tier: release tests by name, and the others through test:all', () => {
-  const calls = Object.keys(TIERS).flatMap((tier) => wholeRun(tier).calls.split('\n'))
+  const calls = [wholeRun(), wholeRun('release'), longChecks()].flatMap((run) => run.calls.split('\n'))
   expect(calls).toContain('npm run test:all --ignore-scripts')
   const unfiltered = calls.filter((call) => !call.includes('--testNamePattern'))
   const named = new Set<string>(unfiltered.flatMap((call) => call.match(/\S+\.release\.test\.ts/g) ?? []))
@@ -86,25 +124,25 @@ it('checks the same files as git lists, although the tests find them without git
   expect(repositoryFiles()).toEqual(listed.filter((path) => path !== '' && existsSync(join(ROOT, path))).toSorted())
 })
 
-it.each(Object.keys(TIERS))('ends the %s tier with the time of every step and the count', (tier) => {
-  const titles = ci([...TIERS[tier], '--list']).lines
+it.each(Object.keys(TIERS))('ends the %s tier with the time and the budget of every step, and the count', (tier) => {
+  const steps = stepsOf(TIERS[tier])
   const { status, lines } = wholeRun(tier)
-  expect(lines.flatMap((line) => /^ *\d+ s +passed +(.*)/.exec(line)?.[1] ?? [])).toEqual(titles)
-  expect([status, lines.at(-1)]).toEqual([0, `${titles.length} passed, 0 failed`])
+  expect(summaryOf(wholeRun(tier))).toMatchObject(steps)
+  expect([status, lines.at(-1)]).toEqual([0, `${steps.length} passed, 0 failed`])
 })
 
-it.each(['ci', 'swarm', 'demo'])('reports a failure of "%s" with its output, and runs the other steps', (word) => {
+it.each(['ci', 'publint', 'demo'])('reports a failure of "%s" with its output, and runs the other steps', (word) => {
   const { status, lines } = ci(
-    ['release', 'npm ci', 'swarm', 'demo:'],
-    `case " $* " in *" ${word} "*) echo broken; exit 3; esac`,
+    ['release', 'npm ci', 'publint', 'demo:'],
+    `case " $* " in *" ${word}"[\\ @]*) echo broken; exit 3; esac`,
   )
-  expect(lines.slice(-3)).toEqual([expect.stringMatching(`^FAILED .*${word}:.* 3$`), 'broken', '2 passed, 1 failed'])
+  expect(lines.slice(-3)).toEqual([expect.stringMatching(`^FAILED .*${word}.* 3$`), 'broken', '2 passed, 1 failed'])
   expect(status).toBe(1)
 })
 
 it('fails a step of several commands if the first one fails', () => {
-  const behaviour = 'case $2 in node-linux-*@20) exit 1; esac'
-  expect(ci(['release', 'simulated HTTP'], behaviour).lines.at(-1)).toBe('0 passed, 1 failed')
+  const behaviour = 'case $1 in ci) exit 1; esac'
+  expect(ci(['release', 'production install'], behaviour).lines.at(-1)).toBe('0 passed, 1 failed')
 })
 
 it('gives each program of the real hosts a step of its own', () => {
@@ -121,8 +159,10 @@ it('runs the checks that need an idle machine right after the install', () => {
     `node dist/test/programs/${program}`,
     'node .ci/busy.mjs at its end',
   ]
-  const programs = ['hosts/why.js', 'rollouts/main.js', 'routing/main.js --faults port,hung']
-  expect(calls.slice(0, 10)).toEqual(['npm ci', ...programs.flatMap(idle)])
+  const programs = ['hosts/why.js', 'routing/main.js --faults port,hung']
+  expect(calls.slice(0, 7)).toEqual(['npm ci', ...programs.flatMap(idle)])
+  const search = ci(['search', 'npm ci', 'long']).calls.split('\n')
+  expect(search.slice(0, 4)).toEqual(['npm ci', ...idle('rollouts/main.js')])
 })
 
 it('says in the summary that the machine was busy, also if the check fails', () => {
@@ -145,7 +185,7 @@ function runReleaseTest(source: string, { version = '0.10.0', env = {} } = {}) {
   onTestFinished(() => rmSync(cwd, { recursive: true }))
   for (const name of ['.ci', 'node_modules']) symlinkSync(join(ROOT, name), join(cwd, name))
   mkdirSync(join(cwd, 'test'))
-  for (const name of ['vitest.config', 'fixed-seed', 'full', 'seeds', 'repository'])
+  for (const name of ['vitest.config', 'fixed-seed', 'seed-shift', 'full', 'seeds', 'repository'])
     cpSync(join(ROOT, `test/${name}.ts`), join(cwd, `test/${name}.ts`))
   writeFileSync(join(cwd, 'package.json'), JSON.stringify({ type: 'module', version }))
   writeFileSync(join(cwd, 'test/x.release.test.ts'), `import { it } from 'vitest'; ${source}`)
@@ -167,11 +207,11 @@ it('names the tests that passed only on a retry', () => {
   expect(status).toBe(0)
 })
 
-it("derives a release test's seed from the version, unless the search gives one", () => {
+it('gives a release test the same seed in every version, unless the search gives one', () => {
   const source = "import fc from 'fast-check'; it('seed', () => console.log(`seed=${fc.readConfigureGlobal().seed}`))"
   const seedOf = (options) => Number(/seed=(\d+)/.exec(runReleaseTest(source, options).stdout)[1])
-  expect(seedOf({ version: '0.10.0' })).toBe(1_000_001)
-  expect(seedOf({ version: '0.11.2-rc.1' })).toBe(1_102_001)
+  expect(seedOf({ version: '0.10.0' })).toBe(1_100_001)
+  expect(seedOf({ version: '0.11.2-rc.1' })).toBe(1_100_001)
   expect(seedOf({ env: { ROLLCALL_SEED: '77' } })).toBe(77)
 })
 
@@ -184,10 +224,16 @@ it('gives the search its own seed and 900 scenarios for the long properties', ()
   expect(stdout).toMatch(/^1 77 +vitest .*test\/wire\/codec\.slow\.test\.ts/m)
 })
 
+it("shifts the simulator's seeds in the search, and never in the gate", () => {
+  const shifts = (words) => ci(words, 'echo "shift=$ROLLCALL_SEED_SHIFT"').stdout.match(/^shift=.*/gm)
+  expect(shifts(['search', '--from', '77', 'shifted seeds'])).toEqual(['shift=77', 'shift=77'])
+  expect(shifts(['npm test'])).toEqual(['shift='])
+})
+
 it('searches from the given seed for the given time, and otherwise from a fresh seed', () => {
-  const { calls } = ci(['search', '--minutes', '8', '--from', '77', 'swarm', 'comparison'])
+  const { calls } = ci(['search', '--minutes', '8', '--from', '77', 'swarm:', 'comparison:'])
   expect(calls).toMatch(/(?:swarm --seeds 77\.\.[^]*){2}regressions\/main.js --from 77 --seconds 120\n/)
-  expect(ci(['search', 'swarm']).calls).not.toBe(ci(['search', 'swarm']).calls)
+  expect(ci(['search', 'swarm:']).calls).not.toBe(ci(['search', 'swarm:']).calls)
 })
 
 it.each([

@@ -2,8 +2,9 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { read, ROOT } from '../repository.ts'
-import { GUIDE, HELLO, HELLO_TEST, runHelloTest } from './hello.ts'
+import { HELLO, HELLO_TEST, runHelloTest } from './hello.ts'
 
+const GUIDE = 'sim/docs/getting-started.md'
 const [, bug, fix] = /^```diff\n-(.*)\n\+(.*)\n```/m.exec(read(GUIDE))
 const FIXED = HELLO.replace(bug, fix)
 

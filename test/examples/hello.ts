@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { read, ROOT } from '../repository.ts'
 
-export const GUIDE = 'sim/docs/getting-started.md'
 export const HELLO = read('examples/guide/hello.mjs')
 export const HELLO_TEST = read('examples/guide/hello-test.mjs')
 

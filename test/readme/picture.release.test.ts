@@ -3,10 +3,11 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { reportSvg } from '../../sim/report/html.ts'
 import { Simulation } from '../../sim/simulation/simulation.ts'
-import { GUIDE, HELLO_TEST, runHelloTest } from '../examples/hello.ts'
+import { HELLO_TEST, runHelloTest } from '../examples/hello.ts'
 import { read, ROOT } from '../repository.ts'
 
 const PICTURE = 'sim/report/picture.svg'
+const GUIDE = 'sim/docs/getting-started.md'
 
 function expectRecorded(path: string, current: string): void {
   if (process.env['UPDATE_TABLES'] === '1') writeFileSync(join(ROOT, path), current)
