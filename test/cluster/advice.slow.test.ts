@@ -1,10 +1,11 @@
 /** Warnings, errors and `why` name the cause that fits. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { sample } from '../full.ts'
 import { KEYS } from '../layers/topics/support.ts'
 import { askWhy, hostOf, OPERATOR, OPERATOR_OPTIONS } from '../programs/why/ask.ts'
 
-describe.each(KEYS)('%s', (_title, keys) => {
+describe.each(sample(KEYS))('%s', (_title, keys) => {
   async function running(members, options = () => ({})) {
     const sim = new Simulation({
       seed: 7,

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Cluster } from '../../src/index.ts'
+import { sample } from '../full.ts'
 import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { Town } from './virtual-clusters.ts'
 
@@ -25,7 +26,7 @@ describe.each([
     return { town, peer, old, next, seen }
   }
 
-  it.each([2, 50])('disturbs none of %i members, and joins soon after the leave', async (size) => {
+  it.each(sample([2, 50]))('disturbs none of %i members, and joins soon after the leave', async (size) => {
     const { town, peer, old, next, seen } = await reload(size)
     const started = next.start({ waitForPredecessorMs: '30s', joinTimeoutMs: 1000, required: true })
     await town.run(size === 2 ? 12_000 : 3000)

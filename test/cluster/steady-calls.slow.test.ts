@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { sample } from '../full.ts'
 import { KEYS } from '../layers/topics/support.ts'
 
 const VOTERS = ['m0', 'm1', 'm2']
@@ -38,7 +39,7 @@ async function longestWaitMs(sim, gapMs: number, call): Promise<number> {
   return Math.max(...calls.map(({ from, to = sim.now }) => to - from))
 }
 
-describe.each(KEYS)('Under a steady stream of the same call, %s,', (_title, options) => {
+describe.each(sample(KEYS))('Under a steady stream of the same call, %s,', (_title, options) => {
   it.each(Object.keys(CALLS))('%s() resolves', async (name) => {
     await using sim = await start(options)
     for (const host of sim.hosts.slice(1)) {

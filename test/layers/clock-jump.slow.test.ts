@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { sample } from '../full.ts'
 import { KEYS, range, record } from './topics/support.ts'
 
 let sim
@@ -20,7 +21,7 @@ function warning(code: string, byMs: number) {
 
 afterEach(() => sim[Symbol.asyncDispose]())
 
-describe.each(KEYS)('A step of the wall clock, %s,', (_title, options) => {
+describe.each(sample(KEYS))('A step of the wall clock, %s,', (_title, options) => {
   it.each([
     [1, 2, 400],
     [2, 2, 3987],

@@ -1,6 +1,7 @@
 /** A member whose socket is never empty waits long for each verdict. Its probes and lease renewals must not wait too. */
 import { afterEach, describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { sample } from '../full.ts'
 import { KEYS, range } from '../layers/topics/support.ts'
 
 const VOTERS = ['busy', 's0', 'victim']
@@ -17,7 +18,7 @@ async function sendFor(ms: number): Promise<void> {
   }
 }
 
-describe.each(KEYS)('A member that reads 32 datagrams in every turn of its loop, %s', (_title, options) => {
+describe.each(sample(KEYS))('A member that reads 32 datagrams in every turn of its loop, %s', (_title, options) => {
   it('keeps probing and keeps its lease after a probe has failed', async () => {
     sim = new Simulation({ seed: 1, members: ['busy', 'victim', ...SENDERS], warm: true, options: () => options })
     await sim.run(100)

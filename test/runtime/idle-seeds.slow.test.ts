@@ -3,6 +3,7 @@ import { isIP } from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { Cluster } from '../../src/index.ts'
+import { sample } from '../full.ts'
 import { systemError } from '../cluster/fakes.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
 import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
@@ -44,15 +45,20 @@ async function fleet(count: number, options) {
 }
 
 describe('H3 An idle member among 24', () => {
-  it.each([
-    ['a headless service', () => ({ seeds: [SERVICE] }), 1],
-    ['a dual-stack headless service', () => ({ host: '::', seeds: [SERVICE] }), 1],
-    ['a headless service without its port', () => ({ port: 7946, seeds: [SERVICE] }), 1],
-    ['the names of all pods', (names) => ({ seeds: names }), 3],
-    ['a function with the names of all dual-stack pods', (names) => ({ host: '::', seeds: () => names }), 3],
-    ['saved peers', (names) => ({ seeds: names.slice(0, 1), seedsFile: 'peers.json' }), 1],
-    ['multicast', () => ({ discover: 'lan' }), 0],
-  ])('sends about 2 packets a second, and looks up few names, with %s', async (_, options, lookUps) => {
+  it.each(
+    sample(
+      [
+        ['a headless service', () => ({ seeds: [SERVICE] }), 1],
+        ['the names of all pods', (names) => ({ seeds: names }), 3],
+        ['a dual-stack headless service', () => ({ host: '::', seeds: [SERVICE] }), 1],
+        ['a headless service without its port', () => ({ port: 7946, seeds: [SERVICE] }), 1],
+        ['a function with the names of all dual-stack pods', (names) => ({ host: '::', seeds: () => names }), 3],
+        ['saved peers', (names) => ({ seeds: names.slice(0, 1), seedsFile: 'peers.json' }), 1],
+        ['multicast', () => ({ discover: 'lan' }), 0],
+      ],
+      2,
+    ),
+  )('sends about 2 packets a second, and looks up few names, with %s', async (_, options, lookUps) => {
     const { town, clusters, zone, warnings } = await fleet(24, options)
     const packets = await town.packetsIn(2 * ROUND_MS, clusters)
     expect(packets / 24 / 60).toBeLessThan(2.7)

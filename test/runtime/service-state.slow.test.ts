@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Cluster, prometheusText, suspectsLast } from '../../src/index.ts'
 import { LAYERS } from '../../src/layers/index.ts'
+import { sample } from '../full.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
 import { KEYS, range } from '../layers/topics/support.ts'
 import { cloningPort } from './cloning-port.ts'
@@ -37,7 +38,7 @@ async function start(count, options = {}) {
   return { town, hold, a: all[0], b: all[1], peers: all.slice(1) }
 }
 
-describe.each(KEYS)('A busy member, %s,', (_title, options) => {
+describe.each(sample(KEYS))('A busy member, %s,', (_title, options) => {
   it('is shown through updates, to newcomers and in the metrics', async () => {
     const { town, hold, a, b } = await start(3, options)
     await hold('busy', 100)
@@ -64,7 +65,7 @@ describe.each(KEYS)('A busy member, %s,', (_title, options) => {
   })
 })
 
-describe.each(KEYS)('A hung member, %s,', (_title, options) => {
+describe.each(sample(KEYS))('A hung member, %s,', (_title, options) => {
   it.each([
     [2, 1000],
     [8, 60_000],

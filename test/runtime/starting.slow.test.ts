@@ -1,6 +1,7 @@
 /** What `start()` and `join` report is usable at once. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { sample } from '../full.ts'
 import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 
 const BALANCER = '10.96.0.10'
@@ -32,11 +33,16 @@ async function started(sim, name: string) {
 }
 
 describe.each([false, true])('With thread: %s', (thread) => {
-  it.each([
-    [2, {}],
-    [50, {}],
-    [4, { waitForPredecessorMs: 7000 }],
-  ])('N3 a pod that returns at a new address is answered by each of %i members (%o)', async (count, start) => {
+  it.each(
+    sample(
+      [
+        [2, {}],
+        [4, { waitForPredecessorMs: 7000 }],
+        [50, {}],
+      ],
+      2,
+    ),
+  )('N3 a pod that returns at a new address is answered by each of %i members (%o)', async (count, start) => {
     const members = podNames(count)
     const returning = members.at(-1)
     const sim = simulation(members, (name) => ({ thread: thread && name === returning }), { warm: true, start })

@@ -1,6 +1,7 @@
 /** Joins, leaves and heals of ordinary members, where one introduction for each pair is not enough. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { sample } from '../full.ts'
 import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { recordPackets } from './traffic.ts'
 
@@ -48,20 +49,23 @@ async function beginHeal(sim) {
 describe('G7 A heal between short and long claims', () => {
   const shortNames = (count) => Array.from({ length: count }, (_, index) => `m${index}`)
 
-  it.each([podNames(2), shortNames(2), shortNames(12), podNames(50)].map((names) => [names.length, names[0], names]))(
-    'needs no anti-entropy among %i members such as %s',
-    async (count, _, members) => {
-      const large = members.slice(0, count / 2)
-      await using sim = await settled(count, {
-        members,
-        options: (name) => ({ metadata: large.includes(name) ? LARGEST : undefined }),
-      })
-      sim.partition(large)
-      await sim.run(21_131)
-      await beginHeal(sim)
-      expect(await meetingMs(sim)).toBeLessThan(200)
-    },
-  )
+  it.each(
+    sample([podNames(2), shortNames(2), shortNames(12), podNames(50)], 3).map((names) => [
+      names.length,
+      names[0],
+      names,
+    ]),
+  )('needs no anti-entropy among %i members such as %s', async (count, _, members) => {
+    const large = members.slice(0, count / 2)
+    await using sim = await settled(count, {
+      members,
+      options: (name) => ({ metadata: large.includes(name) ? LARGEST : undefined }),
+    })
+    sim.partition(large)
+    await sim.run(21_131)
+    await beginHeal(sim)
+    expect(await meetingMs(sim)).toBeLessThan(200)
+  })
 })
 
 describe('G7 A job that starts, sends and closes', () => {

@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { play, Simulation } from '../../sim/index.ts'
 import { bounds, prometheusText } from '../../src/index.ts'
+import { IS_FULL } from '../full.ts'
 import { packetRate, recordPackets } from './traffic.ts'
 
 const HOUR_MS = 3_600_000
@@ -304,7 +305,7 @@ it('Work in slices is no wait for a CPU, also where datagrams have a cost', asyn
   expect(overloadOf(sim, 'm0').cpuWaitMs).toBe(0)
 })
 
-it('With CPU to spare, a member that reaches only one of 19 peers mostly stays listed', async () => {
+it.runIf(IS_FULL)('With CPU to spare, a member that reaches only one of 19 peers mostly stays listed', async () => {
   const runs = 95
   let removals = 0
   for (let seed = 1; seed <= runs; seed++) {

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { bounds } from '../../src/index.ts'
+import { sample } from '../full.ts'
 import { ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { recordPackets } from './traffic.ts'
 
@@ -21,11 +22,16 @@ function simulate(members: number | string[], options, more = {}) {
 describe('A name in advertise.host', () => {
   const byName = (host) => ({ advertise: { host } })
 
-  it.each([
-    [2, false],
-    [4, true],
-    [50, false],
-  ])('is followed to its new address among %i members; thread: %s', async (count, thread) => {
+  it.each(
+    sample(
+      [
+        [2, false],
+        [4, true],
+        [50, false],
+      ],
+      2,
+    ),
+  )('is followed to its new address among %i members; thread: %s', async (count, thread) => {
     await using sim = simulate(count, (host) => ({ ...byName(host), thread }), { warm: true })
     const moved = podName(count - 1)
     await sim.run(7213)
@@ -150,7 +156,7 @@ describe('Saved peers of over a day ago', () => {
   })
 })
 
-it.each([2, 10, 50])('An observer soon removes %i pods that were all replaced at once', async (count) => {
+it.each(sample([2, 10, 50], 2))('An observer soon removes %i pods that were all replaced at once', async (count) => {
   const old = podNames(count)
   let pods = old
   await using sim = simulate([...old, 'gateway'], (host) => ({

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
+import { sample } from '../full.ts'
 import { KEYS } from '../layers/topics/support.ts'
 
 async function start(options, { seed = 1, members = 4 } = {}) {
@@ -20,7 +21,7 @@ function suspend(sim, name: string, forMs: number, dropsDatagrams = true) {
   if (dropsDatagrams) sim.disconnect(name, forMs)
 }
 
-describe.each(KEYS)('A member that resumes from a suspend, %s,', (_title, options) => {
+describe.each(sample(KEYS))('A member that resumes from a suspend, %s,', (_title, options) => {
   it.each([
     [1, 21_345, true, false],
     [2, 21_345, false, false],
@@ -109,7 +110,7 @@ describe.each(KEYS)('A member that resumes from a suspend, %s,', (_title, option
   })
 })
 
-describe.each(KEYS)('A step of the wall clocks in a partition, %s,', (_title, options) => {
+describe.each(sample(KEYS))('A step of the wall clocks in a partition, %s,', (_title, options) => {
   const rows = [['m0'], ['m0', 'm1']].flatMap((side) =>
     [1567, 4321, 5678, 23_456].flatMap((forMs) => [0, forMs - 1234, forMs].map((atMs) => ({ side, forMs, atMs }))),
   )

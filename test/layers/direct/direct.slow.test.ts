@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { Cluster } from '../../../src/index.ts'
 import { LAYERS } from '../../../src/layers/index.ts'
+import { sample } from '../../full.ts'
 import { Town } from '../../cluster/virtual-clusters.ts'
 import { cloningPort } from '../../runtime/cloning-port.ts'
 
@@ -32,10 +33,12 @@ async function collect(answers) {
   return all
 }
 
-describe.each([
-  ['with keys', { keys: [new Uint8Array(32).fill(7)] }],
-  ['without keys', {}],
-])('Direct messages %s', (_, options) => {
+describe.each(
+  sample([
+    ['with keys', { keys: [new Uint8Array(32).fill(7)] }],
+    ['without keys', {}],
+  ]),
+)('Direct messages %s', (_, options) => {
   async function trio(seed = 1) {
     const sim = new Simulation({ seed, members: 3, options: () => options })
     await sim.run(3000)

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { sample } from '../../full.ts'
 import { KEYS, range, WITH_KEYS } from '../topics/support.ts'
 
 let sim
@@ -34,72 +35,78 @@ function replyAndLeave(requests, bytes: number, timeoutMs = 10_000) {
 
 afterEach(() => sim[Symbol.asyncDispose]())
 
-describe.each([...KEYS, ['with threads', { thread: true }]])('Replies before a leave, %s,', (_title, options) => {
-  it.each([
-    [2, 300, 2000, 613],
-    [3, 1, 1_000_000, 2345],
-    [51, 300, 2000, 613],
-  ])('arrive although the caller stalls: %i members, %i of %i bytes, %i ms', async (members, count, bytes, stallMs) => {
-    await start(members, options)
-    const { requests, outcomes } = await ask('m1', count)
-    sim.pause('m1', stallMs)
-    const began = sim.now
-    await sim.settle(replyAndLeave(requests, bytes))
-    expect(sim.now - began).toBeLessThan(stallMs + 1000)
-    await sim.run(100)
-    expect(outcomes).toEqual(range(count).map(() => bytes))
-  })
+describe.each([...sample(KEYS), ['with threads', { thread: true }]])(
+  'Replies before a leave, %s,',
+  (_title, options) => {
+    it.each([
+      [2, 300, 2000, 613],
+      [3, 1, 1_000_000, 2345],
+      [51, 300, 2000, 613],
+    ])(
+      'arrive although the caller stalls: %i members, %i of %i bytes, %i ms',
+      async (members, count, bytes, stallMs) => {
+        await start(members, options)
+        const { requests, outcomes } = await ask('m1', count)
+        sim.pause('m1', stallMs)
+        const began = sim.now
+        await sim.settle(replyAndLeave(requests, bytes))
+        expect(sim.now - began).toBeLessThan(stallMs + 1000)
+        await sim.run(100)
+        expect(outcomes).toEqual(range(count).map(() => bytes))
+      },
+    )
 
-  it('arrive after an outage that begins once the caller has seen the leave', async () => {
-    await start(3, options)
-    const { requests, outcomes } = await ask('m1', 3)
-    sim.pause('m1', 300)
-    sim.cluster('m1').on('leave', () => sim.disconnect('m0', 4321))
-    await sim.settle(replyAndLeave(requests, 900_000))
-    await sim.run(100)
-    expect(outcomes).toEqual([900_000, 900_000, 900_000])
-  })
-
-  it('are awaited for as long as they keep arriving', async () => {
-    await start(3, options)
-    const { requests, outcomes } = await ask('m1', 3)
-    sim.uplink('m0', { bytesPerSecond: 200_000 })
-    sim.pause('m1', 1777)
-    const leaving = replyAndLeave(requests, 900_000, 60_000)
-    await sim.runUntil(() => sim.cluster('m1').member('m0') === undefined, { withinMs: 3000 })
-    const leftAt = sim.now
-    await sim.runUntil(() => outcomes.length === 3, { withinMs: 30_000 })
-    expect(outcomes).toEqual([900_000, 900_000, 900_000])
-    // A silent member would have been given up after half of this.
-    expect(sim.now - leftAt).toBeGreaterThan(10_000)
-    await sim.settle(leaving)
-  })
-
-  it('arrive in the last burst if it times out, and other requests are rejected at once', async () => {
-    await start(3, options)
-    const { requests, outcomes } = await ask('m1', 2)
-    sim.pause('m1', 1777)
-    void replyAndLeave(requests.slice(1), 50_000, 913)
-    await sim.run(1777 + 100)
-    expect(outcomes).toEqual([50_000, 'ROLLCALL_NO_MEMBER'])
-  })
-
-  it('reach askAll()', async () => {
-    await start(3, options)
-    const worker = sim.cluster('m0').on('message', (request) => {
-      sim.pause('m1', 433)
-      void replyAndLeave([request], 200_000)
+    it('arrive after an outage that begins once the caller has seen the leave', async () => {
+      await start(3, options)
+      const { requests, outcomes } = await ask('m1', 3)
+      sim.pause('m1', 300)
+      sim.cluster('m1').on('leave', () => sim.disconnect('m0', 4321))
+      await sim.settle(replyAndLeave(requests, 900_000))
+      await sim.run(100)
+      expect(outcomes).toEqual([900_000, 900_000, 900_000])
     })
-    sim.cluster('m2').on('message', ({ reply }) => reply('short'))
-    const collect = async () => {
-      const lengths = []
-      for await (const { data } of sim.cluster('m1').askAll('report', { timeoutMs: 9000 })) lengths.push(data.length)
-      return lengths.toSorted((a, b) => a - b)
-    }
-    expect(await sim.settle(collect())).toEqual([5, 200_000])
-    expect(sim.cluster('m1').member(worker.self.name)).toBeUndefined()
-  })
-})
+
+    it('are awaited for as long as they keep arriving', async () => {
+      await start(3, options)
+      const { requests, outcomes } = await ask('m1', 3)
+      sim.uplink('m0', { bytesPerSecond: 200_000 })
+      sim.pause('m1', 1777)
+      const leaving = replyAndLeave(requests, 900_000, 60_000)
+      await sim.runUntil(() => sim.cluster('m1').member('m0') === undefined, { withinMs: 3000 })
+      const leftAt = sim.now
+      await sim.runUntil(() => outcomes.length === 3, { withinMs: 30_000 })
+      expect(outcomes).toEqual([900_000, 900_000, 900_000])
+      // A silent member would have been given up after half of this.
+      expect(sim.now - leftAt).toBeGreaterThan(10_000)
+      await sim.settle(leaving)
+    })
+
+    it('arrive in the last burst if it times out, and other requests are rejected at once', async () => {
+      await start(3, options)
+      const { requests, outcomes } = await ask('m1', 2)
+      sim.pause('m1', 1777)
+      void replyAndLeave(requests.slice(1), 50_000, 913)
+      await sim.run(1777 + 100)
+      expect(outcomes).toEqual([50_000, 'ROLLCALL_NO_MEMBER'])
+    })
+
+    it('reach askAll()', async () => {
+      await start(3, options)
+      const worker = sim.cluster('m0').on('message', (request) => {
+        sim.pause('m1', 433)
+        void replyAndLeave([request], 200_000)
+      })
+      sim.cluster('m2').on('message', ({ reply }) => reply('short'))
+      const collect = async () => {
+        const lengths = []
+        for await (const { data } of sim.cluster('m1').askAll('report', { timeoutMs: 9000 })) lengths.push(data.length)
+        return lengths.toSorted((a, b) => a - b)
+      }
+      expect(await sim.settle(collect())).toEqual([5, 200_000])
+      expect(sim.cluster('m1').member(worker.self.name)).toBeUndefined()
+    })
+  },
+)
 
 it('Replies beyond the queue of a stream arrive too', async () => {
   await start(2)

@@ -1,6 +1,7 @@
 /** What a handler is told about a sender that is not listed. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { sample } from '../../full.ts'
 import { ordinaryOptions, podName, podNames } from '../../ordinary.ts'
 import { KEYS, range } from '../topics/support.ts'
 
@@ -31,7 +32,7 @@ async function run(job, { seed = 1, members = 8, options = {}, subscribe, work =
   return told
 }
 
-describe.each(KEYS)('A sender that is not listed is never alive, %s:', (_, options) => {
+describe.each(sample(KEYS))('A sender that is not listed is never alive, %s:', (_, options) => {
   it.each(Object.keys(CALLS).flatMap((call) => [8, 50].map((members) => [call, members])))(
     'a job that calls %s and closes, among %i',
     async (call, members) => {

@@ -1,6 +1,7 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { Channel } from '../../../src/layers/streams/channel.ts'
 import { Receiver } from '../../../src/layers/streams/receiver.ts'
+import { sample } from '../../full.ts'
 import { KEYS, range } from '../topics/support.ts'
 import { churn } from './churn.ts'
 import { changesOf, held, PATIENT, started, warningsOf } from './support.ts'
@@ -15,7 +16,7 @@ function resetNextStream() {
 
 afterEach(() => void vi.restoreAllMocks())
 
-describe.each(KEYS)('Presence, %s,', (_title, keys) => {
+describe.each(sample(KEYS))('Presence, %s,', (_title, keys) => {
   /** `a` has set `x` and `kept`, and all have seen it. */
   async function start(options = (_name) => ({}), members?) {
     const world = await started((name) => ({ ...keys, ...options(name) }), members)

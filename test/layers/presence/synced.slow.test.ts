@@ -2,6 +2,7 @@ import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../../src/index.ts'
 import { Replica } from '../../../src/layers/presence/replica.ts'
 import { encodeFrame } from '../../../src/layers/presence/frames.ts'
+import { sample } from '../../full.ts'
 import { KEYS, range } from '../topics/support.ts'
 import { held, PATIENT, started } from './support.ts'
 
@@ -10,7 +11,7 @@ const outcome = (cluster, options = {}, read = (): unknown => 'synced') =>
   cluster.presence.synced(options).then(read, (error) => error)
 
 describe('presence.synced()', () => {
-  describe.each(KEYS)('%s', (_title, keys) => {
+  describe.each(sample(KEYS))('%s', (_title, keys) => {
     it.each([2, 50])('gives a newcomer all entries of %i peers, half of them empty, despite loss', async (peers) => {
       const names = range(peers).map((index) => `m${index}`)
       const { sim, until } = await started(() => keys, names)

@@ -1,8 +1,9 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { sample } from '../../full.ts'
 import { KEYS, range, record } from '../topics/support.ts'
 
-describe.each([...KEYS, ['with threads', { thread: true }]])('Closing, %s:', (_title, options) => {
+describe.each([...sample(KEYS), ['with threads', { thread: true }]])('Closing, %s:', (_title, options) => {
   async function started(members, more = {}, world = {}) {
     const sim = new Simulation({ seed: 1, members, warm: true, options: () => ({ ...options, ...more }), ...world })
     await sim.run(2345)
@@ -52,7 +53,7 @@ describe.each([...KEYS, ['with threads', { thread: true }]])('Closing, %s:', (_t
       expect(logs).toEqual(range(5).map(() => [...ALL, ...ALL]))
     })
 
-    it.each([1, 2, 3])('has all its broadcasts reach all peers (seed %i)', async (seed) => {
+    it.each(sample([1, 2, 3]))('has all its broadcasts reach all peers (seed %i)', async (seed) => {
       async function announce({ name, cluster }) {
         if (name !== 'job') return
         await cluster.start()

@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { pathLimits, mtuWarning } from '../../../src/runtime/path-limits.ts'
 import { kindAt } from '../../../src/wire/header.ts'
+import { IS_FULL, sample } from '../../full.ts'
 import { range, WITH_KEYS } from '../topics/support.ts'
 
 const STREAM_KIND = 18
@@ -74,16 +75,19 @@ describe.each([
   })
 })
 
-it('Two members that exchange messages do not suspect each other in ten minutes of 10 % loss (P10)', async () => {
-  await using sim = await started(2, {})
-  sim.network({ loss: 0.1 })
-  sim.cluster('m1').on('message', () => {})
-  for (let sent = 0; sent < 12_000; sent++) {
-    sim.cluster('m0').send('m1', sent)
-    await sim.run(50)
-  }
-  expect(sim.seen.suspicions).toBe(0)
-})
+it.runIf(IS_FULL)(
+  'Two members that exchange messages do not suspect each other in ten minutes of 10 % loss (P10)',
+  async () => {
+    await using sim = await started(2, {})
+    sim.network({ loss: 0.1 })
+    sim.cluster('m1').on('message', () => {})
+    for (let sent = 0; sent < 12_000; sent++) {
+      sim.cluster('m0').send('m1', sent)
+      await sim.run(50)
+    }
+    expect(sim.seen.suspicions).toBe(0)
+  },
+)
 
 describe('Datagrams stay small', () => {
   it.each([undefined, 1500])('with mtu %s', async (mtu) => {
@@ -111,7 +115,7 @@ it('Large datagrams come back when the path carries them again', async () => {
   expect(Math.max(...sim.seen.large.map(({ bytes }) => bytes))).toBeGreaterThan(8000)
 })
 
-it.each([425_984, 2_097_152])(
+it.each(sample([425_984, 2_097_152]))(
   'Many senders leave room in a stalled receive buffer of %i bytes',
   async (receiveBufferBytes) => {
     await using sim = await started(12, { mtu: 65_536 }, { receiveBufferBytes })

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
 import { metricFamilies } from '../../../src/index.ts'
+import { sample } from '../../full.ts'
 import { KEYS, range, record } from '../topics/support.ts'
 
 async function started(members, options = {}, seed = 1) {
@@ -14,7 +15,7 @@ function answerAll(sim, names) {
   for (const name of names) sim.cluster(name).on('message', ({ reply }) => reply('pong'))
 }
 
-describe.each(KEYS)('After an outage, %s', (_, options) => {
+describe.each(sample(KEYS))('After an outage, %s', (_, options) => {
   it.each([
     [2, 700],
     [3, 1500],
@@ -65,7 +66,7 @@ it('Requests to a crashed peer cause at most four datagrams in the first two sec
   expect(datagrams).toBeLessThanOrEqual(4)
 })
 
-describe.each(KEYS)('A leave, %s', (_, options) => {
+describe.each(sample(KEYS))('A leave, %s', (_, options) => {
   const traffic = {
     send: (cluster) => cluster.send('m1', 'hello'),
     ask: (cluster) => cluster.ask('m1', 'hello').catch(() => {}),
@@ -104,7 +105,7 @@ describe.each(KEYS)('A leave, %s', (_, options) => {
   })
 })
 
-it.each(KEYS)('close() after 500 sends of 900 bytes delivers them all, %s', async (_, options) => {
+it.each(sample(KEYS))('close() after 500 sends of 900 bytes delivers them all, %s', async (_, options) => {
   await using sim = await started(2, options)
   let received = 0
   sim.cluster('m1').on('message', () => received++)

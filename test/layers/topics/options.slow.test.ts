@@ -1,6 +1,7 @@
 /** The options of `subscribe()`, at the public API. */
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { sample } from '../../full.ts'
 import { range, WITH_KEYS } from './support.ts'
 
 const PADDING = 'x'.repeat(5000)
@@ -116,11 +117,16 @@ describe('Handlers that await the publish of a follow-up', () => {
     return [...world.warnings]
   }
 
-  it.each([
-    ['two members', {}],
-    ['three members with the thread and keys', { members: 3, options: { thread: true, ...WITH_KEYS } }],
-    ['one member with local', { members: 1, local: true }],
-  ])('get a warning if they deadlock: %s', async (_title, setup) => {
+  it.each(
+    sample(
+      [
+        ['two members', {}],
+        ['one member with local', { members: 1, local: true }],
+        ['three members with the thread and keys', { members: 3, options: { thread: true, ...WITH_KEYS } }],
+      ],
+      2,
+    ),
+  )('get a warning if they deadlock: %s', async (_title, setup) => {
     const [warning] = await warningsOf(setup)
     expect(warning).toMatch(/topic "t" has stalled while publish\(\) on "t" waited .* "m\d".* do not await them$/)
   })

@@ -1,6 +1,7 @@
 /** leave() ends when its work is done, however long its timeout is. */
 import { afterEach, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
+import { sample } from '../../full.ts'
 import { KEYS } from '../../layers/topics/support.ts'
 
 const FAULTS = {
@@ -31,7 +32,7 @@ async function leaveAfter(members: number, options: object, fault: () => void, l
   return { spread, tookMs }
 }
 
-describe.each(KEYS)('A leave %s', (_title, options) => {
+describe.each(sample(KEYS))('A leave %s', (_title, options) => {
   describe.each(Object.entries(FAULTS))('just after %s', (title, fault) => {
     // A helper relays the ack across a broken link.
     const intervals = title === 'a broken link' ? 0 : 2
