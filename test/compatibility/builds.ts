@@ -18,12 +18,15 @@ const COMMITS = {
   '0.8': '6382df6b4f7d67e0cbc2a8bd11983b3c0cb3b620',
   '0.9': 'a86616b84602c98430cbae47b4fb36abbb0fd45b',
   '0.10': 'a266299137c9222c8cf9ce603a38b8a1349255c6',
+  '0.11': '51500b8f6348cafbf6d6953e6c19415d78e4b156',
 } as const
 
 export type Release = keyof typeof COMMITS
 export type Version = Release | 'current'
+type Command = 'rollcall' | 'rollcall-sim'
 
 export const RELEASES = Object.keys(COMMITS) as Release[]
+export const LAST_RELEASE = RELEASES.at(-1)!
 export const TSC = join(ROOT, 'node_modules/typescript/bin/tsc')
 
 /** Inside node_modules, a release resolves this checkout's dependencies. */
@@ -42,6 +45,12 @@ export function since(release: Release): Release[] {
   return RELEASES.slice(RELEASES.indexOf(release))
 }
 
+/** Of the releases that have the same key, only the newest. So the last release is always among them. */
+export function newestOfEach(releases: readonly Release[], keyOf: (release: Release) => string): Release[] {
+  const keys = releases.map(keyOf)
+  return releases.filter((_, index) => keys.lastIndexOf(keys[index]!) === index)
+}
+
 /**
  * The root folder of a version's built package. The first use of a release blocks for seconds, so it must come before
  * anything that is timed, and before members start in this process.
@@ -57,9 +66,14 @@ export function load(version: Version, entry = 'rollcall') {
   return createRequire(join(rootOf(version), 'package.json'))(entry)
 }
 
+/** The entry file of a version's command. */
+export function programOf(version: Version, name: Command): string {
+  return join(rootOf(version), load(version, './package.json').bin[name])
+}
+
 /** Runs a version's command, which must succeed, and returns its standard output. */
-export function cli(version: Version, name: 'rollcall' | 'rollcall-sim', ...args: string[]): Promise<string> {
-  return output(rootOf(version), process.execPath, load(version, './package.json').bin[name], ...args)
+export function cli(version: Version, name: Command, ...args: string[]): Promise<string> {
+  return output(rootOf(version), process.execPath, programOf(version, name), ...args)
 }
 
 /** The name by which git knows a release. */
@@ -71,6 +85,16 @@ export function commitOf(release: Release): string {
       cause,
     })
   }
+}
+
+/** The text of a release's source file. It builds nothing. */
+export function sourceOf(release: Release, path: string): string {
+  return outputSync(ROOT, 'git', 'cat-file', 'blob', `${commitOf(release)}:${path}`)
+}
+
+/** Is equal for two releases if their files at these paths are. */
+export function listingOf(release: Release, ...paths: string[]): string {
+  return outputSync(ROOT, 'git', 'ls-tree', commitOf(release), '--', ...paths)
 }
 
 /** Copies the sources of a release into a folder: the given paths, or all. It builds nothing. */

@@ -1,48 +1,16 @@
-import { randomBytes, randomUUID } from 'node:crypto'
+import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
-import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
-import { cli, LIMIT, since, temporaryFolder, type Version } from './releases.ts'
+import { exchange, expectNoDuplicates } from './exchange.ts'
+import { Fleet, hasThread } from './fleet.ts'
+import { cli, LIMIT, temporaryFolder, upgradesSince, type Version } from './releases.ts'
 
 const KEY = randomBytes(32).toString('base64')
 const folder = temporaryFolder()
 
-/** Every member sends, asks and broadcasts to all the others. Resolves when everything has arrived intact. */
-async function exchange(members: readonly MemberProcess[]) {
-  const payload = { id: randomUUID(), values: ['größe', 1.5, -7, true, null] }
-  await Promise.all(
-    members.map(async (member) => {
-      const peers = members.filter((other) => other !== member).map(({ name }) => name)
-      const { replies, received } = await member.run(
-        async ({ cluster, messages }, names, data) => {
-          for (const name of names) cluster.send(name, data)
-          const answers = await Promise.all(names.map((name) => cluster.ask(name, data, { timeoutMs: 30_000 })))
-          await cluster.broadcast(data)
-          const arrived = () => messages.filter((message) => Object(message.data).id === data.id)
-          while (arrived().length < 3 * names.length) await new Promise((resolve) => cluster.once('message', resolve))
-          return { replies: answers, received: arrived() }
-        },
-        peers,
-        payload,
-      )
-      expect(replies).toEqual(peers.map(() => ({ echo: payload })))
-      const expected = peers.flatMap((from) =>
-        ['send', 'ask', 'broadcast'].map((how) => ({ from, how, data: payload })),
-      )
-      expect(new Set(received)).toEqual(new Set(expected))
-    }),
-  )
-}
-
-async function expectNoDuplicates(fleet: Fleet) {
-  for (const log of await fleet.runAll(({ messages }) => messages)) {
-    expect(new Set(log.map((message) => JSON.stringify(message))).size).toBe(log.length)
-  }
-}
-
-describe.each(['0.2', ...since('0.4')] as const)('Processes of %s and this build', LIMIT, (release) => {
+describe.each(upgradesSince('0.2'))('Processes of %s and this build', LIMIT, (release) => {
   it.each(KEYS)('lose no message during a rolling upgrade and a rollback, %s', async (_title, options) => {
     const fleet = new Fleet(options)
     const versions: Record<string, Version> = {}
@@ -73,7 +41,7 @@ describe.each(['0.2', ...since('0.4')] as const)('Processes of %s and this build
   })
 })
 
-describe.each(['0.2', ...since('0.4')] as const)('An encrypted cluster of %s and this build', LIMIT, (release) => {
+describe.each(upgradesSince('0.2'))('An encrypted cluster of %s and this build', LIMIT, (release) => {
   it('rotates to a key made by that release, whose key file the command lines of both versions read', async () => {
     const fleet = new Fleet({ keys: [KEY] })
     const [old, current] = [await fleet.start('old-member', release), await fleet.start('new-member', 'current')]

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { beforeEach, describe } from 'vitest'
 import { simulatedWorld } from './contract/world.ts'
-import { extract, type Release, RELEASES, rootOf, since, temporaryFolder } from './releases.ts'
+import { extract, listingOf, newestOfEach, type Release, RELEASES, rootOf, since, temporaryFolder } from './releases.ts'
 
 /** Replaces source text in a suite, so that the rest of the affected tests still applies. */
 interface Exception {
@@ -64,6 +64,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.8': [],
   '0.9': [],
   '0.10': [],
+  '0.11': [],
 }
 
 /** The suites import nothing else of the package. */
@@ -92,7 +93,9 @@ async function suitesOf(release: Release) {
   return { suites: suites.map((name) => exported[name]), defaults: QUICK }
 }
 
-describe.each(RELEASES)('The contract of %s:', async (release) => {
+const DISTINCT = newestOfEach(RELEASES, (release) => listingOf(release, 'test/contract', 'test/layers/topics/support.ts'))
+
+describe.each(DISTINCT)('The contract of %s:', async (release) => {
   const { suites, defaults } = await suitesOf(release)
   let world
   beforeEach(async () => {

@@ -35,6 +35,22 @@ const SINCE_0_5 = `${COMMON}
 const SINCE_0_7 = `${SINCE_0_5}
     await cluster.ask('a', 1, { local: true })`
 
+const SINCE_0_11 = `${SINCE_0_7}
+  import type { Pool, PoolCallContext, PoolOptions, PoolStats } from 'rollcall'
+  declare const context: PoolCallContext
+  const fakePool: Pool = {
+    run: (call) => Promise.resolve(call('http://peer', { member: context.member, signal: context.signal })),
+    close: async () => {},
+    [Symbol.asyncDispose]: async () => {},
+  }
+  vi.spyOn(cluster, 'pool').mockReturnValue(fakePool)
+  const poolOptions: PoolOptions<unknown, URL> = { endpoint: ({ host }) => host, open: (url) => new URL(url), timeoutMs: text }
+  const port: string = await cluster.pool(poolOptions).run((url) => url.port, { retry: (error) => error === 1, key: 1n })
+  const length: number = await cluster.pool({ endpoint: ({ host }) => host }).run(async (host) => host.length)
+  const counted: PoolStats = { calls: 1, failures: 0, retries: 0, setAside: 0 }
+  // @ts-expect-error
+  await fakePool.run(() => {}, { retry: 3 })`
+
 export const DOUBLES = {
   '0.3': `${COMMON}
     type Count = number | undefined
@@ -92,4 +108,5 @@ export const DOUBLES = {
   '0.8': SINCE_0_7,
   '0.9': SINCE_0_7,
   '0.10': SINCE_0_7,
+  '0.11': SINCE_0_11,
 } as const

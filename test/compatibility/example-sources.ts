@@ -1,7 +1,7 @@
 /** Finds the releases in which an example is the same program. It reads git, and builds nothing. */
 import { posix } from 'node:path'
 import { ROOT } from '../repository.ts'
-import { commitOf, type Release } from './builds.ts'
+import { commitOf, newestOfEach, type Release } from './builds.ts'
 import { outputSync } from './store.ts'
 
 interface Source {
@@ -45,8 +45,7 @@ export function fingerprintOf(release: Release, path: string): string {
   return [...reached].map((name) => `${name} ${sources.get(name)?.hash}`).join('\n')
 }
 
-/** One release for each form of an example. It is the newest, so the last release keeps all of its examples. */
+/** One release for each form of an example. */
 export function distinct(releases: readonly Release[], path: string): Release[] {
-  const fingerprints = releases.map((release) => fingerprintOf(release, path))
-  return releases.filter((_, index) => fingerprints.lastIndexOf(fingerprints[index]) === index)
+  return newestOfEach(releases, (release) => fingerprintOf(release, path))
 }

@@ -118,6 +118,13 @@ const SINCE_0_10 = {
   'guide/rollback-test.mjs': /pass 1\n/,
 }
 
+const SINCE_0_11 = {
+  ...SINCE_0_10,
+  'guide/call.js': /^answered by healthy\n$/,
+  'guide/hello-test.mjs': /pass 1\n/,
+  'guide/no-call-fails.mjs': /^$/,
+}
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -136,6 +143,7 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.8': SINCE_0_8,
   '0.9': SINCE_0_9,
   '0.10': SINCE_0_10,
+  '0.11': SINCE_0_11,
 }
 
 /** The programs of a release, without those that a later release runs unchanged and with the same expectation. */
@@ -181,6 +189,11 @@ function shortenSearches(release: Release, project: string) {
   if (isSince('0.9')) {
     rewrite(join(guide, 'key-store-test.mjs'), /faults:/g, 'runs: 10, faults:')
     rewrite(join(guide, 'shutdown-test.mjs'), /faults:/, 'runs: 2, faults:')
+  }
+  if (isSince('0.11')) {
+    for (const file of ['hello-test.mjs', 'no-call-fails.mjs']) rewrite(join(guide, file), /faults:/, 'runs: 2, faults:')
+    // The guide has the reader make this fix, without which the test fails.
+    rewrite(join(guide, 'hello.mjs'), /run\(fetchName\)/, 'run(fetchName, { retry: true })')
   }
 }
 
@@ -311,14 +324,14 @@ it.each(since('0.2'))('The examples of %s type-check against this build', LIMIT,
   expect(await node(release, TSC, '--noEmit')).toBe('')
 })
 
-// Later releases changed none of these.
-describe.each(['0.2', '0.3'] as const)('The examples of %s', LIMIT, (release) => {
-  it('pass their own tests', async () => {
-    const project = projectOf(release)
-    copyFileSync(join(project, 'examples/testing.ts'), join(project, 'cache.test.ts'))
-    expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('2 passed')
-  })
+// No later release changed them.
+it.each(['0.2', '0.3'] as const)('The examples of %s pass their own tests', LIMIT, async (release) => {
+  const project = projectOf(release)
+  copyFileSync(join(project, 'examples/testing.ts'), join(project, 'cache.test.ts'))
+  expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('2 passed')
+})
 
+describe.each(['0.2', '0.3', '0.11'] as const)('The examples of %s', LIMIT, (release) => {
   it('leave gracefully on SIGINT', async () => {
     const project = projectOf(release)
     const { SEEDS } = await seeded()

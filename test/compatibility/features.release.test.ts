@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
 import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
-import { LIMIT, since, temporaryFolder } from './releases.ts'
+import { LIMIT, since, temporaryFolder, upgradesSince } from './releases.ts'
 
 const folder = temporaryFolder()
 const VOTERS = ['a', 'b', 'c']
@@ -58,7 +58,7 @@ function expectRising(values: readonly number[]) {
   expect(values).toEqual([...new Set(values)].toSorted((one, other) => one - other))
 }
 
-describe.each(since('0.3'))('Through an upgrade from %s and a rollback,', LIMIT, (release) => {
+describe.each(upgradesSince('0.3'))('Through an upgrade from %s and a rollback,', LIMIT, (release) => {
   it.each(KEYS)('topics, presence and a lease work, %s', async (_title, options) => {
     const fleet = new Fleet(options)
     const prefix = join(folder, randomUUID())
@@ -101,21 +101,6 @@ describe.each(since('0.3'))('Through an upgrade from %s and a rollback,', LIMIT,
     expectRising(tokens)
   })
 
-  it('a stored lease token keeps rising', async () => {
-    const fleet = new Fleet()
-    const file = join(folder, `token-${release}.json`)
-    // Far ahead of the wall clock, from which a voter would continue if it ignored the store.
-    const tokens = [2 ** 50]
-    writeFileSync(file, JSON.stringify(tokens[0]))
-    for (const version of [release, 'current', release] as const) {
-      const member = await fleet.start('a', version)
-      await member.run(vote, ['a'], file)
-      tokens.push(await member.run(acquire))
-      await fleet.stop(member, 'kill')
-    }
-    expectRising(tokens)
-  })
-
   it('saved peers let a member rejoin without seeds', async () => {
     const fleet = new Fleet({ cluster: 'shop' })
     const seedsFile = join(folder, `peers-${release}.json`)
@@ -133,4 +118,19 @@ describe.each(since('0.3'))('Through an upgrade from %s and a rollback,', LIMIT,
       expect(await member.run(({ cluster }) => cluster.peers().map(({ name }) => name))).toEqual([peer.name])
     }
   })
+})
+
+it.each(since('0.3'))('A lease token keeps rising in a store that %s and this build share', LIMIT, async (release) => {
+  const fleet = new Fleet()
+  const file = join(folder, `token-${release}.json`)
+  // Far ahead of the wall clock, from which a voter would continue if it ignored the store.
+  const tokens = [2 ** 50]
+  writeFileSync(file, JSON.stringify(tokens[0]))
+  for (const version of [release, 'current', release] as const) {
+    const member = await fleet.start('a', version)
+    await member.run(vote, ['a'], file)
+    tokens.push(await member.run(acquire))
+    await fleet.stop(member, 'kill')
+  }
+  expectRising(tokens)
 })

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { KEYS } from '../layers/topics/support.ts'
 import { Fleet, type MemberProcess } from './fleet.ts'
-import { LIMIT, since, type Version } from './releases.ts'
+import { LIMIT, upgradesSince, type Version } from './releases.ts'
 
 it('A sender warns of stuck streams to both versions, and tries no member of 0.3 as a relay', LIMIT, async () => {
   // This profile keeps the stopped receivers listed until the warnings are due.
@@ -66,7 +66,7 @@ async function exchange(members: readonly MemberProcess[]) {
   )
 }
 
-describe.each(since('0.4'))('Through an upgrade from %s and a rollback,', (release) => {
+describe.each(upgradesSince('0.4'))('Through an upgrade from %s and a rollback,', (release) => {
   it.each([
     [...KEYS[0], 'relay'],
     [...KEYS[1], 'far'],

@@ -3,11 +3,21 @@ import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll } from 'vitest'
+import { IS_FULL } from '../full.ts'
+import { LAST_RELEASE, type Release, since } from './builds.ts'
 
 export * from './builds.ts'
 
 /** Ends a test that hangs. It is far above any expected duration, so that a busy machine fails nothing. */
 export const LIMIT = { timeout: 180_000 }
+
+/** The oldest release that joins the cluster, the first with the thread and relays, and the last. */
+const UPGRADED: readonly Release[] = ['0.2', '0.4', LAST_RELEASE]
+
+/** The releases from which real processes are upgraded to this build. A full run has all of them. */
+export function upgradesSince(first: Release): Release[] {
+  return since(first).filter((release) => IS_FULL || UPGRADED.includes(release))
+}
 
 /** A folder that is removed after the enclosing suite. */
 export function temporaryFolder(): string {

@@ -1,7 +1,5 @@
 /** Programs that use `rollcall/sim`, by the release that they were written for. */
-import { readFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { type Release, rootOf } from './builds.ts'
+import { type Release, sourceOf } from './builds.ts'
 
 const VALIDATED = `
   import { Cluster } from 'rollcall'
@@ -46,7 +44,7 @@ export const RESTORED = [
 
 /** The release's own test of inferred types, and the uses of `converged`. */
 function clusterTypes(release: Release): string {
-  return `${readFileSync(join(rootOf(release), 'test/sim/search/cluster-types.ts'), 'utf8')}
+  return `${sourceOf(release, 'test/sim/search/cluster-types.ts')}
     const stub: Pick<Simulation, 'converged'> = { converged: (given) => given?.perSide === true }
     const perSide = (...given: Parameters<Simulation['converged']>): boolean | undefined => given[0]?.perSide
     sim.converged.bind(sim)({ perSide: true })

@@ -6,7 +6,7 @@ import { beforeAll, describe, expect, it } from 'vitest'
 import { installSocketIo } from '../adapters/install.ts'
 import { KEYS } from '../layers/topics/support.ts'
 import { Fleet, hasThread, type MemberProcess } from './fleet.ts'
-import { LIMIT, since, temporaryFolder, type Version } from './releases.ts'
+import { LIMIT, temporaryFolder, upgradesSince, type Version } from './releases.ts'
 
 const project = temporaryFolder()
 const manifest = join(project, 'package.json')
@@ -79,7 +79,7 @@ async function exchange(members: readonly MemberProcess[]) {
   )
 }
 
-describe.each(since('0.4'))('Through an upgrade from %s and a rollback,', (release) => {
+describe.each(upgradesSince('0.4'))('Through an upgrade from %s and a rollback,', (release) => {
   it.each(KEYS)('Socket.IO works %s', LIMIT, async (_title, options) => {
     const fleet = new Fleet(options)
     async function start(name: string, version: Version, port = 0) {

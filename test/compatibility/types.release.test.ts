@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { ROOT } from '../repository.ts'
 import { errorsIn, structuralCopy } from './compiler.ts'
 import { DOUBLES } from './doubles.ts'
-import { LIMIT, load, rootOf, since, type Version } from './releases.ts'
+import { LIMIT, load, newestOfEach, rootOf, since, type Version } from './releases.ts'
 import { RESTORED, simulationOf, SUPERSEDED } from './simulations.ts'
 
 /** Users only receive these, or they contain a class. They may gain members. */
@@ -114,12 +114,15 @@ it.each(['.', './sim', './sim/arbitraries', './socket.io'])(
   },
 )
 
-it.each(since('0.3'))('Test doubles for %s compile against it and against this build', LIMIT, async (release) => {
+const WITH_DOUBLES = newestOfEach(since('0.3'), (release) => DOUBLES[release])
+const WITH_SIMULATIONS = newestOfEach(since('0.5'), simulationOf)
+
+it.each(WITH_DOUBLES)('Test doubles for %s compile against it and against this build', LIMIT, async (release) => {
   expect(await errorsIn(DOUBLES[release], release)).toBe('')
   expect(await errorsIn(DOUBLES[release])).toBe('')
 })
 
-it.each(since('0.5'))('Simulations for %s compile against it and against this build', LIMIT, async (release) => {
+it.each(WITH_SIMULATIONS)('Simulations for %s compile against it and against this build', LIMIT, async (release) => {
   expect(await errorsIn(simulationOf(release), release)).toBe('')
   expect(await errorsIn(simulationOf(release))).toBe('')
 })

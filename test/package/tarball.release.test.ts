@@ -12,7 +12,7 @@ const LIBRARY = 'dist/src/library.js'
 const THREAD = 'dist/src/net/thread/entry.js'
 
 /** The size that `npm pack` reports. */
-const LAST_TARBALL = { release: '0.10', bytes: 2_987_734 }
+const LAST_TARBALL = { release: '0.11', bytes: 3_093_832 }
 
 describe('The tarball', () => {
   const project = new Project()

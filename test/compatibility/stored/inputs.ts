@@ -1,0 +1,42 @@
+/** What a release was given when it wrote its files. The tests give this build the same, so none of it may change. */
+import { writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+
+export const SWARM = 'swarm --members 3..3 --workers 1 --kinds crash --replays 0'
+export const SERVICE_SWARM = `${SWARM} --service service.mjs`
+export const ROLLOUT_SWARM = 'swarm --workers 1 --replays 0 --service rollout.mjs'
+export const FIREWALL_SWARM = 'swarm --workers 1 --replays 0 --service firewall.mjs'
+
+const MODULES = {
+  'service.mjs': 'export default { service() {} }',
+  'rollout.mjs':
+    "export default { service() {}, members: 3, faults: ['deploy', 'partial-partition'], rollout: { maxUnavailable: 1 } }",
+  'firewall.mjs': "export default { service() {}, members: 3, faults: ['firewall'] }",
+}
+
+const EDITED = `\ufeff{ // edited by hand
+  "seed": 1, "members": 3, "thread": true, "hungAfterMs": "5s", "settings": { "profile": "fast" },
+  "steps": [
+    { "atMs": "1s", "do": "block-service", "host": "m1", "forMs": "2s" },
+    { "atMs": "2s", "do": "publish", "host": "m0", "count": 3, "bytes": 10 }
+  ] }`
+
+/** Writes the service modules of the swarms, and `edited.json`. */
+export function writeInputs(folder: string): void {
+  for (const [name, text] of Object.entries(MODULES)) writeFileSync(join(folder, name), text)
+  writeFileSync(join(folder, 'edited.json'), EDITED, 'utf16le')
+}
+
+export const OTHER_KEY: Buffer = Buffer.from('9f3cfbe0d17a42c86b5eff0813a7d4926c01bef5287d3e9a40c6f1b85d72e3a9', 'hex')
+
+/** A key file in each form. Each has the given key and then {@link OTHER_KEY}. */
+export function keyFilesWith(key: string): Buffer[] {
+  const [base64, hex] = [OTHER_KEY.toString('base64'), OTHER_KEY.toString('hex')]
+  const texts = [
+    `${key}\n${base64}\n`,
+    `# current\r\n${key} # since May\r\n; ${Buffer.from(OTHER_KEY.toReversed()).toString('base64')}\r\n${hex}\r\n`,
+    `export ROLLCALL_KEY="${key}"\nOLD_KEY=${OTHER_KEY.toString('base64url')}\n`,
+    `\ufeff${key},0x${hex}`,
+  ]
+  return [...texts.map((text) => Buffer.from(text)), Buffer.from(`\ufeff${key}\r\n${base64}`, 'utf16le')]
+}
