@@ -191,7 +191,8 @@ function shortenSearches(release: Release, project: string) {
     rewrite(join(guide, 'shutdown-test.mjs'), /faults:/, 'runs: 2, faults:')
   }
   if (isSince('0.11')) {
-    for (const file of ['hello-test.mjs', 'no-call-fails.mjs']) rewrite(join(guide, file), /faults:/, 'runs: 2, faults:')
+    for (const file of ['hello-test.mjs', 'no-call-fails.mjs'])
+      rewrite(join(guide, file), /faults:/, 'runs: 2, faults:')
     // The guide has the reader make this fix, without which the test fails.
     rewrite(join(guide, 'hello.mjs'), /run\(fetchName\)/, 'run(fetchName, { retry: true })')
   }

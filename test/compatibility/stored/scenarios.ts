@@ -90,7 +90,9 @@ export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
   repeats: {
     since: '0.11',
     write: (release) =>
-      seeds(40, 4).map((seed) => swarmText(release, { ...harsh(release), isProperty: true }, { seed, theme: 'repeats' })),
+      seeds(40, 4).map((seed) =>
+        swarmText(release, { ...harsh(release), isProperty: true }, { seed, theme: 'repeats' }),
+      ),
     replays: ['"restart"'],
   },
 }
