@@ -14,7 +14,7 @@ export const LIMIT = { timeout: 180_000 }
 /** The oldest release that joins the cluster, the first with the thread and relays, and the last. */
 const UPGRADED: readonly Release[] = ['0.2', '0.4', LAST_RELEASE]
 
-/** The releases from which real processes are upgraded to this build. A full run has all of them. */
+/** The releases that costly tests of an upgrade start from. A full run has all of them. */
 export function upgradesSince(first: Release): Release[] {
   return since(first).filter((release) => IS_FULL || UPGRADED.includes(release))
 }

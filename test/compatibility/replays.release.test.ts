@@ -1,13 +1,12 @@
-/** Plays a short scenario of each kind that the last release stored. A full run does so for every release. */
-import { writeFileSync } from 'node:fs'
-import { join } from 'node:path'
+/** Plays scenarios that releases stored, and continues their swarms. A full run does so for every release. */
 import { describe, expect, it } from 'vitest'
 import { sample } from '../full.ts'
-import { cli, LIMIT, since, temporaryFolder } from './releases.ts'
+import { missingFields } from './fields.ts'
+import { LIMIT, since, upgradesSince } from './releases.ts'
 import { filesIn, readArchive } from './stored/archive.ts'
+import { SERVICE_SWARM, SWARM } from './stored/inputs.ts'
 import { scenarioKindsOf } from './stored/scenarios.ts'
-
-const folder = temporaryFolder()
+import { saved, simulate } from './stored/simulator.ts'
 
 /** Small clusters first, since they cost least to play. */
 function bySize(one: string, other: string): number {
@@ -21,9 +20,25 @@ describe.each(sample(since('0.5').toReversed()))('This build replays a scenario 
   it.each(cases)('from %s/ with %s', async (kind, word) => {
     const texts = filesIn(files, kind).map(([, text]) => text)
     const [smallest] = texts.filter((text) => text.includes(word)).toSorted(bySize)
-    const file = join(folder, 'scenario.json')
-    writeFileSync(file, smallest)
-    const now = JSON.parse(await cli('current', 'rollcall-sim', 'run', '--scenario', file, '--json'))
+    const { json: now } = await simulate(`run --scenario ${saved(smallest)}`)
     expect(now).toMatchObject({ scenario: JSON.parse(smallest), report: { outcome: { ok: true } } })
   })
+})
+
+it.each(upgradesSince('0.1'))('This build adds a swarm result of %s with all JSON fields', LIMIT, async (release) => {
+  const text = readArchive(release)['swarm.json']
+  const before = JSON.parse(text)
+  const { json: now } = await simulate(`${SWARM} --seeds 3..3 --add ${saved(text)}`)
+  expect(now).toMatchObject({ seeds: [3, 3], added: [{ first: 1, last: 2 }], worlds: 3 })
+  expect(now.virtualMs).toBeGreaterThan(before.virtualMs)
+  // The releases disagree on the shape of `seeds`, and that of 0.2 stands.
+  expect(missingFields({ ...before, seeds: [1, 2] }, now)).toEqual([])
+})
+
+it.each(upgradesSince('0.3'))('This build extends the swarm of a service of %s', LIMIT, async (release) => {
+  const file = saved(readArchive(release)['service.json'])
+  const { json: now, notices } = await simulate(`${SERVICE_SWARM} --seeds 2..2 --add ${file}`)
+  expect(now).toMatchObject({ worlds: 2 })
+  if (since('0.5').includes(release)) expect(notices).not.toContain('generator')
+  else expect(notices).toMatch(/the random.* generator/)
 })

@@ -1,11 +1,8 @@
 /** Opens the committed files of every release. It needs no build of one. */
-import { mkdirSync, writeFileSync } from 'node:fs'
-import { join } from 'node:path'
-import { beforeAll, describe, expect, it } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { parsePeers } from '../../src/runtime/saved-peers/format.ts'
-import { run } from '../package/packed.ts'
 import { missingFields } from './fields.ts'
-import { LIMIT, load, programOf, type Release, RELEASES, since, temporaryFolder } from './releases.ts'
+import { LIMIT, load, type Release, RELEASES, since } from './releases.ts'
 import { type Files, filesIn, readArchive } from './stored/archive.ts'
 import {
   FIREWALL_SWARM,
@@ -14,10 +11,9 @@ import {
   ROLLOUT_SWARM,
   SERVICE_SWARM,
   SWARM,
-  writeInputs,
 } from './stored/inputs.ts'
 import { scenarioKindsOf } from './stored/scenarios.ts'
-import { digest } from './store.ts'
+import { saved, simulate } from './stored/simulator.ts'
 
 /** Swarms in two parts. `second` is the command that wrote the second part. */
 const MERGED = [
@@ -44,14 +40,11 @@ const MERGED = [
   },
 ] as const
 
-const folder = temporaryFolder()
 const { parseScenario, scenarioText } = load('current', 'rollcall/sim')
 const { Cluster } = load('current')
 
-// Releases share many files, and the same work is done only once.
+/** Releases share many files, and each is opened only once. */
 const opened = new Set<string>()
-const written = new Set<string>()
-const results = new Map<string, ReturnType<typeof execute>>()
 
 /** Nothing in the file is lost or changed by opening it and saving it again. */
 function expectOpensWhole(text: string, label: string) {
@@ -60,35 +53,9 @@ function expectOpensWhole(text: string, label: string) {
   opened.add(text)
 }
 
-/** Saves a file under a name that depends only on its text. */
-function saved(text: string): string {
-  const file = `files/${digest(text)}.json`
-  if (!written.has(file)) writeFileSync(join(folder, file), text)
-  written.add(file)
-  return file
-}
-
-async function execute(line: string) {
-  const words = [...line.split(' '), '--json']
-  const { code, out, errors } = await run(folder, process.execPath, programOf('current', 'rollcall-sim'), ...words)
-  expect(code, `${line}\n${out}\n${errors}`).toBe(0)
-  return { json: JSON.parse(out), file: saved(out), notices: errors }
-}
-
-/** Runs this build's `rollcall-sim`, which must succeed. */
-function simulate(line: string) {
-  if (!results.has(line)) results.set(line, execute(line))
-  return results.get(line)!
-}
-
 function fingerprintsOf(keys: unknown): string[] {
   return new Cluster({ keys }).keys.fingerprints
 }
-
-beforeAll(() => {
-  mkdirSync(join(folder, 'files'))
-  writeInputs(folder)
-})
 
 describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) => {
   const files: Files = readArchive(release)
@@ -107,10 +74,11 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
     expect(missingFields(before, now)).toEqual([])
   })
 
-  it.concurrent('a swarm result, which is added with all JSON fields', async () => {
+  it.concurrent('a swarm result, which merges with all JSON fields', async () => {
     const before = json('swarm.json')
-    const { json: now } = await simulate(`${SWARM} --seeds 3..3 --add ${path('swarm.json')}`)
-    expect(now).toMatchObject({ seeds: [3, 3], added: [{ first: 1, last: 2 }], worlds: 3 })
+    const own = await simulate(`${SWARM} --seeds 3..3`)
+    const { json: now } = await simulate(`merge ${path('swarm.json')} ${own.file}`)
+    expect(now).toMatchObject({ seeds: [1, 2], added: [{ first: 3, last: 3 }], worlds: 3 })
     expect(now.virtualMs).toBeGreaterThan(before.virtualMs)
     // The releases disagree on the shape of `seeds`, and that of 0.2 stands.
     expect(missingFields({ ...before, seeds: [1, 2] }, now)).toEqual([])
@@ -146,15 +114,12 @@ describe.each(RELEASES)('What %s stored opens in this build:', LIMIT, (release) 
     expect(now).toMatchObject({ scenario: json('edited-run.json').scenario, report: { outcome: { ok: true } } })
   })
 
-  it.concurrent('the swarm of a service, which merges and extends, with a notice if its generator differs', async () => {
-    const [swarm, old] = [`${SERVICE_SWARM} --seeds 2..2`, path('service.json')]
-    const own = await simulate(swarm)
-    for (const line of [`merge ${old} ${own.file}`, `${swarm} --add ${old}`]) {
-      const { json: now, notices } = await simulate(line)
-      expect(now).toMatchObject({ worlds: 2 })
-      if (isSince('0.5')) expect(notices).not.toContain('generator')
-      else expect(notices).toMatch(/the random.* generator/)
-    }
+  it.concurrent('the swarm of a service, which merges, with a notice if its generator differs', async () => {
+    const own = await simulate(`${SERVICE_SWARM} --seeds 2..2`)
+    const { json: now, notices } = await simulate(`merge ${path('service.json')} ${own.file}`)
+    expect(now).toMatchObject({ worlds: 2 })
+    if (isSince('0.5')) expect(notices).not.toContain('generator')
+    else expect(notices).toMatch(/the random.* generator/)
   })
 
   it.concurrent.each(MERGED.filter(({ first }) => isSince(first)))(

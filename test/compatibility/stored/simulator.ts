@@ -1,0 +1,38 @@
+/** Runs this build's `rollcall-sim` in a folder that has the inputs of the stored files. */
+import { mkdirSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { beforeAll, expect } from 'vitest'
+import { run } from '../../package/packed.ts'
+import { programOf, temporaryFolder } from '../releases.ts'
+import { digest } from '../store.ts'
+import { writeInputs } from './inputs.ts'
+
+const folder = temporaryFolder()
+const written = new Set<string>()
+const results = new Map<string, ReturnType<typeof execute>>()
+
+beforeAll(() => {
+  mkdirSync(join(folder, 'files'))
+  writeInputs(folder)
+})
+
+/** Saves a file under a name that depends only on its text. */
+export function saved(text: string): string {
+  const file = `files/${digest(text)}.json`
+  if (!written.has(file)) writeFileSync(join(folder, file), text)
+  written.add(file)
+  return file
+}
+
+async function execute(line: string) {
+  const words = [...line.split(' '), '--json']
+  const { code, out, errors } = await run(folder, process.execPath, programOf('current', 'rollcall-sim'), ...words)
+  expect(code, `${line}\n${out}\n${errors}`).toBe(0)
+  return { json: JSON.parse(out), file: saved(out), notices: errors }
+}
+
+/** The command must succeed. Releases share many files, so each line runs only once. */
+export function simulate(line: string) {
+  if (!results.has(line)) results.set(line, execute(line))
+  return results.get(line)!
+}
