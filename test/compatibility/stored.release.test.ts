@@ -4,14 +4,7 @@ import { parsePeers } from '../../src/runtime/saved-peers/format.ts'
 import { missingFields } from './fields.ts'
 import { LIMIT, load, type Release, RELEASES, since } from './releases.ts'
 import { type Files, filesIn, readArchive } from './stored/archive.ts'
-import {
-  FIREWALL_SWARM,
-  keyFilesWith,
-  OTHER_KEY,
-  ROLLOUT_SWARM,
-  SERVICE_SWARM,
-  SWARM,
-} from './stored/inputs.ts'
+import { FIREWALL_SWARM, keyFilesWith, OTHER_KEY, ROLLOUT_SWARM, SERVICE_SWARM, SWARM } from './stored/inputs.ts'
 import { scenarioKindsOf } from './stored/scenarios.ts'
 import { saved, simulate } from './stored/simulator.ts'
 
