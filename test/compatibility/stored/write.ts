@@ -6,10 +6,10 @@
  * Run it once for a new release, after adding its commit to `builds.ts` and its new kinds here or to `scenarios.ts`.
  * The archive also has what the release printed for some files, so that the tests need no build of it.
  */
-import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { once } from 'node:events'
+import { existsSync, mkdtempSync, readFileSync, rmSync, watch, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { setTimeout as sleep } from 'node:timers/promises'
 import { output } from '../../package/packed.ts'
 import { cli, load, programOf, type Release, RELEASES, since } from '../builds.ts'
 import { type Files, writeArchive } from './archive.ts'
@@ -69,7 +69,9 @@ async function savedPeers(release: Release, folder: string): Promise<Files> {
   await peer.start()
   await using member = new Cluster({ ...options, seeds: [peer.self.address], seedsFile })
   await member.start({ required: true })
-  while (!existsSync(seedsFile)) await sleep(100)
+  const watcher = watch(folder)
+  while (!existsSync(seedsFile)) await once(watcher, 'change')
+  watcher.close()
   return { 'peers.json': readFileSync(seedsFile, 'utf8') }
 }
 
