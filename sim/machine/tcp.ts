@@ -86,7 +86,7 @@ export class TcpStack {
   /** The process has ended: its ports are free, and its connections end. */
   end(user: TcpUser): void {
     for (const listener of this.#listeners) if (listener.user === user) this.release(listener)
-    for (const connection of this.#connections.values()) if (connection.user === user) connection.close()
+    for (const connection of this.#connections.values()) if (connection.user === user) connection.abandon()
   }
 
   /** Resets the connections to other machines, and returns whether there were any. */

@@ -357,7 +357,7 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
 }
 
 /** How a request ends that did not fail. */
-const FINE = /: (?:[1-3]\d\d after \d+ ms|no answer yet)$/
+const FINE = /: (?:[1-3]\d\d after \d+ ms(?:, body unfinished)?|no answer yet)$/
 
 interface Spoken {
   readonly line: number

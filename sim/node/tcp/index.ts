@@ -98,7 +98,7 @@ function patchWrite(): void {
       ? Buffer.concat((data as readonly WrittenPart[]).map((part) => bytesOf(part.chunk, part.encoding)))
       : bytesOf(data as string | Buffer, encoding)
     if (socket.connecting) {
-      socket._handle.requests?.written(bytes)
+      socket._handle.requests?.writtenEarly(bytes)
       return Reflect.apply(original, self, given)
     }
     // What waited for the connection would otherwise count twice in `bytesWritten`.

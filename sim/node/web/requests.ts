@@ -1,24 +1,29 @@
 /**
- * Tells what a client asks for, and what it gets: for people who read why a run failed. On connections it reads the first line of what goes
- * out and comes in, so it knows the requests of all libraries that speak HTTP. `fetch` says nothing to a connection before that is open, so
+ * Tells what a client asks for, and what it gets: for people who read why a run failed. On connections it reads the heads of requests
+ * and follows the responses, so it knows the requests of all libraries that speak HTTP. `fetch` says nothing to a connection before that is open, so
  * its requests are told when it is called, and then found again on their connection.
  */
 import type { SimulatedNode } from '../answers.ts'
+import { ResponseReader } from './response-reader.ts'
 
-/** Enough for the line of a request and the host behind it. */
-const MOST_READ = 1000
+/** Enough for a method or a status. */
+const START_BYTES = 16
+/** Node's limit for the head of a request, in which the host may come last. */
+const HEAD_BYTES = 16_384
+const METHOD = /^[A-Z]+ /
 const REQUEST = /^([A-Z]+) (\S+) HTTP\/1\.[01]\r\n(?:[^]*?\r\n)?host: ?([^\r]+)/i
 /** Not what says that the answer is still to come, as `100 Continue` does. */
 const ANSWER = /^HTTP\/1\.[01] ([2-5]\d\d)/
-/** The status that ends a request, after any interim responses. 101 accepts an upgrade, as to a WebSocket. */
-const FINAL_STATUS = /^(?:HTTP\/1\.1 1\d\d.*\r\n(?:.+\r\n)*\r\n)*?HTTP\/1\.[01] (101|[2-5]\d\d)/
 
 const GIVEN_UP = 'given up'
+const CLOSED = 'connection closed'
 
 class Request {
   readonly #node: SimulatedNode
   readonly #tell: (outcome: string) => void
   readonly #sinceMs: number
+  /** The status and when it came. */
+  #head: { readonly status: number; readonly text: string } | undefined
   #isOver = false
 
   constructor(node: SimulatedNode, what: string) {
@@ -27,9 +32,26 @@ class Request {
     this.#sinceMs = node.host.process.now()
   }
 
-  /** The first who says how is right. */
-  end(how: string): void {
-    if (!this.#isOver) this.#tell(`${how} after ${Math.round(this.#node.host.process.now() - this.#sinceMs)} ms`)
+  /** The head of the response has arrived, and perhaps all of it. */
+  answered(status: number, isComplete: boolean): void {
+    this.#head ??= { status, text: `${status} ${this.#after}` }
+    if (isComplete) this.#end(this.#head.text)
+    else if (!this.#isOver) this.#tell(`${this.#head.text}, body unfinished`)
+  }
+
+  failed(why: string): void {
+    this.#end(
+      this.#head === undefined ? `${why} ${this.#after}` : `${this.#head.status} cut off ${this.#after} (${why})`,
+    )
+  }
+
+  get #after(): string {
+    return `after ${Math.round(this.#node.host.process.now() - this.#sinceMs)} ms`
+  }
+
+  /** The first outcome stands. */
+  #end(outcome: string): void {
+    if (!this.#isOver) this.#tell(outcome)
     this.#isOver = true
   }
 }
@@ -38,7 +60,11 @@ class Request {
 const unsent = new WeakMap<SimulatedNode, Map<Request, string>>()
 
 /** What `fetch` is called with, and does. Settles as that does. */
-export async function toldFetch(node: SimulatedNode, [to, options]: readonly unknown[], fetched: () => unknown): Promise<unknown> {
+export async function toldFetch(
+  node: SimulatedNode,
+  [to, options]: readonly unknown[],
+  fetched: () => unknown,
+): Promise<unknown> {
   const { url = to, method = 'GET' } = Object(to) as Partial<globalThis.Request>
   // What is no address is refused by `fetch`, and others, such as `data:`, ask nobody.
   if (!/^http:/i.test(String(url)) || !URL.canParse(String(url))) return fetched()
@@ -49,11 +75,14 @@ export async function toldFetch(node: SimulatedNode, [to, options]: readonly unk
   const request = new Request(node, what)
   waiting.set(request, what)
   try {
-    const response = await fetched() as Response
-    request.end(String(response.status))
+    const response = (await fetched()) as Response
+    // Once a connection has the request, only that knows whether the body arrives.
+    if (waiting.has(request)) request.answered(response.status, true)
     return response
   } catch (error) {
-    request.end(String((error as { readonly cause?: { readonly code?: unknown } } | undefined)?.cause?.code ?? GIVEN_UP))
+    request.failed(
+      String((error as { readonly cause?: { readonly code?: unknown } } | undefined)?.cause?.code ?? GIVEN_UP),
+    )
     throw error
   } finally {
     waiting.delete(request)
@@ -62,47 +91,66 @@ export async function toldFetch(node: SimulatedNode, [to, options]: readonly unk
 
 export class Requests {
   readonly #node: SimulatedNode
-  /** The one that has no answer yet. */
-  #request: Request | undefined
+  /** Those whose response is not complete, oldest first. Bound: those that the client pipelines. */
+  readonly #pending: { readonly request: Request; readonly response: ResponseReader }[] = []
+  #wasWrittenEarly = false
 
   constructor(node: SimulatedNode) {
     this.#node = node
   }
 
-  /** Maybe before the connection is open, and then once more. */
+  /** The first write, before the connection is open. Node repeats it then. */
+  writtenEarly(bytes: Uint8Array): void {
+    this.written(bytes)
+    this.#wasWrittenEarly = true
+  }
+
   written(bytes: Uint8Array): void {
-    if (this.#request !== undefined) return
-    const [, method, path, host] = REQUEST.exec(beginningOf(bytes)) ?? []
+    const isRepeat = this.#wasWrittenEarly
+    this.#wasWrittenEarly = false
+    if (isRepeat || !METHOD.test(beginningOf(bytes, START_BYTES))) return
+    const [, method, path, host] = REQUEST.exec(beginningOf(bytes, HEAD_BYTES)) ?? []
     if (method === undefined) return
     const what = `${method} http://${host}${path}`
     const waiting = unsent.get(this.#node)
     const [known] = [...(waiting ?? [])].find(([, asked]) => asked === what) ?? []
     if (known !== undefined) waiting?.delete(known)
-    this.#request = known ?? new Request(this.#node, what)
+    this.#pending.push({ request: known ?? new Request(this.#node, what), response: new ResponseReader(method) })
   }
 
   read(bytes: Uint8Array): void {
-    if (this.#request === undefined) return
-    const [, status] = FINAL_STATUS.exec(beginningOf(bytes)) ?? []
-    if (status !== undefined) this.#end(status)
+    let rest = bytes
+    while (rest.length > 0 && this.#pending[0] !== undefined) {
+      rest = this.#pending[0].response.read(rest)
+      this.#noteProgress()
+    }
+  }
+
+  /** The server's side has closed. If its process ended instead, even a body without a length is incomplete. */
+  ended(wasAbandoned: boolean): void {
+    if (!wasAbandoned) this.#pending[0]?.response.end()
+    this.#noteProgress()
+    this.closed(CLOSED)
   }
 
   /** The connection is over; `why` if that was an error. */
   closed(why: string = GIVEN_UP): void {
-    this.#end(why)
+    for (const { request } of this.#pending.splice(0)) request.failed(why)
   }
 
-  #end(how: string): void {
-    this.#request?.end(how)
-    this.#request = undefined
+  #noteProgress(): void {
+    const [first] = this.#pending
+    if (first?.response.status === undefined) return
+    first.request.answered(first.response.status, first.response.isComplete)
+    if (first.response.isComplete) this.#pending.shift()
   }
 }
 
 /** Whether these bytes, which a server sends, are the beginning of an answer. */
 export function beginsAnswer(bytes: Uint8Array): boolean {
-  return ANSWER.test(beginningOf(bytes))
+  return ANSWER.test(beginningOf(bytes, START_BYTES))
 }
 
-function beginningOf(bytes: Uint8Array): string {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, MOST_READ)).toString('latin1')
+function beginningOf(bytes: Uint8Array, maxBytes: number): string {
+  return Buffer.from(bytes.buffer, bytes.byteOffset, Math.min(bytes.length, maxBytes)).toString('latin1')
 }
