@@ -7,6 +7,7 @@ import { fork } from '../kernel/random.ts'
 import { CUT_PROTOCOLS, type CutOptions } from '../network/firewall.ts'
 import { firstHosts, type Step } from '../scenario/scenario.ts'
 import { type Argument, blaming, data, time, UsageError } from '../../src/cli/command.ts'
+import { withFullDurations } from './overlaps.ts'
 
 type FaultName = 'partition' | 'cut' | 'crash' | 'exit' | 'vanish' | 'leave' | 'restart' | 'move' | 'add' | 'pause' | 'block' | 'block-service' | 'busy'
 
@@ -77,9 +78,10 @@ function withCutOption(options: CutOptions, word: string): CutOptions {
  */
 export function placed(faults: readonly Fault[], members: number, seed: number): readonly (readonly [step: Step, argument: string])[] {
   const hosts = new Hosts(members, seed)
-  return faults.toSorted((one, other) => one.fromMs - other.fromMs)
-    .flatMap((one) => blaming(one.argument, () => hosts.steps(one)).map((step) => [step, one.argument] as const))
-    .toSorted(([one], [other]) => one.atMs - other.atMs)
+  const steps = faults.toSorted((one, other) => one.fromMs - other.fromMs)
+    .flatMap((one) => blaming(one.argument, () => hosts.steps(one)).map((step) => ({ step, argument: one.argument, untilMs: one.untilMs })))
+    .toSorted((one, other) => one.step.atMs - other.step.atMs)
+  return withFullDurations(steps).map(({ step, argument }) => [step, argument])
 }
 
 /** A partition replaces the one before it, and its end is that of all partitions and cuts. */
