@@ -66,7 +66,7 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     longestOutageMs: longestOutageMs(run),
     runsWithBrokenConnection: sim.record.connections.broken > 0 ? 1 : 0,
     backends: backendCoverage(run),
-    wasKilled: verdict.warnings.has('grace') || undefined,
+    wasKilled: verdict.warnings.has('grace') || verdict.warnings.has('call') || undefined,
     rolloutWarnings: verdict.warnings.size === 0 ? undefined : Object.fromEntries(verdict.warnings),
     usedRollout: options.rollout && hasOrchestrator(scenario),
     hidPrograms: sim.hidesPrograms || undefined,
@@ -222,7 +222,8 @@ function rolloutLines({ wasKilled, rolloutWarnings, usedRollout }: Exercised): r
   if (usedRollout === false)
     return ["The option rollout had no effect, since no run was a deployment. Add 'deploy' to faults."]
   // A result of 0.9 has only the flag.
-  return Object.values({ ...(wasKilled && { grace: KILL_WARNING }), ...rolloutWarnings }).sort()
+  const isUnexplained = wasKilled === true && rolloutWarnings?.['call'] === undefined
+  return Object.values({ ...(isUnexplained && { grace: KILL_WARNING }), ...rolloutWarnings }).sort()
 }
 
 function powerLines({ faults, wroteToDisk, backends = {} }: Exercised): readonly string[] {

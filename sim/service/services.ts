@@ -20,6 +20,7 @@ import type { Journal } from '../kernel/journal.ts'
 import type { Loop } from '../kernel/loop.ts'
 import type { Streams } from '../kernel/random.ts'
 import type { Machine } from '../machine/machine.ts'
+import { OpenCalls } from './open-calls.ts'
 import type { VirtualProcess } from '../process/process.ts'
 import type { Host } from './host.ts'
 import { type NodeHost, nodeOf, type NodeProcess, type ProcessControl, processOf } from './node.ts'
@@ -79,8 +80,8 @@ export class Services<M, S> {
   }
 
   /** Runs code of the test on a host: see {@link HostedService.perform}. */
-  perform<Value>(name: string, then: (service: S) => Value | Promise<Value>): Promise<Value> {
-    return this.#hosted(name).perform(then)
+  perform<Value>(name: string, then: (service: S) => Value | Promise<Value>, payload?: unknown): Promise<Value> {
+    return this.#hosted(name).perform(then, payload)
   }
 
   #hosted(name: string): HostedService<M, S> {
@@ -157,6 +158,8 @@ type ServiceState<S> =
 export class HostedService<M, S> implements CodeOwner {
   /** Whether an uncaught error has ended the process without failing the run. */
   wasExcused: boolean = false
+  /** Once the process has ended: those that were open then. */
+  readonly openCalls: OpenCalls = new OpenCalls()
   /** The surroundings for the cluster of this process. */
   readonly surroundings: Surroundings
   readonly node: object | undefined
@@ -225,9 +228,9 @@ export class HostedService<M, S> implements CodeOwner {
    * Runs code of the test as if it were the service's own, and settles as that does. Rejects if the process ends before. Throws
    * `SIMULATION_STATE` unless the service is {@link HostedService.present}.
    */
-  perform<Value>(then: (service: S) => Value | Promise<Value>): Promise<Value> {
+  perform<Value>(then: (service: S) => Value | Promise<Value>, payload?: unknown): Promise<Value> {
     const service = this.isLoading && !this.ended ? pendingExports(this.name) as S : this.#ready().service
-    const release = this.#process.hold()
+    const release = this.#holdForCall(payload)
     const { signal } = this.#ending
     return new Promise((resolve, reject) => {
       const ended = (): void => reject(hostStateError(`the process of ${this.name} has ended before the call had settled`, { isAbsent: false }))
@@ -238,6 +241,17 @@ export class HostedService<M, S> implements CodeOwner {
         performed.then(resolve, reject).finally(() => signal.removeEventListener('abort', ended))
       })
     })
+  }
+
+  /** Keeps the process alive until the returned function is called. */
+  #holdForCall(payload: unknown): () => void {
+    const call = { atMs: this.#process.scheduler.nowMs, payload }
+    const release = this.#process.hold()
+    this.openCalls.add(call)
+    return () => {
+      if (!this.ended) this.openCalls.settle(call)
+      release()
+    }
   }
 
   #ready(): Extract<ServiceState<S>, { readonly type: 'ready' }> {

@@ -9,6 +9,7 @@ import { VirtualProcess, type World } from '../process/process.ts'
 import { defaultAction } from '../process/signals.ts'
 import type { ProcessControl, ResolvedProgram } from '../service/node.ts'
 import { runWatchedAs } from '../service/attributed.ts'
+import type { OpenCalls } from '../service/open-calls.ts'
 import type { ProcessStatus } from '../service/program.ts'
 import type { HostedService, Services } from '../service/services.ts'
 import type { HostMember } from './host-member.ts'
@@ -104,6 +105,11 @@ export abstract class HostProcess<M> implements ProcessControl {
   /** Whether it has exited for an error that is excused. */
   get wasExcused(): boolean {
     return this.service?.wasExcused === true
+  }
+
+  /** Undefined without a service or program. */
+  get openCalls(): OpenCalls | undefined {
+    return this.service?.openCalls
   }
 
   /**

@@ -1,9 +1,18 @@
 /** What an orchestrator holds against a process. With the option `rollout` it fails the run, and without it is a warning. */
+import { escaped } from '../../../src/characters.ts'
 import type { SimulationErrorCode } from '../../kernel/errors.ts'
 import { durationText } from '../../report/words.ts'
+import type { OpenCall } from '../../service/open-calls.ts'
 import type { Simulation } from '../../simulation/simulation.ts'
 
-type Problem = 'ready' | 'grace' | 'exit'
+/** `call` is a kill at the end of the grace period that the test's own calls explain. */
+type Problem = 'ready' | 'grace' | 'call' | 'exit'
+
+interface ProblemTraits {
+  readonly code: SimulationErrorCode
+  readonly checker: string
+  readonly advice: string
+}
 
 /** A shell reports the second for a process that `SIGTERM` has ended. */
 const CLEAN_EXIT_CODES: readonly number[] = [0, 143]
@@ -14,14 +23,22 @@ const GRACE_REMEDY =
 /** Tests match this text. */
 export const KILL_WARNING: string = `A process was killed at the end of its grace period. ${GRACE_REMEDY}`
 
-const PROBLEMS: Readonly<Record<Problem, { readonly code: SimulationErrorCode; readonly advice: string }>> = {
+const PROBLEMS: Readonly<Record<Problem, ProblemTraits>> = {
   ready: {
     code: 'SIMULATION_NOT_REACHED',
+    checker: 'rollout-ready',
     advice: 'A real rollout would stall. Check what the process waits for, and what rollout.ready tests.',
   },
-  grace: { code: 'SIMULATION_NOT_REACHED', advice: GRACE_REMEDY },
+  grace: { code: 'SIMULATION_NOT_REACHED', checker: 'rollout-grace', advice: GRACE_REMEDY },
+  call: {
+    code: 'SIMULATION_NOT_REACHED',
+    checker: 'rollout-grace',
+    advice:
+      'An open call keeps its process alive. Give calls a timeout below the grace period, and let them fail at once on a host that is stopping.',
+  },
   exit: {
     code: 'SIMULATION_CHECK',
+    checker: 'rollout-exit',
     advice: 'A clean stop exits with 0 or 143. Look for an error or a timeout in the shutdown.',
   },
 }
@@ -41,13 +58,17 @@ export class RolloutVerdict<S, M> {
 
   /** Must be called when a process that was told to stop has ended. */
   stopped(host: string, sinceMs: number, graceMs: number): void {
-    const { status, wasExcused } = this.#sim.processOf(host)
-    if (status.signal === 'SIGKILL' && this.#sim.now >= sinceMs + graceMs)
-      this.#report('grace', `${host} was killed at the end of its grace period of ${durationText(graceMs)}`)
-    else if (!CLEAN_EXIT_CODES.includes(status.exitCode ?? 0) && !wasExcused)
-      this.#report('exit', `${host} exited with code ${status.exitCode} when it was told to stop`)
+    const { status, wasExcused, openCalls } = this.#sim.processOf(host)
+    const report = (problem: Problem, what: string): void =>
+      this.#report(problem, `${host} ${what}${openCallText(openCalls?.oldest)}`)
+    if (status.signal === 'SIGKILL' && this.#sim.now >= sinceMs + graceMs) {
+      // Under a steady load some call is open at any kill, so calls must account for most of the wait.
+      const problem = (openCalls?.sinceMs ?? Infinity) <= sinceMs + graceMs / 2 ? 'call' : 'grace'
+      report(problem, `was killed at the end of its grace period of ${durationText(graceMs)}`)
+    } else if (!CLEAN_EXIT_CODES.includes(status.exitCode ?? 0) && !wasExcused)
+      report('exit', `exited with code ${status.exitCode} when it was told to stop`)
     else if ((status.signal ?? 'SIGTERM') !== 'SIGTERM' && !this.#wasKilledByTest(host, sinceMs))
-      this.#report('exit', `${host} ended by ${status.signal} when it was told to stop`)
+      report('exit', `ended by ${status.signal} when it was told to stop`)
   }
 
   #wasKilledByTest(host: string, sinceMs: number): boolean {
@@ -61,11 +82,17 @@ export class RolloutVerdict<S, M> {
   }
 
   #report(problem: Problem, finding: string): void {
-    const { code, advice } = PROBLEMS[problem]
-    if (this.#isStrict) return this.#sim.fail(code, `${finding}. ${advice}`, { checker: `rollout-${problem}` })
+    const { code, checker, advice } = PROBLEMS[problem]
+    if (this.#isStrict) return this.#sim.fail(code, `${finding}. ${advice}`, { checker })
     if (this.warnings.has(problem)) return
     const example = `With seed ${this.#sim.seed}, ${finding}.`
     const text = problem === 'grace' ? `${KILL_WARNING} ${example}` : `${example} ${advice}`
     this.warnings.set(problem, `${text} Add the option rollout to make that a failure.`)
   }
+}
+
+function openCallText(call: OpenCall | undefined): string {
+  if (call === undefined) return ''
+  const payload = call.payload === undefined ? '' : ` with ${escaped(JSON.stringify(call.payload))}`
+  return `, while the test's call${payload}, made at ${Math.round(call.atMs)} ms, was still open`
 }
