@@ -24,6 +24,8 @@ export interface PageData {
   /** What services said and what their disks lost, in the order of the times. */
   readonly said: readonly Said[]
   readonly requests: readonly Said[]
+  /** By host: its name as the margin of the matrix has room for. */
+  readonly labels: readonly string[]
   readonly terms: readonly Term[]
   readonly marks: readonly Mark[]
   readonly hasFailed: boolean
@@ -42,6 +44,7 @@ interface Canvas {
   textBaseline: string
   textAlign: string
   scale(x: number, y: number): void
+  rotate(radians: number): void
   fillRect(x: number, y: number, width: number, height: number): void
   fillText(text: string, x: number, y: number): void
   measureText(text: string): { readonly width: number }
@@ -186,31 +189,37 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       for (const { observer, subject } of current(data[flag])) flagFills.set(observer * size + subject, fill)
     }
     const isNamed = count <= 16
-    const margin = isNamed ? 36 : 18
+    const canvas = matrix.getContext('2d')
+    const font = `${isNamed ? 10 : 11}px system-ui, sans-serif`
+    canvas.font = font
+    const labelWidth = Math.max(...data.labels.map((label, host) => (data.memberless.includes(host) ? 0 : canvas.measureText(label).width)))
+    const margin = isNamed ? Math.max(36, Math.ceil(labelWidth) + 6) : 18
     const cell = Math.min(30, (side - margin - 3 * (panels.length - 1)) / count)
     const high = margin + count * cell + 3 * (panels.length - 1)
     const ratio = browser.devicePixelRatio
     matrix.width = Math.round(side * ratio)
     matrix.height = Math.round(high * ratio)
     matrix.style['height'] = `${high}px`
-    const canvas = matrix.getContext('2d')
     canvas.scale(ratio, ratio)
     const places = panels.flatMap((panel, index) => panel.map((host) => ({ host, gap: 3 * index })))
       .filter(({ host }) => !data.memberless.includes(host)).map(({ host, gap }, index) => ({ host, at: margin + gap + index * cell }))
-    canvas.font = `${isNamed ? 10 : 11}px system-ui, sans-serif`
+    // Resizing has reset it.
+    canvas.font = font
     canvas.fillStyle = soft
     canvas.textBaseline = 'middle'
     if (!isNamed) canvas.fillText('rows: who sees; columns: whom', margin, 8)
-    let named = 0
     if (isNamed) for (const { host, at } of places) {
-      const name = nameOf(host).slice(0, 5)
-      const [middle, half] = [at + cell / 2, canvas.measureText(name).width / 2 + 1]
+      const [label = '', middle] = [data.labels[host], at + cell / 2]
       canvas.textAlign = 'left'
-      canvas.fillText(name, 0, middle)
-      canvas.textAlign = 'center'
-      if (middle - half < named) continue
-      canvas.fillText(name, middle, margin - 9)
-      named = middle + half
+      canvas.fillText(label, 0, middle)
+      if (labelWidth + 2 <= cell) {
+        canvas.textAlign = 'center'
+        canvas.fillText(label, middle, margin - 9)
+      } else {
+        canvas.rotate(-Math.PI / 2)
+        canvas.fillText(label, 4 - margin, middle)
+        canvas.rotate(Math.PI / 2)
+      }
     }
     const gap = cell > 5 ? 1 : 0
     const fact = facts.findLast(({ fromMs }) => fromMs <= nowMs)

@@ -53,6 +53,25 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     expect(browser.exceptions).toEqual([])
   })
 
+  it.each([1280, 400])('labels every row and column of the matrix with the end of its name, %i px wide', async (width) => {
+    const members = ['price-1', 'price-2', 'stock-1', 'stock-2', 'storefront-7d9f8b6c5-x2k4p', 'storefront-7d9f8b6c5-q8z7w']
+    await using sim = new Simulation({ seed: 7, members, warm: true })
+    await sim.run(1370)
+    const named = join(folder, 'named.html')
+    await sim.report(named)
+    await using browser = await Chromium.start()
+    await browser.open(named, { width, scheme: 'light' })
+    const labels = await browser.evaluate<string[]>(`(() => {
+      const labels = []
+      CanvasRenderingContext2D.prototype.fillText = (text) => labels.push(text)
+      dispatchEvent(new Event('resize'))
+      return labels
+    })()`)
+    const shown = [...members.slice(0, 4), 'storefro…-x2k4p', 'storefro…-q8z7w']
+    expect(labels).toEqual(shown.flatMap((label) => [label, label]))
+    expect(browser.exceptions).toEqual([])
+  })
+
   it.each(LOOKS)('is drawn $width px wide in $scheme, all of it fits, and nothing else is asked for', async (look) => {
     await chromium.open(file, look)
     const seen = await chromium.evaluate(`({
