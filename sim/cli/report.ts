@@ -19,6 +19,8 @@ import { columns, counted, duration, grouped, wrapped } from '../../src/cli/text
 export interface Run extends UserCode {
   /** The steps with their real times, if a wait has delayed them. */
   readonly begun?: Scenario['steps'] | undefined
+  /** False if the run failed before its fault-free phase. */
+  readonly faultsEnded: boolean
   readonly scenario: Scenario
   readonly report: PlayReport
   readonly timeline: Timeline
@@ -160,8 +162,8 @@ interface Row {
   readonly text: string
 }
 
-function timelineLines({ scenario, report, timeline, output, begun = scenario.steps }: Run, width: number): readonly string[] {
-  const rows = [...stepRows(scenario, begun, report, output !== undefined), ...timeline.groups.map(groupRow), ...phaseRows(scenario, report)].toSorted((one, other) => one.atMs - other.atMs)
+function timelineLines({ scenario, report, timeline, output, faultsEnded, begun = scenario.steps }: Run, width: number): readonly string[] {
+  const rows = [...stepRows(scenario, begun, report, output !== undefined), ...timeline.groups.map(groupRow), ...phaseRows(scenario, report, faultsEnded)].toSorted((one, other) => one.atMs - other.atMs)
   const timeWidth = Math.max(...rows.map(({ time }) => time.length))
   const more = timeline.dropped === 0 ? [] : [`${counted(timeline.dropped, 'later group')} of events not shown`]
   return [...rows.flatMap(({ time, text }) => wrapped(`${time.padStart(timeWidth)}  ${text}`, width, time.length + 2)), ...more]
@@ -187,7 +189,7 @@ function groupRow({ event, firstMs, lastMs, about, observers }: Group): Row {
   return { atMs: firstMs, time, text: `${event}: ${whom}, seen by ${observers.size === 1 ? [...observers][0] : observers.size}` }
 }
 
-function phaseRows(scenario: Scenario, { quietFromMs, convergedAfterMs = Infinity, endedAtMs, outcome }: PlayReport): readonly Row[] {
+function phaseRows(scenario: Scenario, { quietFromMs, convergedAfterMs = Infinity, endedAtMs, outcome }: PlayReport, faultsEnded: boolean): readonly Row[] {
   const row = (atMs: number, text: string): Row => ({ atMs, time: seconds(atMs), text: `= ${text}` })
   const { network = {}, steps } = scenario
   // Nothing else says which faults of links end then.
@@ -195,7 +197,7 @@ function phaseRows(scenario: Scenario, { quietFromMs, convergedAfterMs = Infinit
   const heal = needsFinalHeal(scenario) ? 'the network heals; ' : ''
   const agreedAtMs = quietFromMs + convergedAfterMs
   return [
-    ...(endedAtMs >= quietFromMs ? [row(quietFromMs, `fault-free phase: ${heal}no more ${ended.length === 0 ? 'faults' : `${ended.join(', ')} or other faults`}`)] : []),
+    ...(faultsEnded ? [row(quietFromMs, `fault-free phase: ${heal}no more ${ended.length === 0 ? 'faults' : `${ended.join(', ')} or other faults`}`)] : []),
     ...(agreedAtMs < Infinity && !isAlone(scenario) ? [row(agreedAtMs, `converged, ${duration(convergedAfterMs)} later`)] : []),
     // The run goes on for a while: agreement that does not last is none.
     ...(outcome.ok ? [row(endedAtMs, isAlone(scenario) ? 'the end' : 'still converged')] : [row(outcome.atMs, `failed: ${outcome.kind}`)]),

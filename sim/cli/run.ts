@@ -117,7 +117,7 @@ export const run: Command = command({
   const width = widthOf(console.output)
   const chart = values.json ? [] : runChart(history, width)
   const output = runsPrograms ? history : undefined
-  print(console.output, values.json ? [jsonText(played)] : runLines({ ...played, ...code, output, begun: ended.timetable.delayMs > 0 ? ended.timetable.begun : undefined }, chart, width))
+  print(console.output, values.json ? [jsonText(played)] : runLines({ ...played, ...code, output, faultsEnded: history.quietMs !== undefined, begun: ended.timetable.delayMs > 0 ? ended.timetable.begun : undefined }, chart, width))
   for (const line of [...refusalLines(exercisedBy(ended)), ...ended.verdict.warnings.values()]) print(console.errors, [line])
   if (htmlProblem !== undefined) print(console.errors, [escaped(htmlProblem)])
   const warning = isSavedFailure(values.scenario, scenario) ? undefined : zeroLengthWarning(ended, { flag: '--for' })

@@ -1,5 +1,6 @@
 /** The user's code in a run. */
 import { callable, type Check, type Field, flag, isObject, number, optional, problem } from '../../src/checks.ts'
+import { durationMs, fieldsOf } from '../../src/input/normalize.ts'
 import type { Application } from '../scenario/assemble.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { SimulationOptions } from '../simulation/options.ts'
@@ -76,6 +77,11 @@ export const PLAY_FIELDS: Readonly<Record<keyof RunOptions, Field>> = {
   backends: optional(backendsCheck),
   sometimes: optional(invariants),
   rollout: optional(rolloutCheck),
+}
+
+/** Turns durations such as `'2s'` into milliseconds. Anything else stays as it is, for validation to report. */
+export function normalizeRunOptions<Options>(options: Options): Options {
+  return fieldsOf({ callTimeoutMs: durationMs, rollout: fieldsOf({ graceMs: durationMs }) })(options) as Options
 }
 
 /** The options of `play` among those of a property. */
