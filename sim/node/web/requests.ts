@@ -80,9 +80,8 @@ export async function toldFetch(
     if (waiting.has(request)) request.answered(response.status, true)
     return response
   } catch (error) {
-    request.failed(
-      String((error as { readonly cause?: { readonly code?: unknown } } | undefined)?.cause?.code ?? GIVEN_UP),
-    )
+    const { cause } = Object(error) as { readonly cause?: { readonly code?: unknown } }
+    request.failed(typeof cause?.code === 'string' ? cause.code : GIVEN_UP)
     throw error
   } finally {
     waiting.delete(request)

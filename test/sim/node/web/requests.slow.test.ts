@@ -30,7 +30,7 @@ const CLIENTS = {
 }
 
 /** The outcome of one request, without its times. The server sends the parts 10 ms apart, and `then` follows. */
-async function outcomeOf(client, parts, then = () => {}, { method = 'GET', path = '/' } = {}) {
+async function outcomeOf(client, parts, then = async () => {}, { method = 'GET', path = '/' } = {}) {
   let socket
   const answer = () => parts.forEach((part, index) => setTimeout(() => socket.write(part), 10 * index))
   await using sim = hosts({
