@@ -9,7 +9,7 @@ import { firstHosts, type Step } from '../scenario/scenario.ts'
 import { type Argument, blaming, data, time, UsageError } from '../../src/cli/command.ts'
 import { withFullDurations } from './overlaps.ts'
 
-type FaultName = 'partition' | 'cut' | 'crash' | 'exit' | 'vanish' | 'leave' | 'restart' | 'move' | 'add' | 'pause' | 'block' | 'block-service' | 'busy'
+type FaultName = 'partition' | 'cut' | 'crash' | 'exit' | 'vanish' | 'leave' | 'restart' | 'move' | 'add' | 'pause' | 'block' | 'block-service' | 'slow-service' | 'busy'
 
 interface Fault {
   readonly name: FaultName
@@ -21,6 +21,8 @@ interface Fault {
   readonly argument: string
   /** Only a cut has any. */
   readonly options?: CutOptions
+  /** Only a slow service has one. */
+  readonly delay?: { readonly byMs: number; readonly share?: unknown }
 }
 
 type FaultArgument = Argument & { readonly form: string; readonly repeats: true; readonly read: (text: string) => Fault }
@@ -39,6 +41,7 @@ export const FAULTS: Readonly<Record<FaultName, FaultArgument>> = {
   pause: fault('pause', '<hosts>@<from>..<until>', '2@10s..15s', 'pauses processes'),
   block: fault('block', '<hosts>@<from>..<until>', '2@10s..15s', 'sends and receives wait while timers run'),
   'block-service': fault('block-service', '<hosts>@<from>..<until>', '2@10s..15s', 'blocks event loops; without --thread, this is a pause'),
+  'slow-service': withDelay(fault('slow-service', '<hosts>@<from>..<until>,<delay>', 'm1@10s..60s,3s', 'requests from other hosts reach the services late, while their members stay healthy. A share of the requests may follow, as in m1@10s..60s,3s,20%')),
   busy: fault('busy', '<hosts>@<from>..<until>', '50%@10s..60s', 'overloads machines, so that processes wake late'),
 }
 
@@ -61,6 +64,18 @@ function withCutOptions(plain: FaultArgument): FaultArgument {
     if (comma === -1 || !text.includes('@')) return readPlain(text)
     const options = namesIn(text.slice(comma + 1).toLowerCase()).reduce(withCutOption, {})
     return { ...readPlain(text.slice(0, comma)), options, argument: `--cut ${text}` }
+  }
+  return { ...plain, read }
+}
+
+function withDelay(plain: FaultArgument): FaultArgument {
+  const readPlain: (text: string) => Fault = plain.read
+  const read = (text: string): Fault => {
+    const comma = text.indexOf(',', text.lastIndexOf('@'))
+    const [delay = '', share, ...more] = text.slice(comma + 1).split(',')
+    if (comma === -1 || more.length > 0) throw new UsageError(`must be ${plain.form}, such as ${plain.example}`)
+    const period = readPlain(text.slice(0, comma))
+    return { ...period, delay: { byMs: time(delay), ...(share === undefined ? {} : { share: data(share) }) }, argument: `--slow-service ${text}` }
   }
   return { ...plain, read }
 }
@@ -144,6 +159,8 @@ class Hosts {
       case 'block-service':
       case 'busy':
         return this.#chosen(fault, this.#up).map((host) => ({ atMs, do: name, host, forMs: untilMs - atMs }))
+      case 'slow-service':
+        return this.#chosen(fault, this.#up).map((host) => ({ atMs, do: 'block-service', host, forMs: untilMs - atMs, ...fault.delay }) as Step)
       case 'add':
         if (!/^[1-9]\d{0,3}$/.test(whom)) throw new UsageError('must be 1 to 9999 new members')
         return Array.from({ length: Number(whom) }, () => {

@@ -111,6 +111,7 @@ const EXERCISED = including({
   wasKilled: ifPresent(flag),
   rolloutWarnings: ifPresent(valuesOfType('string')),
   usedRollout: ifPresent(flag),
+  delayedRequests: ifPresent(flag),
   hidPrograms: ifPresent(flag),
   backends: ifPresent(byName(including({ faults: arrayOf(text, 'faults'), reliesOnDisk: flag }))),
 })

@@ -12,7 +12,7 @@ export const constants: ReadonlyMap<string, number> = new Map([...getSystemError
 
 /** A socket with what Node's own parts use of it. */
 export interface PrivateSocket extends net.Socket {
-  _handle: object | null
+  _handle: (object & { readonly hasLateRequest?: boolean }) | null
   _peername: object | null
   _sockname: object | null
   _pendingData: unknown

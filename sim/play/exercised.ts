@@ -9,7 +9,7 @@ import { durationText } from '../report/words.ts'
 import { type BackendCoverage, backendCoverage, combinedBackend, sparedOf } from './backend-coverage.ts'
 import type { CallCounts } from './calls.ts'
 import { KILL_WARNING } from './checks/rollout.ts'
-import { FAULT_TABLE } from './fault-table.ts'
+import { FAULT_TABLE, hasSlowService } from './fault-table.ts'
 import { longestOutageMs } from './outage-length.ts'
 import type { Run } from './run.ts'
 
@@ -44,6 +44,8 @@ export interface Exercised {
   readonly rolloutWarnings?: Readonly<Record<string, string>> | undefined
   /** Whether any run was a deployment. Undefined without the option `rollout`. */
   readonly usedRollout?: boolean | undefined
+  /** Whether a slow service delayed any request. Undefined unless that fault was asked for by name. */
+  readonly delayedRequests?: boolean | undefined
   /** Set if the conditions saw no services, because the programs never got past a top-level await. */
   readonly hidPrograms?: true | undefined
 }
@@ -69,6 +71,8 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     wasKilled: verdict.warnings.has('grace') || verdict.warnings.has('call') || undefined,
     rolloutWarnings: verdict.warnings.size === 0 ? undefined : Object.fromEntries(verdict.warnings),
     usedRollout: options.rollout && hasOrchestrator(scenario),
+    // The slow runs of `harsh` are the untimed ones. It has them also for a service that gets no requests.
+    delayedRequests: hasSlowService(scenario) && scenario.untimedCalls !== true ? sim.hasDelayedRequests : undefined,
     hidPrograms: sim.hidesPrograms || undefined,
   }
 }
@@ -97,6 +101,7 @@ export function combined(one: Exercised, other: Exercised): Exercised {
       (one.rolloutWarnings ?? other.rolloutWarnings) &&
       merged(one.rolloutWarnings ?? {}, other.rolloutWarnings ?? {}, firstText),
     usedRollout: one.usedRollout || (other.usedRollout ?? one.usedRollout),
+    delayedRequests: one.delayedRequests || (other.delayedRequests ?? one.delayedRequests),
     hidPrograms: one.hidPrograms ?? other.hidPrograms,
   }
 }
@@ -207,8 +212,16 @@ export function warningLines(exercised: Exercised): readonly string[] {
     ...powerLines(exercised),
     ...unsettledLines(exercised),
     ...rolloutLines(exercised),
+    ...slowLines(exercised),
     ...hiddenLines(exercised),
   ]
+}
+
+function slowLines({ delayedRequests }: Exercised): readonly string[] {
+  const remedy = 'Add calls that reach another host, by TCP, send(), ask() or askAll().'
+  return delayedRequests === false
+    ? [`The fault slow-service had no effect, since no request was delayed. ${remedy}`]
+    : []
 }
 
 function hiddenLines({ hidPrograms }: Exercised): readonly string[] {

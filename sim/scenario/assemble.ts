@@ -7,7 +7,8 @@ import { Dice } from './dice.ts'
 import { drawLayout } from './layout.ts'
 import { later, momentIn, type Plan } from './plan.ts'
 import { endMs, firstHosts, type Scenario, type Step } from './scenario.ts'
-import { drawCalls, type Workload } from './workload.ts'
+import { MOST_OPEN_CALLS } from './table.ts'
+import { drawCalls, hasClients, type Workload } from './workload.ts'
 
 /** What runs on the hosts. It is plain data, since a swarm sends it to its workers. */
 export interface Application {
@@ -22,6 +23,8 @@ const BACKEND_CRASHES = 0.5
 /** The share of scenarios in which all programs start in the same millisecond. */
 const SIMULTANEOUS = 0.1
 const LATEST_START_MS = 2000
+/** The time to recover from load. A breaker may stay open for a minute, and a backoff may grow as long as the fault. */
+const LOADED_CALM_MS = 90_000
 
 /** `draft` has the faults, in any order. */
 export function assemble(
@@ -29,14 +32,14 @@ export function assemble(
   draft: Omit<Scenario, 'seed' | 'members'>,
   asked: Application & Workload,
 ): Scenario {
-  const { runsPrograms = false, backends = [], calls = [], clients } = asked
+  const { runsPrograms = false, backends = [], calls = [] } = asked
   const names = backends.map(({ name }) => name)
   const layout = drawLayout(plan, draft.steps)
   const faults = [
     ...withBackendSides(plan, draft.steps, names),
     ...backends.flatMap(({ name, crashes }) => (crashes ? backendCrash(plan, name) : [])),
   ]
-  const workload = clients === undefined ? drawCalls(plan, calls, faults, names) : lastingUntil(plan.lengthMs, faults)
+  const workload = hasClients(asked) ? lastingUntil(plan.lengthMs, faults) : drawCalls(plan, calls, faults, names)
   return {
     seed: plan.seed,
     members: plan.members,
@@ -44,9 +47,23 @@ export function assemble(
     ...layout.options,
     ...(names.length === 0 ? {} : { backends: names }),
     ...(runsPrograms ? startTimes(plan) : {}),
-    ...(clients === undefined ? {} : { clients: { count: clients, calls } }),
+    ...clientsFor(asked, draft),
     steps: [...layout.steps, ...faults, ...workload].sort((one, other) => one.atMs - other.atMs),
   }
+}
+
+function clientsFor(
+  { calls = [], clients, callsPerSecond: perSecond }: Workload,
+  draft: Pick<Scenario, 'calmMs'>,
+): Pick<Scenario, 'clients' | 'calmMs'> {
+  if (perSecond !== undefined)
+    return { clients: { count: MOST_OPEN_CALLS, calls, perSecond }, calmMs: calmAfterLoad(draft) }
+  return clients === undefined ? {} : { clients: { count: clients, calls } }
+}
+
+/** A search plays a scenario's `calmMs` only to confirm a failure. */
+export function calmAfterLoad({ calmMs = 0 }: Pick<Scenario, 'calmMs'>): number {
+  return Math.max(calmMs, LOADED_CALM_MS)
 }
 
 /** Puts each backend in one of the groups of each partition that names none, or leaves it with all others. */
@@ -71,7 +88,7 @@ function backendCrash(plan: Plan, host: string): readonly Step[] {
 }
 
 /** Clients stop with the last step, so one that changes nothing marks the end. */
-function lastingUntil(atMs: number, steps: readonly Step[]): readonly Step[] {
+export function lastingUntil(atMs: number, steps: readonly Step[]): readonly Step[] {
   return endMs({ steps }) < atMs ? [{ atMs, do: 'heal' }] : []
 }
 

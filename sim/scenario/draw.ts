@@ -13,7 +13,7 @@ import { COMMON_FAULTS, FAULT_KINDS, type FaultKind } from '../kernel/faults.ts'
 import { MOST_HOSTS } from '../machine/machine.ts'
 import { type Application, assemble } from './assemble.ts'
 import { drawBrokenLinks } from './broken-links.ts'
-import { type Constraints, constraintsCheck, faultKinds, warnOfTargetedKinds } from './constraints.ts'
+import { clientProblems, type Constraints, constraintsCheck, faultKinds, warnOfTargetedKinds } from './constraints.ts'
 import { markStepsGenerated } from './generated.ts'
 import { Dice } from './dice.ts'
 import { drawMachines, drawNetwork } from './environment.ts'
@@ -35,6 +35,7 @@ function refuseWrong(seed: unknown, constraints: unknown): void {
   const problems: string[] = []
   seedCheck(seed, 'seed', problems)
   constraintsCheck(constraints, '', problems)
+  if (problems.length === 0) problems.push(...clientProblems(constraints as Constraints))
   if (problems.length > 0) throw new SimulationError('SIMULATION_OPTIONS', `no scenario can be generated: ${problems.join('; ')}`)
 }
 
@@ -83,6 +84,9 @@ export function randomScenario(seed: number, given: Constraints, application: Ap
   }
   if (constraints.clients !== undefined && (constraints.calls ?? []).length === 0) {
     throw new SimulationError('SIMULATION_OPTIONS', 'clients needs calls, the payloads that they send')
+  }
+  if (constraints.callsPerSecond !== undefined && (constraints.calls ?? []).length === 0) {
+    throw new SimulationError('SIMULATION_OPTIONS', 'callsPerSecond needs calls, the payloads to send')
   }
   const hasService = (constraints.calls ?? constraints.moments) !== undefined
   const limits = { ...constraints, membersAtLeast, membersAtMost, lengthAtMostMs }

@@ -4,7 +4,7 @@ import { Dice } from './dice.ts'
 import { OUTAGES, startTime, type TargetedPlan } from './outages.ts'
 import { NEAR_MS } from './plan.ts'
 import type { Step } from './scenario.ts'
-import type { Workload } from './workload.ts'
+import { hasClients, type Workload } from './workload.ts'
 
 const MOST_ADDED = 3
 /** The share of newcomers that have an outage of their own. */
@@ -16,7 +16,8 @@ const MIN_LEAVE_MS = 5000
 const FIRST_CALLS = 3
 
 /** The `add` steps, the outages of those hosts and their first calls. */
-export function drawNewcomers(plan: TargetedPlan, { calls = [], clients }: Workload): readonly Step[] {
+export function drawNewcomers(plan: TargetedPlan, workload: Workload): readonly Step[] {
+  const { calls = [] } = workload
   if (!plan.faults.includes('add')) return []
   const dice = new Dice(plan.seed, 'add')
   const nearMs = NEAR_MS * plan.scale
@@ -26,7 +27,7 @@ export function drawNewcomers(plan: TargetedPlan, { calls = [], clients }: Workl
     .map((ms) => Math.min(plan.latestStartMs, firstMs + ms))
   return [firstMs, ...later].flatMap((atMs, index): readonly Step[] => {
     const host = `m${plan.members + index}`
-    const delays = calls.length > 0 && clients === undefined ? dice.delays(FIRST_CALLS, 1, nearMs) : []
+    const delays = calls.length > 0 && !hasClients(workload) ? dice.delays(FIRST_CALLS, 1, nearMs) : []
     return [
       { atMs, do: 'add', host },
       ...delays.map((ms): Step => ({ atMs: atMs + ms, do: 'call', host, with: dice.one(calls) })),

@@ -9,6 +9,12 @@ import { aimOf, endMs, endsProcess, firstHosts, type JsonData, type Step } from 
 export interface Workload {
   readonly calls?: readonly JsonData[] | undefined
   readonly clients?: number | undefined
+  readonly callsPerSecond?: number | undefined
+}
+
+/** Whether the calls come from clients that keep calling, so that a scenario needs no `call` steps. */
+export function hasClients({ clients, callsPerSecond }: Workload): boolean {
+  return (clients ?? callsPerSecond) !== undefined
 }
 
 /** The most rounds that are spread over the run, and the most beginnings and ends of faults that get rounds. */

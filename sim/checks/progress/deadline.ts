@@ -21,13 +21,21 @@ export class Deadline {
   readonly #checker: WaivingChecker
   readonly #from: WatchedLife
   readonly #to: WatchedLife
+  readonly #heldUntilMs: ((world: CheckedWorld) => number) | undefined
   #reach: Reach = 'poor'
   /** Since when the reach is the same and neither end was interrupted. */
   #steadyMs = 0
   #arrivedMs = -Infinity
   #warnedMs: number | undefined
 
-  constructor(checker: WaivingChecker, from: WatchedLife, to: WatchedLife) {
+  /** `heldUntilMs` tells until when a fault that only this kind of data meets may keep it from the receiver. */
+  constructor(
+    checker: WaivingChecker,
+    from: WatchedLife,
+    to: WatchedLife,
+    heldUntilMs?: (world: CheckedWorld) => number,
+  ) {
+    this.#heldUntilMs = heldUntilMs
     this.#checker = checker
     this.#from = from
     this.#to = to
@@ -38,7 +46,8 @@ export class Deadline {
     const reach = reachBetween(world, this.#from, this.#to)
     if (reach !== this.#reach) this.#steadyMs = world.nowMs
     this.#reach = reach
-    this.#steadyMs = Math.max(this.#steadyMs, readyMs(world, this.#from), readyMs(world, this.#to))
+    const heldMs = this.#heldUntilMs?.(world) ?? -Infinity
+    this.#steadyMs = Math.max(this.#steadyMs, heldMs, readyMs(world, this.#from), readyMs(world, this.#to))
   }
 
   arrived({ nowMs }: CheckedWorld): void {

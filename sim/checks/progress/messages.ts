@@ -24,7 +24,7 @@ const OVERHEAD_BYTES = 64
 
 export function messageProgressChecker(): Checker {
   const routes = new Routes<Backlog>((from, to) => ({
-    deadline: new Deadline(NAME, from, to),
+    deadline: new Deadline(NAME, from, to, ({ faults }) => faults.delayedUntilMs(to.host)),
     pending: new Map(),
     bytes: 0,
   }))

@@ -34,6 +34,15 @@ export async function converge<S, M>(sim: Simulation<S, M>, withinMs: number): P
   return { tookMs, withinMs, ratio: tookMs / withinMs }
 }
 
+/** Runs until all views agree, or for `withinMs`. Undefined in the second case. */
+export async function convergeIfPossible<S, M>(sim: Simulation<S, M>, withinMs: number): Promise<{ readonly atMs: number; readonly tookMs: number } | undefined> {
+  const fromMs = sim.now
+  let isDue = false
+  sim.at(fromMs + withinMs, () => void (isDue = true))
+  await sim.runUntil(() => isDue || sim.converged(), { withinMs: withinMs + 1 })
+  return isDue ? undefined : { atMs: sim.now, tookMs: sim.now - fromMs }
+}
+
 /** Runs on after convergence. Rejects if the views no longer agree in the end, and when a rule is broken. */
 export async function stayConverged<S, M>(sim: Simulation<S, M>, forMs: number): Promise<void> {
   const convergedMs = sim.now
