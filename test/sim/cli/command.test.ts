@@ -32,6 +32,8 @@ describe('The command line', () => {
     ['swarm --kinds deploy --generator random', '--generator must be targeted for the kinds deploy and blackout'],
     ['swarm --kinds partial-partition --generator random', '--generator must be targeted for the kind partial-partition'],
     ['swarm --kinds firewall --generator random', '--generator must be targeted for the kind firewall'],
+    ['swarm --kinds slow-service --generator random', '--generator must be targeted for the kind slow-service'],
+    ['swarm --kinds slow-service', 'the kind slow-service needs --service or --program, whose requests it delays'],
     ['swarm --kinds firewall --members 1..2', 'the fault firewall needs at least 3 members'],
     ['run --cut m0/m1@1s..2s,tcp,udp', 'may end only in the options both, stateful, reject, and either tcp or udp'],
     ['swarm --kinds partial-partition --members 1..2', 'a partial partition needs at least 3 members'],

@@ -64,6 +64,7 @@ const OPTIONS: Readonly<Record<string, PlayOptions<unknown>>> = {
   requests: { service: (host) => host, call: (host, name) => (host as Host).cluster.probe(name as string) },
   sealed: { options: () => ({ keys: KEYS }) },
   service: { service: talkative },
+  'slow-services': FEATURES,
 }
 
 /** Worlds as the swarm draws them: the draw is pinned too. */

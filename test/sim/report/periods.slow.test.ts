@@ -85,6 +85,15 @@ it('ends work with its process, and the load of a machine with the next one', as
   expect((await drawn('busy', ['busy', c, 60_000], ['restart', c], ['busy', c, STEP_MS])).spans).toBe('1-3 3-4')
 })
 
+it('draws a slow service through a restart, until the next one replaces it', async () => {
+  const commands = [
+    ['slowService', c, 60_000, 2300],
+    ['restart', c],
+    ['slowService', c, STEP_MS, 900],
+  ]
+  expect((await drawn('service slow', ...commands)).spans).toBe('1-3 3-4')
+})
+
 it('counts the outage of a program that a signal ends', async () => {
   const LIBRARY = new URL('../../../dist/src/index.js', import.meta.url).href
   const steps = [

@@ -16,7 +16,7 @@ function generate(options) {
   const property = resolveProperty({ faults: [KIND], ...options })
   const turns = turnsFrom(property.seed, property)
   return Array.from({ length: property.runs }, () => turns.next().value)
-    .filter(({ theme }) => theme !== 'repeats')
+    .filter(({ theme }) => !['repeats', 'slow-service', 'reused-address'].includes(theme))
     .map(({ seed, theme }) => generateScenario(property, seed, { theme }))
 }
 
@@ -44,7 +44,7 @@ describe("The fault 'firewall'", () => {
 
   it("adds eight runs to 'harsh', and changes no other", () => {
     const scenarios = generate({ faults: 'harsh', members: 4 })
-    const without = generate({ faults: HARSH_FAULTS.filter((fault) => fault !== KIND), members: 4, runs: 120 })
+    const without = generate({ faults: HARSH_FAULTS.filter((fault) => fault !== KIND), members: 4, runs: 130 })
     expect(scenarios.filter(isFirewall)).toHaveLength(8)
     expect(scenarios.filter((scenario) => !isFirewall(scenario))).toEqual(without)
   })

@@ -87,7 +87,7 @@ describe("The fault 'partial-partition'", () => {
     async (size) => {
       await expect(checkProperty({ ...size, faults: [KIND] })).rejects.toThrow('needs at least 3 members')
       expect(resolveProperty({ ...size, faults: 'harsh' })).toMatchObject({
-        runs: 130,
+        runs: size.membersAtMost === 1 ? 130 : 140,
         faults: expect.not.arrayContaining([KIND]),
       })
     },

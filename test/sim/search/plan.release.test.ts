@@ -57,12 +57,14 @@ it.each([
   [`faults: ['partial-partition', 'pause']`, 20],
   [`members: ['api-7d9f-x2k', 'api-7d9f-b8q', 'api-7d9f-m4z'], faults: ['add', 'crash']`, 20],
   [`profiles: ['lan', 'wan'], options: (host) => (host === 'm3' ? { probeIntervalMs: 7300 } : {})`, 20],
+  [`faults: ['slow-service', 'crash']`, 20],
+  [`callsPerSecond: 2.5`, 20],
   [`clients: 2, moments: ['send'], sealed: true, namesakes: true, lengthAtMostMs: '17s'`, 20],
 ])('A swarm plays the scenarios of checkProperty({ %s })', (source, seeds) =>
   expectSame(source, [`--seeds 1..${seeds}`]),
 )
 
-it('The shards of a harsh swarm play all 150 runs for 90 seeds, and add hosts', async () => {
+it('The shards of a harsh swarm play all 164 runs for 90 seeds, and add hosts', async () => {
   await expectSame(
     `faults: 'harsh'`,
     [1, 2, 3].map((index) => `--seeds 1..90 --shard ${index}/3`),
@@ -73,4 +75,4 @@ it('The shards of a harsh swarm play all 150 runs for 90 seeds, and add hosts', 
 it.each([
   ['--kinds harsh', { faults: 'harsh' }],
   ['--kinds harsh --members 4 --length 17s', { faults: 'harsh', members: 4, lengthAtMostMs: 17_000 }],
-])('%s means what the options do', (flags, options) => expectSame('runs: 32', [`--seeds 1..20 ${flags}`], options))
+])('%s means what the options do', (flags, options) => expectSame('runs: 35', [`--seeds 1..20 ${flags}`], options))

@@ -60,8 +60,8 @@ describe.each([1, -333, FIRST_SEED])('A harsh search from seed %i', (seed) => {
 
 describe('Repeated faults', () => {
   it.each([
-    [150, 22, {}],
-    [130, 22, { members: 2 }],
+    [164, 22, {}],
+    [140, 22, { members: 2 }],
     [130, 22, { members: 1 }],
     [60, 0, { faults: 'thorough' }],
     [20, 0, { faults: [...HARSH_SHAPE_FAULTS, 'deploy', 'partial-partition'] }],

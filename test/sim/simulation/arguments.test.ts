@@ -83,6 +83,7 @@ describe('The arguments of a simulation', () => {
     ['pause', ['m0', '5'], `forMs ${ms}; got "5"`],
     ['block', ['m0'], `forMs ${ms}; got undefined`],
     ['busy', ['m0', 5, { lateMs: 0 }], 'load.lateMs must be a number from 0.001 to 10000; got 0'],
+    ['slowService', ['m0', 5, 5, { share: 20 }], 'options.share must be a number from 0 to 1; got 20'],
     ['slowDisk', ['m0', 5], `byMs ${ms}; got undefined`],
     ['setWallClock', ['m0', -1], `ms ${ms}; got -1`],
   ])('%s(...%j) are refused with path and value', async (call, given, problem) => {

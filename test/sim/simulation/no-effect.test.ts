@@ -25,6 +25,8 @@ describe('A fault that does nothing', () => {
       'injects no fault: forMs',
     ]),
     ['work', ['m0', 0, 10], 'injects no fault: forMs'],
+    ['slowService', ['m0', 100, 0], 'injects no fault: byMs'],
+    ['slowService', ['m0', 100, 10, { share: 0 }], 'injects no fault: share'],
     ['slowDisk', ['m0', 100, 0], 'injects no fault: byMs'],
     ['leapWallClock', ['m0', 0], 'injects no fault: byMs'],
   ] as [string, unknown[], string][])('gets one warning, and the run goes on: %s %j', async (method, args, problem) => {
