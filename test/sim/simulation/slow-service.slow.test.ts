@@ -262,7 +262,7 @@ describe('The step of a slow service', () => {
 
   it('is described', () => {
     expect(describeScenario(scenarioWith({}))).toContain(
-      '20 % of the requests reach the service of m1 2.3 s late, for 9 s',
+      'the service of m1 gets 20 % of its requests 2.3 s late, for 9 s',
     )
   })
 

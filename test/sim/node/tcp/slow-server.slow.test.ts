@@ -24,7 +24,7 @@ function serve(wait) {
 
 async function outcomesAt(host, port) {
   const agent = new Agent({ keepAlive: true, maxSockets: 1 })
-  const send = (path, { bytes = 0, giveUp = undefined } = {}) =>
+  const send = (path, { bytes = 0, givesUp = false } = {}) =>
     new Promise((resolve) => {
       const sentMs = performance.now()
       const outgoing = request({ host, port, path, agent, method: 'POST' }, async (response) => {
@@ -39,13 +39,13 @@ async function outcomesAt(host, port) {
         })
       })
       outgoing.on('error', ({ code }) => resolve({ path, code })).end(Buffer.alloc(bytes))
-      if (giveUp !== undefined) setTimeout(giveUp, BY_MS / 4, outgoing)
+      if (givesUp) setTimeout(() => outgoing.destroy(), BY_MS / 4)
     })
   const outcomes = [
     await send('/first'),
     await send('/upload', { bytes: 300_000 }),
     ...(await Promise.all([send('/ahead'), send('/queued')])),
-    await send('/given-up', { giveUp: (outgoing) => outgoing.destroy() }),
+    await send('/given-up', { givesUp: true }),
     await send('/ran'),
   ]
   agent.destroy()
