@@ -15,7 +15,7 @@ interface Held {
 const REQUEST_MS = 200
 
 /** Further data stays in the kernel, which holds up the sender. */
-const MAX_HELD_BYTES = 16 * 2 ** 20
+const MAX_HELD_BYTES = 16 * 1024 * 1024
 
 export class LateRequests implements Inbound {
   readonly #connection: TcpConnection
