@@ -11,7 +11,7 @@ import { isError } from './input/realm.ts'
  * | `ROLLCALL_NAME_TAKEN` | another living process has this member's name ({@link NameConflictError}); as a warning: another process claims it |
  * | `ROLLCALL_ADDRESS` | the port is taken, a host cannot be looked up, or an address is not this machine's or of no use to others |
  * | `ROLLCALL_NO_SEED` | no seed sent its member list in time, and one was `required`; as a warning: none did, and this member goes on trying |
- * | `ROLLCALL_CUT_OFF` | only as a warning: no member answers this one any more |
+ * | `ROLLCALL_CUT_OFF` | only as a warning: no member answers this one any more, or a pool calls a peer that was removed |
  * | `ROLLCALL_REMOVED` | only as a warning: others had removed this member as failed |
  * | `ROLLCALL_SEND` | only as a warning: the system refused to send datagrams, and `cause` is its error; or the direct link to a peer is broken, and a relay is in use; or a pool's calls to a peer fail, although it answers probes |
  * | `ROLLCALL_STATE` | the call does not fit the cluster's state (a second start, a change after the end), the end cut it short, or its pool is closed |

@@ -25,10 +25,10 @@ export interface AttemptContext {
 
 export class Attempt<Result> {
   hasBegun = false
+  readonly startedAt: number
   readonly #context: AttemptContext
   readonly #controller = new AbortController()
   readonly #timeout: Timer
-  readonly #startedAt: number
   readonly #stalledMsBefore: number
   /** Undefined once it has ended. */
   #onEnd: ((outcome: Outcome<Result>) => void) | undefined
@@ -38,7 +38,7 @@ export class Attempt<Result> {
     this.#context = context
     this.#onEnd = onEnd
     this.#timeout = context.timeouts.start(Math.min(timeoutMs, NEVER_MS), expire)
-    this.#startedAt = context.surroundings.now()
+    this.startedAt = context.surroundings.now()
     this.#stalledMsBefore = context.timeouts.stalledMs
   }
 
@@ -63,7 +63,7 @@ export class Attempt<Result> {
   #failure(ending: Failure['ending'], error: unknown): Failure {
     const { surroundings, timeouts } = this.#context
     const stalledMs = timeouts.stalledMs - this.#stalledMsBefore
-    const wasStalled = stalledMs > (surroundings.now() - this.#startedAt) / 2
+    const wasStalled = stalledMs > (surroundings.now() - this.startedAt) / 2
     return { ending, error, hasBegun: this.hasBegun, wasStalled }
   }
 

@@ -1,0 +1,158 @@
+/**
+ * Judges a peer against the others. It has no clock and no I/O.
+ *
+ * What all peers share, such as bad requests, expensive requests or a slow database, moves the norm and blames nobody. The norm is
+ * a median by weight, so a comparison never takes the calls away from more than half of the pool.
+ */
+import { type Half, weightedMedian } from './median.ts'
+import type { TimedTry, TrackRecord } from './track-record.ts'
+
+/** Stands for `times * base + plus`. The second term keeps noise from counting where the base is near 0. */
+interface Limit {
+  readonly times: number
+  readonly plus: number
+}
+
+/** An outlier's share of failures, against the typical one. */
+const OUTLIER: Limit = { times: 2, plus: 0.1 }
+
+/** Of two peers, one would have to take twice its load. */
+const FEWEST_FOR_OUTLIERS = 3
+
+/** The typical share of failures and the typical shortest call, against their values before there was an outlier. */
+const OVERLOAD_FAILURES: Limit = { times: 2, plus: 0.05 }
+const OVERLOAD_MS: Limit = { times: 2, plus: 50 }
+
+/** Each test of whether the others can do without an outlier overloads them again, so such tests are rare. */
+const NEEDED_FOR_MS = 60_000
+
+/** A duration, against the longest of the usual ones. Zones, long tails and mixed requests stay below it. */
+const SLOW_MS: Limit = { times: 4, plus: 50 }
+
+/** A slow peer keeps some turns, since only a fast call can show that it has recovered. */
+const LEAST_SPEED_FACTOR = 0.01
+
+/** Peers that fail more than this share may be shedding load, and must not get that of a slow one. */
+const SHEDDING_SHARE = 0.01
+
+/** A peer that has never answered may own slower calls than the others, such as long polls of quiet keys. */
+const UNKNOWN_PEER_FACTOR = 2.5
+
+/** Fewer would take application errors, which every peer returns now and then, for a broken peer. */
+const LEAST_FAILURES_IN_A_ROW = 3
+
+/** Keeps a run by chance to about one in 1,000 calls: it takes 4 if all peers fail a tenth, and 7 at a third. */
+const MORE_IN_A_ROW_PER_SHARE = 14
+
+/** Older measurements say nothing about the present. */
+const FRESH_MS = 30_000
+
+/** An update looks at every peer, so it waits for this many tries for each. */
+const TRIES_PER_UPDATE = 2
+
+export interface Compared {
+  readonly weight: number
+  /** What the member list says about it. Lower is better. */
+  readonly memberRank: number
+  readonly record: TrackRecord
+}
+
+/** The typical peer. A median is `Infinity` while no peer has a value for it, so that nothing exceeds it. */
+interface Norm {
+  readonly peers: number
+  readonly failureShare: number
+  /** That of the best peer, because a bad release can reach most of them. */
+  readonly leastFailureShare: number
+  /** It rises when calls queue. */
+  readonly shortestMs: number
+  readonly longestMs: number
+  readonly longestKeylessMs: number
+}
+
+export class Comparison {
+  #norm = normOf([], 0)
+  #normWithoutOutliers = this.#norm
+  /** Until then, the pool needs the capacity of its outliers. */
+  #allNeededUntil = -Infinity
+  /** When a try last succeeded at any peer. */
+  #answeredAt = -Infinity
+  #triesSinceUpdate = 0
+
+  /** How many failures in a row are no chance. */
+  get failuresInARow(): number {
+    return LEAST_FAILURES_IN_A_ROW + Math.floor(MORE_IN_A_ROW_PER_SHARE * this.#norm.leastFailureShare)
+  }
+
+  onSuccess(now: number): void {
+    this.#answeredAt = now
+  }
+
+  /** Counts a try, and returns whether an update is due in a pool of this size. */
+  countTry(peers: number): boolean {
+    return ++this.#triesSinceUpdate >= TRIES_PER_UPDATE * peers
+  }
+
+  update(peers: readonly Compared[], now: number): void {
+    const hasOutlier = peers.some(({ record }) => this.isOutlier(record, now))
+    this.#triesSinceUpdate = 0
+    this.#norm = normOf(peers, now)
+    if (!hasOutlier) this.#normWithoutOutliers = this.#norm
+    else if (isOverloaded(this.#norm, this.#normWithoutOutliers)) this.#allNeededUntil = now + NEEDED_FOR_MS
+  }
+
+  /** Whether it fails far more often than the others, and they can do without it. */
+  isOutlier({ failureShare }: TrackRecord, now: number): boolean {
+    const norm = this.#norm
+    if (norm.peers < FEWEST_FOR_OUTLIERS || now < this.#allNeededUntil) return false
+    return failureShare > limitOf(OUTLIER, norm.failureShare)
+  }
+
+  /** The factor for its turns. It is 1 unless even its shortest recent call was slow, and then falls steeply. */
+  speedFactor({ keylessDurations: own }: TrackRecord, now: number): number {
+    const norm = this.#norm
+    if (!own.isFull || now - own.measuredAt > FRESH_MS || norm.failureShare > SHEDDING_SHARE) return 1
+    const ratio = limitOf(SLOW_MS, norm.longestKeylessMs) / (own.shortestMs ?? 0)
+    return ratio >= 1 ? 1 : Math.max(ratio * ratio * ratio, LEAST_SPEED_FACTOR)
+  }
+
+  /**
+   * Whether a try that its caller has aborted shows a hung peer. Callers also abort on purpose, so the try must have been slow,
+   * and for a whole timeout only other peers must have answered.
+   */
+  isOverdue({ durations: own, silentSince = Infinity }: TrackRecord, aborted: TimedTry, timeoutMs: number): boolean {
+    const { longestMs } = this.#norm
+    const usualMs = Math.max(longestMs, own.longestMs ?? UNKNOWN_PEER_FACTOR * longestMs)
+    const wasSlow = aborted.endedAt - aborted.startedAt > limitOf(SLOW_MS, usualMs)
+    return wasSlow && this.#answeredAt - silentSince >= timeoutMs
+  }
+}
+
+function limitOf({ times, plus }: Limit, base: number): number {
+  return times * base + plus
+}
+
+function isOverloaded(norm: Norm, before: Norm): boolean {
+  return (
+    norm.failureShare > limitOf(OVERLOAD_FAILURES, before.failureShare) ||
+    norm.shortestMs > limitOf(OVERLOAD_MS, before.shortestMs)
+  )
+}
+
+/** Only the peers that get calls count. Those of a worse rank get none, and may have crashed with a clean record. */
+function normOf(all: readonly Compared[], now: number): Norm {
+  const bestRank = all.reduce((best, { memberRank }) => Math.min(best, memberRank), Infinity)
+  const peers = all.filter(({ memberRank }) => memberRank === bestRank)
+  const called = peers.filter(({ record }) => now - record.countedAt <= FRESH_MS)
+  const typical = (half: Half, valueOf: (record: TrackRecord) => number | undefined): number =>
+    weightedMedian(called, ({ record }) => valueOf(record), half) ?? Infinity
+  const shares = peers.map(({ record }) => record.failureShare)
+  return {
+    peers: peers.length,
+    failureShare: typical('lower', (record) => record.observedFailureShare),
+    leastFailureShare: shares.reduce((least, share) => Math.min(least, share), shares[0] ?? 0),
+    shortestMs: typical('lower', (record) => record.durations.shortestMs),
+    // Of two halves the slower one counts, since a fast reply may be an empty one.
+    longestMs: typical('upper', (record) => record.durations.longestMs),
+    longestKeylessMs: typical('upper', (record) => record.keylessDurations.longestMs),
+  }
+}
