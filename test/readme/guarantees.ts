@@ -79,6 +79,22 @@ export const GUARANTEE_TESTS = {
     ['scenarios/broadcasts.slow.test.ts', 'arrives from a member that starts, broadcasts and leaves'],
     ['scenarios/broadcasts.release.test.ts', 'all arrive once after a partition of a minute'],
   ],
+  'A call without retry runs at most once': [
+    ['cluster/pool/replaced-clients.slow.test.ts', 'Writes run once, on open clients, through any fault'],
+    ['cluster/pool/clients.slow.test.ts', 'is closed once, after its calls'],
+    ['properties/pools.slow.test.ts', 'A pool keeps its promises under harsh faults'],
+  ],
+  'A failing peer is avoided, and used again': [
+    ['cluster/pool/failures.slow.test.ts', 'costs a few calls and one warning, and is used again'],
+    ['cluster/pool/outliers.slow.test.ts', 'A peer that fails a third of its calls'],
+    ['cluster/pool/aborts.slow.test.ts', 'A hung peer is noticed although callers abort first'],
+    ['cluster/pool/replaced-clients.slow.test.ts', 'Connections that break are replaced'],
+    ['cluster/pool/shared-faults.slow.test.ts', 'After an outage of all peers'],
+  ],
+  'Calls can outlast a loss of gossip': [
+    ['cluster/pool/removals.slow.test.ts', 'calls go on while only gossip is blocked'],
+    ['cluster/pool/removals.slow.test.ts', 'a peer goes when that time is up'],
+  ],
   'A lease has at most one holder': [
     ['layers/lease/generated.release.test.ts', 'never have two holders or a falling token'],
   ],

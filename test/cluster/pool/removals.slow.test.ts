@@ -1,0 +1,159 @@
+/** What becomes of a peer and its calls when the member list removes it. */
+import { describe, expect, it } from 'vitest'
+import { CALLER, fail, never, PEERS, trafficWorld } from './world.ts'
+
+const [A, B, C] = PEERS
+const KEEP = { keepFailedMs: 300_000, timeoutMs: 2000 }
+const EMPTY = { code: 'ROLLCALL_NO_MEMBER' }
+
+async function removalWorld(peers, options = {}) {
+  const clients = { opened: 0, closed: 0 }
+  const world = await trafficWorld(
+    peers,
+    {
+      endpoint: ({ name, metadata }) => (metadata.draining ? undefined : name),
+      open: (name) => (clients.opened++, name),
+      close: () => clients.closed++,
+      ...options,
+    },
+    () => ({}),
+  )
+  const { sim, cluster } = world
+  return {
+    ...world,
+    clients,
+    blockGossip: () => sim.cut([CALLER], PEERS.slice(0, peers), { both: true, protocol: 'udp' }),
+    untilListed: (count) => sim.runUntil(() => cluster.peers().length === count),
+  }
+}
+
+describe('A call that may be repeated', () => {
+  const hangsAtA = (peer) => (peer === A ? never() : peer)
+
+  it.each([
+    ['is draining', {}, true],
+    ['is kept', KEEP, false],
+  ])('moves on at the removal of a peer that %s', async (_, options, draining) => {
+    const { sim, pool, keyOf } = await removalWorld(2, options)
+    const call = pool.run(hangsAtA, { key: keyOf(A), retry: true, timeoutMs: Infinity })
+    await sim.settle(sim.cluster(A).setMetadata({ draining }))
+    await sim.run(1013)
+    sim.vanish(A)
+    expect(await sim.settle(call, { withinMs: 15_000 })).toBe(B)
+  })
+
+  it('goes on at a removed peer if there is no other, even when that is listed again', async () => {
+    const { sim, run, sleep, stats, cluster } = await removalWorld(1, { timeoutMs: 60_000 })
+    const events = []
+    for (const event of ['leave', 'join']) cluster.on(event, () => events.push(event))
+    sim.pause(A, 12_013)
+    expect(await run(() => sleep(20_000, 'reply'), { retry: true })).toBe('reply')
+    expect([events, stats().retries]).toEqual([['leave', 'join'], 0])
+  })
+
+  it.each([
+    ['another peer joins', (sim) => sim.add(B), B],
+    ['its peer restarts', (sim) => sim.restart(A), A],
+  ])('that had nowhere to go moves on once %s', async (_, act, next) => {
+    const { sim, pool, untilListed } = await removalWorld(1, { timeoutMs: Infinity })
+    let tries = 0
+    const call = pool.run((peer) => (tries++ === 0 ? never() : peer), { retry: true })
+    sim.crash(A)
+    await untilListed(0)
+    act(sim)
+    expect(await sim.settle(call)).toBe(next)
+  })
+})
+
+describe('By default', () => {
+  it.each(['leave', 'exit', 'crash', 'vanish', 'partition'])('the pool is empty with the list, after %s', async (how) => {
+    const { sim, run, clients, untilListed } = await removalWorld(2)
+    await run(fail, { retry: true })
+    if (how === 'partition') sim.partition([A, B])
+    else for (const peer of [A, B]) sim[how](peer)
+    await untilListed(0)
+    expect([await run(never), clients]).toMatchObject([EMPTY, { opened: 2, closed: 2 }])
+  })
+
+  it('a removed peer gets no call although its service still works', async () => {
+    const { sim, run, untilListed } = await removalWorld(1)
+    await sim.settle(sim.cluster(A).close())
+    await untilListed(0)
+    expect(await run((peer) => peer)).toMatchObject(EMPTY)
+  })
+})
+
+describe('With keepFailedMs', () => {
+  it.each([2, 6])('calls go on while only gossip is blocked, with a warning, among %i', async (peers) => {
+    const { sim, cluster, play, reply, warnings, clients, blockGossip, untilListed } = await removalWorld(peers, KEEP)
+    blockGossip()
+    const all = await play({ perSecond: 12, forMs: 30_000 }, () => reply(10))
+    expect([all.lost, cluster.peers()]).toEqual([0, []])
+    expect(all.between(25_000).shares()).toEqual(Array(peers).fill(expect.closeTo(1 / peers, 1)))
+    expect(warnings.filter(({ message }) => message.includes('keepFailedMs'))).toMatchObject([
+      { code: 'ROLLCALL_CUT_OFF' },
+    ])
+    sim.heal()
+    await untilListed(peers)
+    expect(clients).toEqual({ opened: peers, closed: 0 })
+  })
+
+  it.each([
+    ['trials', {}],
+    ['checks', { check: never }],
+  ])('the pool is soon empty if the %s fail too', async (_, options) => {
+    const { run, play, clients, blockGossip, untilListed } = await removalWorld(3, { ...KEEP, ...options })
+    blockGossip()
+    await untilListed(0)
+    await play({ perSecond: 5, forMs: 8000 }, never)
+    expect([await run(never), clients.closed]).toMatchObject([EMPTY, clients.opened])
+  })
+
+  it('a peer that has failed a trial is not kept', async () => {
+    const { sim, run, play, untilListed } = await removalWorld(1, KEEP)
+    await play({ perSecond: 5, forMs: 2500 }, fail)
+    sim.crash(A)
+    await untilListed(0)
+    expect(await run(never)).toMatchObject(EMPTY)
+  })
+
+  it('a peer goes when that time is up, unless it is listed again', async () => {
+    const { sim, run, blockGossip, untilListed } = await removalWorld(1, { keepFailedMs: '20s' })
+    blockGossip()
+    await untilListed(0)
+    sim.heal()
+    await sim.run(21_000)
+    blockGossip()
+    await untilListed(0)
+    await sim.run(19_990)
+    expect(await run((peer) => peer)).toBe(A)
+    await sim.run(20)
+    expect(await run((peer) => peer)).toMatchObject(EMPTY)
+  })
+
+  it('a peer goes when it leaves gracefully, or a new process has its name', async () => {
+    const { sim, run, clients, untilListed } = await removalWorld(2, KEEP)
+    await run(fail, { retry: true })
+    sim.leave(A)
+    sim.crash(B)
+    await untilListed(0)
+    expect(clients.closed).toBe(1)
+    sim.restart(B)
+    await untilListed(1)
+    await sim.run(1)
+    expect(clients.closed).toBe(2)
+  })
+
+  it('a crashed peer gets no call beside listed ones, and does not count in the comparison', async () => {
+    const { sim, play, reply, untilListed } = await removalWorld(3, KEEP)
+    await play({ perSecond: 20, forMs: 1000 }, () => reply(5))
+    sim.crash(C)
+    await untilListed(2)
+    const serve = (peer, { index }) => reply(5, Number(peer === A && index % 3 === 0))
+    expect((await play({ perSecond: 20, forMs: 10_000 }, serve)).shares()).toEqual([0.5, 0.5, 0])
+  })
+
+  it.each([-1, Infinity, 'soon'])('of %s, pool() throws', async (keepFailedMs) => {
+    await expect(removalWorld(0, { keepFailedMs })).rejects.toThrow(/keepFailedMs/)
+  })
+})
