@@ -1,4 +1,4 @@
-/** Every member calls its peers through a pool, over simulated TCP, under harsh faults. The service needs simulated Node. */
+/** Every member calls its peers through a pool, over simulated TCP, under harsh faults or slow services. The service needs simulated Node. */
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { connect, createServer } from 'node:net'
@@ -9,6 +9,10 @@ const CALL_EVERY_MS = 731
 const TIMEOUT_MS = 1500
 /** The longest backoff, a check, and a turn for every peer. */
 const IN_USE_WITHIN_MS = 60_000
+/** When load is even again after a fault: an open trial and a short backoff if all calls timed out, and else the longest backoff too. */
+const EVEN_AFTER_MS = { outage: 5000, other: 38_000 }
+/** The calls without a key by which each caller's load is judged. */
+const SAMPLE = 24
 
 /** Resolves with the instance that has executed the request. */
 async function request({ host }, id: string, signal: AbortSignal) {
@@ -23,8 +27,17 @@ async function request({ host }, id: string, signal: AbortSignal) {
   }
 }
 
+/** From when on load must be even, in a run whose only faults are slow services. */
+function evenFromMs(sim) {
+  const faults = sim.record.steps.filter(({ byMs }) => byMs !== undefined)
+  const timeOuts = faults.filter(({ byMs, share = 1 }) => byMs > TIMEOUT_MS && share === 1)
+  const endMs = Math.max(0, ...faults.map(({ atMs, forMs }) => atMs + forMs))
+  return endMs + (timeOuts.length === sim.hosts.length ? EVEN_AFTER_MS.outage : EVEN_AFTER_MS.other)
+}
+
 /** The options of `checkProperty`. */
-export function poolProperty() {
+export function poolProperty(faults: 'harsh' | 'slow-service') {
+  let simulation
   /** One for each process. */
   const callers = []
   /** Key: the ID of a call. */
@@ -33,7 +46,9 @@ export function poolProperty() {
 
   function service({ cluster, signal }) {
     const { instance } = cluster.self
-    const caller = { cluster, signal, clients: [], open: new Set(), reached: new Set(), calls: 0 }
+    const caller = { cluster, signal, clients: [], open: new Set(), reached: new Set(), turns: [], calls: 0 }
+    // Every third process gives no weights, and so gives slow peers fewer turns.
+    caller.weight = callers.length % 3 === 2 ? undefined : ({ metadata }) => 1 + (metadata.weight % 2)
     // Every second process checks a peer before its trial.
     const check =
       callers.push(caller) % 2 === 0 ? (client, context) => request(client, 'check', context.signal) : undefined
@@ -48,7 +63,7 @@ export function poolProperty() {
 
     caller.pool = cluster.pool({
       endpoint: ({ host }) => host,
-      weight: ({ metadata }) => 1 + (metadata.weight % 2),
+      weight: caller.weight,
       open: (host) => caller.clients[caller.clients.push({ host, closes: 0, lateCalls: 0 }) - 1],
       close: (client) => client.closes++,
       check,
@@ -59,14 +74,14 @@ export function poolProperty() {
       const number = caller.calls++
       const retry = number % 2 === 0
       const id = `${retry ? 'repeatable' : 'once'} ${instance} ${number}`
+      const key = number % 3 === 0 ? number : undefined
       const attempt = (client, context) => {
+        if (key === undefined) caller.turns.push({ atMs: simulation.now, name: context.member.name })
         client.lateCalls += client.closes
         return request(client, id, context.signal)
       }
       caller.open.add(id)
-      caller.reached.add(
-        await caller.pool.run(attempt, { retry, key: number % 3 === 0 ? number : undefined }).catch(() => {}),
-      )
+      caller.reached.add(await caller.pool.run(attempt, { retry, key }).catch(() => {}))
       caller.open.delete(id)
     }
 
@@ -85,18 +100,38 @@ export function poolProperty() {
   const eventually = (sim, withinMs, problems) =>
     sim.runUntil(() => problems().length === 0, { withinMs }).catch(() => assert.deepEqual(problems(), []))
 
+  async function isLoadEven(sim) {
+    const fromMs = evenFromMs(sim)
+    const sampleOf = ({ turns }) => turns.filter(({ atMs }) => atMs >= fromMs).slice(0, SAMPLE)
+    while (running().some((caller) => sampleOf(caller).length < SAMPLE)) await sim.run(1000)
+    const uneven = running().flatMap((caller) => {
+      const { cluster, weight = () => 1 } = caller
+      const total = cluster.peers().reduce((sum, peer) => sum + weight(peer), 0)
+      return cluster.peers().flatMap((peer) => {
+        const got = sampleOf(caller).filter(({ name }) => name === peer.name).length
+        const share = (SAMPLE * weight(peer)) / total
+        return Math.abs(got - share) <= 2 ? [] : `${cluster.self.name} gives ${peer.name} ${got} of ${SAMPLE} calls`
+      })
+    })
+    assert.deepEqual(uneven, [])
+  }
+
+  const isSlow = faults === 'slow-service'
   return {
-    faults: 'harsh',
+    faults: isSlow ? [faults] : faults,
+    callsPerSecond: isSlow ? 4 : undefined,
     sealed: false,
     options: ordinaryOptions,
     service,
     calls: ['call'],
     call: (call) => call(),
-    onSimulation() {
+    onSimulation(sim) {
+      simulation = sim
       callers.length = 0
       executions.clear()
     },
     finally: {
+      ...(isSlow && { 'load is even again': isLoadEven }),
       'every healthy peer is in use again'(sim) {
         for (const { reached } of callers) reached.clear()
         return eventually(sim, IN_USE_WITHIN_MS, unreached)

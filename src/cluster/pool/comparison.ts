@@ -20,7 +20,7 @@ const OUTLIER: Limit = { times: 2, plus: 0.1 }
 const FEWEST_FOR_OUTLIERS = 3
 
 /** The typical share of failures and the typical shortest call, against their values before there was an outlier. */
-const OVERLOAD_FAILURES: Limit = { times: 2, plus: 0.05 }
+const OVERLOAD_FAILURES: Limit = { times: 2, plus: 0.03 }
 const OVERLOAD_MS: Limit = { times: 2, plus: 50 }
 
 /** Each test of whether the others can do without an outlier overloads them again, so such tests are rare. */
@@ -41,8 +41,8 @@ const UNKNOWN_PEER_FACTOR = 2.5
 /** Fewer would take application errors, which every peer returns now and then, for a broken peer. */
 const LEAST_FAILURES_IN_A_ROW = 3
 
-/** Keeps a run by chance to about one in 1,000 calls: it takes 4 if all peers fail a tenth, and 7 at a third. */
-const MORE_IN_A_ROW_PER_SHARE = 14
+/** Keeps runs by chance rare, although failures come in bursts: it takes 5 if all peers fail a tenth, and 9 at a third. */
+const MORE_IN_A_ROW_PER_SHARE = 20
 
 /** Older measurements say nothing about the present. */
 const FRESH_MS = 30_000
@@ -71,7 +71,8 @@ interface Norm {
 
 export class Comparison {
   #norm = normOf([], 0)
-  #normWithoutOutliers = this.#norm
+  /** The latest norm without an outlier. Later ones show what its absence does to the others. */
+  #baseline = this.#norm
   /** Until then, the pool needs the capacity of its outliers. */
   #allNeededUntil = -Infinity
   /** When a try last succeeded at any peer. */
@@ -96,15 +97,14 @@ export class Comparison {
     const hasOutlier = peers.some(({ record }) => this.isOutlier(record, now))
     this.#triesSinceUpdate = 0
     this.#norm = normOf(peers, now)
-    if (!hasOutlier) this.#normWithoutOutliers = this.#norm
-    else if (isOverloaded(this.#norm, this.#normWithoutOutliers)) this.#allNeededUntil = now + NEEDED_FOR_MS
+    if (!hasOutlier) this.#baseline = this.#norm
+    else if (isOverloaded(this.#norm, this.#baseline)) this.#allNeededUntil = now + NEEDED_FOR_MS
   }
 
   /** Whether it fails far more often than the others, and they can do without it. */
   isOutlier({ failureShare }: TrackRecord, now: number): boolean {
-    const norm = this.#norm
-    if (norm.peers < FEWEST_FOR_OUTLIERS || now < this.#allNeededUntil) return false
-    return failureShare > limitOf(OUTLIER, norm.failureShare)
+    if (this.#norm.peers < FEWEST_FOR_OUTLIERS || now < this.#allNeededUntil) return false
+    return failureShare > limitOf(OUTLIER, Math.min(this.#baseline.failureShare, this.#norm.failureShare))
   }
 
   /** The factor for its turns. It is 1 unless even its shortest recent call was slow, and then falls steeply. */
@@ -150,7 +150,7 @@ function normOf(all: readonly Compared[], now: number): Norm {
     peers: peers.length,
     failureShare: typical('lower', (record) => record.observedFailureShare),
     leastFailureShare: shares.reduce((least, share) => Math.min(least, share), shares[0] ?? 0),
-    shortestMs: typical('lower', (record) => record.durations.shortestMs),
+    shortestMs: typical('upper', (record) => record.durations.shortestMs),
     // Of two halves the slower one counts, since a fast reply may be an empty one.
     longestMs: typical('upper', (record) => record.durations.longestMs),
     longestKeylessMs: typical('upper', (record) => record.keylessDurations.longestMs),

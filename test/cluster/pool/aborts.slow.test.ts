@@ -18,6 +18,14 @@ describe('A hung peer is noticed although callers abort first', () => {
     expect(all.between(20_000).lost).toBeLessThan(0.02)
     expect(warnings).toMatchObject([{ code: 'ROLLCALL_SEND', message: expect.stringContaining(A) }])
   })
+
+  it('after one timeout, if its calls pile up', async () => {
+    const { play, reply, abortAfter, keyOf } = await trafficWorld(2, { timeoutMs: 3000 })
+    const keys = PEERS.slice(0, 2).map(keyOf)
+    const optionsOf = (index) => ({ key: keys[index % 2], signal: abortAfter(1013) })
+    const all = await play({ perSecond: 10, forMs: 4000 }, (peer) => (peer === A ? never() : reply(5)), optionsOf)
+    expect(all.between(3400).lost).toBe(0)
+  })
 })
 
 describe('Aborts on purpose blame no peer', () => {

@@ -12,14 +12,15 @@ function flaky(name, period) {
 
 describe('A peer that fails a third of its calls', () => {
   it.each([
-    ['among three', 3, 5, undefined],
-    ['with keys', 4, 5, byIndex],
-    ['with many open calls', 4, 1500, undefined],
-  ])('is avoided, with a warning: %s', async (_, peers, ms, optionsOf) => {
+    ['among three', 3, 5, undefined, 0.015],
+    ['with keys', 4, 5, byIndex, 0.015],
+    // Each return then risks many calls. A pool that avoids no peer loses 0.083.
+    ['with many open calls', 4, 1500, undefined, 0.04],
+  ])('is avoided, with a warning: %s', async (_, peers, ms, optionsOf, most) => {
     const { play, reply, warnings } = await trafficWorld(peers)
     const serve = (peer) => reply(ms, peer === A ? 1 / 3 : 0)
     const all = await play({ perSecond: 20, forMs: 60_000 }, serve, optionsOf)
-    expect(all.between(25_000).lost).toBeLessThan(0.015)
+    expect(all.between(25_000).lost).toBeLessThan(most)
     expect(warnings[0]).toMatchObject({ code: 'ROLLCALL_SEND', message: expect.stringContaining(A) })
   })
 

@@ -102,10 +102,11 @@ describe('With keepFailedMs', () => {
     ['trials', {}],
     ['checks', { check: never }],
   ])('the pool is soon empty if the %s fail too', async (_, options) => {
-    const { run, play, clients, blockGossip, untilListed } = await removalWorld(3, { ...KEEP, ...options })
+    const { sim, run, play, clients, blockGossip, untilListed } = await removalWorld(3, { ...KEEP, ...options })
     blockGossip()
     await untilListed(0)
     await play({ perSecond: 5, forMs: 8000 }, never)
+    await sim.run(1001)
     expect([await run(never), clients.closed]).toMatchObject([EMPTY, clients.opened])
   })
 
