@@ -66,14 +66,17 @@ describe('A call that may be repeated', () => {
 })
 
 describe('By default', () => {
-  it.each(['leave', 'exit', 'crash', 'vanish', 'partition'])('the pool is empty with the list, after %s', async (how) => {
-    const { sim, run, clients, untilListed } = await removalWorld(2)
-    await run(fail, { retry: true })
-    if (how === 'partition') sim.partition([A, B])
-    else for (const peer of [A, B]) sim[how](peer)
-    await untilListed(0)
-    expect([await run(never), clients]).toMatchObject([EMPTY, { opened: 2, closed: 2 }])
-  })
+  it.each(['leave', 'exit', 'crash', 'vanish', 'partition'])(
+    'the pool is empty with the list, after %s',
+    async (how) => {
+      const { sim, run, clients, untilListed } = await removalWorld(2)
+      await run(fail, { retry: true })
+      if (how === 'partition') sim.partition([A, B])
+      else for (const peer of [A, B]) sim[how](peer)
+      await untilListed(0)
+      expect([await run(never), clients]).toMatchObject([EMPTY, { opened: 2, closed: 2 }])
+    },
+  )
 
   it('a removed peer gets no call although its service still works', async () => {
     const { sim, run, untilListed } = await removalWorld(1)

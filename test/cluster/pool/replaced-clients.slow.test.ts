@@ -79,7 +79,9 @@ it.each([
   const check = hasCheck ? isConnected : undefined
   const { sim, play, reply } = await connectionWorld(peers, { timeoutMs: 400, check })
   const inUseAtMs = 6 * connectMs
-  const all = await play({ perSecond: 5, forMs: inUseAtMs + 4000 }, (client) => (isConnected(client) ? reply(5) : never()))
+  const all = await play({ perSecond: 5, forMs: inUseAtMs + 4000 }, (client) =>
+    isConnected(client) ? reply(5) : never(),
+  )
   expect(all.between(inUseAtMs)).toMatchObject({ lost: 0 })
   expect(all.between(inUseAtMs).shares()[0]).toBeCloseTo(1 / peers, 1)
 })
@@ -99,23 +101,26 @@ it('A timeout at the only peer is not repeated on a new client', async () => {
   expect([runs, stats().retries]).toEqual([10, 0])
 })
 
-it.each([0, 7013])('Writes run once, on open clients, through any fault, with keepFailedMs %i', async (keepFailedMs) => {
-  const world = await connectionWorld(3, { keepFailedMs }, () => ({}))
-  const { sim, play, reply, random, abortAfter, closeAndCount } = world
-  const steps = [() => sim.crash(B), () => sim.restart(C), () => sim.partition([CALLER]), () => {}, () => sim.heal()]
-  for (const [index, step] of steps.entries()) sim.at(sim.now + 4013 + 6007 * index, step)
-  const runs = []
-  const late = []
-  async function write(client, { index, atMs }) {
-    runs.push(index)
-    const isBroken = client.peer === A && atMs % 12_000 < 6000
-    await reply(random() < (isBroken ? 0.4 : 0.02) ? 900 : 40, isBroken ? 1 : 0.05).finally(() =>
-      late.push(...client.closedAt),
-    )
-  }
-  await play({ perSecond: 10, forMs: 36_000 }, write, (index) => ({
-    key: index % 2 ? index : undefined,
-    signal: index % 10 ? undefined : abortAfter(20),
-  }))
-  expect([await closeAndCount(), new Set(runs).size, late]).toEqual([new Set([1]), runs.length, []])
-})
+it.each([0, 7013])(
+  'Writes run once, on open clients, through any fault, with keepFailedMs %i',
+  async (keepFailedMs) => {
+    const world = await connectionWorld(3, { keepFailedMs }, () => ({}))
+    const { sim, play, reply, random, abortAfter, closeAndCount } = world
+    const steps = [() => sim.crash(B), () => sim.restart(C), () => sim.partition([CALLER]), () => {}, () => sim.heal()]
+    for (const [index, step] of steps.entries()) sim.at(sim.now + 4013 + 6007 * index, step)
+    const runs = []
+    const late = []
+    async function write(client, { index, atMs }) {
+      runs.push(index)
+      const isBroken = client.peer === A && atMs % 12_000 < 6000
+      await reply(random() < (isBroken ? 0.4 : 0.02) ? 900 : 40, isBroken ? 1 : 0.05).finally(() =>
+        late.push(...client.closedAt),
+      )
+    }
+    await play({ perSecond: 10, forMs: 36_000 }, write, (index) => ({
+      key: index % 2 ? index : undefined,
+      signal: index % 10 ? undefined : abortAfter(20),
+    }))
+    expect([await closeAndCount(), new Set(runs).size, late]).toEqual([new Set([1]), runs.length, []])
+  },
+)
