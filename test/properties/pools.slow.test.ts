@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest'
 import { checkProperty } from '../../sim/index.ts'
-import { IS_FULL } from '../full.ts'
+import { IS_FULL, sample } from '../full.ts'
 import { FIRST_SEED, PROPERTY_RUNS } from '../seeds.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 import { poolProperty } from './pools.ts'
@@ -13,10 +13,17 @@ it('A pool keeps its promises under harsh faults', { timeout: RANGE.runs * 20_00
   expect(await checkProperty({ ...poolProperty('harsh'), ...RANGE, signal })).toMatchObject({ runs: RANGE.runs })
 })
 
-/** Ten runs in a row combine each range of delays with one member and with all. Seed 1 is an outage of all. */
-const SLOW_RANGE = { seed: RANGE.seed, runs: IS_FULL ? Math.ceil(PROPERTY_RUNS / 10) : 1 }
+const SLOW_RANGES = [
+  // All members time out for 77 s, which ends early in their longest backoff.
+  { seed: 11, runs: 1, members: 3 },
+  // Ten runs in a row combine each range of delays with one member and with all.
+  { seed: FIRST_SEED, runs: Math.ceil(PROPERTY_RUNS / 10) },
+]
 
-it('Load is even again after slow services', { timeout: SLOW_RANGE.runs * 60_000 }, async ({ signal }) => {
-  const coverage = await checkProperty({ ...poolProperty('slow-service'), ...SLOW_RANGE, signal })
-  expect(coverage).toMatchObject({ runs: SLOW_RANGE.runs })
-})
+for (const range of sample(SLOW_RANGES)) {
+  const title = `Load is even again after slow services, from seed ${range.seed}`
+  it(title, { timeout: range.runs * 60_000 }, async ({ signal }) => {
+    const coverage = await checkProperty({ ...poolProperty('slow-service'), ...range, signal })
+    expect(coverage).toMatchObject({ runs: range.runs })
+  })
+}

@@ -10,7 +10,7 @@ const TIMEOUT_MS = 1500
 /** The longest backoff, a check, and a turn for every peer. */
 const IN_USE_WITHIN_MS = 60_000
 /** When load is even again after a fault: an open trial and a short backoff if all calls timed out, and else the longest backoff too. */
-const EVEN_AFTER_MS = { outage: 5000, other: 38_000 }
+const EVEN_AFTER_MS = { outage: 3000, other: 38_000 }
 /** The calls without a key by which each caller's load is judged. */
 const SAMPLE = 24
 

@@ -7,34 +7,50 @@ interface Weighted {
   readonly weight: number
 }
 
+interface Candidate extends Weighted {
+  readonly value: number
+}
+
 /** Items without a value are left out. Undefined if none has one. (Quickselect: Hoare, 1961.) */
 export function weightedMedian<Item extends Weighted>(
   items: readonly Item[],
   valueOf: (item: Item) => number | undefined,
   half: Half,
 ): number | undefined {
-  const sign = half === 'lower' ? 1 : -1
-  let candidates: { readonly value: number; readonly weight: number }[] = []
+  let candidates: Candidate[] = []
+  let wanted = 0
   for (const item of items) {
     const value = valueOf(item)
-    if (value !== undefined) candidates.push({ value: sign * value, weight: item.weight })
+    if (value === undefined) continue
+    candidates.push({ value, weight: item.weight })
+    wanted += item.weight / 2
   }
-  let wanted = weightOf(candidates) / 2
+  const isEnough = (weight: number): boolean => (half === 'lower' ? weight >= wanted : weight > wanted)
   for (;;) {
     const pivot = candidates[candidates.length >> 1]?.value
     if (pivot === undefined) return undefined
-    const below = candidates.filter(({ value }) => value < pivot)
-    if (below.length > 0 && weightOf(below) >= wanted) {
-      candidates = below
-      continue
+    const { below, above, weightBelow, weightUpTo } = partition(candidates, pivot)
+    if (below.length > 0 && isEnough(weightBelow)) candidates = below
+    else if (above.length === 0 || isEnough(weightUpTo)) return pivot
+    else {
+      candidates = above
+      wanted -= weightUpTo
     }
-    const above = candidates.filter(({ value }) => value > pivot)
-    wanted -= weightOf(candidates) - weightOf(above)
-    if (wanted <= 0 || above.length === 0) return sign * pivot
-    candidates = above
   }
 }
 
-function weightOf(items: readonly Weighted[]): number {
-  return items.reduce((sum, { weight }) => sum + weight, 0)
+function partition(candidates: readonly Candidate[], pivot: number) {
+  const below: Candidate[] = []
+  const above: Candidate[] = []
+  let weightBelow = 0
+  let weightUpTo = 0
+  for (const candidate of candidates) {
+    const { value, weight } = candidate
+    if (value > pivot) above.push(candidate)
+    else weightUpTo += weight
+    if (value >= pivot) continue
+    below.push(candidate)
+    weightBelow += weight
+  }
+  return { below, above, weightBelow, weightUpTo }
 }
