@@ -2,7 +2,7 @@
 import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { tmpdir } from 'node:os'
-import { dirname, join } from 'node:path'
+import { dirname, join, resolve } from 'node:path'
 import { output } from '../package/packed.ts'
 import { ROOT } from '../repository.ts'
 import { digest, lockedDependencies, outputSync, storeFolder } from './store.ts'
@@ -61,9 +61,23 @@ export function rootOf(version: Version): string {
   return root
 }
 
+/** The root folder that a program's flag names: a built folder, `current` or a release. */
+export function folderOf(flag: string, version: string): string {
+  if (version === 'current') return resolve(ROOT)
+  if (existsSync(join(version, 'dist/sim'))) return resolve(version)
+  const release = RELEASES.find((one) => one === version)
+  if (release !== undefined) return rootOf(release)
+  throw new Error(`--${flag} must be a built folder, current, or one of ${RELEASES.join(', ')}; got ${version}`)
+}
+
 /** Loads an entry point of a version through its `exports`, bypassing the test runner's transforms. */
 export function load(version: Version, entry = 'rollcall') {
-  return createRequire(join(rootOf(version), 'package.json'))(entry)
+  return loadFrom(rootOf(version), entry)
+}
+
+/** The same for the root folder of a built package. */
+export function loadFrom(root: string, entry = 'rollcall') {
+  return createRequire(join(root, 'package.json'))(entry)
 }
 
 /** The entry file of a version's command. */

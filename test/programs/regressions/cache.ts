@@ -1,8 +1,7 @@
-/** Keeps the measures of a version on disk. Runs are deterministic, so they hold until the code or its dependencies change. */
-import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs'
+/** Where the measures of a version are kept, and what they depend on. */
 import { join } from 'node:path'
 import { profileSettings } from '../../../src/protocol/settings/settings.ts'
-import { digest, lockedDependencies } from '../../compatibility/store.ts'
+import { ResultCache } from '../../compatibility/result-cache.ts'
 import { CHOICES } from './conditions.ts'
 import type { Measures } from './observations.ts'
 
@@ -18,41 +17,12 @@ const MEASURING_MODULES = [
   'simulator.js',
 ]
 
-export class Cache {
-  readonly #folder: string
-  /** The measures that are being taken. Key: file. */
-  readonly #pending = new Map<string, Promise<Measures>>()
-
+export class Cache extends ResultCache<Measures> {
   /** `root` is the folder of the built version. */
   constructor(folder: string, root: string) {
-    const files = [
-      ...MEASURING_MODULES.map((name) => join(import.meta.dirname, name)),
-      ...['src', 'sim'].flatMap((part) => modulesIn(join(root, 'dist', part))),
-    ]
-    const code = files.map((file) => readFileSync(file, 'utf8'))
+    const modules = MEASURING_MODULES.map((name) => join(import.meta.dirname, name))
     // The scenarios of every version are timed by the profiles of this checkout.
     const profiles = CHOICES.profile.map((profile) => profileSettings(profile))
-    this.#folder = join(folder, digest([code, profiles, lockedDependencies(), process.version]))
-    mkdirSync(this.#folder, { recursive: true })
+    super(folder, root, modules, profiles)
   }
-
-  async get(key: unknown, measure: () => Promise<Measures>): Promise<Measures> {
-    const file = join(this.#folder, `${digest(key)}.json`)
-    if (existsSync(file)) return JSON.parse(readFileSync(file, 'utf8'))
-    const pending = this.#pending.get(file) ?? measure().then((measures) => this.#store(file, measures))
-    this.#pending.set(file, pending)
-    return pending
-  }
-
-  #store(file: string, measures: Measures): Measures {
-    writeFileSync(`${file}.${process.pid}`, JSON.stringify(measures))
-    renameSync(`${file}.${process.pid}`, file)
-    this.#pending.delete(file)
-    return measures
-  }
-}
-
-function modulesIn(folder: string): string[] {
-  const names = readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) => /\.[cm]?js$/.test(name))
-  return names.toSorted().map((name) => join(folder, name))
 }

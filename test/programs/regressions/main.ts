@@ -8,11 +8,10 @@
  * src/docs/internals/release-checks.md explains the flags.
  * The exit status is 1 if something got worse or a trade no longer applies, and 2 if the versions could not be compared.
  */
-import { existsSync } from 'node:fs'
 import { availableParallelism } from 'node:os'
 import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
-import { RELEASES, rootOf } from '../../compatibility/builds.ts'
+import { folderOf, RELEASES } from '../../compatibility/builds.ts'
 import { storeFolder } from '../../compatibility/store.ts'
 import { ROOT } from '../../repository.ts'
 import { CHOICES, CONDITIONS } from './conditions.ts'
@@ -107,14 +106,6 @@ async function compare(
   if (unexamined > 0) console.log(`The time was up before ${unexamined} of the suspects were examined.`)
   if (trades.length > 0) console.log(tradesText(trades, applies))
   return findings.length > 0 || applies.includes(false) ? 1 : 0
-}
-
-function folderOf(flag: string, version: string): string {
-  if (version === 'current') return resolve(ROOT)
-  if (existsSync(join(version, 'dist/sim'))) return resolve(version)
-  const release = RELEASES.find((one) => one === version)
-  if (release !== undefined) return rootOf(release)
-  throw new Error(`--${flag} must be a built folder, current, or one of ${RELEASES.join(', ')}; got ${version}`)
 }
 
 /** A numeric condition also takes numbers that are never drawn. */
