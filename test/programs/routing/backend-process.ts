@@ -1,12 +1,12 @@
-/** A backend that replies with its own address, and misbehaves as its parent says. Arguments: HOST WORK_MS. */
+/** A backend that replies with its own address, and misbehaves as its parent says. Arguments: HOST WORK_MS GOSSIP_PORT... */
 import { createServer } from 'node:http'
 import { Cluster } from '../../../src/index.ts'
 import { podName } from '../../ordinary.ts'
-import { BACKENDS, GOSSIP_PORTS, HTTP_PORT, seedsAt } from './layout.ts'
+import { BACKENDS, HTTP_PORT, seedsAt } from './layout.ts'
 
 export type Mode = 'healthy' | 'hung' | 'closed' | 'no-keep-alive'
 
-const [host, workMs] = [process.argv[2], Number(process.argv[3])]
+const [host, workMs, ports] = [process.argv[2], Number(process.argv[3]), process.argv.slice(4).map(Number)]
 let mode: Mode = 'healthy'
 
 const server = createServer((request, response) => {
@@ -27,7 +27,7 @@ process.on('message', (next: Mode) => {
 
 const [name, metadata] = [podName(BACKENDS.indexOf(host)), { role: 'api', http: HTTP_PORT }]
 await Promise.all(
-  Object.values(GOSSIP_PORTS).map((port) =>
+  ports.map((port) =>
     new Cluster({ name, host, port, seeds: seedsAt(port), metadata }).on('warning', () => {}).start(),
   ),
 )

@@ -1,6 +1,7 @@
-/** Sends POSTs to a router. */
-import { EventEmitter, on } from 'node:events'
+/** Sends requests to a router. */
+import { EventEmitter, on, once } from 'node:events'
 import { Agent, request } from 'node:http'
+import { finished } from 'node:stream/promises'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { HTTP_PORT } from './layout.ts'
 
@@ -34,6 +35,14 @@ export function post(host: string): Promise<Reply> {
     sent.on('error', () => end(undefined))
     sent.end(BODY)
   })
+}
+
+/** Rejects unless the status is 200. */
+export async function get(host: string, path: string, signal?: AbortSignal): Promise<void> {
+  const sent = request({ host, port: HTTP_PORT, path, agent, signal }).on('error', () => {})
+  const [response] = await once(sent.end(), 'response')
+  await finished(response.resume())
+  if (response.statusCode !== 200) throw new Error(`status ${response.statusCode}`)
 }
 
 /** Sends at a fixed rate, whether or not replies come, for as long as the process runs. */

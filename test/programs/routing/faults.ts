@@ -1,19 +1,18 @@
 /** Breaks one backend in one way after another, while all routers get the same load. */
 import assert from 'node:assert/strict'
-import { type ChildProcess, execFileSync } from 'node:child_process'
+import type { ChildProcess } from 'node:child_process'
 import { setTimeout as sleep } from 'node:timers/promises'
 import type { Mode } from './backend-process.ts'
 import { startBackend } from './backends.ts'
 import { INTERVAL_MS, type Reply, SteadyClient } from './client.ts'
-import { BACKENDS, HTTP_PORT, TIMEOUT_MS } from './layout.ts'
-import { hostOf, ROUTERS } from './routers.ts'
+import { setFirewall } from './firewall.ts'
+import { BACKENDS, GOSSIP_PORTS, HTTP_PORT, MOST_LAG_MS, TIMEOUT_MS } from './layout.ts'
+import { GATEWAY, hostOf, ROUTERS } from './routers.ts'
 
 /** For each router and fault. They take 20 s. */
 export const REQUESTS = 800
 
 const VICTIM = BACKENDS[3]
-/** If the requests of a fault are sent later than this, the machine is too busy for the figures to mean much. */
-const MOST_LAG_MS = 250
 const WORK_MS = 10
 /** A request that succeeds later than this is slow. */
 const SLOW_MS = 1000
@@ -51,12 +50,13 @@ export interface Cost {
 /** Keys: fault, then router. */
 export type Costs = Record<string, Record<string, Cost>>
 
-export async function measureFaults(names: readonly string[]): Promise<Costs> {
+export async function measureFaults(names: readonly string[], isGatewayOnly: boolean): Promise<Costs> {
+  const routers = isGatewayOnly ? [GATEWAY] : Object.keys(ROUTERS)
+  const start = (host: string) => startBackend(host, WORK_MS, isGatewayOnly ? [GOSSIP_PORTS.gateway] : undefined)
   setFirewall()
   const backends: ChildProcess[] = []
-  for (const host of BACKENDS) backends.push(await startBackend(host, WORK_MS))
+  for (const host of BACKENDS) backends.push(await start(host))
   let victim = backends[BACKENDS.indexOf(VICTIM)]
-  const routers = Object.keys(ROUTERS)
   for (const router of routers) ROUTERS[router](hostOf(router))
   const clients = routers.map((router) => new SteadyClient(hostOf(router)))
 
@@ -73,7 +73,8 @@ export async function measureFaults(names: readonly string[]): Promise<Costs> {
     if (lagMs > MOST_LAG_MS) console.log(`NOTE the machine is too busy: under "${name}", the load ran ${lagMs} ms late`)
     // The fault lasts until its last request has ended, or has had the time to time out.
     await Promise.race([replying, sleep(TIMEOUT_MS)])
-    victim = await repair(FAULTS[name], victim)
+    if (FAULTS[name].signal === 'SIGKILL') victim = await start(VICTIM)
+    else repair(FAULTS[name], victim)
     const recoveryMs = await Promise.all(clients.map((client) => client.msUntilReplyOf(VICTIM, RECOVERY_LIMIT_MS)))
     const replies = await replying
     const row = routers.map((router, index) => [router, costOf(replies[index], recoveryMs[index])] as const)
@@ -101,24 +102,10 @@ function inject({ signal, drop, mode }: Fault, victim: ChildProcess): void {
   if (mode !== undefined) victim.send(mode)
 }
 
-/** Resolves with the backend's process, which is a new one after a kill. */
-async function repair({ signal, drop, mode }: Fault, victim: ChildProcess): Promise<ChildProcess> {
-  if (signal === 'SIGKILL') return startBackend(VICTIM, WORK_MS)
+function repair({ signal, drop, mode }: Fault, victim: ChildProcess): void {
   if (signal === 'SIGSTOP') victim.kill('SIGCONT')
   if (drop !== undefined) setFirewall()
   if (mode !== undefined) victim.send('healthy' satisfies Mode)
-  return victim
-}
-
-/** The first rule only makes the kernel track connections, so that a stateful rule knows those from before it. */
-function setFirewall(rule = ''): void {
-  const input = `add table ip fault
-    add chain ip fault input { type filter hook input priority 0; }
-    flush chain ip fault input
-    add rule ip fault input ct state invalid accept
-    ${rule && `add rule ip fault input ${rule}`}
-  `
-  execFileSync('nft', ['-f', '-'], { input })
 }
 
 function costOf(replies: readonly Reply[], recoveryMs: number): Cost {

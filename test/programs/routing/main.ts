@@ -3,55 +3,44 @@
  * `node dist/test/programs/routing/main.js`. Needs root, `ip`, `nft`, `haproxy`, the git history and an idle machine.
  * The exit status is 1 if the gateway misses a limit.
  *
- * --faults A,B   Only these faults. Each takes about half a minute.
- * --runs N       Prints the medians of N runs. Default: 1.
- * --parallel N   How many namespaces share the faults of a run. Each needs about a core. Default: 1.
- * --throughput   Instead compares the requests a second of the gateway with those of 0.10's, for a minute.
+ * --faults A,B     Only these faults. Each takes about half a minute.
+ * --runs N         Prints the medians of N runs. Default: 1.
+ * --parallel N     How many namespaces share the faults of a run. Each needs about a core. Default: 1.
+ * --gateway-only   Leaves out the other routers. A core then carries four namespaces.
+ * --throughput     Instead compares the requests a second of the gateway with those of 0.10's, for a minute.
+ *
+ * partial/main.ts has the faults that leave a backend partly working, or that all backends share.
  */
 import assert from 'node:assert/strict'
-import { spawnSync } from 'node:child_process'
-import { fileURLToPath } from 'node:url'
 import { parseArgs } from 'node:util'
 import { rootOf } from '../../compatibility/builds.ts'
-import { launchNode, nextMessage } from '../../processes/launch.ts'
 import { median } from '../bench/figures.ts'
-import { UNSHARE } from '../comparison/linux.ts'
-import { obstacle } from '../hosts/namespaces.ts'
+import { judge, positiveInteger, printTable } from '../bench/program.ts'
 import { type Cost, type Costs, FAULTS, REQUESTS } from './faults.ts'
-import { BASE, GATEWAY, OLD_GATEWAY, ROUTERS } from './routers.ts'
-import type { Pair } from './throughput.ts'
+import { assertCanRun, runIsolated } from './isolated.ts'
+import { BASE, GATEWAY, OLD_GATEWAY } from './routers.ts'
 
 const MOST_FAILED = 8
 const MOST_RECOVERY_SECONDS = 15
 const LEAST_THROUGHPUT = 0.95
 
-/** The arguments are those of run.ts. */
-function runIsolated<Result>(...args: string[]): Promise<Result> {
-  return nextMessage(launchNode(fileURLToPath(new URL('run.js', import.meta.url)), args, { wrapper: UNSHARE }))
-}
-
-async function runFaults(faults: readonly string[], parallel: number): Promise<Costs> {
+async function runFaults(faults: readonly string[], parallel: number, isGatewayOnly: boolean): Promise<Costs> {
   const shares = Array.from({ length: Math.min(parallel, faults.length) }, (_, share) =>
     faults.filter((_fault, index) => index % parallel === share),
   )
-  return Object.assign({}, ...(await Promise.all(shares.map((share) => runIsolated<Costs>('faults', ...share)))))
+  return Object.assign({}, ...(await Promise.all(shares.map((share) => runIsolated('faults', share, isGatewayOnly)))))
 }
 
-function printTable(head: readonly string[], rows: readonly (readonly string[])[]): void {
-  const lines = [head, head.map((_, column) => (column === 0 ? '---' : '---:')), ...rows]
-  console.log(`${lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n')}\n`)
-}
-
-function judge(claim: string, holds: boolean): void {
-  console.log(`${holds ? 'passed' : 'FAILED'}: ${claim}`)
-  if (!holds) process.exitCode = 1
-}
-
-async function compareFaults(faults: readonly string[], runCount: number, parallel: number): Promise<void> {
+async function compareFaults(
+  faults: readonly string[],
+  runCount: number,
+  parallel: number,
+  isGatewayOnly: boolean,
+): Promise<void> {
   const runs: Costs[] = []
-  while (runs.length < runCount) runs.push(await runFaults(faults, parallel))
+  while (runs.length < runCount) runs.push(await runFaults(faults, parallel, isGatewayOnly))
 
-  const routers = Object.keys(ROUTERS)
+  const routers = Object.keys(runs[0][faults[0]])
   const costOf = (fault: string, router: string): Cost => {
     const middle = (field: keyof Cost) => median(runs.map((run) => run[fault][router][field]))
     return { failed: middle('failed'), slow: middle('slow'), recoverySeconds: middle('recoverySeconds') }
@@ -76,7 +65,7 @@ async function compareFaults(faults: readonly string[], runCount: number, parall
 }
 
 async function compareThroughput(): Promise<void> {
-  const pairs = await runIsolated<Pair[]>('throughput')
+  const pairs = await runIsolated('throughput')
   printTable(
     [`Medians of ${pairs.length} pairs`, 'Requests a second', 'CPU µs per request'],
     [OLD_GATEWAY, GATEWAY].map((router) => [
@@ -96,18 +85,16 @@ const { values } = parseArgs({
     faults: { type: 'string' },
     runs: { type: 'string', default: '1' },
     parallel: { type: 'string', default: '1' },
+    'gateway-only': { type: 'boolean', default: false },
     throughput: { type: 'boolean', default: false },
   },
 })
 const all = Object.keys(FAULTS)
 const faults = values.faults?.split(',') ?? all
 for (const name of faults) assert(all.includes(name), `There is no fault "${name}". Choose from ${all.join(', ')}.`)
-for (const flag of ['runs', 'parallel'] as const)
-  assert(/^[1-9]\d*$/.test(values[flag]), `--${flag} must be a positive integer; got "${values[flag]}"`)
-const lacksHaproxy = !values.throughput && spawnSync('haproxy', ['-v']).status !== 0
-const problem = lacksHaproxy ? 'it needs haproxy on the PATH' : obstacle()
-assert(problem === undefined, `This check cannot run: ${problem}`)
+const [runs, parallel] = [positiveInteger('runs', values.runs), positiveInteger('parallel', values.parallel)]
+assertCanRun(values.throughput || values['gateway-only'] ? [] : ['haproxy'])
 
 // Builds the release now, before anything is timed.
 rootOf(BASE)
-await (values.throughput ? compareThroughput() : compareFaults(faults, Number(values.runs), Number(values.parallel)))
+await (values.throughput ? compareThroughput() : compareFaults(faults, runs, parallel, values['gateway-only']))

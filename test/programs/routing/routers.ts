@@ -1,12 +1,11 @@
 /** The routers that are compared. */
 import type { ChildProcess } from 'node:child_process'
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { type Release, rootOf, type Version } from '../../compatibility/builds.ts'
 import { launch, launchNode } from '../../processes/launch.ts'
-import { BACKENDS, GOSSIP_PORTS, HTTP_PORT, seedsAt, TIMEOUT_MS } from './layout.ts'
+import { BACKENDS, GOSSIP_PORTS, HTTP_PORT, seedsAt } from './layout.ts'
+import { startHaproxy } from './proxies.ts'
 
 /** The last release whose gateway has no pool. */
 export const BASE: Release = '0.10'
@@ -16,9 +15,8 @@ export const GATEWAY = 'gateway'
 /** Each starts a process that listens on that host. */
 export const ROUTERS: Readonly<Record<string, (host: string) => ChildProcess>> = {
   [OLD_GATEWAY]: (host) => startGateway(host, GOSSIP_PORTS.oldGateway, BASE),
-  'HAProxy, default checks': (host) => startHaproxy(host, 'roundrobin', ''),
-  'HAProxy, tuned': (host) =>
-    startHaproxy(host, 'leastconn', 'inter 1s observe layer7 error-limit 1 on-error mark-down'),
+  'HAProxy, default checks': (host) => startHaproxy(host, BACKENDS, 'default'),
+  'HAProxy, tuned': (host) => startHaproxy(host, BACKENDS, 'tuned'),
   [GATEWAY]: (host) => startGateway(host, GOSSIP_PORTS.gateway, 'current'),
   pool: (host) => startPool(host, GOSSIP_PORTS.pool),
   'pool with `check`': (host) => startPool(host, GOSSIP_PORTS.checkingPool, 'check'),
@@ -36,27 +34,4 @@ function startGateway(host: string, port: number, version: Version): ChildProces
 
 function startPool(host: string, port: number, ...flags: string[]): ChildProcess {
   return launchNode(fileURLToPath(new URL('pool-process.js', import.meta.url)), [host, `${port}`, ...flags])
-}
-
-function startHaproxy(host: string, balance: string, checkOptions: string): ChildProcess {
-  const folder = mkdtempSync(join(tmpdir(), 'rollcall-routing-'))
-  process.once('exit', () => rmSync(folder, { recursive: true }))
-  const file = join(folder, 'haproxy.cfg')
-  writeFileSync(
-    file,
-    `global
-  maxconn 400
-listen service
-  bind ${host}:${HTTP_PORT}
-  mode http
-  timeout connect ${TIMEOUT_MS}
-  timeout server ${TIMEOUT_MS}
-  timeout client 30s
-  balance ${balance}
-  option redispatch
-  option httpchk GET /
-${BACKENDS.map((backend) => `  server ${backend} ${backend}:${HTTP_PORT} check ${checkOptions}`).join('\n')}
-`,
-  )
-  return launch('haproxy', ['-q', '-db', '-f', file], { stdio: 'ignore' })
 }

@@ -1,8 +1,12 @@
-/** One run, which main.ts starts as process 1 of new namespaces: `faults NAME...` or `throughput`. Its processes end with it. */
+/** One run, which isolated.ts starts as process 1 of new namespaces. Its processes end with it. */
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { measureFaults } from './faults.ts'
+import { measurePartialFault } from './partial/measure.ts'
 import { measureThroughput } from './throughput.ts'
+
+const MEASUREMENTS = { faults: measureFaults, partial: measurePartialFault, throughput: measureThroughput }
+export type Measurements = typeof MEASUREMENTS
 
 assert(
   process.pid === 1 && process.send !== undefined,
@@ -11,6 +15,5 @@ assert(
 process.once('disconnect', () => process.exit(1))
 execFileSync('ip', ['link', 'set', 'lo', 'up'])
 
-const [measurement, ...faults] = process.argv.slice(2)
-const result = await (measurement === 'faults' ? measureFaults(faults) : measureThroughput())
+const result = await MEASUREMENTS[process.argv[2]](...JSON.parse(process.argv[3]))
 process.send(result, () => process.exit())
