@@ -1,16 +1,45 @@
-/** `node dist/test/programs/bench/pool.js`: the CPU time that a pool adds to a call, among 10 and 1,000 peers in turn. */
-import { Pools } from '../../../src/cluster/pool/pools.ts'
-import { realSurroundings } from '../../../src/net/surroundings.ts'
-import { ordinaryMetadata, podNames } from '../../ordinary.ts'
+/**
+ * The CPU time that a pool adds to a call, among 10 and 1,000 peers, in two versions that take turns:
+ * `node dist/test/programs/bench/pool.js`. It takes about 40 s. The exit status is 1 if a ratio is over 1.15.
+ *
+ * --base VERSION    A release, a built folder or `current`. Default: the last release.
+ * --build VERSION   The same. Default: current.
+ */
+import { setImmediate as nextTurn } from 'node:timers/promises'
+import { parseArgs } from 'node:util'
+import type { Pool } from '../../../src/index.ts'
+import { folderOf, loadFrom, RELEASES } from '../../compatibility/builds.ts'
+import { type OrdinaryMetadata, ordinaryMetadata, podNames } from '../../ordinary.ts'
 import { median } from './figures.ts'
+import { judge } from './program.ts'
 import { printHeader, printRow } from './topics/table.ts'
 
-const ROUNDS = 9
+const MOST_RATIO = 1.15
+const SIZES = [10, 1000]
+const WARM_UP_MS = 400
+/** Many short turns, since the speed of a machine drifts. */
+const PAIRS = 30
+const TURN_MS = 50
 const CALLERS = 10
-const CALLS_EACH = 1000
+const CALLS_EACH = 10
+
+interface Kind {
+  readonly hasWeights?: boolean
+  readonly hasKeys?: boolean
+  readonly failsEvery?: number
+}
+
+const KINDS: Readonly<Record<string, Kind>> = {
+  plain: {},
+  'with `weight`': { hasWeights: true },
+  'with `key`': { hasKeys: true },
+  '1 in 100 fails': { failsEvery: 100 },
+}
 
 /** The members are a fixed list, so that no protocol runs beside the calls. */
-function poolOf(size: number) {
+function poolOf(root: string, size: number, { hasWeights }: Kind): Pool<string, OrdinaryMetadata> {
+  const { Pools } = loadFrom(root, './dist/src/cluster/pool/pools.js')
+  const { realSurroundings } = loadFrom(root, './dist/src/net/surroundings.js')
   const peers = new Map(
     podNames(size).map((name) => [name, { name, state: 'alive', metadata: ordinaryMetadata(name) }]),
   )
@@ -21,25 +50,71 @@ function poolOf(size: number) {
     warnings: { warn() {} },
     answersProbe: async () => true,
   })
-  return pools.create({ endpoint: ({ name }) => name, weight: ({ metadata }) => metadata.weight })
+  return pools.create({
+    endpoint: ({ name }) => name,
+    weight: hasWeights ? ({ metadata }) => metadata.weight : undefined,
+  })
 }
 
-async function microsPerCall(pool, optionsOf) {
-  const before = process.cpuUsage()
-  const caller = async () => {
-    for (let call = 0; call < CALLS_EACH; call++) await pool.run((peer) => peer, optionsOf(call))
+/** Returns a function that makes calls for a time, and resolves with the CPU microseconds of one. */
+function meterOf(pool: Pool<string, OrdinaryMetadata>, { hasKeys, failsEvery = Infinity }: Kind) {
+  const failure = new Error('status 503')
+  const fail = (): Promise<never> => Promise.reject(failure)
+  let calls = 0
+  const caller = async (): Promise<void> => {
+    for (let call = 0; call < CALLS_EACH; call++) {
+      try {
+        await pool.run(++calls % failsEvery === 0 ? fail : () => {}, hasKeys ? { key: calls } : {})
+      } catch (error) {
+        if (error !== failure) throw error
+      }
+    }
   }
-  await Promise.all(Array.from({ length: CALLERS }, caller))
-  const { user, system } = process.cpuUsage(before)
-  return (user + system) / (CALLERS * CALLS_EACH)
+  return async (forMs: number): Promise<number> => {
+    const [callsBefore, cpuBefore, endAt] = [calls, process.cpuUsage(), performance.now() + forMs]
+    while (performance.now() < endAt) {
+      await Promise.all(Array.from({ length: CALLERS }, caller))
+      // The pool's timers count too.
+      await nextTurn()
+    }
+    const { user, system } = process.cpuUsage(cpuBefore)
+    return (user + system) / (calls - callsBefore)
+  }
 }
 
-const pools = [poolOf(10), poolOf(1000)]
-printHeader('Call', '10 peers, µs', '1,000 peers, µs', 'Ratio')
-for (const [title, optionsOf] of Object.entries({ 'without a key': () => ({}), 'with a key': (key) => ({ key }) })) {
-  const rounds = []
-  for (let round = 0; round < ROUNDS; round++)
-    rounds.push([await microsPerCall(pools[0], optionsOf), await microsPerCall(pools[1], optionsOf)])
-  const [few, many] = pools.map((_, index) => median(rounds.map((round) => round[index])))
-  printRow(title, few, many, many / few)
+/** The microseconds of a call, in each pair of turns and for each root. */
+async function measure(roots: readonly string[], size: number, kind: Kind): Promise<number[][]> {
+  const pools = roots.map((root) => poolOf(root, size, kind))
+  const meters = pools.map((pool) => meterOf(pool, kind))
+  for (const meter of meters) await meter(WARM_UP_MS)
+  const pairs: number[][] = []
+  // Neither always goes first.
+  for (const order = [0, 1]; pairs.length < PAIRS; order.reverse()) {
+    const pair: number[] = []
+    for (const index of order) pair[index] = await meters[index](TURN_MS)
+    pairs.push(pair)
+  }
+  await Promise.all(pools.map((pool) => pool.close()))
+  return pairs
 }
+
+const { values } = parseArgs({
+  options: {
+    base: { type: 'string', default: RELEASES[RELEASES.length - 1] },
+    build: { type: 'string', default: 'current' },
+  },
+})
+const roots = [folderOf('base', values.base), folderOf('build', values.build)]
+
+let worst = 0
+printHeader('Call', 'Peers', `${values.base}, µs`, `${values.build}, µs`, 'Median ratio')
+for (const [title, kind] of Object.entries(KINDS)) {
+  for (const size of SIZES) {
+    const pairs = await measure(roots, size, kind)
+    const ratio = median(pairs.map(([base, build]) => build / base))
+    printRow(title, size, ...roots.map((_, index) => median(pairs.map((pair) => pair[index]))), ratio.toFixed(2))
+    worst = Math.max(worst, ratio)
+  }
+}
+console.log()
+judge(`a call costs at most ${MOST_RATIO} times the CPU that it does in ${values.base}`, worst <= MOST_RATIO)
