@@ -107,12 +107,12 @@ const { values } = parseArgs({
 const roots = [folderOf('base', values.base), folderOf('build', values.build)]
 
 let worst = 0
-printHeader('Call', 'Peers', `${values.base}, µs`, `${values.build}, µs`, 'Median ratio')
+printHeader('Call', 'Peers', 'CPU, µs', `Ratio to ${values.base}`)
 for (const [title, kind] of Object.entries(KINDS)) {
   for (const size of SIZES) {
     const pairs = await measure(roots, size, kind)
     const ratio = median(pairs.map(([base, build]) => build / base))
-    printRow(title, size, ...roots.map((_, index) => median(pairs.map((pair) => pair[index]))), ratio.toFixed(2))
+    printRow(title, size, median(pairs.map(([, build]) => build)), ratio.toFixed(2))
     worst = Math.max(worst, ratio)
   }
 }
