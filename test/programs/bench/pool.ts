@@ -56,7 +56,7 @@ function poolOf(root: string, size: number, { hasWeights }: Kind): Pool<string, 
   })
 }
 
-/** Returns a function that makes calls for a time, and resolves with the CPU microseconds of one. */
+/** Returns a function that makes calls for so much CPU time, and resolves with the CPU microseconds of one. */
 function meterOf(pool: Pool<string, OrdinaryMetadata>, { hasKeys, failsEvery = Infinity }: Kind) {
   const failure = new Error('status 503')
   const fail = (): Promise<never> => Promise.reject(failure)
@@ -71,15 +71,19 @@ function meterOf(pool: Pool<string, OrdinaryMetadata>, { hasKeys, failsEvery = I
     }
   }
   return async (forMs: number): Promise<number> => {
-    const [callsBefore, cpuBefore, endAt] = [calls, process.cpuUsage(), performance.now() + forMs]
-    while (performance.now() < endAt) {
+    const [callsBefore, microsBefore] = [calls, cpuMicros()]
+    while (cpuMicros() - microsBefore < forMs * 1000) {
       await Promise.all(Array.from({ length: CALLERS }, caller))
       // The pool's timers count too.
       await nextTurn()
     }
-    const { user, system } = process.cpuUsage(cpuBefore)
-    return (user + system) / (calls - callsBefore)
+    return (cpuMicros() - microsBefore) / (calls - callsBefore)
   }
+}
+
+function cpuMicros(): number {
+  const { user, system } = process.cpuUsage()
+  return user + system
 }
 
 /** The microseconds of a call, in each pair of turns and for each root. */
@@ -105,6 +109,9 @@ const { values } = parseArgs({
   },
 })
 const roots = [folderOf('base', values.base), folderOf('build', values.build)]
+
+// The compiler's work would count against the first row.
+await measure(roots, SIZES[0], {})
 
 let worst = 0
 printHeader('Call', 'Peers', 'CPU, µs', `Ratio to ${values.base}`)
