@@ -6,7 +6,7 @@
  * --faults A,B     Only these faults. Each takes about half a minute.
  * --runs N         Prints the medians of N runs. Default: 1.
  * --parallel N     How many namespaces share the faults of a run. Each needs about a core. Default: 1.
- * --gateway-only   Leaves out the other routers. A core then carries four namespaces.
+ * --gateway-only   Leaves out the other routers. Each namespace then needs about a quarter of a core.
  * --throughput     Instead compares the requests a second of the gateway with those of 0.10's, for a minute.
  *
  * partial/main.ts has the faults that leave a backend partly working, or that all backends share.
@@ -96,5 +96,5 @@ const [runs, parallel] = [positiveInteger('runs', values.runs), positiveInteger(
 assertCanRun(values.throughput || values['gateway-only'] ? [] : ['haproxy'])
 
 // Builds the release now, before anything is timed.
-rootOf(BASE)
+if (!values['gateway-only'] || values.throughput) rootOf(BASE)
 await (values.throughput ? compareThroughput() : compareFaults(faults, runs, parallel, values['gateway-only']))
