@@ -6,7 +6,7 @@ import { delimiter, dirname, join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { ROOT } from '../repository.ts'
 
-const PROGRAMS = ['npm', 'npx', 'node', 'apt-get', 'promtool', 'chromium', 'ip', 'nft', 'dnsmasq', 'haproxy']
+const PROGRAMS = ['npm', 'npx', 'node', 'apt-get', 'promtool', 'chromium', 'ip', 'nft', 'dnsmasq', 'haproxy', 'nginx']
 const STUBS = [...PROGRAMS.map((name) => `stubs/${name}`), '.ci/newcomer', '.ci/wine']
 
 export class Checkout {
