@@ -50,6 +50,9 @@ const FRESH_MS = 30_000
 /** An update looks at every peer, so it waits for this many tries for each. */
 const TRIES_PER_UPDATE = 2
 
+/** While all tries succeed, only durations can change a verdict, and it takes time to measure a long one. */
+const CALM_UPDATE_MS = 100
+
 export interface Compared {
   readonly weight: number
   /** What the member list says about it. Lower is better. */
@@ -77,7 +80,10 @@ export class Comparison {
   #allNeededUntil = -Infinity
   /** When a try last succeeded at any peer. */
   #answeredAt = -Infinity
+  #updatedAt = -Infinity
   #triesSinceUpdate = 0
+  /** Since that update. */
+  #hasFailure = false
 
   /** How many failures in a row are no chance. */
   get failuresInARow(): number {
@@ -89,13 +95,17 @@ export class Comparison {
   }
 
   /** Counts a try, and returns whether an update is due in a pool of this size. */
-  countTry(peers: number): boolean {
-    return ++this.#triesSinceUpdate >= TRIES_PER_UPDATE * peers
+  countTry(hasSucceeded: boolean, peers: number): boolean {
+    this.#hasFailure ||= !hasSucceeded
+    if (++this.#triesSinceUpdate < TRIES_PER_UPDATE * peers) return false
+    return this.#hasFailure || this.#answeredAt - this.#updatedAt >= CALM_UPDATE_MS
   }
 
   update(peers: readonly Compared[], now: number): void {
     const hasOutlier = peers.some(({ record }) => this.isOutlier(record, now))
+    this.#updatedAt = now
     this.#triesSinceUpdate = 0
+    this.#hasFailure = false
     this.#norm = normOf(peers, now)
     if (!hasOutlier) this.#baseline = this.#norm
     else if (isOverloaded(this.#norm, this.#baseline)) this.#allNeededUntil = now + NEEDED_FOR_MS
