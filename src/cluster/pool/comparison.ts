@@ -50,8 +50,8 @@ const FRESH_MS = 30_000
 /** An update looks at every peer, so it waits for this many tries for each. */
 const TRIES_PER_UPDATE = 2
 
-/** While all tries succeed, only durations can change a verdict, and it takes time to measure a long one. */
-const CALM_UPDATE_MS = 100
+/** The least time between updates while all tries succeed, by the number of peers. Only durations change then, and slowly. */
+const CALM_UPDATE_MS: Limit = { times: 1, plus: 100 }
 
 export interface Compared {
   readonly weight: number
@@ -98,7 +98,7 @@ export class Comparison {
   countTry(hasSucceeded: boolean, peers: number): boolean {
     this.#hasFailure ||= !hasSucceeded
     if (++this.#triesSinceUpdate < TRIES_PER_UPDATE * peers) return false
-    return this.#hasFailure || this.#answeredAt - this.#updatedAt >= CALM_UPDATE_MS
+    return this.#hasFailure || this.#answeredAt - this.#updatedAt >= limitOf(CALM_UPDATE_MS, peers)
   }
 
   update(peers: readonly Compared[], now: number): void {
