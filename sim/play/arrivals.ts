@@ -8,6 +8,10 @@ import { callableHosts } from './clients.ts'
 /** The least time for which they go on once the members agree. */
 const RECOVERY_MS = 15_000
 
+/** A call may only queue a job, so a service can be far behind a load that its test never asked for. */
+const BACKLOG_MS_PER_CALL = 1000
+const LONGEST_BACKLOG_MS = 900_000
+
 export class Arrivals<S, M> {
   readonly #sim: Simulation<S, M>
   readonly #calls: Calls<S, M>
@@ -15,6 +19,7 @@ export class Arrivals<S, M> {
   readonly #clients: ScenarioClients
   readonly #everyMs: number
   readonly #dice: Dice
+  #made = 0
   #open = 0
   #hasStopped = false
 
@@ -39,8 +44,12 @@ export class Arrivals<S, M> {
 
   /** Lets the service recover under load, and then stops. A quiet time must follow, since final conditions rely on one. */
   async finish(): Promise<void> {
-    await this.#sim.run(Math.max(RECOVERY_MS, this.#scenario.calmMs ?? 0))
+    const { calmMs, untimedCalls } = this.#scenario
+    await this.#sim.run(Math.max(RECOVERY_MS, calmMs ?? 0))
     this.#hasStopped = true
+    // A search plays `calmMs` only to confirm a failure, so passing runs do not pay for this.
+    if (calmMs !== undefined && untimedCalls === true)
+      await this.#sim.run(Math.min(this.#made * BACKLOG_MS_PER_CALL, LONGEST_BACKLOG_MS))
   }
 
   #schedule(number: number): void {
@@ -55,6 +64,7 @@ export class Arrivals<S, M> {
   #call(atMs: number): void {
     const hosts = callableHosts(this.#sim, this.#scenario)
     if (hosts.length === 0 || this.#open >= this.#clients.count) return
+    this.#made++
     this.#open++
     const call = { atMs, host: this.#dice.one(hosts), with: this.#dice.one(this.#clients.calls) }
     this.#calls.begin(call, () => this.#open--)

@@ -190,6 +190,17 @@ describe("The slow services and reused addresses of 'harsh'", () => {
     expect(untried).not.toContain('address-reuse')
   })
 
+  it('give a service that only queues its jobs the time to do them', async () => {
+    const [scenario] = generate({ faults: 'harsh', members: 2, seed: 9, runs: 2 })
+    const queueing = {
+      service: () => ({ doneAt: 0 }),
+      call: (queue) => void (queue.doneAt = Math.max(queue.doneAt, Date.now()) + 800),
+      finally: { 'all jobs are done': (sim) => sim.call('m0', (queue) => queue.doneAt <= Date.now()) },
+    }
+    const clients = { ...scenario.clients, perSecond: 5, hosts: ['m0'] }
+    expect((await examine({ ...scenario, clients }, queueing)).report.outcome).toEqual({ ok: true })
+  })
+
   describe('with callTimeoutMs', () => {
     const [scenario] = generate({ faults: 'harsh', members: 2, seed: 9, runs: 2 })
     const asking = {
