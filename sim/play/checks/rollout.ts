@@ -5,7 +5,7 @@ import { durationText } from '../../report/words.ts'
 import type { OpenCall } from '../../service/open-calls.ts'
 import type { Simulation } from '../../simulation/simulation.ts'
 
-/** `call` is a kill at the end of the grace period that the test's own calls explain. */
+/** `call` is a kill at the end of the grace period that one of the test's own calls explains. */
 type Problem = 'ready' | 'grace' | 'call' | 'exit'
 
 interface ProblemTraits {
@@ -19,6 +19,10 @@ const CLEAN_EXIT_CODES: readonly number[] = [0, 143]
 
 const GRACE_REMEDY =
   'Its SIGTERM handler should leave the cluster, and then exit or close what keeps the process alive.'
+
+/** Nothing tells such calls from a broken handler beside them, so both are named. */
+const OVERLAP_NOTE =
+  ". The test's calls overlapped, which alone keeps a process alive, so let them fail at once on a host that is stopping"
 
 /** Tests match this text. */
 export const KILL_WARNING: string = `A process was killed at the end of its grace period. ${GRACE_REMEDY}`
@@ -59,12 +63,14 @@ export class RolloutVerdict<S, M> {
   /** Must be called when a process that was told to stop has ended. */
   stopped(host: string, sinceMs: number, graceMs: number): void {
     const { status, wasExcused, openCalls } = this.#sim.processOf(host)
-    const report = (problem: Problem, what: string): void =>
-      this.#report(problem, `${host} ${what}${openCallText(openCalls?.oldest)}`)
+    const report = (problem: Problem, what: string, note: string = ''): void =>
+      this.#report(problem, `${host} ${what}${openCallText(openCalls?.oldest)}${note}`)
     if (status.signal === 'SIGKILL' && this.#sim.now >= sinceMs + graceMs) {
-      // Under a steady load some call is open at any kill, so calls must account for most of the wait.
-      const problem = (openCalls?.sinceMs ?? Infinity) <= sinceMs + graceMs / 2 ? 'call' : 'grace'
-      report(problem, `was killed at the end of its grace period of ${durationText(graceMs)}`)
+      // Under a steady load some call is open at any kill, so one call must account for most of the wait.
+      const halfwayMs = sinceMs + graceMs / 2
+      const what = `was killed at the end of its grace period of ${durationText(graceMs)}`
+      if ((openCalls?.oldest?.atMs ?? Infinity) <= halfwayMs) report('call', what)
+      else report('grace', what, (openCalls?.sinceMs ?? Infinity) <= halfwayMs ? OVERLAP_NOTE : '')
     } else if (!CLEAN_EXIT_CODES.includes(status.exitCode ?? 0) && !wasExcused)
       report('exit', `exited with code ${status.exitCode} when it was told to stop`)
     else if ((status.signal ?? 'SIGTERM') !== 'SIGTERM' && !this.#wasKilledByTest(host, sinceMs))

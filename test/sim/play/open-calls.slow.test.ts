@@ -48,10 +48,10 @@ it('So is a sim.call()', async () => {
   expect(headline).toContain("the test's call, made at 1000 ms, was still open. An open call keeps its process alive")
 })
 
-it('Short calls that overlap keep a process alive together', async () => {
+it('Short calls that overlap are named beside the handler, since either may keep the process alive', async () => {
   const scenario = scenarioOf([callAt(1000), stop('m2'), callAt(1900), callAt(2800), callAt(3700)])
-  const headline = await headlineOf(scenario, { service: leaves, call: takes(1000) })
-  expect(headline).toContain('An open call keeps its process alive')
+  const headline = await headlineOf(scenario, { service: ignores, call: takes(1000) })
+  expect(headline).toMatch(/calls overlapped, which alone keeps a process alive.* Its SIGTERM handler should/)
 })
 
 it('A handler that hangs is blamed, although a late call is open', async () => {
