@@ -5,6 +5,7 @@ import { toldOf } from './deprecated/json-output.ts'
 import { DISCOVERY_HINT } from './entry-file.ts'
 import type { UserCode } from './user-code.ts'
 import type { FaultKind } from '../kernel/faults.ts'
+import { hasSlowService } from '../play/fault-table.ts'
 import { DISCOVERY } from '../play/checks/program-convergence.ts'
 import type { History } from '../report/history.ts'
 import { shortened } from '../report/words.ts'
@@ -96,6 +97,7 @@ export function runLines(run: Run, chart: readonly string[], width: number): rea
   const { scenario, report: { outcome, faults, convergedAfterMs, ratio = 0, boundMs, endedAtMs, traceHash }, tookMs } = run
   const [opening = ''] = sentencesOf(scenario, run.output !== undefined)
   const counts = Object.entries(faults).map(([kind, times]) => `${kind} (${counted(times, unitOf(kind as FaultKind))})`)
+  if (hasSlowService(scenario)) counts.push('slow-service')
   const convergence = convergedAfterMs === undefined ? `not within the bound of ${duration(boundMs)}`
     : `${duration(convergedAfterMs)} after the last fault, ${Number((100 * ratio).toPrecision(2))}% of the bound of ${duration(boundMs)}`
   const paragraphs = [

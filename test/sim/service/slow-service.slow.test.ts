@@ -53,6 +53,18 @@ describe.each([false, true])('The messages to a slow service (thread: %s)', (thr
     expect(handled.filter((line) => line.startsWith('slow'))).toEqual(expected)
   })
 
+  it('are late again once a shorter period within a longer one has ended', async () => {
+    const { sim, handled } = members({ thread })
+    await sim.run(1170)
+    sim.slowService(slow, 20_000, BY_MS)
+    sim.slowService(slow, 2000, 700)
+    for (const _ of [1, 2]) {
+      await sim.call(caller, (cluster) => cluster.send(slow, sim.now))
+      await sim.run(3000)
+    }
+    expect(handled).toEqual(['slow 700', `slow ${BY_MS}`])
+  })
+
   it('do not hold up broadcasts, or the replies to its own requests', async () => {
     const { sim, handled } = members({ thread })
     await sim.run(1170)
