@@ -6,9 +6,9 @@ import { type Grace, SharedClient } from './shared-client.ts'
 /** A single timeout can set a peer aside, and is not worth a new connection. */
 const FAILURES_IN_A_ROW = 2
 
-/** How long a client may fail from its first use, since it may be connecting. That doubles with each client that fails in turn. */
-const FIRST_PATIENCE_MS = 2000
-const LONGEST_PATIENCE_MS = 30_000
+/** How long a client is kept from its first use. One that has never succeeded may still be connecting. */
+const LEAST_LIFE_MS = 2000
+const CONNECTING_MS = 30_000
 
 /** Work that outlives its timeout, such as an upload, must not be cut off only because other calls fail. */
 const REPLACED: Grace = { ms: 300_000, unref: true }
@@ -19,12 +19,12 @@ const RETIRED: Grace = { ms: 1000, unref: false }
 export class Clients<Client> {
   readonly #lifecycle: ClientLifecycle<Client>
   #current: SharedClient<Client>
-  /** Those that are not closed yet. Bound: one for each {@link FIRST_PATIENCE_MS} of their grace and their open calls. */
+  /** Those that are not closed yet. Bound: one for each {@link LEAST_LIFE_MS} of their grace and their open calls. */
   readonly #replaced = new Set<SharedClient<Client>>()
-  /** Of the current client, as is the next. */
+  /** Of the current client, as are the next two. */
   #failures = 0
   #firstUsedAt: number | undefined
-  #patienceMs = FIRST_PATIENCE_MS
+  #hasSucceeded = false
 
   constructor(lifecycle: ClientLifecycle<Client>) {
     this.#lifecycle = lifecycle
@@ -39,7 +39,7 @@ export class Clients<Client> {
     if (client !== this.#current) return
     this.#firstUsedAt ??= startedAt
     this.#failures = 0
-    this.#patienceMs = FIRST_PATIENCE_MS
+    this.#hasSucceeded = true
   }
 
   /** Returns whether the client has had its chance. One that failed to open is opened again anyway. */
@@ -49,7 +49,8 @@ export class Clients<Client> {
   ): boolean {
     if (client !== this.#current || !hasBegun) return false
     this.#firstUsedAt ??= startedAt
-    return ++this.#failures >= FAILURES_IN_A_ROW && startedAt - this.#firstUsedAt >= this.#patienceMs
+    const patienceMs = this.#hasSucceeded ? LEAST_LIFE_MS : CONNECTING_MS
+    return ++this.#failures >= FAILURES_IN_A_ROW && startedAt - this.#firstUsedAt >= patienceMs
   }
 
   /** The next attempt opens a new client, even while the old one has calls. */
@@ -58,7 +59,7 @@ export class Clients<Client> {
     this.#current = new SharedClient(this.#lifecycle)
     this.#failures = 0
     this.#firstUsedAt = undefined
-    this.#patienceMs = Math.min(2 * this.#patienceMs, LONGEST_PATIENCE_MS)
+    this.#hasSucceeded = false
     this.#replaced.add(old)
     void old.close(REPLACED).then(() => this.#replaced.delete(old))
   }

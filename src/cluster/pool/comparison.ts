@@ -23,8 +23,11 @@ const FEWEST_FOR_OUTLIERS = 3
 const OVERLOAD_FAILURES: Limit = { times: 2, plus: 0.03 }
 const OVERLOAD_MS: Limit = { times: 2, plus: 50 }
 
+/** A shorter rise of the durations may be a stall that all peers share. */
+const LEAST_QUEUEING_MS = 1000
+
 /** Each test of whether the others can do without an outlier overloads them again, so such tests are rare. */
-const NEEDED_FOR_MS = 60_000
+export const NEEDED_FOR_MS = 60_000
 
 /** A duration, against the longest of the usual ones. Zones, long tails and mixed requests stay below it. */
 const SLOW_MS: Limit = { times: 4, plus: 50 }
@@ -78,6 +81,8 @@ export class Comparison {
   #baseline = this.#norm
   /** Until then, the pool needs the capacity of its outliers. */
   #allNeededUntil = -Infinity
+  /** Since when calls have queued at the others, in every update. */
+  #queueingSince: number | undefined
   /** When a try last succeeded at any peer. */
   #answeredAt = -Infinity
   #updatedAt = -Infinity
@@ -88,6 +93,10 @@ export class Comparison {
   /** How many failures in a row are no chance. */
   get failuresInARow(): number {
     return LEAST_FAILURES_IN_A_ROW + Math.floor(MORE_IN_A_ROW_PER_SHARE * this.#norm.leastFailureShare)
+  }
+
+  get hasEnoughForOutliers(): boolean {
+    return this.#norm.peers >= FEWEST_FOR_OUTLIERS
   }
 
   onSuccess(now: number): void {
@@ -108,12 +117,16 @@ export class Comparison {
     this.#hasFailure = false
     this.#norm = normOf(peers, now)
     if (!hasOutlier) this.#baseline = this.#norm
-    else if (isOverloaded(this.#norm, this.#baseline)) this.#allNeededUntil = now + NEEDED_FOR_MS
+    const isQueueing = this.#norm.shortestMs > limitOf(OVERLOAD_MS, this.#baseline.shortestMs)
+    const isShedding = this.#norm.failureShare > limitOf(OVERLOAD_FAILURES, this.#baseline.failureShare)
+    this.#queueingSince = isQueueing ? (this.#queueingSince ?? now) : undefined
+    if (isShedding || now - (this.#queueingSince ?? now) >= LEAST_QUEUEING_MS)
+      this.#allNeededUntil = now + NEEDED_FOR_MS
   }
 
   /** Whether it fails far more often than the others, and they can do without it. */
   isOutlier({ failureShare }: TrackRecord, now: number): boolean {
-    if (this.#norm.peers < FEWEST_FOR_OUTLIERS || now < this.#allNeededUntil) return false
+    if (!this.hasEnoughForOutliers || now < this.#allNeededUntil) return false
     return failureShare > limitOf(OUTLIER, Math.min(this.#baseline.failureShare, this.#norm.failureShare))
   }
 
@@ -139,13 +152,6 @@ export class Comparison {
 
 function limitOf({ times, plus }: Limit, base: number): number {
   return times * base + plus
-}
-
-function isOverloaded(norm: Norm, before: Norm): boolean {
-  return (
-    norm.failureShare > limitOf(OVERLOAD_FAILURES, before.failureShare) ||
-    norm.shortestMs > limitOf(OVERLOAD_MS, before.shortestMs)
-  )
 }
 
 /** Only the peers that get calls count. Those of a worse rank get none, and may have crashed with a clean record. */

@@ -39,6 +39,24 @@ describe('A peer that fails a third of its calls', () => {
     expect(shares()).toEqual([0.5, 0.5])
   })
 
+  it('is set aside in a pool of two if they hang', async () => {
+    const { play, reply, keyOf } = await trafficWorld(2, { timeoutMs: 1000 })
+    const keys = [A, B].map(keyOf)
+    const hangs = flaky(A, 3)
+    const serve = (peer) => (hangs(peer) ? never() : reply(5))
+    const all = await play({ perSecond: 20, forMs: 20_000 }, serve, (index) => ({ key: keys[index % 2] }))
+    expect(all.lost).toBeLessThan(0.12)
+  })
+
+  it('is avoided although all peers stall now and then', async () => {
+    const { play, reply } = await trafficWorld(5)
+    const failureShare = flaky(A, 3)
+    const serve = (peer, { atMs }) =>
+      reply(Math.max(5, (atMs % 5000 > 4550 ? 5005 : 0) - (atMs % 5000)), failureShare(peer))
+    const all = await play({ perSecond: 100, forMs: 20_000 }, serve)
+    expect(all.between(6000).lost).toBeLessThan(0.02)
+  })
+
   it('starts with a short backoff, although an earlier fault had a long one', async () => {
     const { sim, play, reply, stats } = await trafficWorld(3)
     await play({ perSecond: 10, forMs: 33_000 }, (peer) => reply(5, Number(peer === A)))
@@ -77,6 +95,45 @@ describe('An outlier returns if the others', () => {
     expect(lost).toBeLessThan(0.06)
     expect(longestMs).toBeLessThan(400)
   })
+})
+
+describe('Bursts that need every peer overload none, although one', () => {
+  /** Each of three peers rejects calls beyond 12. Resolves with the number of such calls in 12 bursts of 30. */
+  async function rejectedInBursts(serveAtA) {
+    const { sim, pool, reply } = await trafficWorld(3)
+    const open = { [A]: 0, [B]: 0, [C]: 0 }
+    let rejected = 0
+    function serve(peer) {
+      if (open[peer] === 12) return (rejected++, reply(2, 1))
+      open[peer]++
+      return (peer === A ? serveAtA(reply) : reply(10)).finally(() => open[peer]--)
+    }
+    for (let burst = 0; burst < 12; burst++) {
+      for (let call = 0; call < 30; call++) pool.run(serve).catch(() => {})
+      await sim.run(4013)
+    }
+    return rejected
+  }
+
+  // Finding the limit of the other two costs a call at each.
+  it('fails more often', async () => {
+    const failureShare = flaky(A, 4)
+    expect(await rejectedInBursts((reply) => reply(10, failureShare(A)))).toBeLessThanOrEqual(2)
+  })
+
+  it('is slow', async () => {
+    expect(await rejectedInBursts((reply) => reply(150))).toBeLessThanOrEqual(2)
+  })
+})
+
+it('An outlier that has broken wholly gets no part of a burst', async () => {
+  const { sim, pool, play, reply } = await trafficWorld(3)
+  const failureShare = flaky(A, 3)
+  await play({ perSecond: 20, forMs: 20_000 }, (peer, { atMs }) =>
+    reply(5, atMs < 5000 ? failureShare(peer) : Number(peer === A)),
+  )
+  const burst = Array.from({ length: 30 }, () => pool.run((peer) => reply(5).then(() => peer)))
+  expect((await sim.settle(Promise.all(burst))).filter((peer) => peer === A).length).toBeLessThanOrEqual(1)
 })
 
 it('A bad release on three peers of five is avoided', async () => {

@@ -55,13 +55,29 @@ describe('A call that may be repeated', () => {
     ['another peer joins', (sim) => sim.add(B), B],
     ['its peer restarts', (sim) => sim.restart(A), A],
   ])('that had nowhere to go moves on once %s', async (_, act, next) => {
-    const { sim, pool, untilListed } = await removalWorld(1, { timeoutMs: Infinity })
+    const { sim, pool, untilListed } = await removalWorld(1, { timeoutMs: 60_000 })
     let tries = 0
     const call = pool.run((peer) => (tries++ === 0 ? never() : peer), { retry: true })
     sim.crash(A)
     await untilListed(0)
     act(sim)
-    expect(await sim.settle(call)).toBe(next)
+    expect(await sim.settle(call, { withinMs: 15_000 })).toBe(next)
+  })
+
+  it('ends at the removal of the only peer if it has no timeout, so that the pool can close', async () => {
+    const { sim, pool, clients } = await removalWorld(1, { timeoutMs: Infinity })
+    const call = pool.run(never, { retry: true }).catch((error) => error)
+    await sim.run(13)
+    sim.crash(A)
+    expect(await sim.settle(call, { withinMs: 15_000 })).toMatchObject(EMPTY)
+    await sim.settle(pool.close(), { withinMs: 1001 })
+    expect(clients.closed).toBe(1)
+  })
+
+  it('goes on without a timeout while the only peer is kept', async () => {
+    const { run, sleep, cluster, blockGossip } = await removalWorld(1, { ...KEEP, timeoutMs: Infinity })
+    blockGossip()
+    expect([await run(() => sleep(25_000, 'reply'), { retry: true }), cluster.peers()]).toEqual(['reply', []])
   })
 })
 

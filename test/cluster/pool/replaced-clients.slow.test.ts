@@ -38,7 +38,8 @@ describe('Connections that break are replaced, and closed once,', () => {
     const { sim, play, reply, clients, breakAll, closeAndCount } = await connectionWorld(peers, options)
     sim.at(sim.now + 3013, breakAll)
     const all = await play({ perSecond: 15, forMs: 12_000 }, ({ isBroken }) => (isBroken ? broken() : reply(5)))
-    expect(all.between(5000).lost).toBe(0)
+    // A trial that hangs takes a timeout longer to fail.
+    expect(all.between(broken === never ? 5500 : 5000).lost).toBe(0)
     expect(all.between(9000).shares()).toEqual(Array(peers).fill(expect.closeTo(1 / peers, 1)))
     expect([clients.length, await closeAndCount()]).toEqual([2 * peers, new Set([1])])
   })
@@ -51,6 +52,20 @@ describe('A client stays', () => {
     expect([stats().failures, clients.length]).toEqual([1, 1])
   })
 
+  it('through a short stall of all peers', async () => {
+    const { play, reply, clients, stats } = await connectionWorld(3)
+    await play({ perSecond: 20, forMs: 7000 }, (_, { atMs }) => reply(atMs >= 3013 && atMs < 4413 ? 4413 - atMs : 5))
+    expect([stats().failures > 10, clients.length]).toEqual([true, 3])
+  })
+
+  it('while it connects in the background', async () => {
+    const { sim, play, reply, clients } = await connectionWorld(2)
+    const all = await play({ perSecond: 10, forMs: 9000 }, ({ openedAt }) =>
+      reply(Math.max(5, openedAt + 7013 - sim.now)),
+    )
+    expect([all.between(7200).lost, clients.length]).toEqual([0, 2])
+  })
+
   it('if there is no open()', async () => {
     const closed = []
     const { play } = await trafficWorld(1, { close: (endpoint) => closed.push(endpoint) })
@@ -60,6 +75,7 @@ describe('A client stays', () => {
 
   it('while a call outlives its timeout, although it has been replaced', async () => {
     const { sim, run, play, sleep, clients } = await connectionWorld(1)
+    await run(() => {})
     const endsAt = sim.now + 61_013
     await run(() => sleep(endsAt - sim.now))
     await play({ perSecond: 2, forMs: 4000 }, fail)
