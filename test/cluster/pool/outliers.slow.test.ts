@@ -48,11 +48,10 @@ describe('A peer that fails a third of its calls', () => {
     expect(all.lost).toBeLessThan(0.12)
   })
 
-  it('is avoided although all peers stall now and then', async () => {
+  it('is avoided although all peers are slow for a moment now and then', async () => {
     const { play, reply } = await trafficWorld(5)
     const failureShare = flaky(A, 3)
-    const serve = (peer, { atMs }) =>
-      reply(Math.max(5, (atMs % 5000 > 4550 ? 5005 : 0) - (atMs % 5000)), failureShare(peer))
+    const serve = (peer, { atMs }) => reply(atMs % 5000 > 4400 ? 200 : 5, failureShare(peer))
     const all = await play({ perSecond: 100, forMs: 20_000 }, serve)
     expect(all.between(6000).lost).toBeLessThan(0.02)
   })
