@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { systemError } from '../cluster/fakes.ts'
 import { Town } from '../cluster/virtual-clusters.ts'
-import { sample } from '../full.ts'
+import { IS_FULL, sample } from '../full.ts'
 import { ordinaryOptions, podName } from '../ordinary.ts'
 
 const SEED = '10.0.0.1'
@@ -95,7 +95,7 @@ describe.each(Object.entries(SOURCES))('H3 With %s,', (_, source) => {
     await site.expectWholeAfter(3000)
   })
 
-  it('a member that has been alone for an hour finds the seed at once when it is back', async () => {
+  it.runIf(IS_FULL)('a member that has been alone for an hour finds the seed at once when it is back', async () => {
     const site = await new Site(source).form(2)
     await site.restart([0], HOUR_MS + 713)
     await site.expectWholeAfter(3000)
@@ -120,7 +120,7 @@ describe.each(Object.entries(SOURCES))('H3 With %s,', (_, source) => {
     await site.expectWholeAfter(5500)
   })
 
-  it('a cluster that was off for a weekend forms again', async () => {
+  it.runIf(IS_FULL)('a cluster that was off for a weekend forms again', async () => {
     const site = await new Site(source).form(4)
     await site.restart([0, 1, 2, 3], 62 * HOUR_MS + 713)
     await site.expectWholeAfter(3000)

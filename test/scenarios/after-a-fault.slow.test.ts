@@ -1,17 +1,23 @@
 import { expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { bounds } from '../../src/index.ts'
+import { sample } from '../full.ts'
 
 const KEYS = [Buffer.alloc(32, 7)]
 
-it.each([
-  { members: 6, stallsMs: [6000, 6000] },
-  { members: 6, stallsMs: [3123, 3123], keys: KEYS },
-  { members: 6, stallsMs: [4567, 6789] },
-  { members: 6, stallsMs: [5432, 5432], times: 3 },
-  { members: 4, stallsMs: [5432, 5432] },
-  { members: 20, stallsMs: Array(5).fill(6000) },
-])('L3 Stalls of $stallsMs ms among $members members do not slow a later detection', async (row) => {
+it.each(
+  sample(
+    [
+      { members: 6, stallsMs: [6000, 6000] },
+      { members: 6, stallsMs: [3123, 3123], keys: KEYS },
+      { members: 6, stallsMs: [4567, 6789] },
+      { members: 6, stallsMs: [5432, 5432], times: 3 },
+      { members: 4, stallsMs: [5432, 5432] },
+      { members: 20, stallsMs: Array(5).fill(6000) },
+    ],
+    3,
+  ),
+)('L3 Stalls of $stallsMs ms among $members members do not slow a later detection', async (row) => {
   const { members, stallsMs, keys, times = 1 } = row
   for (const seed of [1, 2, 3, 4]) {
     await using sim = new Simulation({ seed, members, warm: true, checks: false, options: () => ({ keys }) })
@@ -27,14 +33,19 @@ it.each([
   }
 })
 
-it.each([
-  { members: 15, reached: 1, forMs: 61_234, keys: KEYS },
-  // The newcomer removes a peer that it has never reached.
-  { members: 30, reached: 1, forMs: 280_000, seed: 2 },
-  { members: 30, reached: 1, forMs: 75_000 },
-  { members: 30, reached: 3, forMs: 41_234 },
-  { members: 70, reached: 1, forMs: 37_654 },
-])('V7 $members members soon list a newcomer that a firewall hid for $forMs ms', async (row) => {
+it.each(
+  sample(
+    [
+      { members: 15, reached: 1, forMs: 61_234, keys: KEYS },
+      // The newcomer removes a peer that it has never reached.
+      { members: 30, reached: 1, forMs: 280_000, seed: 2 },
+      { members: 30, reached: 1, forMs: 75_000 },
+      { members: 30, reached: 3, forMs: 41_234 },
+      { members: 70, reached: 1, forMs: 37_654 },
+    ],
+    3,
+  ),
+)('V7 $members members soon list a newcomer that a firewall hid for $forMs ms', async (row) => {
   const { members, reached, forMs, keys, seed = 1 } = row
   await using sim = new Simulation({ seed, members, warm: true, checks: false, options: () => ({ keys }) })
   await sim.run(1000)

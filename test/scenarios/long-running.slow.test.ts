@@ -4,6 +4,7 @@ import { Simulation } from '../../sim/index.ts'
 import { formerMembers } from '../../sim/play/internal.ts'
 import { HISTORY_LIMITS } from '../../src/layers/history/log.ts'
 import { GONE_ROOM, LEFT_ROOM } from '../../src/protocol/members/table.ts'
+import { sample } from '../full.ts'
 import { ORDINARY_KEY, ordinaryOptions, podName, podNames } from '../ordinary.ts'
 import { askWhy, OPERATOR, OPERATOR_OPTIONS } from '../programs/why/ask.ts'
 
@@ -21,7 +22,7 @@ async function started(earlierFailures = 0) {
   return { sim, add }
 }
 
-describe.each(['leave', 'exit'])('After hundreds of jobs that end with %s,', (end) => {
+describe.each(sample(['leave', 'exit']))('After hundreds of jobs that end with %s,', (end) => {
   it('why still explains an earlier crash and its return, and a return that comes later', async () => {
     const { sim, add } = await started()
     await using _ = sim

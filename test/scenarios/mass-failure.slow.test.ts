@@ -1,6 +1,7 @@
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { bounds } from '../../src/index.ts'
+import { sample } from '../full.ts'
 
 const KEYS = [Buffer.alloc(32, 7)]
 
@@ -18,12 +19,17 @@ async function idleCluster(seed, size, options = {}) {
 }
 
 describe('P9 S5 Many failures at once', () => {
-  it.each([
-    { size: 8, lost: 4, fault: 'split', seeds: 9 },
-    { size: 8, lost: 3, fault: 'vanish', seeds: 9 },
-    { size: 50, lost: 25, fault: 'split', seeds: 1 },
-    { size: 50, lost: 17, fault: 'vanish', seeds: 1 },
-  ])('are known soon after one would be: $lost of $size $fault', async ({ size, lost, fault, seeds }) => {
+  it.each(
+    sample(
+      [
+        { size: 8, lost: 4, fault: 'split', seeds: 9 },
+        { size: 8, lost: 3, fault: 'vanish', seeds: 9 },
+        { size: 50, lost: 25, fault: 'split', seeds: 1 },
+        { size: 50, lost: 17, fault: 'vanish', seeds: 1 },
+      ],
+      2,
+    ),
+  )('are known soon after one would be: $lost of $size $fault', async ({ size, lost, fault, seeds }) => {
     for (let seed = 1; seed <= seeds; seed++) {
       await using sim = await idleCluster(seed, size)
       const group = sim.hosts.slice(0, lost)
@@ -43,7 +49,7 @@ describe('P9 S5 Many failures at once', () => {
   })
 })
 
-describe.each(['lan', 'wan', 'local', 'fast'])('S6 toleratedStallMs under %s', (profile) => {
+describe.each(sample(['lan', 'wan', 'local', 'fast'], 2))('S6 toleratedStallMs under %s', (profile) => {
   /** The fault begins at the worst moment, as a ping leaves for its victim. */
   async function removes(seed, size, fault, share) {
     await using sim = await idleCluster(seed, size, { profile })
@@ -71,7 +77,7 @@ describe.each(['lan', 'wan', 'local', 'fast'])('S6 toleratedStallMs under %s', (
 })
 
 describe('H3 The only seed, restarted last in a rolling deploy', () => {
-  it.each([550, 700, 930, 2100, 4300])(
+  it.each(sample([550, 700, 930, 2100, 4300], 2))(
     'is back on every list within seconds, after %i ms of downtime',
     async (downMs) => {
       await using sim = new Simulation({

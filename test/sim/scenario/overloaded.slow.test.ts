@@ -2,6 +2,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { describeScenario, drawScenario, parseScenario, play, scenarioText } from '../../../sim/index.ts'
 import { drawOverloaded } from '../../../sim/scenario/overloaded.ts'
 import { CpuWait } from '../../../src/protocol/overload/cpu-wait.ts'
+import { sample } from '../../full.ts'
 import { worldOf } from '../plans.ts'
 
 const drawn = (limits = {}) => Array.from({ length: 1000 }, (_, seed) => drawOverloaded(seed, limits) ?? []).flat()
@@ -42,7 +43,7 @@ describe('Overloaded scenarios', () => {
   })
 
   // At the generated load, arrivals cost so few packets that members survive them even without feedback. A scale-out needs none at all.
-  it.each(['restart', 'heal'])('catch a mutant without feedback if slowed, after the step %s', async (kind) => {
+  it.each(sample(['restart', 'heal']))('catch a mutant without feedback if slowed, after the step %s', async (kind) => {
     const mutant = vi.spyOn(CpuWait.prototype, 'onWakeUp').mockReturnValue(0)
     const scenarios = [1.25, 1.5].flatMap((factor) => OVERLOADED.filter(has(kind)).map(slowed(factor)))
     while (scenarios.length > 0 && (await play(scenarios[0])).outcome.checker !== 'overload') scenarios.shift()
