@@ -66,7 +66,7 @@ export class Roster<M, Client> {
     this.#peers.set(member.name, peer)
     this.#stopKeeping(peer)
     this.#context.onChange(peer)
-    if (isNew) for (const dead of this.#dead) dead.moveCallsOn()
+    if (isNew) for (const removed of [...this.#dead, ...this.#kept.keys()]) removed.moveCallsOn()
   }
 
   /** Gossip and calls now agree that it has failed. */
@@ -77,7 +77,10 @@ export class Roster<M, Client> {
   /** Open tries go on. Resolves once all clients are closed. */
   async close(): Promise<void> {
     this.#isClosed = true
+    const kept = [...this.#kept.keys()]
     for (const peer of this.#peers.values()) this.#retire(peer)
+    // Only now, so that no call is withdrawn for a peer that is about to be retired.
+    for (const peer of kept) this.#takeForDead(peer)
     await Promise.all(this.#retired.values())
   }
 

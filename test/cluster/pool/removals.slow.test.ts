@@ -52,10 +52,11 @@ describe('A call that may be repeated', () => {
   })
 
   it.each([
-    ['another peer joins', (sim) => sim.add(B), B],
-    ['its peer restarts', (sim) => sim.restart(A), A],
-  ])('that had nowhere to go moves on once %s', async (_, act, next) => {
-    const { sim, pool, untilListed } = await removalWorld(1, { timeoutMs: 60_000 })
+    ['another peer joins', (sim) => sim.add(B), B, {}],
+    ['another peer joins, although its own is kept', (sim) => sim.add(B), B, KEEP],
+    ['its peer restarts', (sim) => sim.restart(A), A, {}],
+  ])('that had nowhere to go moves on once %s', async (_, act, next, options) => {
+    const { sim, pool, untilListed } = await removalWorld(1, { ...options, timeoutMs: 60_000 })
     let tries = 0
     const call = pool.run((peer) => (tries++ === 0 ? never() : peer), { retry: true })
     sim.crash(A)
@@ -72,6 +73,15 @@ describe('A call that may be repeated', () => {
     expect(await sim.settle(call, { withinMs: 15_000 })).toMatchObject(EMPTY)
     await sim.settle(pool.close(), { withinMs: 1001 })
     expect(clients.closed).toBe(1)
+  })
+
+  it('ends at a kept peer when the pool closes, if it has no timeout', async () => {
+    const { sim, pool, clients, untilListed } = await removalWorld(1, { ...KEEP, timeoutMs: Infinity })
+    const call = pool.run(never, { retry: true }).catch((error) => error)
+    sim.crash(A)
+    await untilListed(0)
+    await sim.settle(pool.close(), { withinMs: 1001 })
+    expect([await call, clients.closed]).toMatchObject([EMPTY, 1])
   })
 
   it('goes on without a timeout while the only peer is kept', async () => {
