@@ -14,7 +14,12 @@ export class Capacity {
 
   /** One call more than is proven, so that the limit can grow. */
   limitAt(now: number): number {
-    return now < this.#heldUntil ? this.#proven : this.#proven + 1
+    return this.wasExceeded(now) ? this.#proven : this.#proven + 1
+  }
+
+  /** Whether a try has recently failed at a load that is not proven. */
+  wasExceeded(now: number): boolean {
+    return now < this.#heldUntil
   }
 
   onSuccess(load: number): void {

@@ -125,6 +125,32 @@ describe('Bursts that need every peer overload none, although one', () => {
   })
 })
 
+it('An outlier takes its own keys back if bursts overload the others, and no other key moves', async () => {
+  const { sim, pool, play, reply, ownerOf, keyOf } = await trafficWorld(3)
+  const keys = [A, B, C].map(keyOf)
+  const failureShare = flaky(A, 3)
+  await play({ perSecond: 20, forMs: 5000 }, (peer) => reply(5, failureShare(peer)))
+  const open = { [A]: 0, [B]: 0, [C]: 0 }
+  const rejectedIn = []
+  const strays = []
+  function serve(peer, key, burst) {
+    if (peer !== ownerOf(key) && ownerOf(key) !== A) strays.push(key)
+    if (open[peer] === 12) return (rejectedIn.push(burst), reply(2, 1))
+    open[peer]++
+    return reply(10, failureShare(peer)).finally(() => open[peer]--)
+  }
+  for (let burst = 0; burst < 10; burst++) {
+    for (let call = 0; call < 30; call++) {
+      const key = keys[call % 3]
+      pool.run((peer) => serve(peer, key, burst), { key }).catch(() => {})
+    }
+    await sim.run(1013)
+  }
+  // Finding the limit costs a part of one burst.
+  expect(new Set(rejectedIn).size).toBeLessThanOrEqual(1)
+  expect(strays).toEqual([])
+})
+
 it('An outlier that has broken wholly gets no part of a burst', async () => {
   const { sim, pool, play, reply } = await trafficWorld(3)
   const failureShare = flaky(A, 3)
