@@ -16,6 +16,9 @@ interface Limit {
 /** An outlier's share of failures, against the typical one. */
 const OUTLIER: Limit = { times: 2, plus: 0.1 }
 
+/** A share of failures that chance explains, against the best peer's. */
+const NEAR_BEST: Limit = { times: 2, plus: 0.05 }
+
 /** Of two peers, one would have to take twice its load. */
 const FEWEST_FOR_OUTLIERS = 3
 
@@ -95,7 +98,7 @@ export class Comparison {
     return LEAST_FAILURES_IN_A_ROW + Math.floor(MORE_IN_A_ROW_PER_SHARE * this.#norm.leastFailureShare)
   }
 
-  get hasEnoughForOutliers(): boolean {
+  get #hasEnoughForOutliers(): boolean {
     return this.#norm.peers >= FEWEST_FOR_OUTLIERS
   }
 
@@ -126,8 +129,13 @@ export class Comparison {
 
   /** Whether it fails far more often than the others, and they can do without it. */
   isOutlier({ failureShare }: TrackRecord, now: number): boolean {
-    if (!this.hasEnoughForOutliers || now < this.#allNeededUntil) return false
+    if (!this.#hasEnoughForOutliers || now < this.#allNeededUntil) return false
     return failureShare > limitOf(OUTLIER, Math.min(this.#baseline.failureShare, this.#norm.failureShare))
+  }
+
+  /** Whether it fails about as seldom as the best of three or more. The typical peer may itself be a bad one. */
+  isAmongBest({ failureShare }: TrackRecord): boolean {
+    return this.#hasEnoughForOutliers && failureShare <= limitOf(NEAR_BEST, this.#norm.leastFailureShare)
   }
 
   /** The factor for its turns. It is 1 unless even its shortest recent call was slow, and then falls steeply. */

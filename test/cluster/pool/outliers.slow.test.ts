@@ -167,6 +167,16 @@ it('A bad release on three peers of five is avoided', async () => {
   expect((await play({ perSecond: 100, forMs: 15_000 }, serve)).lost).toBeLessThan(0.1)
 })
 
+it('Two peers of three at which some calls hang are set aside, although later calls succeed there', async () => {
+  const { play, reply, keyOf } = await trafficWorld(3, { timeoutMs: 1000 })
+  const keys = [A, B, C].map(keyOf)
+  const hangs = [flaky(A, 3), flaky(B, 3)]
+  const serve = (peer) => (hangs.some((hangsAt) => hangsAt(peer)) ? never() : reply(5))
+  const all = await play({ perSecond: 20, forMs: 20_000 }, serve, (index) => ({ key: keys[index % 3] }))
+  // A pool that avoids no peer loses 0.22.
+  expect(all.between(5000).lost).toBeLessThan(0.17)
+})
+
 describe('A peer that is many times slower', () => {
   it('gets few calls of a quiet caller, but some, and its share after the repair', async () => {
     const { play, reply } = await trafficWorld(5)
