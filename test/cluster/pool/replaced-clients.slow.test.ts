@@ -58,6 +58,12 @@ describe('A client stays', () => {
     expect([stats().failures > 10, clients.length]).toEqual([true, 3])
   })
 
+  it('through a short run of errors at all peers', async () => {
+    const { play, reply, clients, stats } = await connectionWorld(3)
+    await play({ perSecond: 20, forMs: 6000 }, (_, { atMs }) => reply(5, Number(atMs >= 3013 && atMs < 4013)))
+    expect([stats().failures, clients.length]).toEqual([20, 3])
+  })
+
   it('while it connects in the background', async () => {
     const { sim, play, reply, clients } = await connectionWorld(2)
     const all = await play({ perSecond: 10, forMs: 9000 }, ({ openedAt }) =>
