@@ -10,6 +10,9 @@ const FAILURES_IN_A_ROW = 2
 const LEAST_LIFE_MS = 2000
 const CONNECTING_MS = 30_000
 
+/** That time doubles with each client that never succeeds. The limit bounds the wait for a new one after a long outage. */
+const LONGEST_CONNECTING_MS = 240_000
+
 /** Work that outlives its timeout, such as an upload, must not be cut off only because other calls fail. */
 const REPLACED: Grace = { ms: 300_000, unref: true }
 
@@ -21,6 +24,7 @@ export class Clients<Client> {
   #current: SharedClient<Client>
   /** Those that are not closed yet. Bound: one for each {@link LEAST_LIFE_MS} of their grace and their open calls. */
   readonly #replaced = new Set<SharedClient<Client>>()
+  #connectingMs = CONNECTING_MS
   /** Of the current client, as are the next two. */
   #failures = 0
   #firstUsedAt: number | undefined
@@ -49,13 +53,14 @@ export class Clients<Client> {
   ): boolean {
     if (client !== this.#current || !hasBegun) return false
     this.#firstUsedAt ??= startedAt
-    const patienceMs = this.#hasSucceeded ? LEAST_LIFE_MS : CONNECTING_MS
+    const patienceMs = this.#hasSucceeded ? LEAST_LIFE_MS : this.#connectingMs
     return ++this.#failures >= FAILURES_IN_A_ROW && startedAt - this.#firstUsedAt >= patienceMs
   }
 
   /** The next attempt opens a new client, even while the old one has calls. */
   replace(): void {
     const old = this.#current
+    this.#connectingMs = this.#hasSucceeded ? CONNECTING_MS : Math.min(2 * this.#connectingMs, LONGEST_CONNECTING_MS)
     this.#current = new SharedClient(this.#lifecycle)
     this.#failures = 0
     this.#firstUsedAt = undefined

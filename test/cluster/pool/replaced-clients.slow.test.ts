@@ -108,6 +108,13 @@ it.each([
   expect(all.between(inUseAtMs).shares()[0]).toBeCloseTo(1 / peers, 1)
 })
 
+it('A client that needs 40 s to connect gets that time at the second attempt', async () => {
+  const { sim, play, reply, clients } = await connectionWorld(1)
+  const serve = ({ openedAt }) => (sim.now - openedAt >= 40_013 ? reply(5) : never())
+  const all = await play({ perSecond: 0.5, forMs: 84_000 }, serve)
+  expect([all.between(76_000).lost, clients.length]).toEqual([0, 2])
+})
+
 it('A peer that stays down gets a new client only with backoff, and hung calls keep few open', async () => {
   const { play, clients, closeAndCount } = await connectionWorld(1)
   await play({ perSecond: 0.5, forMs: 420_000 }, never)
