@@ -33,6 +33,11 @@ export class Roster<M, Client> {
     return [...this.#peers.values()]
   }
 
+  /** Those that may have calls although they are no longer listed. */
+  get #removed(): Peer<M, Client>[] {
+    return [...this.#dead, ...this.#kept.keys()]
+  }
+
   /** Whether a listed peer passes the test. */
   hasListed(test: (peer: Peer<M, Client>) => boolean): boolean {
     for (const peer of this.#peers.values()) if (peer.isListed && test(peer)) return true
@@ -47,8 +52,9 @@ export class Roster<M, Client> {
     if (peer !== undefined && event.reason === 'failed' && this.#mayKeep(peer)) this.#keep(peer, member)
     else if (peer !== undefined) this.#retire(peer)
     if (event.reason === 'left') return
-    // A peer that was retired earlier, as for draining, may still have calls.
-    for (const each of this.#retired.keys()) if (each.member.instance === member.instance) this.#takeForDead(each)
+    // A peer that was retired earlier, as for draining, may still have calls. It is left to finish them if no other can.
+    for (const each of this.#retired.keys())
+      if (each.member.instance === member.instance) this.#takeForDead(each, { isFinal: each === peer })
   }
 
   /** Adds, updates or retires the peer of a listed member. */
@@ -66,7 +72,7 @@ export class Roster<M, Client> {
     this.#peers.set(member.name, peer)
     this.#stopKeeping(peer)
     this.#context.onChange(peer)
-    if (isNew) for (const removed of [...this.#dead, ...this.#kept.keys()]) removed.moveCallsOn()
+    if (isNew) for (const removed of this.#removed) removed.moveCallsOn({ isFinal: false })
   }
 
   /** Gossip and calls now agree that it has failed. */
@@ -77,10 +83,10 @@ export class Roster<M, Client> {
   /** Open tries go on. Resolves once all clients are closed. */
   async close(): Promise<void> {
     this.#isClosed = true
-    const kept = [...this.#kept.keys()]
+    const removed = this.#removed
     for (const peer of this.#peers.values()) this.#retire(peer)
     // Only now, so that no call is withdrawn for a peer that is about to be retired.
-    for (const peer of kept) this.#takeForDead(peer)
+    for (const peer of removed) peer.moveCallsOn({ isFinal: true })
     await Promise.all(this.#retired.values())
   }
 
@@ -103,7 +109,7 @@ export class Roster<M, Client> {
     this.#kept.set(peer, timer)
     peer.member = failed
     onChange(peer)
-    peer.moveCallsOn()
+    peer.moveCallsOn({ isFinal: false })
   }
 
   #stopKeeping(peer: Peer<M, Client>): void {
@@ -113,7 +119,7 @@ export class Roster<M, Client> {
 
   #drop(kept: Peer<M, Client>): void {
     this.#retire(kept)
-    this.#takeForDead(kept)
+    this.#takeForDead(kept, { isFinal: true })
   }
 
   #retire(peer: Peer<M, Client>): void {
@@ -128,9 +134,9 @@ export class Roster<M, Client> {
     if (!this.#isClosed) peer.withdrawWaitingTries()
   }
 
-  #takeForDead(peer: Peer<M, Client>): void {
+  #takeForDead(peer: Peer<M, Client>, verdict: { readonly isFinal: boolean }): void {
     this.#dead.add(peer)
-    peer.moveCallsOn()
+    peer.moveCallsOn(verdict)
   }
 
   #endpointOf(member: Member<M>): string | undefined {

@@ -75,9 +75,24 @@ describe('A call that may be repeated', () => {
     expect(clients.closed).toBe(1)
   })
 
-  it('ends at a kept peer when the pool closes, if it has no timeout', async () => {
-    const { sim, pool, clients, untilListed } = await removalWorld(1, { ...KEEP, timeoutMs: Infinity })
+  it('goes on without a timeout at the only peer, if that stalls while it drains', async () => {
+    const { sim, pool, sleep, untilListed } = await removalWorld(1, { timeoutMs: Infinity })
+    const call = pool.run(() => sleep(25_000, 'reply'), { retry: true }).catch((error) => error)
+    await sim.settle(sim.cluster(A).setMetadata({ draining: true }))
+    await sim.run(1013)
+    sim.pause(A, 15_013)
+    await untilListed(0)
+    expect(await sim.settle(call)).toBe('reply')
+  })
+
+  it.each([
+    ['draining', {}, true],
+    ['kept', KEEP, false],
+  ])('ends at a dead %s peer when the pool closes, if it has no timeout', async (_, options, draining) => {
+    const { sim, pool, clients, untilListed } = await removalWorld(1, { ...options, timeoutMs: Infinity })
     const call = pool.run(never, { retry: true }).catch((error) => error)
+    await sim.settle(sim.cluster(A).setMetadata({ draining }))
+    await sim.run(1013)
     sim.crash(A)
     await untilListed(0)
     await sim.settle(pool.close(), { withinMs: 1001 })
