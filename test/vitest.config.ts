@@ -31,10 +31,28 @@ const ESSENTIAL = [
   'contract/virtual.slow.test.ts',
 ]
 
+/** The slow files that do not fit the budget of the default tier. The search runs them as a part of `test:all`. */
+export const LONG: readonly string[] = [
+  'examples/deployments.slow.test.ts',
+  'examples/http-rollout.slow.test.ts',
+  'programs/bench/bench.slow.test.ts',
+  'sim/arbitraries.slow.test.ts',
+  'sim/checks/heal.slow.test.ts',
+  'sim/cli/verdicts.slow.test.ts',
+  'sim/node/surface/warnings.slow.test.ts',
+  'sim/node/tcp/conversations.slow.test.ts',
+  'sim/scenario/deployments.slow.test.ts',
+  'sim/scenario/overloaded.slow.test.ts',
+  'sim/search/moving-partition.slow.test.ts',
+  'sim/search/readiness-note.slow.test.ts',
+  'sim/search/rollouts.slow.test.ts',
+  'sim/split-brain/split-brain.slow.test.ts',
+]
+
 export const SUITES: Readonly<Record<string, TestUserConfig>> = {
   test: { include: [QUICK, ...ESSENTIAL] },
   quick: { include: [QUICK] },
-  slow: { include: ['**/*.slow.test.ts'], exclude: [...defaultExclude, ...ESSENTIAL, ...RECORDED] },
+  slow: { include: ['**/*.slow.test.ts'], exclude: [...defaultExclude, ...ESSENTIAL, ...RECORDED, ...LONG] },
   all: { include: ['**/!(*.release).test.ts'] },
   // Release tests need a process each.
   only: { include: ['**/*.test.ts'], isolate: true, reporters: ['default'] },
