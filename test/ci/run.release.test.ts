@@ -55,7 +55,7 @@ it('fails a step of several commands if the first one fails', () => {
 it('gives each program of the real hosts a step of its own', () => {
   const { lines, calls } = ci(['release', 'real hosts'], 'case $1 in */hosts/main.js) exit 1; esac')
   const programs = calls.match(/^node dist\//gm).length
-  expect(programs).toBeGreaterThanOrEqual(12)
+  expect(programs).toBeGreaterThanOrEqual(7)
   expect(lines.at(-1)).toBe(`${programs - 1} passed, 1 failed`)
 })
 

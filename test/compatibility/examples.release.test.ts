@@ -9,11 +9,15 @@ import { copyFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'n
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { IS_FULL } from '../full.ts'
 import { output } from '../package/packed.ts'
 import { distinct } from './example-sources.ts'
 import { Fleet } from './fleet.ts'
 import { createUpgradedProject, startExample } from './project.ts'
 import { LIMIT, type Release, RELEASES, since, temporaryFolder, TSC } from './releases.ts'
+
+/** Of each search that passes. */
+const RUNS = IS_FULL ? 10 : 3
 
 const SINCE_0_1 = {
   'quick-start.js': /joined: true[^]*draining[^]*reason: left/,
@@ -48,7 +52,7 @@ const SINCE_0_3 = {
   'reshard.js': /orders is on (?:east-\d and west|west-\d and east)/,
   'topics.js': /ws-2 \{ room: 'lobby', text: 'hello' \}/,
   'lease/property.js': /failover/,
-  'lease/simulate.js': /ownershipByList fails[^]*ownershipByLease passes 10 runs/,
+  'lease/simulate.js': new RegExp(`ownershipByList fails[^]*ownershipByLease passes ${RUNS} runs`),
   'ledger/simulate.js 2': /openFileAndSyncFolder passes 2 runs/,
   'orders/simulate.js 2': /keepOnce passes 2 runs/,
 }
@@ -97,7 +101,7 @@ const { 'guide/backend.js': BACKEND, ...KEPT_IN_0_8 } = SINCE_0_7
 const SINCE_0_8 = {
   ...KEPT_IN_0_8,
   'guide/backend.mjs': BACKEND,
-  'guide/property.mjs': /10 runs passed/,
+  'guide/property.mjs': new RegExp(`${RUNS} runs passed`),
   'guide/server-test.mjs': /^before: 3 members\nafter: 2 members\n$/,
   'guide/settled.js': /\d joined, 0 left\norders is on [a-d]\n$/,
   'guide/typed-reply.js': /^3 jobs\n$/,
@@ -173,21 +177,21 @@ function shortenSearches(release: Release, project: string) {
   const [examples, guide] = [join(project, 'dist/examples'), join(project, 'examples/guide')]
   const isSince = (first: Release) => since(first).includes(release)
   if (!isSince('0.3')) {
-    rewrite(join(examples, 'lease/property.js'), /numRuns: \d+/, 'numRuns: 10')
-    rewrite(join(examples, 'lease/simulate.js'), /<= SEEDS/, '<= (ownership === ownershipByLease ? 10 : SEEDS)')
+    rewrite(join(examples, 'lease/property.js'), /numRuns: \d+/, `numRuns: ${RUNS}`)
+    rewrite(join(examples, 'lease/simulate.js'), /<= SEEDS/, `<= (ownership === ownershipByLease ? ${RUNS} : SEEDS)`)
     return
   }
   for (const file of ['lease/property.js', 'partition-property.js']) {
-    rewrite(join(examples, file), /faults:/, 'runs: 10, faults:')
+    rewrite(join(examples, file), /faults:/, `runs: ${RUNS}, faults:`)
   }
-  rewrite(join(examples, 'lease/simulate.js'), /runs: SEEDS/, 'runs: ownership === ownershipByLease ? 10 : SEEDS')
+  rewrite(join(examples, 'lease/simulate.js'), /runs: SEEDS/, `runs: ownership === ownershipByLease ? ${RUNS} : SEEDS`)
   for (const example of ['lease', 'ledger', 'orders']) {
     rewrite(join(examples, example, 'simulate.js'), /runs:/, 'shrinkRuns: 3, runs:')
   }
-  if (isSince('0.6')) rewrite(join(examples, 'call-history.js'), /faults:/, 'runs: 10, faults:')
-  if (isSince('0.8')) rewrite(join(guide, 'property.mjs'), /faults:/, 'runs: 10, faults:')
+  if (isSince('0.6')) rewrite(join(examples, 'call-history.js'), /faults:/, `runs: ${RUNS}, faults:`)
+  if (isSince('0.8')) rewrite(join(guide, 'property.mjs'), /faults:/, `runs: ${RUNS}, faults:`)
   if (isSince('0.9')) {
-    rewrite(join(guide, 'key-store-test.mjs'), /faults:/g, 'runs: 10, faults:')
+    rewrite(join(guide, 'key-store-test.mjs'), /faults:/g, `runs: ${RUNS}, faults:`)
     rewrite(join(guide, 'shutdown-test.mjs'), /faults:/, 'runs: 2, faults:')
   }
   if (isSince('0.11')) {

@@ -3,7 +3,7 @@ import { cpSync, existsSync, readFileSync, rmSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
-import { IS_FULL } from '../full.ts'
+import { IS_FULL, sample } from '../full.ts'
 import { HAS_SIGNALS } from '../platform.ts'
 import { blocksIn, expectTwoTerminals } from '../readme/programs.ts'
 import { read, repositoryFiles, ROOT } from '../repository.ts'
@@ -99,10 +99,12 @@ describe.runIf(process.platform === 'linux')("The manual's command for a git URL
       script.replace('../rollcall', `../${basename(prebuilt.folder)}`),
     )
 
-  it.each([
-    ['npm install', 'echo allow-git=root > .npmrc; npm ci'],
+  const managers = [
     ['pnpm add', 'pnpm install --frozen-lockfile'],
-  ])(
+    ['npm install', 'echo allow-git=root > .npmrc; npm ci'],
+  ]
+
+  it.each(sample(managers))(
     'works with the current %s, and so does a later install in CI',
     { timeout: 3 * LIMIT_MS },
     async (command, later) => {

@@ -1,6 +1,7 @@
 /** The examples that the manual links to without quoting them, or quotes without their output. */
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
+import { IS_FULL } from '../full.ts'
 import { ROOT } from '../repository.ts'
 import { steady, Terminal } from './programs.ts'
 
@@ -64,14 +65,17 @@ the job has moved, and a late write is rejected`,
 api-2 got the flush from api-1, and keeps 0 entries`,
   'guide/call': `
 answered by healthy`,
+  stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,
+}
+
+const SEARCHES = {
   'lease/property': /^60 runs, [^]*always "one owner": 60 runs\n.*failover": [1-9]/m,
   'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
-  stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,
   'ledger/simulate': /^openFile fails:[^]*vanishes[^]*openFileAndSyncFolder passes 100 runs$/,
   'orders/simulate': /^keepEach fails:\n[^]*\nkeepOnce passes 50 runs$/,
 }
 
-it.each(Object.entries(OUTPUTS))(
+it.each(Object.entries({ ...OUTPUTS, ...(IS_FULL && SEARCHES) }))(
   'examples/%s.ts prints its result',
   // The retry covers a machine that stalls a real-time example for seconds, so that its members suspect each other.
   { retry: 1 },
