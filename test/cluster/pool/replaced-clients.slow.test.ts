@@ -45,6 +45,15 @@ describe('Connections that break are replaced, and closed once,', () => {
   })
 })
 
+it('A peer that keepFailedMs keeps gets a new client before its only trial', async () => {
+  const { sim, cluster, play, reply, breakAll } = await connectionWorld(3, { keepFailedMs: 300_000 }, () => ({}))
+  sim.partition([CALLER])
+  await sim.runUntil(() => cluster.peers().length === 0)
+  sim.at(sim.now + 3013, breakAll)
+  const all = await play({ perSecond: 15, forMs: 9000 }, ({ isBroken }) => (isBroken ? fail() : reply(5)))
+  expect(all.between(5000).lost).toBe(0)
+})
+
 describe('A client stays', () => {
   it('after a single timeout', async () => {
     const { play, reply, clients, stats } = await connectionWorld(1)
