@@ -52,6 +52,23 @@ export function outerText(thrown: unknown): string {
   return readOr(() => String(isError(thrown) ? thrown.message : thrown), 'the thrown value cannot be read')
 }
 
+/** What was thrown, and then the errors within it. */
+export function errorChain(thrown: unknown): readonly unknown[] {
+  return [thrown, ...nestedErrors(thrown).nested.keys()]
+}
+
+/** The message of one error, or else its code. Plain data without a message is shown whole. */
+export function summaryOf(error: unknown): string {
+  const message = fieldOf(error, 'message')
+  if (typeof message !== 'string') return nestedText(error)
+  return message.trim() || outerText(fieldOf(error, 'code') ?? fieldOf(error, 'name'))
+}
+
+/** Undefined if it has none, or if it cannot be read. */
+export function fieldOf(thrown: unknown, name: string): unknown {
+  return readOr(() => (thrown as Readonly<Record<string, unknown>> | undefined)?.[name], undefined)
+}
+
 /** A cause or a rejection is often plain data. */
 function nestedText(thrown: unknown): string {
   return readOr(() => (isPlainObject(thrown) ? String(JSON.stringify(thrown)) : outerText(thrown)), outerText(thrown))

@@ -4,7 +4,7 @@ import type { Condition, Counters } from '../protocol/counters.ts'
 import type { LeaveReason } from '../protocol/outbox.ts'
 import type { RuntimeStats, TrafficStats } from '../runtime/traffic.ts'
 import type { Keys } from './keys.ts'
-import type { PoolStats } from './pool/stats.ts'
+import type { NamedPoolStats, PoolStats } from './pool/stats.ts'
 import type { MemberEvent } from '../client/view.ts'
 
 /** The numbers of a cluster. Each datagram received is counted in `received.accepted` or in exactly one of `received.dropped`. */
@@ -33,6 +33,8 @@ export interface ClusterStats extends Condition, TrafficStats, FeatureStats {
   readonly keys: Readonly<Record<string, number>>
   /** It always exists. */
   readonly pools?: PoolStats
+  /** It always exists. Key: each `name` that a pool has had, or `''` for the unnamed pools. */
+  readonly poolsByName?: Readonly<Record<string, NamedPoolStats>>
 }
 
 /** What is counted on the user's side of the port. */

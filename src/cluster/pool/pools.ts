@@ -2,18 +2,27 @@
 import { ReplyTimeouts } from '../../client/reply-timeouts.ts'
 import type { MemberEvent } from '../../client/view.ts'
 import type { Surroundings } from '../../surroundings.ts'
+import { namesWarning } from './errors.ts'
 import { poolSettings } from './options.ts'
 import { PeerPool, type PoolContext } from './pool.ts'
 import { SharedSignals } from './shared-signals.ts'
-import type { PoolStats } from './stats.ts'
-import type { Pool, PoolOptions } from './types.ts'
+import type { NamedPoolStats, PoolCounters, PoolStats } from './stats.ts'
+import type { ClusterPool, PoolOptions } from './types.ts'
+
+/** The counters of a name outlive its pools, so that they never fall. */
+const NAMES_LIMIT = 256
+const UNNAMED = ''
+
+type OpenPool<M> = Pick<PeerPool<M, unknown>, 'size' | 'setAside' | 'onEvent' | 'close'>
 
 type PoolsContext<M> = Omit<PoolContext<M>, 'counters' | 'signals' | 'timeouts' | 'checkTimeouts'>
 
 export class Pools<M> {
-  readonly #context: PoolContext<M>
-  /** Bound: the service's own calls. */
-  readonly #open = new Set<Pick<PeerPool<M, unknown>, 'setAside' | 'onEvent' | 'close'>>()
+  readonly #context: Omit<PoolContext<M>, 'counters'>
+  /** Key: name. Bound: {@link NAMES_LIMIT}, and the unnamed. */
+  readonly #counters = new Map<string, PoolCounters>()
+  /** Value: the counters of its name. Bound: the service's own calls. */
+  readonly #open = new Map<OpenPool<M>, PoolCounters>()
 
   constructor(context: PoolsContext<M>) {
     this.#context = {
@@ -21,35 +30,68 @@ export class Pools<M> {
       timeouts: timeoutsOf(context.surroundings, { unref: false }),
       checkTimeouts: timeoutsOf(context.surroundings, { unref: true }),
       signals: new SharedSignals(),
-      counters: { calls: 0, failures: 0, retries: 0 },
     }
   }
 
-  get stats(): PoolStats {
-    let setAside = 0
-    for (const pool of this.#open) setAside += pool.setAside
-    return { ...this.#context.counters, setAside }
+  get stats(): { readonly pools: PoolStats; readonly poolsByName: Readonly<Record<string, NamedPoolStats>> } {
+    const pools = { calls: 0, failures: 0, retries: 0, setAside: 0 }
+    const poolsByName: Record<string, NamedPoolStats> = {}
+    for (const [name, counters] of this.#counters) {
+      const stats = this.#statsOf(counters)
+      poolsByName[name] = stats
+      for (const field of ['calls', 'failures', 'retries', 'setAside'] as const) pools[field] += stats[field]
+    }
+    return { pools, poolsByName }
   }
 
   /** Throws `ROLLCALL_OPTIONS`. */
-  create<Client>(options: PoolOptions<M, Client>): Pool<Client, M> {
-    const pool = new PeerPool(this.#context, poolSettings(options))
-    this.#open.add(pool)
+  create<Client>(options: PoolOptions<M, Client>): ClusterPool<Client, M> {
+    const settings = poolSettings(options)
+    const counters = this.#countersOf(settings.name ?? UNNAMED)
+    const pool = new PeerPool({ ...this.#context, counters }, settings)
+    this.#open.set(pool, counters)
     const close = (): Promise<void> => {
       this.#open.delete(pool)
       return pool.close()
     }
-    return { run: (call, runOptions) => pool.run(call, runOptions), close, [Symbol.asyncDispose]: close }
+    return {
+      run: (call, runOptions) => pool.run(call, runOptions),
+      peers: () => pool.peers(),
+      close,
+      [Symbol.asyncDispose]: close,
+    }
   }
 
   onEvent(event: MemberEvent<M>): void {
-    for (const pool of this.#open) pool.onEvent(event)
+    for (const pool of this.#open.keys()) pool.onEvent(event)
   }
 
   /** The cluster has closed. Open calls go on, since they do not need it. */
   end(): void {
-    for (const pool of this.#open) void pool.close()
+    for (const pool of this.#open.keys()) void pool.close()
     this.#open.clear()
+  }
+
+  #countersOf(name: string): PoolCounters {
+    const known = this.#counters.get(name)
+    if (known !== undefined) return known
+    if (name !== UNNAMED && this.#counters.size - Number(this.#counters.has(UNNAMED)) >= NAMES_LIMIT) {
+      this.#context.warnings.warn({ kind: 'pool-names' }, () => namesWarning(name, NAMES_LIMIT))
+      return this.#countersOf(UNNAMED)
+    }
+    const counters = { calls: 0, failures: 0, retries: 0, rejected: 0 }
+    this.#counters.set(name, counters)
+    return counters
+  }
+
+  #statsOf(counters: PoolCounters): NamedPoolStats {
+    const stats = { ...counters, setAside: 0, peers: 0 }
+    for (const [pool, its] of this.#open) {
+      if (its !== counters) continue
+      stats.setAside += pool.setAside
+      stats.peers += pool.size
+    }
+    return stats
   }
 }
 

@@ -1,53 +1,93 @@
 /** Tells the operator about a peer that is set aside although its member answers, which no event would show. */
+import type { Member } from '../../client/member.ts'
 import type { Warnings } from '../../runtime/warnings.ts'
+import type { Surroundings } from '../../surroundings.ts'
+import type { Failure } from './attempt.ts'
+import { isUnanswered } from './blame.ts'
 import { setAsideWarning, type Target } from './errors.ts'
+import type { PoolPeer } from './types.ts'
 
 export interface ReportContext {
+  readonly surroundings: Pick<Surroundings, 'now'>
   readonly warnings: Pick<Warnings, 'warn'>
   /** Probes a member, and resolves with whether it has answered. */
   readonly answersProbe: (name: string) => Promise<boolean>
 }
 
+interface Reported extends Target {
+  readonly member: Pick<Member<unknown>, 'state'>
+}
+
+interface Outage {
+  readonly since: number
+  latest: Failure
+  /** Whether its member answered the latest probe. */
+  hasAnswered: boolean
+}
+
+/** Each sign that the fault lasts offers the warning again, and {@link Warnings} limits the rate. An idle pool knows nothing new. */
 export class SetAsideReport {
   readonly #context: ReportContext
-  readonly #target: Target
-  /** The error that has set the peer aside, until a warning has reported it. */
-  #unreported: { readonly error: unknown } | undefined
+  readonly #peer: Reported
+  /** Undefined while the peer is healthy. */
+  #outage: Outage | undefined
 
-  constructor(context: ReportContext, target: Target) {
+  constructor(context: ReportContext, peer: Reported) {
     this.#context = context
-    this.#target = target
+    this.#peer = peer
   }
 
-  onSetAside(error: unknown): void {
-    this.#unreported = { error }
+  get setAside(): PoolPeer['setAside'] {
+    const outage = this.#outage
+    return outage && { forMs: this.#lengthOf(outage), cause: outage.latest.error }
+  }
+
+  /** It has been set aside, or has failed a trial. */
+  onBackoff(failure: Failure): void {
+    this.#outage ??= { since: this.#context.surroundings.now(), latest: failure, hasAnswered: false }
+    this.#outage.latest = failure
     void this.#probe()
   }
 
-  onFailedTrial(): void {
-    void this.#probe()
+  /** Of any other try. */
+  onFailure(failure: Failure): void {
+    if (this.#outage === undefined) return
+    this.#outage.latest = failure
+    this.remind()
   }
 
-  /** Checks are frequent, so they cause a probe only while the warning is due. */
-  onFailedCheck(): void {
-    if (this.#unreported !== undefined) void this.#probe()
+  /** A check that returns false has no failure. Checks are frequent, so they cause a probe only until one is answered. */
+  onFailedCheck(failure: Failure | undefined): void {
+    if (this.#outage === undefined) return
+    this.#outage.latest = failure ?? this.#outage.latest
+    if (this.#outage.hasAnswered) this.remind()
+    else void this.#probe()
+  }
+
+  remind(): void {
+    const outage = this.#outage
+    const peer = this.#peer
+    if (outage?.hasAnswered !== true || peer.member.state !== 'alive') return
+    const about = JSON.stringify([peer.poolName, peer.name, peer.endpoint])
+    this.#context.warnings.warn({ kind: 'pool-set-aside', about }, () => {
+      const { latest } = outage
+      return setAsideWarning(peer, { forMs: this.#lengthOf(outage), cause: latest.error, isUnanswered: isUnanswered(latest) })
+    })
   }
 
   /** The peer has recovered, or gone. */
   cancel(): void {
-    this.#unreported = undefined
+    this.#outage = undefined
   }
 
   /** The probe also speeds up the removal of a dead peer. */
   async #probe(): Promise<void> {
-    const { answersProbe, warnings } = this.#context
-    const { name, endpoint } = this.#target
-    const hasAnswered = await answersProbe(name)
-    const unreported = this.#unreported
-    if (!hasAnswered || unreported === undefined) return
-    this.#unreported = undefined
-    warnings.warn({ kind: 'pool-set-aside', about: `${name} ${endpoint}` }, () =>
-      setAsideWarning(this.#target, unreported.error),
-    )
+    const hasAnswered = await this.#context.answersProbe(this.#peer.name)
+    if (this.#outage !== undefined) this.#outage.hasAnswered = hasAnswered
+    this.remind()
+  }
+
+  #lengthOf({ since }: Outage): number {
+    return Math.round(this.#context.surroundings.now() - since)
   }
 }

@@ -1,4 +1,5 @@
-import { counter, gauge, type StatRule } from '../../client/metrics.ts'
+/** What the pools of a cluster count, and their metrics. */
+import { counter, gauge, type StatRule, sum } from '../../client/metrics.ts'
 
 /** The calls of all pools of a cluster. */
 export interface PoolStats {
@@ -12,11 +13,40 @@ export interface PoolStats {
   readonly setAside: number
 }
 
-export type PoolCounters = Record<Exclude<keyof PoolStats, 'setAside'>, number>
+/** The numbers of the pools that share a name. The counts include those that are closed. */
+export interface NamedPoolStats extends PoolStats {
+  /** Calls that rejected because the pool was empty or a peer failed. An abort counts only if it is a failure of the peer. */
+  readonly rejected: number
+  /** The peers that the pools have now, including those that are set aside. */
+  readonly peers: number
+}
+
+export type PoolCounters = Record<Exclude<keyof NamedPoolStats, 'setAside' | 'peers'>, number>
+
+const LABEL = 'pool'
+
+/** The series without a label is older than the label, and exists even if no pool does. */
+function withTotal(rule: StatRule, total: string): readonly StatRule[] {
+  return [sum(total, `${rule.help}, for all pools`), { ...rule, total }]
+}
 
 export const POOL_METRICS: readonly StatRule[] = [
-  counter('pools.calls', 'pool_calls', 'calls through a pool, however many tries each took'),
-  counter('pools.failures', 'pool_failures', 'tries of such calls that counted as a failure of their peer'),
-  counter('pools.retries', 'pool_retries', 'tries after the first of such a call'),
-  gauge('pools.setAside', 'pool_set_aside', 'peers that a pool avoids because their calls fail'),
+  ...withTotal(
+    counter('poolsByName.*.calls', 'pool_calls', 'calls through a pool, however many tries each took', LABEL),
+    'pools.calls',
+  ),
+  ...withTotal(
+    counter('poolsByName.*.failures', 'pool_failures', 'tries of such calls that counted as a failure of their peer', LABEL),
+    'pools.failures',
+  ),
+  ...withTotal(
+    counter('poolsByName.*.retries', 'pool_retries', 'tries after the first of such a call', LABEL),
+    'pools.retries',
+  ),
+  ...withTotal(
+    gauge('poolsByName.*.setAside', 'pool_set_aside', 'peers that a pool avoids because their calls fail', LABEL),
+    'pools.setAside',
+  ),
+  counter('poolsByName.*.rejected', 'pool_rejected', 'calls that rejected because their pool was empty or a peer failed', LABEL),
+  gauge('poolsByName.*.peers', 'pool_peers', 'peers that a pool has, including those that it avoids', LABEL),
 ]

@@ -1,15 +1,19 @@
 /** Decides when a peer that is set aside may have a trial call: after its backoff, and a passed check. */
 import type { Surroundings, Timer } from '../../surroundings.ts'
+import type { Failure } from './attempt.ts'
 
 /** A failed check costs no call, so it is repeated without backoff. */
 const CHECK_INTERVAL_MS = 1000
 
+/** A check that returns false has no failure. */
+export type OnCheckEnd = (hasPassed: boolean, failure: Failure | undefined) => void
+
 /** Starts a check, and returns how to cancel it. A cancelled check does not call `onEnd`. */
-export type StartCheck = (onEnd: (hasPassed: boolean) => void) => () => void
+export type StartCheck = (onEnd: OnCheckEnd) => () => void
 
 export interface TrialHooks {
   readonly startCheck: StartCheck | undefined
-  readonly onFailedCheck: () => void
+  readonly onFailedCheck: (failure: Failure | undefined) => void
   readonly onDue: () => void
 }
 
@@ -44,10 +48,10 @@ export class TrialTimer {
   #check(): void {
     const { startCheck, onFailedCheck, onDue } = this.#hooks
     if (startCheck === undefined) return onDue()
-    this.#cancelCheck = startCheck((hasPassed) => {
+    this.#cancelCheck = startCheck((hasPassed, failure) => {
       if (hasPassed) return onDue()
       this.start(CHECK_INTERVAL_MS)
-      onFailedCheck()
+      onFailedCheck(failure)
     })
   }
 }
