@@ -49,6 +49,10 @@ await record('idle')
 await cluster.start()
 // It stays vacant, and gives each lease metric a series.
 cluster.lease('job', { voters: ['absent'] })
+const pools = [
+  cluster.pool({ endpoint: ({ name }) => name }),
+  cluster.pool({ name: 'stock', endpoint: () => undefined }),
+]
 const peer = new Cluster({ ...network, name: 'peer', seeds: [cluster.self.address] })
 peer.on('message', (message) => message.reply?.('pong'))
 await peer.start()
@@ -56,6 +60,7 @@ await cluster.waitFor('peer')
 await record('joined')
 await cluster.ask('peer', 'ping')
 await cluster.topic('news').publish('hello')
+await Promise.allSettled(pools.map((pool) => pool.run(() => 'ok')))
 await peer.leave()
 await record('used')
 cluster.keys.add(newKey)

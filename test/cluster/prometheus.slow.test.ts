@@ -8,6 +8,7 @@ import { parseExposition } from './exposition.ts'
 
 const idle = new Cluster({ host: '127.0.0.1' })
 idle.lease('job', { voters: ['a'] })
+idle.pool({ endpoint: () => undefined })
 const EMPTY = { ...idle.stats(), joined: 0, keys: { '0a1b2c3d': 0 } }
 
 /** Paths of all numbers: `queues.probes`. */
@@ -27,7 +28,7 @@ function distinct(): ClusterStats {
 }
 
 function ruleFits(path: string, rule: string): boolean {
-  return new RegExp(`^${rule.replaceAll('.', '\\.').replace('*', '[^.]+')}$`).test(path)
+  return new RegExp(`^${rule.replaceAll('.', '\\.').replace('*', '[^.]*')}$`).test(path)
 }
 
 function samplesOf(text: string, name: string): readonly unknown[] {
@@ -43,8 +44,8 @@ describe('The rules of the statistics', () => {
     expect(statRules().filter((rule) => !PATHS.some((path) => ruleFits(path, rule.path)))).toEqual([])
   })
 
-  it('name each part that stands behind a star, but for kinds, keys, leases and the reasons of the format', () => {
-    const named = statRules().filter(({ label, path }) => label !== undefined && label !== 'kind' && label !== 'fingerprint' && label !== 'lease_name' && path !== 'received.dropped.*')
+  it('name each part that stands behind a star, but for kinds, keys, leases, pools and the reasons of the format', () => {
+    const named = statRules().filter(({ label, path }) => label !== undefined && label !== 'kind' && label !== 'fingerprint' && label !== 'lease_name' && label !== 'pool' && path !== 'received.dropped.*')
     for (const { path, help } of named) {
       const parts = PATHS.filter((each) => ruleFits(each, path)).map((each) => each.split('.').at(-1) as string)
       expect(parts.filter((part) => !help.includes(`\`${part}\``)), path).toEqual([])
@@ -74,7 +75,7 @@ describe('The text for Prometheus', () => {
     const stats = distinct()
     const text = prometheusText(stats)
     const values = [...parseExposition(text).values()].flatMap(({ samples }) => samples.map(({ value }) => value))
-    const sums = [stats.sent.packets, stats.sent.bytes, stats.received.accepted]
+    const sums = [stats.sent.packets, stats.sent.bytes, stats.received.accepted, ...Object.values(stats.pools)]
     const times = [stats.loop.lastLateMs, stats.loop.worstLateMs, ...Object.values(stats.overload)]
     const all = PATHS.map((_, index) => index + 1).filter((value) => !sums.includes(value))
     const wanted = all.map((value) => (times.includes(value) ? value / 1000 : value))

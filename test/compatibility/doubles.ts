@@ -44,6 +44,11 @@ const SINCE_0_11 = `${SINCE_0_7}
     [Symbol.asyncDispose]: async () => {},
   }
   vi.spyOn(cluster, 'pool').mockReturnValue(fakePool)
+  vi.spyOn(cluster, 'pool').mockImplementation(() => fakePool)
+  const withFakePool: Pick<Cluster, 'pool'> = { pool: () => fakePool }
+  const created: ReturnType<Cluster['pool']> = fakePool
+  class FakePools extends Cluster { override pool() { return fakePool } }
+  const narrowed: 'a' = await cluster.pool<'a'>({ endpoint: () => 'a' }).run((name) => name)
   const poolOptions: PoolOptions<unknown, URL> = { endpoint: ({ host }) => host, open: (url) => new URL(url), timeoutMs: text }
   const port: string = await cluster.pool(poolOptions).run((url) => url.port, { retry: (error) => error === 1, key: 1n })
   const length: number = await cluster.pool({ endpoint: ({ host }) => host }).run(async (host) => host.length)

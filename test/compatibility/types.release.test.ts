@@ -183,6 +183,18 @@ it('cluster.presence is a Presence, and its newer methods are not optional', LIM
   expect(await errorsIn(program)).toBe('')
 })
 
+it('cluster.pool() gives a Pool that has peers()', LIMIT, async () => {
+  const program = `
+    import { Cluster, type ClusterPool, type Pool } from 'rollcall'
+    const cluster = new Cluster({ metadata: { role: 'a' } })
+    const plain = cluster.pool({ name: process.env['POOL'], endpoint: ({ host }) => host })
+    const opened = cluster.pool({ endpoint: ({ host }) => host, open: (url) => new URL(url) })
+    const typed: ClusterPool<string, { role: string }> = cluster.pool<string>({ endpoint: ({ host }) => host })
+    const old: Pool<URL, { role: string }> = opened
+    const roles: string[] = [...plain.peers(), ...opened.peers()].map(({ member }) => member.metadata.role)`
+  expect(await errorsIn(program)).toBe('')
+})
+
 it('The changes that the upgrade page gives for programs of 0.2 compile', LIMIT, async () => {
   const program = `
     import { Cluster, type ClusterOptions, type ClusterStats, type ErrorCode, type Profile } from 'rollcall'

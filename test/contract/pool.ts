@@ -21,6 +21,7 @@ export function poolContract(driver: ContractDriver): void {
       const caller = await first()
       const [contexts, closed]: string[][] = [[], []]
       const pool = caller.pool({
+        name: 'price',
         endpoint: ({ name }) => name,
         open: (name) => (contexts.push(`open ${String(storage.getStore())}`), name),
         check: () => false,
@@ -38,6 +39,11 @@ export function poolContract(driver: ContractDriver): void {
       expect(contexts.toSorted()).toEqual([...Array(5).fill('caller'), 'open undefined', 'open undefined'])
       expect(await world.settle(warning)).toMatchObject({ cause: { code: 'ROLLCALL_TIMEOUT' } })
       expect(caller.stats().pools).toEqual({ calls: 4, failures: 1, retries: 1, setAside: 1 })
+      expect(caller.stats().poolsByName).toEqual({ price: { ...caller.stats().pools, rejected: 0, peers: 2 } })
+      expect(pool.peers()).toMatchObject([
+        { member: { name: 'b' }, calls: 1, failures: 1, setAside: { cause: { code: 'ROLLCALL_TIMEOUT' } } },
+        { member: { name: 'c' }, calls: 4, failures: 0, setAside: undefined },
+      ])
 
       await world.settle(caller.leave().then(() => pool.close()))
       expect(closed.toSorted()).toEqual(['b', 'c'])

@@ -141,29 +141,35 @@ function deployment() {
   return sim
 }
 
-/** Runs for eight minutes, and scrapes each host at its own offset. `alerts` are all that fire at any time. */
-async function expectAlertsOfRun(sim, scrapeSeconds: number, alerts: string[]) {
-  const [stepSeconds, atSeconds] = [2, 480]
+const STEP_SECONDS = 2
+
+/** Runs the simulation, and scrapes each host at its own offset. */
+async function seriesOfRun(sim, scrapeSeconds: number, atSeconds: number) {
   const samples = new Map<string, string[]>()
   const scraped = new Map()
-  for (let second = 0; second < atSeconds; second += stepSeconds) {
-    await sim.run(1000 * stepSeconds)
+  for (let second = 0; second < atSeconds; second += STEP_SECONDS) {
+    await sim.run(1000 * STEP_SECONDS)
     for (const [index, host] of sim.hosts.entries()) {
       if (second % scrapeSeconds !== (14 * index) % scrapeSeconds) continue
       const labels = { job: 'shop', instance: host }
       const text = sim.running.includes(host) ? prometheusText(sim.cluster(host).stats(), { labels }) : ''
-      const lines = [...text.matchAll(/^(rollcall_(?:members|joins|leaves|observer)\S*) (\S+)$/gm)]
-      for (const [, name] of scraped.get(host) ?? []) samples.get(name)[second / stepSeconds] = 'stale'
+      const lines = [...text.matchAll(/^(rollcall_(?:members|joins|leaves|observer|pool)\S*) (\S+)$/gm)]
+      for (const [, name] of scraped.get(host) ?? []) samples.get(name)[second / STEP_SECONDS] = 'stale'
       for (const [, name, value] of lines) {
         if (!samples.has(name)) samples.set(name, [])
-        samples.get(name)[second / stepSeconds] = value
+        samples.get(name)[second / STEP_SECONDS] = value
       }
       scraped.set(host, lines)
     }
   }
   const series = [...samples].map(([name, values]) => [name, Array.from(values, (value) => value ?? '_').join(' ')])
+  return Object.fromEntries(series)
+}
+
+/** `alerts` are all that fire at any time of the run. */
+async function expectAlertsOfRun(sim, scrapeSeconds: number, alerts: string[], atSeconds = 480) {
   const expr = `count_over_time(${FIRING.expr}[${atSeconds}s])`
-  expectAlerts(Object.fromEntries(series), alerts, { expr, atSeconds, stepSeconds })
+  expectAlerts(await seriesOfRun(sim, scrapeSeconds, atSeconds), alerts, { expr, atSeconds, stepSeconds: STEP_SECONDS })
 }
 
 it.each([30, 60])('a healthy rollout that is scraped every %i s fires nothing', async (scrapeSeconds) => {
@@ -189,4 +195,67 @@ it.each([30, 120, 180])('a split that is scraped every %i s fires both alerts', 
   await using sim = deployment()
   sim.partition(podNames(2))
   await expectAlertsOfRun(sim, scrapeSeconds, ['ClusterSplit', 'ListsDiffer'])
+})
+
+/** A front end whose pool calls three workers twice a second, while `isBusy` holds. */
+async function frontEnd({ fails = (_worker, _second) => false, isBusy = (_second) => true }) {
+  const sim = new Simulation({
+    seed: 1,
+    members: ['front', ...podNames(3)],
+    warm: true,
+    options: (name) => ({ ...ordinaryOptions(name), seeds: () => sim.running }),
+    checks: false,
+  })
+  await sim.run(100)
+  const pool = sim.cluster('front').pool({ name: 'price', endpoint: ({ name }) => name })
+  const call = (worker) => {
+    if (!sim.running.includes(worker) || fails(worker, sim.now / 1000)) throw new Error('status 500')
+  }
+  for (let atMs = 500; atMs < 900_000; atMs += 500)
+    if (isBusy(atMs / 1000)) sim.at(atMs, () => void pool.run(call, { retry: true }).catch(() => {}))
+  return sim
+}
+
+/** `expected` has the alerts that fire at each second. */
+async function expectTimeline(sim, expected: Record<number, string[]>) {
+  const series = await seriesOfRun(sim, 30, 900)
+  for (const [atSeconds, alerts] of Object.entries(expected))
+    expectAlerts(series, alerts, { expr: FIRING.expr, atSeconds: Number(atSeconds), stepSeconds: STEP_SECONDS })
+}
+
+it('PoolRejectsCalls fires while all workers are down, and resolves', async () => {
+  await using sim = await frontEnd({})
+  for (const [index, worker] of podNames(3).entries()) {
+    sim.at(71_000, () => sim.leave(worker))
+    sim.at(433_000, () => sim.add(podName(3 + index)))
+  }
+  await expectTimeline(sim, { 60: [], 270: ['PoolRejectsCalls'], 420: ['PoolRejectsCalls'], 780: [] })
+})
+
+it('PoolAvoidsPeer fires while one worker fails, although no call is rejected, and resolves', async () => {
+  await using sim = await frontEnd({ fails: (worker, second) => worker === podName(0) && second > 191 && second < 611 })
+  await expectTimeline(sim, { 300: [], 600: ['PoolAvoidsPeer'], 870: [] })
+})
+
+it('a peer that is set aside just before its pool falls idle fires nothing', async () => {
+  await using sim = await frontEnd({
+    fails: (worker, second) => worker === podName(0) && second > 301,
+    isBusy: (second) => second < 311,
+  })
+  await expectAlertsOfRun(sim, 30, [], 900)
+  expect(sim.cluster('front').stats().pools.setAside).toBe(1)
+})
+
+it.each([30, 60])('a rollout of workers that is scraped every %i s fires nothing', async (scrapeSeconds) => {
+  // Each new worker fails its calls for the first seconds.
+  const startOf = (index) => 40 + 61 * index
+  await using sim = await frontEnd({
+    fails: (worker, second) => [0, 1, 2].some((index) => worker === podName(3 + index) && second < startOf(index) + 11),
+  })
+  for (let index = 0; index < 3; index++) {
+    sim.at(1000 * startOf(index), () => sim.add(podName(3 + index)))
+    sim.at(1000 * startOf(index) + 27_000, () => sim.leave(podName(index)))
+  }
+  await expectAlertsOfRun(sim, scrapeSeconds, [])
+  expect(sim.cluster('front').stats().pools.failures).toBeGreaterThan(8)
 })

@@ -10,9 +10,8 @@ import { SIMULATOR } from '../../sim/cli/program.ts'
 import { FAULT_KINDS } from '../../sim/kernel/faults.ts'
 import { STATUSES } from '../../src/cli/command.ts'
 import type { Program } from '../../src/cli/program.ts'
-import { ROLLCALL } from '../../src/cli/rollcall.ts'
 import { type Bounds, bounds } from '../../src/cluster/bounds.ts'
-import { statRules } from '../../src/cluster/prometheus.ts'
+import { POOL_METRICS } from '../../src/cluster/pool/stats.ts'
 import { PROFILES, SETTING_RULES } from '../../src/protocol/settings/settings.ts'
 import { read, repositoryFiles } from '../repository.ts'
 
@@ -128,7 +127,7 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'settled-options': () => options('SettledOptions'),
   keys: () => calls('Keys'),
   errors: () => codes('ErrorCode'),
-  stats: () => statRules().map(({ path, metric, label }) => [path, metric, label].filter((value) => value !== undefined)),
+  'pool-stats': () => POOL_METRICS.flatMap(({ path, metric, label = '' }) => (metric === undefined ? [] : [[path, metric, label]])),
   settings: () => partsOf('ProfileSettings').map(({ name }) => {
     return [name, ...PROFILES.map((profile) => `${SETTING_RULES[name as keyof typeof SETTING_RULES].profiles[profile]}`)]
   }),
@@ -152,7 +151,6 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
   'property-coverage': () => calls('PropertyCoverage'),
   constraints,
   'exit-statuses': () => statuses(SIMULATOR),
-  'command-statuses': () => statuses(ROLLCALL),
 }
 
 function statuses(program: Program): Rows {

@@ -212,6 +212,8 @@ describe('A call', () => {
       'rollcall_pool_failures_total 2',
       'rollcall_pool_retries_total 1',
       'rollcall_pool_set_aside 1',
+      'rollcall_pool_rejected_total 1',
+      'rollcall_pool_peers 2',
     ])
   })
 })

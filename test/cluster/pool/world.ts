@@ -63,9 +63,9 @@ export async function trafficWorld(peers: number, options = {}, members = rareGo
   /** A reply after `ms`, which is an error with this probability. */
   const reply = (ms, failureShare = 0) => (random() < failureShare ? sleep(ms).then(fail) : sleep(ms))
 
-  function abortAfter(ms) {
+  function abortAfter(ms, reason?) {
     const controller = new AbortController()
-    sim.at(sim.now + ms, () => controller.abort())
+    sim.at(sim.now + ms, () => controller.abort(reason))
     return controller.signal
   }
 
