@@ -71,7 +71,11 @@ export class SetAsideReport {
     const about = JSON.stringify([peer.poolName, peer.name, peer.endpoint])
     this.#context.warnings.warn({ kind: 'pool-set-aside', about }, () => {
       const { latest } = outage
-      return setAsideWarning(peer, { forMs: this.#lengthOf(outage), cause: latest.error, isUnanswered: isUnanswered(latest) })
+      return setAsideWarning(peer, {
+        forMs: this.#lengthOf(outage),
+        cause: latest.error,
+        isUnanswered: isUnanswered(latest),
+      })
     })
   }
 

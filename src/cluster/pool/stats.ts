@@ -36,7 +36,12 @@ export const POOL_METRICS: readonly StatRule[] = [
     'pools.calls',
   ),
   ...withTotal(
-    counter('poolsByName.*.failures', 'pool_failures', 'tries of such calls that counted as a failure of their peer', LABEL),
+    counter(
+      'poolsByName.*.failures',
+      'pool_failures',
+      'tries of such calls that counted as a failure of their peer',
+      LABEL,
+    ),
     'pools.failures',
   ),
   ...withTotal(
@@ -47,6 +52,11 @@ export const POOL_METRICS: readonly StatRule[] = [
     gauge('poolsByName.*.setAside', 'pool_set_aside', 'peers that a pool avoids because their calls fail', LABEL),
     'pools.setAside',
   ),
-  counter('poolsByName.*.rejected', 'pool_rejected', 'calls that rejected because their pool was empty or a peer failed', LABEL),
+  counter(
+    'poolsByName.*.rejected',
+    'pool_rejected',
+    'calls that rejected because their pool was empty or a peer failed',
+    LABEL,
+  ),
   gauge('poolsByName.*.peers', 'pool_peers', 'peers that a pool has, including those that it avoids', LABEL),
 ]

@@ -40,10 +40,18 @@ describe('A peer that stays aside', () => {
   it('is reported with its latest error, although a blip has just used up its warning', async () => {
     const { sim, load, warnings } = await trafficWorld(2)
     const failing = (text) => (peer) => (peer === A ? Promise.reject(new Error(text())) : peer)
-    await load({ ...RATE, forMs: 3000 }, failing(() => 'warming up'), withRetry)
+    await load(
+      { ...RATE, forMs: 3000 },
+      failing(() => 'warming up'),
+      withRetry,
+    )
     await load({ ...RATE, forMs: 30_000 }, (peer) => peer)
     const fullAt = sim.now + 70_000
-    await load(RATE, failing(() => (sim.now < fullAt ? 'disk is slow' : 'disk is full')), withRetry)
+    await load(
+      RATE,
+      failing(() => (sim.now < fullAt ? 'disk is slow' : 'disk is full')),
+      withRetry,
+    )
     expect(warnings.map(({ message }) => /fail \((.*)\)/.exec(message)[1])).toEqual([
       'warming up',
       'disk is slow',

@@ -12,7 +12,10 @@ it.each([
   ['https://x-access-token:hunter2@api', 'https://api'],
   ['http://api/?db=2&password=hunter2&tls=1', 'http://api/?db=2&password=***&tls=1'],
   ['http://api/?access_token=hunter2', 'http://api/?access_token=***'],
-  ['http://api/?apiKey=a&X-Amz-Signature=b&sig=c&code=d', 'http://api/?apiKey=***&X-Amz-Signature=***&sig=***&code=***'],
+  [
+    'http://api/?apiKey=a&X-Amz-Signature=b&sig=c&code=d',
+    'http://api/?apiKey=***&X-Amz-Signature=***&sig=***&code=***',
+  ],
   ['http://api/?password=hun@ter2', 'http://'],
   ['Server=db;Pwd={hun;ter2};Uid=app', 'Server=db;Pwd=***;Uid=app'],
   ["host=db password='hun ter2' user=app", 'host=db password=*** user=app'],
