@@ -230,7 +230,7 @@ describe('Arguments:', () => {
     const { sim, pool, warnings, abortAfter, keyOf } = await trafficWorld(2, { timeoutMs: 1000 })
     const reason = create()
     const [hung, other] = [keyOf(A), keyOf(PEERS[1])]
-    const calls = []
+    const calls: Promise<unknown>[] = []
     for (let call = 0; call < 20; call++) {
       const signal = abortAfter(700, reason)
       calls.push(pool.run(never, { key: hung, signal }).catch((error) => error === reason))
