@@ -13,7 +13,7 @@ await job.start()
 for await (const { from, data } of job.askAll('size?', { to: ({ name }) => name.startsWith('cache-') })) {
   console.log(from.name, 'has', data)
 }
-await job.broadcast({ flush: 'prices' })
 // #endregion
+await job.broadcast({ flush: 'prices' })
 await job.leave()
 await cache.leave()

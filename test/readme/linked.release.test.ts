@@ -64,6 +64,19 @@ the job has moved, and a late write is rejected`,
 api-2 got the flush from api-1, and keeps 0 entries`,
   'guide/call': `
 answered by healthy`,
+  'guide/calls': /^$/,
+  'guide/configurations': /^$/,
+  'guide/durable': `
+after the power loss: saved`,
+  'guide/fault-calls': `
+3 of 3 hosts run
+m0 reaches m1: false`,
+  'guide/features': /^1 entry, 2 copies, 1 candidate$/m,
+  'guide/rotation': `
+1 key, encryption mode: require`,
+  'guide/subscriptions': `
+saved order-1
+0 entries after a crash of a peer`,
   'lease/property': /^60 runs, [^]*always "one owner": 60 runs\n.*failover": [1-9]/m,
   'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
   stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,

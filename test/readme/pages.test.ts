@@ -7,7 +7,22 @@ import { read, ROOT } from '../repository.ts'
 import { GUARANTEE_TESTS } from './guarantees.ts'
 import { anchorsOf, linksOf, PAGES } from './pages.ts'
 import { blocksIn, commandOf } from './programs.ts'
-import { tableProblems } from './tables.ts'
+import { exampleProblems, tableProblems, uncommentedIn } from './tables.ts'
+
+/** The pages describe only a part of these types. */
+const LEFT_TO_THE_EDITOR = [
+  'Bounds',
+  'CutOptions',
+  'DatagramCodec',
+  'Host',
+  'Incident',
+  'LinkOptions',
+  'PlayOptions',
+  'Scenario',
+  'Simulation',
+  'Stranger',
+  'Tape',
+]
 
 describe.each(PAGES)('%s', (path) => {
   if (path !== 'CHANGELOG.md') {
@@ -16,8 +31,9 @@ describe.each(PAGES)('%s', (path) => {
     })
   }
 
-  it('has the names and defaults of the code in its tables', () => {
+  it('has the names and defaults of the code in its tables and examples', () => {
     expect(tableProblems(read(path))).toEqual([])
+    expect(exampleProblems(read(path))).toEqual([])
   })
 
   it('quotes only programs or regions of examples/', () => {
@@ -76,9 +92,22 @@ describe('The manual', () => {
     expect(tableProblems(read('src/docs/options.md').replace(right, wrong))).toContain(problem)
   })
 
+  it.each([
+    ['a wrong default', 'members: 3,', 'members: 4,', 'simulation-options needs code with: members 3'],
+    ['a missing method', 'sim.slowDisk(', 'sim.slow(', 'simulation-calls needs code with: slowDisk'],
+    ['a missing event', '`datagram`', 'datagram', 'simulation-calls needs code with: datagram'],
+    ['an unknown table', 'names: links', 'names: wires', 'there is no table wires'],
+  ])('fails its check of examples with %s', (_, right, wrong, problem) => {
+    expect(exampleProblems(read('sim/docs/faults.md').replace(right, wrong))).toContain(problem)
+  })
+
+  it.each(LEFT_TO_THE_EDITOR)('can leave the details of %s to its comments', (type) => {
+    expect(uncommentedIn(type)).toEqual([])
+  })
+
   it('shows valid scenario files', () => {
     const blocks = PAGES.flatMap((path) => blocksIn(read(path)))
-    const files = blocks.filter(({ language, text }) => language === 'json' && text.includes('"steps"'))
+    const files = blocks.filter(({ language, text }) => language.startsWith('json') && text.includes('"steps"'))
     expect(files).not.toEqual([])
     for (const { text } of files) expect(parseScenario(text).steps).not.toEqual([])
   })

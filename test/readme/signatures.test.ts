@@ -9,6 +9,12 @@ describe('The API page', () => {
     expect(signatureProblems(page)).toEqual([])
   })
 
+  it('may show any overload of a function', () => {
+    const other = page.replace('constraints?: StepConstraints', 'lengthMs: number | undefined')
+    expect(other).not.toBe(page)
+    expect(signatureProblems(other)).toEqual([])
+  })
+
   it.each([
     ['a wrong parameter', 'probe(name: string)', 'probe(name: number)', 'Cluster declares probe(name: string)'],
     ['a wrong optionality', 'find(prefix?:', 'find(prefix:', 'ClusterPresence declares find(prefix?: string)'],
@@ -23,7 +29,7 @@ describe('The API page', () => {
     ['a missing list', '<!-- signatures: Topic -->', '#', 'Topic needs publish(data: T): Promise<void>'],
     ['a missing function', /^- `bounds.*/m, '', 'rollcall needs bounds(options: BoundsOptions): Bounds'],
     ['a missing class', /^- `new Simulation.*/m, '', 'rollcall/sim needs new Simulation('],
-    ['a missing type', '`DiagnosticsMessage`', '', 'the export DiagnosticsMessage is not named'],
+    ['a missing export', '`Stranger`', '', 'the export Stranger is not named'],
   ])('fails its check with %s', (_, right, wrong, problem) => {
     expect(signatureProblems(page.replace(right, wrong))).toContainEqual(expect.stringContaining(problem))
   })

@@ -8,8 +8,9 @@
  *     - `on(event: 'gap', handler: (gap: TopicGap) => void): this`, `once`, `off`
  *
  * Anywhere on the page, `Name { field: type }` shows all fields of a type, and `Name = type` shows an alias.
+ * A type that the page does not name must have a comment, which an editor shows.
  */
-import { read } from '../repository.ts'
+import { read, repositoryFiles } from '../repository.ts'
 
 const ENTRIES = ['rollcall', 'rollcall/socket.io', 'rollcall/sim', 'rollcall/sim/arbitraries']
 
@@ -33,6 +34,8 @@ interface Declaration {
   /** What follows the name and precedes the members. */
   readonly head: string
   readonly members: readonly string[]
+  /** The heads of a function's further overloads. */
+  readonly overloads: readonly string[]
 }
 
 function declarationsOf(entry: string): [string, Declaration][] {
@@ -44,9 +47,18 @@ function declarationsOf(entry: string): [string, Declaration][] {
     const hasMembers = kind === 'class' || kind === 'interface'
     const head = hasMembers ? rest.slice(0, rest.indexOf('\n')) : rest
     const members = hasMembers ? (rest.match(/^ {4}[\w[].*(?:\n(?: {5}| {4}\}).*)*/gm) ?? []) : []
-    return [[name, { entry, kind, head, members }]]
+    const overloads = statement.match(/(?<=^declare function \w+)[<(].*(?:\n\W.*)*/gm) ?? []
+    return [[name, { entry, kind, head, members, overloads }]]
   })
 }
+
+/** The library's exports that have a comment. */
+const COMMENTED = new Set(
+  repositoryFiles()
+    .filter((path) => /^src\/.*\.ts$/.test(path))
+    .flatMap((path) => [...read(path).matchAll(/\*\/\nexport (?:type|interface|const) (\w+)/g)])
+    .map(([, name]) => name),
+)
 
 const DECLARATIONS = new Map(ENTRIES.flatMap(declarationsOf))
 
@@ -133,9 +145,9 @@ function shapeOf(name: string): string {
 
 /** What the page must list for an entry point: its functions, errors and constructors. */
 function exportsOf(entry: string): string[] {
-  return [...DECLARATIONS].flatMap(([name, { kind, head, entry: from }]) => {
+  return [...DECLARATIONS].flatMap(([name, { kind, head, overloads, entry: from }]) => {
     if (from !== entry) return []
-    if (kind === 'function') return [signatureOf(name + head)]
+    if (kind === 'function') return [head, ...overloads].map((each) => signatureOf(name + each))
     if (isError(name)) return [shapeOf(name)]
     // The constructor of Cluster is listed with its members.
     return name === 'Cluster' ? [] : membersOf(name).filter((member) => member.startsWith('new '))
@@ -189,9 +201,10 @@ export function signatureProblems(markdown: string): readonly string[] {
   const owners = new Set([...ENTRIES, ...withMethods.filter((name) => !WITHOUT_LIST.includes(name)), ...lists.keys()])
   const shapes = code.filter((text) => /^[A-Z]\w+ [{=] /.test(text))
   const toName = namesOf(({ entry, kind }) => entry === 'rollcall' || kind === 'const' || kind === 'class')
+  const unexplained = toName.filter((name) => !words.has(name) && !COMMENTED.has(name))
   return [
     ...[...owners].flatMap((owner) => listProblems(owner, lists.get(owner) ?? [])),
     ...shapes.filter((text) => text !== shapeOf(nameOf(text))).map((text) => `the type is ${shapeOf(nameOf(text))}`),
-    ...toName.filter((name) => !words.has(name)).map((name) => `the export ${name} is not named`),
+    ...unexplained.map((name) => `the export ${name} is not named`),
   ]
 }

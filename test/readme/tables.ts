@@ -4,9 +4,14 @@
  *
  *     <!-- table: settings -->
  *     <!-- end -->
+ *
+ * A list whose items begin with a name counts as a table. A page that shows an API by example has one of these instead.
+ * Its code must then have every name of those tables, and with `defaults` also each default on the same line:
+ *
+ *     <!-- names: links -->
+ *     <!-- defaults: simulation-options clocks -->
  */
 import { CHECKERS } from '../../sim/checks/checkers.ts'
-import { SIMULATOR } from '../../sim/cli/program.ts'
 import { FAULT_KINDS } from '../../sim/kernel/faults.ts'
 import { STATUSES } from '../../src/cli/command.ts'
 import type { Program } from '../../src/cli/program.ts'
@@ -15,6 +20,7 @@ import { type Bounds, bounds } from '../../src/cluster/bounds.ts'
 import { statRules } from '../../src/cluster/prometheus.ts'
 import { PROFILES, SETTING_RULES } from '../../src/protocol/settings/settings.ts'
 import { read, repositoryFiles } from '../repository.ts'
+import { blocksIn } from './programs.ts'
 
 /** For each row: the name in its first cell, then the values that its other cells must contain, in order. */
 type Rows = readonly (readonly string[])[]
@@ -45,10 +51,20 @@ interface Part {
   readonly text: string
 }
 
+function bodyOf(type: string): string {
+  return declaration(type, new RegExp(String.raw`^export (?:interface|class) ${type}\b[^]*?\n\}`, 'm'))
+}
+
+/** The public members of a type for which an editor would show no comment. */
+export function uncommentedIn(type: string): readonly string[] {
+  const members = [...bodyOf(type).matchAll(/(\*\/)?\n {2}(?:readonly |async |get )?(?!constructor)(\w+)[?:(<]/g)]
+  const commented = members.filter(([, comment]) => comment !== undefined).map(([, , name]) => name)
+  return members.map(([, , name = '']) => name).filter((name) => !commented.includes(name))
+}
+
 /** What an interface or a class has, in its order, each with its comment; without the constructor, overloads that only type a bound method, and what is internal or deprecated. */
 function partsOf(type: string): readonly Part[] {
-  const body = declaration(type, new RegExp(String.raw`^export (?:interface|class) ${type}\b[^]*?\n\}`, 'm'))
-  const parts = body.matchAll(/^ {2}\/\*\*((?:(?!\*\/)[^])*)\*\/\s+(?:readonly |async )?(get )?(\w+\b(?! #)|\[[\w.]+\])(.*)/gm)
+  const parts = bodyOf(type).matchAll(/^ {2}\/\*\*((?:(?!\*\/)[^])*)\*\/\s+(?:readonly |async )?(get )?(\w+\b(?! #)|\[[\w.]+\])(.*)/gm)
   return [...parts].filter(([, comment = '']) => !/@internal|@deprecated/.test(comment))
     .map(([, comment = '', getter, name = '', rest = '']) => ({ name, parameters: getter === undefined ? parametersIn(rest) : '', text: plain(comment, type) }))
     .filter(({ name, parameters }) => name !== 'constructor' && !parameters.startsWith('(this,'))
@@ -103,14 +119,17 @@ function constraints(): Rows {
   return [...names].map((name) => [name, ...columns.flatMap((rows) => rows.find(([each]) => each === name)?.slice(1) ?? ['n/a'])])
 }
 
-/** The overloads of `sim.on` that the manual describes under "Events", and not in a row each. */
-const LISTED_AS_EVENTS = /^on\((?:event|'leave'|'datagram'|'trace'),/
+/** A row for each member, and for an overload such as `on('leave', handler)` its event. */
+function names(type: string): Rows {
+  return partsOf(type).map(({ name, parameters }) => [/^\('(\w+)'/.exec(parameters)?.[1] ?? name])
+}
 
 /** The cluster for which the manual shows bounds. */
-const SHOWN = { members: 50, loss: 0.05 }
+const SHOWN = { members: 50 }
+const MAIN_BOUNDS: readonly (keyof Bounds)[] = ['detectionMeanMs', 'detectionMostMs', 'toleratedStallMs', 'convergenceMs', 'probePacketsPerSecond']
 
 function rounded(value: number): string {
-  return value > 0 && value < 0.1 ? value.toExponential(1) : `${Math.round(value * 10) / 10}`
+  return `${Math.round(value * 10) / 10}`
 }
 
 /** Key: the name in the table's marker. */
@@ -126,32 +145,27 @@ const TABLES: Readonly<Record<string, () => Rows>> = {
     return Object.entries(types).flatMap(([call, type]) => options(type).map((row) => [call, ...row]))
   },
   'settled-options': () => options('SettledOptions'),
-  keys: () => calls('Keys'),
   errors: () => codes('ErrorCode'),
   stats: () => statRules().map(({ path, metric, label }) => [path, metric, label].filter((value) => value !== undefined)),
   settings: () => partsOf('ProfileSettings').map(({ name }) => {
     return [name, ...PROFILES.map((profile) => `${SETTING_RULES[name as keyof typeof SETTING_RULES].profiles[profile]}`)]
   }),
-  bounds: () => {
+  'main-bounds': () => {
     const computed = PROFILES.map((profile) => bounds({ ...SHOWN, profile }))
-    return partsOf('Bounds').map(({ name }) => [name, ...computed.map((each) => rounded(each[name as keyof Bounds]))])
+    return MAIN_BOUNDS.map((name) => [name, ...computed.map((each) => rounded(each[name]))])
   },
   'simulation-options': () => options('SimulationOptions', 'MemberChoices'),
-  'simulation-calls': () => calls('Simulation').filter(([call = '']) => !LISTED_AS_EVENTS.test(call)),
+  'simulation-calls': () => names('Simulation'),
   'simulation-errors': () => codes('SimulationErrorCode'),
   links: () => options('LinkOptions'),
   clocks: () => options('ClockOptions'),
-  stranger: () => calls('Stranger'),
-  tape: () => calls('Tape'),
-  datagrams: () => calls('DatagramCodec'),
-  host: () => calls('Host'),
+  host: () => names('Host'),
   faults: () => FAULT_KINDS.map((kind) => [kind]),
   scenario: () => options('Scenario'),
   'play-options': () => options('PlayOptions'),
   'property-options': () => options('ConditionOptions', 'PropertyOptions').filter(([name]) => !constraints().some(([constraint]) => constraint === name)),
   'property-coverage': () => calls('PropertyCoverage'),
   constraints,
-  'exit-statuses': () => statuses(SIMULATOR),
   'command-statuses': () => statuses(ROLLCALL),
 }
 
@@ -165,8 +179,9 @@ function tablesIn(markdown: string): ReadonlyMap<string, Rows> {
   for (const [, name = '', block = ''] of markdown.matchAll(/^<!-- table: ([\w-]+) -->\n([^]*?)<!-- end -->/gm)) {
     const lines = block.replaceAll(/^\|.*\n\|[-:| ]+$/gm, '').match(/^\|.*/gm) ?? []
     const rows = lines.map((line) => line.replaceAll('`', '').split(/(?<!\\)\|/).slice(1, -1).map((cell) => cell.trim()))
+    const items = [...block.matchAll(/^- `(\w+)`(.*)/gm)].map(([, first = '', rest = '']) => [first, rest])
     // Fault kinds are shown in groups, so each quoted word counts as a row.
-    const shown = name === 'faults' ? [...block.matchAll(/`([\w-]+)`/g)].map(([, kind = '']) => [kind]) : rows
+    const shown = name === 'faults' ? [...block.matchAll(/`([\w-]+)`/g)].map(([, kind = '']) => [kind]) : [...rows, ...items]
     tables.set(name, [...(tables.get(name) ?? []), ...shown])
   }
   return tables
@@ -178,9 +193,7 @@ function tokensOf(cells: readonly string[]): readonly string[] {
 }
 
 function isSameRow([shownName, ...cells]: readonly string[], [name, ...values]: readonly string[]): boolean {
-  const tokens = tokensOf(cells)
-  let position = 0
-  return shownName === name && tokensOf(values).every((value) => (position = tokens.indexOf(value, position) + 1) > 0)
+  return shownName === name && hasInOrder(tokensOf(cells), tokensOf(values))
 }
 
 /** Where the marked tables of a page differ from the code. Rows may be in any order. */
@@ -199,4 +212,25 @@ export function tableProblems(markdown: string): readonly string[] {
       ...stale.map(([name]) => `${table} has a row that differs from the code: ${name}`),
     ]
   })
+}
+
+/** Identifiers and numbers, the latter without separators. */
+function codeTokensOf(code: string): readonly string[] {
+  return code.replaceAll(/(?<=\d)[_,](?=\d{3})/g, '').match(/\d+\.\d+|\w+/g) ?? []
+}
+
+function hasInOrder(tokens: readonly string[], wanted: readonly string[]): boolean {
+  let position = 0
+  return wanted.every((token) => (position = tokens.indexOf(token, position) + 1) > 0)
+}
+
+/** The names and defaults that a page's markers promise, and that its code blocks and code spans lack. */
+export function exampleProblems(markdown: string): readonly string[] {
+  const spans = markdown.replaceAll(/^```[^]*?^```$/gm, '').match(/`.+?`/g) ?? []
+  const lines = [...blocksIn(markdown).flatMap(({ text }) => text.split('\n')), ...spans].map(codeTokensOf)
+  return [...markdown.matchAll(/<!-- (names|defaults): (.*) -->/g)].flatMap(([, kind, tables = '']) => tables.split(' ').flatMap((table) => {
+    const rows = TABLES[table]?.().map((row) => (kind === 'names' ? row.slice(0, 1) : row).join(' ')) ?? []
+    if (rows.length === 0) return [`there is no table ${table}`]
+    return rows.filter((row) => !lines.some((line) => hasInOrder(line, codeTokensOf(row)))).map((row) => `${table} needs code with: ${row}`)
+  }))
 }

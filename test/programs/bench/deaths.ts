@@ -26,7 +26,7 @@ export interface DeathsRow extends DeathsOptions, Spread {
   readonly removedAlive: number
 }
 
-/** What each case promises: rows of the table in `src/docs/benchmarks.md`. */
+/** What each case promises: rows of the table in `src/docs/internals/benchmarks.md`. */
 const DEATHS: readonly Omit<DeathsOptions, 'deaths' | 'seed' | 'talking'>[] = [
   { members: 64, death: 'ended' },
   { members: 8, death: 'killed' },

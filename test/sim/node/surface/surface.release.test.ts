@@ -47,7 +47,7 @@ it('calls nothing harmless that the simulator has to replace', () => {
 it('has a watcher and a line in the manual for each API that is said to warn', () => {
   const warnings = GUARDED_APIS.filter(({ action, scope }) => action === 'warn' && scope !== 'plain')
   const watched = warnings.flatMap(({ paths }) => paths.split(/\W+/))
-  const documented = read('sim/docs/node.md').split(/\W+/)
+  const documented = read('src/docs/internals/guarded-apis.md').split(/\W+/)
   const warned = Object.values(CLASSIFICATION).flatMap((verdicts) => verdicts.warned?.split(/\s+/) ?? [])
   expect(warned.filter((name) => !watched.includes(name) || !documented.includes(name))).toEqual([])
 })

@@ -1,0 +1,29 @@
+/** A cache that follows a topic, and a slow handler that paces its publisher. The cluster is simulated here. */
+import { Simulation } from 'rollcall/sim'
+
+const sim = new Simulation({ seed: 1, members: 3 })
+await sim.runUntil(() => sim.converged())
+const cluster = sim.cluster('m0')
+const cache = new Map([['user:7', 'Ada']])
+const save = async (order: unknown) => console.log('saved', order)
+const { signal } = new AbortController()
+
+// #region gaps
+const changes = cluster.topic('changes', { read: String }) // read validates and types each message
+changes.subscribe((key) => cache.delete(key))
+changes.on('gap', () => cache.clear()) // an invalidation may be missing, so any entry may be stale
+// #endregion
+
+// #region concurrency
+cluster.topic('orders').subscribe((order) => save(order), {
+  concurrency: 8, // at most 8 pending calls; further messages wait in order
+  local: true, // this member's own messages too
+  signal, // ends the subscription
+})
+// #endregion
+
+await sim.settle(sim.cluster('m1').topic('orders').publish('order-1'))
+await sim.run(1000)
+sim.crash('m1')
+await sim.run(10_000)
+console.log(cache.size, 'entries after a crash of a peer')
