@@ -14,8 +14,8 @@ import { read, repositoryFiles } from '../repository.ts'
 
 const ENTRIES = ['rollcall', 'rollcall/socket.io', 'rollcall/sim', 'rollcall/sim/arbitraries']
 
-/** Users implement the first, and the second is shown as a part of `ClusterPresence`. */
-const WITHOUT_LIST = ['LeaseStore', 'Presence']
+/** Users implement the first, and the others are shown as parts of `ClusterPool` and `ClusterPresence`. */
+const WITHOUT_LIST = ['LeaseStore', 'Pool', 'Presence']
 
 /** The type parameters that are passed on from a cluster or a simulation, and the one for test stubs. */
 const IMPLIED = /^(?:[MDPSVC]|Use)\b/
