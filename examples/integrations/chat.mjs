@@ -9,7 +9,7 @@ import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 const [httpPort, port, ...seeds] = process.argv.slice(2)
 const cluster = new Cluster({ cluster: process.env.ROLLCALL_CLUSTER, host: '127.0.0.1', port: Number(port), seeds })
 cluster.on('warning', (warning) => console.warn(warning.message))
-const http = createServer()
+const http = createServer((request, response) => response.writeHead(404).end())
 const io = new Server(http, { adapter: createAdapter(cluster, ClusterAdapterWithHeartbeat) })
 
 io.on('connection', (socket) => {
@@ -23,6 +23,7 @@ http.listen(Number(httpPort), '127.0.0.1', () => {
 
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short
 process.once('SIGTERM', async () => {
+  http.maxRequestsPerSocket = 1 // or a busy connection blocks the shutdown
   await io.close() // first, so that events from `disconnect` handlers still go out
   await cluster.leave()
 })
