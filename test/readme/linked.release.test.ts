@@ -54,16 +54,6 @@ api-2 answers { jobs: 3 }`,
   broadcast: `
 cache-1 has { entries: 3 }
 job sent { flush: 'prices' }`,
-  'deploy-test': `
-while draining: 503
-exit code: 0`,
-  cron: `
-the job has moved, and a late write is rejected`,
-  pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
-  flush: `
-api-2 got the flush from api-1, and keeps 0 entries`,
-  'guide/call': `
-answered by healthy`,
   'guide/calls': /^$/,
   'guide/configurations': /^$/,
   'guide/durable': `
@@ -77,6 +67,16 @@ m0 reaches m1: false`,
   'guide/subscriptions': `
 saved order-1
 0 entries after a crash of a peer`,
+  'deploy-test': `
+while draining: 503
+exit code: 0`,
+  cron: `
+the job has moved, and a late write is rejected`,
+  pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
+  flush: `
+api-2 got the flush from api-1, and keeps 0 entries`,
+  'guide/call': `
+answered by healthy`,
   'lease/property': /^60 runs, [^]*always "one owner": 60 runs\n.*failover": [1-9]/m,
   'lease/simulate': /^ownershipByList fails:[^]*ownershipByLease passes 20 runs$/,
   stranger: /^[1-9]\d* old datagrams .* m3 is still gone$/,
