@@ -55,6 +55,19 @@ api-2 answers { jobs: 3 }`,
   broadcast: `
 cache-1 has { entries: 3 }
 job sent { flush: 'prices' }`,
+  'guide/calls': /^$/,
+  'guide/configurations': /^$/,
+  'guide/durable': `
+after the power loss: saved`,
+  'guide/fault-calls': `
+3 of 3 hosts run
+m0 reaches m1: false`,
+  'guide/features': /^1 entry, 2 copies, 1 candidate$/m,
+  'guide/rotation': `
+1 key, encryption mode: require`,
+  'guide/subscriptions': `
+saved order-1
+0 entries after a crash of a peer`,
   'deploy-test': `
 while draining: 503
 exit code: 0`,
