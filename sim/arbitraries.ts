@@ -3,12 +3,13 @@
  * shrink as usual with fast-check: to fewer members, fewer steps, hosts with lower numbers, shorter times, no options.
  */
 import * as fc from 'fast-check'
-import { type Field, number, objectOf, optional, problemsOf } from '../src/checks.ts'
+import { type Field, number, optional, problemsOf } from '../src/checks.ts'
 import type { ProtocolOptions } from '../src/cluster/options.ts'
 import type { Profile } from '../src/protocol/settings/settings.ts'
 // From the entry point, so that users' declarations can name its types even if they import only this module.
 import type { LinkOptions } from './index.ts'
 import { refuseIf, SimulationError } from './kernel/errors.ts'
+import { optionsOf } from './kernel/options.ts'
 import { FAULT_KINDS, type FaultKind } from './kernel/faults.ts'
 import type { Moment } from './kernel/moments.ts'
 import { chosenIncident, chosenScenario, planFor } from './scenario/chosen.ts'
@@ -107,7 +108,7 @@ function maybe<Value>(value: fc.Arbitrary<Value>, isSole: boolean): fc.Arbitrary
  */
 export function scenario(constraints: Widened<ScenarioConstraints> = {}): fc.Arbitrary<Scenario> {
   constraints = normalizeFields(constraints)
-  refuseIf(problemsOf(constraints, objectOf(CONSTRAINTS)), 'the constraints of a scenario have')
+  refuseIf(problemsOf(constraints, optionsOf(CONSTRAINTS)), 'the constraints of a scenario have')
   const { membersAtLeast = 3, membersAtMost = 8, stepsAtMost = 12, profiles, lengthMs, lengthAtMostMs = lengthMs } = constraints
   const plan = planFor(membersAtMost, { ...constraints, lengthAtMostMs })
   warnOfTargetedKinds('scenario', constraints.faults)
@@ -152,7 +153,7 @@ export function step(hosts: readonly string[], lengthMs: number | undefined): fc
 export function step(hosts: readonly string[], constraints: Widened<StepConstraints> | number = {}): fc.Arbitrary<Step> {
   if (typeof constraints === 'number') return step(hosts, { lengthAtMostMs: constraints })
   constraints = normalizeFields(constraints)
-  refuseIf(problemsOf(constraints, objectOf(STEP_CONSTRAINTS)), 'the constraints of a step have')
+  refuseIf(problemsOf(constraints, optionsOf(STEP_CONSTRAINTS)), 'the constraints of a step have')
   const names = [...new Set(hosts)]
   refuseIf(names.length === 0 ? ['hosts must name at least one host'] : [], 'the arguments of a step have')
   warnOfTargetedKinds('step', constraints.faults)

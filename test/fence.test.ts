@@ -33,7 +33,7 @@ interface Ban {
 }
 
 /** Stands for the real world, or for the people who look on. */
-const REAL = ['src/net/', 'src/cli/', 'sim/cli/', 'sim/play/progress.ts']
+const REAL = ['src/net/', 'src/cli/', 'sim/cli/', 'sim/parallel/', 'sim/play/progress.ts']
 const SHIPPED = ['src/', 'sim/']
 /** Answers these very functions of Node on simulated hosts, so it must name them. */
 const ANSWERS = 'sim/node/'
@@ -147,6 +147,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'src/cli/': ['src/', 'node:'],
   'src/index.ts': ['src/'],
   'sim/cli/': ['sim/', 'src/', 'node:'],
+  'sim/parallel/': ['sim/', 'src/', 'node:'],
   'sim/arbitraries.ts': ['sim/', 'src/', 'fast-check'],
   'sim/kernel/settle.ts': ['sim/', 'node:timers', 'node:async_hooks'],
   'sim/service/': ['sim/', 'src/', 'node:async_hooks', 'node:crypto', 'node:module', 'node:fs', 'node:zlib', 'node:child_process', 'node:events', 'node:util', 'node:vm', 'node:worker_threads'],
@@ -167,7 +168,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** The simulator from top to bottom. Each part may import only the parts after it. */
 const SIM_ORDER = [
-  'arbitraries.ts', 'index.ts', 'cli', 'node', 'search', 'play', 'simulation', 'report', 'record', 'scenario', 'service',
+  'arbitraries.ts', 'index.ts', 'cli', 'parallel', 'node', 'search', 'play', 'simulation', 'report', 'record', 'scenario', 'service',
   'process', 'checks', 'network', 'machine', 'kernel',
 ]
 

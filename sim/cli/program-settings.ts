@@ -1,12 +1,12 @@
 /** A swarm learns the settings of its programs as `checkProperty` does: from the first run. */
 import type { Settings } from '../../src/protocol/settings/settings.ts'
+import type { WorkerThread } from '../parallel/thread.ts'
 import type { RunOptions } from '../play/options.ts'
 import { examine } from '../search/examine.ts'
 import { scenarioFor } from '../search/generator.ts'
 import { DEFAULTS } from '../search/options.ts'
 import type { SearchPlan } from '../search/plan.ts'
 import { memberSettings } from '../search/settings.ts'
-import type { WorkerThread } from './thread.ts'
 
 export interface SettingsRequest {
   readonly method: 'settings'

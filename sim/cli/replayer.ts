@@ -1,10 +1,10 @@
 /** The replayer of a swarm: in this thread, or in a recycled worker where runs leak memory. */
+import type { WorkerThread } from '../parallel/thread.ts'
 import type { RunOptions } from '../play/options.ts'
 import { replayScenario } from '../play/play.ts'
 import { reportHtml } from '../report/html.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { localReplayer, type Replayed, type Replayer } from '../search/replayer.ts'
-import type { WorkerThread } from './thread.ts'
 
 /** Its results are plain data. */
 export interface SwarmReplayer extends Replayer {

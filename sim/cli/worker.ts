@@ -1,5 +1,6 @@
 /** The script of each worker thread of a swarm. Its `workerData` says what worlds are drawn from, and whose service is played. */
-import { parentPort, workerData } from 'node:worker_threads'
+import { workerData } from 'node:worker_threads'
+import { serve } from '../parallel/thread.ts'
 import type { RunOptions } from '../play/options.ts'
 import type { Job } from '../search/scenarios.ts'
 import { tellCalls } from '../service/owner.ts'
@@ -32,8 +33,4 @@ async function replyTo(request: Request): Promise<object> {
   return { value: await replayer[request.method](request.scenario, request.patienceMs) }
 }
 
-parentPort?.on('message', async (request: Request) => {
-  const reply = await replyTo(request)
-  const { heapTotal, external } = process.memoryUsage()
-  parentPort?.postMessage({ ...reply, heapBytes: heapTotal + external })
-})
+serve(replyTo)

@@ -3,6 +3,7 @@ import {
   arrayOf, type Check, type Field, type Fields, isObject, number, objectOf, oneOf, optional, problem, problemList, problemsOf, required, single,
 } from '../../src/checks.ts'
 import { SimulationError } from '../kernel/errors.ts'
+import { optionsOf } from '../kernel/options.ts'
 import type { LatencyOptions } from '../kernel/latency.ts'
 
 /**
@@ -114,7 +115,7 @@ const FIELDS: Readonly<Record<keyof LinkOptions, Field>> = {
 }
 
 export const linkCheck: Check = (value, path, problems) => {
-  objectOf(FIELDS)(value, path, problems)
+  optionsOf(FIELDS)(value, path, problems)
   if (!isObject(value) || value['queueBytes'] === undefined || value['bytesPerSecond'] !== undefined) return
   problems.push(problem(path === '' ? 'queueBytes' : `${path}.queueBytes`, 'has no effect without bytesPerSecond', value['queueBytes']))
 }

@@ -1,6 +1,7 @@
 /** The user's code in a run. */
-import { callable, type Check, type Field, flag, isObject, number, optional, problem } from '../../src/checks.ts'
+import { callable, type Check, type Field, flag, number, optional } from '../../src/checks.ts'
 import { durationMs, fieldsOf } from '../../src/input/normalize.ts'
+import { hasFields, objectProblem } from '../kernel/options.ts'
 import type { Application } from '../scenario/assemble.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { SimulationOptions } from '../simulation/options.ts'
@@ -60,7 +61,7 @@ export type RunOptions<S = undefined, M = unknown, D = unknown, P = unknown, V =
 
 /** Key: name. Of `invariants` and `finally`. */
 const invariants: Check = (value, path, problems) => {
-  if (!isObject(value)) problems.push(problem(path, 'must be an object with a test by name', value))
+  if (!hasFields(value)) problems.push(objectProblem(path, 'must be an object with a test by name', value))
   else for (const [name, test] of Object.entries(value)) callable(test, `${path}.${name}`, problems)
 }
 

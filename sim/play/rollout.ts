@@ -1,5 +1,6 @@
 /** The option `rollout`. */
-import { callable, type Check, number, objectOf, optional } from '../../src/checks.ts'
+import { callable, type Check, number, optional } from '../../src/checks.ts'
+import { optionsOf } from '../kernel/options.ts'
 import { LONGEST_MS } from '../scenario/table.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 
@@ -19,7 +20,7 @@ export interface RolloutOptions<S = undefined, M = unknown, D = unknown, P = unk
   readonly graceMs?: number | undefined
 }
 
-export const rolloutCheck: Check = objectOf({
+export const rolloutCheck: Check = optionsOf({
   maxUnavailable: optional(number({ whole: true, atLeast: 1, atMost: Number.MAX_SAFE_INTEGER })),
   ready: optional(callable),
   // A scenario may have several grace periods in a row.

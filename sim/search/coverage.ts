@@ -1,10 +1,9 @@
 /** Counts what the runs of a property exercised. */
 import { counted } from '../scenario/sentences.ts'
-import { PROPERTY_FAULTS, type PropertyFault, type SearchFault } from '../scenario/constraints.ts'
+import type { PropertyFault, SearchFault } from '../scenario/constraints.ts'
 import {
   combined,
   type Exercised,
-  exercisedBy,
   extentLines,
   NOTHING_EXERCISED,
   refusedAddresses,
@@ -13,9 +12,8 @@ import {
   untriedLines,
   warningLines,
 } from '../play/exercised.ts'
-import { FAULT_TABLE } from '../play/fault-table.ts'
-import type { Run } from '../play/run.ts'
 import type { Property } from './options.ts'
+import { countedFaults, type RunSummary } from './summary.ts'
 
 /** What a property test exercised. Runs for shrinking are not counted. */
 export interface PropertyCoverage {
@@ -64,14 +62,14 @@ export class Coverage<S, M> implements PropertyCoverage {
   declare refused?: readonly string[]
   declare untried?: readonly PropertyFault[]
   readonly #isReplay: boolean
-  readonly #countedFaults: ReadonlySet<SearchFault>
+  readonly #countedFaults: readonly SearchFault[]
   #exercised: Exercised = NOTHING_EXERCISED
   #isOutOfTime = false
 
   constructor(property: Property<S, M>) {
     const isReplay = property.replay !== undefined
     this.#isReplay = isReplay
-    this.#countedFaults = new Set(isReplay ? [...PROPERTY_FAULTS, ...property.faults] : property.faults)
+    this.#countedFaults = countedFaults(property)
     this.faults = zeros(isReplay ? [] : property.faults)
     this.invariants = zeros(Object.keys(property.invariants ?? {}))
     this.finally = zeros(Object.keys(property.finally ?? {}))
@@ -91,15 +89,12 @@ export class Coverage<S, M> implements PropertyCoverage {
     this.#isOutOfTime = true
   }
 
-  add(run: Run<S, M>): void {
+  add({ hasPassed, hasRemoval, exercised, faults }: RunSummary): void {
     this.runs++
-    if (run.report.stats.membership.leaves.failed > 0) this.runsWithRemoval++
-    this.#exercise(exercisedBy(run))
-    increment(
-      this.faults,
-      [...this.#countedFaults].filter((fault) => FAULT_TABLE[fault].occurred(run)),
-    )
-    if (!run.report.outcome.ok) return
+    if (hasRemoval) this.runsWithRemoval++
+    this.#exercise(exercised)
+    increment(this.faults, faults)
+    if (!hasPassed) return
     increment(this.invariants, Object.keys(this.invariants))
     increment(this.finally, Object.keys(this.finally))
   }
@@ -116,7 +111,7 @@ export class Coverage<S, M> implements PropertyCoverage {
       ...lines,
       ...(this.#isOutOfTime ? ['The time limit ended the search.'] : []),
       ...extentLines(this.#exercised),
-      ...untriedLines(this.#exercised, [...this.#countedFaults]),
+      ...untriedLines(this.#exercised, this.#countedFaults),
       ...warningLines(this.#exercised),
     ].join('\n')
   }

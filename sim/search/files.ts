@@ -52,6 +52,12 @@ export async function saveFailure(
   return saved
 }
 
+/** Writes the report that a worker has made, or rejects with why it has made none. */
+export async function writeHtml(file: string, html: string | Error): Promise<void> {
+  if (typeof html !== 'string') throw html
+  await writeFile(file, html)
+}
+
 /** Each call makes a new folder, so parallel tests cannot collide. */
 export async function propertyFiles(seed: number, directory: string | URL = tmpdir()): Promise<FailureFiles> {
   const parent = typeof directory === 'string' ? resolve(directory) : fileURLToPath(directory)

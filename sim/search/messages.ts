@@ -5,13 +5,12 @@ import { LOG_START, withoutLog } from '../kernel/journal.ts'
 import { parseScenario } from '../scenario/parse.ts'
 import { endsProcess, type Scenario } from '../scenario/scenario.ts'
 import { counted, scenarioLines } from '../scenario/sentences.ts'
-import { type Exercised, exercisedBy, refusalLines } from '../play/exercised.ts'
+import { type Exercised, refusalLines } from '../play/exercised.ts'
 import type { Run } from '../play/run.ts'
 import { UNSEEDED } from '../simulation/twice.ts'
 import type { Coverage } from './coverage.ts'
 import type { SavedFiles } from './files.ts'
 import type { Investigation } from './investigate.ts'
-import type { LocalReplay } from './replayer.ts'
 
 /** A scenario of up to this many characters is printed in full, so that the log of a CI job is enough to replay it. */
 const MAX_INLINE_LENGTH = 2000
@@ -20,20 +19,23 @@ const MAX_FRAMES = 5
 
 export const ORIGINAL_HEADING = 'The original scenario, in case the shrunk one shows a different bug:'
 
+export const ONLY_IN_WORKER: string =
+  "it failed in a worker, and passed in the test's own thread. Each thread has its own copy of the module's variables."
+
 export function failureMessage<S, M>(
-  investigation: Investigation<LocalReplay<S, M>>,
-  cause: unknown,
+  investigation: Investigation,
+  run: { readonly exercised: Exercised; readonly cause: unknown; readonly runsPrograms: boolean },
   files: SavedFiles,
   { runs, exercised }: Coverage<S, M>,
 ): string {
-  const { scenario, outcome, run } = investigation.smallest
+  const { scenario, outcome } = investigation.smallest
   // The failure itself may take several lines; the long log after it goes last.
   const [headline = '', ...details] = outcome.message.split(LOG_START)
-  const steps = scenarioLines(scenario, run.sim.history.runsPrograms).map((line) => `  ${line}`)
+  const steps = scenarioLines(scenario, run.runsPrograms).map((line) => `  ${line}`)
   const paragraphs = [
-    [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(cause)],
+    [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(run.cause)],
     simultaneousLines(investigation),
-    missingServerLines(scenario, exercisedBy(run), exercised),
+    missingServerLines(scenario, run.exercised, exercised),
     flakyLines(investigation.difference),
     [scenarioHeading(investigation), ...steps],
     fileLines(files),
@@ -154,7 +156,17 @@ export function unconfirmedMessage(seed: number): string {
   return `${problem} Pass seed: ${seed} to finish it.`
 }
 
-export function misusedCallsMessage({ message }: SimulationError): string {
+export function unreachedMessage(seed: number): string {
+  const problem = `The scenario of seed ${seed} failed in a worker, but the time limit ended the search before it got there.`
+  return `${problem} Pass seed: ${seed} to see the failure.`
+}
+
+export function workerMessage(run: number, seed: number, reason: string): string {
+  const remedy = "To make the runs in the test's own thread, pass workers: 1."
+  return `A worker could not complete run ${run} (seed ${seed}): ${reason}\n${remedy}`
+}
+
+export function misusedCallsMessage({ message }: Pick<Error, 'message'>): string {
   return `Some calls failed because they misused the simulator, and so tested nothing: ${withoutLog(message).trimEnd()}`
 }
 

@@ -1,42 +1,59 @@
 /** The real time of a property test: shows its progress, and ends its runs at `timeLimitMs` or when its signal aborts. */
 import { duration, grouped } from '../../src/cli/text.ts'
 import { SimulationError } from '../kernel/errors.ts'
-import { type RunOptions, shownTo } from '../play/options.ts'
+import type { RunOptions } from '../play/options.ts'
 import { everyMoment, Progress, realClock } from '../play/progress.ts'
-import type { Simulation } from '../simulation/simulation.ts'
+import { type RunStatus, RunWatch } from './run-watch.ts'
 
 const TIME_IS_UP = 'the search has reached its timeLimitMs, or was aborted'
 
 /** A final condition is stuck if no event has run for this long, and for twice as long as any run took. */
 const STUCK_MS = 1000
 
+/** A run in a worker. */
+export interface RemoteRun<Result> {
+  /** The latest that the worker has sent. */
+  readonly status: RunStatus
+  readonly result: Promise<Result>
+  /** Called for each new status. */
+  onStatus?: () => void
+}
+
 export class Timekeeper<S, M> implements Disposable {
   readonly #endMs: number
   readonly #signal: AbortSignal | undefined
-  readonly #onAbort = (): void => this.#enforce()
-  readonly #isLimited: boolean
+  readonly #onAbort = (): void => {
+    this.#enforce()
+    this.#enforceRemote()
+  }
   readonly #progress = new Progress(() => this.#text())
   readonly #timer: Disposable | undefined
+  readonly #local: RunWatch<S, M>
+  /** Set while the search waits for a worker, and after the limit has ended that wait. */
+  #remote: { readonly run: RemoteRun<unknown>; readonly abandon: () => void } | undefined
   #phase = ''
-  /** The runs that have begun in this phase. */
-  #runs = 0
   #countsRuns = false
-  #sim: Simulation<S, M> | undefined
   #hasCutRun = false
   #longestRunMs = 0
-  /** When the last event ran, or a final condition began. */
-  #activeAtMs = 0
   #stuckIn: string | undefined
-  /** The last one that the present run has begun. */
-  #finalCondition: { readonly name: string; readonly end: () => void } | undefined
 
   constructor(limitMs: number = Infinity, signal?: AbortSignal) {
     this.#signal = signal
-    this.#isLimited = limitMs < Infinity || signal !== undefined
     signal?.addEventListener('abort', this.#onAbort)
     this.#endMs = realClock.now() + limitMs
     // It keeps the process alive, so that the limit also ends a final condition that waits for nothing real.
     this.#timer = limitMs === Infinity ? undefined : everyMoment(() => this.#enforce(), true)
+    this.#local = new RunWatch({
+      isAbortable: limitMs < Infinity || signal !== undefined,
+      onStart: () => {
+        this.#enforce()
+        if (this.#hasCutRun) throw new SimulationError('SIMULATION_STATE', TIME_IS_UP)
+      },
+      onEvent: () => {
+        this.#progress.update()
+        if (this.#timer !== undefined) this.#enforce()
+      },
+    })
   }
 
   get remainingMs(): number {
@@ -50,37 +67,26 @@ export class Timekeeper<S, M> implements Disposable {
 
   /** Whether this phase has begun a second run, as a search does to confirm a failure. */
   get isRerunning(): boolean {
-    return this.#runs > 1
+    return this.#status.runs > 1
   }
 
   /** How far the present or last run has come. */
   get position(): string {
-    const time = `at ${duration(Math.floor(this.#sim?.now ?? 0))} of virtual time`
-    return this.#finalCondition === undefined
-      ? time
-      : `${time}, in the final condition ${JSON.stringify(this.#finalCondition.name)}`
+    const { virtualMs, finalCondition } = this.#status
+    const time = `at ${duration(Math.floor(virtualMs))} of virtual time`
+    return finalCondition === undefined ? time : `${time}, in the final condition ${JSON.stringify(finalCondition)}`
   }
 
   /** Names what the search does from now on. With `countsRuns`, the progress line numbers the runs of that phase. */
   enter(phase: string, { countsRuns = false }: { readonly countsRuns?: boolean } = {}): void {
     this.#phase = phase
     this.#countsRuns = countsRuns
-    this.#runs = 0
+    this.#local.resetCount()
   }
 
   /** The same options for runs that show progress and end at the limit. After it, they reject without starting. */
   watching(options: RunOptions<S, M>): RunOptions<S, M> {
-    const watched = shownTo((sim) => this.#watch(sim), options)
-    if (options.finally === undefined) return watched
-    const finals = Object.entries(options.finally).map(([name, test]) => {
-      const limited: typeof test = (...given) => {
-        this.#activeAtMs = realClock.now()
-        const ended = new Promise<false>((resolve) => (this.#finalCondition = { name, end: () => resolve(false) }))
-        return this.#isLimited ? Promise.race([test(...given), ended]) : test(...given)
-      }
-      return [name, limited] as const
-    })
-    return { ...watched, finally: Object.fromEntries(finals) }
+    return this.#local.watching(options)
   }
 
   /** Undefined if the limit kept the work from finishing: then its result says nothing about the service. */
@@ -96,39 +102,57 @@ export class Timekeeper<S, M> implements Disposable {
     }
   }
 
+  /**
+   * The same for a run in a worker. An abort ends the wait at once. The time limit ends it only at the worker's next status, so
+   * that a service in an endless loop cannot pass as one that ran out of time.
+   */
+  async completedRemotely<Result>(run: RemoteRun<Result>): Promise<Result | undefined> {
+    const abandoned = new Promise<undefined>((resolve) => (this.#remote = { run, abandon: () => resolve(undefined) }))
+    // The start of a worker is no part of a run.
+    let startMs: number | undefined
+    run.onStatus = () => {
+      startMs ??= realClock.now()
+      this.#enforceRemote()
+    }
+    this.#enforceRemote()
+    const result = await Promise.race([run.result, abandoned])
+    if (this.#hasCutRun) return undefined
+    if (startMs !== undefined) this.#longestRunMs = Math.max(this.#longestRunMs, realClock.now() - startMs)
+    this.#remote = undefined
+    return result
+  }
+
   [Symbol.dispose](): void {
     this.#signal?.removeEventListener('abort', this.#onAbort)
     this.#timer?.[Symbol.dispose]()
     this.#progress[Symbol.dispose]()
   }
 
-  #watch(sim: Simulation<S, M>): void {
-    this.#sim = sim
-    this.#finalCondition = undefined
-    this.#runs++
-    this.#enforce()
-    if (this.#hasCutRun) throw new SimulationError('SIMULATION_STATE', TIME_IS_UP)
-    // Thousands of events may pass before a real timer gets its turn.
-    sim.afterEachEvent(() => {
-      this.#progress.update()
-      if (this.#timer === undefined) return
-      this.#activeAtMs = realClock.now()
-      this.#enforce()
-    })
+  get #status(): RunStatus {
+    return (this.#remote?.run ?? this.#local).status
   }
 
   #enforce(): void {
-    if (this.remainingMs > 0 || this.#sim === undefined || this.#sim.isDisposed) return
-    const idleMs = realClock.now() - this.#activeAtMs
+    if (this.remainingMs > 0 || !this.#local.isRunning) return
+    this.#markCut()
+    this.#local.abort(TIME_IS_UP)
+  }
+
+  #enforceRemote(): void {
+    if (this.remainingMs > 0 || this.#remote === undefined) return
+    this.#markCut()
+    this.#remote.abandon()
+  }
+
+  #markCut(): void {
+    const { idleMs, finalCondition } = this.#status
     const isStuck = this.#longestRunMs > 0 && idleMs > Math.max(STUCK_MS, 2 * this.#longestRunMs)
-    if (isStuck && !this.#hasCutRun) this.#stuckIn = this.#finalCondition?.name
+    if (isStuck && !this.#hasCutRun) this.#stuckIn = finalCondition
     this.#hasCutRun = true
-    this.#sim.abort(TIME_IS_UP)
-    this.#finalCondition?.end()
   }
 
   #text(): string {
-    const count = this.#countsRuns ? `, attempt ${grouped(this.#runs)}` : ''
+    const count = this.#countsRuns ? `, attempt ${grouped(this.#status.runs)}` : ''
     return `${this.#phase}${count}, ${this.position}`
   }
 }

@@ -18,6 +18,7 @@ import { type KeyInput, KeyRing, readKey, type RingKey } from '../../src/wire/ke
 import { KEY_LIMIT } from '../../src/wire/limits.ts'
 import { newName } from './arguments.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
+import { optionsOf } from '../kernel/options.ts'
 import { fork } from '../kernel/random.ts'
 
 /**
@@ -108,7 +109,7 @@ const keys: Check = (value, path, problems) => {
   else problems.push(`${path} must be an array of at most ${KEY_LIMIT} keys; got ${typeof value}`)
 }
 
-const options: Check = objectOf({ cluster: optional(text), keys: optional(keys) })
+const options: Check = optionsOf({ cluster: optional(text), keys: optional(keys) })
 
 /** The msgpack value null. */
 const NO_METADATA = Uint8Array.of(0xc0)

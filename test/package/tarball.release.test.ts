@@ -7,8 +7,8 @@ import { LIMIT_MS, pack, Project } from './packed.ts'
 
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 
-/** The chunk into which the build merges the library, and the module that holds the protocol thread's code. */
-const LIBRARY = 'dist/src/library.js'
+/** The chunks into which the build merges modules, and the module that holds the protocol thread's code. */
+const CHUNKS = ['dist/src/library.js', 'dist/sim/simulator.js', 'dist/sim/node/apis.js']
 const THREAD = 'dist/src/net/thread/entry.js'
 
 /** The size that `npm pack` reports. */
@@ -74,7 +74,7 @@ describe('The tarball', () => {
   })
 
   it('holds nothing in its build that has no source: no leftover of an earlier one', () => {
-    const built = paths.filter((path) => path.startsWith('dist/') && !path.startsWith(LIBRARY))
+    const built = paths.filter((path) => path.startsWith('dist/') && !CHUNKS.some((chunk) => path.startsWith(chunk)))
     expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map)$/, '.ts'))))).toEqual([])
   })
 
@@ -98,7 +98,7 @@ describe('The tarball', () => {
   })
 
   it('holds a source map for every module with code of its own, and the source that it points to', () => {
-    const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/library\.js"|= internals);\n)+$/.test(read(path))
+    const onlyForwards = (path: string): boolean => /^(?:(?:import|export) .*(?:\/(?:library|simulator|apis)\.js"|= internals);\n)+$/.test(read(path))
     const modules = paths.filter((path) => /^dist\/.*\.js$/.test(path) && path !== THREAD && !onlyForwards(path))
     expect(modules.filter((path) => !read(path).includes(`sourceMappingURL=${posix.basename(path)}.map`))).toEqual([])
     const maps = modules.map((path) => `${path}.map`)

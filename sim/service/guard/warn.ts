@@ -5,8 +5,8 @@ import type { Scope } from './apis.ts'
 import { type Entry, isCalledByNode } from './caller.ts'
 import { findGuards, type Guard } from './guards.ts'
 
-/** Bound: the names in the simulator's source. */
-const warned = new Set<string>()
+/** By API: its warning. Bound: the names in the simulator's source. */
+const warned = new Map<string, string>()
 
 export function warningGuards(scope: Scope): readonly Guard[] {
   return findGuards(scope, 'warn', ({ api, text, entry }) => warnOutside(api, text, entry))
@@ -16,9 +16,19 @@ export function warningGuards(scope: Scope): readonly Guard[] {
 export function warnOutside(api: string, problem: string, entry?: Entry): void {
   const owner = presentOwner()
   if (owner === undefined || warned.has(api) || (entry !== undefined && isCalledByNode({ kind: 'api', entry }))) return
-  warned.add(api)
+  warnOnce(api, `${owner.name} used ${api}, which ${problem}.`)
+}
+
+export function warnOnce(api: string, message: string): void {
+  if (warned.has(api)) return
+  warned.set(api, message)
   // Outside the host, whose own listeners would get it.
-  runHandler(() =>
-    mainProcess.emitWarning(`${owner.name} used ${api}, which ${problem}.`, { code: 'SIMULATION_OUTSIDE' }),
-  )
+  runHandler(() => mainProcess.emitWarning(message, { code: 'SIMULATION_OUTSIDE' }))
+}
+
+/** By warning so far: its API, which may now warn again. A worker leaves it to the test's thread to warn only once. */
+export function takeWarnings(): ReadonlyMap<string, string> {
+  const apis = new Map([...warned].map(([api, message]) => [message, api]))
+  warned.clear()
+  return apis
 }

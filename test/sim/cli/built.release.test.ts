@@ -6,7 +6,7 @@ import { describe, expect, it } from 'vitest'
 import { runCampaign, Tally } from '../../../sim/cli/campaign.ts'
 import { STATUSES } from '../../../src/cli/command.ts'
 import { swarmOver } from '../../../sim/cli/swarm.ts'
-import { WorkerThread } from '../../../sim/cli/thread.ts'
+import { SwarmThread } from '../../../sim/cli/thread.ts'
 import { built, fakeConsole, program } from './support.ts'
 import { playerOf } from '../plans.ts'
 
@@ -36,7 +36,7 @@ describe('The built program', () => {
 
 describe('A worker thread', () => {
   it('that dies is told as a crash of its seed, and another takes over', async () => {
-    const thread = new WorkerThread({ script: PLANTED, workerData: undefined, patienceMs: Infinity })
+    const thread = new SwarmThread({ script: PLANTED, workerData: undefined, patienceMs: Infinity })
     try {
       expect(await thread.play({ seed: 3 })).toMatchObject({ seed: 3, outcome: { kind: 'crash', message: expect.stringContaining('the worker died: RangeError: planted exception') } })
       expect(await thread.play({ seed: 4 })).toMatchObject({ seed: 4, outcome: { kind: 'crash', message: 'the worker ended with status 9' } })
@@ -47,7 +47,7 @@ describe('A worker thread', () => {
   })
 
   it('is not waited for without end', async () => {
-    const thread = new WorkerThread({ script: PLANTED, workerData: undefined, patienceMs: 100 })
+    const thread = new SwarmThread({ script: PLANTED, workerData: undefined, patienceMs: 100 })
     expect(await thread.play({ seed: 5 })).toMatchObject({ seed: 5, outcome: { kind: 'crash', message: 'the worker was silent for 0.1 s of real time' } })
   })
 

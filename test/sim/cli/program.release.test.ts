@@ -4,7 +4,7 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { afterAll, describe, expect, it } from 'vitest'
-import { WorkerThread } from '../../../sim/cli/thread.ts'
+import { SwarmThread } from '../../../sim/cli/thread.ts'
 import { programConstraints } from '../../../sim/play/programs.ts'
 import { ROOT } from '../../repository.ts'
 import { planOfFlags } from '../plans.ts'
@@ -120,7 +120,7 @@ describe.concurrent('--program', () => {
     }
     const [kept, recycled] = await Promise.all(
       [Infinity, 0].map(async (recycleAtBytes) => {
-        const thread = new WorkerThread({
+        const thread = new SwarmThread({
           script: built('sim/cli/worker.js'),
           workerData: { code: flags, plan: planOfFlags(flags) },
           patienceMs: 100_000,

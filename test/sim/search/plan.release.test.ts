@@ -21,13 +21,13 @@ vi.mock('../../../sim/search/examine.ts', async (original) => {
 
 vi.mock('../../../sim/cli/thread.ts', async () => {
   const { playerOf } = await import('../../../sim/cli/worlds.ts')
-  class WorkerThread {
+  class SwarmThread {
     constructor({ workerData }) {
       this.play = playerOf(structuredClone(workerData).plan)
     }
     end() {}
   }
-  return { WorkerThread }
+  return { SwarmThread }
 })
 
 const folder = mkdtempSync(join(tmpdir(), 'rollcall-plan-'))
