@@ -1,5 +1,4 @@
 /** Prints the joins and leaves that a partition causes, and checks an invariant. */
-// #region events
 import { Simulation } from 'rollcall/sim'
 
 const sim = new Simulation({ seed: 1, members: 3 })
@@ -14,4 +13,3 @@ sim.partition(['m2'])
 await sim.run(20_000)
 sim.heal()
 await sim.run(10_000)
-// #endregion

@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { expect, it } from 'vitest'
 import { read, ROOT } from '../repository.ts'
-import { HELLO, HELLO_TEST, runHelloTest } from './hello.ts'
+import { HELLO, runHelloTest } from './hello.ts'
 
 const GUIDE = 'sim/docs/getting-started.md'
 const [, bug, fix] = /^```diff\n-(.*)\n\+(.*)\n```/m.exec(read(GUIDE))
@@ -14,10 +14,7 @@ it('the property test passes with the fix that the guide shows', () => {
 })
 
 it('the fixed service passes a short harsh search with the conditions that the guide shows', () => {
-  const [, before, after] = /^```diff\n-( +finally.*)\n([^]*?)^```/m.exec(read(GUIDE))
-  const test = HELLO_TEST.replace("['firewall']", "'harsh', runs: 5").replace(before, () =>
-    after.replaceAll(/^\+/gm, ''),
-  )
+  const test = read('examples/guide/hello-harsh-test.mjs').replace('{ signal })\n', '{ signal, runs: 5, workers: 2 })\n')
   const { status, stdout } = runHelloTest({ test, service: FIXED })
   expect(status, stdout).toBe(0)
 })

@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { ROOT } from '../repository.ts'
 import { LIMIT_MS, output, Project, run } from './packed.ts'
+import { NODE_24, pathWith } from './pinned-tools.ts'
 
 const tools = new Project()
 const tool = (path: string): string => join(tools.folder, 'node_modules', path)
@@ -75,10 +76,37 @@ describe('Test runners', () => {
         program: { stdout: expect.stringMatching(/^{ NAME: 'm1' } 1767225600000 [^]*message { from: 'm0' }/) },
         programProperties: verdicts,
         serviceProperties: verdicts,
+        moduleProperty: [[true, 'PROPERTY_FAILED', 'm1 is down', expect.any(String)], seenBy('node').moduleProperty[0]],
         rejection: expect.stringContaining('lost'),
         fakeTimers: expect.stringContaining('cannot work with fake timers'),
       })
       for (const name of ['vitest', 'jest-esm', 'jest-commonjs']) expect(seenBy(name), name).toEqual(seenBy('node'))
+    },
+    LIMIT_MS,
+  )
+
+  it(
+    'search a TypeScript module on workers, where Node strips types',
+    async () => {
+      const body = `import { checkProperty } from 'rollcall/sim'
+      it('searches', async () => {
+        const { runs } = await checkProperty(new URL('./property.sim.ts', import.meta.url), { workers: 2 })
+        if (runs !== 2) throw new Error(runs + ' runs')
+      }`
+      using project = projectWith({
+        'package.json': JSON.stringify({ type: 'module', jest: { transform: {}, testMatch: ['**/*.jest.js'] } }),
+        'property.sim.ts': 'const runs: number = 2\nexport default { members: 2, runs }',
+        'node.js': `import { it } from 'node:test'\n${body})`,
+        'a.test.js': `${body}, ${LIMIT_MS})`,
+        'a.jest.js': `${body}, ${LIMIT_MS})`,
+      })
+      const path = await pathWith(NODE_24)
+      const runners = [
+        ['--test', 'node.js'],
+        [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--globals'],
+        ['--experimental-vm-modules', tool('jest/bin/jest.js')],
+      ]
+      for (const args of runners) expect(await run(project.folder, 'env', path, 'node', ...args)).toMatchObject({ code: 0 })
     },
     LIMIT_MS,
   )

@@ -62,6 +62,7 @@ the job has moved, and a late write is rejected`,
   pool: /^(?=[^]*resize)(?=[^]*upload)(?=[^]*done by c)encode done by b(?:\n\w+ done by [bc]){2}$/,
   flush: `
 api-2 got the flush from api-1, and keeps 0 entries`,
+  'guide/partition-events': /m0 removes m2 \(failed\)[^]*m0 adds m2/,
   'guide/call': `
 answered by healthy`,
   'lease/property': /^60 runs, [^]*always "one owner": 60 runs\n.*failover": [1-9]/m,

@@ -5,7 +5,7 @@ import { writeFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import { hostname } from 'node:os'
 import { setTimeout as sleep } from 'node:timers/promises'
-import { checkProperty, Simulation } from 'rollcall/sim'
+import { checkProperty, PropertyError, Simulation } from 'rollcall/sim'
 
 const program = (NAME) => ({ entry: new URL('./server.mjs', import.meta.url), env: { NAME } })
 
@@ -44,6 +44,13 @@ async function properties(hosts, sawFailure) {
   }
 }
 
+async function moduleProperty(workers) {
+  process.env.MAY_FAIL = 'm1'
+  const url = new URL('./property.sim.mjs', import.meta.url)
+  const error = await checkProperty(url, { workers, reportDirectory: '.' }).catch((thrown) => thrown)
+  return [error instanceof PropertyError, error.code, error.cause?.message, error.counterexample?.traceHash]
+}
+
 async function programRun() {
   const sim = new Simulation({ seed: 1, members: 2, program })
   await sim.run(5000)
@@ -71,6 +78,7 @@ export async function observe(file, timers) {
     service: await serviceRun(),
     programProperties: await properties({ program }, (sim, name) => sim.process(name).stdout.includes('fetch failed')),
     serviceProperties: await properties({ service }, (sim, name) => sim.services.get(name)?.sawFailure),
+    moduleProperty: [await moduleProperty(1), await moduleProperty(2)],
     rejection: await simulate(() => void Promise.reject(new Error('lost'))),
   }
   timers.fake()

@@ -1,0 +1,97 @@
+/** The time of a search whose runs are made by workers. The tests stand in for those, and move the real clock themselves. */
+import { mkdtempSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { afterAll, afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
+import { NOTHING_EXERCISED } from '../../../sim/play/exercised.ts'
+import { realClock } from '../../../sim/play/progress.ts'
+import { runProperty } from '../../../sim/search/check.ts'
+import { resolveProperty } from '../../../sim/search/options.ts'
+
+const reportDirectory = mkdtempSync(join(tmpdir(), 'rollcall-remote-'))
+afterAll(() => rmSync(reportDirectory, { recursive: true }))
+
+const timeLimitMs = 20_000
+const summary = { hasPassed: true, exercised: NOTHING_EXERCISED, faults: [] }
+const PASSED = { kind: 'passed', summary, emitOutput() {} }
+const FAILED = {
+  ...PASSED,
+  kind: 'failed',
+  html: '',
+  failure: { scenario: { seed: 3, members: 2, steps: [] }, outcome: { ok: false, message: 'planted' } },
+}
+const RUNNING = { runs: 1, virtualMs: 7, idleMs: 0 }
+const never = () => new Promise(() => {})
+
+let nowMs
+let warn
+beforeEach(() => {
+  nowMs = 0
+  vi.spyOn(realClock, 'now').mockImplementation(() => nowMs)
+  warn = vi.spyOn(process, 'emitWarning').mockImplementation(() => {})
+})
+afterEach(() => vi.restoreAllMocks())
+
+/** Run 1 passes. Once the search waits for run 2, `second` acts for its worker. `third` is the result of run 3. */
+function search(second, { third = never(), ...options } = {}) {
+  let onWait
+  const waits = new Promise((resolve) => (onWait = resolve))
+  const examiner = {
+    async examine({ turn: { seed } }, onStatus) {
+      if (seed === 2) return waits.then(() => second(onStatus))
+      if (seed === 3) {
+        void Promise.resolve().then(() => {}).then(onWait)
+        return third
+      }
+      await Promise.resolve()
+      onStatus(RUNNING)
+      nowMs += 100
+      return PASSED
+    },
+    async end() {},
+  }
+  const property = resolveProperty({ members: 2, runs: 3, timeLimitMs, reportDirectory, ...options })
+  return runProperty(property, [examiner, examiner])
+}
+
+const outOfTime = (status) => (onStatus) => {
+  nowMs += timeLimitMs
+  onStatus(status)
+  return never()
+}
+
+describe('timeLimitMs', () => {
+  it('resolves with the runs before the first that was cut short', async () => {
+    expect(await search(outOfTime(RUNNING), { third: PASSED })).toMatchObject({ runs: 1 })
+    expect(warn).not.toHaveBeenCalled()
+  })
+
+  it('warns of a later run that has failed', async () => {
+    await search(outOfTime(RUNNING), { third: FAILED })
+    expect(warn.mock.calls.map(([text]) => text)).toEqual([expect.stringContaining('Pass seed: 3 to see the failure')])
+  })
+
+  it('does not let a run pass that is stuck in a final condition', async () => {
+    const stuck = outOfTime({ ...RUNNING, finalCondition: 'stuck', idleMs: 5000 })
+    await expect(search(stuck)).rejects.toThrow('Run 2 was stuck in the final condition "stuck"')
+  })
+
+  it('does not let a worker pass that is silent', async () => {
+    const silent = () => ((nowMs += timeLimitMs), { kind: 'lost', code: 'SIMULATION_STUCK', reason: 'silent' })
+    await expect(search(silent)).rejects.toMatchObject({ code: 'SIMULATION_STUCK' })
+  })
+
+  it('reports a failure that it has no time to repeat', async () => {
+    const late = () => ((nowMs += timeLimitMs), FAILED)
+    await expect(search(late)).rejects.toThrow(/failed in run 2: planted[^]*not shrunk within the time limit/)
+  })
+})
+
+it('Progress is one line for all workers', async () => {
+  const lines = []
+  const controller = new AbortController()
+  vi.spyOn(process.stderr, 'write').mockImplementation((text) => (lines.push(text), controller.abort(), true))
+  const slow = (onStatus) => ((nowMs += 12_000), onStatus(RUNNING), never())
+  await expect(search(slow, { signal: controller.signal })).rejects.toThrow('aborted')
+  expect(lines).toEqual([expect.stringContaining('searching on 2 workers, run 2 of 3, at 7 ms of virtual time')])
+})
