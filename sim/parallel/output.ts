@@ -76,7 +76,8 @@ export class OutputRecorder {
     const data = new Uint8Array(typeof chunk === 'string' ? Buffer.from(chunk, encoding) : chunk)
     this.#bytes += data.length
     this.#chunks.push({ stream, data })
-    if (this.#bytes > MAX_OUTPUT_BYTES) this.#chunks.push({ stream: 'stderr', data: new TextEncoder().encode(TRUNCATED) })
+    if (this.#bytes > MAX_OUTPUT_BYTES)
+      this.#chunks.push({ stream: 'stderr', data: new TextEncoder().encode(TRUNCATED) })
   }
 }
 

@@ -14,7 +14,10 @@ it('the property test passes with the fix that the guide shows', () => {
 })
 
 it('the fixed service passes a short harsh search with the conditions that the guide shows', () => {
-  const test = read('examples/guide/hello-harsh-test.mjs').replace('{ signal })\n', '{ signal, runs: 5, workers: 2 })\n')
+  const test = read('examples/guide/hello-harsh-test.mjs').replace(
+    '{ signal })\n',
+    '{ signal, runs: 5, workers: 2 })\n',
+  )
   const { status, stdout } = runHelloTest({ test, service: FIXED })
   expect(status, stdout).toBe(0)
 })

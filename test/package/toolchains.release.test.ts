@@ -106,7 +106,8 @@ describe('Test runners', () => {
         [join(ROOT, 'node_modules/vitest/vitest.mjs'), 'run', '--globals'],
         ['--experimental-vm-modules', tool('jest/bin/jest.js')],
       ]
-      for (const args of runners) expect(await run(project.folder, 'env', path, 'node', ...args)).toMatchObject({ code: 0 })
+      for (const args of runners)
+        expect(await run(project.folder, 'env', path, 'node', ...args)).toMatchObject({ code: 0 })
     },
     LIMIT_MS,
   )

@@ -9,5 +9,7 @@ export default {
   shrinkRuns: 0,
   faults: ['crash'],
   program: (NAME) => ({ entry: new URL('./server.mjs', import.meta.url), env: { NAME } }),
-  invariants: { 'stays up': (sim) => assert.ok(!host || sim.now < 3000 || sim.running.includes(host), `${host} is down`) },
+  invariants: {
+    'stays up': (sim) => assert.ok(!host || sim.now < 3000 || sim.running.includes(host), `${host} is down`),
+  },
 }

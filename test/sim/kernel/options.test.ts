@@ -29,7 +29,10 @@ const ENTRY_POINTS = {
   DatagramCodec: (given) => new DatagramCodec(given),
 }
 
-const refusal = (type) => ({ code: 'SIMULATION_OPTIONS', message: expect.stringContaining(`an object of type ${type}`) })
+const refusal = (type) => ({
+  code: 'SIMULATION_OPTIONS',
+  message: expect.stringContaining(`an object of type ${type}`),
+})
 
 describe.each([
   ['URL', new URL(import.meta.url)],

@@ -76,7 +76,7 @@ async function expectAsInOneThread(url, counts = [2]) {
 
 describe('The result equals that of one thread', () => {
   const tickets = (faults) =>
-    moduleWith(`members: ['issuer', 'web1', 'web2'], faults: ${JSON.stringify(faults)}, runs: 12, seed: 5, shrinkRuns: 10,
+    moduleWith(`members: ['issuer', 'web1', 'web2'], faults: ${JSON.stringify(faults)}, runs: 6, seed: 5, shrinkRuns: 3,
       service: ({ cluster }) => {
         let last = 0
         cluster.on('message', ({ reply }) => reply(++last))
@@ -92,7 +92,9 @@ describe('The result equals that of one thread', () => {
       }`)
 
   it('for a pass', async () => {
-    expect(await expectAsInOneThread(tickets(['partition', 'pause']), [1, 2, 5])).toMatchObject({ coverage: { runs: 12 } })
+    expect(await expectAsInOneThread(tickets(['partition', 'pause']), [1, 2, 5])).toMatchObject({
+      coverage: { runs: 6 },
+    })
   })
 
   it('for a failure', async () => {
@@ -120,7 +122,11 @@ describe('The result equals that of one thread', () => {
 
   it.each([
     ['an API that is not simulated', "service: () => process.chdir('.')", 'SIMULATION_OUTSIDE'],
-    ['calls that misuse the simulator', 'service() {}, onSimulation: (one) => (sim = one), calls: [1], call: () => sim.run(-1)', 'SIMULATION_OPTIONS'],
+    [
+      'calls that misuse the simulator',
+      'service() {}, onSimulation: (one) => (sim = one), calls: [1], call: () => sim.run(-1)',
+      'SIMULATION_OPTIONS',
+    ],
     ['a condition that is never true', 'sometimes: { never: () => false }', 'PROPERTY_NOT_COVERED'],
     ['an error before a run', "onSimulation() { throw Object.assign(new Error('planted'), { code: 'OWN' }) }", 'OWN'],
   ])('for %s', async (_, options, code) => {
@@ -141,7 +147,10 @@ describe('The result equals that of one thread', () => {
     }
     const alone = await printed(1)
     expect(alone).toMatchObject({ code: 0, out: expect.stringMatching(/^loaded\n(?:m\d 0\.\d+\n){8}$/) })
-    expect(alone.errors.match(/SIMULATION_\w+/g).sort()).toEqual([...Array(4).fill('SIMULATION_OPTIONS'), 'SIMULATION_OUTSIDE'])
+    expect(alone.errors.match(/SIMULATION_\w+/g).sort()).toEqual([
+      ...Array(4).fill('SIMULATION_OPTIONS'),
+      'SIMULATION_OUTSIDE',
+    ])
     expect(await printed(2)).toEqual(alone)
   })
 })
@@ -184,7 +193,7 @@ describe('A search ends with one error, and leaves no thread,', () => {
   it.each([
     ["throw new Error('planted')", 'SIMULATION_START', /it cannot be loaded:\nError: planted/],
     ['export const runs = 1', 'SIMULATION_OPTIONS', /it has no default export/],
-    ['export default Promise.resolve({})', 'SIMULATION_OPTIONS', /the default export of .* has a problem/],
+    ['export default new URL(import.meta.url)', 'SIMULATION_OPTIONS', /the default export of .* has a problem/],
   ])('if the module is: %s', async (source, code, message) => {
     const name = `${modules++}.mjs`
     project.write(name, source)

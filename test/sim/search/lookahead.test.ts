@@ -56,7 +56,11 @@ describe('The lookahead', () => {
 
   it.each([
     ['a call has hung', { exercised: { calls: { unsettled: { count: 1 } } } }, { lingerMs: 0 }],
-    ['programs have other settings', { ...NOTHING_NEW, programSettings: [profileSettings('wan')] }, { programSettings: [profileSettings('wan')] }],
+    [
+      'programs have other settings',
+      { ...NOTHING_NEW, programSettings: [profileSettings('wan')] },
+      { programSettings: [profileSettings('wan')] },
+    ],
   ])('repeats its forecasts once %s, even while the other worker is busy', async (_, summary, trial) => {
     const { finish, advance, started } = twoWorkers()
     for (const seed of [2, 1]) await finish(seed)

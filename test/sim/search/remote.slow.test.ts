@@ -40,7 +40,9 @@ function search(second, { third = never(), ...options } = {}) {
     async examine({ turn: { seed } }, onStatus) {
       if (seed === 2) return waits.then(() => second(onStatus))
       if (seed === 3) {
-        void Promise.resolve().then(() => {}).then(onWait)
+        void Promise.resolve()
+          .then(() => {})
+          .then(onWait)
         return third
       }
       await Promise.resolve()

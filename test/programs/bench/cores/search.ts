@@ -35,4 +35,6 @@ const coverage = await checkProperty(new URL('property.js', import.meta.url), { 
 const seconds = (performance.now() - startMs) / 1000
 sample()
 const { user, system } = process.cpuUsage()
-console.log(JSON.stringify({ runs: coverage.runs, seconds, cpuSeconds: (user + system) / 1e6, shareSeconds } satisfies Cost))
+console.log(
+  JSON.stringify({ runs: coverage.runs, seconds, cpuSeconds: (user + system) / 1e6, shareSeconds } satisfies Cost),
+)
