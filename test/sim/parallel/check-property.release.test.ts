@@ -141,7 +141,7 @@ describe('The result equals that of one thread', () => {
     )
     const printed = async (count) => {
       const script = `import { checkProperty } from 'rollcall/sim'
-        await checkProperty('${url}', { workers: ${count} })`
+        await checkProperty('${url.href}', { workers: ${count} })`
       const { code, out, errors } = await run(project.folder, process.execPath, '--input-type=module', '-e', script)
       return { code, out, errors: errors.replaceAll(/\(node:\d+\)|^.*searching.*\n/gm, '') }
     }
