@@ -33,7 +33,7 @@ interface Ban {
 }
 
 /** Stands for the real world, or for the people who look on. */
-const REAL = ['src/net/', 'src/cli/', 'sim/cli/', 'sim/play/progress.ts']
+const REAL = ['src/net/', 'src/cli/', 'sim/cli/', 'sim/parallel/', 'sim/play/progress.ts']
 const SHIPPED = ['src/', 'sim/']
 /** Answers these very functions of Node on simulated hosts, so it must name them. */
 const ANSWERS = 'sim/node/'
@@ -94,7 +94,7 @@ const BANS: readonly Ban[] = [
       // Their simulated services have these functions answered in virtual time.
       'test/sim/node/', 'test/sim/service/', 'test/sim/pinned/cases.ts', 'test/sim/pinned/features.ts', 'test/sim/pinned/starts.ts', 'test/sim/play/calls.slow.test.ts', 'test/sim/play/clients.test.ts', 'test/sim/search/deployments.slow.test.ts', 'test/sim/search/mistakes.slow.test.ts', 'test/sim/search/outcomes.slow.test.ts', 'test/package/',
       'test/sim/play/call-timeout.slow.test.ts', 'test/sim/play/skipped-calls.slow.test.ts', 'test/sim/play/calls-per-second.slow.test.ts', 'test/sim/search/slow-service.slow.test.ts',
-      'test/sim/play/end-of-faults.slow.test.ts', 'test/sim/play/open-calls.slow.test.ts',
+      'test/sim/play/end-of-faults.slow.test.ts', 'test/sim/parallel/', 'test/sim/play/open-calls.slow.test.ts',
       'test/properties/deployments.ts', 'test/properties/pools.ts', 'test/sim/search/rollouts.slow.test.ts', 'test/sim/cli/program.release.test.ts', 'test/sim/simulation/concurrent.slow.test.ts',
     ],
   },
@@ -147,6 +147,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'src/cli/': ['src/', 'node:'],
   'src/index.ts': ['src/'],
   'sim/cli/': ['sim/', 'src/', 'node:'],
+  'sim/parallel/': ['sim/', 'src/', 'node:'],
   'sim/arbitraries.ts': ['sim/', 'src/', 'fast-check'],
   'sim/kernel/settle.ts': ['sim/', 'node:timers', 'node:async_hooks'],
   'sim/service/': ['sim/', 'src/', 'node:async_hooks', 'node:crypto', 'node:module', 'node:fs', 'node:zlib', 'node:child_process', 'node:events', 'node:util', 'node:vm', 'node:worker_threads'],
@@ -167,7 +168,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** The simulator from top to bottom. Each part may import only the parts after it. */
 const SIM_ORDER = [
-  'arbitraries.ts', 'index.ts', 'cli', 'node', 'search', 'play', 'simulation', 'report', 'record', 'scenario', 'service',
+  'arbitraries.ts', 'index.ts', 'cli', 'parallel', 'node', 'search', 'play', 'simulation', 'report', 'record', 'scenario', 'service',
   'process', 'checks', 'network', 'machine', 'kernel',
 ]
 
