@@ -277,6 +277,20 @@ describe('A rule that rejects', () => {
   })
 })
 
+it.each([3, 6])('P16 Refusals shorten the suspicion of a killed peer with one bridge among %i', async (size) => {
+  const { sim, marksAt } = await pods(size)
+  const far = sim.hosts.slice(2)
+  // Unlike a cut, this lets ICMP pass.
+  sim.on('packet', ({ from, to }) => (from === A && to !== B ? 'drop' : 'pass'))
+  await sim.runUntil(() => far.every((host) => marksAt(host).includes(A)), { withinMs: 60_000 })
+  await sim.run(10_317)
+  sim.crash(A)
+  const states = () => sim.running.map((host) => sim.cluster(host).member(A)?.state)
+  await sim.runUntil(() => states().includes('suspect'))
+  // Without a second refusal, it lasts two seconds.
+  await sim.runUntil(() => states().every((state) => state === undefined), { withinMs: 1500 })
+})
+
 describe('A mark comes', () => {
   it('within ten intervals of probe() although all members wait for a CPU', async () => {
     const { sim, marksAt } = await pods(7)
