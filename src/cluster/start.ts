@@ -16,7 +16,8 @@ export interface StartOptions {
   readonly required?: boolean | undefined
   /**
    * How long to keep trying while another process has this member's port or name, as during `pm2 reload`, 0 to 2^31 - 1 ms.
-   * `joinTimeoutMs` counts from the end of that wait. Default: 0.
+   * `joinTimeoutMs` counts from the end of that wait. A predecessor that stalls meanwhile can be reported as `replaced`, although
+   * it still runs. Default: 0.
    */
   readonly waitForPredecessorMs?: number | undefined
 }

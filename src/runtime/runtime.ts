@@ -277,7 +277,7 @@ export class Runtime implements Port {
               .toSorted()
               .join(),
           },
-          () => brokenLinksWarning(engine.self, event.peers, this.#surroundings),
+          () => brokenLinksWarning(engine.self, event, this.#surroundings),
         )
       case 'name-contested':
         return this.#hold.begin()

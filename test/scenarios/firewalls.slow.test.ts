@@ -166,6 +166,20 @@ describe('A stateful rule', () => {
   })
 })
 
+it.each([
+  ['names', 'new flows', { stateful: true }],
+  ['omits', 'all flows', {}],
+])('The warning %s a rule for one port if %s to a peer fail', async (verb, _, rule) => {
+  const { sim, probe } = await pods(4)
+  const messages = []
+  sim.cluster(A).on('warning', ({ message }) => messages.push(message))
+  sim.cut([A], [B], { both: true, ...rule })
+  await probe(A, B)
+  await sim.runUntil(() => messages.length > 0, { withinMs: 20_000 })
+  expect(messages[0]).toContain('partial partition')
+  expect(messages[0].includes('passes only UDP port 7390')).toBe(verb === 'names')
+})
+
 describe('probe()', () => {
   it('of a healthy peer takes two pings and their acks', async () => {
     const costOf = async (act) => {
