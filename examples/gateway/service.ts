@@ -8,6 +8,7 @@ const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: HOST,
 cluster.on('warning', (warning) => console.warn(warning.message))
 
 const server = createServer((request, response) => {
+  if (!server.listening) response.setHeader('connection', 'close') // or a busy connection blocks the shutdown
   setTimeout(() => response.end(`${NAME} answers ${request.url}\n`), 20) // some work
 })
 server.listen(metadata.http, HOST, () => cluster.start().catch((error) => {

@@ -1,9 +1,10 @@
 /** What the example gateway does with each request, in front of backends that the test controls. */
 import { once } from 'node:events'
-import { createServer, type Server, type ServerResponse } from 'node:http'
+import { createServer, get, type Server, type ServerResponse } from 'node:http'
 import { connect } from 'node:net'
 import { join } from 'node:path'
-import { expect, it } from 'vitest'
+import { buffer, text } from 'node:stream/consumers'
+import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { podNames } from '../ordinary.ts'
 import { ROOT } from '../repository.ts'
@@ -13,6 +14,8 @@ answersNode()
 
 const BACKENDS = podNames(4)
 const [BROKEN] = BACKENDS
+/** More than the buffers between a backend and its client hold. */
+const FILM_BYTES = 2 ** 20
 
 /** A backend replies with its name, unless it is in `hung` or the path says otherwise. */
 async function start({ CHOICE = 'turn', weights = [1, 1, 1, 1] } = {}) {
@@ -25,8 +28,14 @@ async function start({ CHOICE = 'turn', weights = [1, 1, 1, 1] } = {}) {
       if (hung.has(name) || path === '/late') return
       if (path === '/reset') socket.destroy()
       else if (path === '/download') response.write('part ')
+      else if (path === '/film') response.end(Buffer.alloc(FILM_BYTES))
+      else if (path === '/half-film') response.write(Buffer.alloc(FILM_BYTES))
       else response.end(name)
-    }).listen(8080)
+    })
+      .on('upgrade', (_, socket) =>
+        socket.write('HTTP/1.1 101 OK\r\nConnection: upgrade\r\nUpgrade: websocket\r\n\r\n'),
+      )
+      .listen(8080)
   const env = { CHOICE, HOST: '0.0.0.0', UDP_PORT: '7390', ROLLCALL_SEEDS: BACKENDS.join() }
   const sim = new Simulation({
     seed: 1,
@@ -55,7 +64,25 @@ async function start({ CHOICE = 'turn', weights = [1, 1, 1, 1] } = {}) {
     return { replies: () => sim.call('client', () => Promise.all(replies)) }
   }
   const repliesTo = async (count: number, method: string, path?: string) => (await load(count, method, path)).replies()
-  return { sim, received, servers, hung, load, repliesTo, [Symbol.asyncDispose]: () => sim[Symbol.asyncDispose]() }
+  /** Sends these bytes, and collects the reply. */
+  const open = (bytes: string) =>
+    sim.call('client', () => {
+      const connection = { socket: connect(8080, 'gateway'), reply: '' }
+      connection.socket.on('data', (part) => (connection.reply += part)).write(bytes)
+      return connection
+    })
+  const failures = () => sim.cluster('gateway').stats().pools.failures
+  return {
+    sim,
+    received,
+    servers,
+    hung,
+    load,
+    repliesTo,
+    open,
+    failures,
+    [Symbol.asyncDispose]: () => sim[Symbol.asyncDispose](),
+  }
 }
 
 const countOf = (replies: string[], wanted: string) => replies.filter((reply) => reply === wanted).length
@@ -125,6 +152,7 @@ it.each([
   ['before the headers', ['/late']],
   ['during a download', ['/download']],
   ['with pipelined requests', ['/late', '/']],
+  ['with a pipelined download', ['/late', '/half-film']],
 ])('keeps its backend for a client that hangs up %s', async (_, paths) => {
   await using scene = await start({ CHOICE: 'client' })
   const { sim, received } = scene
@@ -147,6 +175,75 @@ it.each([
   // A call that had stayed open would hold up the exit.
   sim.signal('gateway', 'SIGTERM')
   await sim.runUntil(() => sim.hasEnded('gateway'), { withinMs: 3170 })
+})
+
+it('passes an upgrade on as a plain request, and keeps that backend', async () => {
+  await using scene = await start()
+  const connection = await scene.open(
+    'GET / HTTP/1.1\r\nHost: gateway\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n',
+  )
+  await scene.sim.run(97)
+  expect(connection.reply).toMatch(/^HTTP\/1.1 200 /)
+  expect(countsOf(await scene.repliesTo(8, 'GET'))).toEqual([2, 2, 2, 2])
+})
+
+it("keeps a backend's hop-by-hop headers from an HTTP/1.0 client", async () => {
+  await using scene = await start()
+  const connection = await scene.open('GET /late HTTP/1.0\r\n\r\n')
+  await scene.sim.run(97)
+  const [{ name, response }] = scene.received
+  const headers = {
+    connection: 'keep-alive, X-Hop',
+    'keep-alive': 'timeout=72',
+    'x-hop': '1',
+    'set-cookie': ['a=1', 'b=2'],
+  }
+  await scene.sim.call(name, () => void response.writeHead(200, headers).end('body'))
+  await scene.sim.run(97)
+  expect(connection.reply).toMatch(/a=1\r\nset-cookie: b=2\r\n[^]*\r\n\r\nbody$/)
+  expect(connection.reply).not.toMatch(/chunked|timeout=72|x-hop/i)
+})
+
+it.each(['POST', 'DELETE'])(
+  "keeps a client's hop-by-hop headers from the backend, and frames the body of a %s",
+  async (method) => {
+    await using scene = await start()
+    const hops = 'Connection: X-Hop\r\nX-Hop: 1\r\nTE: trailers\r\nTrailer: X-Sum\r\nTransfer-Encoding: chunked'
+    await scene.open(`${method} /late HTTP/1.1\r\nHost: gateway\r\n${hops}\r\n\r\n4\r\nbody\r\n0\r\n\r\n`)
+    await scene.sim.run(97)
+    const [{ name, response }] = scene.received
+    expect(response.req.headers).toEqual({ host: 'gateway', connection: 'keep-alive', 'content-length': '4' })
+    expect(await scene.sim.call(name, () => text(response.req))).toBe('body')
+  },
+)
+
+describe('A client that pauses a download', () => {
+  const pause = ({ sim }, path) =>
+    sim.call('client', () => once(get(`http://gateway:8080${path}`), 'response').then(([reply]) => ({ reply })))
+
+  it('gets all of it, and its backend is not blamed', async () => {
+    await using scene = await start()
+    const { reply } = await pause(scene, '/film')
+    await scene.sim.run(7310)
+    expect((await scene.sim.call('client', () => buffer(reply))).length).toBe(FILM_BYTES)
+    expect(scene.failures()).toBe(0)
+  })
+
+  it('does not hide a backend that is silent afterwards', async () => {
+    await using scene = await start()
+    const { reply } = await pause(scene, '/half-film')
+    await scene.sim.run(3170)
+    await expect(scene.sim.call('client', () => buffer(reply))).rejects.toThrow('aborted')
+    expect(scene.failures()).toBe(1)
+  })
+
+  it('cannot hold up the exit for ever', async () => {
+    await using scene = await start()
+    const { reply } = await pause(scene, '/film')
+    reply.on('error', () => {})
+    scene.sim.signal('gateway', 'SIGTERM')
+    await scene.sim.runUntil(() => scene.sim.hasEnded('gateway'), { withinMs: 125_000 })
+  })
 })
 
 it.each([
