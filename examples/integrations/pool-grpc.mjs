@@ -6,26 +6,43 @@ import { loadSync } from '@grpc/proto-loader'
 
 const { Prices } = loadPackageDefinition(loadSync(fileURLToPath(new URL('prices.proto', import.meta.url))))
 
+/** Any other status, such as INVALID_ARGUMENT, is a healthy peer's answer to a bad request. */
+const PEER_FAILURES = [
+  'UNAVAILABLE',
+  'DEADLINE_EXCEEDED',
+  'CANCELLED',
+  'INTERNAL',
+  'UNKNOWN',
+  'UNIMPLEMENTED',
+  'DATA_LOSS',
+]
+
+const CHANNEL = {
+  'grpc.enable_retries': 0, // the pool decides what is repeated
+  'grpc.max_reconnect_backoff_ms': 1000, // the default is two minutes
+}
+
 export function createPool(cluster) {
   return cluster.pool({
     endpoint: ({ host, metadata }) =>
       metadata?.grpcPort && !metadata.draining ? `${host}:${metadata.grpcPort}` : undefined,
-    // By default, a channel waits up to two minutes before it reconnects.
-    open: (address) => new Prices(address, credentials.createInsecure(), { 'grpc.max_reconnect_backoff_ms': 1000 }),
+    open: (address) => new Prices(address, credentials.createInsecure(), CHANNEL),
     close: (client) => client.close(),
     timeoutMs: 2000,
   })
 }
 
-export function getPrice(pool, item) {
-  const call = (client, { signal }) =>
+export async function getPrice(pool, item, signal) {
+  const call = (client, context) =>
     new Promise((resolve, reject) => {
       const request = client.get({ item }, (error, reply) => {
-        if (error && error.code !== status.NOT_FOUND) reject(error)
-        else resolve(reply?.price)
+        if (error && PEER_FAILURES.includes(status[error.code])) reject(error)
+        else resolve({ error, reply })
       })
-      signal.addEventListener('abort', () => request.cancel())
+      context.signal.addEventListener('abort', () => request.cancel())
     })
-  return pool.run(call, { retry: true })
+  const { error, reply } = await pool.run(call, { retry: true, signal })
+  if (error && error.code !== status.NOT_FOUND) throw error // outside the call, so it counts against no peer
+  return reply?.price
 }
 // #endregion

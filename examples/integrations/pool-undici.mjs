@@ -1,12 +1,11 @@
 /** Replaces pool-fetch.mjs, with an undici `Pool` of connections for each peer. */
-// #region undici
 import { Pool } from 'undici'
 
 export function createPool(cluster) {
   return cluster.pool({
     endpoint: ({ host, metadata }) =>
       metadata?.httpPort && !metadata.draining ? `http://${host}:${metadata.httpPort}` : undefined,
-    open: (url) => new Pool(url, { connections: 16 }),
+    open: (url) => new Pool(url),
     close: (client) => client.destroy(),
     check: async (client, { signal }) => {
       const { statusCode, body } = await client.request({ method: 'GET', path: '/ready', signal })
@@ -17,13 +16,13 @@ export function createPool(cluster) {
   })
 }
 
-export function getPrice(pool, item) {
-  const call = async (client, { signal }) => {
-    const { statusCode, body } = await client.request({ method: 'GET', path: '/price', query: { item }, signal })
+export function getPrice(pool, item, signal) {
+  const call = async (client, context) => {
+    const request = { method: 'GET', path: '/price', query: { item }, signal: context.signal }
+    const { statusCode, body } = await client.request(request)
     const text = await body.text()
     if (statusCode >= 500) throw new Error(`status ${statusCode}`)
     return statusCode === 200 ? text : undefined
   }
-  return pool.run(call, { retry: true })
+  return pool.run(call, { retry: true, signal })
 }
-// #endregion

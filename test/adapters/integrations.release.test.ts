@@ -156,6 +156,21 @@ describe.each([
     expect(await ended).toEqual({ status, errors: '' })
   })
 
+  it('exits although a client keeps using its connection', async () => {
+    const { peer, child, ended, request } = await launch(program)
+    child.send('continue')
+    await once(peer, 'join')
+    expect(await request('/missing')).toContain('404')
+    const slow = request('/slow')
+    await once(child, 'message')
+    child.kill('SIGTERM')
+    await refusal(request)
+    child.send('drained')
+    await slow
+    await refusal(request)
+    expect(await ended).toEqual({ status, errors: '' })
+  })
+
   it('keeps serving while it waits for the load balancer', async () => {
     const { peer, child, request } = await launch(program, { DRAIN_MS: '60000' })
     child.send('continue')
@@ -195,20 +210,6 @@ describe.each([
     expect(await ended).toEqual({ status: 1, errors: expect.stringContaining(code) })
     expect(peer.stats().received.packets).toBe(0)
   })
-})
-
-it('the NestJS recipe exits although a client keeps using its connection', { timeout: 30_000 }, async () => {
-  const { peer, child, ended, request } = await launch('main.js')
-  child.send('continue')
-  await once(peer, 'join')
-  const slow = request('/slow')
-  await once(child, 'message')
-  child.kill('SIGTERM')
-  await refusal(request)
-  child.send('drained')
-  await slow
-  await refusal(request)
-  expect(await ended).toEqual({ status: 'SIGTERM', errors: '' })
 })
 
 it('the Fastify recipe leaves when the application calls close()', { timeout: 30_000 }, async () => {

@@ -3,6 +3,7 @@ import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, get } from 'node:http'
 import { createRequire } from 'node:module'
+import { createServer as createTcpServer, type Socket } from 'node:net'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
@@ -11,9 +12,9 @@ import { Cluster } from '../../src/index.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { read } from '../repository.ts'
 
-const PACKAGES = ['undici@7.30.5', '@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0.8.1', 'axios@1.23.0']
+const PACKAGES = ['undici@7.30.5', '@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0.8.1', 'axios@1.23.0', 'ioredis@6.2.0']
 const FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
-const FILES = ['pool-fetch.mjs', 'pool-undici.mjs', 'pool-grpc.mjs', 'prices.proto']
+const FILES = ['pool-fetch.mjs', 'pool-undici.mjs', 'pool-grpc.mjs', 'pool-ioredis.mjs', 'prices.proto']
 const HOST = '127.0.0.1'
 const PATIENCE = { timeout: 40_000 }
 
@@ -44,10 +45,11 @@ async function listen(handler, port = 0) {
   return { port: server.address().port, stop }
 }
 
-/** `answer(item, cancelled)` resolves with a price, or with undefined for an unknown item. */
+/** `answer(item, cancelled)` resolves with a price, or with undefined for an unknown item. The item `invalid` is refused. */
 function serveHttp(answer, port) {
   return listen((request, response) => {
     const item = new URL(request.url, 'http://backend').searchParams.get('item') ?? 'ready'
+    if (item === 'invalid') return void response.writeHead(400).end()
     answer(item, once(response, 'close')).then(
       (price) => response.writeHead(price === undefined ? 404 : 200).end(price),
       () => response.writeHead(500).end(),
@@ -61,10 +63,12 @@ async function serveGrpc(answer, port = 0) {
   const server = new Server()
   server.addService(loadPackageDefinition(definition).Prices.service, {
     get: (call, reply) =>
-      answer(call.request.item, once(call, 'cancelled')).then(
-        (price) => (price === undefined ? reply({ code: status.NOT_FOUND }) : reply(null, { price })),
-        () => reply({ code: status.INTERNAL }),
-      ),
+      call.request.item === 'invalid'
+        ? reply({ code: status.INVALID_ARGUMENT })
+        : answer(call.request.item, once(call, 'cancelled')).then(
+            (price) => (price === undefined ? reply({ code: status.NOT_FOUND }) : reply(null, { price })),
+            () => reply({ code: status.INTERNAL }),
+          ),
   })
   const stop = () => server.forceShutdown()
   onTestFinished(stop)
@@ -116,12 +120,13 @@ describe.skipIf(process.platform === 'win32').each([
     }
     const usesBoth = () => expect.poll(replies, PATIENCE).toEqual(['200 a', '200 b'])
     await usesBoth()
-    return { first, second, child, request, replies, usesBoth, warnings: () => warnings }
+    return { first, second, child, port, request, replies, usesBoth, warnings: () => warnings }
   }
 
   it('loses no request while a backend fails, hangs, stops or drains', { timeout: LIMIT_MS }, async () => {
     const { second, replies, usesBoth, warnings } = await launch()
     expect(await replies('unknown')).toEqual(['404 '])
+    expect(await replies('invalid')).toEqual([client === 'grpc' ? expect.stringContaining('INVALID_ARGUMENT') : '404 '])
     expect(warnings()).not.toContain('calls to')
 
     second.answer = () => Promise.reject(new Error('broken'))
@@ -145,6 +150,18 @@ describe.skipIf(process.platform === 'win32').each([
 
     await second.cluster.setMetadata({ [field]: second.port, draining: true })
     await expect.poll(replies, PATIENCE).toEqual(['200 a'])
+  })
+
+  it('cancels its call when the client leaves', async () => {
+    const { first, second, port } = await launch()
+    const cancellations: Promise<unknown>[] = []
+    first.answer = second.answer = (_item, cancelled) => new Promise(() => cancellations.push(cancelled))
+    const sent = get({ host: HOST, port, path: '/tea', agent: false }).on('error', () => {})
+    await expect.poll(() => cancellations.length, PATIENCE).toBe(1)
+    sent.destroy()
+    await cancellations[0]
+    await sleep(300)
+    expect(cancellations).toHaveLength(1)
   })
 
   it('finishes an open call at SIGTERM, leaves, and exits by itself', async () => {
@@ -199,6 +216,60 @@ describe.each([
       await expect(pool.run(call, options)).rejects.toSatisfy(isRefused)
       expect(executed).toEqual(expected)
     })
+  })
+})
+
+describe('The recipe for ioredis', () => {
+  /** A stand-in for Redis, which records the commands on the key `n`. It can drop new connections, or those commands. */
+  async function redisPool() {
+    const redis = { loses: 'nothing', executed: [], sockets: new Set<Socket>() }
+    const server = createTcpServer((socket) => {
+      if (redis.loses === 'connections') return void socket.destroy()
+      redis.sockets.add(socket.on('error', () => {}).on('close', () => redis.sockets.delete(socket)))
+      socket.on('data', (bytes) => {
+        for (const [, name, key] of bytes.toString().matchAll(/\*\d+\r\n\$\d+\r\n(\w+)\r\n(\$1\r\nn\r\n)?/g)) {
+          if (key !== undefined && redis.loses === 'commands') continue
+          if (key !== undefined) redis.executed.push(name)
+          socket.write(name === 'hello' ? '-NOPROTO unsupported protocol version\r\n' : '+OK\r\n')
+        }
+      })
+    }).listen(0, HOST)
+    onTestFinished(() => void server.close())
+    await once(server, 'listening')
+    const caller = await startMember()
+    await startMember({ seeds: [caller.self.address], metadata: { redisPort: server.address().port } })
+    await caller.waitFor(2)
+    return { redis, pool: installed('./pool-ioredis.mjs').createPool(caller) }
+  }
+
+  /** Longer than ioredis waits before its first attempts to reconnect. */
+  const RECONNECT_MS = 1000
+
+  it('sends no command after its call has failed', async () => {
+    const { redis, pool } = await redisPool()
+    await pool.run((client) => client.get('n'))
+    redis.loses = 'commands'
+    await expect(pool.run((client) => client.incr('n'), { timeoutMs: 200 })).rejects.toMatchObject({
+      code: 'ROLLCALL_TIMEOUT',
+    })
+    redis.loses = 'connections'
+    for (const socket of redis.sockets) socket.destroy()
+    await sleep(20)
+    await expect(pool.run((client) => client.decr('n'), { timeoutMs: 200 })).rejects.toThrow()
+    redis.loses = 'nothing'
+    await sleep(RECONNECT_MS)
+    await expect.poll(() => pool.run((client) => client.get('n')), PATIENCE).toBe('OK')
+    expect(redis.executed).toEqual(['get', 'get'])
+  })
+
+  it('leaves no client behind whose open has failed', async () => {
+    const { redis, pool } = await redisPool()
+    redis.loses = 'connections'
+    for (let call = 0; call < 5; call++) await expect(pool.run((client) => client.get('n'))).rejects.toThrow('closed')
+    redis.loses = 'nothing'
+    await pool.close()
+    await sleep(RECONNECT_MS)
+    expect(redis.sockets.size).toBe(0)
   })
 })
 

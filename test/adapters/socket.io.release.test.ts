@@ -3,6 +3,7 @@ import { fork } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { on, once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import { Agent, request } from 'node:http'
 import { createRequire } from 'node:module'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest'
@@ -310,6 +311,25 @@ describe('createAdapter', () => {
     sender.emit('chat', 'hello')
     expect(await once(receiver, 'chat')).toEqual(['hello'])
     expect(await Promise.all([first.end('SIGTERM'), second.end('SIGTERM')])).toEqual([0, 0])
+  })
+
+  it('has a chat server that exits although a client keeps using its connection', async () => {
+    project.write('chat.mjs', read('examples/integrations/chat.mjs'))
+    await using server = new Terminal(join(project.folder, 'chat.mjs'), ['0', '0'])
+    await server.hasPrinted('\n')
+    const url = server.output.split(' ')[0]
+    const agent = new Agent({ keepAlive: true, maxSockets: 1 })
+    const statusOf = async (sent) => (await once(sent, 'response'))[0].resume().statusCode
+    // An unfinished upload keeps the connection from being idle when the server closes.
+    const upload = request(url, { agent, method: 'POST' })
+    upload.write('part')
+    expect(await statusOf(upload)).toBe(404)
+    const ended = server.end('SIGTERM')
+    const statusOrCode = (options) => statusOf(request(url, options).end()).catch(({ code }) => code)
+    await eventually(() => statusOrCode({ agent: false })).toBe('ECONNREFUSED')
+    upload.end()
+    await eventually(() => statusOrCode({ agent })).toBe('ECONNREFUSED')
+    expect(await ended).toBe(0)
   })
 
   it('refuses what it cannot support', () => {
