@@ -21,13 +21,14 @@ const pool = createPool(cluster)
 
 async function fetchName(url: string, { signal }: { signal: AbortSignal }) {
   const reply = await fetch(`${url}/name`, { signal })
-  if (!reply.ok) throw new Error(`status ${reply.status}`)
-  return reply.text()
+  const body = await reply.text()
+  if (reply.status >= 500) throw new Error(`status ${reply.status}`)
+  return body
 }
 
 createServer((request, response) => {
   if (request.url === '/name') return void response.end(NAME)
-  pool.run(fetchName, { retry: true }).then(
+  pool.run(fetchName, { retry: () => !request.socket.destroyed }).then(
     (name) => response.end(`${name}\n`),
     (error) => response.writeHead(502).end(error.message),
   )

@@ -1,6 +1,6 @@
 /** The tutorial's pool of peers. */
 // #region pool
-import type { Cluster, Pool } from 'rollcall'
+import type { Cluster, ClusterPool } from 'rollcall'
 
 export interface Metadata {
   httpPort: number
@@ -12,7 +12,7 @@ export function readMetadata(raw: unknown): Metadata {
   return { httpPort }
 }
 
-export function createPool(cluster: Cluster<Metadata>): Pool<string, Metadata> {
+export function createPool(cluster: Cluster<Metadata>): ClusterPool<string, Metadata> {
   return cluster.pool({ endpoint: ({ host, metadata }) => `http://${host}:${metadata.httpPort}` })
 }
 // #endregion

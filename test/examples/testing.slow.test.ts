@@ -1,3 +1,2 @@
 /** What the page on testing shows are tests: they run here. */
 import '../../examples/testing.ts'
-import '../../examples/tutorial/pool-test.ts'

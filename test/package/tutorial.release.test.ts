@@ -1,10 +1,11 @@
-/** The tutorial's own commands and files, in an empty folder beside the tarball. */
+/** The commands and files of the tutorial and of "A service with workers", in an empty folder beside the tarball. */
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
-import { existsSync, mkdirSync } from 'node:fs'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest'
+import { ORDINARY_KEY } from '../ordinary.ts'
 import { blocksIn, freePort } from '../readme/programs.ts'
 import { read } from '../repository.ts'
 import { LIMIT_MS, output, pack, Project } from './packed.ts'
@@ -12,9 +13,9 @@ import { CURRENT, current, NODE_20, NODE_24, NODE_TYPES, pathWith } from './pinn
 
 vi.setConfig({ testTimeout: LIMIT_MS, hookTimeout: 2 * LIMIT_MS })
 
-const page = read('src/docs/tutorial.md')
-const blocksOf = (wanted: string) => blocksIn(page).flatMap(({ language, text }) => (language === wanted ? text : []))
-const [setup, terminals] = blocksOf('sh')
+const pages = read('src/docs/tutorial.md') + read('src/docs/service.md')
+const blocksOf = (wanted: string) => blocksIn(pages).flatMap(({ language, text }) => (language === wanted ? text : []))
+const [setup, terminals, roles] = blocksOf('sh')
 
 async function freeTcpPort(): Promise<number> {
   await using server = createServer().listen(0, '127.0.0.1')
@@ -23,32 +24,44 @@ async function freeTcpPort(): Promise<number> {
 }
 
 describe.runIf(process.platform === 'linux').each([
-  { major: 24, node: NODE_24, tools: [current('npm')], vitest: CURRENT.vitest, needsTsx: false },
-  { major: 20, node: NODE_20, tools: [], vitest: '4.1.12', needsTsx: true },
-])('The tutorial on Node $major', ({ major, node, tools, vitest, needsTsx }) => {
+  { major: 24, node: NODE_24, tools: [current('npm')], needsTsx: false },
+  { major: 20, node: NODE_20, tools: [], needsTsx: true },
+])('The starting pages on Node $major', ({ major, node, tools, needsTsx }) => {
   const parent = new Project()
   const folder = join(parent.folder, 'service')
   let path = ''
   const shell = (script: string) => output(folder, 'env', path, 'sh', '-ec', script)
+  const runner = needsTsx ? 'npx tsx' : 'node'
 
-  /** Returns a function that acts as Ctrl-C does, on the whole process group. */
-  function openTerminal(script: string): () => void {
-    const child = spawn('env', [path, 'sh', '-c', script], { cwd: folder, detached: true, stdio: 'ignore' })
-    const interrupt = () => {
-      if (child.exitCode === null && child.signalCode === null) process.kill(-Number(child.pid), 'SIGINT')
+  /** The lines of a block, with free ports in place of its own. */
+  async function onFreePorts(block: string) {
+    const ports = {}
+    for (const [port] of block.matchAll(/\b[78]0\d\d\b/g))
+      ports[port] ??= await (port.startsWith('7') ? freePort() : freeTcpPort())
+    const lines = block.replaceAll(' node ', ` ${runner} `).replaceAll(/\d{4}/g, (port) => ports[port])
+    return { ports, lines: lines.split('\n') }
+  }
+
+  /** `stop` acts as Ctrl-C does, on the whole process group. */
+  function openTerminal(script: string) {
+    const child = spawn('env', [path, 'sh', '-c', script], { cwd: folder, detached: true })
+    const stop = (signal = 'SIGINT') => {
+      if (child.exitCode === null && child.signalCode === null) process.kill(-Number(child.pid), signal)
     }
-    onTestFinished(interrupt)
-    return interrupt
+    onTestFinished(() => stop())
+    const terminal = { stop, output: '' }
+    for (const stream of [child.stdout, child.stderr]) stream.on('data', (part) => (terminal.output += part))
+    return terminal
   }
 
   beforeAll(async () => {
     for (const name of ['rollcall', 'service']) mkdirSync(join(parent.folder, name))
     await pack(join(parent.folder, 'rollcall'))
     path = await pathWith(node, ...tools)
-    const versions = { typescript: CURRENT.typescript, vitest, '@types/node': NODE_TYPES }
+    const versions = { typescript: CURRENT.typescript, '@types/node': NODE_TYPES }
     await shell(setup.replaceAll(/\S+/g, (word) => (word in versions ? `${word}@${versions[word]}` : word)))
     if (needsTsx) await shell('npm install -D tsx@4.23.16')
-    const names = [...page.matchAll(/Save this as `(.*?)`/g)].map(([, name]) => name)
+    const names = [...pages.matchAll(/Save this as `(.*?)`/g)].map(([, name]) => name)
     for (const [index, text] of blocksOf('ts').entries()) parent.write(`service/${names[index]}`, text)
   })
   afterAll(() => parent[Symbol.dispose]())
@@ -62,17 +75,16 @@ describe.runIf(process.platform === 'linux').each([
     expect(await shell('npx tsc')).toBe('')
   })
 
-  it('passes its test', async () => {
-    expect(await shell('npx vitest run')).toContain('1 passed')
+  it('passes its tests, with a short search', async () => {
+    const search = join(folder, 'faults.test.ts')
+    const options = needsTsx ? 'runs: 1, workers: 1' : 'runs: 2'
+    writeFileSync(search, readFileSync(search, 'utf8').replace('{ signal })\n', `{ signal, ${options} })\n`))
+    expect(await shell(`${runner} --test --test-reporter=tap *.test.ts`)).toContain('# pass 4\n')
   })
 
   it('keeps a pool of peers in three processes', async () => {
-    const ports = {}
-    for (const port of [7001, 7002, 7003]) ports[port] = await freePort()
-    for (const port of [8081, 8082, 8083]) ports[port] = await freeTcpPort()
-    const commands = needsTsx ? terminals.replaceAll('node main.ts', 'npx tsx main.ts') : terminals
-    const [shared, ...lines] = commands.replaceAll(/\d{4}/g, (port) => ports[port]).split('\n')
-    const [, , interruptLast] = lines.map((line) => openTerminal(`${shared}\n${line}`))
+    const { ports, lines } = await onFreePorts(terminals)
+    const [, , last] = lines.slice(1).map((line) => openTerminal(`${lines[0]}\n${line}`))
     const pool = async () => {
       const names = new Set<string>()
       for (let call = 0; call < 10; call++) {
@@ -83,8 +95,26 @@ describe.runIf(process.platform === 'linux').each([
     }
 
     await expect.poll(pool, { timeout: 60_000 }).toEqual(['m1', 'm2'])
-    interruptLast()
+    last.stop()
     await expect.poll(pool, { timeout: 60_000 }).toEqual(['m1'])
     expect(await shell(`npx rollcall why m2 127.0.0.1:${ports[7001]}`)).toContain('graceful')
+  })
+
+  it('serves through workers with two roles, and is not ready once one role has left', async () => {
+    const { ports, lines } = await onFreePorts(roles.replace(/\$\(openssl.*\)/, ORDINARY_KEY))
+    const [, stock, front] = lines
+      .slice(1)
+      .map((line) => openTerminal(`${lines[0]} DRAIN_MS=100\n${line.replace(/&$/, '')}`))
+    const get = (path) =>
+      fetch(`http://127.0.0.1:${ports[8080]}${path}`).then(async (reply) => `${reply.status} ${await reply.text()}`)
+
+    await expect.poll(() => get('/ready'), { timeout: 60_000 }).toBe('200 ')
+    expect(pages).toContain(`prints \`${(await get('/tea')).replace('200 ', '')}\``)
+    expect(await get('/coffee')).toBe('404 ')
+    expect(await get('/metrics')).toContain('rollcall_pool_calls_total{pool="stock"} 2')
+
+    stock.stop('SIGTERM')
+    await expect.poll(() => front.output, { timeout: 60_000 }).toMatch(/^join \S+ stock$[^]*^leave \S+ left$/m)
+    expect(await get('/ready')).toBe('503 ')
   })
 })
