@@ -2,7 +2,7 @@
 import { fileURLToPath, pathToFileURL } from 'node:url'
 import { type Fields, number, optional, problem, problemsOf } from '../../src/checks.ts'
 import { refuseIf, SimulationError } from '../kernel/errors.ts'
-import { hasFields, optionsOf } from '../kernel/options.ts'
+import { hasFields, optionsOf, withInherited } from '../kernel/options.ts'
 import { normalizeFields } from '../scenario/normalize.ts'
 import {
   type GivenOptions,
@@ -62,6 +62,6 @@ export async function loadProperty(
     new SimulationError(options === undefined ? 'SIMULATION_OPTIONS' : 'SIMULATION_START', `${path}: ${why}`, options)
   const exported = await importDefault(url, refused)
   if (exported === undefined) throw refused('it has no default export. Export the options of checkProperty')
-  const given = hasFields(exported) ? { ...exported, ...overrides } : exported
+  const given = hasFields(exported) ? { ...withInherited(exported, PROPERTY_FIELDS), ...overrides } : exported
   return resolveProperty(given as GivenOptions<unknown, unknown>, `the default export of ${path} has`)
 }

@@ -1,6 +1,6 @@
 /**
  * What a number of `stats()` means, and its name in Prometheus. A star in a path stands for all keys there: each is a sample of its
- * own, labelled with its key unless that is empty. A number without a metric is the sum of others that have one.
+ * own, labelled with its key. A number without a metric is the sum of others that have one.
  */
 export interface StatRule {
   /** Path in `ClusterStats`: `sent.byKind.*.packets`. */
@@ -12,7 +12,7 @@ export interface StatRule {
   /** Name of the label that holds the star's key; undefined if there is no star. */
   readonly label: string | undefined
   readonly help: string
-  /** Path of the sum of the star's parts. With it, there is always a sample without the label, which has what the others leave. */
+  /** Path of the sum of the star's parts. With it, there is always a sample with an empty label, which has what the others leave. */
   readonly total?: string
 }
 

@@ -59,9 +59,9 @@ beforeAll(async () => {
 
 afterAll(() => project[Symbol.dispose](), LIMIT_MS)
 
-/** The samples of a metrics page, each with its type and description. */
+/** The samples of a metrics page, each with its type and description. To Prometheus, an empty label is none. */
 function seriesOf(page: string): string[] {
-  const lines = page.split('\n')
+  const lines = page.replaceAll('{pool=""}', '').split('\n')
   return lines
     .filter((line) => /^\w/.test(line))
     .sort()

@@ -173,6 +173,16 @@ it('Environment variables compile as options, and the exported types of options 
   expect(await errorsIn(program)).toBe('')
 })
 
+it('A wrapper of checkProperty infers its argument, as in 0.11', LIMIT, async () => {
+  const program = `
+    import { checkProperty, type PropertyOptions } from 'rollcall/sim'
+    const quick: typeof checkProperty = (options) => checkProperty({ ...options, runs: 5 })
+    const same: typeof checkProperty = (options) => checkProperty(options)
+    const all = (properties: PropertyOptions[]) => properties.map(checkProperty)`
+  expect(await errorsIn(program, '0.11')).toBe('')
+  expect(await errorsIn(program)).toBe('')
+})
+
 it('cluster.presence is a Presence, and its newer methods are not optional', LIMIT, async () => {
   const program = `
     import { Cluster, type Presence } from 'rollcall'

@@ -12,8 +12,8 @@ const QUOTE = String.raw`\\?["']?`
 const SECRET_NAME = 'pass(?:word|wd|phrase)?|pwd|secret|token|jwt|credentials?|(?:api|access|secret|private)[-_]?key'
 /** Before a colon, these are ordinary words or host names. */
 const SECRET_PARAMETER = String.raw`key|auth|sig|signature|session(?:[-_]?id)?|[?&]code`
-/** In `//token:8080`, the name is a host. */
-const NOT_A_HOST = String.raw`(?<!(?:\/\/|@)[\w.-]*)`
+/** In `//token:8080`, and in a bare `token:8080` that is the whole text, the name is a host. */
+const NOT_A_HOST = String.raw`(?<!(?:\/\/|@)[\w.-]*)(?!(?<=^[\w.-]*):\d{1,5}$)`
 
 /** The first group of each pattern is the secret. */
 const SECRETS: readonly RegExp[] = [
@@ -26,7 +26,10 @@ const SECRETS: readonly RegExp[] = [
 ]
 
 /** People do not escape their passwords, so each reaches to the last `@`. The second finds those without a scheme. */
-const USERINFO_IN_TEXT: readonly RegExp[] = [/\/\/(\S*@)/dg, /(?<![\w.%+-])([\w.%+-]+:(?![\w:]*\/\/)\S*@)/dg]
+const USERINFO_IN_TEXT: readonly RegExp[] = [
+  /(?<!\/)\/\/(?!\/)(\S*@)/dg,
+  /(?<![\w.%+-])([\w.%+-]+:(?![\w:]*\/\/)\S*@)/dg,
+]
 const USERINFO_IN_ENDPOINT = /^(?:[\w+.:-]*\/\/)?(.*@)/dgs
 
 interface Span {

@@ -112,6 +112,14 @@ describe('The metrics', () => {
     ])
   })
 
+  it('give a sample a value for each label of its family, and take the unnamed series from the totals', async () => {
+    const { cluster } = await poolWorld(1)
+    const stats = { ...cluster.stats(), pools: { calls: 9, failures: 8, retries: 7, setAside: 6 } }
+    for (const { labelNames, samples } of metricFamilies())
+      for (const { labels } of samples(stats)) expect(Object.keys(labels)).toEqual(labelNames)
+    expect(prometheusText(stats)).toContain('\nrollcall_pool_calls_total 9\n')
+  })
+
   it('have 256 names, and count further pools as unnamed, with a warning', async () => {
     const { sim, cluster, warnings } = await poolWorld(1)
     const once = async (name) => {

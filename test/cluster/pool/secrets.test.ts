@@ -55,6 +55,7 @@ it.each([
 it.each([
   'http://token:8080/a?db=2',
   'auth:50051',
+  'auth-token:50051',
   'http://[::1]:8080',
   'connect ECONNREFUSED 10.0.0.2:8080',
   `Unexpected token '<', "<html>" is not valid JSON`,
@@ -63,4 +64,9 @@ it.each([
   'no such key: user-42, exit code=1',
 ])('%s stays as it is', (text) => {
   expect([endpointWithoutSecrets(text), withoutSecrets(text)]).toEqual([text, text])
+})
+
+it('A file URL has no userinfo', () => {
+  const text = 'cannot load file:///app/node_modules/@acme/client.js'
+  expect(withoutSecrets(text)).toBe(text)
 })

@@ -54,3 +54,15 @@ it('An instance of a class is still taken for options', () => {
   }
   expect(drawScenario(1, new Constraints())).toEqual(drawScenario(1, { membersAtMost: 3 }))
 })
+
+it('checkProperty runs a service that is a method of its options', async () => {
+  class Property {
+    #message = 'the bug'
+    members = 1
+    runs = 1
+    service() {
+      throw new Error(this.#message)
+    }
+  }
+  await expect(checkProperty(new Property())).rejects.toThrow('the bug')
+})
