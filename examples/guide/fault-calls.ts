@@ -73,7 +73,7 @@ sim.network({ latencyMs: [5, 20], loss: 0.01, duplication: 0.01, corruption: 0.0
 sim.link('m0', 'm1', { bytesPerSecond: 100_000, queueBytes: 65_536, mtu: 1280 }) // one direction of one link
 sim.link('m1', 'm0', { spikes: { chance: 0.01, ms: 500 }, reordering: { chance: 0.1, byMs: 10 } })
 sim.uplink('m0', { bytesPerSecond: 500_000 }) // one queue for all that m0 sends
-sim.network({}) // each call replaces the earlier options, so this resets them
+sim.network({}) // resets only the options of network(); link() and uplink() each need their own {}
 // #endregion
 
 // #region topologies
