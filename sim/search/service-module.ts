@@ -1,5 +1,5 @@
 /** A service with all that it takes to play and to judge it, as one value: what `rollcall-sim --service` reads from a file. */
-import { callable, type Check, isObject, objectOf, optional, required } from '../../src/checks.ts'
+import { callable, type Check, type Fields, isObject, objectOf, optional, required } from '../../src/checks.ts'
 import { constraintsCheck, type DrawConstraints } from '../scenario/constraints.ts'
 import { PLAY_FIELDS, type PlayOptions } from '../play/options.ts'
 import { PROPERTY_FIELDS } from './options.ts'
@@ -23,6 +23,8 @@ export interface ServiceModule<S = unknown, M = unknown, D = unknown, P = unknow
   readonly worlds?: DrawConstraints | undefined
 }
 
+export const SERVICE_MODULE_FIELDS: Fields = { ...PROPERTY_FIELDS, worlds: optional(constraintsCheck) }
+
 /** Whether a module states its limits as options of `checkProperty`, and so has their defaults and not those of `worlds`. */
 export function isProperty(module: unknown): boolean {
   return isObject(module) && module['worlds'] === undefined && searchOptionsIn(module).length > 0
@@ -43,5 +45,5 @@ export const serviceModuleCheck: Check = (value, path, problems) => {
     problems.push(
       `worlds cannot be combined with ${misplaced.join(', ')}; move its fields to the top level of the default export, and remove worlds`,
     )
-  else objectOf({ ...PROPERTY_FIELDS, service, worlds: optional(constraintsCheck) })(value, path, problems)
+  else objectOf({ ...SERVICE_MODULE_FIELDS, service })(value, path, problems)
 }
