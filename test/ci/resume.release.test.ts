@@ -112,12 +112,12 @@ describe("A step's verdict", () => {
     'test/adapters/b.slow.test.ts': '',
     'test/package/a.release.test.ts': '',
     'test/programs/soak/a.release.test.ts': 'repositoryFiles()',
-    'test/programs/hosts/srv.ts': '',
+    'test/programs/hosts/discovery.ts': '',
     'test/programs/hosts/starts.ts': '',
   }
   // The last three use the whole tree: by an unknown form, by their folder, and by listing the files.
-  const [SRV, ADAPTERS, ...WHOLE] = ['SRV', 'Socket.IO', 'demo:', 'from a git URL', 'soak: members']
-  const EVERY = [SRV, ADAPTERS, ...WHOLE]
+  const [HOSTS, ADAPTERS, ...WHOLE] = ['hosts: discovery', 'Socket.IO', 'demo:', 'from a git URL', 'soak: members']
+  const EVERY = [HOSTS, ADAPTERS, ...WHOLE]
 
   function repeatedAfter(change) {
     const checkout = new Checkout(FILES)
@@ -138,7 +138,7 @@ describe("A step's verdict", () => {
     ['test/adapters/a.release.test.ts', [ADAPTERS, ...WHOLE]],
     ['test/adapters/new.release.test.ts', [ADAPTERS, ...WHOLE]],
     ['test/adapters/b.slow.test.ts', WHOLE],
-    ['test/programs/hosts/srv.ts', [SRV, ...WHOLE]],
+    ['test/programs/hosts/discovery.ts', [HOSTS, ...WHOLE]],
     ['test/programs/hosts/starts.ts', WHOLE],
   ])('after an edit of %s is void for %j', (path, repeated) => {
     expect(repeatedAfter((checkout) => checkout.write(path, 'edited'))).toEqual(repeated)
@@ -147,7 +147,7 @@ describe("A step's verdict", () => {
   it.each([
     ['every budget', [/step \d+/g, 'step 1'], WHOLE],
     ['the second line of another step', ['--faults port,hung', '--faults port'], WHOLE],
-    ['its command', ['on_hosts hosts/srv', 'on_hosts hosts/srv --again'], [SRV, ...WHOLE]],
+    ['its command', ['on_hosts hosts/discovery', 'on_hosts hosts/discovery --again'], [HOSTS, ...WHOLE]],
     ['a function of the steps', ['require ip iproute2', 'true'], EVERY],
   ])('after an edit of %s is void for the steps that it can affect', (_, [from, to], repeated) => {
     const edited = read('.ci/steps').replace(from, to)
