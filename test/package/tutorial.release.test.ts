@@ -31,7 +31,7 @@ describe.runIf(process.platform === 'linux').each([
   const folder = join(parent.folder, 'service')
   let path = ''
   const shell = (script: string) => output(folder, 'env', path, 'sh', '-ec', script)
-  const runner = needsTsx ? 'npx tsx' : 'node'
+  const runner = needsTsx ? 'node --import tsx' : 'node'
 
   /** The lines of a block, with free ports in place of its own. */
   async function onFreePorts(block: string) {
