@@ -217,6 +217,15 @@ it.each(['POST', 'DELETE'])(
   },
 )
 
+it('waits for an upload that pauses for over a minute', async () => {
+  await using scene = await start()
+  const connection = await scene.open('POST / HTTP/1.1\r\nHost: gateway\r\nContent-Length: 4\r\n\r\nbo')
+  await scene.sim.run(62_317)
+  await scene.sim.call('client', () => void connection.socket.write('dy'))
+  await scene.sim.run(97)
+  expect(connection.reply).toMatch(/^HTTP\/1.1 200 /)
+})
+
 describe('A client that pauses a download', () => {
   const pause = ({ sim }, path) =>
     sim.call('client', () => once(get(`http://gateway:8080${path}`), 'response').then(([reply]) => ({ reply })))
