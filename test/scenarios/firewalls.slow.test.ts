@@ -305,6 +305,48 @@ it.each([3, 6])('P16 Refusals shorten the suspicion of a killed peer with one br
   await sim.runUntil(() => states().every((state) => state === undefined), { withinMs: 1500 })
 })
 
+describe('P16 A stalled peer stays although a member without a mark reports the refusal of a firewall', () => {
+  const options = () => ({ profile: 'wan' })
+
+  async function mark({ sim, marksAt }, host, peer) {
+    void sim.cluster(host).probe(peer)
+    await sim.runUntil(() => marksAt(host).includes(peer), { withinMs: 60_000 })
+  }
+
+  /** The stall outlasts a suspicion that refusals have shortened, but no other. */
+  async function stall({ sim, events }, peer, probers) {
+    events.length = 0
+    sim.pause(peer, 15_000)
+    for (const host of probers) {
+      void sim.cluster(host).probe(peer)
+      await sim.run(3137)
+    }
+    await sim.run(30_000)
+    expect(events).toContain('suspect')
+    expect(events).not.toContain('leave')
+  }
+
+  it('after its restart', async () => {
+    const scene = await pods(4, { options })
+    const { sim } = scene
+    sim.cut([B, C], [sim.hosts[3]], { both: true, reject: true })
+    await mark(scene, B, sim.hosts[3])
+    sim.leave(C)
+    await sim.run(5311)
+    sim.restart(C)
+    await sim.runUntil(() => sim.cluster(C).member(sim.hosts[3]) !== undefined, { withinMs: 60_000 })
+    await stall(scene, sim.hosts[3], [C, B])
+  })
+
+  it('as the helper, behind a stateful rule', async () => {
+    const scene = await pods(3, { options })
+    scene.sim.cut([A, B], [C], { stateful: true, reject: true })
+    await scene.sim.run(20_317)
+    await mark(scene, A, C)
+    await stall(scene, C, [B, A])
+  })
+})
+
 describe('A mark comes', () => {
   it('within ten intervals of probe() although all members wait for a CPU', async () => {
     const { sim, marksAt } = await pods(7)

@@ -2,7 +2,7 @@
  * Whom to ask for an indirect ping (P3). If only a few members reach the target, random choices would mostly miss them.
  * This is the one memory of such bridges, which the relays of messages use too.
  */
-import { isCutOff } from '../members/reachability.ts'
+import { isCutOff, isIndirect } from '../members/reachability.ts'
 import type { Entry, MemberTable } from '../members/table.ts'
 import type { Settings } from '../settings/settings.ts'
 import { type Random, sample } from '../tools/random.ts'
@@ -68,9 +68,14 @@ export class Helpers {
    * only show that a ping was lost, and a whole site's data would bury the bridge while probes are still looking for it (P14).
    */
   bridgesTo(target: string): readonly string[] {
-    const peer = this.#parts.members.get(target)
-    const bridge = peer !== undefined && isCutOff(peer) ? this.#reachedVia.get(target) : undefined
-    return [bridge, this.#latestRelay].filter((name) => name !== undefined)
+    return [this.#bridgeTo(this.#parts.members.get(target)), this.#latestRelay].filter((name) => name !== undefined)
+  }
+
+  /** Over a marked link, a firewall may send refusals. They count only once the peer has refused its bridge too (P16). */
+  countsRefusalBy(peer: Entry | undefined): boolean {
+    if (peer === undefined || !isIndirect(peer)) return true
+    const bridge = this.#bridgeTo(peer)
+    return bridge !== undefined && peer.suspicion?.refusedBy.has(bridge) === true
   }
 
   has(target: string): boolean {
@@ -93,5 +98,9 @@ export class Helpers {
     )
     const random = sample(helperRandom, members.peers, count, mayHelp)
     return [...new Set([...known.filter(mayHelp), ...random])].slice(0, count)
+  }
+
+  #bridgeTo(peer: Entry | undefined): string | undefined {
+    return peer !== undefined && isCutOff(peer) ? this.#reachedVia.get(peer.name) : undefined
   }
 }
