@@ -93,6 +93,7 @@ describe('The channels of clusters', () => {
       await using sim = new Simulation({ seed: 5, members: 8 })
       await sim.runUntil(() => sim.converged(), { withinMs: 10_000 })
       sim.pause('m2', 2800)
+      void sim.cluster('m0').probe('m2')
       await sim.run(10_000)
       return sim.traceHash
     }
