@@ -299,6 +299,8 @@ it('P5 A stall of a newcomer is not taken for its round trip', async () => {
   const firstMs = []
   for (const cluster of sim.hosts.map((host) => sim.cluster(host)))
     cluster.on('join', () => firstMs.push(cluster.rtt('new')?.smoothedMs ?? 0))
+  // Anti-entropy would admit the silent newcomer (R6), and a probe could then precede its join.
+  sim.on('packet', ({ from, kind }) => (kind === 'hello' && from !== 'new' ? 'drop' : 'pass'))
   sim.add('new')
   await sim.runUntil(() => listing(sim, 'new').length > 0, { withinMs: 1000 })
   sim.pause('new', 800)
