@@ -22,3 +22,9 @@ it.each([
   const { code, output } = await program(`run --members 2 --service ${module}${flags}`)
   expect({ code, output }).toEqual({ code: 1, output: expect.stringContaining('an inherited invariant') })
 })
+
+it('A class may have helper methods with the names of options that take no function', async () => {
+  const source = 'export default new (class { service = () => this.seed(); seed() { return {} } members() {} })()'
+  const { code, output } = await program(`run --members 2 --service ${file('helpers.mjs', source)}`)
+  expect(code, output).toBe(0)
+})
