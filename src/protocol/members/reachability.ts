@@ -10,7 +10,7 @@
  * | lost      | `onRemoved`     | a restart, move or leave  | a peer lost at the same time may vouch for it        |
  * | retried   | `onRetried`     | `resetBackoff`            | the next attempt to contact it waits twice as long   |
  * | doubted   | `onLinkDoubted` | `onLinkRestored`          | only an ack to a fresh port shows a working link     |
- * | indirect  | `onLinkBroken`  | `onLinkRestored`          | the user sees it, and its refusals are no evidence   |
+ * | indirect  | `onLinkBroken`  | `onLinkRestored`          | the user sees it; its refusals alone prove nothing   |
  * | cut off   | `onLinkBroken`  | `onMainFlowWorks`         | probes start with its helper, and it helps nobody    |
  *
  * States are immutable, so all healthy peers share one. Only this module replaces a peer's state.
