@@ -24,7 +24,7 @@ it.each([
 })
 
 it('A class may have helper methods with the names of options that take no function', async () => {
-  const source = 'export default new (class { service = () => this.seed(); seed() { return {} } members() {} })()'
+  const source = 'export default new (class { service() { return this.seed() } seed() { return {} } members() {} })()'
   const { code, output } = await program(`run --members 2 --service ${file('helpers.mjs', source)}`)
   expect(code, output).toBe(0)
 })

@@ -66,3 +66,36 @@ it('checkProperty runs a service that is a method of its options', async () => {
   }
   await expect(checkProperty(new Property())).rejects.toThrow('the bug')
 })
+
+it('checkProperty ignores the helpers of a class whose service is a field, and keeps its conditions', async () => {
+  class Property {
+    runs = 1
+    membersAtMost = 2
+    service = () => ({})
+    get calls() {
+      return 0
+    }
+    get members() {
+      return new Map()
+    }
+    call() {}
+    program() {
+      return 'a helper'
+    }
+    options() {
+      return { service: this.service }
+    }
+  }
+  class Broken extends Property {
+    get invariants() {
+      return { 'an inherited invariant': () => false }
+    }
+  }
+  expect(await checkProperty(new Property())).toMatchObject({ runs: 1 })
+  await expect(checkProperty(new Broken())).rejects.toThrow('an inherited invariant')
+})
+
+it('checkProperty uses the options of an Object.create base', async () => {
+  const property = Object.assign(Object.create({ members: 1, runs: 2 }), { service: () => ({}) })
+  expect(await checkProperty(property)).toMatchObject({ runs: 2 })
+})
