@@ -226,6 +226,16 @@ it('waits for an upload that pauses for over a minute', async () => {
   expect(connection.reply).toMatch(/^HTTP\/1.1 200 /)
 })
 
+it('waits for such an upload behind a pipelined request too', async () => {
+  await using scene = await start()
+  const upload = 'POST / HTTP/1.1\r\nHost: gateway\r\nContent-Length: 4\r\n\r\nbo'
+  const connection = await scene.open(`GET / HTTP/1.1\r\nHost: gateway\r\n\r\n${upload}`)
+  await scene.sim.run(62_317)
+  await scene.sim.call('client', () => void connection.socket.write('dy'))
+  await scene.sim.run(97)
+  expect(connection.reply.match(/HTTP\/1.1 200 /g)).toHaveLength(2)
+})
+
 describe('A client that pauses a download', () => {
   const pause = ({ sim }, path) =>
     sim.call('client', () => once(get(`http://gateway:8080${path}`), 'response').then(([reply]) => ({ reply })))
