@@ -176,7 +176,7 @@ export class GracefulRestarts<S, M> {
     sim.afterEnd(host, () => {
       if (this.#stopping.get(host) !== stopping) return
       this.#stopping.delete(host)
-      this.#parts.verdict.stopped(host, atMs, graceMs)
+      if (this.#parts.scenario.unplannedStops !== true) this.#parts.verdict.stopped(host, atMs, graceMs)
       if (stopping.restart !== undefined) this.#restart(stopping.restart)
     })
     return stopping

@@ -102,14 +102,20 @@ export function shownTo<S, M>(show: (sim: Simulation<S, M>) => void, options: Ru
 }
 
 /** What the generator must know about the user's code. */
-export function applicationOf({
+export function applicationOf<S, M>({
   program,
   backends = {},
+  service,
   rollout: { maxUnavailable, graceMs } = {},
-}: Pick<PlayOptions, 'program' | 'backends'> & Pick<Application, 'rollout'>): Required<Application> {
+}: Pick<PlayOptions<S, M>, 'program' | 'backends' | 'service'> & Pick<Application, 'rollout'>): Required<Application> {
   const hosts = Object.entries(backends).map(([name, given]) => ({
     name,
     crashes: resolveBackend(name, given).crashes === true,
   }))
-  return { runsPrograms: program !== undefined, backends: hosts, rollout: { maxUnavailable, graceMs } }
+  return {
+    runsPrograms: program !== undefined,
+    runsServices: service !== undefined,
+    backends: hosts,
+    rollout: { maxUnavailable, graceMs },
+  }
 }

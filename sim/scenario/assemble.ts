@@ -13,6 +13,7 @@ import { drawCalls, hasClients, type Workload } from './workload.ts'
 /** What runs on the hosts. It is plain data, since a swarm sends it to its workers. */
 export interface Application {
   readonly runsPrograms?: boolean | undefined
+  readonly runsServices?: boolean | undefined
   readonly backends?: readonly { readonly name: string; readonly crashes: boolean }[] | undefined
   /** The numbers of the option `rollout`. */
   readonly rollout?: RolloutLimits | undefined

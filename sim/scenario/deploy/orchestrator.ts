@@ -5,7 +5,7 @@ import { NEAR_MS } from '../plan.ts'
 import { endMs, firstHosts, type Step } from '../scenario.ts'
 
 /** The default of Kubernetes. With a shorter one, correct services that rely on it would be killed. */
-const GRACE_MS = 30_000
+export const GRACE_MS: number = 30_000
 
 /** With the `lan` settings: the time that a new process gets to join before it counts as running. */
 const READY_MS = 1000

@@ -8,9 +8,15 @@ export function graceMsOf(step: Step): number | undefined {
   return 'graceMs' in step ? step.graceMs : undefined
 }
 
+/** The graceful stops that belong to a deployment. */
+export function plannedStops({ unplannedStops, steps }: Scenario): readonly Step[] {
+  return unplannedStops === true ? [] : steps.filter((step) => graceMsOf(step) !== undefined)
+}
+
 /** Whether the scenario stops or starts processes as an orchestrator does. */
-export function hasOrchestrator({ deployment, steps }: Scenario): boolean {
-  return deployment === true || steps.some((step) => step.waits === true || graceMsOf(step) !== undefined)
+export function hasOrchestrator(scenario: Scenario): boolean {
+  const { deployment, steps } = scenario
+  return deployment === true || steps.some((step) => step.waits === true) || plannedStops(scenario).length > 0
 }
 
 /** The most members that are missing from the initial size when a step that waits stops one. */

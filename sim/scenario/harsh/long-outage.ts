@@ -1,4 +1,5 @@
 /** One outage that outlasts an application's own timeouts: lock lifetimes, retry budgets, keep-alives and retention times. */
+import { HARSH_SHAPE_FAULTS, includesSet, type SearchFault } from '../constraints.ts'
 import { Dice } from '../dice.ts'
 import { drawGroups } from '../incidents.ts'
 import { partition, type Period, type TargetedPlan } from '../outages.ts'
@@ -20,15 +21,29 @@ const OF_BACKEND = 0.4
 /** The share during which only one host gets calls, so that the other side keeps its stale state. */
 const ONE_SIDED = 0.7
 const ROUNDS = 3
+/** Every fourth long outage. A search has only eleven, so chance alone would often leave it without an even split. */
+const EVEN_SPLIT_SEEDS = { first: 13, every: 32 } as const
 
-export function drawLongOutage(plan: TargetedPlan, cast: Cast): { steps: readonly Step[]; forMs: number } {
+/** Whether the seed's usual scenario is a long outage that splits the members into halves. */
+export function splitsEvenly(seed: number, faults: readonly SearchFault[]): boolean {
+  return (seed - EVEN_SPLIT_SEEDS.first) % EVEN_SPLIT_SEEDS.every === 0 && includesSet(faults, HARSH_SHAPE_FAULTS)
+}
+
+export function drawLongOutage(
+  plan: TargetedPlan,
+  cast: Cast,
+  requested: readonly SearchFault[],
+): { steps: readonly Step[]; forMs: number } {
   const dice = new Dice(plan.seed, 'long outage')
   const nearMs = NEAR_MS * plan.scale
   const [leastMs, mostMs] = LENGTHS_MS.at(plan.seed % LENGTHS_MS.length) ?? LENGTHS_MS[0]
   const atMs = Math.min(plan.latestStartMs, dice.time(2 * nearMs, 3 * nearMs))
   const forMs = dice.time(leastMs, mostMs)
   const [host = 'm0', other = host] = dice.shuffled(firstHosts(plan))
-  const faults = outage(dice, plan, cast, { host, atMs, forMs })
+  const faults =
+    plan.members % 2 === 0 && splitsEvenly(plan.seed, requested)
+      ? partition([dice.some(firstHosts(plan), plan.members / 2)], { atMs, forMs })
+      : outage(dice, plan, cast, { host, atMs, forMs })
   // What happens early in the outage has expired by its end. Later calls are optional, as they may repair the damage.
   const during = [
     ...dice.delays(ROUNDS, 10, plan.removalMs),
