@@ -1,6 +1,6 @@
 /** Everything that `rollcall` throws or rejects with, except the reason of an aborted signal. */
 import { escaped, escapedLines } from './characters.ts'
-import { isError } from './input/realm.ts'
+import { isError, shareAcrossCopies } from './input/realm.ts'
 
 /**
  * Why something was refused or ended.
@@ -89,6 +89,9 @@ export class NameConflictError extends RollcallError {
     this.holder = Object.freeze({ ...holder })
   }
 }
+
+shareAcrossCopies(RollcallError, 'RollcallError')
+shareAcrossCopies(NameConflictError, 'NameConflictError')
 
 /** The system's reason in short: its error code, or else the message. */
 export function reasonOf(cause: unknown): string {

@@ -33,3 +33,23 @@ function isBuiltInPrototype(prototype: unknown, builtIn: ObjectConstructor | Arr
   const { toString } = Function.prototype
   return typeof owner === 'function' && owner.prototype === prototype && toString.call(owner) === toString.call(builtIn)
 }
+
+/** The name of a built-in type, such as `Promise`. It is `Object` for instances of most other classes. */
+export function typeTag(value: object): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1)
+}
+
+/**
+ * Makes `instanceof` accept the instances of this class from another copy of rollcall. Under Jest, a service may have the
+ * CommonJS copy while the simulator has the ES module. Subclasses keep the usual test.
+ */
+export function shareAcrossCopies(type: { readonly prototype: object }, name: string): void {
+  const brand = Symbol.for(`rollcall.${name}`)
+  Object.defineProperty(type.prototype, brand, { value: true })
+  Object.defineProperty(type, Symbol.hasInstance, {
+    value(this: unknown, value: unknown): boolean {
+      if (this !== type) return Function.prototype[Symbol.hasInstance].call(this, value)
+      return typeof value === 'object' && value !== null && brand in Object(Object.getPrototypeOf(value))
+    },
+  })
+}

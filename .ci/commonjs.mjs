@@ -1,0 +1,44 @@
+// Adds a CommonJS copy of the library and of the adapter, for loaders that cannot require an ES module, such as Jest's.
+// Node takes the condition `module-sync` of package.json instead, and most bundlers take `module`.
+import { writeFileSync } from 'node:fs'
+import { basename, resolve } from 'node:path'
+import { rolldown } from 'rolldown'
+
+const LIBRARY = resolve('dist/src/index')
+
+for (const entry of [LIBRARY, resolve('dist/src/adapters/socket.io')]) {
+  await writeCopy(entry)
+  writeFileSync(`${entry}.cjs`, entryModule(basename(entry)))
+}
+
+/** @param {string} entry */
+async function writeCopy(entry) {
+  const build = await rolldown({
+    input: `${entry}.js`,
+    platform: 'node',
+    tsconfig: false,
+    transform: { target: 'node20' },
+    external: (id) => id === '../index.js' || /^(?:msgpackr|eventemitter3)(?:\/|$)/.test(id),
+  })
+  await build.write({
+    file: `${entry}.copy.cjs`,
+    format: 'cjs',
+    strict: true,
+    paths: { [`${LIBRARY}.js`]: '../index.cjs' },
+  })
+  await build.close()
+}
+
+/**
+ * It prefers the ES module, so that a process has one copy. A file tracer that follows `require` then also finds the
+ * file that Node will load. `createRequire` keeps the copy out of bundles.
+ * @param {string} name
+ */
+function entryModule(name) {
+  return `try {
+  module.exports = require('./${name}.js')
+} catch {
+  module.exports = require('node:module').createRequire(__filename)('./${name}.copy.cjs')
+}
+`
+}
