@@ -1,0 +1,20 @@
+/** Installs a recipe of sim/docs/backends.md for a test file, beside the programs of this folder that exercise it. */
+import { cpSync, rmSync, symlinkSync } from 'node:fs'
+import { join } from 'node:path'
+import { afterAll, beforeAll } from 'vitest'
+import { Installation } from '../../package/installation.ts'
+import { ROOT } from '../../repository.ts'
+
+export function useRecipe(name: 'postgres' | 'redis', packages: readonly string[]): Installation {
+  const project = new Installation(name, packages)
+  beforeAll(async () => {
+    await project.install()
+    const link = join(project.folder, 'node_modules/rollcall')
+    rmSync(link, { force: true })
+    symlinkSync(ROOT, link, 'junction')
+    for (const source of [`examples/${name}`, 'test/examples/backends/common', `test/examples/backends/${name}`])
+      cpSync(join(ROOT, source), project.folder, { recursive: true })
+  })
+  afterAll(() => project[Symbol.dispose]())
+  return project
+}
