@@ -80,9 +80,14 @@ export function isMisuse(error: SimulationError): boolean {
 
 /** The simulator's errors among a thrown value and its causes, outermost first. */
 export function causesOf(thrown: unknown): readonly SimulationError[] {
-  const chain = new Set<unknown>()
+  return causeChain(thrown).filter((error) => error instanceof SimulationError)
+}
+
+/** A thrown error and its causes, outermost first. */
+export function causeChain(thrown: unknown): readonly Error[] {
+  const chain = new Set<Error>()
   for (let next = thrown; isError(next) && !chain.has(next); next = next.cause) chain.add(next)
-  return [...chain].filter((error) => error instanceof SimulationError)
+  return [...chain]
 }
 
 /** An error as Node reports it from the operating system, so that simulated machines fail with the same errors as real ones. */
@@ -115,7 +120,12 @@ export function userFrames({ stack = '' }: Error): readonly string[] {
 }
 
 function isUserFrame(line: string): boolean {
-  return /^ +at (?!.*\bnode:).*:\d+:\d+\)?$/.test(line) && !INSIDE.some((folder) => line.includes(folder))
+  return /^ +at (?!.*\bnode:).*:\d+:\d+\)?$/.test(line) && !isInRollcall(line)
+}
+
+/** Whether a file name or a line of a stack points into the simulator or the library. */
+export function isInRollcall(location: string): boolean {
+  return INSIDE.some((folder) => location.includes(folder))
 }
 
 /** Throws `SIMULATION_OPTIONS` if there are problems. `subject` begins the message, such as `the options have`. */

@@ -5,6 +5,7 @@
  * Functions are replaced once, before the application is loaded: modules that keep a reference to one then keep the replacement.
  */
 import type { Timer } from '../../src/surroundings.ts'
+import { warnUnpatched } from '../service/guard/warn.ts'
 import type { NodeHost } from '../service/node.ts'
 import { inThisContext, presentOwner } from '../service/owner.ts'
 
@@ -47,7 +48,7 @@ export class SimulatedNode {
   refuseOthers(what: string): void {
     const present = presentNode()
     if (present === undefined || present === this) return
-    present.host.refuse(`${what} of ${this.name}${present.name === this.name ? ' from before it was restarted' : ''}, which a module keeps for all hosts`)
+    present.host.refuse(`${what} of ${this.name}${present.name === this.name ? ' from before it was restarted' : ''}, which a module keeps for all hosts`, 'open it in the service factory, or use the program option, which gives each process its own modules')
   }
 
   /** The monotonic clock. */
@@ -125,5 +126,19 @@ export function replace(holder: object, name: string, by: (original: Callable, s
   // An inherited method is looked up at each call, since others may replace it later.
   const parent = Object.hasOwn(holder, name) ? undefined : (Object.getPrototypeOf(holder) as object)
   const value = new Proxy(original as Callable, { apply: (target, self, given) => by(parent === undefined ? target : (Reflect.get(parent, name) as Callable), self, given) })
-  Object.defineProperty(holder, name, { configurable: true, enumerable: true, writable: true, ...Object.getOwnPropertyDescriptor(holder, name), value })
+  installPatch(holder, name, value)
+}
+
+const patches = new WeakSet<object>()
+
+/** Whether the simulator has installed this function. */
+export function isPatch(value: object): boolean {
+  return patches.has(value)
+}
+
+/** Puts a replacement in the place of a value or a getter. Warns if the property cannot be changed. */
+export function installPatch(holder: object, name: string, value: object): void {
+  patches.add(value)
+  const { configurable = true, enumerable = true, writable = true } = Object.getOwnPropertyDescriptor(holder, name) ?? {}
+  if (!Reflect.defineProperty(holder, name, { configurable, enumerable, writable, value })) warnUnpatched(name)
 }

@@ -1,11 +1,14 @@
 /** Puts all answers in their places, once for a program. */
 import { answerNode } from '../service/node.ts'
-import { warningGuards } from '../service/guard/warn.ts'
+import { warningGuards } from '../service/guard/guards.ts'
 import { checkBeforeRuns } from '../service/guard/watch.ts'
+import { patchAddons } from './addons/index.ts'
 import { SimulatedNode } from './answers.ts'
+import { patchAsyncHooks } from './builtins/async-hooks.ts'
 import { patchDiagnostics } from './builtins/diagnostics.ts'
 import { patchEnvironment } from './builtins/environment.ts'
 import { patchSettings, restoreSettingsAfter } from './builtins/settings.ts'
+import { watchSharedClasses } from './builtins/shared-classes.ts'
 import { patchWebAssembly } from './builtins/webassembly.ts'
 import { answerClocks } from './time/clocks.ts'
 import { patchCompression } from './builtins/compression.ts'
@@ -85,6 +88,9 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchSettings()
   patchDiagnostics()
   patchWebAssembly()
+  patchAsyncHooks()
+  patchAddons()
+  watchSharedClasses()
   patchLocks()
   patchSessionStorage()
   for (const start of warningGuards('node')) start()

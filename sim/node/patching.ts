@@ -1,5 +1,6 @@
 /** Patches for getters and constructors, and state that is kept per simulated process. */
-import { presentNode, type SimulatedNode } from './answers.ts'
+import { warnUnpatched } from '../service/guard/warn.ts'
+import { installPatch, presentNode, type SimulatedNode } from './answers.ts'
 
 /** The process whose code is running, if it runs an entry file. */
 export function presentProgram(): SimulatedNode | undefined {
@@ -23,7 +24,9 @@ export function replaceGetter<Self extends object>(
   by: (self: Self, read: () => unknown) => unknown,
 ): void {
   const property = Object.getOwnPropertyDescriptor(holder, name)
-  if (property === undefined) return
+  // Not every version of Node has each.
+  if (!(name in holder)) return
+  if (!property?.configurable) return warnUnpatched(name)
   Object.defineProperty(holder, name, {
     get(this: Self): unknown {
       return by(this, () => (property.get === undefined ? property.value : property.get.call(this)))
@@ -49,6 +52,6 @@ export function patchConstructor<Args extends unknown[]>(
       return node === undefined ? original(...args) : construct(node, args as Args, original)
     },
   })
-  Reflect.set(real.prototype as object, 'constructor', patched)
-  for (const holder of holders) Reflect.set(holder, name, patched)
+  installPatch(real.prototype as object, 'constructor', patched)
+  for (const holder of holders) installPatch(holder, name, patched)
 }

@@ -1,34 +1,33 @@
 /** What would write to the real disk, change the real process or start another. A simulated host is refused before it has an effect. */
 import workerThreads from 'node:worker_threads'
 import { findGuards, type Guard } from '../service/guard/guards.ts'
-import { checked } from '../service/guard/patch.ts'
 import { answer, presentNode } from './answers.ts'
 import { UMASK } from './fs/files.ts'
 import { patchConstructor } from './patching.ts'
+import { patchChildren } from './process/children.ts'
+import { patchReport } from './process/report.ts'
 import { GLOBALS } from './realms.ts'
 
 /** Found before anything is patched, since the modules that this loads keep their own references to Node's timers. */
-const GUARDS: readonly Guard[] = findGuards('node', 'refuse', ({ text }) => presentNode()?.host.refuse(text))
+const GUARDS: readonly Guard[] = [
+  ...findGuards('node', 'refuse', ({ text, remedy }, api) => presentNode()?.host.refuse(text ?? api, remedy)),
+  ...findGuards('node', 'deny', ({ facility }) => {
+    const node = presentNode()
+    if (node !== undefined) throw node.host.deny(facility)
+  }),
+]
 
 export function patchRefusals(): void {
   for (const start of GUARDS) start()
-  answer(process, 'umask', ({ host }, [mask]) => (mask === undefined ? UMASK : host.refuse('process.umask')))
-  for (const name of ['MessageChannel', 'BroadcastChannel']) {
-    patchConstructor([...GLOBALS, workerThreads], name, ({ host }) =>
-      host.refuse(`a ${name}`, 'use an EventEmitter within a process'),
-    )
+  patchChildren()
+  answer(process, 'umask', ({ host }, [mask]) => (mask === undefined ? UMASK : host.refuse('process.umask', 'pass a mode when you create a file')))
+  for (const name of ['MessageChannel', 'BroadcastChannel'] as const) {
+    patchConstructor([...GLOBALS, workerThreads], name, ({ host }) => {
+      throw host.deny(name)
+    })
   }
-  refuseReportSettings()
+  patchReport()
   suppressFinalizers()
-}
-
-/** They would make the real process write a report later. */
-function refuseReportSettings(): void {
-  for (const [name, { set }] of Object.entries(Object.getOwnPropertyDescriptors(process.report))) {
-    if (set === undefined) continue
-    const guarded = checked(set, () => presentNode()?.host.refuse(`process.report.${name}`))
-    Object.defineProperty(process.report, name, { set: guarded as (value: unknown) => void })
-  }
 }
 
 /** The garbage collector would call them at a real time and outside any host. The language allows that they are never called. */

@@ -7,6 +7,7 @@ import type { Random } from '../../src/protocol/tools/random.ts'
 import type { Timer } from '../../src/surroundings.ts'
 import { SimulationError } from '../kernel/errors.ts'
 import type { VirtualProcess } from '../process/process.ts'
+import type { Facility } from './guard/apis.ts'
 
 /** What a service's host has, for those who answer in the place of Node. */
 export interface NodeHost {
@@ -29,6 +30,11 @@ export interface NodeHost {
    * service can do, as a clause of its own.
    */
   refuse(what: string, instead?: string): never
+  /**
+   * Returns the error for a package that tries the facility, and warns. The run fails if nobody handles that error. For the user's own
+   * code it does what `refuse` does. Must be called while the caller is on the stack.
+   */
+  deny(facility: Facility): Error
   /** Fails the run, because the service goes on without end. Throws, so that it does not. */
   stuck(how: string): never
   /**

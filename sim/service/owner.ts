@@ -24,9 +24,12 @@ export const CONTEXT_COPY = 'SIMULATEDCONTEXT'
 
 const owners = new AsyncLocalStorage<CodeOwner | typeof HANDLER | undefined>()
 
+/** Stands in for the async context during a native addon's callback, which often has none. */
+let fallback: CodeOwner | undefined
+
 /** Whose code runs now; undefined if it is that of the test. */
 export function presentOwner(): CodeOwner | undefined {
-  const owner = owners.getStore()
+  const owner = owners.getStore() ?? fallback
   return owner === HANDLER ? undefined : owner
 }
 
@@ -54,6 +57,17 @@ export function runAs<Answer>(owner: CodeOwner, then: () => Answer): Answer {
   made = 0
   onCall?.(owner.name)
   return owners.run(owner, then)
+}
+
+/** Until the next call, attributes code without an async context to this service. What that code schedules inherits nothing. */
+export function setFallbackOwner(owner: CodeOwner | undefined): void {
+  fallback = owner
+  made = 0
+}
+
+/** Attributes the rest of the present callback to this service, and all that it schedules. */
+export function enterAs(owner: CodeOwner): void {
+  owners.enterWith(owner)
 }
 
 /** Gives what does the same as {@link runAs}, each time in the async context of now: see {@link inThisContext}. */

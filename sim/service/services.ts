@@ -25,7 +25,8 @@ import type { VirtualProcess } from '../process/process.ts'
 import type { Host } from './host.ts'
 import { type NodeHost, nodeOf, type NodeProcess, type ProcessControl, processOf } from './node.ts'
 import { attributed, runWatchedAs } from './attributed.ts'
-import { errorHere, timerUserIn } from './guard/caller.ts'
+import { errorHere } from './guard/caller.ts'
+import { failIfDenied, Refusals } from './guard/refusals.ts'
 import { watchOutside } from './guard/watch.ts'
 import { type CodeOwner, runAs } from './owner.ts'
 import { endProgram, watchUncaught } from './uncaught.ts'
@@ -164,6 +165,7 @@ export class HostedService<M, S> implements CodeOwner {
   readonly surroundings: Surroundings
   readonly node: object | undefined
   readonly #nodeHost: NodeHost
+  readonly #refusals: Refusals
   readonly #process: VirtualProcess
   readonly #factory: ServiceFactory<M, S> | undefined
   readonly #loop: Loop
@@ -179,6 +181,7 @@ export class HostedService<M, S> implements CodeOwner {
     this.#process = process
     this.#factory = factory
     this.#loop = loop
+    this.#refusals = new Refusals(process, loop)
     this.surroundings = sharedSurroundings(process, this)
     this.#nodeHost = {
       process,
@@ -190,6 +193,7 @@ export class HostedService<M, S> implements CodeOwner {
       after: (ms, then) => this.#after(ms, then),
       clear: (timer) => this.#clear(timer),
       refuse: (what, instead) => this.refuse(what, instead),
+      deny: (facility) => this.#refusals.deny(facility),
       stuck: (how) => this.#stuck(how),
       ask: (what) => services.told.asked(process.machine, what),
     }
@@ -237,7 +241,10 @@ export class HostedService<M, S> implements CodeOwner {
       signal.addEventListener('abort', ended, { once: true })
       this.#process.told(() => {
         const performed = runWatchedAs(this, async () => then(service))
-        performed.then(release, release)
+        performed.then(release, (error: unknown) => {
+          failIfDenied(error)
+          release()
+        })
         performed.then(resolve, reject).finally(() => signal.removeEventListener('abort', ended))
       })
     })
@@ -311,6 +318,7 @@ export class HostedService<M, S> implements CodeOwner {
   }
 
   #escalate(code: SimulationErrorCode, headline: string, error: unknown, origin: string, promise?: Promise<unknown>): void {
+    failIfDenied(error)
     let cause = error
     try {
       if (this.ended || runAs(this, () => this.nodeProcess?.handle(error, origin, promise)) === true) return
@@ -333,22 +341,11 @@ export class HostedService<M, S> implements CodeOwner {
   }
 
   outside(what: string, cause: Error): void {
-    const api = timerUserIn(cause.stack)
-    if (api !== undefined) return this.#usedOutside(`${what} in ${api}`, cause, "cannot be simulated; use setTimeout(), which 'rollcall/sim/node' simulates")
-    this.#usedOutside(what, cause, this.node === undefined
-      ? "is not deterministic. Import 'rollcall/sim/node' first: it simulates Node's timers, clocks, random numbers, HTTP and more"
-      : "cannot be simulated, or which a module took from Node before 'rollcall/sim/node' was imported")
+    this.#refusals.outside(what, cause, this.node === undefined ? 'plain' : 'node')
   }
 
   refuse(what: string, instead?: string): never {
-    const cause = errorHere(`${what} cannot be simulated`)
-    this.#usedOutside(what, cause, `cannot be simulated${instead === undefined ? '' : `; ${instead}`}`)
-    throw cause
-  }
-
-  #usedOutside(what: string, cause: Error, why: string): void {
-    cause.stack = userStack(cause)
-    if (!this.#process.ended) this.#loop.fail('SIMULATION_OUTSIDE', `${this.name} used ${what}, which ${why}`, { cause })
+    return this.#refusals.refuse(what, instead)
   }
 
   #stuck(how: string): never {
@@ -382,6 +379,7 @@ export class HostedService<M, S> implements CodeOwner {
 
   #failedToStart(cause: unknown): void {
     this.#state = { type: 'failed' }
+    failIfDenied(cause)
     // Where the service starts its member, it hears that this has found its name taken, or was told to leave: neither is a mistake.
     if (this.#process.ended || this.#nodeHost.control.isExcused(cause, true) || cause instanceof NameConflictError) return
     this.#loop.fail('SIMULATION_START', `the service of ${this.name} could not start: ${this.#explained(cause)}`, { cause })

@@ -1,7 +1,10 @@
 /** Diagnostics channels are shared by all hosts, so a program's subscribers are filtered by process and removed when it ends. */
+import type { AsyncLocalStorage } from 'node:async_hooks'
 import diagnostics, { type Channel, type ChannelListener } from 'node:diagnostics_channel'
 import { answer, presentNode } from '../answers.ts'
 import { perProcess, presentProgram } from '../patching.ts'
+
+type Transform = (message: unknown) => unknown
 
 interface Subscription {
   readonly channel: Channel
@@ -33,6 +36,12 @@ export function patchDiagnostics(): void {
     const found = [...subscriptions].find((each) => each.channel === channel && each.listener === listener)
     if (found !== undefined) subscriptions.delete(found)
     return original(found?.filtered ?? listener)
+  })
+  answer<Channel, [store: AsyncLocalStorage<unknown>, transform?: Transform | undefined]>(prototype, 'bindStore', (node, [store, transform], channel, original) => {
+    if (presentProgram() === undefined) return original(store, transform)
+    // Otherwise each use of the channel would enable the store again.
+    node.host.process.whenEnded(() => channel.unbindStore(store))
+    return original(store, transform && ((message) => (presentNode() === node ? transform(message) : undefined)))
   })
 }
 

@@ -4,6 +4,7 @@
  */
 import crypto, { type KeyObject } from 'node:crypto'
 import { SUBTLE } from '../../service/guard/apis.ts'
+import { warnOutside } from '../../service/guard/warn.ts'
 import { UNSEEDED } from '../../simulation/twice.ts'
 import { answer } from '../answers.ts'
 
@@ -13,21 +14,27 @@ type Classify = (given: readonly unknown[]) => string | undefined
 const RANDOMIZED_ALGORITHMS = /^(?:ECDSA|RSA-PSS|RSA-OAEP|ML-DSA)/
 const SECRET_KEY_ALGORITHMS = /^(?:AES|HMAC|KMAC|CHACHA)/
 
+const KEY_PAIR = 'key pair generation'
+const ECDH_KEY_PAIR = `ECDH ${KEY_PAIR}`
+const DH_KEY_PAIR = `DH ${KEY_PAIR}`
+/** These also warn, since a public key usually reaches the wire or becomes an ID. */
+const WARNED: ReadonlySet<string | undefined> = new Set([KEY_PAIR, ECDH_KEY_PAIR, DH_KEY_PAIR])
+
 const OPERATIONS: readonly (readonly [holder: object, names: readonly string[], classify: Classify])[] = [
-  [crypto, ['generateKeyPair', 'generateKeyPairSync'], () => 'key pair generation'],
+  [crypto, ['generateKeyPair', 'generateKeyPairSync'], () => KEY_PAIR],
   [crypto, ['generatePrime', 'generatePrimeSync'], () => 'prime generation'],
   [crypto, ['createDiffieHellman'], ([size]) => (typeof size === 'number' ? 'prime generation' : undefined)],
   [crypto, ['encapsulate'], () => 'key encapsulation'],
   [crypto, ['publicEncrypt'], ([key]) => encryptionWith(key)],
   [crypto, ['sign'], ([, , key]) => signatureWith(key)],
   [crypto.Sign.prototype, ['sign'], ([key]) => signatureWith(key)],
-  [crypto.ECDH.prototype, ['generateKeys'], () => 'ECDH key pair generation'],
-  [crypto.DiffieHellman.prototype, ['generateKeys'], () => 'DH key pair generation'],
-  [crypto.DiffieHellmanGroup.prototype, ['generateKeys'], () => 'DH key pair generation'],
+  [crypto.ECDH.prototype, ['generateKeys'], () => ECDH_KEY_PAIR],
+  [crypto.DiffieHellman.prototype, ['generateKeys'], () => DH_KEY_PAIR],
+  [crypto.DiffieHellmanGroup.prototype, ['generateKeys'], () => DH_KEY_PAIR],
   [
     SUBTLE,
     ['generateKey'],
-    ([algorithm]) => (SECRET_KEY_ALGORITHMS.test(nameOf(algorithm)) ? undefined : 'key pair generation'),
+    ([algorithm]) => (SECRET_KEY_ALGORITHMS.test(nameOf(algorithm)) ? undefined : KEY_PAIR),
   ],
   [SUBTLE, ['sign', 'encrypt'], ([algorithm]) => RANDOMIZED_ALGORITHMS.exec(nameOf(algorithm))?.[0]],
   [SUBTLE, ['wrapKey'], ([, , , algorithm]) => RANDOMIZED_ALGORITHMS.exec(nameOf(algorithm))?.[0]],
@@ -41,6 +48,7 @@ export function traceOpenSslRandomness(): void {
         const result = original(...given)
         const operation = classify(given)
         if (operation !== undefined) host.process.did(`${UNSEEDED} ${operation}`)
+        if (WARNED.has(operation)) warnOutside(`${KEY_PAIR} (${name})`, 'draws real random bytes, so the run may not repeat. Use fixed keys in simulations')
         return result
       })
     }

@@ -92,7 +92,7 @@ export class Loader implements CommonJsHost {
   }
 
   refuseHooks(): never {
-    return this.#node.host.refuse('module customization hooks', 'compile the program first, and simulate the result')
+    throw this.#node.host.deny('module hooks')
   }
 
   async #import(record: ModuleRecord): Promise<Record<string, unknown>> {

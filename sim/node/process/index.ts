@@ -8,6 +8,7 @@ import realProcess from 'node:process'
 import { parseEnv } from 'node:util'
 import { PLACE_CLUSTER } from '../../../src/cluster/simulated.ts'
 import { isUncatchable } from '../../process/signals.ts'
+import { forwardWarning } from '../../service/guard/warn.ts'
 import { provideProcesses } from '../../service/node.ts'
 import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import { mainGlobal } from '../realms.ts'
@@ -60,7 +61,7 @@ export function patchProcess(): void {
 /** `process.exit()` in a service. Shutdown code may call it. Anywhere else, it is meant to end more than this one service. */
 export function exitService(node: SimulatedNode, code: unknown): void {
   const lifecycle = lifecycleOf(node)
-  if (!lifecycle.wasSignalled) node.host.refuse('process.exit')
+  if (!lifecycle.wasSignalled) node.host.refuse('process.exit', 'throw an error, or run the entry file with the program option')
   lifecycle.unwindAfter(() => lifecycle.exit(code))
 }
 
@@ -107,8 +108,10 @@ function patchEvents(shared: NodeJS.Process): void {
     const [event, detail] = given
     if (REAL_EVENTS.has(event)) return original(...given)
     if (event === 'warning') {
-      if (isProgram(node)) node.write(2, `(node:${node.host.control.pid}) ${String(detail)}\n`)
-      else original(...given)
+      if (isProgram(node)) {
+        node.write(2, `(node:${node.host.control.pid}) ${String(detail)}\n`)
+        forwardWarning(detail)
+      } else original(...given)
     }
     const events: EventEmitter = lifecycleOf(node).object
     return events.emit(...given)

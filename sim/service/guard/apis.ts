@@ -1,27 +1,47 @@
 /** The APIs of Node by which a service could leave the simulation. test/sim/node/surface classifies all the others. */
 import crypto from 'node:crypto'
+import { presentOwner } from '../owner.ts'
+import { callingPackages } from './caller.ts'
 
 /**
  * What a service's call causes:
  * - `fail`: the run fails, and the call goes ahead. For calls that have no effect, and make no resource for `async_hooks` to report.
  * - `refuse`: the run fails, and the call throws. For calls that `async_hooks` reports too late or not at all.
+ * - `deny`: a package gets the error of a machine that lacks the facility, and the user a warning. It becomes `refuse` if nobody handles
+ *   the error, if the user's own code made the call, or without `rollcall/sim/node`.
  * - `warn`: a process warning. For calls that released versions let pass.
  */
-export type Action = 'fail' | 'refuse' | 'warn'
+export type Action = Reaction['action']
+
+type Reaction =
+  /** `text` is what was used. */
+  | { readonly action: 'fail'; readonly text: string }
+  /** `text` is what was used; by default the API's name. */
+  | { readonly action: 'refuse'; readonly text?: string; readonly remedy: string }
+  | { readonly action: 'deny'; readonly facility: Facility }
+  /** `text` is the rest of "m0 used API, which ...", with the remedy. */
+  | { readonly action: 'warn'; readonly text: string }
+
+/** What a real deployment may lack too, so that packages try it and do without. */
+export type Facility = 'child process' | 'inspector' | 'module hooks' | 'MessageChannel' | 'BroadcastChannel' | 'terminal'
+
+interface Denial {
+  readonly text: string
+  readonly remedy: string
+  /** Of the error that a package gets. */
+  readonly code: string
+}
 
 /** Services without `rollcall/sim/node`, or with it. */
 export type Scope = 'plain' | 'node'
 
-export interface GuardedApis {
-  readonly action: Action
+export type GuardedApis = Reaction & {
   readonly scope: Scope | 'all'
   /**
    * Separated by white space. Each starts at a global, a built-in module or `binding:NAME`, and ends in `?` if it is a getter.
    * Those that this version of Node lacks are skipped.
    */
   readonly paths: string
-  /** For a warning, the rest of "m0 used API, which ...", with the remedy. Otherwise what was used; by default the API's name. */
-  readonly text?: string
   /** Whether a call with these arguments, or a read of this value, escapes. Default: always. */
   readonly applies?: (values: readonly unknown[]) => boolean
 }
@@ -32,13 +52,46 @@ export const SUBTLE_METHODS: readonly string[] = Object.keys(SUBTLE)
 
 export const CLOCK = 'a real clock'
 export const RANDOM_BYTES = 'real random bytes'
+export const MEASURES_PROCESS = 'measures the real process. Do not let the run depend on the result'
 
 const SQLITE_FILE = 'a node:sqlite file'
-const IMPORT = "Import 'rollcall/sim/node' first"
+export const IMPORT = "Import 'rollcall/sim/node' first"
 const SQL_TIME_OR_RANDOM =
   /\bcurrent_(?:date|time)|\brandom(?:blob)?\s*\(|'(?:now|subsec|subsecond)'|(?:date|time|julianday|unixepoch)\s*\(\s*(?:'%[^']*'\s*)?\)/i
 const SQL_LITERALS_AND_COMMENTS = /'[^']*'|"[^"]*"|--.*|\/\*[^]*?\*\//g
 const SQL_THAT_OPENS_FILES = /(?:^|;)\s*(?:ATTACH|VACUUM\b[^;]*\bINTO)\b/i
+
+const USE_MEMORY = "use only ':memory:' databases"
+const USE_EMITTER = 'use an EventEmitter within a process'
+
+/** The remedy for what a simulation does not need. */
+export const SKIP_CALL = 'skip the call in simulations, for example behind an environment variable'
+
+/** The loader, the file system and the channels' constructors have no path in the table below, and call `deny` themselves. */
+export const FACILITIES: Readonly<Record<Facility, Denial>> = {
+  'child process': {
+    text: 'a real process',
+    remedy: 'run the command in the test and pass in its result, or give a Node script a host of its own',
+    code: 'ENOENT',
+  },
+  inspector: {
+    text: 'the inspector',
+    remedy: 'turn off profiling in simulations, and debug the test with node --inspect',
+    code: 'ERR_INSPECTOR_NOT_AVAILABLE',
+  },
+  'module hooks': {
+    text: 'module customization hooks',
+    remedy: 'compile the program first if they compile it, or turn off the instrumentation that registers them',
+    code: 'ERR_ACCESS_DENIED',
+  },
+  MessageChannel: { text: 'a MessageChannel', remedy: USE_EMITTER, code: 'ERR_ACCESS_DENIED' },
+  BroadcastChannel: { text: 'a BroadcastChannel', remedy: USE_EMITTER, code: 'ERR_ACCESS_DENIED' },
+  terminal: {
+    text: 'a real terminal',
+    remedy: 'write to stdout, and set COLUMNS and LINES in the environment if its size is needed',
+    code: 'ENXIO',
+  },
+}
 
 export const GUARDED_APIS: readonly GuardedApis[] = [
   { action: 'fail', scope: 'plain', paths: 'Math.random', text: 'real random numbers' },
@@ -64,24 +117,22 @@ export const GUARDED_APIS: readonly GuardedApis[] = [
     text: RANDOM_BYTES,
   },
 
-  {
-    action: 'refuse',
-    scope: 'all',
-    paths: within('node:child_process', 'exec execFile execFileSync execSync fork spawn spawnSync'),
-    text: 'a real process',
-  },
+  // With `rollcall/sim/node`, these go on to `ChildProcess.prototype.spawn`, so that Node reports the error in its usual way.
+  { action: 'deny', scope: 'plain', paths: within('node:child_process', 'exec execFile fork spawn'), facility: 'child process' },
+  { action: 'deny', scope: 'all', paths: within('node:child_process', 'execFileSync execSync spawnSync'), facility: 'child process' },
   // These two also stop code that took its reference to one of the above before it was patched.
   {
-    action: 'refuse',
+    action: 'deny',
     scope: 'all',
     paths: 'node:child_process.ChildProcess.prototype.spawn binding:spawn_sync.spawn',
-    text: 'a real process',
+    facility: 'child process',
   },
   {
     action: 'refuse',
     scope: 'all',
     paths: 'node:worker_threads.Worker',
-    text: "a real thread (if it is pino's, log to stdout without a transport)",
+    text: 'a real thread',
+    remedy: "call the worker's function directly in simulations. If it is pino's, log to stdout without a transport",
   },
   // Importing and exporting keys need not use the thread pool, so the hook judges those.
   {
@@ -89,6 +140,7 @@ export const GUARDED_APIS: readonly GuardedApis[] = [
     scope: 'plain',
     paths: within('node:crypto.subtle.__proto__', SUBTLE_METHODS.filter((name) => !name.endsWith('portKey')).join(' ')),
     text: 'cryptography outside the run',
+    remedy: IMPORT,
   },
 
   {
@@ -96,15 +148,15 @@ export const GUARDED_APIS: readonly GuardedApis[] = [
     scope: 'node',
     paths: within('node:cluster', 'fork setupPrimary setupMaster'),
     text: 'a real process',
+    remedy: "configure one process without node:cluster, or make the workers' file the entry",
   },
-  { action: 'refuse', scope: 'node', paths: 'node:http2.performServerHandshake', text: 'HTTP/2' },
   {
-    action: 'refuse',
+    action: 'deny',
     scope: 'node',
     paths: `node:inspector.Session.prototype.connect node:inspector.Session.prototype.connectToMainThread
       node:inspector.open node:inspector.close node:inspector.waitForDebugger
       node:inspector/promises.open node:inspector/promises.close node:inspector/promises.waitForDebugger`,
-    text: 'the inspector',
+    facility: 'inspector',
   },
   {
     action: 'refuse',
@@ -114,6 +166,7 @@ export const GUARDED_APIS: readonly GuardedApis[] = [
       `abort reallyExit execve _kill _debugProcess _debugEnd setuid seteuid setgid setegid setgroups initgroups
       report.writeReport finalization.register finalization.registerBeforeExit`,
     ),
+    remedy: SKIP_CALL,
   },
   {
     action: 'refuse',
@@ -123,18 +176,20 @@ export const GUARDED_APIS: readonly GuardedApis[] = [
       `writeHeapSnapshot getHeapSnapshot setHeapSnapshotNearHeapLimit setHeapProfileNearHeapLimit
       setFlagsFromString takeCoverage stopCoverage startCpuProfile startHeapProfile`,
     ),
+    remedy: 'call it in the test instead, since all hosts share one V8',
   },
   {
     action: 'refuse',
     scope: 'node',
     paths:
       'node:os.setPriority node:crypto.setEngine node:crypto.setFips node:trace_events.createTracing node:wasi.WASI',
+    remedy: SKIP_CALL,
   },
   {
-    action: 'refuse',
+    action: 'deny',
     scope: 'node',
     paths: 'node:tty.ReadStream node:tty.WriteStream',
-    text: 'a real terminal',
+    facility: 'terminal',
     // Node itself opens the standard streams this way, for whoever uses them first.
     applies: ([descriptor]) => Number(descriptor) > 2,
   },
@@ -144,14 +199,16 @@ export const GUARDED_APIS: readonly GuardedApis[] = [
     scope: 'node',
     paths: 'node:sqlite.Database node:sqlite.DatabaseSync',
     text: SQLITE_FILE,
+    remedy: USE_MEMORY,
     applies: ([path]) => path !== ':memory:',
   },
-  { action: 'refuse', scope: 'node', paths: 'node:sqlite.backup', text: SQLITE_FILE },
+  { action: 'refuse', scope: 'node', paths: 'node:sqlite.backup', text: SQLITE_FILE, remedy: USE_MEMORY },
   {
     action: 'refuse',
     scope: 'node',
     paths: within('node:sqlite.DatabaseSync.prototype', 'exec prepare'),
     text: SQLITE_FILE,
+    remedy: USE_MEMORY,
     applies: ([sql]) => opensFiles(sql),
   },
 
@@ -248,9 +305,16 @@ export const GUARDED_APIS: readonly GuardedApis[] = [
   {
     action: 'warn',
     scope: 'all',
-    paths: `node:process.report.getReport node:v8.getCppHeapStatistics node:v8.queryObjects
-      node:v8.GCProfiler.prototype.start node:vm.measureMemory`,
-    text: 'measures the real process. Do not let the run depend on the result',
+    paths: 'node:v8.getCppHeapStatistics node:v8.queryObjects node:v8.GCProfiler.prototype.start node:vm.measureMemory',
+    text: MEASURES_PROCESS,
+  },
+  {
+    action: 'warn',
+    scope: 'all',
+    paths: 'node:process.report.getReport',
+    text: MEASURES_PROCESS,
+    // The loaders of addons only look up the C library. sim/node/process/report.ts warns if a package reads a measurement.
+    applies: () => presentOwner()?.node === undefined || callingPackages().length === 0,
   },
   {
     action: 'warn',

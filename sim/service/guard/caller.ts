@@ -1,4 +1,5 @@
-/** Decides whether Node or the user's code made a call. */
+/** Decides whether Node, a package or the user's code made a call. */
+import { isInRollcall } from '../../kernel/errors.ts'
 
 /** A function that is running now. */
 export type Entry = (...values: never[]) => unknown
@@ -43,17 +44,71 @@ export function isCalledByNode(call: Call): boolean {
   }
 }
 
-/** Each frame as "file function", without built-in functions and those that merely await the result. */
+/** The installed package that contains a file, given as a path or a URL. */
+export function packageOf(file: string): string | undefined {
+  return /.*\/node_modules\/((?:@[^/]+\/)?[^./][^/]*)\//.exec(file.replaceAll('\\', '/'))?.[1]
+}
+
+/** The packages through which the present call came, innermost first. Empty if the user's own code made it. */
+export function callingPackages(): readonly string[] {
+  const packages = new Set<string>()
+  for (const site of callerSites()) {
+    const name = packageOf(fileOf(site))
+    if (name === undefined || isInRollcall(fileOf(site))) break
+    packages.add(name)
+  }
+  return [...packages]
+}
+
+/** Also names the outermost package, since that is the one that the user knows. */
+export function describePackages([inner, ...outer]: readonly string[]): string {
+  return `the package ${inner}${outer.length === 0 ? '' : ` (used by ${outer.at(-1)})`}`
+}
+
+/** A sentence to append to a message that has no full stop. */
+export function packageNote(packages: readonly string[]): string {
+  return packages.length === 0 ? '' : `. The call came from ${describePackages(packages)}`
+}
+
+/** The file and offset of the present call in the user's code or a package. */
+export function callLocation(): string {
+  const [site] = callerSites()
+  return site === undefined ? '' : `${fileOf(site)}:${site.getPosition()}`
+}
+
+/** Whether a file of Node that matches lies between the user's code and the present call. */
+export function isCalledThrough(pattern: RegExp): boolean {
+  const files = sitesBelow(isCalledThrough).map(fileOf)
+  return pattern.test(files.find((file) => pattern.test(file) || !(file.startsWith('node:') || isInRollcall(file))) ?? '')
+}
+
+/** From the first frame outside rollcall on, without those of Node and of `eval`. */
+function callerSites(): readonly NodeJS.CallSite[] {
+  const sites = sitesBelow(callerSites).filter((site) => !site.isEval() && !fileOf(site).startsWith('node:'))
+  const first = sites.findIndex((site) => !isInRollcall(fileOf(site)))
+  return first === -1 ? [] : sites.slice(first)
+}
+
+function fileOf(site: NodeJS.CallSite): string {
+  return site.getFileName() ?? ''
+}
+
+/** Each frame as "file function". */
 function framesBelow(entry: Entry): readonly string[] {
+  return sitesBelow(entry).map((site) => `${site.getFileName()} ${site.getFunctionName() ?? ''}`)
+}
+
+/** Without built-in functions and those that merely await the result. No source map or formatter affects them. */
+function sitesBelow(entry: Entry): readonly NodeJS.CallSite[] {
   const { prepareStackTrace, stackTraceLimit } = Error
   Error.stackTraceLimit = FRAMES
   Error.prepareStackTrace = (_, sites) => sites
   try {
     const trace: { stack?: readonly NodeJS.CallSite[] } = {}
     Error.captureStackTrace(trace, entry)
-    return (trace.stack ?? [])
+    // While another stack is being formatted, V8 returns text.
+    return (typeof trace.stack === 'object' ? trace.stack : [])
       .filter((site) => !site.isAsync() && (site.isEval() || site.getFileName()))
-      .map((site) => `${site.getFileName()} ${site.getFunctionName() ?? ''}`)
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   }

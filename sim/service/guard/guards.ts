@@ -3,9 +3,12 @@ import { mainProcess, quietly } from '../main-process.ts'
 import { type Action, GUARDED_APIS, type GuardedApis, type Scope } from './apis.ts'
 import type { Entry } from './caller.ts'
 import { checked, patch, type Undo, type Wrap } from './patch.ts'
+import { warnOutside, warnUnpatched } from './warn.ts'
 
 /** Called when any code uses a guarded API, before that has an effect. It may throw. */
-export type OnUse = (use: { readonly api: string; readonly text: string; readonly entry: Entry }) => void
+export type OnUse<Row> = (row: Row, api: string, entry: Entry) => void
+
+type RowOf<Kind extends Action> = Extract<GuardedApis, { readonly action: Kind }>
 
 /** Starts to guard one API. Code that took its reference earlier keeps the original, and is not seen. */
 export type Guard = () => Undo
@@ -14,13 +17,18 @@ export type Guard = () => Undo
  * Loads the modules that the paths name, and looks up the object that has each API. A guard keeps that object, even if fake timers
  * replace `Date` later.
  */
-export function findGuards(scope: Scope, action: Action, onUse: OnUse): readonly Guard[] {
+export function findGuards<Kind extends Action>(scope: Scope, action: Kind, onUse: OnUse<RowOf<Kind>>): readonly Guard[] {
   return GUARDED_APIS.filter(
-    (apis) => apis.action === action && (apis.scope === scope || apis.scope === 'all'),
+    (apis): apis is RowOf<Kind> => apis.action === action && (apis.scope === scope || apis.scope === 'all'),
   ).flatMap((apis) => apis.paths.split(/\s+/).flatMap((path) => guardOf(path, apis, onUse) ?? []))
 }
 
-function guardOf(path: string, { action, text, applies }: GuardedApis, onUse: OnUse): Guard | undefined {
+export function warningGuards(scope: Scope): readonly Guard[] {
+  return findGuards(scope, 'warn', ({ text }, api, entry) => warnOutside(api, text, entry))
+}
+
+function guardOf<Row extends GuardedApis>(path: string, row: Row, onUse: OnUse<Row>): Guard | undefined {
+  const { action, applies } = row
   const isGetter = path.endsWith('?')
   const keys = path.replace('?', '').split('.')
   const name = keys.pop() as string
@@ -29,10 +37,16 @@ function guardOf(path: string, { action, text, applies }: GuardedApis, onUse: On
   // A lazy getter may replace itself, or warn, at its first read.
   if (!isGetter) quietly(() => Reflect.get(holder, name) as unknown)
   const property = Object.getOwnPropertyDescriptor(holder, name)
-  if (!property?.configurable && !property?.writable) return undefined
   const api = path.replace(/^node:|\.prototype|\?$|(?<=^Temporal\.Now).*/g, '')
+  if (property === undefined) return undefined
+  if (!property.configurable && !property.writable) {
+    return () => {
+      warnUnpatched(api)
+      return () => {}
+    }
+  }
   const check: Check = (values, entry) => {
-    if (applies?.(values) ?? true) onUse({ api, text: text ?? api, entry })
+    if (applies?.(values) ?? true) onUse(row, api, entry)
   }
   const wrap = isGetter ? checkReads(check) : checkCalls(check, action)
   return () => patch(holder, name, wrap)

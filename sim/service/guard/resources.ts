@@ -1,8 +1,10 @@
 /** Judges the resources that a service makes, as `async_hooks` reports them. */
-import { CONTEXT_COPY, countResource, presentOwner } from '../owner.ts'
+import asyncHooks from 'node:async_hooks'
+import { type CodeOwner, CONTEXT_COPY, countResource, presentOwner } from '../owner.ts'
 import { recordPromise } from '../uncaught.ts'
-import { RANDOM_BYTES } from './apis.ts'
-import { errorHere, isCalledByNode } from './caller.ts'
+import { IMPORT, RANDOM_BYTES } from './apis.ts'
+import { errorHere, isCalledByNode, isCalledThrough } from './caller.ts'
+import { warnOutside } from './warn.ts'
 
 /** The most promises, microtasks and ticks that services may make between two events. */
 const MOST_IN_ONE_TURN = 1_000_000
@@ -41,12 +43,33 @@ const OUTSIDE: ReadonlyMap<string, string> = new Map(
 )
 
 /** Of these, what belongs to connections and streams that are simulated, if Node's functions are answered. */
-const ANSWERED: ReadonlySet<string> = new Set(['HTTPCLIENTREQUEST', 'HTTPINCOMINGMESSAGE', 'TCPCONNECTWRAP', 'ZLIB'])
+const ANSWERED: ReadonlySet<string> = new Set(['HTTPCLIENTREQUEST', 'HTTPINCOMINGMESSAGE', 'HTTP2SESSION', 'TCPCONNECTWRAP', 'ZLIB'])
 
 /** Jobs that are done when the call returns, unless Node has given them a callback by then: `sign` and `verify` have no other name. */
 const MAY_GO_ON: ReadonlySet<string> = new Set(['SIGNREQUEST', 'VERIFYREQUEST'])
 
-export function onResource(type: string, resource: object): void {
+/** Made for a child process before its start is denied: the handle, and the timer of the option `timeout`. */
+const OF_CHILD: ReadonlySet<string> = new Set(['PROCESSWRAP', 'Timeout'])
+const CHILD_PROCESS_MODULE = /^node:(?:internal\/)?child_process$/
+
+/** Bun and Deno may lack the list. */
+const NODE_TYPES: ReadonlySet<string> = new Set([...Object.keys(asyncHooks.asyncWrapProviders ?? {}), 'Timeout', 'Immediate', 'TickObject'])
+
+/** Whether a native addon made the resource, for a job or for a listener. */
+export function isOfAddon(type: string, resource: object): boolean {
+  return !NODE_TYPES.has(type) && !(resource instanceof asyncHooks.AsyncResource)
+}
+
+type OnAddonResource = (owner: CodeOwner, id: number, type: string, resource: object) => void
+
+let onAddonResource: OnAddonResource | undefined
+
+/** `rollcall/sim/node` waits for addons. Without it they cause a warning. */
+export function handleAddonResources(handler: OnAddonResource): void {
+  onAddonResource = handler
+}
+
+export function onResource(id: number, type: string, resource: object): void {
   const owner = presentOwner()
   if (owner === undefined || type === CONTEXT_COPY) return
   const made = countResource()
@@ -55,13 +78,18 @@ export function onResource(type: string, resource: object): void {
     recordPromise(resource, owner)
     return
   }
+  if (isOfAddon(type, resource)) {
+    if (owner.node === undefined) warnOutside(`a native addon's ${type}`, `calls back in real time. ${IMPORT}`)
+    else onAddonResource?.(owner, id, type, resource)
+  }
   const what = OUTSIDE.get(type)
   if (what === undefined || (owner.node !== undefined && ANSWERED.has(type))) return
   const message = `${what} (${type})`
   if (!MAY_GO_ON.has(type)) {
-    const fails = reportUse(what, message)
-    // The run has failed, and a test runner would wait for an interval for ever.
-    if (fails && type === 'Timeout') void Promise.resolve().then(() => clearTimeout(resource as NodeJS.Timeout))
+    const isOfChild = owner.node !== undefined && OF_CHILD.has(type) && isCalledThrough(CHILD_PROCESS_MODULE)
+    const fails = !isOfChild && reportUse(what, message)
+    // The run or the child has failed, and a test runner would wait for the timer.
+    if ((fails || isOfChild) && type === 'Timeout') void Promise.resolve().then(() => clearTimeout(resource as NodeJS.Timeout))
     // A hook must not throw, so `new net.Socket({ fd })` is stopped at its next step, before it takes over a real descriptor.
     if (fails && 'open' in resource) {
       resource.open = (): never => {

@@ -1,22 +1,18 @@
 /** Warns once of each API that escapes the simulation without failing the run. */
 import { mainProcess } from '../main-process.ts'
 import { presentOwner, runHandler } from '../owner.ts'
-import type { Scope } from './apis.ts'
-import { type Entry, isCalledByNode } from './caller.ts'
-import { findGuards, type Guard } from './guards.ts'
+import { callingPackages, type Entry, isCalledByNode, packageNote } from './caller.ts'
 
-/** By API: its warning. Bound: the names in the simulator's source. */
+const MAX_FORWARDED = 200
+
+/** By API: its warning. Bound: the names in the simulator's source for each installed package, and `MAX_FORWARDED`. */
 const warned = new Map<string, string>()
-
-export function warningGuards(scope: Scope): readonly Guard[] {
-  return findGuards(scope, 'warn', ({ api, text, entry }) => warnOutside(api, text, entry))
-}
 
 /** Warns if a host's code is running. `entry` is the API, if Node may have called it. */
 export function warnOutside(api: string, problem: string, entry?: Entry): void {
   const owner = presentOwner()
   if (owner === undefined || warned.has(api) || (entry !== undefined && isCalledByNode({ kind: 'api', entry }))) return
-  warnOnce(api, `${owner.name} used ${api}, which ${problem}.`)
+  warnOnce(api, `${owner.name} used ${api}, which ${problem}${packageNote(callingPackages())}.`)
 }
 
 export function warnOnce(api: string, message: string): void {
@@ -24,6 +20,20 @@ export function warnOnce(api: string, message: string): void {
   warned.set(api, message)
   // Outside the host, whose own listeners would get it.
   runHandler(() => mainProcess.emitWarning(message, { code: 'SIMULATION_OUTSIDE' }))
+}
+
+export function warnUnpatched(api: string): void {
+  warnOnce(
+    `unpatched ${api}`,
+    `The simulator cannot replace ${api}, which is read-only in this process (Node ${process.version}). Hosts get the real one, ` +
+      'so a run that uses it may not repeat. Import the simulator before any code that freezes it, or use another version of Node.',
+  )
+}
+
+/** Passes on a warning in which a program, such as a backend, reports its own limits with the simulator's code. */
+export function forwardWarning(warning: unknown): void {
+  const { code, message } = Object(warning) as NodeJS.ErrnoException
+  if (code === 'SIMULATION_OUTSIDE' && warned.size < MAX_FORWARDED) warnOnce(message, message)
 }
 
 /** By warning so far: its API, which may now warn again. A worker leaves it to the test's thread to warn only once. */

@@ -8,16 +8,16 @@ import workerThreads from 'node:worker_threads'
 import { simulatesNode } from '../node.ts'
 import { presentOwner, tellCallsEnded } from '../owner.ts'
 import { ownedMicrotask } from '../uncaught.ts'
-import { CLOCK } from './apis.ts'
+import { CLOCK, FACILITIES } from './apis.ts'
 import { errorHere } from './caller.ts'
-import { findGuards, type Guard } from './guards.ts'
+import { findGuards, type Guard, warningGuards } from './guards.ts'
 import { patch, type Undo } from './patch.ts'
 import { onResource, reportUse } from './resources.ts'
-import { warningGuards } from './warn.ts'
 
 const GUARDS: readonly Guard[] = [
   ...findGuards('plain', 'fail', ({ text }) => fail(text)),
-  ...findGuards('plain', 'refuse', ({ text }) => refuse(text)),
+  ...findGuards('plain', 'refuse', ({ text }, api) => refuse(text ?? api)),
+  ...findGuards('plain', 'deny', ({ facility }) => refuse(FACILITIES[facility].text)),
 ]
 /** Found at the first run, since that loads more of Node's modules. */
 let warnings: readonly Guard[] | undefined
@@ -34,10 +34,17 @@ export function checkBeforeRuns(check: (() => void) | undefined): void {
   checkWatch = check
 }
 
+let checkEnd: (() => void) | undefined
+
+/** From now on `check` is called after services have run. */
+export function checkAfterRuns(check: () => void): void {
+  checkEnd = check
+}
+
 /** Tells services what they use outside the virtual world, until the function that it returns is called. */
 export function watchOutside(): () => void {
   if (watches === 0) checkWatch?.()
-  hook ??= createHook({ init: (_, type, __, resource) => onResource(type, resource) })
+  hook ??= createHook({ init: (id, type, _, resource) => onResource(id, type, resource) })
   if (watches++ === 0) {
     hook.enable()
     undoPatches = patchAll()
@@ -47,6 +54,7 @@ export function watchOutside(): () => void {
     tellCallsEnded()
     hook?.disable()
     undoPatches?.()
+    checkEnd?.()
   }
 }
 

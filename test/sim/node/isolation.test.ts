@@ -3,10 +3,8 @@ import crypto from 'node:crypto'
 import fs from 'node:fs'
 import inspector from 'node:inspector'
 import { createRequire, isBuiltin } from 'node:module'
-import net from 'node:net'
 import os from 'node:os'
 import { join } from 'node:path'
-import tls from 'node:tls'
 import v8 from 'node:v8'
 import workerThreads from 'node:worker_threads'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
@@ -77,7 +75,6 @@ describe('With rollcall/sim/node', () => {
     ['a rename to the simulated disk', () => fs.promises.rename(kept, '/data/kept')],
     ['umask', () => process.umask(0o022)],
     ['the inspector', () => new inspector.Session().connect()],
-    ['TLSSocket', () => new tls.TLSSocket(new net.Socket())],
   ])('%s is refused before it has an effect', expectRefused)
 
   it('code that runs after its host has ended cannot write either', async () => {

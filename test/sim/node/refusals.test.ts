@@ -1,8 +1,6 @@
 import childProcess from 'node:child_process'
 import { type FileHandle, open } from 'node:fs/promises'
 import http from 'node:http'
-import http2 from 'node:http2'
-import https from 'node:https'
 import net from 'node:net'
 import { describe, expect, it } from 'vitest'
 import { privateParts } from '../../../sim/node/private-parts.ts'
@@ -12,11 +10,6 @@ answersNode()
 
 describe('What cannot be simulated ends the run, with the line that used it', () => {
   it.each<readonly [what: string, use: () => unknown]>([
-    ['TLS', () => https.get('https://b/')],
-    ['TLS', () => fetch('https://b/')],
-    ['TLS', () => https.createServer()],
-    ['HTTP/2', () => http2.connect('http://b')],
-    ['HTTP/2', () => http2.createServer()],
     ['a pipe', () => net.connect('/tmp/none')],
     ['a pipe', () => http.createServer().listen('/tmp/none')],
     ['process.exit', () => process.exit()],

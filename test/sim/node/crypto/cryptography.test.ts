@@ -1,10 +1,13 @@
 import crypto from 'node:crypto'
+import { promisify } from 'node:util'
 import { expect, it } from 'vitest'
 import { Simulation } from '../../../../sim/index.ts'
 import { playTwice } from '../../../../sim/simulation/twice.ts'
 import { answersNode, hosts } from '../hosts.ts'
+import { collectWarnings } from '../warnings.ts'
 
 answersNode()
+const warnings = collectWarnings()
 
 const { subtle } = crypto
 const DATA = Buffer.from('tea')
@@ -53,6 +56,7 @@ it.each<[string, () => unknown]>([
   ],
 ])('A run with %s repeats', async (_, compute) => {
   await expect(loggedTwice(compute)).resolves.toMatch(/^[\da-f]{16}$/)
+  expect(warnings).toEqual([])
 })
 
 it.each<[string, () => unknown]>([
@@ -84,4 +88,16 @@ it.each<[string, () => unknown]>([
   ['prime generation', () => crypto.generatePrimeSync(64)],
 ])('A run that does not repeat names %s as the cause', async (operation, compute) => {
   await expect(loggedTwice(compute)).rejects.toThrow(`m0 drew OpenSSL's own randomness for ${operation}`)
+})
+
+it.each<[string, () => unknown]>([
+  ['generateKeyPairSync', () => crypto.generateKeyPairSync('ed25519')],
+  ['generateKeyPair', () => crypto.generateKeyPair('ed25519', {}, () => {})],
+  ['generateKeyPair', () => promisify(crypto.generateKeyPair)('ed25519')],
+  ['generateKey', () => subtle.generateKey({ name: 'ECDSA', namedCurve: 'P-256' }, false, ['sign'])],
+  ['generateKeys', () => crypto.createECDH('prime256v1').generateKeys()],
+])('A key pair from %s gives one warning', async (api, generate) => {
+  await using sim = hosts({ a: generate, b: generate })
+  await sim.run(100)
+  expect(warnings).toEqual([expect.stringMatching(`key pair generation \\(${api}\\).* Use fixed keys`)])
 })

@@ -3,7 +3,7 @@
  *
  * - harmless: it only computes, or reaches the outside only through other APIs of this list.
  * - simulated: it uses the host's clock, seed, network, disk or process.
- * - refused: it fails the run, at the latest when it would reach the outside.
+ * - refused: it fails the run, at the latest when it would reach the outside. Some give a package an error instead.
  * - warned: a limit that gives a process warning.
  * - limit: it is real or shared without a warning. sim/docs/node.md lists both kinds of limit, or links to them.
  *
@@ -129,9 +129,9 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
   },
   http2: {
     harmless: 'get*Settings sensitiveHeaders Http2ServerRequest Http2ServerResponse',
-    refused: 'connect createServer createSecureServer performServerHandshake',
+    simulated: 'connect createServer createSecureServer performServerHandshake',
   },
-  https: { harmless: 'Agent globalAgent', refused: 'Server createServer get request' },
+  https: { simulated: 'Agent globalAgent Server createServer get request' },
   inspector: {
     harmless: 'console Network NetworkResources DOMStorage',
     refused: 'open close waitForDebugger Session',
@@ -196,7 +196,8 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
   tls: {
     harmless: `*SecureContext checkServerIdentity convertALPNProtocols getCiphers getCertificateCompressionAlgorithms
       rootCertificates`,
-    refused: 'connect createServer createSecurePair Server TLSSocket',
+    simulated: 'connect createServer Server TLSSocket',
+    refused: 'createSecurePair',
     limit: '*CACertificates',
   },
   trace_events: { refused: 'createTracing', limit: 'getEnabledCategories' },
