@@ -96,7 +96,9 @@ export function systemError(code: string, call: string, about: string): NodeJS.E
 }
 
 /** Stacks that follow source maps, as under Jest, name the sources in place of the built files. */
-const SOURCES: readonly string[] = import.meta.url.includes('/dist/sim/kernel/') ? ['../../../sim/', '../../../src/'] : []
+const SOURCES: readonly string[] = import.meta.url.includes('/dist/sim/kernel/')
+  ? ['../../../sim/', '../../../src/']
+  : []
 
 /** Where the code of the simulator and of its members is, as stacks name it: in a URL, or as a path, which is not percent-encoded. */
 const INSIDE: readonly string[] = ['../', '../../src/', ...SOURCES].flatMap((folder) => {

@@ -110,7 +110,7 @@ type Callable = (...given: readonly unknown[]) => unknown
 type Answer<Self, Given extends readonly unknown[]> = (node: SimulatedNode, given: Given, self: Self, original: (...given: Given) => unknown) => unknown
 
 /** On simulated hosts this function does what `virtual` does. */
-export function answer<Self, Given extends readonly unknown[]>(holder: object, name: string, virtual: Answer<Self, Given>): void {
+export function answer<Self, Given extends readonly unknown[]>(holder: object, name: string | symbol, virtual: Answer<Self, Given>): void {
   replace(holder, name, (original, self, given) => {
     const node = presentNode()
     if (node === undefined) return Reflect.apply(original, self, given)
@@ -119,7 +119,7 @@ export function answer<Self, Given extends readonly unknown[]>(holder: object, n
 }
 
 /** Replaces a function for everybody. The new one is a proxy, so it has all properties of the old one. */
-export function replace(holder: object, name: string, by: (original: Callable, self: unknown, given: readonly unknown[]) => unknown): void {
+export function replace(holder: object, name: string | symbol, by: (original: Callable, self: unknown, given: readonly unknown[]) => unknown): void {
   const original: unknown = Reflect.get(holder, name)
   // Not every version of Node has each.
   if (typeof original !== 'function') return
@@ -137,8 +137,8 @@ export function isPatch(value: object): boolean {
 }
 
 /** Puts a replacement in the place of a value or a getter. Warns if the property cannot be changed. */
-export function installPatch(holder: object, name: string, value: object): void {
+export function installPatch(holder: object, name: string | symbol, value: object): void {
   patches.add(value)
   const { configurable = true, enumerable = true, writable = true } = Object.getOwnPropertyDescriptor(holder, name) ?? {}
-  if (!Reflect.defineProperty(holder, name, { configurable, enumerable, writable, value })) warnUnpatched(name)
+  if (!Reflect.defineProperty(holder, name, { configurable, enumerable, writable, value })) warnUnpatched(String(name))
 }

@@ -20,7 +20,9 @@ const GUARDS: readonly Guard[] = [
 export function patchRefusals(): void {
   for (const start of GUARDS) start()
   patchChildren()
-  answer(process, 'umask', ({ host }, [mask]) => (mask === undefined ? UMASK : host.refuse('process.umask', 'pass a mode when you create a file')))
+  answer(process, 'umask', ({ host }, [mask]) =>
+    mask === undefined ? UMASK : host.refuse('process.umask', 'pass a mode when you create a file'),
+  )
   for (const name of ['MessageChannel', 'BroadcastChannel'] as const) {
     patchConstructor([...GLOBALS, workerThreads], name, ({ host }) => {
       throw host.deny(name)

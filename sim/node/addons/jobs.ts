@@ -139,7 +139,8 @@ function originOf(type: string): Origin {
 function batchOf({ host }: SimulatedNode): Batch {
   const { scheduler } = host.process
   let batch = batches.get(scheduler)
-  if (batch?.event !== scheduler.eventNumber) batches.set(scheduler, (batch = { event: scheduler.eventNumber, delivered: 0, waitedMs: 0 }))
+  if (batch?.event !== scheduler.eventNumber)
+    batches.set(scheduler, (batch = { event: scheduler.eventNumber, delivered: 0, waitedMs: 0 }))
   return batch
 }
 

@@ -31,7 +31,11 @@ function isClassName(name: string): boolean {
   return /^[A-Z]/.test(name)
 }
 
-function callInOrder(node: SimulatedNode, call: (given: readonly unknown[]) => unknown, given: readonly unknown[]): unknown {
+function callInOrder(
+  node: SimulatedNode,
+  call: (given: readonly unknown[]) => unknown,
+  given: readonly unknown[],
+): unknown {
   const last = given.at(-1)
   const hasCallback = typeof last === 'function' && !isClassName(last.name)
   const { result, jobs } = jobsStartedBy(() => call(hasCallback ? given.with(-1, deferring(last as Callback)) : given))

@@ -40,7 +40,11 @@ export function patchCompression(): void {
 
 function write(node: SimulatedNode, step: readonly unknown[], handle: Handle): void {
   let complete =
-    callbacks.get(handle) ?? node.host.refuse("a compression stream from before 'rollcall/sim/node' was imported", 'create the stream on the host that uses it')
+    callbacks.get(handle) ??
+    node.host.refuse(
+      "a compression stream from before 'rollcall/sim/node' was imported",
+      'create the stream on the host that uses it',
+    )
   const { onerror } = handle
   // A synchronous step reports its error at once, but the stream expects it later, in place of the callback.
   handle.onerror = (...details) => {

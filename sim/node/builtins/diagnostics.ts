@@ -37,12 +37,16 @@ export function patchDiagnostics(): void {
     if (found !== undefined) subscriptions.delete(found)
     return original(found?.filtered ?? listener)
   })
-  answer<Channel, [store: AsyncLocalStorage<unknown>, transform?: Transform | undefined]>(prototype, 'bindStore', (node, [store, transform], channel, original) => {
-    if (presentProgram() === undefined) return original(store, transform)
-    // Otherwise each use of the channel would enable the store again.
-    node.host.process.whenEnded(() => channel.unbindStore(store))
-    return original(store, transform && ((message) => (presentNode() === node ? transform(message) : undefined)))
-  })
+  answer<Channel, [store: AsyncLocalStorage<unknown>, transform?: Transform | undefined]>(
+    prototype,
+    'bindStore',
+    (node, [store, transform], channel, original) => {
+      if (presentProgram() === undefined) return original(store, transform)
+      // Otherwise each use of the channel would enable the store again.
+      node.host.process.whenEnded(() => channel.unbindStore(store))
+      return original(store, transform && ((message) => (presentNode() === node ? transform(message) : undefined)))
+    },
+  )
 }
 
 /** Node switches a channel to this prototype before it adds the first subscriber. */

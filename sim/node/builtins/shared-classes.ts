@@ -34,30 +34,35 @@ const WATCHED: readonly (readonly [path: string, holder: object, names: string])
   ['fs.promises', fs.promises, 'open readFile writeFile'],
 ]
 
+const METHODS = WATCHED.flatMap(([path, holder, names]) => names.split(' ').map((name) => ({ path, holder, name })))
+const seen = new WeakSet<object>()
+
 export function watchSharedClasses(): void {
-  const methods = WATCHED.flatMap(([path, holder, names]) => names.split(' ').map((name) => ({ path, holder, name })))
-  const seen = new WeakSet(methods.map(({ holder, name }) => Object(Reflect.get(holder, name)) as object))
-  checkAfterRuns(() => {
-    for (const { path, holder, name } of methods) {
-      const method: unknown = Reflect.get(holder, name)
-      if (typeof method !== 'function' || seen.has(method)) continue
-      seen.add(method)
-      const author = authorOf(method)
-      if (author === undefined) continue
-      warnOnce(
-        `classes patched by ${author}`,
-        `${author} replaced ${path}.${name}, which all hosts and later runs share, so runs may affect each other and not repeat. ` +
-          'Do not start tracers or other instrumentation in simulations.',
-      )
-    }
-  })
+  // No program has been loaded yet, so this only records what is there.
+  checkSharedClasses()
+  checkAfterRuns(checkSharedClasses)
+}
+
+export function checkSharedClasses(): void {
+  for (const { path, holder, name } of METHODS) {
+    const method: unknown = Reflect.get(holder, name)
+    if (typeof method !== 'function' || seen.has(method)) continue
+    seen.add(method)
+    const author = authorOf(method)
+    if (author === undefined) continue
+    warnOnce(
+      `classes patched by ${author}`,
+      `${author} replaced ${path}.${name}, which all hosts and later runs share, so runs may affect each other and not repeat. ` +
+        'Do not start tracers or other instrumentation in simulations.',
+    )
+  }
 }
 
 /** Undefined unless the function comes from a program: the test may patch what it likes. */
 function authorOf(method: object): string | undefined {
   if (scripts.size === 0 || isPatch(method) || Reflect.get(method, 'mock') !== undefined) return undefined
   // A proxy has no source text.
-  if (types.isProxy(method)) return 'A program'
+  if (types.isProxy(method)) return 'A program or the test'
   const text = Function.prototype.toString.call(method)
   const file = [...scripts.values()].find(({ body }) => body.includes(text))?.source.filename
   if (file === undefined) return undefined

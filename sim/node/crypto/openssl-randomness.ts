@@ -31,11 +31,7 @@ const OPERATIONS: readonly (readonly [holder: object, names: readonly string[], 
   [crypto.ECDH.prototype, ['generateKeys'], () => ECDH_KEY_PAIR],
   [crypto.DiffieHellman.prototype, ['generateKeys'], () => DH_KEY_PAIR],
   [crypto.DiffieHellmanGroup.prototype, ['generateKeys'], () => DH_KEY_PAIR],
-  [
-    SUBTLE,
-    ['generateKey'],
-    ([algorithm]) => (SECRET_KEY_ALGORITHMS.test(nameOf(algorithm)) ? undefined : KEY_PAIR),
-  ],
+  [SUBTLE, ['generateKey'], ([algorithm]) => (SECRET_KEY_ALGORITHMS.test(nameOf(algorithm)) ? undefined : KEY_PAIR)],
   [SUBTLE, ['sign', 'encrypt'], ([algorithm]) => RANDOMIZED_ALGORITHMS.exec(nameOf(algorithm))?.[0]],
   [SUBTLE, ['wrapKey'], ([, , , algorithm]) => RANDOMIZED_ALGORITHMS.exec(nameOf(algorithm))?.[0]],
   [SUBTLE, ['encapsulateBits', 'encapsulateKey'], () => 'key encapsulation'],
@@ -48,7 +44,11 @@ export function traceOpenSslRandomness(): void {
         const result = original(...given)
         const operation = classify(given)
         if (operation !== undefined) host.process.did(`${UNSEEDED} ${operation}`)
-        if (WARNED.has(operation)) warnOutside(`${KEY_PAIR} (${name})`, 'draws real random bytes, so the run may not repeat. Use fixed keys in simulations')
+        if (WARNED.has(operation))
+          warnOutside(
+            `${KEY_PAIR} (${name})`,
+            'draws real random bytes, so the run may not repeat. Use fixed keys in simulations',
+          )
         return result
       })
     }

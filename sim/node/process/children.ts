@@ -17,13 +17,17 @@ const NOT_STARTED = { status: null, signal: null, output: null, pid: 0, stdout: 
 
 /** Must be called after the guards have started, whose errors it catches. */
 export function patchChildren(): void {
-  answer<ChildProcess, [SpawnOptions]>(childProcess.ChildProcess.prototype, 'spawn', (node, [options], child, original) => {
-    releaseHandle(child)
-    const { file, args = [] } = options
-    const error = spawnError(() => original(options), 'spawn', file, args.slice(1))
-    failLater(node, Object.assign(child, { spawnfile: file, spawnargs: args }), options, error)
-    return ENOENT
-  })
+  answer<ChildProcess, [SpawnOptions]>(
+    childProcess.ChildProcess.prototype,
+    'spawn',
+    (node, [options], child, original) => {
+      releaseHandle(child)
+      const { file, args = [] } = options
+      const error = spawnError(() => original(options), 'spawn', file, args.slice(1))
+      failLater(node, Object.assign(child, { spawnfile: file, spawnargs: args }), options, error)
+      return ENOENT
+    },
+  )
   for (const name of ['spawnSync', 'execFileSync', 'execSync']) {
     answer<unknown, [file: string, args?: unknown]>(childProcess, name, (_, given, __, original) => {
       const [file, args] = given
@@ -55,7 +59,8 @@ function releaseHandle(child: ChildProcess): void {
 }
 
 function failLater(node: SimulatedNode, child: ChildProcess, options: SpawnOptions, error: Error): void {
-  const modes = typeof options.stdio === 'string' ? [options.stdio, options.stdio, options.stdio] : (options.stdio ?? [])
+  const modes =
+    typeof options.stdio === 'string' ? [options.stdio, options.stdio, options.stdio] : (options.stdio ?? [])
   const stdio = Array.from({ length: Math.max(3, modes.length) }, (_, descriptor) => {
     const mode = modes[descriptor] ?? (descriptor < 3 ? 'pipe' : 'ignore')
     return mode === 'pipe' || mode === 'overlapped' ? new PassThrough() : null

@@ -61,7 +61,8 @@ export function patchProcess(): void {
 /** `process.exit()` in a service. Shutdown code may call it. Anywhere else, it is meant to end more than this one service. */
 export function exitService(node: SimulatedNode, code: unknown): void {
   const lifecycle = lifecycleOf(node)
-  if (!lifecycle.wasSignalled) node.host.refuse('process.exit', 'throw an error, or run the entry file with the program option')
+  if (!lifecycle.wasSignalled)
+    node.host.refuse('process.exit', 'throw an error, or run the entry file with the program option')
   lifecycle.unwindAfter(() => lifecycle.exit(code))
 }
 

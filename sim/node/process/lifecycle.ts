@@ -4,6 +4,7 @@ import { inspect, types } from 'node:util'
 import { SIGNALS } from '../../process/signals.ts'
 import type { NodeProcess } from '../../service/node.ts'
 import type { SimulatedNode } from '../answers.ts'
+import { checkSharedClasses } from '../builtins/shared-classes.ts'
 import { loadProgram } from '../modules/index.ts'
 import { explainSocketError } from '../socket-origins.ts'
 import { markOutsidePoll } from '../time/immediate.ts'
@@ -47,6 +48,8 @@ export class Lifecycle implements NodeProcess {
       return await loadProgram(this.#node, entry)
     } finally {
       this.#isLoading = false
+      // Not only after the run, since a tracer's second start may crash the test.
+      checkSharedClasses()
     }
   }
 

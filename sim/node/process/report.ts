@@ -18,7 +18,9 @@ export function patchReport(): void {
     if (property.set === undefined) continue
     if (FILTERS.has(name)) isolateFilter(name, property)
     else {
-      const set = checked(property.set, () => presentNode()?.host.refuse(`process.report.${name}`, 'set it in the test instead'))
+      const set = checked(property.set, () =>
+        presentNode()?.host.refuse(`process.report.${name}`, 'set it in the test instead'),
+      )
       Object.defineProperty(process.report, name, { set: set as (value: unknown) => void })
     }
   }

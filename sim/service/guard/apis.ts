@@ -23,7 +23,13 @@ type Reaction =
   | { readonly action: 'warn'; readonly text: string }
 
 /** What a real deployment may lack too, so that packages try it and do without. */
-export type Facility = 'child process' | 'inspector' | 'module hooks' | 'MessageChannel' | 'BroadcastChannel' | 'terminal'
+export type Facility =
+  | 'child process'
+  | 'inspector'
+  | 'module hooks'
+  | 'MessageChannel'
+  | 'BroadcastChannel'
+  | 'terminal'
 
 interface Denial {
   readonly text: string
@@ -62,7 +68,8 @@ const SQL_LITERALS_AND_COMMENTS = /'[^']*'|"[^"]*"|--.*|\/\*[^]*?\*\//g
 const SQL_THAT_OPENS_FILES = /(?:^|;)\s*(?:ATTACH|VACUUM\b[^;]*\bINTO)\b/i
 
 const USE_MEMORY = "use only ':memory:' databases"
-const USE_EMITTER = 'use an EventEmitter within a process'
+const USE_EMITTER =
+  'use an EventEmitter within a process, or turn off the worker pool or instrumentation that needs the channel'
 
 /** The remedy for what a simulation does not need. */
 export const SKIP_CALL = 'skip the call in simulations, for example behind an environment variable'
@@ -118,8 +125,18 @@ export const GUARDED_APIS: readonly GuardedApis[] = [
   },
 
   // With `rollcall/sim/node`, these go on to `ChildProcess.prototype.spawn`, so that Node reports the error in its usual way.
-  { action: 'deny', scope: 'plain', paths: within('node:child_process', 'exec execFile fork spawn'), facility: 'child process' },
-  { action: 'deny', scope: 'all', paths: within('node:child_process', 'execFileSync execSync spawnSync'), facility: 'child process' },
+  {
+    action: 'deny',
+    scope: 'plain',
+    paths: within('node:child_process', 'exec execFile fork spawn'),
+    facility: 'child process',
+  },
+  {
+    action: 'deny',
+    scope: 'all',
+    paths: within('node:child_process', 'execFileSync execSync spawnSync'),
+    facility: 'child process',
+  },
   // These two also stop code that took its reference to one of the above before it was patched.
   {
     action: 'deny',

@@ -79,7 +79,9 @@ export function callLocation(): string {
 /** Whether a file of Node that matches lies between the user's code and the present call. */
 export function isCalledThrough(pattern: RegExp): boolean {
   const files = sitesBelow(isCalledThrough).map(fileOf)
-  return pattern.test(files.find((file) => pattern.test(file) || !(file.startsWith('node:') || isInRollcall(file))) ?? '')
+  return pattern.test(
+    files.find((file) => pattern.test(file) || !(file.startsWith('node:') || isInRollcall(file))) ?? '',
+  )
 }
 
 /** From the first frame outside rollcall on, without those of Node and of `eval`. */
@@ -94,7 +96,7 @@ function fileOf(site: NodeJS.CallSite): string {
 }
 
 /** Each frame as "file function". */
-function framesBelow(entry: Entry): readonly string[] {
+export function framesBelow(entry: Entry): readonly string[] {
   return sitesBelow(entry).map((site) => `${site.getFileName()} ${site.getFunctionName() ?? ''}`)
 }
 
@@ -107,8 +109,9 @@ function sitesBelow(entry: Entry): readonly NodeJS.CallSite[] {
     const trace: { stack?: readonly NodeJS.CallSite[] } = {}
     Error.captureStackTrace(trace, entry)
     // While another stack is being formatted, V8 returns text.
-    return (typeof trace.stack === 'object' ? trace.stack : [])
-      .filter((site) => !site.isAsync() && (site.isEval() || site.getFileName()))
+    return (typeof trace.stack === 'object' ? trace.stack : []).filter(
+      (site) => !site.isAsync() && (site.isEval() || site.getFileName()),
+    )
   } finally {
     Object.assign(Error, { prepareStackTrace, stackTraceLimit })
   }

@@ -17,7 +17,11 @@ export type Guard = () => Undo
  * Loads the modules that the paths name, and looks up the object that has each API. A guard keeps that object, even if fake timers
  * replace `Date` later.
  */
-export function findGuards<Kind extends Action>(scope: Scope, action: Kind, onUse: OnUse<RowOf<Kind>>): readonly Guard[] {
+export function findGuards<Kind extends Action>(
+  scope: Scope,
+  action: Kind,
+  onUse: OnUse<RowOf<Kind>>,
+): readonly Guard[] {
   return GUARDED_APIS.filter(
     (apis): apis is RowOf<Kind> => apis.action === action && (apis.scope === scope || apis.scope === 'all'),
   ).flatMap((apis) => apis.paths.split(/\s+/).flatMap((path) => guardOf(path, apis, onUse) ?? []))

@@ -37,7 +37,12 @@ export class Refusals {
   outside(what: string, cause: Error, scope: Scope): void {
     const api = timerUserIn(cause.stack)
     if (api === undefined) this.#fail(what, cause, REASONS[scope])
-    else this.#fail(`${what} in ${api}`, cause, "cannot be simulated; use setTimeout(), which 'rollcall/sim/node' simulates")
+    else
+      this.#fail(
+        `${what} in ${api}`,
+        cause,
+        "cannot be simulated; use setTimeout(), which 'rollcall/sim/node' simulates",
+      )
   }
 
   refuse(what: string, remedy: string = SKIP_CALL): never {
@@ -65,6 +70,10 @@ export class Refusals {
   #fail(what: string, cause: Error, why: string, packages: readonly string[] = callingPackages()): void {
     cause.stack = userStack(cause)
     if (this.#process.ended) return
-    this.#loop.fail('SIMULATION_OUTSIDE', `${this.#process.machine.name} used ${what}, which ${why}${packageNote(packages)}`, { cause })
+    this.#loop.fail(
+      'SIMULATION_OUTSIDE',
+      `${this.#process.machine.name} used ${what}, which ${why}${packageNote(packages)}`,
+      { cause },
+    )
   }
 }

@@ -2,6 +2,7 @@
 import asyncHooks from 'node:async_hooks'
 import { type CodeOwner, CONTEXT_COPY, countResource, presentOwner } from '../owner.ts'
 import { recordPromise } from '../uncaught.ts'
+import { offerForAdoption } from './adopted-timers.ts'
 import { IMPORT, RANDOM_BYTES } from './apis.ts'
 import { errorHere, isCalledByNode, isCalledThrough } from './caller.ts'
 import { warnOutside } from './warn.ts'
@@ -43,7 +44,13 @@ const OUTSIDE: ReadonlyMap<string, string> = new Map(
 )
 
 /** Of these, what belongs to connections and streams that are simulated, if Node's functions are answered. */
-const ANSWERED: ReadonlySet<string> = new Set(['HTTPCLIENTREQUEST', 'HTTPINCOMINGMESSAGE', 'HTTP2SESSION', 'TCPCONNECTWRAP', 'ZLIB'])
+const ANSWERED: ReadonlySet<string> = new Set([
+  'HTTPCLIENTREQUEST',
+  'HTTPINCOMINGMESSAGE',
+  'HTTP2SESSION',
+  'TCPCONNECTWRAP',
+  'ZLIB',
+])
 
 /** Jobs that are done when the call returns, unless Node has given them a callback by then: `sign` and `verify` have no other name. */
 const MAY_GO_ON: ReadonlySet<string> = new Set(['SIGNREQUEST', 'VERIFYREQUEST'])
@@ -53,7 +60,12 @@ const OF_CHILD: ReadonlySet<string> = new Set(['PROCESSWRAP', 'Timeout'])
 const CHILD_PROCESS_MODULE = /^node:(?:internal\/)?child_process$/
 
 /** Bun and Deno may lack the list. */
-const NODE_TYPES: ReadonlySet<string> = new Set([...Object.keys(asyncHooks.asyncWrapProviders ?? {}), 'Timeout', 'Immediate', 'TickObject'])
+const NODE_TYPES: ReadonlySet<string> = new Set([
+  ...Object.keys(asyncHooks.asyncWrapProviders ?? {}),
+  'Timeout',
+  'Immediate',
+  'TickObject',
+])
 
 /** Whether a native addon made the resource, for a job or for a listener. */
 export function isOfAddon(type: string, resource: object): boolean {
@@ -84,12 +96,14 @@ export function onResource(id: number, type: string, resource: object): void {
   }
   const what = OUTSIDE.get(type)
   if (what === undefined || (owner.node !== undefined && ANSWERED.has(type))) return
+  if (offerForAdoption(type, resource)) return
   const message = `${what} (${type})`
   if (!MAY_GO_ON.has(type)) {
     const isOfChild = owner.node !== undefined && OF_CHILD.has(type) && isCalledThrough(CHILD_PROCESS_MODULE)
     const fails = !isOfChild && reportUse(what, message)
     // The run or the child has failed, and a test runner would wait for the timer.
-    if ((fails || isOfChild) && type === 'Timeout') void Promise.resolve().then(() => clearTimeout(resource as NodeJS.Timeout))
+    if ((fails || isOfChild) && type === 'Timeout')
+      void Promise.resolve().then(() => clearTimeout(resource as NodeJS.Timeout))
     // A hook must not throw, so `new net.Socket({ fd })` is stopped at its next step, before it takes over a real descriptor.
     if (fails && 'open' in resource) {
       resource.open = (): never => {
