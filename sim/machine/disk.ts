@@ -13,10 +13,11 @@ import type { Faults } from '../kernel/faults.ts'
 import type { Loss } from '../kernel/journal.ts'
 import type { Scheduler } from '../kernel/scheduler.ts'
 import { latencyOf, uniformMs } from '../kernel/latency.ts'
-import { FileContents, pickFrom } from './file.ts'
+import { pickFrom } from './file.ts'
+import { DiskDirectory, type DiskEntry, DiskFile, DiskLink, pathIn, type Place, tracedPathIn } from './inodes.ts'
 
 /** What the system refuses, by the code of its error. */
-export type DiskErrorCode = 'EEXIST' | 'EINVAL' | 'EISDIR' | 'ENAMETOOLONG' | 'ENOENT' | 'ENOSPC' | 'ENOTDIR' | 'ENOTEMPTY'
+export type DiskErrorCode = 'EEXIST' | 'EINVAL' | 'EISDIR' | 'ELOOP' | 'ENAMETOOLONG' | 'ENOENT' | 'ENOSPC' | 'ENOTDIR' | 'ENOTEMPTY' | 'EPERM'
 
 export class DiskError extends Error {
   readonly code: DiskErrorCode
@@ -27,58 +28,8 @@ export class DiskError extends Error {
   }
 }
 
-/** The names on the way from the top of the disk; none for the top itself. */
+/** The names on the way from the top of the disk; none for the top itself. The first may be a key of {@link Disk.mounts} instead. */
 export type DiskPath = readonly string[]
-
-/** Where processes find the top, below the top of all. */
-export const DISK_FOLDER = 'data'
-
-/** What files and directories have in common. Times are those of the machine's wall clock. */
-class Inode {
-  readonly number: number
-  readonly createdMs: number
-  /** When its contents were changed last, and when anything of it was. */
-  modifiedMs: number
-  changedMs: number
-  readMs: number
-  /** Its permissions. Everything is permitted all the same. */
-  mode: number
-  /** The last one, if it is deleted; undefined for the top. */
-  place: Place | undefined
-
-  constructor(number: number, mode: number, nowMs: number) {
-    this.number = number
-    this.mode = mode
-    this.createdMs = this.modifiedMs = this.changedMs = this.readMs = nowMs
-  }
-
-  /** As processes call it. */
-  get path(): string {
-    return this.place === undefined ? `/${DISK_FOLDER}` : pathIn(this.place)
-  }
-}
-
-export class DiskFile extends Inode {
-  readonly contents: FileContents = new FileContents()
-  /** The virtual time of the last change of its contents. */
-  writtenAtMs = 0
-}
-
-export class DiskDirectory extends Inode {
-  /** By name. Bound: what the processes create. */
-  readonly entries: Map<string, DiskFile | DiskDirectory> = new Map()
-}
-
-export type DiskEntry = DiskFile | DiskDirectory
-
-interface Place {
-  readonly directory: DiskDirectory
-  readonly name: string
-}
-
-function pathIn({ directory, name }: Place): string {
-  return `${directory.path}/${name}`
-}
 
 /** A name in a directory that leads elsewhere than before, or nowhere. */
 interface Renamed extends Place {
@@ -113,6 +64,8 @@ interface DiskWorld {
 
 export class Disk {
   readonly top: DiskDirectory
+  /** The trees beside the top, by a root such as `/`, which no file can have as its name. Bound: the drives that processes name. */
+  readonly mounts: Map<string, DiskDirectory> = new Map()
   readonly #world: DiskWorld
   #inodes = 0
   /** How many changes there were so far: each has its number. */
@@ -176,14 +129,14 @@ export class Disk {
   /** Throws `ENOENT` if there is nothing, and `ENOTDIR` if the way leads through a file. */
   find(path: DiskPath): DiskEntry {
     let found: DiskEntry = this.top
-    for (const name of path) found = entryOf(found, name) ?? refuse('ENOENT')
+    for (const name of path) found = this.mounts.get(name) ?? entryOf(found, name) ?? refuse('ENOENT')
     return found
   }
 
   /** The file or directory there; a new file if there is none. Throws `EEXIST` if it has to be new and is not. */
   create(path: DiskPath, mode: number, isNew: boolean): DiskEntry {
     const { directory, name } = this.#place(path)
-    const present = directory.entries.get(name)
+    const present = directory.get(name)
     if (present !== undefined) return isNew ? refuse('EEXIST') : present
     const file = new DiskFile(this.#inodes++, mode, this.#world.wallClock())
     this.#rename('create', [{ directory, name, to: file }])
@@ -191,12 +144,20 @@ export class Disk {
   }
 
   makeDirectory(path: DiskPath, mode: number): void {
-    if (path.length === 0) refuse('EEXIST')
-    const { directory, name } = this.#place(path)
-    if (directory.entries.has(name)) refuse('EEXIST')
+    const { directory, name } = this.#freePlace(path)
     // Unlike an empty file, it takes a block.
-    if (this.#isFull) this.#refuseMore()
+    if (this.isFull) this.#refuseMore()
     this.#rename('create', [{ directory, name, to: new DiskDirectory(this.#inodes++, mode, this.#world.wallClock()) }])
+  }
+
+  link(from: DiskPath, to: DiskPath): void {
+    const [linked, place] = [this.find(from), this.#freePlace(to)]
+    if (linked instanceof DiskDirectory) refuse('EPERM')
+    this.#rename('create', [{ ...place, to: linked }])
+  }
+
+  symlink(target: string, path: DiskPath): void {
+    this.#rename('create', [{ ...this.#freePlace(path), to: new DiskLink(this.#inodes++, target, this.#world.wallClock()) }])
   }
 
   unlink(path: DiskPath): void {
@@ -207,21 +168,22 @@ export class Disk {
   removeDirectory(path: DiskPath): void {
     const found = this.find(path)
     if (!(found instanceof DiskDirectory)) refuse('ENOTDIR')
-    if (found.entries.size > 0) refuse('ENOTEMPTY')
+    if (found.names().length > 0) refuse('ENOTEMPTY')
     if (found === this.top) refuse('EINVAL')
     this.#rename('delete', [{ ...this.#place(path), to: undefined }])
   }
 
   rename(from: DiskPath, to: DiskPath): void {
-    const moved = this.find(from)
-    if (from.length === 0 || to.length === 0) refuse('EINVAL')
+    if (this.#isTop(from) || this.#isTop(to)) refuse('EINVAL')
     const [old, place] = [this.#place(from), this.#place(to)]
-    const replaced = place.directory.entries.get(place.name)
+    const moved = this.find(from)
+    const replaced = place.directory.get(place.name)
     if (replaced === moved) return
+    if (to.every((name, index) => from[index] === name)) refuse('ENOTEMPTY')
     if (moved instanceof DiskDirectory) {
       if (from.every((name, index) => to[index] === name)) refuse('EINVAL')
-      if (replaced instanceof DiskFile) refuse('ENOTDIR')
-      if (replaced !== undefined && replaced.entries.size > 0) refuse('ENOTEMPTY')
+      if (replaced !== undefined && !(replaced instanceof DiskDirectory)) refuse('ENOTDIR')
+      if (replaced !== undefined && replaced.names().length > 0) refuse('ENOTEMPTY')
     } else if (replaced instanceof DiskDirectory) refuse('EISDIR')
     this.#rename('rename', [{ ...old, to: undefined }, { ...place, to: moved }])
   }
@@ -232,27 +194,27 @@ export class Disk {
    */
   write(file: DiskFile, position: number, bytes: Uint8Array): number {
     const { contents } = file
-    const room = this.#isFull ? BLOCK_BYTES * Math.ceil(contents.bytes.length / BLOCK_BYTES) - position : Infinity
+    const room = this.isFull ? BLOCK_BYTES * Math.ceil(contents.bytes.length / BLOCK_BYTES) - position : Infinity
     if (room <= 0 && bytes.length > 0) this.#refuseMore()
     const written = bytes.subarray(0, Math.max(0, room))
     contents.write(position, written, ++this.#changes)
     this.#written(file)
-    this.#world.changed(`writes to ${file.path} from byte ${position} on`, written)
+    this.#world.changed(`writes to ${file.tracedPath} from byte ${position} on`, written)
     return written.length
   }
 
   resize(file: DiskFile, size: number): void {
     file.contents.resize(size, ++this.#changes)
     this.#written(file)
-    this.#world.changed(`resizes ${file.path} to ${size}`)
+    this.#world.changed(`resizes ${file.tracedPath} to ${size}`)
   }
 
   /** All changes of it up to this one are on the disk from now on. */
   sync(synced: DiskEntry, upTo: number): void {
     this.#touched = synced.path
-    this.#world.changed(`syncs ${synced.path}`)
+    this.#world.changed(`syncs ${synced.tracedPath}`)
     if (synced instanceof DiskFile) return synced.contents.synced(upTo)
-    const directories = new Set<DiskDirectory>([synced])
+    const directories = new Set<DiskEntry>([synced])
     // Backwards: what has moved here from elsewhere takes with it what was done there before.
     this.#names = this.#names.toReversed().filter(({ number, names }) => {
       const isSynced = number <= upTo && names.some(({ directory }) => directories.has(directory))
@@ -264,12 +226,13 @@ export class Disk {
   /** The power is cut, and no process runs any more. Returns what is lost with it, in the order in which it was done. */
   losePower(): readonly Loss[] {
     const lost: Loss[] = [...this.#loseNames()]
-    const left: DiskEntry[] = [this.top]
+    const left: DiskEntry[] = [this.top, ...this.mounts.values()]
     for (const entry of left) {
       if (entry instanceof DiskDirectory) {
         left.push(...entry.entries.values())
         continue
       }
+      if (entry instanceof DiskLink || entry.lower !== undefined) continue
       const before = entry.contents.bytes
       entry.contents.losePower(this.#world.random)
       const what = lostFrom(entry.path, before, entry.contents.bytes)
@@ -292,9 +255,20 @@ export class Disk {
       if (isLost) for (const { directory } of names) lostFrom.set(directory, Math.min(number, lostFrom.get(directory) ?? Infinity))
       return isLost
     })
-    for (const { names } of lost.toReversed()) for (const { directory, name, before } of names.toReversed()) enter(directory, name, before)
+    for (const { names } of lost.toReversed()) for (const { directory, name, before } of names.toReversed()) directory.set(name, before)
     this.#names = []
     return lost
+  }
+
+  #isTop(path: DiskPath): boolean {
+    return path.every((name) => this.mounts.has(name))
+  }
+
+  /** Throws `EEXIST` if the name is taken. */
+  #freePlace(path: DiskPath): Place {
+    if (this.#isTop(path)) refuse('EEXIST')
+    const place = this.#place(path)
+    return place.directory.get(place.name) === undefined ? place : refuse('EEXIST')
   }
 
   /** Where a name is, or could be. */
@@ -302,17 +276,17 @@ export class Disk {
     const directory = this.find(path.slice(0, -1))
     const name = path.at(-1)
     if (!(directory instanceof DiskDirectory)) return refuse('ENOTDIR')
-    return name === undefined ? refuse('EISDIR') : { directory, name }
+    return name === undefined || this.#isTop(path) ? refuse('EISDIR') : { directory, name }
   }
 
   /** These names lead elsewhere from now on, all together. */
   #rename(how: 'create' | 'delete' | 'rename', changed: readonly (Place & { readonly to: DiskEntry | undefined })[]): void {
     const paths = changed.map(pathIn)
     const way = paths.join(' to ')
-    this.#world.changed(`${how}s ${way}`)
+    this.#world.changed(`${how}s ${changed.map(tracedPathIn).join(' to ')}`)
     const names = changed.map(({ directory, name, to }) => {
-      const before = directory.entries.get(name)
-      enter(directory, name, to)
+      const before = directory.get(name)
+      directory.set(name, to)
       this.#modified(directory)
       return { directory, name, before }
     })
@@ -329,10 +303,11 @@ export class Disk {
   }
 
   #modified(changed: DiskEntry): void {
+    changed.isPristine = false
     changed.modifiedMs = changed.changedMs = this.#world.wallClock()
   }
 
-  get #isFull(): boolean {
+  get isFull(): boolean {
     return this.#world.scheduler.nowMs < this.#fullUntilMs
   }
 
@@ -346,15 +321,6 @@ export class Disk {
   }
 }
 
-function enter(directory: DiskDirectory, name: string, entry: DiskEntry | undefined): void {
-  const { entries } = directory
-  if (entry === undefined) entries.delete(name)
-  else {
-    entries.set(name, entry)
-    entry.place = { directory, name }
-  }
-}
-
 /** What was done to a file, if it now has less of that than before. */
 function lostFrom(path: string, before: Uint8Array, left: Uint8Array): string | undefined {
   const from = before.findIndex((byte, index) => left[index] !== byte)
@@ -363,7 +329,7 @@ function lostFrom(path: string, before: Uint8Array, left: Uint8Array): string | 
 }
 
 function entryOf(directory: DiskEntry, name: string): DiskEntry | undefined {
-  return directory instanceof DiskDirectory ? directory.entries.get(name) : refuse('ENOTDIR')
+  return directory instanceof DiskDirectory ? directory.get(name) : refuse('ENOTDIR')
 }
 
 function refuse(code: DiskErrorCode): never {

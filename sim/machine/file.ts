@@ -145,9 +145,14 @@ class Contents {
 }
 
 export class FileContents {
-  #present = new Contents()
+  #present: Contents
   /** As it was each time before it was shortened. */
   readonly #longer = new Former<Contents>()
+
+  /** `bytes` count as synced. */
+  constructor(bytes?: Uint8Array) {
+    this.#present = new Contents(bytes)
+  }
 
   /** Only to be read, and only until the next change. */
   get bytes(): Uint8Array {

@@ -6,7 +6,7 @@ import { type FileCall, OPENED } from './files.ts'
 
 const ONLY_DESCRIPTOR: ReadonlySet<FileCall> = new Set(OPENED)
 const PATH_OR_DESCRIPTOR: ReadonlySet<FileCall> = new Set(['appendFile', 'readFile', 'truncate', 'writeFile'])
-const TWO_PATHS: ReadonlySet<FileCall> = new Set(['copyFile', 'rename'])
+const TWO_PATHS: ReadonlySet<FileCall> = new Set(['copyFile', 'link', 'rename', 'symlink'])
 /** These have required arguments after the target. */
 const NEEDS_MORE: ReadonlySet<FileCall> = new Set([
   'chmod',

@@ -1,16 +1,18 @@
 /**
- * What `node:fs` does below `/data`, on the disk of the simulated machine: each host has its own, and finds it again when its process starts
+ * What `node:fs` does below `/data` and in a program's writable layer, on the disk of the simulated machine: each host has its own, and finds it again when its process starts
  * anew. Each function of Node has up to three forms (index.ts) of which {@link Files} has one: a generator that yields the calls to the
  * system, one after the other.
  */
 import fs from 'node:fs'
-import { sep } from 'node:path'
-import { type Disk, DiskDirectory, type DiskEntry, DiskError, DiskFile, type DiskPath } from '../../machine/disk.ts'
+import { resolve, sep } from 'node:path'
+import { type Disk, DiskError, type DiskPath } from '../../machine/disk.ts'
+import { DiskDirectory, type DiskEntry, DiskFile, DiskLink } from '../../machine/inodes.ts'
 import type { SimulatedNode } from '../answers.ts'
 import {
-  bytesOf, decoded, direntOf, fileError, flagsOf, type Mode, modeOf, named, O_SYNC, type Options, optionsOf, type Path, pathTo, placeOf, positionOf, readBy, type ReadOptions, setTimes, type StatOptions, statsOf,
-  textOfPath, type Time, type WriteOptions, writtenBy,
+  bytesOf, decoded, direntOf, fileError, flagsOf, type Mode, modeOf, named, O_SYNC, type Options, optionsOf, type Path, pathTo, placeOf, positionOf, readBy, type ReadOptions, setMode, setTimes, type StatOptions,
+  systemPathOf, textOfPath, type Time, type WriteOptions, writtenBy,
 } from './values.ts'
+import { type Layer, layerOf } from './layer.ts'
 import { checkRmdirOptions, inUserBuffer } from './versions.ts'
 import { abortError } from '../time/promises.ts'
 
@@ -30,11 +32,11 @@ interface OpenFile {
 }
 
 /** Real ones are below: Linux allows no more. */
-const FIRST_DESCRIPTOR = 1_048_576
+export const FIRST_DESCRIPTOR = 1_048_576
 /** Each host has numbers of its own, so that none can use those of another. */
 export const MOST_OPEN = 10_000
 
-const { O_APPEND, O_CREAT, O_EXCL, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = fs.constants
+const { O_APPEND, O_CREAT, O_DIRECTORY, O_EXCL, O_NOFOLLOW, O_RDONLY, O_RDWR, O_TRUNC, O_WRONLY } = fs.constants
 const O_ACCMODE = O_RDONLY | O_WRONLY | O_RDWR
 
 /** As on most file systems. */
@@ -48,15 +50,22 @@ const CHUNK_BYTES = 524_288
 
 const LETTERS = 'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789'
 
-/** The functions that only read. Of real files hosts can use no others. */
+/** The functions that only read. Of real files services can use no others. */
 export const READING = ['access', 'exists', 'lstat', 'readFile', 'readdir', 'readlink', 'realpath', 'stat', 'statfs'] as const
 export const WRITING = [
-  'appendFile', 'chmod', 'chown', 'copyFile', 'lchown', 'lutimes', 'mkdir', 'mkdtemp', 'rename', 'rm', 'rmdir', 'truncate', 'unlink', 'utimes', 'writeFile',
+  'appendFile', 'chmod', 'chown', 'copyFile', 'lchown', 'link', 'lutimes', 'mkdir', 'mkdtemp', 'rename', 'rm', 'rmdir', 'symlink', 'truncate', 'unlink', 'utimes', 'writeFile',
 ] as const
 /** Those of an open file. Some real ones are open in any program, such as its output. */
 export const OPENED = ['close', 'fchmod', 'fchown', 'fdatasync', 'fstat', 'fsync', 'ftruncate', 'futimes', 'read', 'readv', 'write', 'writev'] as const
 
 export type FileCall = 'open' | (typeof READING)[number] | (typeof WRITING)[number] | (typeof OPENED)[number]
+
+/** The functions and system calls that act on a symbolic link itself. */
+const ON_LINKS: ReadonlySet<string> = new Set(['lchown', 'link', 'lstat', 'lutime', 'lutimes', 'mkdir', 'mkdtemp', 'readlink', 'rename', 'rm', 'rmdir', 'symlink', 'unlink'])
+
+export function followsLink(call: string): boolean {
+  return !ON_LINKS.has(call)
+}
 
 export function endIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw abortError(signal)
@@ -67,15 +76,16 @@ export function isSimulated(subject: unknown): boolean {
   return typeof subject === 'number' ? subject >= FIRST_DESCRIPTOR : placeOf(subject) !== undefined
 }
 
-/** Hosts only read real files: what they write would be there for all of them, and in the next run. */
+/** A service has no writable layer, since it shares its modules with the test. */
 export function refuseReal(node: SimulatedNode, call: string, target: string): never {
-  return node.host.refuse('a real file', `write below /data, which is a disk of its own for each host. The call was ${call}(${target})`)
+  return node.host.refuse('a real file', `write below /data, which is a disk of its own for each host, or use the program option. The call was ${call}(${target})`)
 }
 
 /** The files of one process. The methods have the names and the arguments of Node's functions. */
 export class Files implements Record<FileCall, (...given: never[]) => Operation<unknown>> {
   readonly #node: SimulatedNode
   readonly #disk: Disk
+  readonly #layer: Layer
   /** By descriptor. Bound: {@link MOST_OPEN}. */
   readonly #opened = new Map<number, OpenFile>()
   readonly #first: number
@@ -83,13 +93,25 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   constructor(node: SimulatedNode) {
     this.#node = node
     this.#disk = node.host.process.disk
+    this.#layer = layerOf(this.#disk)
     this.#first = FIRST_DESCRIPTOR + MOST_OPEN * Math.max(0, node.host.process.machine.number)
+  }
+
+  isOpen(descriptor: number): boolean {
+    return this.#opened.has(descriptor)
+  }
+
+  /** Answers for a real descriptor from now on. */
+  adopt(descriptor: number, file: OpenFile): void {
+    this.#opened.set(descriptor, file)
   }
 
   *open(path: Path, flags?: string | number | null, mode?: Mode | null): Operation<number> {
     const given = flagsOf(flags)
     return yield* this.#call('open', [path], (place) => {
       const entry = (given & O_CREAT) === 0 ? this.#disk.find(place) : this.#disk.create(place, modeOf(mode ?? 0o666) & ~UMASK, (given & O_EXCL) !== 0)
+      if (entry instanceof DiskLink) throw new DiskError('ELOOP')
+      if (entry instanceof DiskFile && (given & O_DIRECTORY) !== 0) throw new DiskError('ENOTDIR')
       if (entry instanceof DiskDirectory && ((given & O_ACCMODE) !== O_RDONLY || (given & O_CREAT) !== 0)) throw new DiskError('EISDIR')
       if (entry instanceof DiskFile && (given & O_TRUNC) !== 0 && entry.contents.bytes.length > 0) this.#disk.resize(entry, 0)
       let descriptor = this.#first
@@ -97,7 +119,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
       if (descriptor >= this.#first + MOST_OPEN) throw fileError('EMFILE', 'open', textOfPath(path))
       this.#opened.set(descriptor, { entry, flags: given, position: 0 })
       return descriptor
-    })
+    }, 'a moment', (given & (O_EXCL | O_NOFOLLOW)) === 0)
   }
 
   *close(descriptor: number): Operation<void> {
@@ -181,8 +203,11 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
 
   *copyFile(from: Path, to: Path, mode: number = 0): Operation<void> {
     try {
-      const bytes = isSimulated(from) ? yield* this.readFile(from) : yield { takes: 'nothing', make: () => fs.readFileSync(textOfPath(from)) }
+      const source = this.#layer.lookUp(resolve(textOfPath(from)), true)
+      const bytes = source.isReal ? yield { takes: 'nothing', make: () => fs.readFileSync(textOfPath(from)) } : yield* this.readFile(from)
       yield* this.writeFile(to, bytes, { flag: (mode & fs.constants.COPYFILE_EXCL) === 0 ? 'w' : 'wx' })
+      const copy = this.#layer.lookUp(resolve(textOfPath(to)), true).entry
+      if (copy !== undefined && source.entry !== undefined) setMode(copy, source.entry.mode)
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException
       throw code === undefined ? error : fileError(code, 'copyfile', textOfPath(from), textOfPath(to))
@@ -191,6 +216,17 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
 
   *rename(from: Path, to: Path): Operation<void> {
     yield* this.#call('rename', [from, to], (old, place) => this.#disk.rename(old, place))
+  }
+
+  *link(from: Path, to: Path): Operation<void> {
+    yield* this.#call('link', [from, to], (old, place) => this.#disk.link(old, place))
+  }
+
+  *symlink(target: Path, path: Path): Operation<void> {
+    if (!this.#isProgram) this.#node.host.refuse('fs.symlink', 'use the program option')
+    if (target === '') throw fileError('ENOENT', 'symlink', target, textOfPath(path))
+    this.#layer.isInUse = true
+    yield* this.#call('symlink', [path], (place) => this.#disk.symlink(textOfPath(target), place))
   }
 
   *unlink(path: Path): Operation<void> {
@@ -206,13 +242,13 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   *rm(path: Path, { recursive = false, force = false }: { readonly recursive?: boolean; readonly force?: boolean } = {}): Operation<void> {
     try {
       const entry = yield* this.#call('lstat', [path], (place) => this.#disk.find(place))
-      if (entry instanceof DiskFile) return yield* this.unlink(path)
+      if (!(entry instanceof DiskDirectory)) return yield* this.unlink(path)
       if (!recursive) {
         const message = `Path is a directory: rm returned EISDIR (is a directory) ${textOfPath(path)}`
         throw Object.assign(new Error(message), { name: 'SystemError', code: 'ERR_FS_EISDIR', errno: 21, syscall: 'rm', path: textOfPath(path) })
       }
       // Others may remove some of it meanwhile, and what they add is not removed.
-      for (const name of [...entry.entries.keys()]) yield* this.rm(`${textOfPath(path)}/${name}`, { recursive, force: true })
+      for (const name of entry.names()) yield* this.rm(`${textOfPath(path)}/${name}`, { recursive, force: true })
       yield* this.rmdir(path)
     } catch (error) {
       if (!force || (error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
@@ -225,11 +261,15 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     const mode = modeOf(given) & ~UMASK
     return yield* this.#call('mkdir', [path], (place) => {
       if (!recursive) return void this.#disk.makeDirectory(place, mode)
+      if (this.#found(place, true) instanceof DiskLink) {
+        if (this.#disk.find(this.#layer.placeOf(pathTo(place), true)) instanceof DiskFile) throw new DiskError('EEXIST')
+        return undefined
+      }
       const missing = place.findIndex((_, index) => this.#found(place.slice(0, index + 1), true) === undefined)
       if (this.#found(place, true) instanceof DiskFile) throw new DiskError('EEXIST')
       if (missing === -1) return undefined
       for (let length = missing + 1; length <= place.length; length++) this.#disk.makeDirectory(place.slice(0, length), mode)
-      return pathTo(place.slice(0, missing + 1))
+      return resolve(textOfPath(path), ...place.slice(missing + 1).map(() => '..'))
     })
   }
 
@@ -247,8 +287,9 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
       if (!(found instanceof DiskDirectory)) throw new DiskError('ENOTDIR')
       const folders = [{ found, within: '' }]
       const names: unknown[] = []
-      for (const { found: { entries }, within } of folders) {
-        for (const [name, entry] of [...entries].sort(([one], [other]) => (one < other ? -1 : 1))) {
+      for (const { found: folder, within } of folders) {
+        for (const name of folder.names().sort()) {
+          const entry = withFileTypes || recursive ? folder.get(name) : undefined
           if (withFileTypes) names.push(direntOf(named(name, encoding), entry, within === '' ? textOfPath(path) : `${textOfPath(path)}${sep}${within.slice(0, -1)}`))
           else names.push(named(`${within}${name}`, encoding))
           if (recursive && entry instanceof DiskDirectory) folders.push({ found: entry, within: `${within}${name}${sep}` })
@@ -261,22 +302,27 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   *stat(path: Path, options?: StatOptions, call = 'stat'): Operation<unknown> {
     return yield* this.#call(call, [path], (place) => {
       const entry = this.#found(place, options?.throwIfNoEntry === false)
-      return entry && statsOf(entry, options)
+      return entry && this.#layer.image.statsOf(entry, options)
     })
   }
 
-  /** There are no symbolic links. */
   lstat(path: Path, options?: StatOptions): Operation<unknown> {
     return this.stat(path, options, 'lstat')
   }
 
   *fstat(descriptor: number, options?: StatOptions): Operation<unknown> {
-    return yield* this.#call('fstat', [], () => statsOf(this.#openAs(descriptor, 'fstat').entry, options))
+    return yield* this.#call('fstat', [], () => this.#layer.image.statsOf(this.#openAs(descriptor, 'fstat').entry, options))
   }
 
-  /** The disk has no size. */
-  statfs(): Operation<never> {
-    return this.#node.host.refuse('fs.statfs below /data')
+  /** The disk has no size. A program sees 64 GiB of ext4, of which half is free unless the disk is full. */
+  *statfs(path: Path, options?: StatOptions): Operation<object> {
+    if (!this.#isProgram) this.#node.host.refuse('fs.statfs below /data', 'use the program option')
+    return yield* this.#call('statfs', [path], (place) => {
+      this.#disk.find(place)
+      const free = this.#disk.isFull ? 0 : 1 << 23
+      const fields = { type: 0xef53, bsize: 4096, frsize: 4096, blocks: 1 << 24, bfree: free, bavail: free, files: 1 << 22, ffree: 1 << 21 }
+      return Object.fromEntries(Object.entries(fields).map(([name, value]) => [name, options?.bigint === true ? BigInt(value) : value]))
+    })
   }
 
   /** The only user is root, who may read and write everything. */
@@ -288,19 +334,18 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *exists(path: Path): Operation<boolean> {
-    return yield* this.#call('access', [path], (place) => {
-      try {
-        return this.#found(place, true) !== undefined
-      } catch {
-        return false
-      }
-    })
+    try {
+      return yield* this.#call('access', [path], (place) => this.#found(place, true) !== undefined)
+    } catch {
+      return false
+    }
   }
 
-  *readlink(path: Path): Operation<never> {
+  *readlink(path: Path, options?: Options<unknown>): Operation<Buffer | string> {
     return yield* this.#call('readlink', [path], (place) => {
-      this.#disk.find(place)
-      throw new DiskError('EINVAL')
+      const entry = this.#disk.find(place)
+      if (!(entry instanceof DiskLink)) throw new DiskError('EINVAL')
+      return named(entry.target, optionsOf(options).encoding)
     })
   }
 
@@ -312,11 +357,11 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *chmod(path: Path, mode: Mode): Operation<void> {
-    yield* this.#call('chmod', [path], (place) => void (this.#disk.find(place).mode = modeOf(mode)))
+    yield* this.#call('chmod', [path], (place) => setMode(this.#disk.find(place), mode))
   }
 
   *fchmod(descriptor: number, mode: Mode): Operation<void> {
-    yield* this.#call('fchmod', [], () => void (this.#openAs(descriptor, 'fchmod').entry.mode = modeOf(mode)))
+    yield* this.#call('fchmod', [], () => setMode(this.#openAs(descriptor, 'fchmod').entry, mode))
   }
 
   /** There is only one user. */
@@ -324,8 +369,8 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     yield* this.#call('chown', [path], (place) => void this.#disk.find(place))
   }
 
-  lchown(path: Path): Operation<void> {
-    return this.chown(path)
+  *lchown(path: Path): Operation<void> {
+    yield* this.#call('lchown', [path], (place) => void this.#disk.find(place))
   }
 
   *fchown(descriptor: number): Operation<void> {
@@ -336,12 +381,16 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     yield* this.#call('utime', [path], (place) => setTimes(this.#disk.find(place), read, modified, this.#nowMs))
   }
 
-  lutimes(path: Path, read: Time, modified: Time): Operation<void> {
-    return this.utimes(path, read, modified)
+  *lutimes(path: Path, read: Time, modified: Time): Operation<void> {
+    yield* this.#call('lutime', [path], (place) => setTimes(this.#disk.find(place), read, modified, this.#nowMs))
   }
 
   *futimes(descriptor: number, read: Time, modified: Time): Operation<void> {
     yield* this.#call('futime', [], () => setTimes(this.#openAs(descriptor, 'futime').entry, read, modified, this.#nowMs))
+  }
+
+  get #isProgram(): boolean {
+    return this.#node.host.control.program !== undefined
   }
 
   get #nowMs(): number {
@@ -349,13 +398,14 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   /** A call to the system. `make` is given the places of the paths, which its error names. */
-  *#call<Result>(call: string, paths: readonly Path[], make: (...places: [DiskPath, DiskPath]) => Result, takes: SystemCall['takes'] = 'a moment'): Operation<Result> {
+  *#call<Result>(call: string, paths: readonly Path[], make: (...places: [DiskPath, DiskPath]) => Result, takes: SystemCall['takes'] = 'a moment', follows = followsLink(call)): Operation<Result> {
     if (paths.includes('')) throw fileError('ENOENT', call, ...paths.map(textOfPath))
-    const places = paths.map((path) => placeOf(path) ?? refuseReal(this.#node, call, textOfPath(path)))
+    const targets = paths.map((path) => this.#target(call, textOfPath(path)))
     return (yield {
       takes,
       make: () => {
         try {
+          const places = targets.map((target) => (typeof target === 'string' ? this.#layer.placeOf(target, follows) : target))
           if (places.flat().some((name) => Buffer.byteLength(name) > MOST_NAME_BYTES)) throw new DiskError('ENAMETOOLONG')
           return make(...(places as [DiskPath, DiskPath]))
         } catch (error) {
@@ -363,6 +413,16 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
         }
       },
     }) as Result
+  }
+
+  /** A place, or an absolute path that the layer resolves when the call is made. */
+  #target(call: string, path: string): DiskPath | string {
+    if (!this.#isProgram) return placeOf(path) ?? refuseReal(this.#node, call, path)
+    const place = this.#layer.isInUse ? undefined : placeOf(path)
+    if (place !== undefined) return place
+    if (systemPathOf(path) !== undefined) throw fileError('EACCES', call, path)
+    this.#layer.isInUse = true
+    return resolve(path)
   }
 
   /** Does something with a file that it opens and closes, or that is open already. */

@@ -1,6 +1,5 @@
 /**
- * The functions of `node:fs`, on simulated hosts. Below `/data` they do what {@link Files} says; for all other files, see
- * {@link OutsideFiles}.
+ * The functions of `node:fs`, on simulated hosts. {@link FileRouter} decides who answers each call.
  *
  * The `Sync` form of a function makes its calls to the system at once. For the others each takes some time, in which others go on and the
  * process may end.
@@ -13,18 +12,20 @@ import { hasInvalidTarget, validateOptions } from './arguments.ts'
 import { openDirectory } from './directory.ts'
 import { type Form, normalized } from './forms.ts'
 import { type Ask, FileHandle } from './handle.ts'
-import { OutsideFiles } from './outside.ts'
+import { patchCopy } from './copy.ts'
+import { FileRouter } from './routing.ts'
+import { patchWatchers } from './watchers.ts'
 import { type Done, invalidType, optionsOf, type Path, type WriteOptions } from './values.ts'
-import { endIfAborted, type FileCall, Files, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
+import { endIfAborted, type FileCall, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
 import { Timeout } from '../time/timeout.ts'
 
 /** They write, or would need another disk than the simulated one. */
-const REFUSED = ['cp', 'lchmod', 'link', 'mkdtempDisposable', 'mkstemp', 'symlink', 'watch', 'watchFile']
+const REFUSED = ['lchmod', 'mkdtempDisposable', 'mkstemp']
 /** The same, but real files are none of our business. */
 const REFUSED_HERE = ['glob', 'openAsBlob']
 
 /** Those of a process, from its first call on. */
-const known = new WeakMap<SimulatedNode, { readonly disk: Files; readonly outside: OutsideFiles }>()
+const known = new WeakMap<SimulatedNode, FileRouter>()
 
 /** `opendir` is built on `readdir`. */
 type Call = FileCall | 'opendir'
@@ -78,6 +79,8 @@ export function answerFiles(): void {
       })
     }
   }
+  patchCopy()
+  patchWatchers()
 }
 
 /** Only the functions that return promises take such data. */
@@ -118,19 +121,12 @@ function operationOf(node: SimulatedNode, name: Call, given: readonly unknown[])
   if (hasInvalidTarget(name, given)) return completed(runHandler(() => callReal(name, given)))
   validateOptions(name, given, callReal)
   let files = known.get(node)
-  if (files === undefined) known.set(node, (files = { disk: new Files(node), outside: new OutsideFiles(node) }))
-  const isNameless = given[0] === '' && !READING.some((reading) => reading === name)
-  // A real file can be copied to the simulated disk.
-  if (name === 'copyFile' || isNameless || isSimulated(given[0])) return (files.disk[name] as (...given: readonly unknown[]) => Operation<unknown>)(...given)
-  return outsideOperation(files.outside, name, given)
+  if (files === undefined) known.set(node, (files = new FileRouter(node, callReal)))
+  return files.operation(name, given)
 }
 
 function* completed(result: unknown): Operation<unknown> {
   return yield { takes: 'nothing', make: () => result }
-}
-
-function* outsideOperation(files: OutsideFiles, name: FileCall, given: readonly unknown[]): Operation<unknown> {
-  return yield { takes: 'nothing', make: files.prepare(name, given, (...passed) => callReal(name, passed)) }
 }
 
 function callingBack(node: SimulatedNode, name: Call, given: readonly unknown[]): void {

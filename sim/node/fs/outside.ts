@@ -3,9 +3,8 @@
  * the real ones, and can only be read.
  */
 import fs from 'node:fs'
-import { posix, sep } from 'node:path'
+import { isAbsolute, resolve } from 'node:path'
 import { StringDecoder } from 'node:string_decoder'
-import { isBytes } from '../../../src/input/realm.ts'
 import { runHandler } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import {
@@ -13,17 +12,33 @@ import {
   decoded,
   fileError,
   flagsOf,
+  isPath,
   optionsOf,
   pipeStats,
+  positionOf,
+  readBy,
   type StatOptions,
+  systemPathOf,
   textOfPath,
   type WriteOptions,
   writtenBy,
 } from './values.ts'
-import { type FileCall, MOST_OPEN, READING, refuseReal } from './files.ts'
+import { type FileCall, FIRST_DESCRIPTOR, MOST_OPEN, READING, refuseReal } from './files.ts'
+import { ifReadable } from './image.ts'
+import { layerOf } from './layer.ts'
+import { hasOwnDirectory } from './working-directory.ts'
 import { MEMORY } from '../builtins/system.ts'
 
-type Standard = 0 | 1 | 2
+type Standard = 0 | 1 | 2 | 'null'
+type Real = (...given: readonly unknown[]) => unknown
+
+interface OpenFile {
+  readonly path: string
+  position: number
+}
+
+/** What a program gets when it opens `/dev/null` for writing. */
+const NULL_DESCRIPTOR = FIRST_DESCRIPTOR - 1
 
 const STANDARD: ReadonlyMap<unknown, Standard> = new Map<unknown, Standard>([
   [0, 0],
@@ -32,6 +47,11 @@ const STANDARD: ReadonlyMap<unknown, Standard> = new Map<unknown, Standard>([
   ['/dev/stdin', 0],
   ['/dev/stdout', 1],
   ['/dev/stderr', 2],
+  ['/dev/fd/1', 1],
+  ['/dev/fd/2', 2],
+  ['/proc/self/fd/1', 1],
+  ['/proc/self/fd/2', 2],
+  [NULL_DESCRIPTOR, 'null'],
 ])
 
 const READ_ONLY: ReadonlySet<FileCall> = new Set([...READING, 'open', 'close', 'fstat', 'read', 'readv'])
@@ -48,40 +68,80 @@ const KERNEL_FILES: ReadonlyMap<string, string | readonly string[]> = new Map(
 export class OutsideFiles {
   readonly #node: SimulatedNode
   /** The real descriptors that this process opened. Bound: the limit of the real process. */
-  readonly #opened = new Set<number>()
+  readonly #opened = new Map<number, OpenFile>()
   /** A character may be split between two writes. */
   readonly #decoders = { 1: new StringDecoder(), 2: new StringDecoder() }
 
   constructor(node: SimulatedNode) {
     this.#node = node
     node.host.process.whenEnded(() => {
-      for (const descriptor of this.#opened) runHandler(() => fs.closeSync(descriptor))
+      for (const descriptor of this.#opened.keys()) runHandler(() => fs.closeSync(descriptor))
       this.#opened.clear()
     })
   }
 
+  /** The real file that this process has open, by a path without symbolic links. */
+  openedAs(descriptor: number): OpenFile | undefined {
+    const opened = this.#opened.get(descriptor)
+    const path = opened && ifReadable(() => fs.realpathSync(opened.path))
+    return opened === undefined || path === undefined ? undefined : { path, position: opened.position }
+  }
+
   /** Returns the function that makes the call. A refusal throws at once, while the caller is still on the stack. */
-  prepare(name: FileCall, given: readonly unknown[], real: (...given: readonly unknown[]) => unknown): () => unknown {
+  prepare(name: FileCall, given: readonly unknown[], real: Real): () => unknown {
     const [subject, ...others] = given
-    const isPath = typeof subject === 'string' || subject instanceof URL || isBytes(subject)
-    const path = isPath ? posix.normalize(textOfPath(subject).replaceAll(sep, '/')) : ''
-    const standard = STANDARD.get(isPath ? path : subject)
+    const path = (isPath(subject) && systemPathOf(textOfPath(subject))) || ''
+    const isProgram = this.#node.host.control.program !== undefined
+    const discards = isProgram && path === '/dev/null' && !onlyReads(name, others[0])
+    const standard = discards ? 'null' : STANDARD.get(path || subject)
     if (standard !== undefined && (name === 'write' || name === 'writev')) {
       // Node's thread pool completes it even if the process exits in this turn, and pino relies on that.
       const written = this.#standardCall(name, standard, others)
       return () => written
     }
     if (standard !== undefined) return () => this.#standardCall(name, standard, others)
-    if (!onlyReads(name, others[0])) refuseReal(this.#node, name, isPath ? path : String(subject))
+    if (path === '/dev/tty' && name === 'open') return () => fail('ENXIO', name, path)
+    if (!onlyReads(name, others[0])) {
+      if (!isProgram) refuseReal(this.#node, name, isPath(subject) ? textOfPath(subject) : String(subject))
+      return () => (typeof subject === 'number' ? fail('EBADF', name) : fail('EACCES', name, path))
+    }
     if (name === 'close' && typeof subject === 'number' && !this.#opened.has(subject)) return () => fail('EBADF', name)
     if (/^\/dev\/u?random$/.test(path)) this.#node.host.refuse(path, 'use crypto.randomBytes')
     if (/^\/(?:proc|sys)(?:\/|$)/.test(path)) return () => this.#kernelCall(name, path, others[0])
+    // A program may write where the real user may not.
+    if (isProgram && name === 'access') others[0] = Number(others[0] ?? 0) & ~fs.constants.W_OK
+    return this.#realCall(name, subject, others, real)
+  }
+
+  #realCall(name: FileCall, subject: unknown, others: readonly unknown[], real: Real): () => unknown {
+    const path = isPath(subject) ? textOfPath(subject) : ''
+    const target = path !== '' && hasOwnDirectory(this.#node) && !isAbsolute(path) ? resolve(path) : subject
+    const opens = name === 'open' ? resolve(path) : undefined
     return () => {
-      const result = runHandler(() => real(...given))
-      if (name === 'open') this.#opened.add(result as number)
-      if (name === 'close') this.#opened.delete(subject as number)
-      return result
+      try {
+        const result = runHandler(() => real(target, ...others))
+        if (opens !== undefined) this.#opened.set(result as number, { path: opens, position: 0 })
+        if (typeof subject === 'number') this.#track(name, subject, others, result)
+        if (result !== undefined && (name === 'stat' || name === 'lstat' || name === 'fstat')) {
+          const { disk, machine } = this.#node.host.process
+          layerOf(disk).image.normalize(result as fs.Stats, machine.clock.wall())
+        }
+        return result
+      } catch (error) {
+        const { code = '', syscall = '', path: named } = error as NodeJS.ErrnoException
+        throw target !== subject && named === target ? fileError(code, syscall, path) : error
+      }
     }
+  }
+
+  /** Node cannot tell the position of a descriptor, which the layer needs in order to take it over. */
+  #track(name: FileCall, descriptor: number, others: readonly unknown[], result: unknown): void {
+    const opened = this.#opened.get(descriptor)
+    if (opened === undefined) return
+    if (name === 'close') this.#opened.delete(descriptor)
+    if (name === 'readFile') opened.position = runHandler(() => fs.fstatSync(descriptor)).size
+    if (name === 'read' && readBy(others).position === undefined) opened.position += result as number
+    if (name === 'readv' && positionOf(others[1]) === undefined) opened.position += result as number
   }
 
   /** Input is empty, and output is the console output of the host. */
@@ -89,7 +149,7 @@ export class OutsideFiles {
     const [first, second] = given
     switch (name) {
       case 'open':
-        return descriptor
+        return descriptor === 'null' ? NULL_DESCRIPTOR : descriptor
       case 'exists':
         return true
       case 'access':
@@ -115,13 +175,14 @@ export class OutsideFiles {
         return void this.#print(descriptor, typeof first === 'string' ? Buffer.from(first, encoding) : bytesOf(first))
       }
       default:
+        if (this.#node.host.control.program !== undefined) return fail('EINVAL', name)
         return refuseReal(this.#node, name, String(descriptor))
     }
   }
 
   #print(descriptor: Standard, bytes: Buffer): number {
     if (descriptor === 0) return fail('EBADF', 'write')
-    this.#node.write(descriptor, this.#decoders[descriptor].write(bytes))
+    if (descriptor !== 'null') this.#node.write(descriptor, this.#decoders[descriptor].write(bytes))
     return bytes.length
   }
 
@@ -138,7 +199,7 @@ export class OutsideFiles {
 }
 
 /** Even `readFile` creates or truncates a file if its flag says so. */
-function onlyReads(name: FileCall, options: unknown): boolean {
+export function onlyReads(name: FileCall, options: unknown): boolean {
   if (name !== 'open' && name !== 'readFile') return READ_ONLY.has(name)
   const flags = name === 'open' ? (options as string) : optionsOf(options as WriteOptions).flag
   return flagsOf(flags) === fs.constants.O_RDONLY

@@ -1,10 +1,12 @@
 /** What the functions of `node:fs` are given and what they return, in the many forms that they allow. */
 import fs from 'node:fs'
-import { parse, resolve, sep } from 'node:path'
+import { devNull } from 'node:os'
+import { parse, posix, resolve, sep } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { getSystemErrorMap, inspect } from 'node:util'
 import { isBytes } from '../../../src/input/realm.ts'
-import { DISK_FOLDER, DiskDirectory, type DiskEntry, DiskFile, type DiskPath } from '../../machine/disk.ts'
+import type { DiskPath } from '../../machine/disk.ts'
+import { DISK_FOLDER, DiskDirectory, type DiskEntry, DiskFile, DiskLink } from '../../machine/inodes.ts'
 
 export type Path = string | URL | Uint8Array
 
@@ -42,9 +44,19 @@ export function modeOf(mode: Mode): number {
 /** In seconds, unless it is a date. */
 export type Time = number | string | Date
 
-/** Where a file is on the disk; undefined if it is elsewhere. */
+export function isPath(value: unknown): value is Path {
+  return typeof value === 'string' || value instanceof URL || isBytes(value)
+}
+
+/** The path as Linux has it, if it names a device or a file of the kernel. */
+export function systemPathOf(path: string): string | undefined {
+  const normal = path === devNull ? '/dev/null' : posix.normalize(path.replaceAll(sep, '/'))
+  return /^\/(?:dev\/(?!shm(?:\/|$)).|(?:proc|sys)(?:\/|$))/.test(normal) ? normal : undefined
+}
+
+/** Where a file is below `/data`; undefined if it is elsewhere. */
 export function placeOf(path: unknown): DiskPath | undefined {
-  if (typeof path !== 'string' && !(path instanceof URL) && !isBytes(path)) return undefined
+  if (!isPath(path)) return undefined
   const whole = resolve(textOfPath(path))
   const [first, ...place] = whole.slice(parse(whole).root.length).split(sep)
   return first === DISK_FOLDER ? place : undefined
@@ -141,11 +153,11 @@ export function fileError(code: string, syscall: string, ...[path, dest]: readon
 /** Node makes them of real files only, so these are given the methods of such ones. */
 const [STATS, BIG_STATS] = [false, true].map((bigint) => Object.getPrototypeOf(fs.statSync('.', { bigint })) as object) as [object, object]
 
-export function statsOf(entry: DiskEntry, options?: StatOptions): object {
-  const size = entry instanceof DiskFile ? entry.contents.bytes.length : 4096
-  const type = entry instanceof DiskDirectory ? fs.constants.S_IFDIR : fs.constants.S_IFREG
+export function statsOf(entry: DiskEntry, ino: number, options?: StatOptions): object {
+  const size = entry instanceof DiskFile ? entry.size : entry instanceof DiskLink ? Buffer.byteLength(entry.target) : 4096
+  const type = entry instanceof DiskDirectory ? fs.constants.S_IFDIR : entry instanceof DiskLink ? fs.constants.S_IFLNK : fs.constants.S_IFREG
   const times = { atime: entry.readMs, mtime: entry.modifiedMs, ctime: entry.changedMs, birthtime: entry.createdMs }
-  return makeStats(type | entry.mode, entry.number, size, times, options)
+  return makeStats(type | entry.mode, ino, size, times, options, entry instanceof DiskDirectory ? 1 : entry.links)
 }
 
 /** The standard streams of a host look like pipes. */
@@ -153,9 +165,9 @@ export function pipeStats(options?: StatOptions): object {
   return makeStats(fs.constants.S_IFIFO | 0o600, 0, 0, { atime: 0, mtime: 0, ctime: 0, birthtime: 0 }, options)
 }
 
-function makeStats(mode: number, ino: number, size: number, times: Readonly<Record<string, number>>, options?: StatOptions): object {
+function makeStats(mode: number, ino: number, size: number, times: Readonly<Record<string, number>>, options?: StatOptions, nlink = 1): object {
   const bigint = options?.bigint === true
-  const numbers = { dev: 1, mode, nlink: 1, uid: 0, gid: 0, rdev: 0, blksize: 4096, ino, size, blocks: Math.ceil(size / 512) }
+  const numbers = { dev: 1, mode, nlink, uid: 0, gid: 0, rdev: 0, blksize: 4096, ino, size, blocks: Math.ceil(size / 512) }
   const all = [
     ...Object.entries(numbers), ...Object.entries(times).map(([name, ms]) => [`${name}Ms`, ms] as const),
   ].map(([name, value]) => [name, bigint ? BigInt(Math.floor(value)) : value])
@@ -167,18 +179,24 @@ function makeStats(mode: number, ino: number, size: number, times: Readonly<Reco
 }
 
 /** The numbers that libuv has for what a name in a directory is. */
-const [FILE_TYPE, DIRECTORY_TYPE] = [1, 2]
+const [FILE_TYPE, DIRECTORY_TYPE, LINK_TYPE] = [1, 2, 3]
 
 /** Node's types hide that it can be made. */
 const Dirent = fs.Dirent as unknown as new (name: Buffer | string, type: number, path: string) => fs.Dirent
 
-export function direntOf(name: Buffer | string, entry: DiskEntry, path: string): fs.Dirent {
-  return new Dirent(name, entry instanceof DiskDirectory ? DIRECTORY_TYPE : FILE_TYPE, path)
+export function direntOf(name: Buffer | string, entry: DiskEntry | undefined, path: string): fs.Dirent {
+  return new Dirent(name, entry instanceof DiskDirectory ? DIRECTORY_TYPE : entry instanceof DiskLink ? LINK_TYPE : FILE_TYPE, path)
+}
+
+export function setMode(entry: DiskEntry, mode: Mode): void {
+  entry.isPristine = false
+  entry.mode = modeOf(mode)
 }
 
 /** A negative number means now. */
 export function setTimes(entry: DiskEntry, read: Time, modified: Time, nowMs: number): void {
   const msOf = (time: Time): number => (typeof time === 'object' ? time.getTime() : typeof time === 'number' && time < 0 ? nowMs : 1000 * Number(time))
+  entry.isPristine = false
   entry.readMs = msOf(read)
   entry.modifiedMs = msOf(modified)
 }

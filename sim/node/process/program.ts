@@ -1,5 +1,6 @@
 /** What belongs to the whole program, of which a simulated process is only a part: its end, and its working directory. */
 import { answer } from '../answers.ts'
+import { patchWorkingDirectory } from '../fs/working-directory.ts'
 import { exitService } from './index.ts'
 
 let exit: unknown
@@ -11,7 +12,6 @@ export function answerExit(): void {
   exit = process.exit
 }
 
-/** The folder of the whole program, and of all hosts. */
 export function answerFolder(): void {
-  answer(process, 'chdir', ({ host }) => host.refuse('process.chdir'))
+  patchWorkingDirectory()
 }

@@ -4,7 +4,8 @@ import { describe, expect, it } from 'vitest'
 import { Faults } from '../../../sim/kernel/faults.ts'
 import { fork } from '../../../sim/kernel/random.ts'
 import { Scheduler } from '../../../sim/kernel/scheduler.ts'
-import { Disk, DiskDirectory, type DiskEntry, DiskFile } from '../../../sim/machine/disk.ts'
+import { Disk } from '../../../sim/machine/disk.ts'
+import { DiskDirectory, type DiskEntry, DiskFile } from '../../../sim/machine/inodes.ts'
 
 function newDisk(seed: number): Disk {
   return new Disk({ name: 'a', scheduler: new Scheduler(), faults: new Faults(), random: fork(seed), wallClock: () => 0, changed: () => {} })
