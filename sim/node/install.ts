@@ -15,13 +15,15 @@ import { patchCompression } from './builtins/compression.ts'
 import { patchCryptography } from './crypto/index.ts'
 import { answerFetch } from './web/fetch.ts'
 import { answerFiles } from './fs/index.ts'
+import { patchWorkingDirectory } from './fs/working-directory.ts'
 import { answerHttp, forgetConnections } from './web/http.ts'
 import { answerNames } from './dns/index.ts'
 import { translateCoverageAtExit } from './modules/coverage.ts'
-import { patchStacks } from './modules/stacks.ts'
+import { patchNativeDatabases } from './modules/native-databases.ts'
+import { isolateStackFormatter, patchStacks } from './modules/stacks.ts'
 import { privateParts } from './private-parts.ts'
 import { patchProcess } from './process/index.ts'
-import { answerExit, answerFolder } from './process/program.ts'
+import { answerExit } from './process/program.ts'
 import { answerRandomness } from './crypto/randomness.ts'
 import { prepareRealm, syncNamedImports } from './realms.ts'
 import { patchRefusals } from './refusals.ts'
@@ -48,6 +50,8 @@ export async function install({ patienceMs }: { readonly patienceMs?: number } =
   answerNode((host) => {
     const node = new SimulatedNode(host)
     answerExit()
+    patchWorkingDirectory()
+    isolateStackFormatter()
     restoreSettingsAfter(node)
     // After all who are told of the end.
     host.process.whenEnded(() => queueMicrotask(() => forgetConnections(node)))
@@ -80,7 +84,8 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchSqlite()
   patchRefusals()
   answerFiles()
-  answerFolder()
+  patchWorkingDirectory()
+  patchNativeDatabases()
   patchProcess()
   patchEnvironment()
   patchStacks()

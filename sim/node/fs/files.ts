@@ -67,6 +67,10 @@ export function followsLink(call: string): boolean {
   return !ON_LINKS.has(call)
 }
 
+export function temporaryPath(node: SimulatedNode, prefix: Path): string {
+  return textOfPath(prefix) + Array.from({ length: 6 }, () => LETTERS[node.host.random.uint32() % LETTERS.length]).join('')
+}
+
 export function endIfAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw abortError(signal)
 }
@@ -274,8 +278,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
   }
 
   *mkdtemp(prefix: Path, options?: Options<unknown>): Operation<Buffer | string> {
-    const letters = Array.from({ length: 6 }, () => LETTERS[this.#node.host.random.uint32() % LETTERS.length]).join('')
-    const path = `${textOfPath(prefix)}${letters}`
+    const path = temporaryPath(this.#node, prefix)
     yield* this.#call('mkdtemp', [path], (place) => this.#disk.makeDirectory(place, 0o700))
     return named(path, optionsOf(options).encoding)
   }

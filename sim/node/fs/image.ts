@@ -1,6 +1,6 @@
 /** The real files as one host sees them, like the image of a container. Nothing here changes a real file. */
 import fs from 'node:fs'
-import { basename, dirname, join } from 'node:path'
+import { basename, dirname, join, sep } from 'node:path'
 import { WALL_CLOCK_AT_START_MS } from '../../machine/clock.ts'
 import { DiskDirectory, type DiskEntry, DiskFile, DiskLink } from '../../machine/inodes.ts'
 import { runHandler } from '../../service/owner.ts'
@@ -72,7 +72,7 @@ export class Image {
 
   #load(path: string): DiskEntry | undefined {
     if (systemPathOf(path) !== undefined) return undefined
-    const stats = ifReadable(() => fs.lstatSync(path, { throwIfNoEntry: false }))
+    const stats = ifReadable(() => fs.lstatSync(permitted(path), { throwIfNoEntry: false }))
     if (stats === undefined) return undefined
     const entry = runHandler(() => this.#create(path, stats))
     entry.isPristine = true
@@ -101,13 +101,19 @@ export class Image {
   }
 }
 
+/** Node's permission model may hide the directories above the project. Then the project's own stands in for them. */
+function permitted(path: string): string {
+  if (process.permission?.has('fs.read', path) !== false) return path
+  return process.cwd().startsWith(join(path, sep)) ? process.cwd() : path
+}
+
 /** What the real user may not read is not part of the image. */
 export function ifReadable<Result>(read: () => Result): Result | undefined {
   try {
     return runHandler(read)
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException
-    if (['EACCES', 'EPERM', 'ENOENT', 'ENOTDIR', 'ENAMETOOLONG'].includes(code)) return undefined
+    if (['EACCES', 'EPERM', 'ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'ERR_ACCESS_DENIED'].includes(code)) return undefined
     throw error
   }
 }

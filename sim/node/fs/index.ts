@@ -13,16 +13,14 @@ import { openDirectory } from './directory.ts'
 import { type Form, normalized } from './forms.ts'
 import { type Ask, FileHandle } from './handle.ts'
 import { patchCopy } from './copy.ts'
+import { terminalError } from './outside.ts'
 import { FileRouter } from './routing.ts'
+import { patchGlob } from './glob.ts'
+import { patchTemporaryFiles } from './temporary.ts'
 import { patchWatchers } from './watchers.ts'
-import { type Done, invalidType, optionsOf, type Path, type WriteOptions } from './values.ts'
+import { type Done, invalidType, isPath, optionsOf, type Path, type WriteOptions } from './values.ts'
 import { endIfAborted, type FileCall, isSimulated, OPENED, type Operation, READING, type SystemCall, WRITING } from './files.ts'
 import { Timeout } from '../time/timeout.ts'
-
-/** They write, or would need another disk than the simulated one. */
-const REFUSED = ['lchmod', 'mkdtempDisposable', 'mkstemp']
-/** The same, but real files are none of our business. */
-const REFUSED_HERE = ['glob', 'openAsBlob']
 
 /** Those of a process, from its first call on. */
 const known = new WeakMap<SimulatedNode, FileRouter>()
@@ -60,25 +58,33 @@ export function answerFiles(): void {
   for (const name of ['openAsBlob', 'openAsBlobSync']) {
     // Node's own blob would read the file later, in real time. It is created only for its errors.
     answer<unknown, [path: unknown, options?: { readonly type?: string }]>(fs, name, (node, [path, options], _, original) => {
-      const opened = runHandler(() => original(path, options))
+      const isProgram = node.host.control.program !== undefined
+      if (!isProgram && isSimulated(path)) node.host.refuse(`fs.${name}`, 'use readFile and new Blob()')
+      // A program's file may be only on its disk, so one that is always there stands in for it.
+      const checked = isProgram && isPath(path) && fs.existsSync(path as string) ? process.execPath : path
+      const opened = runHandler(() => original(checked, options))
       const read = (): Blob => new Blob([atOnce(node, operationOf(node, 'readFile', [path])) as Buffer<ArrayBuffer>], { type: options?.type || '' })
       return name === 'openAsBlob' ? Promise.resolve(opened).then(read) : read()
     })
   }
   for (const name of ['createReadStream', 'createWriteStream'] as const) {
-    answer<unknown, [path: unknown, options?: unknown]>(fs, name, (_, [path, options], __, original) => {
+    answer<unknown, [path: unknown, options?: unknown]>(fs, name, (node, [path, options], _, original) => {
+      if (path === '/dev/tty') {
+        // A stream opens its file in a later tick, when the stack no longer shows whether a package asked.
+        const error = terminalError(node, name === 'createReadStream')
+        const open = (...given: unknown[]): void => (given.at(-1) as Done)(error)
+        return original(path, { ...optionsOf(options as object), fs: { open, read: fs.read, write: fs.write, close: fs.close } })
+      }
       const { fd } = Object(options) as { readonly fd?: unknown }
       return fd instanceof FileHandle ? fd[name](options as object) : original(path, options)
     })
   }
   for (const form of [fs.realpath, fs.realpathSync]) answer<unknown, unknown[]>(form, 'native', (_, given) => Reflect.apply(form, fs, given) as unknown)
-  for (const name of [...REFUSED, ...REFUSED_HERE]) {
-    for (const [holder, key] of [[fs, name], [fs, `${name}Sync`], [fs.promises, name]] as const) {
-      answer<unknown, unknown[]>(holder, key, (node, given, _, original) => {
-        return REFUSED.includes(name) || isSimulated(given[0]) || isSimulated(Object(given[1]).cwd) ? node.host.refuse(`fs.${key}`) : original(...given)
-      })
-    }
+  for (const [holder, key] of [[fs, 'lchmod'], [fs, 'lchmodSync'], [fs.promises, 'lchmod']] as const) {
+    answer(holder, key, ({ host }) => host.refuse(`fs.${key}`, 'use fs.chmod, as on Linux'))
   }
+  patchGlob()
+  patchTemporaryFiles()
   patchCopy()
   patchWatchers()
 }

@@ -72,6 +72,7 @@ export class Layer {
 
   /** A quick test for a path without symbolic links, which reads no real file. */
   hasChanged(path: string): boolean {
+    if (!this.isInUse && !path.includes(DISK_FOLDER)) return false
     const { root, names } = split(path)
     if (root === undefined) return this.lookUp(path, true).entry !== undefined
     let entry: DiskEntry | undefined = this.#disk.mounts.get(root)

@@ -5,6 +5,7 @@
 import fs from 'node:fs'
 import { isAbsolute, resolve } from 'node:path'
 import { StringDecoder } from 'node:string_decoder'
+import { warnOutside } from '../../service/guard/warn.ts'
 import { runHandler } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import {
@@ -56,6 +57,8 @@ const STANDARD: ReadonlyMap<unknown, Standard> = new Map<unknown, Standard>([
 
 const READ_ONLY: ReadonlySet<FileCall> = new Set([...READING, 'open', 'close', 'fstat', 'read', 'readv'])
 
+const OPENING: ReadonlySet<FileCall> = new Set(['appendFile', 'open', 'readFile', 'writeFile'])
+
 /** What metrics libraries read: the text of a file, or the names in a directory. The rest of `/proc` and `/sys` does not exist. */
 const KERNEL_FILES: ReadonlyMap<string, string | readonly string[]> = new Map(
   Object.entries({
@@ -100,7 +103,10 @@ export class OutsideFiles {
       return () => written
     }
     if (standard !== undefined) return () => this.#standardCall(name, standard, others)
-    if (path === '/dev/tty' && name === 'open') return () => fail('ENXIO', name, path)
+    if (path === '/dev/tty' && OPENING.has(name)) {
+ const error = terminalError(this.#node, onlyReads(name, others[0]))
+ return () => { throw error }
+ }
     if (!onlyReads(name, others[0])) {
       if (!isProgram) refuseReal(this.#node, name, isPath(subject) ? textOfPath(subject) : String(subject))
       return () => (typeof subject === 'number' ? fail('EBADF', name) : fail('EACCES', name, path))
@@ -196,6 +202,13 @@ export class OutsideFiles {
     if (name === 'readdir' && typeof contents !== 'string') return [...contents]
     return this.#node.host.refuse(`fs.${name} on ${path}`, 'use readFile or readdir')
   }
+}
+
+/** A host has no terminal. Released simulators let anyone open it for reading, so that only warns. */
+export function terminalError({ host }: SimulatedNode, isReadOnly: boolean): Error {
+  if (!isReadOnly) return Object.assign(host.deny('terminal'), { syscall: 'open', path: '/dev/tty' })
+  warnOutside('/dev/tty', 'fails with ENXIO, since a host has no terminal. Pass input in env or argv')
+  return fileError('ENXIO', 'open', '/dev/tty')
 }
 
 /** Even `readFile` creates or truncates a file if its flag says so. */

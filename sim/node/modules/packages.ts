@@ -1,7 +1,7 @@
 /** Finds and reads `package.json` files. */
-import { existsSync, readFileSync, statSync } from 'node:fs'
 import { basename, dirname, join } from 'node:path'
 import { loaderError } from './errors.ts'
+import { exists, isWritten, readText } from './file-view.ts'
 
 export interface Package {
   readonly directory: string
@@ -15,31 +15,20 @@ export interface Package {
 /** By directory. Bound: the packages that programs load. */
 const packages = new Map<string, Package>()
 
-/** Without a byte order mark. */
-export function readText(path: string): string {
-  return readFileSync(path, 'utf8').replace(/^\uFEFF/, '')
-}
-
-/** A search through parent directories may leave those that Node's permission model allows. */
-function exists(path: string): boolean {
-  return process.permission?.has('fs.read', path) !== false && existsSync(path)
-}
-
-export function isFile(path: string): boolean {
-  return exists(path) && statSync(path).isFile()
-}
-
 export function packageAt(directory: string): Package | undefined {
   const path = join(directory, 'package.json')
-  if (!packages.has(directory) && exists(path)) {
-    try {
-      const { name, type, main, exports, imports } = JSON.parse(readText(path)) as Package
-      packages.set(directory, { directory, name, type, main, exports: exports ?? undefined, imports })
-    } catch (cause) {
-      throw Object.assign(loaderError('ERR_INVALID_PACKAGE_CONFIG', `Invalid package config ${path}`), { cause })
-    }
-  }
+  if (isWritten(path)) return exists(path) ? readPackage(path) : undefined
+  if (!packages.has(directory) && exists(path)) packages.set(directory, readPackage(path))
   return packages.get(directory)
+}
+
+function readPackage(path: string): Package {
+  try {
+    const { name, type, main, exports, imports } = JSON.parse(readText(path)) as Package
+    return { directory: dirname(path), name, type, main, exports: exports ?? undefined, imports }
+  } catch (cause) {
+    throw Object.assign(loaderError('ERR_INVALID_PACKAGE_CONFIG', `Invalid package config ${path}`), { cause })
+  }
 }
 
 /** The directories that contain `path`, nearest first. */

@@ -2,7 +2,7 @@
 import type { SourceMapPayload } from 'node:module'
 import { isAbsolute } from 'node:path'
 import { fileURLToPath, pathToFileURL } from 'node:url'
-import { readText } from './packages.ts'
+import { readText } from './file-view.ts'
 import type { Source } from './scripts.ts'
 
 const MAP_COMMENT = /^\/\/[#@] sourceMappingURL=(\S+)\s*$/gm

@@ -4,11 +4,14 @@ import { extname, relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import * as socketIoAdapter from '../../../src/adapters/socket.io.ts'
 import * as library from '../../../src/index.ts'
+import { warnOutside } from '../../service/guard/warn.ts'
 import { runHandler } from '../../service/owner.ts'
 import { NodeModule } from '../realms.ts'
 import { type CommonJsCode, compileCommonJs, compileModule, type ModuleCode } from './compile.ts'
 import { loaderError } from './errors.ts'
-import { packageScope, readText } from './packages.ts'
+import { isWritten, readText, throughLayer, writtenLayer } from './file-view.ts'
+import { packageScope } from './packages.ts'
+import { ThreadStream } from './thread-stream.ts'
 import { isTypeScript } from './typescript-paths.ts'
 import { type Compiled, compileTypeScript, type Format } from './typescript.ts'
 import { reportToWatchMode } from './watch-mode.ts'
@@ -32,12 +35,18 @@ const MODULE_SYNTAX = /import statement|token 'export'|import\.meta|await is onl
 /** By path. Bound: the files that programs load. */
 const files = new Map<string, { readonly version: string; readonly code: Code }>()
 
+const MAX_WRITTEN_CHARACTERS = 16_000_000
+/** The modules that hosts have written, by path, package type and text. */
+const written = { codes: new Map<string, Code>(), characters: 0 }
+
 /** Loads with Node's own loader, once for all processes. */
 export function requireShared(id: string): object {
   return runHandler(() => NodeModule.createRequire(import.meta.url)(id) as object)
 }
 
 export function codeOfFile(path: string): Code {
+  const layer = writtenLayer()
+  if (layer?.hasChanged(path) === true) return extname(path) === '.node' ? refuseAddon(path) : throughLayer(layer, () => codeOfWritten(path))
   return runHandler(() => {
     // Before it is compiled, so that correcting a syntax error also starts a new run.
     if (!files.has(path)) reportToWatchMode(path)
@@ -48,6 +57,23 @@ export function codeOfFile(path: string): Code {
     files.set(path, { version, code })
     return code
   })
+}
+
+function codeOfWritten(path: string): Code {
+  const key = [path, packageScope(path)?.type, readText(path)].map(String).join('\0')
+  const known = written.codes.get(key)
+  if (known !== undefined) return known
+  if (written.characters > MAX_WRITTEN_CHARACTERS) Object.assign(written, { codes: new Map(), characters: 0 })
+  const code = read(path)
+  written.codes.set(key, code)
+  written.characters += key.length
+  return code
+}
+
+function refuseAddon(path: string): never {
+  const problem = 'cannot be loaded from a simulated disk. Install it before the test'
+  warnOutside('a native addon that it wrote', problem)
+  throw loaderError('ERR_DLOPEN_FAILED', `The native addon ${path} ${problem}`)
 }
 
 export function codeOfDataUrl(url: string): Code {
@@ -75,6 +101,7 @@ function read(path: string): Code {
     const name = /^(?:dist\/)?((?:src|sim)\/.*)\.[jt]s$/.exec(relative(scope.directory, path).replaceAll(sep, '/'))?.[1]
     if (name !== undefined) return { format: 'shared', exports: RUNNING_ROLLCALL.get(name) ?? requireShared(path) }
   }
+  if (scope?.name === 'thread-stream' && relative(scope.directory, path) === 'index.js') return { format: 'shared', exports: ThreadStream }
   let type = scope?.type
   if (/^\.m[jt]s$/.test(extension)) type = 'module'
   if (/^\.c[jt]s$/.test(extension)) type = 'commonjs'
@@ -84,7 +111,7 @@ function read(path: string): Code {
 function compileAs(format: Format, path: string): Code {
   const source: Compiled = isTypeScript(path)
     ? compileTypeScript(path, format)
-    : { text: readText(path), origin: 'file' }
+    : { text: readText(path), origin: isWritten(path) ? 'memory' : 'file' }
   return format === 'module'
     ? compileModule({ ...source, filename: pathToFileURL(path).href })
     : compileCommonJs({ ...source, filename: path })

@@ -1,7 +1,7 @@
 /** Makes stacks name the files of programs, and follow their source maps. */
 import type { SourceMap } from 'node:module'
 import { fileURLToPath } from 'node:url'
-import { runHandler } from '../../service/owner.ts'
+import { presentOwner, runHandler } from '../../service/owner.ts'
 import { GLOBALS, NodeModule } from '../realms.ts'
 import { type ModuleScript, scripts } from './scripts.ts'
 import { linesOf, sourceMapOf } from './source-maps.ts'
@@ -9,6 +9,24 @@ import { linesOf, sourceMapOf } from './source-maps.ts'
 type Format = (error: Error, sites: NodeJS.CallSite[]) => unknown
 
 const maps = new WeakMap<ModuleScript, SourceMap | undefined>()
+
+const isolated = new WeakSet<Format>()
+
+/**
+ * Makes the formatter that all hosts share run outside them. That of Jest 29 sorts a source map with `Math.random` when it first needs
+ * it. A test may install another at any time, so each new process calls this.
+ */
+export function isolateStackFormatter(): void {
+  runHandler(() => {
+    for (const { Error } of GLOBALS) {
+      const format: Format | undefined = Reflect.get(Error, 'prepareStackTrace')
+      if (typeof format !== 'function' || isolated.has(format)) continue
+      const outside: Format = (error, sites) => presentOwner() === undefined ? format(error, sites) : runHandler(() => format(error, sites))
+      isolated.add(outside)
+      Error.prepareStackTrace = outside
+    }
+  })
+}
 
 export function patchStacks(): void {
   for (const { Error } of GLOBALS) {

@@ -2,7 +2,8 @@
 import { dirname, join, resolve, sep } from 'node:path'
 import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
-import { ancestors, isFile, readText } from './packages.ts'
+import { isFile, isWritten, readText, throughLayer } from './file-view.ts'
+import { ancestors } from './packages.ts'
 
 export interface CompilerOptions {
   readonly [name: string]: unknown
@@ -29,7 +30,8 @@ export function compilerOptionsFor(path: string): CompilerOptions {
   if (path.includes(`${sep}node_modules${sep}`)) return {}
   const config = [...ancestors(path)].map((directory) => join(directory, 'tsconfig.json')).find(isFile)
   if (config === undefined) return {}
-  const options = configs.get(config) ?? readOptions(config, [])
+  if (isWritten(config)) return readOptions(config, [])
+  const options = configs.get(config) ?? throughLayer(undefined, () => readOptions(config, []))
   configs.set(config, options)
   return options
 }

@@ -1,8 +1,7 @@
 /** The specifiers that TypeScript accepts beyond Node's: `./a.js` for `a.ts`, no extension, a directory, `paths` and `baseUrl`. */
-import { realpathSync } from 'node:fs'
 import { isBuiltin } from 'node:module'
 import { dirname, extname, isAbsolute, join, resolve, sep } from 'node:path'
-import { isFile } from './packages.ts'
+import { isFile, realPath } from './file-view.ts'
 import { compilerOptionsFor } from './tsconfig.ts'
 
 const SOURCE_EXTENSIONS: Readonly<Record<string, readonly string[]>> = {
@@ -17,12 +16,21 @@ export function isTypeScript(path: string): boolean {
   return /\.(?:[cm]?ts|tsx)$/.test(path)
 }
 
+export function isPathSpecifier(specifier: string): boolean {
+  return isAbsolute(specifier) || /^\.\.?(?:\/|$)/.test(specifier)
+}
+
+/** The TypeScript files that would be compiled to `path`. */
+export function sourcesOf(path: string): string[] {
+  const extension = extname(path)
+  return (SOURCE_EXTENSIONS[extension] ?? []).map((source) => path.slice(0, -extension.length) + source)
+}
+
 /** Returns a real path, or undefined if Node's rules apply. */
 export function resolveFromTypeScript(specifier: string, parentPath: string): string | undefined {
   if (!isTypeScript(parentPath) || isBuiltin(specifier)) return undefined
-  const isPath = isAbsolute(specifier) || /^\.\.?(?:\/|$)/.test(specifier)
   const base = dirname(parentPath)
-  const targets = isPath
+  const targets = isPathSpecifier(specifier)
     ? [resolve(base, specifier) + (/(?:^|\/)\.{0,2}$/.test(specifier) ? sep : '')]
     : aliases(specifier, parentPath)
   return targets.map(sourceFile).find((found) => found !== undefined)
@@ -30,13 +38,12 @@ export function resolveFromTypeScript(specifier: string, parentPath: string): st
 
 /** The real path of the file that TypeScript means by `path`. A source wins over its output, which may be stale. */
 export function sourceFile(path: string): string | undefined {
-  const extension = extname(path)
   const found = [
-    ...(SOURCE_EXTENSIONS[extension] ?? []).map((source) => path.slice(0, -extension.length) + source),
+    ...sourcesOf(path),
     path,
     ...[path, join(path, 'index')].flatMap((stem) => IMPLICIT_EXTENSIONS.map((implicit) => stem + implicit)),
   ].find(isFile)
-  return found && realpathSync(found)
+  return found && realPath(found)
 }
 
 /** An exact entry of `paths` wins, and then the longest prefix. */

@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path'
 import { withoutWarnings } from '../../service/main-process.ts'
 import { NodeModule } from '../realms.ts'
 import { loaderError } from './errors.ts'
-import { readText } from './packages.ts'
+import { readText } from './file-view.ts'
 import type { Source } from './scripts.ts'
 import { type CompilerOptions, compilerOptionsFor } from './tsconfig.ts'
 

@@ -1,6 +1,5 @@
-/** What belongs to the whole program, of which a simulated process is only a part: its end, and its working directory. */
+/** What belongs to the whole program, of which a simulated process is only a part: its end. */
 import { answer } from '../answers.ts'
-import { patchWorkingDirectory } from '../fs/working-directory.ts'
 import { exitService } from './index.ts'
 
 let exit: unknown
@@ -10,8 +9,4 @@ export function answerExit(): void {
   if (process.exit === exit) return
   answer(process, 'exit', (node, [code]) => exitService(node, code))
   exit = process.exit
-}
-
-export function answerFolder(): void {
-  patchWorkingDirectory()
 }

@@ -1,0 +1,35 @@
+/** Node's `glob` keeps the functions of `node:fs` that it finds when it is first used. Normally those are the simulated ones. */
+import fs from 'node:fs'
+import { warnOutside } from '../../service/guard/warn.ts'
+import { runHandler } from '../../service/owner.ts'
+import { withoutWarnings } from '../../service/main-process.ts'
+import { answer, replace } from '../answers.ts'
+import { isSimulated } from './files.ts'
+import { layerOf } from './layer.ts'
+
+const REMEDY = 'readdir with the recursive option'
+
+export function patchGlob(): void {
+  const globSync = Reflect.get(fs, 'globSync') as ((pattern: string, options: object) => unknown) | undefined
+  if (globSync === undefined) return
+  let calls = 0
+  replace(fs, 'lstatSync', (original, self, given) => {
+    calls++
+    return Reflect.apply(original, self, given)
+  })
+  const seesOnlyRealFiles = (): boolean => {
+    const before = calls
+    runHandler(() => withoutWarnings(() => globSync('none', { cwd: process.execPath })))
+    return calls === before
+  }
+  for (const [holder, key] of [[fs, 'glob'], [fs, 'globSync'], [fs.promises, 'glob']] as const) {
+    answer<unknown, unknown[]>(holder, key, ({ host }, given, _, original) => {
+      const isOnDisk = isSimulated(given[0]) || isSimulated(Object(given[1]).cwd)
+      if ((isOnDisk || layerOf(host.process.disk).isInUse) && seesOnlyRealFiles()) {
+        if (isOnDisk) host.refuse(`fs.${key}`, `use ${REMEDY}`)
+        warnOutside('fs.glob', `misses the host's own files, since Node loaded it before rollcall/sim/node. Use ${REMEDY}`)
+      }
+      return original(...given)
+    })
+  }
+}

@@ -1,0 +1,148 @@
+/** Node's documented algorithms for finding a module. Its own resolver for `import` needs a flag, and both see only real files. */
+import { isBuiltin } from 'node:module'
+import { dirname, join, resolve } from 'node:path'
+import { fileURLToPath, pathToFileURL } from 'node:url'
+import { loaderError } from './errors.ts'
+import { exists, isFile } from './file-view.ts'
+import { ancestors, type Package, packageAt, packageScope } from './packages.ts'
+import { isPathSpecifier } from './typescript-paths.ts'
+
+type Kind = 'import' | 'require'
+
+const NODE_OPTIONS = [...process.execArgv, process.env['NODE_OPTIONS']].join(' ')
+const USER_CONDITIONS = [...NODE_OPTIONS.matchAll(/(?:^| )(?:--conditions|-C)[= ](\S+)/g)].map(
+  ([, condition]) => condition,
+)
+const CONDITIONS: ReadonlySet<unknown> = new Set([
+  'default',
+  'node',
+  'module-sync',
+  'node-addons',
+  ...USER_CONDITIONS,
+])
+
+/** The file that `require` finds, if any. */
+export function locateRequired(specifier: string, parent: string): string | undefined {
+  const at = (path: string): string | undefined => {
+    const extensions = /(?:^|\/)\.{0,2}$/.test(specifier) ? [] : ['', '.js', '.json', '.node']
+    const file = extensions.map((extension) => path + extension).find(isFile)
+    return file ?? [fileURLToPath(locateMain(packageAt(path) ?? { directory: path }))].find(isFile)
+  }
+  if (isPathSpecifier(specifier)) return at(resolve(dirname(parent), specifier))
+  try {
+    return at(fileURLToPath(locate('require', specifier, pathToFileURL(parent).href)))
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error
+    // Unlike `import`, it also finds a single file in `node_modules`.
+    return [...ancestors(parent)].map((ancestor) => at(join(ancestor, 'node_modules', specifier))).find(Boolean)
+  }
+}
+
+function within({ directory }: Package, subpath: string): URL {
+  return new URL(subpath, pathToFileURL(join(directory, '/')))
+}
+
+export function locate(kind: Kind, specifier: string, parentUrl: string): URL {
+  if (/^(?:\/|\.\.?(?:\/|$))/.test(specifier)) return new URL(specifier, parentUrl)
+  if (URL.canParse(specifier)) return new URL(specifier)
+  if (isBuiltin(specifier)) return new URL(`node:${specifier}`)
+  const parent = fileURLToPath(parentUrl)
+  if (!specifier.startsWith('#')) return locatePackage(kind, specifier, parent)
+  const scope = packageScope(parent)
+  const found = scope && matchSubpath(kind, scope, Object(scope.imports), specifier)
+  if (found) return found
+  throw loaderError(
+    'ERR_PACKAGE_IMPORT_NOT_DEFINED',
+    `Package import specifier "${specifier}" is not defined imported from ${parent}`,
+    TypeError,
+  )
+}
+
+function locatePackage (kind: Kind, specifier: string, parent: string): URL {
+  const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
+  const subpath = `.${specifier.slice(name.length)}`
+  const scope = packageScope(parent)
+  if (scope?.name === name && scope.exports !== undefined) return locateExport(kind, scope, subpath, parent)
+  for (const ancestor of ancestors(parent)) {
+    const directory = join(ancestor, 'node_modules', name)
+    if (!exists(directory)) continue
+    const found = packageAt(directory) ?? { directory }
+    if (found.exports !== undefined) return locateExport(kind, found, subpath, parent)
+    return subpath === '.' ? locateMain(found) : within(found, subpath)
+  }
+  throw loaderError('ERR_MODULE_NOT_FOUND', `Cannot find package '${name}' imported from ${parent}`)
+}
+
+function locateMain({ directory, main }: Package): URL {
+  const start = join(directory, typeof main === 'string' ? main : 'index')
+  const stems = [start, join(start, 'index'), join(directory, 'index')]
+  const candidates = [start, ...stems.flatMap((stem) => [`${stem}.js`, `${stem}.json`, `${stem}.node`])]
+  return pathToFileURL(candidates.find(isFile) ?? start)
+}
+
+function locateExport (kind: Kind, owner: Package, subpath: string, parent: string): URL {
+  const hasSubpaths = Object.keys(Object(owner.exports)).some((key) => key.startsWith('.'))
+  const found = matchSubpath(kind, owner, hasSubpaths ? Object(owner.exports) : { '.': owner.exports }, subpath)
+  if (found) return found
+  const manifest = join(owner.directory, 'package.json')
+  throw loaderError(
+    'ERR_PACKAGE_PATH_NOT_EXPORTED',
+    `Package subpath '${subpath}' is not defined by "exports" in ${manifest} imported from ${parent}`,
+  )
+}
+
+/** Looks a subpath up in an `exports` or `imports` map. The most specific pattern wins. */
+function matchSubpath (kind: Kind, owner: Package, map: Readonly<Record<string, unknown>>, subpath: string): URL | null | undefined {
+  const allowsPackages = subpath.startsWith('#')
+  if (Object.hasOwn(map, subpath)) return matchTarget(kind, owner, map[subpath], '*', allowsPackages)
+  const patterns = Object.keys(map).filter((key) => key.includes('*'))
+  patterns.sort((one, other) => other.indexOf('*') - one.indexOf('*') || other.length - one.length)
+  for (const pattern of patterns) {
+    const [prefix = '', suffix = ''] = pattern.split('*')
+    if (subpath.length < pattern.length || !subpath.startsWith(prefix) || !subpath.endsWith(suffix)) continue
+    return matchTarget(kind, 
+      owner,
+      map[pattern],
+      subpath.slice(prefix.length, subpath.length - suffix.length),
+      allowsPackages,
+    )
+  }
+  return undefined
+}
+
+/** Returns null if the target is excluded, and undefined if no condition matches. */
+function matchTarget (kind: Kind, 
+  owner: Package,
+  target: unknown,
+  wildcard: string,
+  allowsPackages: boolean,
+): URL | null | undefined {
+  if (target === null) return null
+  if (typeof target === 'string') {
+    const expanded = target.split('*').join(wildcard)
+    if (expanded.startsWith('./') && !expanded.includes('/../')) return within(owner, expanded)
+    if (allowsPackages && !/^[./#]/.test(expanded)) return locate(kind, expanded, within(owner, 'package.json').href)
+    throw loaderError(
+      'ERR_INVALID_PACKAGE_TARGET',
+      `Invalid target "${expanded}" in ${join(owner.directory, 'package.json')}`,
+    )
+  }
+  if (Array.isArray(target)) {
+    let invalid: unknown
+    for (const fallback of target) {
+      try {
+        const found = matchTarget(kind, owner, fallback, wildcard, allowsPackages)
+        if (found) return found
+      } catch (error) {
+        invalid = error
+      }
+    }
+    if (invalid !== undefined) throw invalid
+    return undefined
+  }
+  for (const [condition, nested] of Object.entries(Object(target))) {
+    const found = condition === kind || CONDITIONS.has(condition) ? matchTarget(kind, owner, nested, wildcard, allowsPackages) : undefined
+    if (found !== undefined) return found
+  }
+  return undefined
+}
