@@ -40,8 +40,10 @@ export class Image {
   normalize(stats: Stats, nowMs: number): void {
     const identity = this.#identityOf(stats)
     const realMs = Math.floor(Number(stats.mtimeMs))
+    // On Windows, several files can have the same inode once it is rounded to a number.
+    const isOneFile = stats.isFile() && Number.isSafeInteger(Number(stats.ino))
     // The two forms of `Stats` round differently.
-    if (Math.abs(realMs - identity.realMs) > 1 && stats.isFile()) Object.assign(identity, { realMs, shownMs: nowMs })
+    if (Math.abs(realMs - identity.realMs) > 1 && isOneFile) Object.assign(identity, { realMs, shownMs: nowMs })
     const fields = stats as unknown as Record<string, unknown>
     const convert = typeof stats.ino === 'bigint' ? BigInt : Number
     fields['dev'] = convert(1)
@@ -72,7 +74,7 @@ export class Image {
 
   #load(path: string): DiskEntry | undefined {
     if (systemPathOf(path) !== undefined) return undefined
-    const stats = ifReadable(() => fs.lstatSync(permitted(path), { throwIfNoEntry: false }))
+    const stats = ifReadable(() => fs.lstatSync(permitted(path), { bigint: true, throwIfNoEntry: false }))
     if (stats === undefined) return undefined
     const entry = runHandler(() => this.#create(path, stats))
     entry.isPristine = true
@@ -81,9 +83,9 @@ export class Image {
     return entry
   }
 
-  #create(path: string, stats: fs.Stats): DiskEntry {
+  #create(path: string, stats: fs.BigIntStats): DiskEntry {
     if (stats.isSymbolicLink()) return new DiskLink(0, fs.readlinkSync(path), DEPLOYED_MS)
-    const mode = stats.mode & 0o7777
+    const mode = Number(stats.mode) & 0o7777
     if (stats.isDirectory()) {
       const directory = new DiskDirectory(0, mode, DEPLOYED_MS)
       directory.lower = {
@@ -96,7 +98,7 @@ export class Image {
     const file = new DiskFile(0, mode, DEPLOYED_MS)
     // Reading a pipe or a socket could block, so it counts as empty.
     if (stats.isFile())
-      file.lower = { size: stats.size, read: () => new Uint8Array(ifReadable(() => fs.readFileSync(path)) ?? []) }
+      file.lower = { size: Number(stats.size), read: () => new Uint8Array(ifReadable(() => fs.readFileSync(path)) ?? []) }
     return file
   }
 }

@@ -29,10 +29,12 @@ export function locateRequired(specifier: string, parent: string): string | unde
     return file ?? [fileURLToPath(locateMain(packageAt(path) ?? { directory: path }))].find(isFile)
   }
   if (isPathSpecifier(specifier)) return at(resolve(dirname(parent), specifier))
+  if (URL.canParse(specifier)) return undefined
   try {
     return at(fileURLToPath(locate('require', specifier, pathToFileURL(parent).href)))
   } catch (error) {
-    if ((error as NodeJS.ErrnoException).code !== 'ERR_MODULE_NOT_FOUND') throw error
+    const { code } = error as NodeJS.ErrnoException
+ if (code !== 'ERR_MODULE_NOT_FOUND' && code !== 'ERR_PACKAGE_IMPORT_NOT_DEFINED') throw error
     // Unlike `import`, it also finds a single file in `node_modules`.
     return [...ancestors(parent)].map((ancestor) => at(join(ancestor, 'node_modules', specifier))).find(Boolean)
   }
