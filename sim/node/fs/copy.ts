@@ -4,7 +4,18 @@ import { dirname, join, resolve, sep } from 'node:path'
 import { answer } from '../answers.ts'
 import { type Done, invalidType, isPath, textOfPath } from './values.ts'
 
-type Name = 'chmod' | 'copyFile' | 'lstat' | 'mkdir' | 'readdir' | 'readlink' | 'realpath' | 'stat' | 'symlink' | 'unlink' | 'utimes'
+type Name =
+  | 'chmod'
+  | 'copyFile'
+  | 'lstat'
+  | 'mkdir'
+  | 'readdir'
+  | 'readlink'
+  | 'realpath'
+  | 'stat'
+  | 'symlink'
+  | 'unlink'
+  | 'utimes'
 /** Calls a function of `node:fs` in its synchronous or its promise form. */
 type Call = (name: Name, ...given: unknown[]) => unknown
 /** Yields each result, and gets it back once it has settled. */
@@ -20,7 +31,9 @@ export function patchCopy(): void {
     const steps = start(callSync, given)
     for (let next = steps.next(); next.done !== true; next = steps.next(next.value)) {
       if (next.value instanceof Promise)
-        throw Object.assign(new TypeError('The "filter" of cpSync must not return a promise'), { code: 'ERR_INVALID_RETURN_VALUE' })
+        throw Object.assign(new TypeError('The "filter" of cpSync must not return a promise'), {
+          code: 'ERR_INVALID_RETURN_VALUE',
+        })
     }
   })
   answer(fs.promises, 'cp', async (_, given) => finish(start(callAsync, given)))
@@ -50,7 +63,8 @@ function start(call: Call, [from, to, given = {}]: readonly unknown[]): Steps {
   if (typeof given !== 'object' || given === null) throw invalidType('options', 'object', given)
   const options: fs.CopyOptions = given
   for (const flag of FLAGS)
-    if (flag in options && typeof options[flag] !== 'boolean') throw invalidType(`options.${flag}`, 'boolean', options[flag])
+    if (flag in options && typeof options[flag] !== 'boolean')
+      throw invalidType(`options.${flag}`, 'boolean', options[flag])
   if (options.filter !== undefined && typeof options.filter !== 'function')
     throw invalidType('options.filter', 'function', options.filter)
   return copy(call, textOfPath(from), textOfPath(to), options)
@@ -89,11 +103,13 @@ function* copyDirectory(call: Call, from: string, to: string, options: fs.CopyOp
       throw copyError('ERR_FS_CP_EINVAL', 'Cannot copy a directory into itself', to)
   }
   checkApart(resolve(from), resolve(to))
-  if (options.recursive !== true) throw copyError('ERR_FS_EISDIR', 'Copying a directory needs the recursive option', from)
+  if (options.recursive !== true)
+    throw copyError('ERR_FS_EISDIR', 'Copying a directory needs the recursive option', from)
   yield call('mkdir', to, { recursive: true })
   // A symbolic link may lead back into the source.
   checkApart(yield call('realpath', from), yield call('realpath', to))
-  for (const name of (yield call('readdir', from)) as string[]) yield* copy(call, join(from, name), join(to, name), options)
+  for (const name of (yield call('readdir', from)) as string[])
+    yield* copy(call, join(from, name), join(to, name), options)
 }
 
 function* ifPresent(stat: () => unknown): Steps<fs.BigIntStats | undefined> {

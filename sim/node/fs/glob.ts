@@ -22,12 +22,19 @@ export function patchGlob(): void {
     runHandler(() => withoutWarnings(() => globSync('none', { cwd: process.execPath })))
     return calls === before
   }
-  for (const [holder, key] of [[fs, 'glob'], [fs, 'globSync'], [fs.promises, 'glob']] as const) {
+  for (const [holder, key] of [
+    [fs, 'glob'],
+    [fs, 'globSync'],
+    [fs.promises, 'glob'],
+  ] as const) {
     answer<unknown, unknown[]>(holder, key, ({ host }, given, _, original) => {
       const isOnDisk = isSimulated(given[0]) || isSimulated(Object(given[1]).cwd)
       if ((isOnDisk || layerOf(host.process.disk).isInUse) && seesOnlyRealFiles()) {
         if (isOnDisk) host.refuse(`fs.${key}`, `use ${REMEDY}`)
-        warnOutside('fs.glob', `misses the host's own files, since Node loaded it before rollcall/sim/node. Use ${REMEDY}`)
+        warnOutside(
+          'fs.glob',
+          `misses the host's own files, since Node loaded it before rollcall/sim/node. Use ${REMEDY}`,
+        )
       }
       return original(...given)
     })

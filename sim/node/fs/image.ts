@@ -98,7 +98,10 @@ export class Image {
     const file = new DiskFile(0, mode, DEPLOYED_MS)
     // Reading a pipe or a socket could block, so it counts as empty.
     if (stats.isFile())
-      file.lower = { size: Number(stats.size), read: () => new Uint8Array(ifReadable(() => fs.readFileSync(path)) ?? []) }
+      file.lower = {
+        size: Number(stats.size),
+        read: () => new Uint8Array(ifReadable(() => fs.readFileSync(path)) ?? []),
+      }
     return file
   }
 }

@@ -104,9 +104,11 @@ export class OutsideFiles {
     }
     if (standard !== undefined) return () => this.#standardCall(name, standard, others)
     if (path === '/dev/tty' && OPENING.has(name)) {
- const error = terminalError(this.#node, onlyReads(name, others[0]))
- return () => { throw error }
- }
+      const error = terminalError(this.#node, onlyReads(name, others[0]))
+      return () => {
+        throw error
+      }
+    }
     if (!onlyReads(name, others[0])) {
       if (!isProgram) refuseReal(this.#node, name, isPath(subject) ? textOfPath(subject) : String(subject))
       return () => (typeof subject === 'number' ? fail('EBADF', name) : fail('EACCES', name, path))

@@ -13,13 +13,7 @@ const NODE_OPTIONS = [...process.execArgv, process.env['NODE_OPTIONS']].join(' '
 const USER_CONDITIONS = [...NODE_OPTIONS.matchAll(/(?:^| )(?:--conditions|-C)[= ](\S+)/g)].map(
   ([, condition]) => condition,
 )
-const CONDITIONS: ReadonlySet<unknown> = new Set([
-  'default',
-  'node',
-  'module-sync',
-  'node-addons',
-  ...USER_CONDITIONS,
-])
+const CONDITIONS: ReadonlySet<unknown> = new Set(['default', 'node', 'module-sync', 'node-addons', ...USER_CONDITIONS])
 
 /** The file that `require` finds, if any. */
 export function locateRequired(specifier: string, parent: string): string | undefined {
@@ -34,7 +28,7 @@ export function locateRequired(specifier: string, parent: string): string | unde
     return at(fileURLToPath(locate('require', specifier, pathToFileURL(parent).href)))
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
- if (code !== 'ERR_MODULE_NOT_FOUND' && code !== 'ERR_PACKAGE_IMPORT_NOT_DEFINED') throw error
+    if (code !== 'ERR_MODULE_NOT_FOUND' && code !== 'ERR_PACKAGE_IMPORT_NOT_DEFINED') throw error
     // Unlike `import`, it also finds a single file in `node_modules`.
     return [...ancestors(parent)].map((ancestor) => at(join(ancestor, 'node_modules', specifier))).find(Boolean)
   }
@@ -60,7 +54,7 @@ export function locate(kind: Kind, specifier: string, parentUrl: string): URL {
   )
 }
 
-function locatePackage (kind: Kind, specifier: string, parent: string): URL {
+function locatePackage(kind: Kind, specifier: string, parent: string): URL {
   const name = specifier.split('/', specifier.startsWith('@') ? 2 : 1).join('/')
   const subpath = `.${specifier.slice(name.length)}`
   const scope = packageScope(parent)
@@ -82,7 +76,7 @@ function locateMain({ directory, main }: Package): URL {
   return pathToFileURL(candidates.find(isFile) ?? start)
 }
 
-function locateExport (kind: Kind, owner: Package, subpath: string, parent: string): URL {
+function locateExport(kind: Kind, owner: Package, subpath: string, parent: string): URL {
   const hasSubpaths = Object.keys(Object(owner.exports)).some((key) => key.startsWith('.'))
   const found = matchSubpath(kind, owner, hasSubpaths ? Object(owner.exports) : { '.': owner.exports }, subpath)
   if (found) return found
@@ -94,7 +88,12 @@ function locateExport (kind: Kind, owner: Package, subpath: string, parent: stri
 }
 
 /** Looks a subpath up in an `exports` or `imports` map. The most specific pattern wins. */
-function matchSubpath (kind: Kind, owner: Package, map: Readonly<Record<string, unknown>>, subpath: string): URL | null | undefined {
+function matchSubpath(
+  kind: Kind,
+  owner: Package,
+  map: Readonly<Record<string, unknown>>,
+  subpath: string,
+): URL | null | undefined {
   const allowsPackages = subpath.startsWith('#')
   if (Object.hasOwn(map, subpath)) return matchTarget(kind, owner, map[subpath], '*', allowsPackages)
   const patterns = Object.keys(map).filter((key) => key.includes('*'))
@@ -102,7 +101,8 @@ function matchSubpath (kind: Kind, owner: Package, map: Readonly<Record<string, 
   for (const pattern of patterns) {
     const [prefix = '', suffix = ''] = pattern.split('*')
     if (subpath.length < pattern.length || !subpath.startsWith(prefix) || !subpath.endsWith(suffix)) continue
-    return matchTarget(kind, 
+    return matchTarget(
+      kind,
       owner,
       map[pattern],
       subpath.slice(prefix.length, subpath.length - suffix.length),
@@ -113,7 +113,8 @@ function matchSubpath (kind: Kind, owner: Package, map: Readonly<Record<string, 
 }
 
 /** Returns null if the target is excluded, and undefined if no condition matches. */
-function matchTarget (kind: Kind, 
+function matchTarget(
+  kind: Kind,
   owner: Package,
   target: unknown,
   wildcard: string,
@@ -143,7 +144,10 @@ function matchTarget (kind: Kind,
     return undefined
   }
   for (const [condition, nested] of Object.entries(Object(target))) {
-    const found = condition === kind || CONDITIONS.has(condition) ? matchTarget(kind, owner, nested, wildcard, allowsPackages) : undefined
+    const found =
+      condition === kind || CONDITIONS.has(condition)
+        ? matchTarget(kind, owner, nested, wildcard, allowsPackages)
+        : undefined
     if (found !== undefined) return found
   }
   return undefined

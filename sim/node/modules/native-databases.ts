@@ -37,7 +37,11 @@ const OPENERS: Readonly<Record<string, Opener>> = {
   // LevelDB and RocksDB
   db_open: { location: ([, path]) => path, remedy: OWN_PATH },
   // LMDB
-  Env: { method: 'open', location: ([options]) => Object(options).readOnly !== true && Object(options).path, remedy: OWN_PATH },
+  Env: {
+    method: 'open',
+    location: ([options]) => Object(options).readOnly !== true && Object(options).path,
+    remedy: OWN_PATH,
+  },
 }
 
 export function patchNativeDatabases(): void {

@@ -33,9 +33,10 @@ export function resolveRequire(specifier: string, parentPath: string, options?: 
   const byNode = (): string => NodeModule.createRequire(parentPath).resolve(specifier, paths ? { paths } : options)
   let missing: unknown
   try {
-    const found = options === undefined
-      ? cached(specifier, parentPath, () => resolveFromTypeScript(specifier, parentPath) ?? byNode())
-      : runHandler(byNode)
+    const found =
+      options === undefined
+        ? cached(specifier, parentPath, () => resolveFromTypeScript(specifier, parentPath) ?? byNode())
+        : runHandler(byNode)
     if (layer === undefined || !mayDiffer(layer, specifier, parentPath, found)) return found
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'MODULE_NOT_FOUND') throw error
@@ -84,14 +85,14 @@ function findImport(specifier: string, parentUrl: string, findsSources: boolean)
   // The target of `imports` or `exports` may name an output that has not been built.
   const unbuilt = findsSources || isTypeScript(parentPath) ? sourceFile(path) : undefined
   if (unbuilt !== undefined) return pathToFileURL(unbuilt).href + url.search + url.hash
-    reportToWatchMode(path)
-    const error = exists(path)
-      ? loaderError(
-          'ERR_UNSUPPORTED_DIR_IMPORT',
-          `Directory import '${path}' is not supported resolving ES modules imported from ${parentUrl}`,
-        )
-      : loaderError('ERR_MODULE_NOT_FOUND', `Cannot find module '${path}' imported from ${parentUrl}`)
-    throw Object.assign(error, { url: url.href })
+  reportToWatchMode(path)
+  const error = exists(path)
+    ? loaderError(
+        'ERR_UNSUPPORTED_DIR_IMPORT',
+        `Directory import '${path}' is not supported resolving ES modules imported from ${parentUrl}`,
+      )
+    : loaderError('ERR_MODULE_NOT_FOUND', `Cannot find module '${path}' imported from ${parentUrl}`)
+  throw Object.assign(error, { url: url.href })
 }
 
 const INSTALLED = /[\\/]node_modules[\\/]/

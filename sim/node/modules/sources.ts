@@ -46,7 +46,8 @@ export function requireShared(id: string): object {
 
 export function codeOfFile(path: string): Code {
   const layer = writtenLayer()
-  if (layer?.hasChanged(path) === true) return extname(path) === '.node' ? refuseAddon(path) : throughLayer(layer, () => codeOfWritten(path))
+  if (layer?.hasChanged(path) === true)
+    return extname(path) === '.node' ? refuseAddon(path) : throughLayer(layer, () => codeOfWritten(path))
   return runHandler(() => {
     // Before it is compiled, so that correcting a syntax error also starts a new run.
     if (!files.has(path)) reportToWatchMode(path)
@@ -101,7 +102,8 @@ function read(path: string): Code {
     const name = /^(?:dist\/)?((?:src|sim)\/.*)\.[jt]s$/.exec(relative(scope.directory, path).replaceAll(sep, '/'))?.[1]
     if (name !== undefined) return { format: 'shared', exports: RUNNING_ROLLCALL.get(name) ?? requireShared(path) }
   }
-  if (scope?.name === 'thread-stream' && relative(scope.directory, path) === 'index.js') return { format: 'shared', exports: ThreadStream }
+  if (scope?.name === 'thread-stream' && relative(scope.directory, path) === 'index.js')
+    return { format: 'shared', exports: ThreadStream }
   let type = scope?.type
   if (/^\.m[jt]s$/.test(extension)) type = 'module'
   if (/^\.c[jt]s$/.test(extension)) type = 'commonjs'

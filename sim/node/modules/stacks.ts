@@ -21,7 +21,8 @@ export function isolateStackFormatter(): void {
     for (const { Error } of GLOBALS) {
       const format: Format | undefined = Reflect.get(Error, 'prepareStackTrace')
       if (typeof format !== 'function' || isolated.has(format)) continue
-      const outside: Format = (error, sites) => presentOwner() === undefined ? format(error, sites) : runHandler(() => format(error, sites))
+      const outside: Format = (error, sites) =>
+        presentOwner() === undefined ? format(error, sites) : runHandler(() => format(error, sites))
       isolated.add(outside)
       Error.prepareStackTrace = outside
     }

@@ -12,7 +12,10 @@ answersNode()
 
 const FILES = { a: 'first', 'd/a': 'second', 'd/d/a': 'third'.repeat(200), 'e/b': '' }
 const LINKS = { 'to-a': 'a', 'to-d': 'd', 'to-n': 'n' }
-const PATHS = [...Object.keys({ ...FILES, ...LINKS }), ...'d e n m d/d d/n e/a n/a n/d/a a/n to-d/a to-d/n to-n/a'.split(' ')]
+const PATHS = [
+  ...Object.keys({ ...FILES, ...LINKS }),
+  ...'d e n m d/d d/n e/a n/a n/d/a a/n to-d/a to-d/n to-n/a'.split(' '),
+]
 
 interface Context {
   readonly call: (name: string, ...given: unknown[]) => Promise<any>
@@ -92,7 +95,11 @@ function treeOf(folder: string, describe: (stats: fs.Stats) => unknown = summary
   return fs.readdirSync(folder, { withFileTypes: true }).map((entry) => {
     const path = join(folder, entry.name)
     const read = entry.isFile() ? fs.readFileSync : fs.readlinkSync
-    return [entry.name, describe(fs.lstatSync(path)), entry.isDirectory() ? treeOf(path, describe) : read(path, 'latin1')]
+    return [
+      entry.name,
+      describe(fs.lstatSync(path)),
+      entry.isDirectory() ? treeOf(path, describe) : read(path, 'latin1'),
+    ]
   })
 }
 
@@ -103,22 +110,25 @@ function checkout(): string {
 }
 
 // A host's disk behaves as on Linux.
-it.runIf(process.platform === 'linux')('The layer behaves like a real folder, and no real file changes', async ({ onTestFinished }) => {
-  const mask = process.umask(0o022)
-  onTestFinished(() => void process.umask(mask))
-  const root = checkout()
-  const withTimes = () => treeOf(root, (stats) => [summary(stats), stats.mtimeMs, stats.ctimeMs])
-  const [shipped, before] = [treeOf(root), withTimes()]
-  const property = fc.asyncProperty(fc.nat(), fc.array(step, { maxLength: 80, size: 'max' }), async (seed, steps) => {
-    const copy = checkout()
-    await using sim = await deployed(root, { seed })
-    expect(await sim.call('m0', () => perform(root, steps))).toEqual(await perform(copy, steps))
-    sim.crash('m0')
-    sim.restart('m0')
-    await sim.run(100)
-    expect(await sim.call('m0', () => treeOf(root))).toEqual(treeOf(copy))
-    expect(await sim.call('m1', () => treeOf(root))).toEqual(shipped)
-    expect(withTimes()).toEqual(before)
-  })
-  await fc.assert(property, { numRuns: IS_FULL ? 1000 : 40 })
-})
+it.runIf(process.platform === 'linux')(
+  'The layer behaves like a real folder, and no real file changes',
+  async ({ onTestFinished }) => {
+    const mask = process.umask(0o022)
+    onTestFinished(() => void process.umask(mask))
+    const root = checkout()
+    const withTimes = () => treeOf(root, (stats) => [summary(stats), stats.mtimeMs, stats.ctimeMs])
+    const [shipped, before] = [treeOf(root), withTimes()]
+    const property = fc.asyncProperty(fc.nat(), fc.array(step, { maxLength: 80, size: 'max' }), async (seed, steps) => {
+      const copy = checkout()
+      await using sim = await deployed(root, { seed })
+      expect(await sim.call('m0', () => perform(root, steps))).toEqual(await perform(copy, steps))
+      sim.crash('m0')
+      sim.restart('m0')
+      await sim.run(100)
+      expect(await sim.call('m0', () => treeOf(root))).toEqual(treeOf(copy))
+      expect(await sim.call('m1', () => treeOf(root))).toEqual(shipped)
+      expect(withTimes()).toEqual(before)
+    })
+    await fc.assert(property, { numRuns: IS_FULL ? 1000 : 40 })
+  },
+)

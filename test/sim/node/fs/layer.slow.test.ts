@@ -121,7 +121,8 @@ describe('The writable layer', () => {
     ]
     const copyAll = async (root: string, cp: typeof simulated) => {
       const outcomes = []
-      for (const [from, to, options] of copies) outcomes.push(await outcomeOf(() => cp(join(root, from), join(root, to), options)))
+      for (const [from, to, options] of copies)
+        outcomes.push(await outcomeOf(() => cp(join(root, from), join(root, to), options)))
       return [outcomes, list(root), ['d/a', 'd/e/b', 'new/d/a'].map((name) => read(join(root, name)))]
     }
     const files = { f: 'f', 'd/a': 'a', 'd/e/b': 'b' }
@@ -137,7 +138,11 @@ describe('The writable layer', () => {
     await sim.call('m0', async () => {
       using one = fs.mkdtempDisposableSync('t')
       await using other = await fs.promises.mkdtempDisposable('t')
-      const files = [fs.mkstempSync(`${one.path}/`), await promisify(fs.mkstemp)(`${one.path}/`), await fs.promises.mkstemp(`${other.path}/`)]
+      const files = [
+        fs.mkstempSync(`${one.path}/`),
+        await promisify(fs.mkstemp)(`${one.path}/`),
+        await fs.promises.mkstemp(`${other.path}/`),
+      ]
       for (const { fd, handle } of files) fs.writeSync(fd ?? handle.fd, 'a')
       expect(files.map(({ path }) => read(path))).toEqual(['a', 'a', 'a'])
     })
@@ -187,8 +192,14 @@ describe('process.chdir', () => {
       expect(() => read('none')).toThrow("open 'none'")
       expect(fs.readdirSync('.', { withFileTypes: true })).toMatchObject([{ name: 'name', parentPath: '.' }])
     })
-    expect([await sim.call('m0', names), await sim.call('m1', names), process.cwd()]).toEqual(['inner,inner', 'outer,outer', before])
-    expect(await sim.call('m1', () => [process.chdir('/data'), fs.writeFileSync('a', 'b'), read('/data/a')][2])).toBe('b')
+    expect([await sim.call('m0', names), await sim.call('m1', names), process.cwd()]).toEqual([
+      'inner,inner',
+      'outer,outer',
+      before,
+    ])
+    expect(await sim.call('m1', () => [process.chdir('/data'), fs.writeFileSync('a', 'b'), read('/data/a')][2])).toBe(
+      'b',
+    )
   })
 
   it('works after the test has cached process.cwd, as graceful-fs does', async ({ onTestFinished }) => {
@@ -206,7 +217,11 @@ describe('A watcher', () => {
     ['watch', 'const watcher = fs.watch(file, console.log)', 'watcher.close()'],
     ['watch with a signal', 'fs.watch(file, { signal }, console.log)', 'abort.abort()'],
     ['watchFile', 'fs.watchFile(file, console.log)', 'fs.unwatchFile(file, console.log)'],
-    ['promises.watch', 'assert.rejects(fs.promises.watch(file, { signal }).next(), { code: "ABORT_ERR" })', 'abort.abort()'],
+    [
+      'promises.watch',
+      'assert.rejects(fs.promises.watch(file, { signal }).next(), { code: "ABORT_ERR" })',
+      'abort.abort()',
+    ],
   ])('of %s reports nothing, warns once and keeps its process alive', async (_, start, stop) => {
     const entry = `const fs = require('fs'), assert = require('assert'), file = __filename
       const abort = new AbortController(), { signal } = abort

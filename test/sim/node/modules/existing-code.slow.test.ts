@@ -58,7 +58,11 @@ describe('A module that a program wrote', () => {
     await using sim = await deployed(project(SHIPPED))
     const outcomes = await sim.call('m0', async ({ require, load }) => {
       fs.renameSync('shipped.js', 'moved.js')
-      return [require('./moved').name, await outcomeOf(() => require('./shipped')), await outcomeOf(() => load('./shipped.js'))]
+      return [
+        require('./moved').name,
+        await outcomeOf(() => require('./shipped')),
+        await outcomeOf(() => load('./shipped.js')),
+      ]
     })
     expect(outcomes).toEqual(['shipped', 'MODULE_NOT_FOUND', 'ERR_MODULE_NOT_FOUND'])
   })
@@ -93,7 +97,12 @@ it.each([
   await using sim = await deployed(root, { entry })
   const urlOf = (name: string) => pathToFileURL(join(root, name)).href
   const found = await sim.call('m0', ({ require, load }) => {
-    const requests = [[load, urlOf('config.js')], [load, './config.js'], [require, join(root, 'config.js')], [load, urlOf('built.js')]]
+    const requests = [
+      [load, urlOf('config.js')],
+      [load, './config.js'],
+      [require, join(root, 'config.js')],
+      [load, urlOf('built.js')],
+    ]
     return Promise.all(requests.map(([get, name]) => outcomeOf(async () => (await get(name)).from)))
   })
   expect(found).toEqual(expected)
