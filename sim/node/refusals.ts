@@ -17,15 +17,20 @@ const GUARDS: readonly Guard[] = [
   }),
 ]
 
+const CHANNELS = [
+  ['MessageChannel', 'message channel'],
+  ['BroadcastChannel', 'broadcast channel'],
+] as const
+
 export function patchRefusals(): void {
   for (const start of GUARDS) start()
   patchChildren()
   answer(process, 'umask', ({ host }, [mask]) =>
     mask === undefined ? UMASK : host.refuse('process.umask', 'pass a mode when you create a file'),
   )
-  for (const name of ['MessageChannel', 'BroadcastChannel'] as const) {
+  for (const [name, facility] of CHANNELS) {
     patchConstructor([...GLOBALS, workerThreads], name, ({ host }) => {
-      throw host.deny(name)
+      throw host.deny(facility)
     })
   }
   patchReport()

@@ -93,7 +93,8 @@ export class Services<M, S> {
 
   /** By host name: the services that are ready and whose process runs. */
   present(): ReadonlyMap<string, S> {
-    const present = new Map([...this.#services].filter(([, hosted]) => hosted.present).map(([name, hosted]) => [name, hosted.service]))
+    const present = new Map<string, S>()
+    for (const [name, hosted] of this.#services) if (hosted.present) present.set(name, hosted.service)
     this.#mostPresent = Math.max(present.size, this.#mostPresent ?? 0)
     return present
   }

@@ -17,6 +17,6 @@ export function patchAddons(): void {
   replace(mainProcess, 'dlopen', (original, self, given) => {
     // All hosts share the addon, and the listeners that it creates as it loads.
     runHandler(() => Reflect.apply(original, self, given))
-    orderResults(Object(Object(given[0]).exports) as object)
+    orderResults(Object(Object(given[0]).exports) as object, String(given[1]))
   })
 }

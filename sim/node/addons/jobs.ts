@@ -117,12 +117,27 @@ export class Job {
     const { addon, type } = this.#origin
     this.#origin.kind = 'listener'
     this.finish()
-    warnOnce(
-      `listener of ${addon}`,
-      `${this.owner.name} used ${addon}, which calls back in real time (${type}). The simulation does not wait for it, ` +
-        'so a run that depends on it may not repeat. Turn that feature off in simulations, or replace it with a stub.',
-    )
+    warnOfRealTime(this.owner.name, addon, type)
   }
+}
+
+/** For jobs that Node does not know, and whose IDs must differ from its own. */
+let unreportedId = 0
+
+/** Waits for a promise for which Node has reported no job. Neon, for one, sends all results through a single channel. */
+export function jobOfPromise(owner: CodeOwner, type: string, promise: Promise<unknown>): Job {
+  const job = new Job(owner, --unreportedId, type)
+  const settled = (): void => job.onCallback()
+  promise.then(settled, settled)
+  return job
+}
+
+export function warnOfRealTime(host: string, addon: string, type: string): void {
+  warnOnce(
+    `listener of ${addon}`,
+    `${host} used ${addon}, which calls back in real time (${type}). The simulation does not wait for it, ` +
+      'so a run that depends on it may not repeat. Turn that feature off in simulations, or replace it with a stub.',
+  )
 }
 
 function originOf(type: string): Origin {

@@ -27,8 +27,8 @@ export type Facility =
   | 'child process'
   | 'inspector'
   | 'module hooks'
-  | 'MessageChannel'
-  | 'BroadcastChannel'
+  | 'message channel'
+  | 'broadcast channel'
   | 'terminal'
 
 interface Denial {
@@ -91,8 +91,8 @@ export const FACILITIES: Readonly<Record<Facility, Denial>> = {
     remedy: 'compile the program first if they compile it, or turn off the instrumentation that registers them',
     code: 'ERR_ACCESS_DENIED',
   },
-  MessageChannel: { text: 'a MessageChannel', remedy: USE_EMITTER, code: 'ERR_ACCESS_DENIED' },
-  BroadcastChannel: { text: 'a BroadcastChannel', remedy: USE_EMITTER, code: 'ERR_ACCESS_DENIED' },
+  'message channel': { text: 'a MessageChannel', remedy: USE_EMITTER, code: 'ERR_ACCESS_DENIED' },
+  'broadcast channel': { text: 'a BroadcastChannel', remedy: USE_EMITTER, code: 'ERR_ACCESS_DENIED' },
   terminal: {
     text: 'a real terminal',
     remedy: 'write to stdout, and set COLUMNS and LINES in the environment if its size is needed',
