@@ -19,6 +19,7 @@ const COMMITS = {
   '0.9': 'a86616b84602c98430cbae47b4fb36abbb0fd45b',
   '0.10': 'a266299137c9222c8cf9ce603a38b8a1349255c6',
   '0.11': '51500b8f6348cafbf6d6953e6c19415d78e4b156',
+  '0.12': '804de028f0948bb7a74d03c25db7854c7b62f5eb',
 } as const
 
 export type Release = keyof typeof COMMITS

@@ -56,6 +56,14 @@ const SINCE_0_11 = `${SINCE_0_7}
   // @ts-expect-error
   await fakePool.run(() => {}, { retry: 3 })`
 
+const SINCE_0_12 = `${SINCE_0_11}
+  import type { ClusterPool, NamedPoolStats, PoolPeer } from 'rollcall'
+  const named = cluster.pool({ name: 'price', endpoint: ({ host }) => host, keepFailedMs: text })
+  const peers: PoolPeer[] = named.peers().map(({ member, endpoint, setAside }) =>
+    ({ member, endpoint, setAside, openCalls: 0, calls: 0, failures: 0 }))
+  const listingPool: ClusterPool = { ...fakePool, peers: () => peers }
+  const countedByName: NamedPoolStats = { ...counted, rejected: 0, peers: 1 }`
+
 export const DOUBLES = {
   '0.3': `${COMMON}
     type Count = number | undefined
@@ -114,4 +122,5 @@ export const DOUBLES = {
   '0.9': SINCE_0_7,
   '0.10': SINCE_0_7,
   '0.11': SINCE_0_11,
+  '0.12': SINCE_0_12,
 } as const

@@ -129,6 +129,13 @@ const SINCE_0_11 = {
   'guide/no-call-fails.mjs': /^$/,
 }
 
+const SINCE_0_12 = {
+  ...SINCE_0_11,
+  'guide/configurations.js': /^$/,
+  'guide/pool-peers.js': /^price-1: 20 calls, 0 failures, healthy\nprice-2: .* set aside for Error: status 500\n$/,
+  'roles/faults-test.js': /pass 2\n/,
+}
+
 /** The examples that end by themselves, and what they must print. */
 const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.1': { ...SINCE_0_1, ...UNTIL_0_2, 'keys.js': /worker-1 rotated[^]*joined: false dropped by api-1: true/ },
@@ -148,6 +155,7 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.9': SINCE_0_9,
   '0.10': SINCE_0_10,
   '0.11': SINCE_0_11,
+  '0.12': SINCE_0_12,
 }
 
 /** The programs of a release, without those that a later release runs unchanged and with the same expectation. */

@@ -4,7 +4,15 @@ import { parsePeers } from '../../src/runtime/saved-peers/format.ts'
 import { missingFields } from './fields.ts'
 import { LIMIT, load, type Release, RELEASES, since } from './releases.ts'
 import { type Files, filesIn, readArchive } from './stored/archive.ts'
-import { FIREWALL_SWARM, keyFilesWith, OTHER_KEY, ROLLOUT_SWARM, SERVICE_SWARM, SWARM } from './stored/inputs.ts'
+import {
+  FIREWALL_SWARM,
+  keyFilesWith,
+  OTHER_KEY,
+  ROLLOUT_SWARM,
+  SERVICE_SWARM,
+  SLOW_SWARM,
+  SWARM,
+} from './stored/inputs.ts'
 import { scenarioKindsOf } from './stored/scenarios.ts'
 import { saved, simulate } from './stored/simulator.ts'
 
@@ -29,6 +37,13 @@ const MERGED = [
     first: '0.11',
     name: 'firewall',
     second: `${FIREWALL_SWARM} --seeds 3..4`,
+    expected: { worlds: 4 },
+  },
+  {
+    title: 'slow services under a steady load',
+    first: '0.12',
+    name: 'slow',
+    second: `${SLOW_SWARM} --seeds 3..4`,
     expected: { worlds: 4 },
   },
 ] as const

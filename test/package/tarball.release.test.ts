@@ -12,7 +12,7 @@ const CHUNKS = ['dist/src/library.js', 'dist/sim/simulator.js', 'dist/sim/node/a
 const THREAD = 'dist/src/net/thread/entry.js'
 
 /** The size that `npm pack` reports. */
-const LAST_TARBALL = { release: '0.11', bytes: 3_093_832 }
+const LAST_TARBALL = { release: '0.12', bytes: 3_077_835 }
 
 describe('The tarball', () => {
   const project = new Project()
@@ -40,7 +40,7 @@ describe('The tarball', () => {
   })
 
   it('holds nothing else: no tests, no settings of tools', () => {
-    const belongs = /^(?:LICENSE|(?:README|CHANGELOG)\.md|package\.json|dist\/(?:src|sim)\/.*\.(?:js|js\.map|d\.ts)|(?:src|sim)\/.*\.(?:ts|md|svg)|examples\/.*)$/
+    const belongs = /^(?:LICENSE|(?:README|CHANGELOG)\.md|package\.json|dist\/(?:src|sim)\/.*\.(?:c?js|js\.map|d\.ts)|(?:src|sim)\/.*\.(?:ts|md|svg)|examples\/.*)$/
     expect(paths.filter((path) => !belongs.test(path) || /\.test\.|tsbuildinfo|\.tgz$/.test(path))).toEqual([])
   })
 
@@ -75,7 +75,7 @@ describe('The tarball', () => {
 
   it('holds nothing in its build that has no source: no leftover of an earlier one', () => {
     const built = paths.filter((path) => path.startsWith('dist/') && !CHUNKS.some((chunk) => path.startsWith(chunk)))
-    expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map)$/, '.ts'))))).toEqual([])
+    expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map|(?:\.copy)?\.cjs)$/, '.ts'))))).toEqual([])
   })
 
   it('holds every module that another one needs, and exactly the declarations that its entries lead to', () => {

@@ -65,6 +65,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.9': [],
   '0.10': [],
   '0.11': [],
+  '0.12': [],
 }
 
 /** The suites import nothing else of the package. */

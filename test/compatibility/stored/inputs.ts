@@ -6,12 +6,15 @@ export const SWARM = 'swarm --members 3..3 --workers 1 --kinds crash --replays 0
 export const SERVICE_SWARM = `${SWARM} --service service.mjs`
 export const ROLLOUT_SWARM = 'swarm --workers 1 --replays 0 --service rollout.mjs'
 export const FIREWALL_SWARM = 'swarm --workers 1 --replays 0 --service firewall.mjs'
+export const SLOW_SWARM = 'swarm --workers 1 --replays 0 --service slow.mjs'
 
 const MODULES = {
   'service.mjs': 'export default { service() {} }',
   'rollout.mjs':
     "export default { service() {}, members: 3, faults: ['deploy', 'partial-partition'], rollout: { maxUnavailable: 1 } }",
   'firewall.mjs': "export default { service() {}, members: 3, faults: ['firewall'] }",
+  'slow.mjs':
+    "export default { service() {}, call: () => 1, members: 3, faults: ['slow-service'], calls: ['read'], callsPerSecond: 2 }",
 }
 
 const EDITED = `\ufeff{ // edited by hand

@@ -54,6 +54,16 @@ function harsh(release: Release) {
   return { generator: 'targeted', kinds: load(release, './dist/sim/scenario/constraints.js').HARSH_FAULTS }
 }
 
+/** The scenarios with this theme in the first 400 seeds of a harsh search. */
+function harshTheme(theme: string): Kind['write'] {
+  return (release) => {
+    const { turnsOf } = load(release, './dist/sim/scenario/turns.js')
+    const worlds = { ...harsh(release), isProperty: true }
+    const turns = seeds(400).flatMap((seed) => turnsOf(seed, { faults: worlds.kinds }))
+    return turns.filter((turn) => turn.theme === theme).map((turn) => swarmText(release, worlds, turn))
+  }
+}
+
 export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
   generated: {
     since: '0.1',
@@ -95,6 +105,8 @@ export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
       ),
     replays: ['"restart"'],
   },
+  'slow-service': { since: '0.12', write: propertyWith('slow-service'), replays: ['"slow-service"'] },
+  'reused-address': { since: '0.12', write: harshTheme('reused-address'), replays: ['"restart"'] },
 }
 
 export function scenarioKindsOf(release: Release): [folder: string, kind: Kind][] {

@@ -13,7 +13,7 @@ import { join } from 'node:path'
 import { output } from '../../package/packed.ts'
 import { cli, load, programOf, type Release, RELEASES, since } from '../builds.ts'
 import { type Files, writeArchive } from './archive.ts'
-import { FIREWALL_SWARM, keyFilesWith, ROLLOUT_SWARM, SERVICE_SWARM, SWARM, writeInputs } from './inputs.ts'
+import { FIREWALL_SWARM, keyFilesWith, ROLLOUT_SWARM, SERVICE_SWARM, SLOW_SWARM, SWARM, writeInputs } from './inputs.ts'
 import { scenarioKindsOf } from './scenarios.ts'
 
 /** The files with the output of `rollcall-sim ... --json`, in the order in which they are made. */
@@ -32,6 +32,9 @@ const OUTPUTS: readonly (readonly [since: Release, file: string, command: string
   ['0.11', 'firewall-1.json', `${FIREWALL_SWARM} --seeds 1..2`],
   ['0.11', 'firewall-2.json', `${FIREWALL_SWARM} --seeds 3..4`],
   ['0.11', 'firewall-merged.json', 'merge firewall-1.json firewall-2.json'],
+  ['0.12', 'slow-1.json', `${SLOW_SWARM} --seeds 1..2`],
+  ['0.12', 'slow-2.json', `${SLOW_SWARM} --seeds 3..4`],
+  ['0.12', 'slow-merged.json', 'merge slow-1.json slow-2.json'],
 ]
 
 function scenarios(release: Release): Files {
