@@ -8,6 +8,7 @@ import {
 } from '../checks.ts'
 import { DEPRECATED_FIELDS, type DeprecatedOptions, withoutExpert } from '../deprecated.ts'
 import { mayHoldKey, OVERLONG, RollcallError } from '../errors.ts'
+import { refuseWrapped } from '../input/wrapped.ts'
 import { bareHost, hostAmbiguity, seedList } from '../input/address.ts'
 import { keyList } from '../input/keys.ts'
 import { durationMs, fieldsOf, listOf, type Normalizer, numeric, optionsOf, trueOrFalse, type WithText, wordOf } from '../input/normalize.ts'
@@ -325,6 +326,8 @@ export function settingProblems(options: ProtocolOptions, others: Fields = {}): 
  */
 export function resolveOptions<M, D = unknown>(written: unknown): ResolvedOptions<M, D> {
   if (!isObject(written)) throw new RollcallError('ROLLCALL_OPTIONS', `the options must be an object, such as { name: "api-1" }; got ${printed(written)}`)
+  refuseWrapped('the options', written)
+  refuseWrapped('advertise', written['advertise'])
   const options = normalizeOptions(written) as BaseOptions & Partial<Pick<ResolvedOptions<M, D>, 'metadata' | 'readMetadata' | 'readMessage' | 'readPresence' | 'admit'>>
   const problems = [...settingProblems(options, FIELDS), ...discoveryConflicts(options)]
   const sealed = keyOptionsOf(options, problems)
