@@ -64,7 +64,7 @@ export function isHost(value: unknown): value is string {
   if (typeof value !== 'string') return false
   switch (isIP(value)) {
     case 4: // has one spelling, isIP refuses leading zeros
-      return isSingle(Number.parseInt(value, 10))
+      return isSingle(Number.parseInt(value, 10)) && value !== '255.255.255.255'
     case 6:
       return value !== '::' && !/^ff..:|[.%]/.test(value) && new SocketAddress({ address: value, family: 'ipv6' }).address === value
     default:
@@ -72,9 +72,9 @@ export function isHost(value: unknown): value is string {
   }
 }
 
-/** By the first number of an IPv4 address: 0 is this network, 224 to 239 are multicast, the rest is reserved or broadcast. */
+/** By the first number of an IPv4 address: 0 is this network, and 224 to 239 are multicast. Some clouds give pods those above. */
 function isSingle(first: number): boolean {
-  return first > 0 && first < 224
+  return first > 0 && (first < 224 || first > 239)
 }
 
 /** A counter that may exceed 32 bits: any unsigned integer that a double holds exactly. */

@@ -86,7 +86,7 @@ describe('An id', () => {
 
 describe('A host in a message', () => {
   it.each([
-    '10.0.3.7', '127.0.0.1', '1.0.0.0', '223.255.255.255',
+    '10.0.3.7', '127.0.0.1', '1.0.0.0', '223.255.255.255', '240.0.0.1', '255.255.255.254',
     '::1', '2001:db8::1', '2001:db8:0:1:1:1:1:1', 'fe80::1', 'fd00::', '1:2:3:4:5:6:7:8', 'ff::1',
   ])('may be %s', (host) => {
     expect(isHost(host)).toBe(true)
@@ -103,7 +103,7 @@ describe('A host in a message', () => {
     ['a zone', 'fe80::1%eth0'], ['IPv4 in IPv6', '::ffff:10.0.3.7'], ['IPv4 in IPv6, in hexadecimal', '::ffff:a00:307'],
     ['IPv4 at the end of IPv6', '::10.0.3.7'],
     ['all addresses', '0.0.0.0'], ['this network', '0.1.2.3'], ['all IPv6 addresses', '::'],
-    ['a group', '224.0.0.1'], ['the last group', '239.255.255.255'], ['an IPv6 group', 'ff02::1'], ['reserved', '240.0.0.1'],
+    ['a group', '224.0.0.1'], ['the last group', '239.255.255.255'], ['an IPv6 group', 'ff02::1'],
     ['everybody', '255.255.255.255'],
   ])('is not %s: %s', (_what, host) => {
     expect(isHost(host)).toBe(false)
