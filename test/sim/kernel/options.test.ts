@@ -95,6 +95,18 @@ it('checkProperty ignores the helpers of a class whose service is a field, and k
   await expect(checkProperty(new Broken())).rejects.toThrow('an inherited invariant')
 })
 
+it("checkProperty uses a class's getter of faults although its service is a field", async () => {
+  class Property {
+    runs = 1
+    members = 2
+    service = () => ({})
+    get faults() {
+      return ['vanish']
+    }
+  }
+  expect(Object.keys((await checkProperty(new Property())).faults)).toEqual(['vanish'])
+})
+
 it('checkProperty uses the options of an Object.create base', async () => {
   const property = Object.assign(Object.create({ members: 1, runs: 2 }), { service: () => ({}) })
   expect(await checkProperty(property)).toMatchObject({ runs: 2 })
