@@ -116,7 +116,11 @@ describe('The metrics', () => {
     const { cluster } = await poolWorld(1)
     const stats = { ...cluster.stats(), pools: { calls: 9, failures: 8, retries: 7, setAside: 6 } }
     for (const { labelNames, samples } of metricFamilies())
-      for (const { labels } of samples(stats)) expect(Object.keys(labels)).toEqual(labelNames)
+      for (const { labels } of samples(stats)) {
+        expect(Object.getOwnPropertyNames(labels)).toEqual(labelNames)
+        expect(Object.values(labels)).not.toContain('')
+        if (labelNames.includes('pool')) expect(labels.pool).toBe('')
+      }
     expect(prometheusText(stats)).toContain('\nrollcall_pool_calls_total 9\n')
   })
 
