@@ -5,7 +5,7 @@
  * a median by weight, so a comparison never takes the calls away from more than half of the pool.
  */
 import { type Half, weightedMedian } from './median.ts'
-import type { TimedTry, TrackRecord } from './track-record.ts'
+import type { Durations, TimedTry, TrackRecord } from './track-record.ts'
 
 /** Stands for `times * base + plus`. The second term keeps noise from counting where the base is near 0. */
 interface Limit {
@@ -28,6 +28,12 @@ const OVERLOAD_MS: Limit = { times: 2, plus: 50 }
 
 /** A shorter rise of the durations may be a stall that all peers share. */
 const LEAST_QUEUEING_MS = 1000
+
+/**
+ * Shares of the timeout. Beyond them, a queue would reach the timeout before {@link OVERLOAD_MS} shows it. The limit for the
+ * shortest call tells a queue from a long tail.
+ */
+const NEAR_TIMEOUT = { longest: 1 / 2, shortest: 1 / 8 }
 
 /** Each test of whether the others can do without an outlier overloads them again, so such tests are rare. */
 export const NEEDED_FOR_MS = 60_000
@@ -76,6 +82,7 @@ interface Norm {
   readonly shortestMs: number
   readonly longestMs: number
   readonly longestKeylessMs: number
+  readonly isNearTimeout: boolean
 }
 
 export class Comparison {
@@ -123,7 +130,7 @@ export class Comparison {
     const isQueueing = this.#norm.shortestMs > limitOf(OVERLOAD_MS, this.#baseline.shortestMs)
     const isShedding = this.#norm.failureShare > limitOf(OVERLOAD_FAILURES, this.#baseline.failureShare)
     this.#queueingSince = isQueueing ? (this.#queueingSince ?? now) : undefined
-    if (isShedding || now - (this.#queueingSince ?? now) >= LEAST_QUEUEING_MS)
+    if (isShedding || this.#norm.isNearTimeout || now - (this.#queueingSince ?? now) >= LEAST_QUEUEING_MS)
       this.#allNeededUntil = now + NEEDED_FOR_MS
   }
 
@@ -150,16 +157,20 @@ export class Comparison {
    * Whether a try that its caller has aborted shows a hung peer. Callers also abort on purpose, so the try must have been slow,
    * and for a whole timeout only other peers must have answered.
    */
-  isOverdue({ durations: own, silentSince = Infinity }: TrackRecord, aborted: TimedTry, timeoutMs: number): boolean {
+  isOverdue({ durations: own, silentSince = Infinity }: TrackRecord, aborted: TimedTry): boolean {
     const { longestMs } = this.#norm
     const usualMs = Math.max(longestMs, own.longestMs ?? UNKNOWN_PEER_FACTOR * longestMs)
     const wasSlow = aborted.endedAt - aborted.startedAt > limitOf(SLOW_MS, usualMs)
-    return wasSlow && this.#answeredAt - silentSince >= timeoutMs
+    return wasSlow && this.#answeredAt - silentSince >= aborted.timeoutMs
   }
 }
 
 function limitOf({ times, plus }: Limit, base: number): number {
   return times * base + plus
+}
+
+function isNearTimeout({ isFull, timeoutShares: shares }: Durations): boolean {
+  return isFull && Math.max(...shares) > NEAR_TIMEOUT.longest && Math.min(...shares) > NEAR_TIMEOUT.shortest
 }
 
 /** Only the peers that get calls count. Those of a worse rank get none, and may have crashed with a clean record. */
@@ -178,5 +189,6 @@ function normOf(all: readonly Compared[], now: number): Norm {
     // Of two halves the slower one counts, since a fast reply may be an empty one.
     longestMs: typical('upper', (record) => record.durations.longestMs),
     longestKeylessMs: typical('upper', (record) => record.keylessDurations.longestMs),
+    isNearTimeout: typical('upper', (record) => Number(isNearTimeout(record.durations))) === 1,
   }
 }

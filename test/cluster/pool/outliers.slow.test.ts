@@ -56,6 +56,25 @@ describe('A peer that fails a third of its calls', () => {
     expect(all.between(6000).lost).toBeLessThan(0.02)
   })
 
+  it('is avoided although a long tail of calls comes near the timeout', async () => {
+    const { play, reply, random } = await trafficWorld(3, { timeoutMs: 2000 })
+    const serve = (peer) => reply(random() < 0.1 ? 1300 : 5, peer === A ? 1 / 3 : 0)
+    expect((await play({ perSecond: 20, forMs: 60_000 }, serve)).between(25_000).lost).toBeLessThan(0.04)
+  })
+
+  it.each([
+    ['the pool', { timeoutMs: 2000 }, {}],
+    ['the call', {}, { timeoutMs: 2000 }],
+  ])('returns before queues at the others reach the timeout of %s', async (_, options, runOptions) => {
+    const { play, reply } = await trafficWorld(3, options)
+    const failureShare = flaky(A, 3)
+    // Less than twice as long, so only the timeout makes this an overload.
+    const serve = (peer, { atMs }) => reply(atMs < 30_000 ? 700 : 1100, failureShare(peer))
+    const all = await play({ perSecond: 20, forMs: 45_000 }, serve, () => runOptions)
+    expect(all.between(20_000, 30_000).shares()[0]).toBeLessThan(0.2)
+    expect(all.between(35_000).shares()[0]).toBeGreaterThan(0.3)
+  })
+
   it('starts with a short backoff, although an earlier fault had a long one', async () => {
     const { sim, play, reply, stats } = await trafficWorld(3)
     await play({ perSecond: 10, forMs: 33_000 }, (peer) => reply(5, Number(peer === A)))
@@ -188,6 +207,18 @@ describe('A peer that is many times slower', () => {
     expect(all.between(0, 30_000).shares()).toEqual(even)
     expect(all.between(45_000, 120_000).shares()[0]).toSatisfy((share) => share > 0 && share < 0.06)
     expect(all.between(155_000).shares()).toEqual(even)
+  })
+
+  it.each([
+    ['has left', 'leave', undefined],
+    ['is suspected', 'vanish', 'suspect'],
+  ])('gets no part of a burst once it %s', async (_, how, state) => {
+    const { sim, cluster, pool, play, reply, sleep } = await trafficWorld(4, {}, () => ({}))
+    await play({ perSecond: 5, forMs: 10_000 }, (peer) => reply(peer === A ? 150 : 5))
+    sim[how](A)
+    await sim.runUntil(() => cluster.member(A)?.state === state)
+    const burst = Array.from({ length: 30 }, () => pool.run((peer) => sleep(5, peer)))
+    expect(new Set(await sim.settle(Promise.all(burst)))).toEqual(new Set(PEERS.slice(1, 4)))
   })
 
   it('keeps its keys', async () => {

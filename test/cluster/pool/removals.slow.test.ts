@@ -1,6 +1,6 @@
 /** What becomes of a peer and its calls when the member list removes it. */
 import { describe, expect, it } from 'vitest'
-import { CALLER, fail, never, PEERS, trafficWorld } from './world.ts'
+import { CALLER, coded, fail, never, PEERS, trafficWorld } from './world.ts'
 
 const [A, B, C] = PEERS
 const KEEP = { keepFailedMs: 300_000, timeoutMs: 2000 }
@@ -73,6 +73,19 @@ describe('A call that may be repeated', () => {
     expect(await sim.settle(call, { withinMs: 15_000 })).toMatchObject(EMPTY)
     await sim.settle(pool.close(), { withinMs: 1001 })
     expect(clients.closed).toBe(1)
+  })
+
+  const TIMEOUT = { code: 'ROLLCALL_TIMEOUT' }
+  it.each([
+    ["at the pool's timeout, for the fallback", true, undefined, { ...EMPTY, cause: TIMEOUT }],
+    ["at its client's timeout, for the fallback", true, 'ETIMEDOUT', { ...EMPTY, cause: { code: 'ETIMEDOUT' } }],
+    ['with the error that the peer has replied', true, 'status 500', { code: 'status 500' }],
+    ['with a timeout if retry refuses the removal', ({ code }) => code !== EMPTY.code, undefined, TIMEOUT],
+  ])('and has waited at a removed peer ends %s', async (_, retry, code, expected) => {
+    const { sim, run, sleep } = await removalWorld(1, { timeoutMs: 30_013 })
+    sim.vanish(A)
+    const call = code === undefined ? never : () => sleep(20_013).then(() => Promise.reject(coded(code)))
+    expect(await run(call, { retry })).toMatchObject(expected)
   })
 
   it('goes on without a timeout at the only peer, if that stalls while it drains', async () => {
@@ -187,6 +200,18 @@ describe('With keepFailedMs', () => {
     await untilListed(1)
     await sim.run(1)
     expect(clients.closed).toBe(2)
+  })
+
+  it('a peer goes when another member takes its address', async () => {
+    const { sim, pool, cluster, untilListed } = await removalWorld(1, KEEP)
+    const { host, address } = cluster.member(A)
+    sim.vanish(A)
+    await untilListed(0)
+    sim.addresses(A, ['10.9.9.9'])
+    sim.add(B)
+    sim.addresses(B, [host])
+    await untilListed(1)
+    expect(pool.peers()).toMatchObject([{ member: { name: B, address } }])
   })
 
   it('a crashed peer gets no call beside listed ones, and does not count in the comparison', async () => {

@@ -138,18 +138,19 @@ class Run {
   }
 
   #serve(backend: number, reply: Reply, random: Random): Promise<void> {
-    const [{ queue }, { now }] = [this.#situation, this.#sim]
+    const [{ queue, workers = 1 }, { now }] = [this.#situation, this.#sim]
     if (reply === 'error') return this.#fail()
     if (reply === 'hang') return new Promise(() => {})
     if ('waitMs' in reply) return this.#until(now + reply.waitMs)
     const workMs = reply.workMs * (0.5 + fraction(random))
-    if (queue === undefined) return this.#until(now + workMs)
+    const endAt = (atMs: number) => (reply.fails ? this.#until(atMs).then(() => this.#fail()) : this.#until(atMs))
+    if (queue === undefined) return endAt(now + workMs)
 
     const ends = (this.#queues[backend] ?? []).filter((at) => at > now)
-    if (ends.length > queue) return this.#fail()
-    const end = (ends.at(-1) ?? now) + workMs
-    this.#queues[backend] = [...ends, end]
-    return this.#until(end)
+    if (ends.length >= queue + workers) return this.#fail()
+    const end = (ends.at(-workers) ?? now) + workMs
+    this.#queues[backend] = [...ends, end].sort((one, other) => one - other)
+    return endAt(end)
   }
 
   async #fail(): Promise<never> {

@@ -10,7 +10,11 @@ export interface Try {
 }
 
 /** Work takes from half to one and a half times `workMs`, and needs the backend's worker. A wait needs none. */
-export type Reply = 'error' | 'hang' | { readonly workMs: number } | { readonly waitMs: number }
+export type Reply =
+  | 'error'
+  | 'hang'
+  | { readonly workMs: number; readonly fails?: boolean }
+  | { readonly waitMs: number }
 
 export type Change = { readonly second: number } & (
   | { readonly type: 'add' | 'block-gossip' | 'heal' }
@@ -26,8 +30,10 @@ export interface Situation {
   readonly perSecond: number
   readonly seconds: number
   readonly reply: (attempt: Try) => Reply
-  /** Each backend has one worker, and refuses a call if so many wait for it. Default: any number of workers. */
+  /** A backend refuses a call if so many wait for a worker. Default: any number of workers. */
   readonly queue?: number
+  /** Of each backend that has a queue. Default: 1. */
+  readonly workers?: number
   /** The share of the requests that no backend can serve, and what they get. They are not scored. */
   readonly bad?: { readonly share: number; readonly reply: Reply }
   readonly changes?: readonly Change[]

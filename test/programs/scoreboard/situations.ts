@@ -94,6 +94,19 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
     seconds: 90,
     reply: ({ backend, chance }) => (backend === 0 && chance(0.2) ? 'error' : work(40)),
   },
+  'one fails a fifth, and is needed, long calls, retry': {
+    ...QUEUEING,
+    backends: 3,
+    workers: 4,
+    perSecond: 18,
+    seconds: 900,
+    retry: true,
+    reply: ({ backend, second, chance }) => ({ workMs: 500, fails: backend === 0 && second > 20 && chance(0.2) }),
+  },
+  'one fails a third, long tail near the timeout': {
+    ...FLAKY,
+    reply: (attempt) => (attempt.chance(0.05) ? { waitMs: 1300 } : FLAKY.reply(attempt)),
+  },
   'one hangs, callers abort at 1 s, keys': { ...HUNG, timeoutMs: 10_000, abortAfterMs: 1000, hasKeys: true },
   'one hangs, a call every 10 s': { ...HUNG, perSecond: 0.1, seconds: 1200 },
   'one is 50 times as slow, 20 callers': {
