@@ -229,7 +229,20 @@ it('PoolRejectsCalls fires while all workers are down, and resolves', async () =
     sim.at(71_000, () => sim.leave(worker))
     sim.at(433_000, () => sim.add(podName(3 + index)))
   }
-  await expectTimeline(sim, { 60: [], 270: ['PoolRejectsCalls'], 420: ['PoolRejectsCalls'], 780: [] })
+  const both = ['PoolEmpty', 'PoolRejectsCalls']
+  await expectTimeline(sim, { 60: [], 270: both, 420: both, 780: [] })
+})
+
+it.each([
+  ['fires although readiness has stopped the calls, and resolves', 733_000, ['PoolEmpty']],
+  ['stays silent while all workers are recreated', 161_000, []],
+])('PoolEmpty %s', async (_, backAtMs, alerts) => {
+  await using sim = await frontEnd({ isBusy: (second) => second < 71 })
+  for (const [index, worker] of podNames(3).entries()) {
+    sim.at(71_000, () => sim.leave(worker))
+    sim.at(backAtMs, () => sim.add(podName(3 + index)))
+  }
+  await expectTimeline(sim, { 150: [], 240: alerts, 720: alerts, 840: [] })
 })
 
 it('PoolAvoidsPeer fires while one worker fails, although no call is rejected, and resolves', async () => {
