@@ -4,13 +4,14 @@ import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, ownersOf } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
+const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY, HTTP_PORT = 8080 } = process.env
 const cluster = new Cluster({
   cluster: ROLLCALL_CLUSTER,
   name: NAME,
   host: HOST,
   port: UDP_PORT,
   seeds: ROLLCALL_SEEDS,
+  keys: ROLLCALL_KEY,
   leaveOn: ['SIGINT', 'SIGTERM'],
 })
 cluster.on('warning', (warning) => console.warn(warning.message))

@@ -11,6 +11,7 @@ const {
   UDP_PORT,
   ROLLCALL_CLUSTER,
   ROLLCALL_SEEDS,
+  ROLLCALL_KEY,
   DRAIN_MS = 7000,
 } = process.env
 const cluster = new Cluster({
@@ -18,6 +19,7 @@ const cluster = new Cluster({
   host: HOST,
   port: UDP_PORT,
   seeds: ROLLCALL_SEEDS,
+  keys: ROLLCALL_KEY,
   metadata: { draining: false },
 })
 cluster.on('warning', (warning) => console.warn(warning.message))

@@ -1,5 +1,6 @@
 /** Replaces pool-fetch.mjs, with a gRPC channel for each peer. */
 // #region grpc
+import { isIPv6 } from 'node:net'
 import { fileURLToPath } from 'node:url'
 import { credentials, loadPackageDefinition, status } from '@grpc/grpc-js'
 import { loadSync } from '@grpc/proto-loader'
@@ -9,6 +10,7 @@ const { Prices } = loadPackageDefinition(loadSync(fileURLToPath(new URL('prices.
 /** Any other status, such as INVALID_ARGUMENT, is a healthy peer's answer to a bad request. */
 const PEER_FAILURES = [
   'UNAVAILABLE',
+  'RESOURCE_EXHAUSTED',
   'DEADLINE_EXCEEDED',
   'CANCELLED',
   'INTERNAL',
@@ -25,7 +27,9 @@ const CHANNEL = {
 export function createPool(cluster) {
   return cluster.pool({
     endpoint: ({ host, metadata }) =>
-      metadata?.grpcPort && !metadata.draining ? `${host}:${metadata.grpcPort}` : undefined,
+      metadata?.grpcPort && !metadata.draining
+        ? `${isIPv6(host) ? `[${host}]` : host}:${metadata.grpcPort}`
+        : undefined,
     open: (address) => new Prices(address, credentials.createInsecure(), CHANNEL),
     close: (client) => client.close(),
     timeoutMs: 2000,

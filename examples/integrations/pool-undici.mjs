@@ -21,7 +21,7 @@ export function getPrice(pool, item, signal) {
     const request = { method: 'GET', path: '/price', query: { item }, signal: context.signal }
     const { statusCode, body } = await client.request(request)
     const text = await body.text()
-    if (statusCode >= 500) throw new Error(`status ${statusCode}`)
+    if (statusCode >= 500 || statusCode === 429) throw new Error(`status ${statusCode}`)
     return statusCode === 200 ? text : undefined
   }
   return pool.run(call, { retry: true, signal })

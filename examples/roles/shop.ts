@@ -8,7 +8,7 @@ export async function describeItem(pools: Workers[], item: string, signal?: Abor
   async function get(url: string, context: PoolCallContext) {
     const reply = await fetch(`${url}/${encodeURIComponent(item)}`, { signal: context.signal })
     const body = await reply.text()
-    if (reply.status >= 500) throw new Error(`status ${reply.status}`)
+    if (reply.status >= 500 || reply.status === 429) throw new Error(`status ${reply.status}`)
     return reply.ok ? body : undefined // an unknown item is not the worker's fault
   }
   const [price, stock] = await Promise.all(pools.map((pool) => pool.run(get, { retry: true, signal })))

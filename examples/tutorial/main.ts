@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 import { createPool, readMetadata } from './pool.ts'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, HTTP_PORT = 8080 } = process.env
+const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY, HTTP_PORT = 8080 } = process.env
 const httpPort = Number(HTTP_PORT)
 const cluster = new Cluster({
   cluster: ROLLCALL_CLUSTER,
@@ -12,6 +12,7 @@ const cluster = new Cluster({
   host: HOST,
   port: UDP_PORT,
   seeds: ROLLCALL_SEEDS,
+  keys: ROLLCALL_KEY,
   metadata: { httpPort },
   readMetadata,
   leaveOn: ['SIGINT', 'SIGTERM'],
@@ -22,7 +23,7 @@ const pool = createPool(cluster)
 async function fetchName(url: string, { signal }: { signal: AbortSignal }) {
   const reply = await fetch(`${url}/name`, { signal })
   const body = await reply.text()
-  if (reply.status >= 500) throw new Error(`status ${reply.status}`)
+  if (reply.status >= 500 || reply.status === 429) throw new Error(`status ${reply.status}`)
   return body
 }
 

@@ -16,6 +16,7 @@ const PACKAGES = ['undici@7.30.5', '@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0
 const FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
 const FILES = ['pool-fetch.mjs', 'pool-undici.mjs', 'pool-grpc.mjs', 'pool-ioredis.mjs', 'prices.proto']
 const HOST = '127.0.0.1'
+const OVERLOADED = new Error('overloaded')
 const PATIENCE = { timeout: 40_000 }
 
 const project = new Project()
@@ -37,8 +38,8 @@ async function startMember(options = {}) {
   return cluster
 }
 
-async function listen(handler, port = 0) {
-  const server = createServer(handler).listen(port, HOST)
+async function listen(handler, port = 0, host = HOST) {
+  const server = createServer(handler).listen(port, host)
   const stop = () => server.close().closeAllConnections()
   onTestFinished(stop)
   await once(server, 'listening')
@@ -46,18 +47,22 @@ async function listen(handler, port = 0) {
 }
 
 /** `answer(item, cancelled)` resolves with a price, or with undefined for an unknown item. The item `invalid` is refused. */
-function serveHttp(answer, port) {
-  return listen((request, response) => {
-    const item = new URL(request.url, 'http://backend').searchParams.get('item') ?? 'ready'
-    if (item === 'invalid') return void response.writeHead(400).end()
-    answer(item, once(response, 'close')).then(
-      (price) => response.writeHead(price === undefined ? 404 : 200).end(price),
-      () => response.writeHead(500).end(),
-    )
-  }, port)
+function serveHttp(answer, port, host) {
+  return listen(
+    (request, response) => {
+      const item = new URL(request.url, 'http://backend').searchParams.get('item') ?? 'ready'
+      if (item === 'invalid') return void response.writeHead(400).end()
+      answer(item, once(response, 'close')).then(
+        (price) => response.writeHead(price === undefined ? 404 : 200).end(price),
+        (error) => response.writeHead(error === OVERLOADED ? 429 : 500).end(),
+      )
+    },
+    port,
+    host,
+  )
 }
 
-async function serveGrpc(answer, port = 0) {
+async function serveGrpc(answer, port = 0, host = HOST) {
   const { loadPackageDefinition, Server, ServerCredentials, status } = installed('@grpc/grpc-js')
   const definition = installed('@grpc/proto-loader').loadSync(join(project.folder, 'prices.proto'))
   const server = new Server()
@@ -67,14 +72,16 @@ async function serveGrpc(answer, port = 0) {
         ? reply({ code: status.INVALID_ARGUMENT })
         : answer(call.request.item, once(call, 'cancelled')).then(
             (price) => (price === undefined ? reply({ code: status.NOT_FOUND }) : reply(null, { price })),
-            () => reply({ code: status.INTERNAL }),
+            (error) => reply({ code: error === OVERLOADED ? status.RESOURCE_EXHAUSTED : status.INTERNAL }),
           ),
   })
   const stop = () => server.forceShutdown()
   onTestFinished(stop)
   const bound = await new Promise((resolve, reject) => {
-    server.bindAsync(`${HOST}:${port}`, ServerCredentials.createInsecure(), (error, given) =>
-      error ? reject(error) : resolve(given),
+    server.bindAsync(
+      `${host === HOST ? host : `[${host}]`}:${port}`,
+      ServerCredentials.createInsecure(),
+      (error, given) => (error ? reject(error) : resolve(given)),
     )
   })
   return { port: bound, stop }
@@ -152,6 +159,20 @@ describe.skipIf(process.platform === 'win32').each([
     await expect.poll(replies, PATIENCE).toEqual(['200 a'])
   })
 
+  it('works over IPv6, and avoids a backend that sheds load', async () => {
+    const host = '::1'
+    const caller = await startMember({ host })
+    for (const answer of [async () => '7', () => Promise.reject(OVERLOADED)]) {
+      const { port } = await serve(answer, 0, host)
+      await startMember({ host, seeds: [caller.self.address], metadata: { [field]: port } })
+    }
+    await caller.waitFor(3)
+    const { createPool, getPrice } = installed(`./pool-${client}.mjs`)
+    await using pool = createPool(caller)
+    for (let call = 0; call < 10; call++) expect(await getPrice(pool, 'tea')).toBe('7')
+    expect(caller.stats().pools.setAside).toBe(1)
+  })
+
   it('cancels its call when the client leaves', async () => {
     const { first, second, port } = await launch()
     const cancellations: Promise<unknown>[] = []
@@ -221,7 +242,7 @@ describe.each([
 
 describe('The recipe for ioredis', () => {
   /** A stand-in for Redis, which records the commands on the key `n`. It can drop new connections, or those commands. */
-  async function redisPool() {
+  async function redisPool(host = HOST) {
     const redis = { loses: 'nothing', executed: [], sockets: new Set<Socket>() }
     const server = createTcpServer((socket) => {
       if (redis.loses === 'connections') return void socket.destroy()
@@ -233,17 +254,22 @@ describe('The recipe for ioredis', () => {
           socket.write(name === 'hello' ? '-NOPROTO unsupported protocol version\r\n' : '+OK\r\n')
         }
       })
-    }).listen(0, HOST)
+    }).listen(0, host)
     onTestFinished(() => void server.close())
     await once(server, 'listening')
-    const caller = await startMember()
-    await startMember({ seeds: [caller.self.address], metadata: { redisPort: server.address().port } })
+    const caller = await startMember({ host })
+    await startMember({ host, seeds: [caller.self.address], metadata: { redisPort: server.address().port } })
     await caller.waitFor(2)
     return { redis, pool: installed('./pool-ioredis.mjs').createPool(caller) }
   }
 
   /** Longer than ioredis waits before its first attempts to reconnect. */
   const RECONNECT_MS = 1000
+
+  it('works over IPv6', async () => {
+    const { pool } = await redisPool('::1')
+    expect(await pool.run((client) => client.get('n'))).toBe('OK')
+  })
 
   it('sends no command after its call has failed', async () => {
     const { redis, pool } = await redisPool()

@@ -16,6 +16,7 @@ const BACKENDS = podNames(4)
 const [BROKEN] = BACKENDS
 /** More than the buffers between a backend and its client hold. */
 const FILM_BYTES = 2 ** 20
+const REFUSAL = 'try later'
 
 /** A backend replies with its name, unless it is in `hung` or the path says otherwise. */
 async function start({ CHOICE = 'turn', weights = [1, 1, 1, 1] } = {}) {
@@ -27,6 +28,8 @@ async function start({ CHOICE = 'turn', weights = [1, 1, 1, 1] } = {}) {
       received.push({ name, path, response })
       if (hung.has(name) || path === '/late') return
       if (path === '/reset') socket.destroy()
+      else if (path === '/uneven') response.setTimeout(name === BROKEN ? 500 : 10, () => response.end(name))
+      else if (/^\/\d+$/.test(path) && name === BROKEN) response.writeHead(Number(path.slice(1))).end(REFUSAL)
       else if (path === '/download') response.write('part ')
       else if (path === '/film') response.end(Buffer.alloc(FILM_BYTES))
       else if (path === '/half-film') response.write(Buffer.alloc(FILM_BYTES))
@@ -43,7 +46,7 @@ async function start({ CHOICE = 'turn', weights = [1, 1, 1, 1] } = {}) {
     options: (name) =>
       BACKENDS.includes(name) ? { metadata: { role: 'api', http: 8080, weight: weights[BACKENDS.indexOf(name)] } } : {},
     program: (name) =>
-      name === 'gateway' ? { entry: join(ROOT, 'dist/examples/gateway/gateway.js'), env } : undefined,
+      name.startsWith('gateway') ? { entry: join(ROOT, 'dist/examples/gateway/gateway.js'), env } : undefined,
     service: ({ name }) => {
       if (BACKENDS.includes(name)) servers.set(name, serve(name))
     },
@@ -98,6 +101,38 @@ it('avoids a hung backend, runs no POST twice, and uses the backend again after 
 
   scene.hung.clear()
   expect(await scene.repliesTo(150, 'POST')).toContain(BROKEN)
+})
+
+it.each(['500', '503', '429'])('avoids a backend that answers %s at once, and repeats nothing', async (status) => {
+  await using scene = await start()
+  const lost = countOf(await scene.repliesTo(80, 'GET', `/${status}`), status)
+  expect(lost).toBeGreaterThan(0)
+  expect(lost).toBeLessThanOrEqual(7)
+  expect([scene.received.length, scene.failures()]).toEqual([80, lost])
+})
+
+it.each([
+  [503, 2],
+  [404, 0],
+])('forwards whole replies with status %i on one connection, and counts %i failures', async (status, failures) => {
+  await using scene = await start({ CHOICE: 'weight', weights: [1, 0, 0, 0] })
+  const connection = await scene.open(`GET /${status} HTTP/1.1\r\nHost: gateway\r\n\r\n`.repeat(2))
+  await scene.sim.run(313)
+  expect(connection.reply.match(new RegExp(`HTTP/1.1 ${status} [^]*?${REFUSAL}\r\n0\r\n`, 'g'))).toHaveLength(2)
+  expect([connection.socket.destroyed, scene.failures()]).toEqual([false, failures])
+})
+
+it('gives a very slow backend few requests', async () => {
+  await using scene = await start()
+  await scene.repliesTo(50, 'GET', '/uneven')
+  expect(countOf(await scene.repliesTo(60, 'GET', '/uneven'), BROKEN)).toBeLessThanOrEqual(3)
+})
+
+it('runs beside a second gateway', async () => {
+  await using scene = await start()
+  scene.sim.add('gateway-2')
+  await scene.sim.run(9317)
+  expect(scene.sim.cluster('gateway-2').size).toBe(BACKENDS.length + 3)
 })
 
 it.each([

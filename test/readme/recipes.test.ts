@@ -61,3 +61,17 @@ describe.each(recipes)('The recipe in $path', ({ code }) => {
     expect(code).not.toMatch(/setMetadata\((?!\{ \.\.\.\w+\.self\.metadata,)/)
   })
 })
+
+it.each(recipes.filter(({ code }) => code.includes('ROLLCALL_SEEDS')))(
+  'The recipe in $path reads its key as well as its seeds',
+  ({ path, code }) => {
+    expect(code).toMatch(path === 'examples/key-file.ts' ? /keys: .*readFile/ : /keys: .*ROLLCALL_KEY/)
+  },
+)
+
+it.each(examples.filter(({ code }) => /status\w* >= 500/.test(code)))(
+  'The calls in $path count a 429 as they count a 5xx',
+  ({ code }) => {
+    expect(code).not.toMatch(/status\w* >= 500(?! \|\| \S+ === 429)/)
+  },
+)

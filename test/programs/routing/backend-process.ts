@@ -4,13 +4,14 @@ import { Cluster } from '../../../src/index.ts'
 import { podName } from '../../ordinary.ts'
 import { BACKENDS, HTTP_PORT, seedsAt } from './layout.ts'
 
-export type Mode = 'healthy' | 'hung' | 'closed' | 'no-keep-alive'
+export type Mode = 'healthy' | 'hung' | 'closed' | 'unavailable' | 'no-keep-alive'
 
 const [host, workMs, ports] = [process.argv[2], Number(process.argv[3]), process.argv.slice(4).map(Number)]
 let mode: Mode = 'healthy'
 
 const server = createServer((request, response) => {
   if (mode === 'hung') return
+  if (mode === 'unavailable') return void request.resume().on('end', () => response.writeHead(503).end())
   const reply = () => {
     if (mode === 'no-keep-alive') response.setHeader('Connection', 'close')
     response.end(host)

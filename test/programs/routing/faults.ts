@@ -26,6 +26,8 @@ interface Fault {
   /** An nftables expression for the packets that do not reach the backend. */
   readonly drop?: string
   readonly mode?: Mode
+  /** How many requests the gateway may lose, if more than usual. */
+  readonly mostFailed?: number
 }
 
 export const FAULTS: Readonly<Record<string, Fault>> = {
@@ -38,6 +40,8 @@ export const FAULTS: Readonly<Record<string, Fault>> = {
   mtu: { drop: 'meta length gt 1400' },
   hung: { mode: 'hung' },
   closed: { mode: 'closed' },
+  // It answers 503 at once. Unlike a timeout, one error does not set it aside.
+  unavailable: { mode: 'unavailable', mostFailed: 12 },
 }
 
 export interface Cost {

@@ -56,11 +56,16 @@ async function compareFaults(
     recoverySeconds === Infinity ? 'never' : recoverySeconds.toFixed(1),
   )
 
-  const worst = (field: keyof Cost) => Math.max(...faults.map((fault) => costOf(fault, GATEWAY)[field]))
-  judge(`the gateway loses at most ${MOST_FAILED} requests under each fault`, worst('failed') <= MOST_FAILED)
+  for (const fault of faults) {
+    const { mostFailed = MOST_FAILED } = FAULTS[fault]
+    judge(
+      `the gateway loses at most ${mostFailed} requests under "${fault}"`,
+      costOf(fault, GATEWAY).failed <= mostFailed,
+    )
+  }
   judge(
     `the gateway uses a repaired backend within ${MOST_RECOVERY_SECONDS} s`,
-    worst('recoverySeconds') <= MOST_RECOVERY_SECONDS,
+    faults.every((fault) => costOf(fault, GATEWAY).recoverySeconds <= MOST_RECOVERY_SECONDS),
   )
 }
 

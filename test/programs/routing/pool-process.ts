@@ -11,7 +11,9 @@ function call(method: string, body?: string) {
   return async (url: string, { signal }: PoolCallContext): Promise<string> => {
     const sent = request(url, { method, signal }).on('error', () => {})
     const [reply] = await once(sent.end(body), 'response')
-    return text(reply)
+    const answer = await text(reply)
+    if (reply.statusCode >= 500) throw new Error(`status ${reply.statusCode}`)
+    return answer
   }
 }
 
