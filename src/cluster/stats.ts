@@ -31,7 +31,7 @@ export interface ClusterStats extends Condition, TrafficStats, FeatureStats {
   }
   /** By fingerprint, the keys that this member holds: 1 for the one with which it seals, 0 for those that only open. */
   readonly keys: Readonly<Record<string, number>>
-  /** It always exists. */
+  /** The calls, failures and retries of all pools together. It always exists, and is optional only for stubs. */
   readonly pools?: PoolStats
   /** It always exists. Key: each `name` that a pool has had, or `''` for the unnamed pools. */
   readonly poolsByName?: Readonly<Record<string, NamedPoolStats>>
