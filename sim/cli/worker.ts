@@ -1,5 +1,6 @@
 /** The script of each worker thread of a swarm. Its `workerData` says what worlds are drawn from, and whose service is played. */
 import { workerData } from 'node:worker_threads'
+import { loadAsWorker } from '../parallel/nested-search.ts'
 import { serve } from '../parallel/thread.ts'
 import type { RunOptions } from '../play/options.ts'
 import type { Job } from '../search/scenarios.ts'
@@ -14,7 +15,7 @@ import { type Assignment, playerOf } from './worlds.ts'
 async function optionsOf({ code, plan }: Assignment): Promise<RunOptions<unknown> | undefined> {
   // What programs print goes to their report.
   if (code.service !== undefined && !plan.application.runsPrograms) await silence()
-  const loaded = await loadUserCode(code)
+  const loaded = await loadAsWorker(() => loadUserCode(code))
   // The swarm ends a thread that stands still, and goes on: nobody here is to end the whole program for that.
   tellCalls(() => {})
   return loaded?.options

@@ -22,7 +22,7 @@ export interface PropertyModuleOptions extends Pick<
 > {
   /**
    * How many threads share the runs. With 1, the test's own thread makes them all, as a debugger needs. Default: one for each core,
-   * and at most 4 with a `program`.
+   * but at most 8, or 4 with a `program`.
    */
   readonly workers?: number | undefined
 }

@@ -13,6 +13,7 @@ import { summarize } from '../search/summary.ts'
 import { type Trial, Trials } from '../search/trials.ts'
 import { tellCalls } from '../service/owner.ts'
 import type { PropertyAssignment, TrialReply } from './examiners.ts'
+import { loadAsWorker } from './nested-search.ts'
 import { OutputRecorder } from './output.ts'
 import { loadProperty } from './property-module.ts'
 import { sendProgress, serve } from './thread.ts'
@@ -21,7 +22,7 @@ const STATUS_EVERY_MS = 100
 
 const { moduleUrl, seed } = workerData as PropertyAssignment
 const recorder = new OutputRecorder()
-const property = await loadProperty(new URL(moduleUrl), { seed })
+const property = await loadAsWorker(() => loadProperty(new URL(moduleUrl), { seed }))
 // The test's own thread has loaded the module too, and has shown what that prints.
 await recorder.take()
 // The search gives up a thread that hangs, so the watchdog must not end the whole process for it.

@@ -110,7 +110,9 @@ export class WorkerThread {
   }
 
   #started(): Worker {
-    const worker = new Worker(this.#options.script, { workerData: this.#options.workerData })
+    const { script, workerData } = this.#options
+    // The second element stays the worker's own script, so that no module takes itself for the entry file.
+    const worker = new Worker(script, { workerData, argv: process.argv.slice(2) })
     let failure: string | undefined
     worker.on('message', (message: Reply | ProgressMessage) => {
       // Nobody waits for a thread that was replaced.
