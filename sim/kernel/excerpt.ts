@@ -3,6 +3,7 @@
  * to fill the excerpt, so thousands of calls cannot displace one lease term.
  */
 import { escaped } from '../../src/characters.ts'
+import { HealMessages } from './heal-messages.ts'
 
 /** By kind: how many lines it gets in each turn. Earlier kinds choose first. */
 const SHARES = {
@@ -36,6 +37,8 @@ const ROUTINE: ReadonlySet<EventKind> = new Set(['error-log', 'warning-log', 'lo
 /** How many of those are kept on each side of a fault, and for how many faults. */
 const NEAR_FAULT = 2
 const FAULTS = 3
+/** How many of the messages around heals are chosen in each turn. */
+const HEAL_SHARE = 3
 /** Lines per kind. */
 const KEPT = 40
 /** A repeat joins one of this many latest lines of its kind, if that had an event within this time. */
@@ -55,6 +58,10 @@ export interface JournalEvent {
   readonly detail: string
   /** Events with the same `what` and `subject` are repeats, and may share a line. Undefined if this one must not. */
   readonly subject?: string | undefined
+  /** Repeats must also agree in this, as the updates of one change do. */
+  readonly variant?: string | undefined
+  /** Only a message has this. */
+  readonly crossesHealedLink?: (() => boolean) | undefined
 }
 
 /** An event and its repeats. */
@@ -74,6 +81,7 @@ export class Excerpt {
   /** Bound: twice {@link NEAR_FAULT} for each of {@link FAULTS}. */
   #nearFaults: Line[] = []
   #wantedAfterFault = 0
+  readonly #nearHeals = new HealMessages<Line>()
   /** Repeats do not join a line from before the last fault. */
   #firstOpenLine = 0
   #lineCount = 0
@@ -90,6 +98,7 @@ export class Excerpt {
     const line = lineOf(event, this.#lineCount++)
     if (lines.push(line) > KEPT) lines.shift()
     if (event.kind === 'fault') this.#firstOpenLine = this.#lineCount
+    if (event.crossesHealedLink !== undefined) this.#nearHeals.add(line, event.crossesHealedLink)
     if (this.#wantedAfterFault > 0 && ROUTINE.has(event.kind)) {
       this.#wantedAfterFault--
       this.#keepNearFault([line])
@@ -101,6 +110,10 @@ export class Excerpt {
     const routine = [...ROUTINE].flatMap((kind) => this.#byKind.get(kind)?.slice(-NEAR_FAULT) ?? [])
     this.#keepNearFault(routine.sort((one, other) => one.number - other.number).slice(-NEAR_FAULT))
     this.#wantedAfterFault = NEAR_FAULT
+  }
+
+  markHeal(): void {
+    this.#nearHeals.markHeal()
   }
 
   /** At most that many lines, the oldest first. Each says how many were left out before it. */
@@ -119,7 +132,7 @@ export class Excerpt {
       share: SHARES[kind] as number,
       lines: byLastEvent(lines),
     }))
-    queues.push({ share: NEAR_FAULT, lines: [...this.#nearFaults] })
+    queues.push({ share: NEAR_FAULT, lines: [...this.#nearFaults] }, { share: HEAL_SHARE, lines: this.#nearHeals.kept })
     const chosen = new Set<Line>()
     let room = most
     while (queues.some(({ lines }) => lines.length > 0)) {
@@ -133,14 +146,15 @@ export class Excerpt {
     return [...chosen]
   }
 
-  #repeatedBy({ atMs, what, subject }: JournalEvent, lines: readonly Line[]): Line | undefined {
+  #repeatedBy({ atMs, what, subject, variant }: JournalEvent, lines: readonly Line[]): Line | undefined {
     if (subject === undefined) return undefined
     for (let index = lines.length - 1; index >= Math.max(0, lines.length - LOOK_BACK); index--) {
       const line = lines[index] as Line
       if (line.number < this.#firstOpenLine) return undefined
       // What else happened to the subject in between must stay in order.
-      if (line.last.subject === subject)
-        return line.last.what === what && atMs - line.last.atMs <= REPEAT_MS ? line : undefined
+      const { last } = line
+      if (last.subject === subject)
+        return last.what === what && last.variant === variant && atMs - last.atMs <= REPEAT_MS ? line : undefined
     }
     return undefined
   }

@@ -112,6 +112,11 @@ export class Journal {
     this.#events.markFault()
   }
 
+  /** A heal has opened a link. */
+  healed(): void {
+    this.#events.markHeal()
+  }
+
   /** What the disk of a host had not synced when its power was cut. */
   lost(who: string, losses: readonly Loss[]): void {
     const lines = losses.slice(0, LOSSES).map(({ atMs, what, unsynced }) => `${timeText(atMs).padStart(14)}  ${what} (${unsynced} was not synced after that)`)

@@ -12,6 +12,8 @@ const REST = 0
 const PARTITIONED = 1
 const CUT = 2
 const FIREWALLED = 4
+const BLOCKED = PARTITIONED | CUT | FIREWALLED
+const HEALED = 8
 
 export class Barriers {
   /** Row: the sender; column: the receiver. One row per host; each row is at least as long as there are hosts. */
@@ -38,7 +40,7 @@ export class Barriers {
 
   /** Whether the link stops any packets. */
   blocked(from: number, to: number): boolean {
-    return this.#has(from, to, PARTITIONED | CUT | FIREWALLED)
+    return this.#has(from, to, BLOCKED)
   }
 
   /** Whether a partition or a plain cut drops all packets. */
@@ -86,22 +88,32 @@ export class Barriers {
     }
   }
 
-  /** Unblocks all links. */
-  healAll(): void {
-    this.#isWhole = true
-    this.#groups.fill(REST)
-    for (const row of this.#rows) row.fill(0)
-    this.#rules.clear()
+  /** Whether a link between the two was unblocked by the last heal of all links, or by a later one. */
+  healed(one: number, other: number): boolean {
+    return (((this.#row(one)[other] ?? 0) | (this.#row(other)[one] ?? 0)) & HEALED) !== 0
   }
 
-  /** Unblocks both directions between each two of these groups. All other links stay as they are. */
-  healBetween(groups: readonly (readonly number[])[]): void {
+  /** Unblocks all links. Returns whether any was blocked. */
+  healAll(): boolean {
+    const wasBlocked = !this.#isWhole && this.#rows.some((row) => row.some((link) => (link & BLOCKED) !== 0))
+    this.#isWhole = true
+    this.#groups.fill(REST)
+    this.#rules.clear()
+    if (!wasBlocked) return false
+    for (const row of this.#rows) for (let to = 0; to < row.length; to++) row[to] = ((row[to] ?? 0) & BLOCKED) === 0 ? 0 : HEALED
+    return true
+  }
+
+  /** Unblocks both directions between each two of these groups. All other links stay as they are. Returns whether any was blocked. */
+  healBetween(groups: readonly (readonly number[])[]): boolean {
+    let wasBlocked = false
     for (const group of groups) {
       for (const other of groups) {
         if (group === other) continue
-        for (const from of group) for (const to of other) this.#healLink(from, to)
+        for (const from of group) for (const to of other) wasBlocked = this.#healLink(from, to) || wasBlocked
       }
     }
+    return wasBlocked
   }
 
   #cutLink(from: number, to: number, rule: FirewallRule): void {
@@ -111,9 +123,11 @@ export class Barriers {
     this.#block(from, to, FIREWALLED)
   }
 
-  #healLink(from: number, to: number): void {
+  #healLink(from: number, to: number): boolean {
+    if (!this.blocked(from, to)) return false
     if (this.firewalled(from, to)) this.#rules.delete(linkKey(from, to))
-    this.#row(from)[to] = 0
+    this.#row(from)[to] = HEALED
+    return true
   }
 
   #has(from: number, to: number, why: number): boolean {

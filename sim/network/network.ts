@@ -79,6 +79,7 @@ export class Network {
   /** Bound: as many as strangers have begun, without those that they have stopped. */
   readonly #taps = new Set<Tap>()
   #strangers = 0
+  #linkVersion = 0
   readonly #held = new HeldPackets()
   /** Bound: one per host. */
   readonly #uplinks = new Map<Machine, Uplink>()
@@ -118,6 +119,11 @@ export class Network {
   /** The probability that a single datagram is lost, bursts aside; undefined if it is not the same on all links. */
   get loss(): number | undefined {
     return this.#links.loss
+  }
+
+  /** Changes whenever a result of {@link Network.linked} may. Only a disconnect leaves a host without an address. */
+  get linkVersion(): number {
+    return this.#linkVersion
   }
 
   add(name: string): Machine {
@@ -192,7 +198,12 @@ export class Network {
   /** The host has no network until the returned function is called. */
   disconnect(host: Machine): () => void {
     this.#routes.disconnected(host)
-    return host.disconnect()
+    const reconnect = host.disconnect()
+    this.#linkVersion++
+    return () => {
+      reconnect()
+      this.#linkVersion++
+    }
   }
 
   /** See {@link Routes.at}. For a name, the host of that name. */
@@ -393,10 +404,12 @@ export class Network {
   }
 
   partition(groups: readonly (readonly Machine[])[]): void {
+    this.#linkVersion++
     this.#barriers.partition(groups.map(numbersOf))
   }
 
   cut(from: readonly Machine[], to: readonly Machine[], options: CutOptions = {}): void {
+    this.#linkVersion++
     this.#barriers.cut(numbersOf(from), numbersOf(to), options)
   }
 
@@ -412,12 +425,20 @@ export class Network {
     return one.addresses.length > 0 && other.addresses.length > 0
   }
 
-  healAll(): void {
-    this.#barriers.healAll()
+  /** Whether a heal has opened a link between this host and the one at the address. See {@link Barriers.healed}. */
+  healed(host: Machine, address: string): boolean {
+    return this.at(host, address).some(({ number }) => number >= 0 && this.#barriers.healed(host.number, number))
   }
 
-  healBetween(groups: readonly (readonly Machine[])[]): void {
-    this.#barriers.healBetween(groups.map(numbersOf))
+  /** This and the next return whether they have opened a link. */
+  healAll(): boolean {
+    this.#linkVersion++
+    return this.#barriers.healAll()
+  }
+
+  healBetween(groups: readonly (readonly Machine[])[]): boolean {
+    this.#linkVersion++
+    return this.#barriers.healBetween(groups.map(numbersOf))
   }
 
   /** A host was not reached at an address that it has, or had: that excuses those who believe it dead. */

@@ -4,11 +4,11 @@
  * that run under one name, only the one that started first must be seen, and the other sees itself.
  *
  * This is tested after every event, so a difference must be found fast. The pair of hosts that differed last is compared first;
- * only if it agrees does the search go on, from the same observer and the same subject.
+ * only if it agrees does the search go on, from the same observer and the same subject. It skips an observer that was right, until its
+ * list or one of the subjects changes.
  */
 import { isDeepStrictEqual } from 'node:util'
 import type { Member } from '../../src/client/member.ts'
-import { sidesOf } from '../network/barriers.ts'
 
 /** What is needed of a simulated host to compare views. */
 export interface HostView {
@@ -35,6 +35,13 @@ export class Agreement {
   /** The indices of the observer and the subject of the last difference. */
   #observer = 0
   #subject = 0
+  /** The hosts as they were at the last search, and how many names their members had. */
+  #subjects: readonly { readonly host: HostView; readonly running: boolean; readonly self: Member }[] = []
+  #memberCount = 0
+  /** By index of the observer: its list when it was right about all those subjects. */
+  #verified: (readonly Member[] | undefined)[] = []
+  /** A wait ends at the first agreement, so only later tests are worth the time and memory of those lists. */
+  #hasHeld = false
 
   /** `hosts` is kept, not copied: its owner changes it. */
   constructor(hosts: readonly HostView[]) {
@@ -42,17 +49,19 @@ export class Agreement {
   }
 
   holds(): boolean {
-    if (this.#differs(this.#hosts[this.#observer], this.#subject)) return false
     const count = this.#hosts.length
-    const members = new Set(this.#hosts.filter(isMember).map(({ cluster }) => cluster.self.name)).size
+    const last = this.#hosts[this.#observer]
+    if (last?.running === true && (last.cluster.size > count || this.#differs(last, this.#subject))) return false
+    this.#refreshSubjects()
     for (let step = 0; step < count; step++) {
       const index = (this.#observer + step) % count
       const observer = this.#hosts[index] as HostView
       // An observer that sees every running member, and only as many members as run, sees nobody else.
-      if (!observer.running || (!this.#findDifference(observer) && observer.cluster.size === members)) continue
+      if (!observer.running || (this.#isRight(observer, index) && observer.cluster.size === this.#memberCount)) continue
       this.#observer = index
       return false
     }
+    this.#hasHeld = true
     return true
   }
 
@@ -64,6 +73,26 @@ export class Agreement {
     const shown = lines.slice(0, LINES_AT_MOST - 1)
     if (lines.length > shown.length) shown.push(`and ${lines.length - shown.length} more hosts with other views`)
     return shown.join('\n')
+  }
+
+  #refreshSubjects(): void {
+    const hosts = this.#hosts
+    const isCurrent = hosts.length === this.#subjects.length
+      && this.#subjects.every(({ host, running, self }, index) => host === hosts[index] && host.running === running && host.cluster.self === self)
+    if (isCurrent) return
+    this.#subjects = hosts.map((host) => ({ host, running: host.running, self: host.cluster.self }))
+    this.#memberCount = new Set(hosts.filter(isMember).map(({ cluster }) => cluster.self.name)).size
+    this.#verified = hosts.map(() => undefined)
+    this.#hasHeld = false
+  }
+
+  /** `members()` is the same array until something changes. */
+  #isRight(observer: HostView, index: number): boolean {
+    const verified = this.#verified[index]
+    if (verified !== undefined && verified === observer.cluster.members()) return true
+    if (this.#findDifference(observer)) return false
+    if (this.#hasHeld) this.#verified[index] = observer.cluster.members()
+    return true
   }
 
   /** Finds a subject about which the observer is wrong, and remembers it. */
@@ -82,14 +111,6 @@ export class Agreement {
     const subject = this.#hosts[index]
     return observer?.running === true && subject !== undefined && difference(observer, subject, this.#hosts) !== undefined
   }
-}
-
-/** Whether every running host sees exactly the members that it is linked with, directly or through other members. */
-export function agreesPerSide<Host extends HostView>(hosts: readonly Host[], linked: (one: Host, other: Host) => boolean): boolean {
-  const members = hosts.filter(isMember)
-  const running = [...members, ...hosts.filter((host) => host.running && host.observes)]
-  const sides = sidesOf(running.length, (one, other) => one < members.length && linked(running[one] as Host, running[other] as Host))
-  return [...new Set(sides)].every((side) => new Agreement(running.filter((_, index) => sides[index] === side)).holds())
 }
 
 type Difference =

@@ -140,24 +140,35 @@ export class HostMember<M> implements HostView {
 
   /** `recorder` is undefined if the checks are off. */
   #listen(cluster: Cluster<M>, process: VirtualProcess, recorder: LifeRecorder | undefined): void {
-    const emitted = (kind: MembershipKind, member: Member<M>, reason?: LeaveReason, accuser?: string): void => {
+    const emitted = (
+      kind: MembershipKind,
+      member: Member<M>,
+      reason?: LeaveReason,
+      accuser?: string,
+      previous?: Member<M>,
+    ): void => {
       recorder?.emitted(kind, member, reason)
-      this.#observations.emitted(this.machine, kind, member, reason, accuser)
+      this.#observations.emitted(this.machine, kind, member, reason, accuser, previous)
     }
     // The trace, and with it the trace hash, is to cover all that members emit.
     cluster.overhear((notice) => {
       if (process.ended) return
       switch (notice.type) {
         case 'join':
-        case 'update':
         case 'recover':
           return emitted(notice.type, notice.member)
+        case 'update':
+          return emitted('update', notice.member, undefined, undefined, notice.previous)
         case 'suspect':
           return emitted('suspect', notice.member, undefined, notice.accuser)
         case 'leave':
           return emitted('leave', notice.member, notice.reason)
-        case 'message':
-          return this.#observations.heard(this.machine, notice.message)
+        case 'message': {
+          const { host } = notice.message.from
+          return this.#observations.heard(this.machine, notice.message, () =>
+            this.#world.network.healed(this.machine, host),
+          )
+        }
         case 'warning':
           return this.#observations.warned(this.machine, notice.warning)
         case 'close':

@@ -16,8 +16,8 @@ export function plainText(value: unknown): string {
 }
 
 /** As much of a text as leaves room for others in a line. */
-export function brief(text: string): string {
-  return text.length <= BRIEF_LENGTH ? text : `${text.slice(0, BRIEF_LENGTH).replace(/[\ud800-\udbff]$/, '')}…`
+export function brief(text: string, length: number = BRIEF_LENGTH): string {
+  return text.length <= length ? text : `${text.slice(0, length).replace(/[\ud800-\udbff]$/, '')}…`
 }
 
 /** With the errors within it, since `fetch` says only that it failed. */
