@@ -8,7 +8,7 @@ import { runChart } from '../report/chart.ts'
 import { reportHtml } from '../report/html.ts'
 import { normalizeScenario } from '../scenario/normalize.ts'
 import { parseScenario, scenarioFile, scenarioProblems, scenarioText } from '../scenario/parse.ts'
-import { exercisedBy, refusalLines } from '../play/exercised.ts'
+import { exercisedBy, mistakeLines, refusalLines } from '../play/exercised.ts'
 import { retryWithLongCalm, runScenario } from '../play/play.ts'
 import { programScenario } from '../play/programs.ts'
 import { zeroLengthWarning } from '../play/zero-length.ts'
@@ -118,7 +118,10 @@ export const run: Command = command({
   const chart = values.json ? [] : runChart(history, width)
   const output = runsPrograms ? history : undefined
   print(console.output, values.json ? [jsonText(played)] : runLines({ ...played, ...code, output, faultsEnded: history.quietMs !== undefined, begun: ended.timetable.delayMs > 0 ? ended.timetable.begun : undefined }, chart, width))
-  for (const line of [...refusalLines(exercisedBy(ended)), ...ended.verdict.warnings.values()]) print(console.errors, [line])
+  const exercised = exercisedBy(ended)
+  // The report shows what the programs did.
+  const mistakes = mistakeLines({ ...exercised, programs: undefined })
+  for (const line of [...refusalLines(exercised), ...mistakes, ...ended.verdict.warnings.values()]) print(console.errors, [line])
   if (htmlProblem !== undefined) print(console.errors, [escaped(htmlProblem)])
   const warning = isSavedFailure(values.scenario, scenario) ? undefined : zeroLengthWarning(ended, { flag: '--for' })
   if (warning !== undefined) print(console.errors, [warning])

@@ -92,6 +92,10 @@ function byName(check: Check): Check {
   }
 }
 
+const payloadOutcome: Check = (value, path, problems) => {
+  if (value !== true) including({ count, payload: text, error: text })(value, path, problems)
+}
+
 const EXERCISED = including({
   calls: ifPresent(
     including({
@@ -113,6 +117,10 @@ const EXERCISED = including({
   usedRollout: ifPresent(flag),
   delayedRequests: ifPresent(flag),
   hidPrograms: ifPresent(flag),
+  programs: ifPresent(including({ isActive: flag, exited: ifPresent(text), idle: ifPresent(text) })),
+  payloads: ifPresent(byName(payloadOutcome)),
+  changedPayload: ifPresent(text),
+  arrayConditions: ifPresent(arrayOf(text, 'names')),
   backends: ifPresent(byName(including({ faults: arrayOf(text, 'faults'), reliesOnDisk: flag }))),
 })
 

@@ -4,6 +4,9 @@ import { causeText } from '../../src/thrown.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { Called, Final } from './calls.ts'
 
+/** A condition that maps over hosts, their peers and their keys returns arrays within arrays. */
+const MAX_NESTING = 3
+
 /** The type parameters are those of `Simulation`. */
 export interface ConditionOptions<S = undefined, M = unknown, D = unknown, P = unknown, V = unknown> {
   /** Named conditions that must hold after every event. Each is synchronous, and returns a boolean or uses assertions. */
@@ -31,6 +34,8 @@ export class Conditions<S, M> {
   readonly thrown: Map<string, unknown> = new Map()
   /** Mistakes in the test itself, which are no counterexamples. */
   readonly problems: Set<string> = new Set()
+  /** The conditions that returned an array with `false` in it, which counts as true. */
+  readonly returnedArrays: Set<string> = new Set()
   readonly #options: ConditionOptions<S, M>
 
   constructor(options: ConditionOptions<S, M>) {
@@ -41,7 +46,7 @@ export class Conditions<S, M> {
     for (const [name, test] of Object.entries(this.#options.invariants ?? {})) {
       sim.always(name, () => {
         try {
-          const result = test(sim)
+          const result = this.#noted(name, test(sim))
           return this.#isPromise('invariants', name, result) ? refused(result) : passes(result)
         } catch (error) {
           return this.#rethrow(name, error)
@@ -58,7 +63,7 @@ export class Conditions<S, M> {
       Object.entries(this.#options.finally ?? {}).map(([name, test]) => {
         const final = async (...parameters: Parameters<typeof test>): Promise<boolean> => {
           try {
-            return passes(await test(...parameters))
+            return passes(this.#noted(name, await test(...parameters)))
           } catch (error) {
             return this.#rethrow(name, error)
           }
@@ -70,7 +75,7 @@ export class Conditions<S, M> {
 
   #observe(name: string, test: () => unknown): boolean {
     try {
-      const result = test()
+      const result = this.#noted(name, test())
       if (this.#isPromise('sometimes', name, result)) return refused(result)
       if (result) this.occurred.add(name)
       else if (result === undefined) this.hints.set(name, 'it returned undefined, but must return true')
@@ -78,6 +83,11 @@ export class Conditions<S, M> {
       if (!this.hints.has(name)) this.hints.set(name, `it threw: ${causeText(error)}`)
     }
     return true
+  }
+
+  #noted(name: string, result: unknown): unknown {
+    if (Array.isArray(result) && result.flat(MAX_NESTING).includes(false)) this.returnedArrays.add(name)
+    return result
   }
 
   #isPromise(option: string, name: string, result: unknown): boolean {

@@ -11,6 +11,9 @@ import type { CallCounts } from './calls.ts'
 import { KILL_WARNING } from './checks/rollout.ts'
 import { FAULT_TABLE, hasSlowService } from './fault-table.ts'
 import { longestOutageMs } from './outage-length.ts'
+import { changedPayloadLines } from './payload-changes.ts'
+import { combinedPayloads, failingPayloadLines, type PayloadOutcomes } from './payload-outcomes.ts'
+import { combinedActivity, idleProgramLines, type ProgramActivity, programActivity } from './program-activity.ts'
 import type { Run } from './run.ts'
 
 /** Later addresses are not counted. */
@@ -48,6 +51,14 @@ export interface Exercised {
   readonly delayedRequests?: boolean | undefined
   /** Set if the conditions saw no services, because the programs never got past a top-level await. */
   readonly hidPrograms?: true | undefined
+  /** Undefined without programs. This and the rest are missing in the results of 0.12 and earlier. */
+  readonly programs?: ProgramActivity | undefined
+  /** Undefined without the `call` option. */
+  readonly payloads?: PayloadOutcomes | undefined
+  /** Describes one payload that a run has changed. */
+  readonly changedPayload?: string | undefined
+  /** The conditions that returned an array with `false` in it. */
+  readonly arrayConditions?: readonly string[] | undefined
 }
 
 export const NOTHING_EXERCISED: Exercised = { sometimes: {}, hints: {}, addresses: {}, faults: [] }
@@ -74,7 +85,17 @@ export function exercisedBy<S, M>(run: Run<S, M>): Exercised {
     // The slow runs of `harsh` are the untimed ones. It has them also for a service that gets no requests.
     delayedRequests: hasSlowService(scenario) && scenario.untimedCalls !== true ? sim.hasDelayedRequests : undefined,
     hidPrograms: sim.hidesPrograms || undefined,
+    programs: programActivity(run),
+    payloads: options.call && calls.payloads,
+    changedPayload: run.changedPayload,
+    arrayConditions: union(conditions.returnedArrays),
   }
+}
+
+/** Sorted, and undefined if it is empty. */
+function union(one: Iterable<string> = [], other: Iterable<string> = []): readonly string[] | undefined {
+  const all = new Set([...one, ...other])
+  return all.size === 0 ? undefined : [...all].sort()
 }
 
 function hadOneWayCut<S, M>({ sim }: Run<S, M>): boolean {
@@ -103,6 +124,10 @@ export function combined(one: Exercised, other: Exercised): Exercised {
     usedRollout: one.usedRollout || (other.usedRollout ?? one.usedRollout),
     delayedRequests: one.delayedRequests || (other.delayedRequests ?? one.delayedRequests),
     hidPrograms: one.hidPrograms ?? other.hidPrograms,
+    programs: combinedActivity(one.programs, other.programs),
+    payloads: combinedPayloads(one.payloads, other.payloads),
+    changedPayload: [one, other].flatMap(({ changedPayload }) => changedPayload ?? []).sort()[0],
+    arrayConditions: union(one.arrayConditions, other.arrayConditions),
   }
 }
 
@@ -137,7 +162,7 @@ function merged<Value>(
 }
 
 /** Why the runs prove too little, as clauses. Empty if they are enough. */
-export function notCovered({ calls, sometimes, hints }: Exercised, runs: number): readonly string[] {
+export function notCovered({ calls, sometimes, hints, programs }: Exercised, runs: number): readonly string[] {
   const never = Object.keys(sometimes)
     .filter((name) => sometimes[name] === 0)
     .map((name) => {
@@ -146,7 +171,8 @@ export function notCovered({ calls, sometimes, hints }: Exercised, runs: number)
     })
   if (calls === undefined || calls.succeeded > 0) return never
   const example = calls.error === undefined ? '' : `; one failed with: ${calls.error}`
-  return [`none of ${counted(calls.made, 'call')} succeeded in ${counted(runs, 'run')}${example}`, ...never]
+  const exit = programs?.exited === undefined ? '' : `; ${programs.exited}`
+  return [`none of ${counted(calls.made, 'call')} succeeded in ${counted(runs, 'run')}${example}${exit}`, ...never]
 }
 
 /** A name that did not resolve is left out if its host was added later, and has accepted a connection. */
@@ -214,6 +240,24 @@ export function warningLines(exercised: Exercised): readonly string[] {
     ...rolloutLines(exercised),
     ...slowLines(exercised),
     ...hiddenLines(exercised),
+    // It is an error if no call at all has succeeded.
+    ...(exercised.calls?.succeeded === 0 ? [] : failingPayloadLines(exercised.payloads)),
+    ...mistakeLines(exercised),
+  ]
+}
+
+/** Those of the warnings that a single run can justify. */
+export function mistakeLines({
+  programs,
+  changedPayload,
+  arrayConditions = [],
+}: Partial<Exercised>): readonly string[] {
+  const problem =
+    'returned an array that contains false, but any array counts as true. Return one boolean, as every() does.'
+  return [
+    ...idleProgramLines(programs),
+    ...changedPayloadLines(changedPayload),
+    ...arrayConditions.map((name) => `The condition ${JSON.stringify(name)} ${problem}`),
   ]
 }
 

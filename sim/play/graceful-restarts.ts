@@ -46,6 +46,7 @@ export class GracefulRestarts<S, M> {
   readonly #stopped = new Set<string>()
   /** The hosts that have restarted ahead of their step. */
   readonly #early = new Set<string>()
+  #hasStartedProcess = false
 
   constructor(sim: Simulation<S, M>, parts: Parts<S, M>) {
     this.#sim = sim
@@ -59,7 +60,6 @@ export class GracefulRestarts<S, M> {
 
   /** Holds the timetable until a step with `waits` may begin. */
   async waitFor(step: Step): Promise<void> {
-    this.#parts.verdict.hasAwaitedReadiness = true
     if (step.do !== 'restart') return this.#untilReady(endsProcess(step) ? step.host : undefined)
     const { host, graceMs } = step
     if (this.#early.has(host)) return
@@ -86,11 +86,9 @@ export class GracefulRestarts<S, M> {
 
   /** Waits for the last processes to end, and for their successors to be ready. */
   async finish(): Promise<void> {
-    const { scenario, rollout, verdict } = this.#parts
+    const { scenario, rollout } = this.#parts
     if (this.isPending) await this.#sim.runUntil(() => !this.isPending, { withinMs: LONGEST_MS })
     if (scenario.deployment !== true && (rollout === undefined || !hasOrchestrator(scenario))) return
-    // Shrinking can leave a deployment that starts no process.
-    verdict.hasAwaitedReadiness ||= scenario.steps.some((step) => step.do === 'restart' || step.do === 'add')
     await this.#untilReady()
   }
 
@@ -131,6 +129,7 @@ export class GracefulRestarts<S, M> {
   /** Until every process has been ready, and the rollout can spare the host that is to stop next. */
   async #untilReady(next?: string): Promise<void> {
     const { rollout, timetable, verdict, endFaults, checkEndings } = this.#parts
+    verdict.hasAwaitedReadiness ||= this.#hasStartedProcess
     const mayGoOn = (): boolean => this.#awaited(next).length === 0
     // After one warning, more waits would only cost time.
     if (verdict.warnings.has('ready') || (await timetable.holdUntil(mayGoOn, STALLED_MS))) return checkEndings()
@@ -195,6 +194,7 @@ export class GracefulRestarts<S, M> {
 
   #carryOut(step: Step): void {
     if (step.do === 'restart') this.#stopped.delete(step.host)
+    this.#hasStartedProcess ||= step.do === 'restart' || step.do === 'add'
     this.#parts.carryOut(step)
   }
 }

@@ -11,6 +11,11 @@ export function hasReadinessNote({ message }: PlayFailure): boolean {
   return message.includes(NOTE)
 }
 
+/** The note of this failure, for a message that shows it elsewhere. */
+export function readinessLines(failure: PlayFailure): readonly string[] {
+  return hasReadinessNote(failure) ? [NOTE.trimStart()] : []
+}
+
 /** Adds the note before the log of the failure, or removes it. */
 export function withReadinessNote(failure: PlayFailure, applies: boolean): PlayFailure {
   if (applies === hasReadinessNote(failure)) return failure

@@ -7,7 +7,8 @@ import { SimulationError } from '../kernel/errors.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import { counted } from '../scenario/sentences.ts'
 import { LINGER_MS } from '../play/calls.ts'
-import { notCovered, warningLines } from '../play/exercised.ts'
+import { mistakeLines, notCovered, warningLines } from '../play/exercised.ts'
+import { changedPayloadLines } from '../play/payload-changes.ts'
 import { replayScenario } from '../play/play.ts'
 import { realClock } from '../play/progress.ts'
 import { hasFailed, type Run } from '../play/run.ts'
@@ -41,8 +42,14 @@ export async function runProperty<S, M>(
   using time = new Timekeeper<S, M>(property.timeLimitMs, property.signal)
   const options = time.watching(propertyRunOptions(property))
   const check = { property, options, time, coverage: new Coverage(property) }
-  if (property.replay === undefined) await search(check, examiners)
-  else await replay(check, await loadScenario(property.replay))
+  try {
+    if (property.replay === undefined) await search(check, examiners)
+    else await replay(check, await loadScenario(property.replay))
+  } catch (error) {
+    // It may explain any error, such as a later scenario that is no longer valid JSON.
+    warn(changedPayloadLines(check.coverage.exercised.changedPayload))
+    throw error
+  }
   return check.coverage
 }
 
@@ -133,7 +140,7 @@ async function replay<S, M>(check: PropertyCheck<S, M>, scenario: Scenario): Pro
   if (run === undefined) return recordOutOfTime(check)
   await record(check, run)
   if (hasFailed(run)) throw await unshrunkError(check, run)
-  warn(run.verdict.warnings.values())
+  warn([...run.verdict.warnings.values(), ...mistakeLines(check.coverage.exercised)])
 }
 
 /** Throws for a mistake in the test itself, which is no counterexample. */

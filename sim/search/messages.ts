@@ -6,6 +6,9 @@ import { parseScenario } from '../scenario/parse.ts'
 import { endsProcess, type Scenario } from '../scenario/scenario.ts'
 import { counted, scenarioLines } from '../scenario/sentences.ts'
 import { type Exercised, refusalLines } from '../play/exercised.ts'
+import { changedPayloadLines } from '../play/payload-changes.ts'
+import { PROGRAM_REMEDY } from '../play/program-activity.ts'
+import { readinessLines, withReadinessNote } from '../play/readiness-note.ts'
 import type { Run } from '../play/run.ts'
 import { UNSEEDED } from '../simulation/twice.ts'
 import type { Coverage } from './coverage.ts'
@@ -30,14 +33,16 @@ export function failureMessage<S, M>(
 ): string {
   const { scenario, outcome } = investigation.smallest
   // The failure itself may take several lines; the long log after it goes last.
-  const [headline = '', ...details] = outcome.message.split(LOG_START)
+  const [headline = '', ...details] = withReadinessNote(outcome, false).message.split(LOG_START)
   const steps = scenarioLines(scenario, run.runsPrograms).map((line) => `  ${line}`)
   const paragraphs = [
     [`Property failed in run ${runs}: ${headline.trimEnd()}`, ...absentHostLines(run.cause)],
     simultaneousLines(investigation),
     missingServerLines(scenario, run.exercised, exercised),
+    changedPayloadLines(run.exercised.changedPayload ?? exercised.changedPayload),
     flakyLines(investigation.difference),
     [scenarioHeading(investigation), ...steps],
+    readinessLines(outcome),
     fileLines(files),
     ['To replay it, add this option to the same checkProperty call:', `  replay: ${replayValue(scenario, files)},`],
     files.originalFile === undefined ? [] : [ORIGINAL_HEADING, `  ${files.originalFile}`],
@@ -172,9 +177,12 @@ export function misusedCallsMessage({ message }: Pick<Error, 'message'>): string
 
 export function notCoveredMessage<S, M>(reasons: readonly string[], coverage: Coverage<S, M>): string {
   const sentences = reasons.map((reason) => reason.charAt(0).toUpperCase() + reason.slice(1))
-  const noneSucceeded = coverage.calls.made > 0 && coverage.calls.succeeded === 0
-  const remedy = noneSucceeded
+  return [...sentences, coverageRemedy(coverage), '', coverage.toString()].join('\n')
+}
+
+function coverageRemedy<S, M>({ exercised: { calls, programs }, isOutOfTime }: Coverage<S, M>): string {
+  if (calls?.succeeded === 0 && programs?.exited !== undefined) return PROGRAM_REMEDY
+  return calls?.succeeded === 0 && calls.made > 0
     ? 'Make the calls succeed when there is no fault: until then the conditions say nothing about them.'
-    : `Add the faults or calls that lead there, or raise ${coverage.isOutOfTime ? 'timeLimitMs' : 'runs'}.`
-  return [...sentences, remedy, '', coverage.toString()].join('\n')
+    : `Add the faults or calls that lead there, or raise ${isOutOfTime ? 'timeLimitMs' : 'runs'}.`
 }

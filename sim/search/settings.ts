@@ -10,6 +10,7 @@ import {
 import type { RunOptions } from '../play/options.ts'
 import { MOST as MOST_DRAWN_MEMBERS } from '../scenario/draw.ts'
 import { firstHosts } from '../scenario/scenario.ts'
+import { ownOptions } from '../simulation/options.ts'
 import type { Simulation } from '../simulation/simulation.ts'
 import type { OpenLimits } from './options.ts'
 
@@ -36,7 +37,7 @@ export function memberSettings<S, M>(sim: Simulation<S, M>): readonly Settings[]
 /** Falls back to the profile if `options` throws or is not valid, which the run then reports. */
 function settingsOf<S, M>(options: RunOptions<S, M>['options'], profile: Profile, host: string): Settings {
   try {
-    const settings = resolveSettings(normalizeOptions({ profile, ...options?.(host) }))
+    const settings = resolveSettings(normalizeOptions({ profile, ...ownOptions(options, host) }))
     const problems = settingProblems(Object.fromEntries(SETTING_NAMES.map((name) => [name, settings[name]])))
     return problems.length === 0 ? settings : profileSettings(profile)
   } catch {

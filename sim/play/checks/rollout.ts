@@ -47,10 +47,15 @@ const PROBLEMS: Readonly<Record<Problem, ProblemTraits>> = {
   },
 }
 
+/** Whether a failure is one of these, which have their own advice. */
+export function isRolloutChecker(name: string | undefined): boolean {
+  return Object.values(PROBLEMS).some(({ checker }) => checker === name)
+}
+
 export class RolloutVerdict<S, M> {
   /** The first of each kind. */
   readonly warnings: Map<Problem, string> = new Map()
-  /** Whether the course of the run has depended on when a process counts as ready. */
+  /** Whether the course of the run has depended on when a restarted or added process counts as ready. */
   hasAwaitedReadiness = false
   readonly #sim: Simulation<S, M>
   readonly #isStrict: boolean

@@ -22,6 +22,7 @@ const failure = (options) =>
 
 const restart = { atMs: 3217, do: 'restart', host: 'm1', graceMs: 30_000, waits: true }
 const deployment = (...steps) => ({ seed: 1, members: 2, deployment: true, steps })
+const next = { ...restart, atMs: 6000, host: 'm0' }
 const never = { finally: { never: () => false } }
 
 /** Every member has every key. A new process copies them once its list has settled. */
@@ -68,12 +69,12 @@ describe('A deployment that outruns a copying store', () => {
     },
   }
 
-  it('names rollout.ready below the failure, also in a replay', async () => {
+  it('names rollout.ready below the scenario, also in a replay', async () => {
     const { code, message, counterexample } = await failure(property)
     const again = await failure({ ...property, replay: counterexample.scenario })
     expect(code).toBe('PROPERTY_FAILED')
     for (const text of [message, again.message])
-      expect(text).toMatch(/^.*key-\d+ is lost\n.* were skipped.*\n.*rollout\.ready\.\n/)
+      expect(text).toMatch(/^.*key-\d+ is lost\n.* were skipped.*\n\nThe scenario:\n(?: .*\n)+\n.*rollout\.ready\.\n/)
   })
 
   it('passes with rollout.ready', async () => {
@@ -88,17 +89,23 @@ describe('The meaning of ready', () => {
   }
 
   describe.each([
-    ['an invariant', { invariants: { early: (sim) => sim.now < 3217 || sim.running.length === 2 } }],
+    ['an invariant', { invariants: { early: (sim) => sim.now < 6000 || sim.running.length === 2 } }],
     ['a final condition', never],
-    ['an uncaught error', { service: () => void process.once('SIGTERM', crash) }],
+    ['an uncaught error', { service: ({ name }) => void (name === 'm0' && process.once('SIGTERM', crash)) }],
   ])('after %s', (_, options) => {
     it('is told unless ready is given, and leaves the first line alone', async () => {
       const messages = []
       for (const rollout of [undefined, { maxUnavailable: 1 }, { ready: () => true }])
-        messages.push((await play(deployment(restart), { ...options, rollout })).outcome.message)
+        messages.push((await play(deployment(restart, next), { ...options, rollout })).outcome.message)
       expect(messages.map(notesIn)).toEqual([1, 1, 0])
       expect(new Set(messages.map((message) => message.split('\n')[0])).size).toBe(1)
     })
+  })
+
+  it('is not told for an unclean stop', async () => {
+    const service = ({ name }) => void (name === 'm0' && process.once('SIGTERM', () => process.exit(1)))
+    const { outcome } = await play(deployment(restart, next), { service, rollout: {} })
+    expect([outcome.checker, notesIn(outcome.message)]).toEqual(['rollout-exit', 0])
   })
 
   it('is told for a program', async () => {
@@ -110,13 +117,14 @@ describe('The meaning of ready', () => {
   it.each([
     ['a scale-out', 1, deployment({ atMs: 3217, do: 'add', host: 'm2' })],
     ['a deployment without steps', 0, deployment()],
+    ['a stop that no start precedes', 0, deployment({ ...restart, do: 'leave' })],
     ['a plain restart', 0, { seed: 1, members: 2, steps: [{ atMs: 3217, do: 'restart', host: 'm1' }] }],
   ])('after %s is told %i times', async (_, notes, scenario) => {
     expect(notesIn((await play(scenario, never)).outcome.message)).toBe(notes)
   })
 
   it.each([
-    ['keeps', 1, `service() { process.once('SIGTERM', () => { throw new Error('broken') }) }`],
+    ['keeps', 1, 'service() {}, finally: { first: (sim) => sim.stats().faults.restart === 0 }'],
     ['removes', 0, 'service() {}, finally: { never: () => false }'],
   ])('follows the counterexample if shrinking %s the deployment', async (name, notes, options) => {
     const [file, out] = [join(reportDirectory, `${name}.mjs`), mkdtempSync(join(reportDirectory, 'swarm-'))]

@@ -1,0 +1,40 @@
+/**
+ * Notices that a run has changed a payload. The history, the scenario and later runs share that object. Calls cannot get a copy,
+ * since tests compare payloads by identity.
+ */
+import { escaped } from '../../src/characters.ts'
+import type { JsonData } from '../scenario/scenario.ts'
+import { brief, plainText } from '../simulation/plain-text.ts'
+
+/** The text of each payload before a run changed it. A change such as `id ??= …` happens only once, but affects every later run. */
+const originals = new WeakMap<object, string>()
+
+export class PayloadChanges {
+  /** The text of each at its first call. Bound: the payloads of the scenario. */
+  readonly #texts = new Map<object, string>()
+
+  /** Must be called before a service gets the payload. Returns its text as it was written. */
+  watch(payload: JsonData): string {
+    if (typeof payload !== 'object' || payload === null) return JSON.stringify(payload)
+    const text = this.#texts.get(payload) ?? originals.get(payload) ?? plainText(payload)
+    this.#texts.set(payload, text)
+    return text
+  }
+
+  /** Describes the first change, if there is one. A service may keep a payload and change it later, so this belongs at a run's end. */
+  find(): string | undefined {
+    const changed = [...this.#texts].filter(([payload, text]) => plainText(payload) !== text)
+    for (const [payload, text] of changed) originals.set(payload, text)
+    const [first] = changed
+    return first && escaped(`${brief(first[1])} became ${brief(plainText(first[0]))}`)
+  }
+}
+
+/** One line or none. */
+export function changedPayloadLines(change: string | undefined): readonly string[] {
+  if (change === undefined) return []
+  return [
+    `A call's payload was changed: ${change}. The history of calls and later runs share that object, so the verdict may be wrong. ` +
+      'In call, give the service structuredClone(payload).',
+  ]
+}

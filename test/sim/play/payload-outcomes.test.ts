@@ -1,0 +1,49 @@
+import { expect, it } from 'vitest'
+import { combinedPayloads, failingPayloadLines, PayloadTally } from '../../../sim/play/payload-outcomes.ts'
+
+function run(failed, succeeded = []) {
+  const tally = new PayloadTally()
+  for (const payload of failed) tally.addFailure(JSON.stringify(payload), new Error('status 404'))
+  for (const payload of succeeded) tally.addSuccess(JSON.stringify(payload))
+  return tally.outcomes
+}
+
+const times = (length, make) => Array.from({ length }, (_, index) => make(index))
+const summary = (...runs) =>
+  failingPayloadLines(runs.reduce(combinedPayloads)).map((line) => line.split(' succeeded')[0])
+
+it('warns from ten failures in all runs, unless one call has succeeded', () => {
+  const five = run(times(5, () => 'put'))
+  expect(summary(five)).toEqual([])
+  expect(summary(five, undefined, five)).toEqual(['None of 10 calls with "put"'])
+  expect(summary(five, run([], ['put']), five, five)).toEqual([])
+})
+
+it('counts generated payloads together', () => {
+  const outcomes = run(
+    times(12, (key) => ({ put: `k${key}` })),
+    [{ get: 'k1' }],
+  )
+  expect(summary(outcomes)).toEqual(['None of 12 calls with a payload like {"put":"k0"}'])
+})
+
+it('finds a payload that differs from a working one only in a number', () => {
+  expect(
+    summary(
+      run(
+        times(10, () => '/v2'),
+        ['/v1'],
+      ),
+    ),
+  ).toEqual(['None of 10 calls with "/v2"'])
+})
+
+it('stays small, forgets no success, and does not depend on the order of the runs', () => {
+  const keys = times(400, (key) => `${'x'.repeat(200)} ${key}`)
+  const failing = run([...keys, 'put'])
+  const runs = [run([], keys.slice(0, 300)), ...times(10, () => failing), run([], keys.slice(300))]
+  const all = runs.reduce(combinedPayloads)
+  expect(runs.reduceRight(combinedPayloads)).toEqual(all)
+  expect(JSON.stringify(all).length).toBeLessThan(8000)
+  expect(summary(all)).toEqual([expect.stringMatching(/^None of 10 calls .*"put"$/)])
+})
