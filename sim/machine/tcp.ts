@@ -155,6 +155,7 @@ export class TcpStack {
     }
     if (listener.isFull) return
     const connection = new TcpConnection(this, listener.user, to, from, id, (opened) => listener.enqueue(opened))
+    connection.listener = listener
     this.#connections.set(connection.key, connection)
     connection.open()
     listener.user.moment('connect')

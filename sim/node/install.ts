@@ -17,6 +17,8 @@ import { answerFetch } from './web/fetch.ts'
 import { answerFiles } from './fs/index.ts'
 import { patchWorkingDirectory } from './fs/working-directory.ts'
 import { answerHttp, forgetConnections } from './web/http.ts'
+import { patchHttp2 } from './http2/index.ts'
+import { patchTls } from './tls/index.ts'
 import { answerNames } from './dns/index.ts'
 import { translateCoverageAtExit } from './modules/coverage.ts'
 import { patchNativeDatabases } from './modules/native-databases.ts'
@@ -76,7 +78,9 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchResolvers()
   patchUdp()
   answerSockets(parts)
+  patchTls(parts)
   answerHttp()
+  patchHttp2(parts)
   patchSocketOrigins()
   patchCompression()
   patchCryptography()

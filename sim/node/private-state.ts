@@ -1,8 +1,12 @@
 import { SimulationError } from '../kernel/errors.ts'
 
+export function findSymbol(holder: object, description: string): symbol | undefined {
+  return Object.getOwnPropertySymbols(holder).find((each) => each.description === description)
+}
+
 /** Reads what Node stores under an internal symbol. Throws `SIMULATION_NODE` if this version of Node has no such symbol. */
 export function privateState(holder: object, description: string): unknown {
-  const symbol = Object.getOwnPropertySymbols(holder).find((each) => each.description === description)
+  const symbol = findSymbol(holder, description)
   if (symbol !== undefined) return Reflect.get(holder, symbol)
   throw new SimulationError(
     'SIMULATION_NODE',

@@ -36,7 +36,7 @@ export function patchSocketOrigins(): void {
 }
 
 /** A listener would not do: programs can see it and remove it. */
-function watchErrors(prototype: object): void {
+export function watchErrors(prototype: object): void {
   const parent = Object.getPrototypeOf(prototype) as EventEmitter
   const own = Object.getOwnPropertyDescriptor(prototype, 'emit')?.value as EventEmitter['emit'] | undefined
   function emit(this: object, ...given: [event: string | symbol, ...unknown[]]): boolean {

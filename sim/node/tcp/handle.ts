@@ -51,7 +51,7 @@ export abstract class Handle {
   }
 
   /** The same, but after everything that is already due. */
-  protected defer(then: () => void): void {
+  defer(then: () => void): void {
     this.#resource.runInAsyncScope(() => this.node.soon(then))
   }
 }

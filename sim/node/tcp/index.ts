@@ -7,12 +7,10 @@
  * ```
  */
 import net from 'node:net'
-import { PassThrough } from 'node:stream'
-import tls from 'node:tls'
-import { runHandler } from '../../service/owner.ts'
-import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
+import { answer, installPatch, presentNode, replace, type SimulatedNode } from '../answers.ts'
 import type { PrivateParts, PrivateServer, PrivateSocket } from '../private-parts.ts'
 import { recordOrigin } from '../socket-origins.ts'
+import { markPlaintext } from '../tls/negotiation.ts'
 import { withAutoSelect } from './auto-select.ts'
 import { patchIdleTimeout } from './idle-timeout.ts'
 import { ServerHandle } from './server-handle.ts'
@@ -47,7 +45,7 @@ function patchConnect(parts: PrivateParts): void {
   const normalize = Reflect.get(net, '_normalizeArgs') as (given: readonly unknown[]) => ConnectArguments
   answer<PrivateSocket, unknown[]>(net.Socket.prototype, 'connect', (node, given, socket, original) => {
     const [options, listener] = normalize(Array.isArray(given[0]) ? given[0] : given)
-    if (options.path) return node.host.refuse('a pipe')
+    if (options.path) return node.host.refuse('a pipe', 'use a TCP port on localhost')
     // Node throws before it makes a handle.
     if (options.port === undefined && (options.path ?? undefined) === undefined) return original(...given)
     recordOrigin(socket, 'The socket was opened')
@@ -68,7 +66,6 @@ function handleFor(socket: PrivateSocket, node: SimulatedNode, parts: PrivatePar
 
 function patchListen(parts: PrivateParts): void {
   answer<PrivateServer, unknown[]>(net.Server.prototype, 'listen', ({ host }, given, server, original) => {
-    if (server instanceof tls.Server) return host.refuse('TLS')
     recordOrigin(server, 'The server was started')
     const { _handle, handle, fd } = Object(given[0]) as Readonly<Record<string, unknown>>
     const isAdopted =
@@ -81,7 +78,7 @@ function patchListen(parts: PrivateParts): void {
     net.Server.prototype,
     '_listen2',
     (node, [address, port, family, backlog, fd, flags], server, original) => {
-      if (family === -1) return node.host.refuse('a pipe')
+      if (family === -1) return node.host.refuse('a pipe', 'use a TCP port on localhost')
       const host = address ?? '::'
       server._handle ??= new ServerHandle(node, parts, { host, port }, flags ?? 0)
       return original(host, port, address === null ? 6 : family, backlog, fd, flags)
@@ -103,15 +100,23 @@ function patchWrite(): void {
     }
     // What waited for the connection would otherwise count twice in `bytesWritten`.
     socket._pendingData = null
-    return socket._handle.write(bytes, done)
+    const handle = socket._handle
+    const write = (): void => handle.write(bytes, done)
+    if (handle.tls === undefined && handle.requests !== undefined && handle.bytesWritten === 0) {
+      // A proxy forwards buffers, so text is the client's own.
+      const first = isMany ? (data as readonly WrittenPart[])[0]?.chunk : data
+      if (typeof first === 'string') markPlaintext(handle.connection)
+    }
+    const isHeld = 'encrypted' in socket && handle.tls?.holdsWrite(write, done) === true
+    return isHeld ? undefined : write()
   })
 }
 
-/** Node's own method accepts only libuv's handles. */
+/** Node's own method accepts only libuv's handles, and no TLS socket. */
 function patchReset(): void {
   replace(net.Socket.prototype, 'resetAndDestroy', (original, self, given) => {
     const socket = self as PrivateSocket
-    if (!(socket._handle instanceof SocketHandle)) return Reflect.apply(original, self, given)
+    if (!(socket._handle instanceof SocketHandle) || 'encrypted' in socket) return Reflect.apply(original, self, given)
     if (socket.connecting) socket.once('connect', () => socket._reset())
     else socket._reset()
     return socket
@@ -120,19 +125,9 @@ function patchReset(): void {
 
 /** Constructors that would make a real handle. Only recent versions of Node have `BoundSocket`. */
 function refuseRealHandles(): void {
-  answer<{ _tlsOptions: tls.TLSSocketOptions }, unknown[]>(
-    tls.TLSSocket.prototype,
-    '_wrapHandle',
-    ({ host }, given, socket, original) => {
-      // Loading `got` wraps a PassThrough, only to obtain an internal class of Node. That socket never reaches a peer.
-      const isProbe =
-        Reflect.get(Object(given[0]), 'stream') instanceof PassThrough && socket._tlsOptions.isServer !== true
-      return isProbe ? runHandler(() => original(...given)) : host.refuse('TLS')
-    },
-  )
   const BoundSocket: unknown = Reflect.get(net, 'BoundSocket')
   if (typeof BoundSocket !== 'function') return
-  Reflect.set(
+  installPatch(
     net,
     'BoundSocket',
     new Proxy(BoundSocket, {

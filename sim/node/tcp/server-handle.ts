@@ -1,11 +1,12 @@
 /** Stands in for libuv's handle of a `net.Server`. */
-import { isIPv6 } from 'node:net'
+import { isIPv6, type Server } from 'node:net'
 import type { Address } from '../../../src/protocol/types.ts'
 import type { TcpConnection } from '../../machine/tcp-connection.ts'
 import type { TcpListener } from '../../machine/tcp-listener.ts'
 import type { SimulatedNode } from '../answers.ts'
 import type { PrivateParts } from '../private-parts.ts'
 import { holdWhileClosing } from '../time/immediate.ts'
+import { registerServer } from '../tls/negotiation.ts'
 import { addressInfo, networkHost } from './addresses.ts'
 import { errno, statusOf } from './errors.ts'
 import { Handle } from './handle.ts'
@@ -38,6 +39,7 @@ export class ServerHandle extends Handle {
     const accept = (connection: TcpConnection): void => this.enter(() => this.#accept(connection))
     return statusOf(() => {
       this.#listener = process.tcp.listen(process, networkHost(host), port, accept, options)
+      registerServer(this.#listener, Reflect.get(this, this.parts.owner) as Server)
       this.updateHold()
     })
   }

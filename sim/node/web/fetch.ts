@@ -4,11 +4,14 @@
  */
 import net from 'node:net'
 import { Duplex } from 'node:stream'
+import tls from 'node:tls'
 import { runHandler } from '../../service/owner.ts'
 import { answer, presentNode, type SimulatedNode } from '../answers.ts'
 import { patchBodies, withEncodedForm } from './bodies.ts'
 import { toldFetch } from './requests.ts'
 import { hasReadLast } from '../tcp/index.ts'
+import { preferHttp1 } from '../tls/index.ts'
+import { HTTP1, HTTP2, HTTPS_PORT } from '../tls/negotiation.ts'
 import { warnOfSharedTimeouts } from '../time/undici-tick.ts'
 import { patchMaskPool, remaskFrames } from './websocket-masks.ts'
 import { GLOBALS, mainGlobal } from '../realms.ts'
@@ -17,6 +20,8 @@ const CONNECT_MS = 10_000
 const SILENCE_MS = 300_000
 /** Enough for all requests in flight to finish between two clearings. */
 const MAX_TIMINGS = 1_000_000
+/** Those that Node's own connector offers. */
+const PROTOCOLS = Number.parseInt(process.versions['undici'] ?? '', 10) >= 8 ? [HTTP1, HTTP2] : [HTTP1]
 
 /** What undici asks for a connection to. */
 interface Target {
@@ -108,20 +113,22 @@ function poolOfEach(shared: Dispatcher): Dispatcher {
 /** For the process of the pool, whatever code has led undici here. */
 function connect(node: SimulatedNode, { hostname, protocol, port }: Target, connected: Connected): void {
   node.host.run(() => {
-    if (protocol === 'https:') return node.host.refuse('TLS')
-    const socket = net.connect({ host: hostname, port: Number(port ?? 80) || 80, noDelay: true })
+    const isSecure = protocol === 'https:'
+    const target = { host: hostname, port: Number(port) || (isSecure ? HTTPS_PORT : 80) }
+    const socket = isSecure ? connectSecurely(target) : net.connect({ ...target, noDelay: true })
+    const ready = isSecure ? 'secureConnect' : 'connect'
     remaskFrames(socket)
     const timer = setTimeout(() => {
-      socket.destroy(failure('ConnectTimeoutError', 'UND_ERR_CONNECT_TIMEOUT', `Connect Timeout Error (attempted address: ${hostname}:${port ?? 80}, timeout: ${CONNECT_MS}ms)`))
+      socket.destroy(failure('ConnectTimeoutError', 'UND_ERR_CONNECT_TIMEOUT', `Connect Timeout Error (attempted address: ${hostname}:${target.port}, timeout: ${CONNECT_MS}ms)`))
     }, CONNECT_MS)
     const settled = (error: Error | null): void => {
       clearTimeout(timer)
-      socket.off('connect', opened).off('error', settled)
+      socket.off(ready, opened).off('error', settled)
       if (error === null) connected(null, socket)
       else connected(error)
     }
     const opened = (): void => settled(null)
-    socket.once('connect', opened).once('error', settled)
+    socket.once(ready, opened).once('error', settled)
     socket.setTimeout(SILENCE_MS, () => {
       // The HTTP parser uses `read()`, so a `data` listener means an upgraded connection, which may be idle for ever.
       if (socket.listenerCount('data') > 0) return
@@ -129,6 +136,12 @@ function connect(node: SimulatedNode, { hostname, protocol, port }: Target, conn
       socket.destroy(failure(`${what}TimeoutError`, `UND_ERR_${what.toUpperCase()}_TIMEOUT`, `${what} Timeout Error`))
     })
   })
+}
+
+/** HTTP/2 is the last resort, since the timeouts and WebSocket masks above follow a connection and not its streams. */
+function connectSecurely(target: { readonly host: string; readonly port: number }): net.Socket {
+  const servername = net.isIP(target.host) === 0 ? target.host : undefined
+  return preferHttp1(tls.connect({ ...target, servername, ALPNProtocols: PROTOCOLS })).setNoDelay()
 }
 
 function failure(name: string, code: string, message: string): Error {

@@ -3,6 +3,8 @@
  * orders idle connections by memory address. On simulated hosts the list uses the host's clock and the order of arrival.
  */
 import type http from 'node:http'
+import type net from 'node:net'
+import tls from 'node:tls'
 import { runHandler } from '../../service/owner.ts'
 import type { SimulatedNode } from '../answers.ts'
 import { SLOW_REQUESTS } from '../private-parts.ts'
@@ -50,7 +52,7 @@ function patchList({ host }: SimulatedNode, server: http.Server): void {
   const list = privateState(server, 'http.server.connections') as ConnectionsList
   const connections = new WeakMap<Parser, Connection>()
   let accepted = 0
-  server.on('connection', (socket) => {
+  server.on(server instanceof tls.Server ? 'secureConnection' : 'connection', (socket: net.Socket) => {
     const parser = Reflect.get(socket, 'parser') as Parser | null | undefined
     if (parser === null || parser === undefined) return
     const connection: Connection = { order: ++accepted, startedMs: host.process.now() }

@@ -15,10 +15,10 @@ const REQUEST = /^([A-Z]+) (\S+) HTTP\/1\.[01]\r\n(?:[^]*?\r\n)?host: ?([^\r]+)/
 /** Not what says that the answer is still to come, as `100 Continue` does. */
 const ANSWER = /^HTTP\/1\.[01] ([2-5]\d\d)/
 
-const GIVEN_UP = 'given up'
-const CLOSED = 'connection closed'
+export const GIVEN_UP = 'given up'
+export const CLOSED = 'connection closed'
 
-class Request {
+export class Request {
   readonly #node: SimulatedNode
   readonly #tell: (outcome: string) => void
   readonly #sinceMs: number
@@ -32,10 +32,10 @@ class Request {
     this.#sinceMs = node.host.process.now()
   }
 
-  /** The head of the response has arrived, and perhaps all of it. */
-  answered(status: number, isComplete: boolean): void {
+  /** The head of the response has arrived, and perhaps all of it. `problem` is a failure that its status does not show. */
+  answered(status: number, isComplete: boolean, problem?: string): void {
     this.#head ??= { status, text: `${status} ${this.#after}` }
-    if (isComplete) this.#end(this.#head.text)
+    if (isComplete) this.#end(problem === undefined ? this.#head.text : `${this.#head.text}, ${problem}`)
     else if (!this.#isOver) this.#tell(`${this.#head.text}, body unfinished`)
   }
 
@@ -67,7 +67,7 @@ export async function toldFetch(
 ): Promise<unknown> {
   const { url = to, method = 'GET' } = Object(to) as Partial<globalThis.Request>
   // What is no address is refused by `fetch`, and others, such as `data:`, ask nobody.
-  if (!/^http:/i.test(String(url)) || !URL.canParse(String(url))) return fetched()
+  if (!/^https?:/i.test(String(url)) || !URL.canParse(String(url))) return fetched()
   const { protocol, host, pathname, search } = new URL(String(url))
   const what = `${String((Object(options) as RequestInit).method ?? method).toUpperCase()} ${protocol}//${host}${pathname}${search}`
   const waiting = unsent.get(node) ?? new Map<Request, string>()
@@ -88,7 +88,16 @@ export async function toldFetch(
   }
 }
 
+/** A request that a connection has taken: the one that `fetch` has announced, or else a new one. */
+export function openRequest(node: SimulatedNode, what: string): Request {
+  const waiting = unsent.get(node)
+  const [known] = [...(waiting ?? [])].find(([, asked]) => asked === what) ?? []
+  if (known !== undefined) waiting?.delete(known)
+  return known ?? new Request(node, what)
+}
+
 export class Requests {
+  scheme: 'http' | 'https' = 'http'
   readonly #node: SimulatedNode
   /** Those whose response is not complete, oldest first. Bound: those that the client pipelines. */
   readonly #pending: { readonly request: Request; readonly response: ResponseReader }[] = []
@@ -110,11 +119,8 @@ export class Requests {
     if (isRepeat || !METHOD.test(beginningOf(bytes, START_BYTES))) return
     const [, method, path, host] = REQUEST.exec(beginningOf(bytes, HEAD_BYTES)) ?? []
     if (method === undefined) return
-    const what = `${method} http://${host}${path}`
-    const waiting = unsent.get(this.#node)
-    const [known] = [...(waiting ?? [])].find(([, asked]) => asked === what) ?? []
-    if (known !== undefined) waiting?.delete(known)
-    this.#pending.push({ request: known ?? new Request(this.#node, what), response: new ResponseReader(method) })
+    const request = openRequest(this.#node, `${method} ${this.scheme}://${host}${path}`)
+    this.#pending.push({ request, response: new ResponseReader(method) })
   }
 
   read(bytes: Uint8Array): void {

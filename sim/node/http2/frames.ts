@@ -1,0 +1,29 @@
+/** Reads the headers of HTTP/2's frames (RFC 9113, section 4.1). */
+
+export interface Frame {
+  readonly type: number
+  readonly flags: number
+}
+
+const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n'
+const HEADER_BYTES = 9
+const [DATA, HEADERS, RST_STREAM] = [0, 1, 3]
+const END_STREAM = 1
+
+/** `bytes` is one write of a session, which holds whole frames. */
+export function framesOf(bytes: Buffer): Frame[] {
+  const frames = []
+  let start = bytes.toString('latin1', 0, PREFACE.length) === PREFACE ? PREFACE.length : 0
+  for (; start + HEADER_BYTES <= bytes.length; start += HEADER_BYTES + bytes.readUIntBE(start, 3)) {
+    frames.push({ type: bytes.readUInt8(start + 3), flags: bytes.readUInt8(start + 4) })
+  }
+  return frames
+}
+
+export function endsStream({ type, flags }: Frame): boolean {
+  return (type === DATA || type === HEADERS) && (flags & END_STREAM) !== 0
+}
+
+export function resetsStream({ type }: Frame): boolean {
+  return type === RST_STREAM
+}

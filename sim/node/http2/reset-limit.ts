@@ -1,0 +1,24 @@
+/** A server ends a session whose client resets too many streams. nghttp2 measures their rate in real time, in which a run is a flood. */
+import { warnOutside } from '../../service/guard/warn.ts'
+
+const DEFAULT_BURST = 1000
+const MAX_BURST = 0xff_ff_ff_ff
+const IS_CONFIGURABLE = !process.versions.node.startsWith('20.')
+
+/** A server's options, without that limit. Invalid ones are left for Node to reject. */
+export function withoutResetLimit(options: unknown = {}): unknown {
+  if (typeof options !== 'object' || options === null || Array.isArray(options)) return options
+  if (Reflect.get(options, 'streamResetBurst') !== undefined) {
+    warnOutside('the option streamResetBurst', 'is ignored, since it depends on a real clock. Test it on real sockets')
+  }
+  return { ...options, streamResetBurst: MAX_BURST }
+}
+
+/** `resets` are those of one client's session so far. */
+export function warnOfResetLimit(resets: number): void {
+  if (IS_CONFIGURABLE || resets <= DEFAULT_BURST) return
+  warnOutside(
+    `one HTTP/2 session to cancel over ${DEFAULT_BURST} requests`,
+    'Node 20 limits by a real clock: the server may end the session, and the run may not repeat. Use Node 22 or later',
+  )
+}
