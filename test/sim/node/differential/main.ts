@@ -6,11 +6,12 @@ import { fork } from 'node:child_process'
 import { parseArgs } from 'node:util'
 import { Simulation } from '../../../../sim/index.ts'
 import { install } from '../../../../sim/node/install.ts'
+import { environmentWithCertificate } from '../tls/certificate.ts'
 import { findPrograms, outcomeOf, type Outcome, type Program } from './programs.ts'
 
 function runOnRealNode(words: string[]): Promise<Record<string, Outcome>> {
   return new Promise((resolve, reject) => {
-    fork(new URL('real.js', import.meta.url), words)
+    fork(new URL('real.js', import.meta.url), words, { env: environmentWithCertificate() })
       .on('message', resolve)
       .on('close', (code) => reject(new Error(`the real run exited with code ${code} and no result`)))
   })
