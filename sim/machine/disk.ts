@@ -275,7 +275,7 @@ export class Disk {
   #place(path: DiskPath): Place {
     const directory = this.find(path.slice(0, -1))
     const name = path.at(-1)
-    if (!(directory instanceof DiskDirectory)) return refuse('ENOTDIR')
+    if (!(directory instanceof DiskDirectory)) return refuseBelow(directory)
     return name === undefined || this.#isTop(path) ? refuse('EISDIR') : { directory, name }
   }
 
@@ -329,7 +329,12 @@ function lostFrom(path: string, before: Uint8Array, left: Uint8Array): string | 
 }
 
 function entryOf(directory: DiskEntry, name: string): DiskEntry | undefined {
-  return directory instanceof DiskDirectory ? directory.get(name) : refuse('ENOTDIR')
+  return directory instanceof DiskDirectory ? directory.get(name) : refuseBelow(directory)
+}
+
+/** Callers resolve symbolic links, so one that is still on the way is part of a loop. */
+function refuseBelow(entry: DiskFile | DiskLink): never {
+  return refuse(entry instanceof DiskLink ? 'ELOOP' : 'ENOTDIR')
 }
 
 function refuse(code: DiskErrorCode): never {

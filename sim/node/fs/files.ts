@@ -265,16 +265,14 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
     const mode = modeOf(given) & ~UMASK
     return yield* this.#call('mkdir', [path], (place) => {
       if (!recursive) return void this.#disk.makeDirectory(place, mode)
-      if (this.#found(place, true) instanceof DiskLink) {
-        if (this.#disk.find(this.#layer.placeOf(pathTo(place), true)) instanceof DiskFile) throw new DiskError('EEXIST')
-        return undefined
-      }
+      // It does not create the target of a symbolic link.
+      if (this.#layer.isInUse && this.#layer.lookUp(resolve(textOfPath(path)), true).isDangling) this.#disk.find(place)
       const missing = place.findIndex((_, index) => this.#found(place.slice(0, index + 1), true) === undefined)
       if (this.#found(place, true) instanceof DiskFile) throw new DiskError('EEXIST')
       if (missing === -1) return undefined
       for (let length = missing + 1; length <= place.length; length++) this.#disk.makeDirectory(place.slice(0, length), mode)
       return resolve(textOfPath(path), ...place.slice(missing + 1).map(() => '..'))
-    })
+    }, 'a moment', recursive)
   }
 
   *mkdtemp(prefix: Path, options?: Options<unknown>): Operation<Buffer | string> {
@@ -408,7 +406,7 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
       takes,
       make: () => {
         try {
-          const places = targets.map((target) => (typeof target === 'string' ? this.#layer.placeOf(target, follows) : target))
+          const places = targets.map((target) => (typeof target === 'string' ? this.#layer.lookUp(target, follows).place : target))
           if (places.flat().some((name) => Buffer.byteLength(name) > MOST_NAME_BYTES)) throw new DiskError('ENAMETOOLONG')
           return make(...(places as [DiskPath, DiskPath]))
         } catch (error) {

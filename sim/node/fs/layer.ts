@@ -3,7 +3,7 @@
  * resolves paths through both, and tells whether the real file can still answer a read.
  */
 import { parse, resolve, sep } from 'node:path'
-import { type Disk, DiskError, type DiskErrorCode, type DiskPath } from '../../machine/disk.ts'
+import type { Disk, DiskPath } from '../../machine/disk.ts'
 import { DISK_FOLDER, DiskDirectory, type DiskEntry, DiskLink } from '../../machine/inodes.ts'
 import { Image } from './image.ts'
 import { pathTo } from './values.ts'
@@ -12,11 +12,11 @@ import { pathTo } from './values.ts'
 const MAX_LINKS = 40
 
 export interface Lookup {
-  /** Without symbolic links. */
+  /** Without symbolic links, unless they form a loop: then it leads through one, which the disk answers with `ELOOP`. */
   readonly place: DiskPath
   readonly entry: DiskEntry | undefined
-  /** Set if a symbolic link on the way leads nowhere. */
-  readonly error?: DiskErrorCode
+  /** Whether a symbolic link that was followed leads nowhere. */
+  readonly isDangling: boolean
   /** Whether the same path gives the same answer on the real machine. */
   readonly isReal: boolean
 }
@@ -44,6 +44,7 @@ export class Layer {
     let place = root === undefined ? [] : [root]
     let entry: DiskEntry | undefined = root === undefined ? this.#disk.top : this.#mount(root)
     let isReal = root !== undefined
+    let isDangling = false
     for (const [index, name] of names.entries()) {
       const isLast = index === names.length - 1
       if (entry instanceof DiskDirectory && entry.overrides(name)) isReal = false
@@ -52,22 +53,14 @@ export class Layer {
         place.push(name)
         continue
       }
-      if (--links.left < 0) return { place, entry: undefined, isReal, error: 'ELOOP' }
+      if (--links.left < 0) return { place: [...place, name, name], entry: undefined, isReal, isDangling: true }
       const target = this.lookUp(resolve(pathTo(place), entry.target), true, links)
       isReal &&= target.isReal
-      if (target.error !== undefined) return { ...target, isReal }
-      if (target.entry === undefined && !isLast) return { ...target, isReal, error: this.#whyMissing(target.place) }
+      isDangling = target.entry === undefined
       place = [...target.place]
       entry = target.entry
     }
-    return { place, entry, isReal: isReal && entry?.isPristine !== false }
-  }
-
-  /** Like {@link lookUp}, but throws its error. */
-  placeOf(path: string, follows: boolean): DiskPath {
-    const { place, error } = this.lookUp(path, follows)
-    if (error !== undefined) throw new DiskError(error)
-    return place
+    return { place, entry, isDangling, isReal: isReal && entry?.isPristine !== false }
   }
 
   /** A quick test for a path without symbolic links, which reads no real file. */
@@ -90,15 +83,6 @@ export class Layer {
     const mounted = mounts.get(root) ?? (this.image.entryAt(root) as DiskDirectory) ?? new DiskDirectory(0, 0o755, 0)
     mounts.set(root, mounted)
     return mounted
-  }
-
-  #whyMissing(place: DiskPath): DiskErrorCode {
-    try {
-      this.#disk.find(place)
-    } catch (error) {
-      if (error instanceof DiskError) return error.code
-    }
-    return 'ENOENT'
   }
 }
 

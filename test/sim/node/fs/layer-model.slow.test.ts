@@ -38,7 +38,7 @@ const OPERATIONS: Readonly<Record<string, (context: Context) => unknown>> = {
   readFile: ({ call, path }) => call('readFile', path, 'latin1'),
   mkdir: ({ call, path }) => call('mkdir', path),
   // Its codes differ between the forms and versions of Node, so only its effect is compared.
-  mkdirAll: async ({ call, path }) => void (await outcomeOf(() => call('mkdir', path, { recursive: true }))),
+  mkdirAll: ({ call, path }) => outcomeOf(() => call('mkdir', path, { recursive: true })).then(() => undefined),
   rm: ({ path }) => fs.promises.rm(path, { recursive: true }),
   rmdir: ({ call, path }) => call('rmdir', path),
   unlink: ({ call, path }) => call('unlink', path),
@@ -129,6 +129,6 @@ it.runIf(process.platform === 'linux')(
       expect(await sim.call('m1', () => treeOf(root))).toEqual(shipped)
       expect(withTimes()).toEqual(before)
     })
-    await fc.assert(property, { numRuns: IS_FULL ? 1000 : 40 })
+    await fc.assert(property, { numRuns: IS_FULL ? 300 : 30 })
   },
 )

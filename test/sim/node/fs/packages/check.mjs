@@ -1,4 +1,6 @@
 /** Each use runs twice as a program. It must print "done", repeat, and give exactly the expected warnings. */
+// It loads Node's glob, which then keeps the real functions.
+import 'node:test'
 import 'rollcall/sim/node'
 import assert from 'node:assert/strict'
 import fs from 'node:fs'
@@ -33,6 +35,9 @@ const USES = {
     watcher.on('ready', () => watcher.close().then(() => console.log('done')))`,
     /fs\.watch/,
   ],
+  ...(fs.globSync && {
+    glob: [`require('fs').mkdirSync('out'); console.log('done', require('fs').globSync('out'))`, /fs\.glob/],
+  }),
   'libsql in memory': [sqlite('libsql', ':memory:')],
   libsql: [sqlite('libsql', 'a.db'), /a\.db with the native addon @libsql/],
   // It crashes Node 20, also without rollcall.
