@@ -18,11 +18,13 @@ export interface CodeOwner {
 
 /** A handler of the test that a run calls, and all that it does later: attributed to no service. */
 const HANDLER = 'handler'
+/** The test's own code within a call of a service. */
+const TEST = 'test'
 
 /** The type of the resources of {@link nestedRunnerHere}, which are not the service's doing. */
 export const CONTEXT_COPY = 'SIMULATEDCONTEXT'
 
-const owners = new AsyncLocalStorage<CodeOwner | typeof HANDLER | undefined>()
+const owners = new AsyncLocalStorage<CodeOwner | typeof HANDLER | typeof TEST>()
 
 /** Stands in for the async context during a native addon's callback, which often has none. */
 let fallback: CodeOwner | undefined
@@ -30,7 +32,7 @@ let fallback: CodeOwner | undefined
 /** Whose code runs now; undefined if it is that of the test. */
 export function presentOwner(): CodeOwner | undefined {
   const owner = owners.getStore() ?? fallback
-  return owner === HANDLER ? undefined : owner
+  return typeof owner === 'string' ? undefined : owner
 }
 
 /** How many resources and promises services have made since one was last called. */
@@ -62,12 +64,11 @@ export function runAs<Answer>(owner: CodeOwner, then: () => Answer): Answer {
 /** Until the next call, attributes code without an async context to this service. What that code schedules inherits nothing. */
 export function setFallbackOwner(owner: CodeOwner | undefined): void {
   fallback = owner
-  made = 0
 }
 
-/** Attributes the rest of the present callback to this service, and all that it schedules. */
-export function enterAs(owner: CodeOwner): void {
-  owners.enterWith(owner)
+/** A callback from outside begins, so the promises so far were no endless loop. */
+export function resetResourceCount(): void {
+  made = 0
 }
 
 /** Gives what does the same as {@link runAs}, each time in the async context of now: see {@link inThisContext}. */
@@ -104,7 +105,7 @@ export function runHandler<Answer>(then: () => Answer): Answer {
 
 /** Runs code of the simulator as the test's own, even if the test calls it from within `sim.call()`. */
 export function runAsTest<Answer>(then: () => Answer): Answer {
-  return presentOwner() === undefined ? then() : owners.run(undefined, then)
+  return presentOwner() === undefined ? then() : owners.run(TEST, then)
 }
 
 /** Whether this code belongs to a handler of the test: then a run is under way, and lets time pass. */

@@ -4,15 +4,15 @@
  */
 import { createHook, executionAsyncResource } from 'node:async_hooks'
 import { isOfAddon } from '../../service/guard/resources.ts'
-import { type CodeOwner, enterAs, presentOwner, setFallbackOwner } from '../../service/owner.ts'
+import { type CodeOwner, presentOwner, resetResourceCount, setFallbackOwner } from '../../service/owner.ts'
 import { Job } from './jobs.ts'
 
 /** By resource, and then by async ID, since an addon may use one object for many. Bound: the jobs of a living object. */
 const jobs = new WeakMap<object, Map<number, Job>>()
 /** The owners of the promises, ticks and timers that callbacks have created. */
 const scheduled = new WeakMap<object, CodeOwner>()
-/** The jobs whose callbacks are on the stack. */
-const running: Job[] = []
+/** The callbacks of jobs and of those resources that are on the stack. */
+const running: { readonly id: number; readonly owner: CodeOwner; readonly job: Job | undefined }[] = []
 /** Collects for {@link jobsStartedBy}. */
 let started: Job[] | undefined
 
@@ -28,18 +28,20 @@ const hook = createHook({
   },
   before(id) {
     const resource = executionAsyncResource()
-    const owner = scheduled.get(resource)
-    if (owner !== undefined) enterAs(owner)
     const job = jobs.get(resource)?.get(id)
-    if (job === undefined) return
-    job.onCallback()
-    running.push(job)
-    setFallbackOwner(job.owner)
+    const owner = job?.owner ?? scheduled.get(resource)
+    if (owner === undefined) return
+    if (job !== undefined) {
+      resetResourceCount()
+      job.onCallback()
+    }
+    running.push({ id, owner, job })
+    setFallbackOwner(owner)
   },
   after(id) {
-    if (runningJob()?.id !== id) return
+    if (running.at(-1)?.id !== id) return
     running.pop()
-    setFallbackOwner(runningJob()?.owner)
+    setFallbackOwner(running.at(-1)?.owner)
   },
 })
 
@@ -54,7 +56,7 @@ export function trackResource(owner: CodeOwner, id: number, type: string, resour
 
 /** The job whose callback is running. */
 export function runningJob(): Job | undefined {
-  return running.at(-1)
+  return running.at(-1)?.job
 }
 
 export function jobsStartedBy(call: () => unknown): { readonly result: unknown; readonly jobs: readonly Job[] } {

@@ -4,7 +4,7 @@ import util from 'node:util'
 import { answer } from '../answers.ts'
 import { presentProgram } from '../patching.ts'
 
-/** The only directory that a host can write to. */
+/** On the host's own disk, and the same on every platform. */
 const DEFAULT_TMPDIR = '/data'
 
 export function patchEnvironment(): void {

@@ -66,7 +66,9 @@ function warnOnMeasurements(section: object): void {
         warnOutside('process.report.getReport', MEASURES_PROCESS)
         return value
       },
-      set: (next: unknown) => void (value = next),
+      set: (next: unknown) => {
+        value = next
+      },
     })
   }
 }

@@ -65,6 +65,7 @@ describe('With rollcall/sim/node', () => {
   it.each([
     ['done()', 0],
     ['process.nextTick(() => process.nextTick(done))', 0],
+    ["require('fs').stat('/data', () => Promise.resolve().then(done))", expect.closeTo(0, -2)],
     ['queueMicrotask(done)', 0],
     ['addon.object.method(20, done)', 0],
     ['setTimeout(done, 5)', 5],
@@ -83,6 +84,12 @@ describe('With rollcall/sim/node', () => {
 
   it.each(['pool', 'object.method'])("an error in the callback of %s is its host's", async (name) => {
     const sim = simulate(`${PRELUDE} addon.${name}(5, () => { throw new Error('thrown') })`)
+    await expect(sim.run(100)).rejects.toThrow(/uncaught in m0: .*thrown/)
+    expect(presentOwner()).toBeUndefined()
+  })
+
+  it.each(['process.nextTick', 'setTimeout'])('so is an error in what a callback gives to %s', async (schedule) => {
+    const sim = simulate(`${PRELUDE} addon.object.method(5, () => ${schedule}(() => { throw new Error('thrown') }))`)
     await expect(sim.run(100)).rejects.toThrow(/uncaught in m0: .*thrown/)
     expect(presentOwner()).toBeUndefined()
   })

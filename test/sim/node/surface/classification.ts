@@ -114,11 +114,12 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
     limit: 'dlclose dlsym export* get* set* toString toBuffer toArrayBuffer',
   },
   fs: {
-    harmless: 'Dir Dirent Stats unwatchFile',
+    harmless: 'Dir Dirent Stats',
     simulated: `access appendFile chmod chown close copyFile exists fchmod fchown fdatasync fstat fsync ftruncate futimes lchown
       lstat lutimes mkdir mkdtemp open opendir read readFile readdir readlink readv realpath rename rm rmdir stat truncate unlink utimes
-      write writeFile writev *ReadStream *WriteStream Utf8Stream`,
-    refused: 'cp glob lchmod link mkdtempDisposable mkstemp openAsBlob statfs symlink watch watchFile',
+      write writeFile writev *ReadStream *WriteStream Utf8Stream cp glob link mkdtempDisposable mkstemp openAsBlob statfs symlink
+      watch watchFile unwatchFile`,
+    refused: 'lchmod',
   },
   http: {
     harmless: 'METHODS STATUS_CODES maxHeaderSize validateHeader* isValidHeader* websocketMask websocketUnmask',
@@ -165,9 +166,9 @@ export const CLASSIFICATION: Readonly<Record<string, Partial<Record<Verdict, str
     harmless: 'assert nextTick ref unref',
     simulated: `argv argv0 execArgv env loadEnvFile pid ppid title stdin stdout stderr exit exitCode reallyExit abort kill umask
       hrtime uptime cpuUsage threadCpuUsage resourceUsage memoryUsage availableMemory constrainedMemory getActiveResourcesInfo
-      getBuiltinModule emitWarning *UncaughtExceptionCaptureCallback`,
-    refused: 'chdir execve finalization initgroups setgroups set*id',
-    limit: `arch platform version versions release config features allowedNodeEnvironmentFlags execPath cwd get*id getgroups
+      chdir cwd getBuiltinModule emitWarning *UncaughtExceptionCaptureCallback`,
+    refused: 'execve finalization initgroups setgroups set*id',
+    limit: `arch platform version versions release config features allowedNodeEnvironmentFlags execPath get*id getgroups
       debugPort moduleLoadList binding dlopen domain openStdin report *ourceMapsEnabled noDeprecation noProcessWarnings`,
   },
   punycode: { harmless: '*' },
