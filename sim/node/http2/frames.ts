@@ -27,3 +27,23 @@ export function endsStream({ type, flags }: Frame): boolean {
 export function resetsStream({ type }: Frame): boolean {
   return type === RST_STREAM
 }
+
+/** Finds where frames end in a stream of bytes, however that is split into chunks. */
+export class FrameBoundaries {
+  readonly #header = Buffer.alloc(HEADER_BYTES)
+  /** Position in the current frame. */
+  #offset = 0
+
+  /** Advances to the end of the current frame or of the chunk, and returns by how many bytes. */
+  advance(chunk: Buffer): number {
+    const start = this.#offset
+    if (start < HEADER_BYTES) chunk.copy(this.#header, start)
+    this.#offset += chunk.length
+    if (this.#offset < HEADER_BYTES) return chunk.length
+    const isPreface = PREFACE.startsWith(this.#header.toString('latin1'))
+    const size = isPreface ? PREFACE.length : HEADER_BYTES + this.#header.readUIntBE(0, 3)
+    if (this.#offset < size) return chunk.length
+    this.#offset = 0
+    return size - start
+  }
+}

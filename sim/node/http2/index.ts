@@ -14,7 +14,7 @@ import { watchRequest } from './requests.ts'
 import { withoutResetLimit } from './reset-limit.ts'
 import { patchScheduling } from './scheduling.ts'
 import { destroyAtExit, silenceWritesAtExit } from './teardown.ts'
-import { patchTransport } from './transport.ts'
+import { offerHandlesToSessions, patchTransport } from './transport.ts'
 
 /** The process that has opened each client session. */
 const owners = new WeakMap<object, SimulatedNode>()
@@ -25,6 +25,7 @@ export function patchHttp2(socketParts: PrivateParts): void {
     if (!isPrepared) patchInternals(partsOrRefusal(node), socketParts)
     isPrepared = true
   }
+  offerHandlesToSessions(prepare)
   answer(http2, 'connect', (node, given, _, original) => {
     prepare(node)
     const session = original(...given) as object

@@ -1,4 +1,5 @@
 /** What simulated HTTP/2 needs of Node that no documentation promises. Node exports none of it, so it is taken from a sample session. */
+import { EventEmitter } from 'node:events'
 import http2 from 'node:http2'
 import { PassThrough } from 'node:stream'
 import { findSymbol } from '../private-state.ts'
@@ -18,8 +19,6 @@ export interface Http2Parts {
   readonly sessionHandle: object
   readonly streamHandle: object
   readonly NativeStream: new () => NativeStream
-  /** Where a socket has its session. */
-  readonly boundSession: string | symbol
   /** Where a session or a stream has its handle. */
   readonly handle: symbol
   /** The method that gives a stream its handle. */
@@ -36,8 +35,7 @@ export function http2Parts(): Http2Parts {
     const clientSession = prototypeOf(session, 'request')
     const stream = prototypeOf(prototypeOf(request), 'setTimeout', '_onTimeout')
     const nativeStream = prototypeOf(Reflect.get(session.socket, '_handle'), 'readBuffer', 'finishWrite')
-    const boundSession = Reflect.ownKeys(socket).find((key) => Reflect.get(socket, key) === session)
-    if (boundSession === undefined) throw new Error('a socket does not know its session')
+    if (!hasSession(socket)) throw new Error('a socket does not know its session')
     return {
       session: prototypeOf(clientSession, 'setTimeout', '_onTimeout'),
       clientSession,
@@ -45,13 +43,20 @@ export function http2Parts(): Http2Parts {
       sessionHandle: prototypeOf(Reflect.get(session, handle), 'consume', 'ping', 'settings', 'destroy'),
       streamHandle: prototypeOf(Reflect.get(request, handle), 'writeBuffer', 'destroy'),
       NativeStream: nativeStream.constructor as Http2Parts['NativeStream'],
-      boundSession,
       handle,
       init: symbolOf(stream, 'init'),
     }
   } finally {
     session.destroy()
   }
+}
+
+/** Whether a session has claimed the socket. The key under which it does differs between versions. */
+export function hasSession(socket: object): boolean {
+  return Reflect.ownKeys(socket).some((key) => {
+    const value: unknown = Object.getOwnPropertyDescriptor(socket, key)?.value
+    return value instanceof EventEmitter && 'goaway' in value
+  })
 }
 
 /** On Node 20, `onread` is a native accessor that looks like a method, and crashes if it is used on the prototype. */

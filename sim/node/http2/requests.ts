@@ -11,7 +11,7 @@ const GRPC_STATUSES =
 
 /** Adds no listeners, which programs can see and remove. */
 export function watchRequest(node: SimulatedNode, stream: http2.ClientHttp2Stream): void {
-  const request = openRequest(node, describe(stream.sentHeaders))
+  const request = openRequest(node, describe(stream.sentHeaders as http2.IncomingHttpHeaders))
   const { session } = stream
   let status: number | undefined
   let grpcStatus = 0
@@ -47,7 +47,7 @@ export function watchRequest(node: SimulatedNode, stream: http2.ClientHttp2Strea
   })
 }
 
-function describe(headers: http2.OutgoingHttpHeaders): string {
+function describe(headers: http2.IncomingHttpHeaders): string {
   const { ':method': method, ':scheme': scheme, ':authority': authority = headers.host, ':path': path } = headers
   if (scheme === undefined) return `${method} ${authority}`
   return `${method} ${scheme}://${String(authority).replace(scheme === 'https' ? /:443$/ : /:80$/, '')}${path}`

@@ -3,11 +3,11 @@
  * Node's JavaScript keeps the socket itself, with its addresses, events and errors.
  */
 import type { EventEmitter } from 'node:events'
-import { replace } from '../answers.ts'
+import { replace, type SimulatedNode } from '../answers.ts'
 import { SocketHandle } from '../tcp/socket-handle.ts'
 import { markPlaintext } from '../tls/negotiation.ts'
-import { endsStream, framesOf, resetsStream } from './frames.ts'
-import type { Http2Parts, NativeStream } from './private-parts.ts'
+import { endsStream, FrameBoundaries, framesOf, resetsStream } from './frames.ts'
+import { hasSession, type Http2Parts, type NativeStream } from './private-parts.ts'
 import { warnOfResetLimit } from './reset-limit.ts'
 import { silence, untilExit } from './teardown.ts'
 
@@ -18,13 +18,22 @@ const PENDING = 0
  */
 const WRITTEN = 1
 
-export function patchTransport(parts: Http2Parts): void {
-  // Without it, a session would wrap the socket. HTTP/1 must not see it, or its parser would take the handle for a native one.
+/**
+ * A new session asks whether the handle of its socket is native, and would wrap the socket otherwise. HTTP/1 asks too, and must not
+ * give it to its parser.
+ */
+export function offerHandlesToSessions(prepare: (node: SimulatedNode) => void): void {
   Object.defineProperty(SocketHandle.prototype, 'isStreamBase', {
     get(this: SocketHandle): boolean {
-      return this.isOwned && Reflect.get(this.socket, parts.boundSession) !== undefined
+      if (!this.isOwned || !hasSession(this.socket)) return false
+      // `promisify(http2.connect)` bypasses the patched function.
+      prepare(this.node)
+      return true
     },
   })
+}
+
+export function patchTransport(parts: Http2Parts): void {
   // For any caller: native code would crash on a simulated handle.
   replace(parts.sessionHandle, 'consume', (original, session, [handle]) => {
     const stream = handle instanceof SocketHandle ? bridge(handle, session as object, new parts.NativeStream()) : handle
@@ -35,7 +44,15 @@ export function patchTransport(parts: Http2Parts): void {
 function bridge(handle: SocketHandle, session: object, stream: NativeStream): NativeStream {
   const { process } = handle.node.host
   const isClient = handle.requests !== undefined
+  const boundaries = new FrameBoundaries()
   let resets = 0
+
+  /** One frame in each event. Node runs ticks and promises between frames, but only if no JavaScript is on the stack. */
+  function read(bytes: Buffer): void {
+    const size = boundaries.advance(bytes)
+    if (size < bytes.length) handle.unshift(bytes.subarray(size))
+    stream.readBuffer(bytes.subarray(0, size))
+  }
 
   function write(request: object, chunks: readonly Buffer[]): number {
     if (process.ended) return WRITTEN
@@ -67,7 +84,7 @@ function bridge(handle: SocketHandle, session: object, stream: NativeStream): Na
   }
 
   if (isClient && handle.tls === undefined) markPlaintext(handle.connection)
-  handle.consumer = (bytes) => stream.readBuffer(bytes)
+  handle.consumer = read
   // Each points to the other in native code, so they must be collected together.
   Object.assign(session, { simulatedStream: stream })
   return Object.assign(stream, {

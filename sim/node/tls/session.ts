@@ -45,7 +45,8 @@ export class TlsSession {
     this.#handle = handle
     this.#options = options
     this.#outer = handle.tls
-    this.#isUpgrade = (options.transport?.bytesWritten ?? 0) > 0
+    const { bytesWritten = 0, bytesRead = 0, readableLength = 0 } = options.transport ?? {}
+    this.#isUpgrade = bytesWritten > 0 || bytesRead > readableLength
   }
 
   /** Begins the negotiation, unless it has begun. */

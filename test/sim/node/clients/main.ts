@@ -29,7 +29,7 @@ const HTTPS = [
 const FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
 const ISOLATED = ['--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh']
 
-type Run = (program: string) => Promise<Record<string, object>>
+type Run = (program: string) => Promise<{ outcomes: object; hashes: string[]; coverage: string }>
 
 async function scenes(run: Run): Promise<string> {
   const real = await run('real.mjs')
@@ -43,7 +43,7 @@ async function scenes(run: Run): Promise<string> {
 async function search(run: Run): Promise<string> {
   const [one, other] = await Promise.all([run('search.mjs'), run('search.mjs')])
   assert.deepEqual(one, other)
-  return `${Object.keys(one.hashes).length} traces are equal in two processes\n${one.coverage}`
+  return `${one.hashes.length} traces are equal in two processes\n${one.coverage}`
 }
 
 const [name, ...versions] = process.argv.slice(2)

@@ -132,9 +132,9 @@ describe('a request is listed', () => {
 it('a complete response is a moment at which the server may crash', async () => {
   await using sim = await connected((stream) => stream.write('a', () => setTimeout(() => stream.end('b'), 10)))
   const { process } = await sim.call('server', () => presentNode().host)
-  const moment = vi
-    .spyOn(process, 'moment')
-    .mockImplementation((kind) => void (kind === 'answer' && sim.crash('server')))
+  const moment = vi.spyOn(process, 'moment').mockImplementation((kind) => {
+    if (kind === 'answer') sim.crash('server')
+  })
   expect(await onClient(sim, (session) => text(session.request()))).toBe('ab')
   expect(moment).toHaveBeenCalledWith('answer')
 })

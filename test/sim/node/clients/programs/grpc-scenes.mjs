@@ -74,7 +74,7 @@ export default {
     return call.end().toArray()
   }),
   'gRPC: a graceful shutdown': scene(async ({ server, serve, client }) => {
-    let stopped
+    let stopped = Promise.resolve()
     serve((call, done) => {
       stopped = promisify(server.tryShutdown).call(server)
       setTimeout(echo, 50, call, done)

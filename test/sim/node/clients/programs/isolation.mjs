@@ -35,7 +35,7 @@ await once(server, 'listening')
 const codes = []
 const service = () => {
   for (const host of Object.keys(EXPECTED))
-    for (const call of CLIENTS) call(host).then((code) => codes.push([host, code]))
+    for (const call of CLIENTS) void call(host).then((code) => codes.push([host, code]))
 }
 await new Simulation({ seed: 1, members: 1, service }).run(200_000)
 assert.equal(codes.length, CLIENTS.length * Object.keys(EXPECTED).length)

@@ -50,6 +50,15 @@ function whenQuiet(act: (stream: http2.ServerHttp2Stream) => unknown): Promise<u
 }
 
 export const programs = {
+  // First, since any other use would prepare the simulator for it.
+  'the promisified connect': () =>
+    listening(net.createServer(), async (port) => {
+      const session = await promisify(http2.connect)(`http://${host}:${port}`)
+      const { remoteAddress } = session.on('error', ignore).socket
+      session.destroy()
+      return remoteAddress
+    }),
+
   'a session before and after it connects': () =>
     exchange(ignore, async (session) => {
       const wasConnecting = session.connecting
@@ -117,6 +126,20 @@ export const programs = {
       stream.setTimeout(20, () => stream.close(http2.constants.NGHTTP2_CANCEL))
       return [await lifeOf(stream, ...EVENTS), await once(session.setTimeout(20), 'timeout')]
     }),
+
+  'a handler runs before the reset that arrives with its request': () => {
+    const server = http2.createServer()
+    const [settings, headers, reset] = [
+      '000000040000000000',
+      '000006010500000001828684410161',
+      '00000403000000000100000008',
+    ]
+    return listening(server, (port) => {
+      const frames = Buffer.from(settings + headers + reset, 'hex').toString('latin1')
+      net.connect(port, host).on('error', ignore).resume().write(`PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n${frames}`, 'latin1')
+      return new Promise((resolve) => server.on('stream', (stream) => resolve(stream.destroyed)))
+    })
+  },
 
   'a stream that the server refuses': () =>
     exchange((stream) => stream.close(http2.constants.NGHTTP2_REFUSED_STREAM), requestLife),

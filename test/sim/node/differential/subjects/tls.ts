@@ -29,8 +29,10 @@ function got(request: http.ClientRequest): Promise<string> {
     .catch(({ code }) => code)
 }
 
-function forward(socket, port: number): void {
-  socket.on('error', ignore).pipe(net.connect(port, host)).on('error', ignore).pipe(socket)
+function forward(socket, port: number, header?: string): void {
+  const upstream = net.connect(port, host)
+  if (header !== undefined) upstream.write(header)
+  socket.on('error', ignore).pipe(upstream).on('error', ignore).pipe(socket)
 }
 
 function proxied(server: net.Server, use: (port: number) => Promise<unknown>): Promise<unknown> {
@@ -107,7 +109,7 @@ export const programs = {
       const socket = net.connect(port, host).on('data', (data) => plain.push(String(data)))
       socket.write('STARTTLS')
       await once(socket, 'data')
-      return Promise.all([plain, text(tls.connect({ socket, host })), lifeOf(socket, 'end')])
+      return [await Promise.all([text(tls.connect({ socket, host })), lifeOf(socket, 'end')]), plain]
     })
   },
 
@@ -210,6 +212,21 @@ export const programs = {
       tls.createServer(identity, (socket) => socket.end('hello')),
       (port) => text(tls.connect(port, host)),
     ),
+
+  'HTTPS behind a proxy that sends a header first': () => {
+    const header = 'PROXY UNKNOWN\r\n'
+    const inner = site()
+    const server = net.createServer((socket) =>
+      socket.once('readable', () => {
+        socket.read(header.length)
+        inner.emit('connection', socket)
+      }),
+    )
+    return listening(server, (target) => {
+      const proxy = net.createServer((socket) => forward(socket, target, header))
+      return listening(proxy, (port) => fetched(`https://${host}:${port}`))
+    })
+  },
 
   'a tunnel through an HTTP proxy': () => tunnelled(http.createServer(), http),
 
