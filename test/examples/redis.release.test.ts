@@ -4,7 +4,7 @@ import { read } from '../repository.ts'
 import { useRecipe } from './backends/recipe.ts'
 import { withServer } from './backends/servers.ts'
 
-const PACKAGES = ['js-redis-server@0.3.0', 'lua-redis-wasm@1.5.0', 'ioredis@6.2.0', 'bullmq@6.9.0']
+const PACKAGES = ['js-redis-server@0.3.0', 'lua-redis-wasm@1.5.0', 'ioredis@5.11.1', 'bullmq@6.9.0']
 const CLIENTS = ['redis@6.4.0', 'redlock@4.2.0', 'rate-limiter-flexible@11.7.1']
 
 const project = useRecipe('redis', [...PACKAGES, ...CLIENTS])

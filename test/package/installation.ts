@@ -9,7 +9,7 @@ import { promisify } from 'node:util'
 /** Only catches a hang. */
 export const COMMAND_LIMIT_MS = 1_800_000
 
-const NPM_FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund', '--legacy-peer-deps']
+const NPM_FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
 
 /** If set, installations stay in this folder, and later runs reuse them. */
 const KEPT_IN = process.env['ROLLCALL_INSTALLS']
