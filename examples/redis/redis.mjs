@@ -1,7 +1,12 @@
 // The backend: js-redis-server, which speaks Redis's protocol and runs Lua in WebAssembly. Its data is in memory.
 import { createServer } from 'node:net'
 import { Duplex } from 'node:stream'
-import { attachSession, createRedisCommandExecutor, RedisServerState, SocketConnectionTransport } from 'js-redis-server/core'
+import {
+  attachSession,
+  createRedisCommandExecutor,
+  RedisServerState,
+  SocketConnectionTransport,
+} from 'js-redis-server/core'
 
 const state = new RedisServerState({ databaseCount: 16 })
 const executor = createRedisCommandExecutor()

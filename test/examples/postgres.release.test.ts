@@ -28,7 +28,9 @@ it('a paused holder repeats an invoice number without fencing, in the same way e
 })
 
 it('the same scenario passes with fencing', async () => {
-  expect(await project.node('check.mjs', 'paused-holder.json')).toContain('finally "no invoice number is used twice": 1 run')
+  expect(await project.node('check.mjs', 'paused-holder.json')).toContain(
+    'finally "no invoice number is used twice": 1 run',
+  )
 })
 
 it('the search finds the planted bug', async () => {

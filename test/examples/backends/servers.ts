@@ -11,13 +11,20 @@ const NOBODY = 65_534
 /** By server: prepares its folder, and returns its command line. */
 const COMMANDS = {
   postgres(port: string, options: SpawnOptions): string[] {
-    execFileSync('initdb', ['--no-sync', '--auth=trust', '--username=postgres', '--no-locale', '-E', 'UTF8', '.'], options)
+    execFileSync(
+      'initdb',
+      ['--no-sync', '--auth=trust', '--username=postgres', '--no-locale', '-E', 'UTF8', '.'],
+      options,
+    )
     return ['postgres', '-D', '.', '-F', '-h', '127.0.0.1', '-p', port, '-k', '']
   },
   redis: (port: string): string[] => ['redis-server', '--bind', '127.0.0.1', '--port', port, '--save', ''],
 }
 
-export async function withServer(name: keyof typeof COMMANDS, work: (address: string) => Promise<string>): Promise<string> {
+export async function withServer(
+  name: keyof typeof COMMANDS,
+  work: (address: string) => Promise<string>,
+): Promise<string> {
   const cwd = mkdtempSync(join(tmpdir(), `rollcall-${name}-data-`))
   // Postgres does not run as root.
   const user = process.getuid?.() === 0 ? { uid: NOBODY, gid: NOBODY } : undefined

@@ -7,7 +7,11 @@ import postgres from 'postgres'
 const url = `postgres://postgres@${process.env.ADDRESS}/postgres`
 const ignore = () => {}
 const pool = new pg.Pool({ connectionString: url })
-const rowsOrCode = (client, ...query) => client.query(...query).then(({ rows }) => rows, ({ code }) => code)
+const rowsOrCode = (client, ...query) =>
+  client.query(...query).then(
+    ({ rows }) => rows,
+    ({ code }) => code,
+  )
 
 async function connect(options) {
   const client = new pg.Client({ connectionString: url, ...options }).on('error', ignore)
@@ -18,7 +22,8 @@ async function connect(options) {
 // pg's protocol layer, without the client that would object to replies for which it has no query.
 async function connectRaw() {
   const { connection } = await connect()
-  for (const event of ['parseComplete', 'dataRow', 'commandComplete', 'errorMessage']) connection.removeAllListeners(event)
+  for (const event of ['parseComplete', 'dataRow', 'commandComplete', 'errorMessage'])
+    connection.removeAllListeners(event)
   return connection
 }
 
@@ -88,7 +93,10 @@ export const same = {
   },
   async 'a connection that breaks before its Sync is rolled back'() {
     const results = []
-    for (const [value, reply] of [['3', 'commandComplete'], ['NULL', 'errorMessage']]) {
+    for (const [value, reply] of [
+      ['3', 'commandComplete'],
+      ['NULL', 'errorMessage'],
+    ]) {
       const connection = await connectRaw()
       connection.parse({ text: `INSERT INTO drafts VALUES (${value})` })
       connection.bind()
@@ -125,7 +133,9 @@ export const same = {
   },
   async 'ordinary statements that resemble the limits'() {
     const client = await connect({ application_name: 'shop' })
-    await client.query("SET TIME ZONE 'UTC'; BEGIN; SET LOCAL app.tenant = 1; SELECT set_config('app.a', 'b', true); COMMIT")
+    await client.query(
+      "SET TIME ZONE 'UTC'; BEGIN; SET LOCAL app.tenant = 1; SELECT set_config('app.a', 'b', true); COMMIT",
+    )
     return rowsOrCode(client, "SELECT '; LISTEN pg_sleep(1)' AS listen -- pg_advisory_lock(1)")
   },
 }
@@ -149,7 +159,10 @@ export const limits = {
     await client.query('SET idle_in_transaction_session_timeout = 100')
     await client.query('BEGIN')
     await sleep(2000)
-    return client.query('COMMIT').then(() => false, () => true)
+    return client.query('COMMIT').then(
+      () => false,
+      () => true,
+    )
   },
   async settingOfAnother() {
     await (await connect()).query("SET app.owner = 'first'")
@@ -164,7 +177,10 @@ export const limits = {
     const closed = once(client, 'error')
     await client.query('BEGIN')
     await pool.query('SELECT 1')
-    return client.query('COMMIT').then(() => 'committed', async (error) => (error.code ? error : (await closed)[0]).message)
+    return client.query('COMMIT').then(
+      () => 'committed',
+      async (error) => (error.code ? error : (await closed)[0]).message,
+    )
   },
   // pg cancels the copy, since it has no data.
   copyIn: async () => rowsOrCode(await connect(), 'COPY drafts FROM STDIN'),

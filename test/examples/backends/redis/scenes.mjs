@@ -136,7 +136,10 @@ export const same = {
     const children = ['a', 'b'].map((name) => ({ name, queueName: 'children' }))
     await new FlowProducer({ connection }).add({ name: 'parent', queueName: 'parents', children })
     work('children', async ({ name }) => name)
-    const [, values] = await once(work('parents', (job) => job.getChildrenValues()), 'completed')
+    const [, values] = await once(
+      work('parents', (job) => job.getChildrenValues()),
+      'completed',
+    )
     return Object.values(values).toSorted((one, other) => one.localeCompare(other))
   },
   async 'BullMQ: stalled jobs'() {
@@ -144,7 +147,10 @@ export const same = {
     const stuck = work('stalls', () => new Promise(ignore), { lockDuration: 400, skipStalledCheck: true })
     await once(stuck, 'active')
     await stuck.close(true)
-    const [job] = await once(work('stalls', async () => {}, { stalledInterval: 400 }), 'completed')
+    const [job] = await once(
+      work('stalls', async () => {}, { stalledInterval: 400 }),
+      'completed',
+    )
     return job.stalledCounter
   },
   async 'BullMQ: schedulers'() {

@@ -21,9 +21,13 @@ interface Result {
   readonly summary: string
 }
 
-const { values, positionals } = parseArgs({ allowPositionals: true, options: { runs: { type: 'string', default: '10' } } })
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: { runs: { type: 'string', default: '10' } },
+})
 const known = Object.keys(SERVICES)
-for (const name of positionals) assert.ok(known.includes(name), `Unknown service ${name}: choose from ${known.join(', ')}`)
+for (const name of positionals)
+  assert.ok(known.includes(name), `Unknown service ${name}: choose from ${known.join(', ')}`)
 assert.match(values.runs, /^\d+$/, '--runs takes a whole number')
 
 /** Without npm, which would check the whole tree again. */

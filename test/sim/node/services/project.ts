@@ -7,7 +7,12 @@ import type { Installation } from '../../../package/installation.ts'
 /** Runs a shell command on this Node, in a network namespace that has only loopback. */
 export async function offline(project: Installation, command: string): Promise<void> {
   const path = [join(project.folder, 'node_modules/.bin'), dirname(process.execPath), process.env['PATH']].join(':')
-  const env = [`PATH=${path}`, 'CI=1', 'NEXT_TELEMETRY_DISABLED=1', `XDG_CONFIG_HOME=${join(project.folder, '.config')}`]
+  const env = [
+    `PATH=${path}`,
+    'CI=1',
+    'NEXT_TELEMETRY_DISABLED=1',
+    `XDG_CONFIG_HOME=${join(project.folder, '.config')}`,
+  ]
   await project.run('unshare', '--net', 'env', ...env, 'sh', '-ec', `exec >&2; ip link set lo up; ${command}`)
 }
 

@@ -17,7 +17,10 @@ async function playPartition() {
   const visit = async (from, to) => answers.push(await sim.call(from, () => use(to)))
   async function expectSizes(...sizes) {
     await sim.run(30_000)
-    assert.deepEqual(HOSTS.map((host) => sim.cluster(host).size), sizes)
+    assert.deepEqual(
+      HOSTS.map((host) => sim.cluster(host).size),
+      sizes,
+    )
   }
 
   try {

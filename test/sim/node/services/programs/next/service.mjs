@@ -1,7 +1,10 @@
 import assert from 'node:assert/strict'
 import { local, request } from './helpers.mjs'
 
-export const program = { entry: local('project/.next/standalone/project/server.js'), env: { NEXT_TELEMETRY_DISABLED: '1' } }
+export const program = {
+  entry: local('project/.next/standalone/project/server.js'),
+  env: { NEXT_TELEMETRY_DISABLED: '1' },
+}
 
 export async function use(origin) {
   const renderedAt = async () => /rendered at (\d+)/.exec(await request(`${origin}/clock`))[1]

@@ -1,7 +1,13 @@
 import assert from 'node:assert/strict'
 import { local, request, withMember } from './helpers.mjs'
 
-export const program = withMember('node_modules/node-red/red.js', '--no-telemetry', '--userDir', local('user'), local('flows.json'))
+export const program = withMember(
+  'node_modules/node-red/red.js',
+  '--no-telemetry',
+  '--userDir',
+  local('user'),
+  local('flows.json'),
+)
 
 export async function use(origin) {
   assert.equal(await request(`${origin}/double`, { json: { n: 21 } }), '{"n":42}')

@@ -9,7 +9,8 @@ export const program = withMember('node_modules/peer/dist/bin/peerjs.js', '--por
 export async function use(origin) {
   const id = await request(`${origin}/peerjs/id`)
   const socket = new WebSocket(`${origin}/peerjs?key=peerjs&id=${id}&token=token`).on('error', () => {})
-  const receive = async () => JSON.parse((await once(socket, 'message', { signal: AbortSignal.timeout(TIMEOUT_MS) }))[0])
+  const receive = async () =>
+    JSON.parse((await once(socket, 'message', { signal: AbortSignal.timeout(TIMEOUT_MS) }))[0])
   try {
     assert.equal((await receive()).type, 'OPEN')
     socket.send(JSON.stringify({ type: 'OFFER', dst: id }))
