@@ -24,6 +24,12 @@ function runExample(file, options, env = {}) {
   })
 }
 
+it('the invariant with a deadline holds, without a warning', () => {
+  const { status, stderr } = runExample('deadline.mjs', { runs: 2 })
+  expect(status, stderr).toBe(0)
+  expect(stderr).not.toContain('Warning')
+})
+
 it('passes with the correct store', () => {
   const { status, stdout } = runExample('key-store-test.mjs', { runs: 4 })
   expect(stdout).toContain('# pass 2')

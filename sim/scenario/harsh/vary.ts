@@ -12,8 +12,12 @@ const WITH_COMPANY = 0.3
 /** The share of those in which its side is half of the cluster, which is what tests a quorum. The others draw any size up to that. */
 const HALVED = 0.5
 
-export function varied(scenario: Scenario, { runsServices = false, rollout }: Application): Scenario {
-  const widened = withCompany(scenario)
+export function varied(
+  scenario: Scenario,
+  { runsServices = false, rollout }: Application,
+  keepsSides: boolean = false,
+): Scenario {
+  const widened = keepsSides ? scenario : withCompany(scenario)
   // A program gets SIGTERM at any leave, and a plain member has no handler.
   return runsServices ? withShutdowns(widened, rollout?.graceMs ?? GRACE_MS) : widened
 }

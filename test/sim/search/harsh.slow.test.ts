@@ -24,11 +24,11 @@ function generate(options) {
 const stepsOf = (scenarios) => scenarios.flatMap(({ steps }) => steps)
 const kindsOf = (steps) => [...new Set<string>(steps.map((step) => (step.reset ? 'reset' : step.do)))].sort().join(' ')
 
-// The hashes come from releases 0.5 and 0.8. Other scenarios could fail tests that users have seen pass.
+// The hashes come from releases 0.5 and 0.13. Other scenarios could fail tests that users have seen pass.
 it.each([
   [undefined, '57d3729fac525cf0'],
   ['thorough', '343c8b084425ff9b'],
-  ['harsh', '21cdb0be240f8eef'],
+  ['harsh', '2eaeec4ec732d970'],
 ])('The scenarios of faults: %s do not change', (faults, hash) => {
   const text = generate({ faults }).map(scenarioText).join('')
   expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe(hash)

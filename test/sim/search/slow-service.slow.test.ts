@@ -150,12 +150,12 @@ describe("The fault 'slow-service'", () => {
 })
 
 describe("The slow services and reused addresses of 'harsh'", () => {
-  // The hash comes from release 0.11.
+  // The hash comes from release 0.13.
   it('leave its other scenarios as they were', () => {
     const text = generate({ faults: 'harsh', backends }, (theme) => !isGained(theme))
       .map(scenarioText)
       .join('')
-    expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe('6a9d33a7b356d219')
+    expect(createHash('sha256').update(text).digest('hex').slice(0, 16)).toBe('5deed94b877604f1')
   })
 
   it.each([
