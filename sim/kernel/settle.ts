@@ -124,6 +124,24 @@ export function waitForRealWork(work: Promise<unknown>): void {
   work.then(forget, forget)
 }
 
+let isTakingTurns = false
+let wantsTurn = false
+
+/** Holds back the next virtual event until a turn of the real event loop has passed without another call. */
+export function waitForQuietTurn(): void {
+  wantsTurn = true
+  if (!isTakingTurns) waitForRealWork(takeWantedTurns())
+}
+
+async function takeWantedTurns(): Promise<void> {
+  isTakingTurns = true
+  while (wantsTurn) {
+    wantsTurn = false
+    await new Promise((resolve) => setImmediate(resolve))
+  }
+  isTakingTurns = false
+}
+
 /**
  * Promise activity in this process, as Node reports it through `async_hooks`: promises that are made or resolved, continuations
  * that run, microtasks and ticks. While the count stands still, nothing is waiting to run. The hook is enabled only while a run is

@@ -1,6 +1,5 @@
 /** Keeps what Node's HTTP/2 defers on the real event loop from depending on real time. */
-import timers from 'node:timers'
-import { waitForRealWork } from '../../kernel/settle.ts'
+import { waitForQuietTurn } from '../../kernel/settle.ts'
 import { adoptTimersWith } from '../../service/guard/adopted-timers.ts'
 import { framesBelow } from '../../service/guard/caller.ts'
 import { runHandler } from '../../service/owner.ts'
@@ -19,11 +18,7 @@ interface RealTimeout {
   readonly _idleTimeout: number
 }
 
-const { setImmediate } = timers
 const HTTP2_MODULES = /^node:internal\/(?:http2\/core|js_stream_socket) /
-
-let isWaiting = false
-let needsTurn = false
 
 export function patchScheduling({ sessionHandle, streamHandle, NativeStream }: Http2Parts): void {
   adoptTimersWith(adopt)
@@ -42,17 +37,7 @@ export function patchScheduling({ sessionHandle, streamHandle, NativeStream }: H
  * event waits for a turn without such a call.
  */
 export function awaitNativeWrites(): void {
-  needsTurn = true
-  if (!isWaiting) runHandler(() => waitForRealWork(takeTurns()))
-}
-
-async function takeTurns(): Promise<void> {
-  isWaiting = true
-  while (needsTurn) {
-    needsTurn = false
-    await new Promise((resolve) => setImmediate(resolve))
-  }
-  isWaiting = false
+  runHandler(waitForQuietTurn)
 }
 
 /** Moves the callback of a real timer that HTTP/2 is setting to a simulated one. */

@@ -26,7 +26,7 @@ export interface Negotiation {
 
 /** By the end that plays the server in TLS. */
 const negotiations = new WeakMap<TcpConnection, Negotiation>()
-const servers = new WeakMap<TcpListener, net.Server>()
+const servers = new WeakMap<Pick<TcpListener, 'address'>, net.Server>()
 
 export function registerServer(listener: TcpListener, server: net.Server): void {
   servers.set(listener, server)

@@ -1,7 +1,7 @@
 /** One end of a TLS connection. It holds back the application's data until the ends agree, and then passes it on unchanged. */
 import type net from 'node:net'
+import type { TcpConnection } from '../../machine/tcp-connection.ts'
 import { streamError } from '../tcp/errors.ts'
-import type { SocketHandle, WriteCallback } from '../tcp/socket-handle.ts'
 import { handshakeError, type Reason, writeError } from './errors.ts'
 import {
   type Agreement,
@@ -12,6 +12,16 @@ import {
   protocolsAt,
   selectProtocol,
 } from './negotiation.ts'
+
+/** What a session needs of its socket's handle. */
+interface Carrier {
+  readonly socket: net.Socket
+  readonly connection: TcpConnection | undefined
+  readonly tls: TlsSession | undefined
+  defer(then: () => void): void
+}
+
+type FailWrite = (error: Error) => void
 
 export interface SessionOptions {
   readonly isServer: boolean
@@ -28,7 +38,7 @@ export class TlsSession {
   servername: string | false = false
   /** Whether this client takes HTTP/1.1 even from a server that prefers HTTP/2. */
   prefersHttp1: boolean = false
-  readonly #handle: SocketHandle
+  readonly #handle: Carrier
   readonly #options: SessionOptions
   /** That with an HTTPS proxy, through which this one is tunnelled. */
   readonly #outer: TlsSession | undefined
@@ -39,9 +49,9 @@ export class TlsSession {
   /** Of a server. */
   #negotiation: Negotiation | undefined
   /** A stream has one write in progress at a time. */
-  #heldWrite: { readonly resume: () => void; readonly done: WriteCallback } | undefined
+  #heldWrite: { readonly resume: () => void; readonly done: FailWrite } | undefined
 
-  constructor(handle: SocketHandle, options: SessionOptions) {
+  constructor(handle: Carrier, options: SessionOptions) {
     this.#handle = handle
     this.#options = options
     this.#outer = handle.tls
@@ -58,7 +68,7 @@ export class TlsSession {
   }
 
   /** Returns whether a write must wait. It is then either resumed or failed. */
-  holdsWrite(resume: () => void, done: WriteCallback): boolean {
+  holdsWrite(resume: () => void, done: FailWrite): boolean {
     this.start()
     if (this.#phase !== 'negotiating') return false
     this.#heldWrite = { resume, done }
