@@ -60,9 +60,9 @@ export function callingPackages(): readonly string[] {
   return [...packages]
 }
 
-/** Also names the outermost package, since that is the one that the user knows. */
+/** Also names the outer packages, since the user may know only one of those. */
 export function describePackages([inner, ...outer]: readonly string[]): string {
-  return `the package ${inner}${outer.length === 0 ? '' : ` (used by ${outer.at(-1)})`}`
+  return `the package ${inner}${outer.length === 0 ? '' : ` (called through ${outer.join(', ')})`}`
 }
 
 /** A sentence to append to a message that has no full stop. */

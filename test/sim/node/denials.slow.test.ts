@@ -132,9 +132,10 @@ it.each([
   ["require('os').setPriority(0)", 'skip the call'],
 ])('%s is refused even in a package, which is named with a remedy', async (use, remedy) => {
   const { call } = inPackage(`try { ${use} } catch {}`)
-  const outer = save(`node_modules/framework/${files++}.js`, call)
+  const plugin = save(`node_modules/plugin/${files++}.js`, `module.exports = () => ${call}`)
+  const outer = save(`node_modules/framework/${files++}.js`, `require(${JSON.stringify(plugin)})()`)
   await expect(evaluate(`require(${JSON.stringify(outer)})`)).rejects.toMatchObject(
-    refusal(`${remedy}.* the package @scope/tool \\(used by framework\\)`),
+    refusal(`${remedy}.* the package @scope/tool \\(called through plugin, framework\\)`),
   )
 })
 
