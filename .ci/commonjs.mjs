@@ -6,9 +6,16 @@ import { rolldown } from 'rolldown'
 
 const LIBRARY = resolve('dist/src/index')
 
+/** Jest's jsdom environment lacks these globals, and resolves `msgpackr/pack` to an ES module. */
+const JSDOM = {
+  inject: { TextEncoder: ['node:util', 'TextEncoder'], TextDecoder: ['node:util', 'TextDecoder'] },
+  paths: { 'msgpackr/pack': 'msgpackr/index-no-eval' },
+}
+
 for (const entry of [LIBRARY, resolve('dist/src/adapters/socket.io')]) {
   await writeCopy(entry)
-  writeFileSync(`${entry}.cjs`, entryModule(basename(entry)))
+  // With the ES module's base name, a resolver that ignores extensions could make it require itself.
+  writeFileSync(`${entry}.entry.cjs`, entryModule(basename(entry)))
 }
 
 /** @param {string} entry */
@@ -17,14 +24,14 @@ async function writeCopy(entry) {
     input: `${entry}.js`,
     platform: 'node',
     tsconfig: false,
-    transform: { target: 'node20' },
+    transform: { target: 'node20', inject: JSDOM.inject },
     external: (id) => id === '../index.js' || /^(?:msgpackr|eventemitter3)(?:\/|$)/.test(id),
   })
   await build.write({
     file: `${entry}.copy.cjs`,
     format: 'cjs',
     strict: true,
-    paths: { [`${LIBRARY}.js`]: '../index.cjs' },
+    paths: { [`${LIBRARY}.js`]: '../index.entry.cjs', ...JSDOM.paths },
   })
   await build.close()
 }

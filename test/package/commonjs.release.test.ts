@@ -18,6 +18,10 @@ const FILES = {
       await Promise.all([one.leave(), two.leave()])
     }, 60000)
     it('loads the adapter', () => expect(() => require('rollcall/socket.io').createAdapter()).toThrow(RollcallError))`,
+  'loads.test.js': `it('creates a member', () => {
+      const { Cluster } = require('rollcall')
+      expect(new Cluster({ name: 'one', keys: 'ab'.repeat(32), metadata: { zone: 'a' } }).self.name).toBe('one')
+    })`,
   'copies.test.js': `it('recognises the errors of the other copy', async () => {
       const copies = [require('rollcall'), await import('rollcall')]
       expect(Object.keys(copies[0]).sort()).toEqual(Object.keys(copies[1]).sort())
@@ -55,6 +59,11 @@ describe.each(['jest@29.7.0', 'jest@30.5.2'])('%s', (jest) => {
 
   it('needs no flag and no configuration', async () => {
     expect(await npx(jest, 'members')).toMatchObject(passed(3))
+  })
+
+  it('loads it in the jsdom environment', async () => {
+    const packages = [jest, jest.replace('@', '-environment-jsdom@')].map((name) => `--package=${name}`)
+    expect(await npx(...packages, 'jest', '--env=jsdom', 'loads')).toMatchObject(passed(1))
   })
 
   it('may import the ES module too', async () => {

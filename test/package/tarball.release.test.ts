@@ -75,7 +75,7 @@ describe('The tarball', () => {
 
   it('holds nothing in its build that has no source: no leftover of an earlier one', () => {
     const built = paths.filter((path) => path.startsWith('dist/') && !CHUNKS.some((chunk) => path.startsWith(chunk)))
-    expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map|(?:\.copy)?\.cjs)$/, '.ts'))))).toEqual([])
+    expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map|\.(?:copy|entry)\.cjs)$/, '.ts'))))).toEqual([])
   })
 
   it('holds every module that another one needs, and exactly the declarations that its entries lead to', () => {
