@@ -30,10 +30,10 @@ const OVERLOAD_MS: Limit = { times: 2, plus: 50 }
 const LEAST_QUEUEING_MS = 1000
 
 /**
- * Shares of the timeout. Beyond them, a queue would reach the timeout before {@link OVERLOAD_MS} shows it. The limit for the
- * shortest call tells a queue from a long tail.
+ * Shares of the timeout. Beyond them, a queue would reach the timeout before {@link OVERLOAD_MS} shows it. All recent calls but
+ * one must exceed `most`, which tells a queue from a long tail.
  */
-const NEAR_TIMEOUT = { longest: 1 / 2, shortest: 1 / 8 }
+const NEAR_TIMEOUT = { longest: 0.5, most: 0.3 }
 
 /** Each test of whether the others can do without an outlier overloads them again, so such tests are rare. */
 export const NEEDED_FOR_MS = 60_000
@@ -170,7 +170,8 @@ function limitOf({ times, plus }: Limit, base: number): number {
 }
 
 function isNearTimeout({ isFull, timeoutShares: shares }: Durations): boolean {
-  return isFull && Math.max(...shares) > NEAR_TIMEOUT.longest && Math.min(...shares) > NEAR_TIMEOUT.shortest
+  if (!isFull || Math.max(...shares) <= NEAR_TIMEOUT.longest) return false
+  return shares.filter((share) => share <= NEAR_TIMEOUT.most).length <= 1
 }
 
 /** Only the peers that get calls count. Those of a worse rank get none, and may have crashed with a clean record. */

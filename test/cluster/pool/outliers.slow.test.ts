@@ -58,7 +58,7 @@ describe('A peer that fails a third of its calls', () => {
 
   it('is avoided although a long tail of calls comes near the timeout', async () => {
     const { play, reply, random } = await trafficWorld(3, { timeoutMs: 2000 })
-    const serve = (peer) => reply(random() < 0.1 ? 1300 : 5, peer === A ? 1 / 3 : 0)
+    const serve = (peer) => reply(random() < 0.1 ? 1300 : 300, peer === A ? 1 / 3 : 0)
     expect((await play({ perSecond: 20, forMs: 60_000 }, serve)).between(25_000).lost).toBeLessThan(0.04)
   })
 

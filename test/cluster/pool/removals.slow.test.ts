@@ -78,8 +78,8 @@ describe('A call that may be repeated', () => {
   const TIMEOUT = { code: 'ROLLCALL_TIMEOUT' }
   it.each([
     ["at the pool's timeout, for the fallback", true, undefined, { ...EMPTY, cause: TIMEOUT }],
-    ["at its client's timeout, for the fallback", true, 'ETIMEDOUT', { ...EMPTY, cause: { code: 'ETIMEDOUT' } }],
-    ['with the error that the peer has replied', true, 'status 500', { code: 'status 500' }],
+    ["at its client's timeout, for the fallback", true, 'ECONNABORTED', { ...EMPTY, cause: { code: 'ECONNABORTED' } }],
+    ['with an error that retry refuses', ({ code }) => code !== 'status 409', 'status 409', { code: 'status 409' }],
     ['with a timeout if retry refuses the removal', ({ code }) => code !== EMPTY.code, undefined, TIMEOUT],
   ])('and has waited at a removed peer ends %s', async (_, retry, code, expected) => {
     const { sim, run, sleep } = await removalWorld(1, { timeoutMs: 30_013 })

@@ -105,7 +105,7 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
   },
   'one fails a third, long tail near the timeout': {
     ...FLAKY,
-    reply: (attempt) => (attempt.chance(0.05) ? { waitMs: 1300 } : FLAKY.reply(attempt)),
+    reply: ({ backend, chance }) => (backend === 0 && chance(1 / 3) ? 'error' : { waitMs: chance(0.05) ? 1300 : 300 }),
   },
   'one hangs, callers abort at 1 s, keys': { ...HUNG, timeoutMs: 10_000, abortAfterMs: 1000, hasKeys: true },
   'one hangs, a call every 10 s': { ...HUNG, perSecond: 0.1, seconds: 1200 },
