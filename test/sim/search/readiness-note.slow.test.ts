@@ -91,7 +91,10 @@ describe('The meaning of ready', () => {
   describe.each([
     ['an invariant', { invariants: { early: (sim) => sim.now < 6000 || sim.running.length === 2 } }],
     ['a final condition', never],
-    ['an uncaught error', { service: ({ name }) => void (name === 'm0' && process.once('SIGTERM', crash)) }],
+    [
+      'an uncaught error',
+      { service: ({ name }) => void process.once('SIGTERM', () => (name === 'm0' ? crash() : process.exit())) },
+    ],
   ])('after %s', (_, options) => {
     it('is told unless ready is given, and leaves the first line alone', async () => {
       const messages = []
@@ -103,7 +106,7 @@ describe('The meaning of ready', () => {
   })
 
   it('is not told for an unclean stop', async () => {
-    const service = ({ name }) => void (name === 'm0' && process.once('SIGTERM', () => process.exit(1)))
+    const service = ({ name }) => void process.once('SIGTERM', () => process.exit(name === 'm0' ? 1 : 0))
     const { outcome } = await play(deployment(restart, next), { service, rollout: {} })
     expect([outcome.checker, notesIn(outcome.message)]).toEqual(['rollout-exit', 0])
   })
