@@ -18,7 +18,7 @@ const README_POOL = blocksIn(read('README.md')).find(({ text }) => text.includes
 /** A server calls one backend of each of its `roles` for a request. */
 const CALLERS = [
   { path: 'dist/examples/gateway/gateway.js', roles: ['api'] },
-  { path: 'dist/examples/roles/front.js', roles: ['price', 'stock'], keys: ORDINARY_KEY },
+  { path: 'dist/examples/roles/front.js', roles: ['price', 'stock'] },
   { path: 'dist/examples/tutorial/main.js', roles: ['any'] },
   { path: 'examples/integrations/pool-service.mjs', roles: ['any'] },
 ]
@@ -32,7 +32,7 @@ const OTHERS = [
 ].map((path) => ({ path }))
 
 /** Each role has two backends, which pass their responses to `scene.answer`. */
-async function start({ path, entry = join(ROOT, path), roles = [], keys = [] }) {
+async function start({ path, entry = join(ROOT, path), roles = [] }) {
   const backends = podNames(2 * roles.length)
   const ports = { HOST: '0.0.0.0', UDP_PORT: '7390', HTTP_PORT: '8080' }
   const names = { NAME: 'server', ROLLCALL_SEEDS: ['server', ...backends].join() }
@@ -45,7 +45,7 @@ async function start({ path, entry = join(ROOT, path), roles = [], keys = [] }) 
     network: { latencyMs: 7 },
     options: (name) =>
       backends.includes(name)
-        ? { keys, metadata: { role: roleOf(name), http: 8080, httpPort: 8080 } }
+        ? { keys: ORDINARY_KEY, metadata: { role: roleOf(name), http: 8080, httpPort: 8080 } }
         : { seeds: [], cluster: 'other' },
     program: (name) => (name === 'server' ? { entry, env } : undefined),
     checks: false,
