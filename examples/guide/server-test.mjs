@@ -1,20 +1,40 @@
-/** Runs server.mjs, unchanged, on three simulated hosts. */
-// #region server-test
+/** Runs server.mjs, unchanged, on three simulated hosts: through a partition, a replay and a search. */
+// #region program
 import 'rollcall/sim/node'
-import { Simulation } from 'rollcall/sim'
+import assert from 'node:assert/strict'
+import { checkProperty, Simulation } from 'rollcall/sim'
 
 const entry = new URL('./server.mjs', import.meta.url)
-const sim = new Simulation({
-  seed: 1,
-  members: 3,
-  program: (name) => ({ entry, env: { NAME: name, ROLLCALL_SEEDS: 'm0,m1' } }),
+const program = (NAME) => ({ entry, env: { NAME, ROLLCALL_SEEDS: 'm0,m1' } })
+const get = () => fetch('http://localhost:8080').then((reply) => reply.text())
+// #endregion
+
+// #region partition
+async function partition() {
+  const sim = new Simulation({ seed: 1, members: 3, program })
+  await sim.run(5000)
+  sim.partition(['m2'])
+  await sim.run(30_000)
+  assert.equal(await sim.call('m0', get), '2 members')
+  return sim.traceHash
+}
+// #endregion
+
+// #region replay
+assert.equal(await partition(), await partition())
+// #endregion
+
+// #region search
+await checkProperty({
+  program,
+  faults: 'harsh',
+  runs: 10, // omit this for a whole search
+  calls: ['get'],
+  call: get,
+  finally: {
+    'all count alike': async (sim) => {
+      for (const host of sim.running) assert.equal(await sim.call(host, get), `${sim.running.length} members`)
+    },
+  },
 })
-const get = () => sim.call('m0', () => fetch('http://m1:8080').then((response) => response.text()))
-
-await sim.run(5000)
-console.log('before:', await get())
-
-sim.signal('m2', 'SIGTERM')
-await sim.run(5000)
-console.log('after:', await get())
 // #endregion

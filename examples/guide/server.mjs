@@ -3,7 +3,8 @@
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const cluster = new Cluster({ name: process.env.NAME, seeds: process.env.ROLLCALL_SEEDS, leaveOn: ['SIGTERM'] })
+const { NAME, ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
+const cluster = new Cluster({ name: NAME, seeds: ROLLCALL_SEEDS, keys: ROLLCALL_KEY, leaveOn: ['SIGTERM'] })
 await cluster.start()
 createServer((request, response) => response.end(`${cluster.size} members`)).listen(8080)
 // #endregion

@@ -100,3 +100,10 @@ it.each(Object.entries({ ...OUTPUTS, ...(IS_FULL && SEARCHES) }))(
     else expect(steady(program.output)).toMatch(expected)
   },
 )
+
+if (IS_FULL) {
+  it('The test of programs.md passes its partition, its replay and its search', async () => {
+    await using program = new Terminal(join(ROOT, 'examples/guide/server-test.mjs'), [])
+    expect(await program.ended).toBe(0)
+  })
+}
