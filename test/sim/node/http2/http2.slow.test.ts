@@ -156,7 +156,7 @@ it('a process that ends runs no more callbacks, and leaves nothing in memory', a
   // The simulator may keep its latest run.
   await run()
   v8.setFlagsFromString('--expose-gc')
-  for (let round = 0; round < 4; round++) await nextTurn().then(vm.runInNewContext('gc'))
+  for (let round = 0; round < 4; round++) await nextTurn().then(() => vm.runInNewContext('gc()'))
   expect(calls).toEqual([])
   expect(node.deref() === undefined).toBe(true)
 })
