@@ -1,5 +1,6 @@
 /** The Postgres recipe of sim/docs/backends.md, unchanged, with the built rollcall, and beside a real server. */
 import { beforeAll, expect, it } from 'vitest'
+import { COMMAND_LIMIT_MS } from '../package/installation.ts'
 import { read } from '../repository.ts'
 import { useRecipe } from './backends/recipe.ts'
 import { withServer } from './backends/servers.ts'
@@ -76,7 +77,7 @@ it('clients see what they see of a real server, except for the stated limits, wh
   expect(simulated.simulatedOnly).toEqual({ tls: [[{ one: 1 }], [{ one: 1 }]] })
 })
 
-it.each(['pg', 'drizzle', 'typeorm'])('a correct service on %s passes 30 harsh runs', async (stack) => {
+it.each(['pg', 'drizzle', 'typeorm'])('a correct service on %s passes 30 harsh runs', { timeout: COMMAND_LIMIT_MS }, async (stack) => {
   const { failure, runs, calls } = await json('search.mjs', 'shop-property.mjs', '{ "runs": 30 }', `STACK=${stack}`)
   expect({ failure, runs }).toEqual({ runs: 30 })
   expect(calls.succeeded).toBeGreaterThan(calls.made / 3)

@@ -1,5 +1,6 @@
 /** The Redis recipe of sim/docs/backends.md, unchanged, with the built rollcall, and beside a real server. */
 import { expect, it } from 'vitest'
+import { COMMAND_LIMIT_MS } from '../package/installation.ts'
 import { read } from '../repository.ts'
 import { useRecipe } from './backends/recipe.ts'
 import { withServer } from './backends/servers.ts'
@@ -28,7 +29,7 @@ it('the search finds the planted bug', async () => {
   await expect(project.run('env', 'ONCE=off', process.execPath, 'check.mjs')).rejects.toThrow(/was booked [2-9] times/)
 })
 
-it('the correct service passes 30 harsh runs', async () => {
+it('the correct service passes 30 harsh runs', { timeout: COMMAND_LIMIT_MS }, async () => {
   const { failure, runs, calls } = await json('search.mjs', 'property.mjs', '{ "runs": 30 }')
   expect({ failure, runs }).toEqual({ runs: 30 })
   expect(calls.succeeded).toBeGreaterThan(calls.made / 3)

@@ -43,7 +43,7 @@ async function addRollcall(project: Installation, tarball: string): Promise<void
 async function simulate(project: Installation, service: Service, runs: string): Promise<Result> {
   const file = join(project.folder, 'result.json')
   rmSync(file, { force: true })
-  await offline(project, `RUNS=${runs} ${service.test ?? 'node run.mjs'}`)
+  await offline(project, `export RUNS=${runs}; ${service.test ?? 'node run.mjs'}`)
   return JSON.parse(readFileSync(file, 'utf8'))
 }
 

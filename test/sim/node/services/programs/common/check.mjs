@@ -65,6 +65,7 @@ async function search(runs) {
 
 export async function check() {
   const runs = Number(process.env.RUNS)
+  assert.ok(runs >= 0, 'RUNS is not set')
   const partition = await playPartition()
   assert.deepEqual(await playPartition(), partition)
   const summary = runs > 0 ? await search(runs) : 'no harsh runs'

@@ -1,5 +1,17 @@
 // The entry of a service whose source stays as it is: starts a member, and then the file that MAIN names.
+import { readFileSync, rmSync } from 'node:fs'
 import { Cluster } from 'rollcall'
 
-await new Cluster({ seeds: process.env.ROLLCALL_SEEDS }).start()
-await import(process.env.MAIN)
+const { MAIN, ROLLCALL_SEEDS, UNSYNCED_JSON } = process.env
+
+// Some services never sync their state, and cannot start once a power loss has damaged it. An operator would remove the file.
+if (UNSYNCED_JSON !== undefined) {
+  try {
+    JSON.parse(readFileSync(UNSYNCED_JSON, 'utf8'))
+  } catch {
+    rmSync(UNSYNCED_JSON, { force: true })
+  }
+}
+
+await new Cluster({ seeds: ROLLCALL_SEEDS }).start()
+await import(MAIN)

@@ -5,10 +5,13 @@ import { PORT, request, TIMEOUT_MS, withMember } from './helpers.mjs'
 
 export const program = withMember('node_modules/peer/dist/bin/peerjs.js', '--port', PORT)
 
+// The test loads ws only once, so its pool of random masks would carry over from one run to the next.
+const OPTIONS = { generateMask: (mask) => crypto.getRandomValues(mask) }
+
 // A peer registers, and has the server relay an offer to itself.
 export async function use(origin) {
   const id = await request(`${origin}/peerjs/id`)
-  const socket = new WebSocket(`${origin}/peerjs?key=peerjs&id=${id}&token=token`).on('error', () => {})
+  const socket = new WebSocket(`${origin}/peerjs?key=peerjs&id=${id}&token=token`, OPTIONS).on('error', () => {})
   const receive = async () =>
     JSON.parse((await once(socket, 'message', { signal: AbortSignal.timeout(TIMEOUT_MS) }))[0])
   try {
