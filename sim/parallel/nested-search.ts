@@ -8,6 +8,8 @@ const LOADING_MS = 1000
 const PHASE = Symbol.for('rollcall.worker-phase')
 const shared = globalThis as { [PHASE]?: 'loading' | 'serving' }
 
+let loadingTime: Promise<void> | undefined
+
 export function isSearchWorker(): boolean {
   return shared[PHASE] !== undefined
 }
@@ -21,6 +23,6 @@ export async function loadAsWorker<Loaded>(load: () => Promise<Loaded>): Promise
 
 /** Never resolves, unless a top-level await keeps the module from loading without the search. */
 export async function holdNestedSearch(): Promise<void> {
-  await sleep(LOADING_MS)
+  await (loadingTime ??= sleep(LOADING_MS))
   if (shared[PHASE] === 'serving') await new Promise(() => {})
 }

@@ -22,6 +22,8 @@ export interface ThreadOptions {
   /** The module that the thread runs. It calls {@link serve}. */
   readonly script: URL
   readonly workerData: unknown
+  /** What follows that script in its `process.argv`. Default: nothing. */
+  readonly argv?: string[] | undefined
   /** How long it may be silent during a request, in real milliseconds. */
   readonly patienceMs: number
   /** The thread is replaced after a reply that reports a larger heap. Default: never. */
@@ -110,9 +112,8 @@ export class WorkerThread {
   }
 
   #started(): Worker {
-    const { script, workerData } = this.#options
-    // The second element stays the worker's own script, so that no module takes itself for the entry file.
-    const worker = new Worker(script, { workerData, argv: process.argv.slice(2) })
+    const { script, workerData, argv = [] } = this.#options
+    const worker = new Worker(script, { workerData, argv })
     let failure: string | undefined
     worker.on('message', (message: Reply | ProgressMessage) => {
       // Nobody waits for a thread that was replaced.

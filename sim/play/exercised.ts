@@ -240,8 +240,7 @@ export function warningLines(exercised: Exercised): readonly string[] {
     ...rolloutLines(exercised),
     ...slowLines(exercised),
     ...hiddenLines(exercised),
-    // It is an error if no call at all has succeeded.
-    ...(exercised.calls?.succeeded === 0 ? [] : failingPayloadLines(exercised.payloads)),
+    ...payloadLines(exercised),
     ...mistakeLines(exercised),
   ]
 }
@@ -259,6 +258,11 @@ export function mistakeLines({
     ...changedPayloadLines(changedPayload),
     ...arrayConditions.map((name) => `The condition ${JSON.stringify(name)} ${problem}`),
   ]
+}
+
+/** It is an error if no call at all has succeeded. */
+function payloadLines({ calls, payloads = {} }: Exercised): readonly string[] {
+  return calls === undefined || calls.succeeded === 0 ? [] : failingPayloadLines(payloads, calls)
 }
 
 function slowLines({ delayedRequests }: Exercised): readonly string[] {

@@ -10,6 +10,8 @@ import { brief, errorText } from '../simulation/plain-text.ts'
 const MAX_ENTRIES = 256
 /** Fewer calls may all have met faults. */
 const MIN_FAILURES = 10
+/** How often a search may warn by chance, where many calls rightly fail, such as those that miss the leader. */
+const FALSE_ALARMS = 0.001
 const MAX_WARNINGS = 3
 const MAX_ERROR_LENGTH = 200
 const HASH_LENGTH = 8
@@ -53,10 +55,19 @@ export function combinedPayloads(one?: PayloadOutcomes, other?: PayloadOutcomes)
   return one && other ? bounded([...Object.entries(one), ...Object.entries(other)]) : (one ?? other)
 }
 
-export function failingPayloadLines(outcomes: PayloadOutcomes = {}): readonly string[] {
-  const failing = Object.entries(outcomes).flatMap(([key, outcome]) =>
+export function failingPayloadLines(
+  outcomes: PayloadOutcomes,
+  { made, succeeded }: { readonly made: number; readonly succeeded: number },
+): readonly string[] {
+  const suspects = Object.entries(outcomes).flatMap(([key, outcome]) =>
     outcome === true || outcome.count < MIN_FAILURES ? [] : { key, ...outcome },
   )
+  const patterns = suspects.filter(({ key }) => key.length === HASH_LENGTH)
+  const ofOtherPatterns = patterns.reduce((rest, { count }) => rest - count, made)
+  const failing = suspects.filter(({ key, count }) => {
+    const others = ofOtherPatterns - (patterns.some((pattern) => key.startsWith(pattern.key)) ? 0 : count)
+    return isBeyondChance(count, 1 - succeeded / others, Object.keys(outcomes).length)
+  })
   return failing
     .filter(({ key }) => !failing.some((pattern) => key !== pattern.key && key.startsWith(pattern.key)))
     .sort((one, other) => other.count - one.count)
@@ -69,6 +80,13 @@ export function failingPayloadLines(outcomes: PayloadOutcomes = {}): readonly st
       const remedy = 'Make it succeed without faults, or return an expected error instead of throwing it.'
       return escaped(`None of ${calls} succeeded; one failed with: ${error}. ${remedy}`)
     })
+}
+
+/** Whether so many failures in a row are unlikely for all of the payloads, if each call fails with this probability. */
+function isBeyondChance(failures: number, probability: number, payloads: number): boolean {
+  let expected = payloads
+  for (let left = failures; left > 0 && expected >= FALSE_ALARMS; left--) expected *= probability
+  return expected < FALSE_ALARMS
 }
 
 function keysOf(text: string): readonly string[] {

@@ -6,12 +6,14 @@ import type { Simulation } from '../simulation/simulation.ts'
 import type { Run } from './run.ts'
 
 const MAX_OUTPUT_LENGTH = 300
+/** A process that exits within this time, and has written to stderr, is taken to have failed in its start. */
+const START_MS = 10_000
 
 export const PROGRAM_REMEDY: string = "Check the program's entry file and env: it inherits no environment variables."
 
 /** Plain data. */
 export interface ProgramActivity {
-  /** Whether any ran a member, sent a packet, wrote to its disk or completed a call. */
+  /** Whether any ran a member, sent a packet, wrote to its disk or completed a call, other than in a failed start. */
   readonly isActive: boolean
   /** A clause about one that exited without being told to. */
   readonly exited?: string | undefined
@@ -30,10 +32,14 @@ export function programActivity<S, M>({
   const hosts = sim.hosts.filter((host) => sim.runsProgram(host) && scenario.backends?.includes(host) !== true)
   if (options.program === undefined || (hosts.length === 0 && options.service !== undefined)) return undefined
   if (calls.counts.succeeded > 0) return { isActive: true }
-  const isActive = hosts.some(
-    (host) =>
-      (report.sent[host]?.packets ?? 0) > 0 || sim.record.diskWriters.has(host) || sim.memberOf(host)?.running === true,
-  )
+  const isActive =
+    !haveGivenUp(sim, hosts) &&
+    hosts.some(
+      (host) =>
+        (report.sent[host]?.packets ?? 0) > 0 ||
+        sim.record.diskWriters.has(host) ||
+        sim.memberOf(host)?.running === true,
+    )
   const clause = (host: string, what: string): string => `${host} ${what}${outputText(sim.process(host))}`
   const exits = hosts
     .filter((host) => hasExitedByItself(sim, host))
@@ -59,6 +65,16 @@ export function idleProgramLines(programs: ProgramActivity | undefined): readonl
   return example === undefined
     ? ['No program ran, since the option program returned undefined for every host. Return an object with an entry.']
     : [`The programs did nothing that a fault could disturb: ${example}. ${PROGRAM_REMEDY}`]
+}
+
+/** A failed start may have joined the cluster or written a log. One example is enough, since faults may have ended the others. */
+function haveGivenUp<S, M>(sim: Simulation<S, M>, hosts: readonly string[]): boolean {
+  const hasFailedToStart = (host: string): boolean => {
+    const { startedMs = 0, status } = sim.processOf(host)
+    const end = sim.record.entries.findLast((entry) => entry.do === 'ended' && entry.host === host)
+    return status.stderr !== '' && (end?.atMs ?? Infinity) - startedMs < START_MS && hasExitedByItself(sim, host)
+  }
+  return hosts.every((host) => sim.hasEnded(host)) && hosts.some(hasFailedToStart)
 }
 
 function hasExitedByItself<S, M>(sim: Simulation<S, M>, host: string): boolean {

@@ -68,10 +68,11 @@ it('keeps the warnings of a swarm through its saved result', () => {
   }
   project.write('idle.mjs', "console.error('URL is not set')")
   expect(merged('--program idle.mjs')).toMatch(/Warning: The programs did nothing.*code 0 \(stderr: URL is not set\)/)
+  // The flags of a swarm are not the service's, so its workers get none.
   project.write(
     'store.mjs',
     `export default { ${SMALL}, service: () => ({ read() {} }), calls: [{ op: 'read' }, { op: 'put' }], clients: 1,
-      call(store, payload) { store[payload.op](); payload.id = 1 }, finally: { all: () => [false] } }`,
+      call(store, payload) { store[process.argv[2] ?? payload.op](); payload.id = 1 }, finally: { all: () => [false] } }`,
   )
   expect(merged('--service store.mjs')).toMatch(
     /\{"op":"put"\} succeeded.*payload was changed.*"all" returned an array/,

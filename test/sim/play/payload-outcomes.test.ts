@@ -10,13 +10,20 @@ function run(failed, succeeded = []) {
 
 const times = (length, make) => Array.from({ length }, (_, index) => make(index))
 const summary = (...runs) =>
-  failingPayloadLines(runs.reduce(combinedPayloads)).map((line) => line.split(' succeeded')[0])
+  failingPayloadLines(runs.reduce(combinedPayloads), { made: 1000, succeeded: 900 }).map(
+    (line) => line.split(' succeeded')[0],
+  )
 
 it('warns from ten failures in all runs, unless one call has succeeded', () => {
   const five = run(times(5, () => 'put'))
   expect(summary(five)).toEqual([])
   expect(summary(five, undefined, five)).toEqual(['None of 10 calls with "put"'])
   expect(summary(five, run([], ['put']), five, five)).toEqual([])
+})
+
+it('needs more failures where most calls fail', () => {
+  const warnings = (count) => failingPayloadLines(run(times(count, () => 'put')), { made: 500, succeeded: 100 }).length
+  expect([12, 40].map(warnings)).toEqual([0, 1])
 })
 
 it('counts generated payloads together', () => {

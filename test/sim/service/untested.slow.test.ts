@@ -41,6 +41,19 @@ describe('A program that does nothing', () => {
     expectWarning(`nothing that a fault could disturb: ${text}`)
   })
 
+  it.each([
+    [0, 1],
+    [20_000, 0],
+  ])('but joins and fails after %i ms gets %i warnings', async (ms, count) => {
+    await search(
+      running(`import { Cluster } from 'rollcall'
+        const cluster = new Cluster({ seeds: 'm0' })
+        await cluster.start()
+        setTimeout(() => { ${GIVES_UP}; cluster.leave() }, ${ms})`),
+    )
+    expect(warnings.filter((text) => text.includes(EXITED))).toHaveLength(count)
+  })
+
   it('gets it beside a backend that works', async () => {
     const entry = save("import fs from 'node:fs'; fs.writeFileSync('/data/log', 'a'); setInterval(() => {}, 60_000)")
     await search({ ...running(GIVES_UP), backends: { db: { entry } } })
