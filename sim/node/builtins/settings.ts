@@ -1,6 +1,7 @@
 /** Node's process-wide settings. A program gets its own where Node allows that; the others are restored after a simulation. */
 import { EventEmitter } from 'node:events'
 import http from 'node:http'
+import https from 'node:https'
 import net from 'node:net'
 import stream from 'node:stream'
 import { inspect } from 'node:util'
@@ -17,6 +18,7 @@ export function patchSettings(): void {
   // Both `http.globalAgent` and Node's HTTP client read the agent from this module.
   const agents = NodeModule.createRequire(process.execPath)('_http_agent') as object
   isolate(agents, 'globalAgent', () => new http.Agent(GLOBAL_AGENT_OPTIONS))
+  isolate(https, 'globalAgent', () => new https.Agent(GLOBAL_AGENT_OPTIONS))
   isolate(Error, 'prepareStackTrace', (shared) => shared)
   disableCompileCache()
 }

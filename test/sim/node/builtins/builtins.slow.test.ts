@@ -19,6 +19,18 @@ async function outputs(source: string) {
 }
 
 describe('A program', () => {
+  it('has its own global HTTPS agent, which it can replace', async () => {
+    expect(
+      await outputs(`import https from 'node:https'
+      const uses = (https.globalAgent.uses = (https.globalAgent.uses ?? 0) + 1)
+      https.globalAgent = { protocol: 'https:', addRequest: () => console.log(uses, process.argv[3]) }
+      setTimeout(() => {
+        https.get('https://api.test')
+        process.exit()
+      }, 500)`),
+    ).toEqual(['1 m0', '1 m1'])
+  })
+
   it('parses its own arguments', async () => {
     expect(
       await outputs(`import { parseArgs } from 'node:util'
