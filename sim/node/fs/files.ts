@@ -4,7 +4,7 @@
  * system, one after the other.
  */
 import fs from 'node:fs'
-import { resolve, sep } from 'node:path'
+import { join, resolve, sep } from 'node:path'
 import { type Disk, DiskError, type DiskPath } from '../../machine/disk.ts'
 import { DiskDirectory, type DiskEntry, DiskFile, DiskLink } from '../../machine/inodes.ts'
 import type { SimulatedNode } from '../answers.ts'
@@ -291,9 +291,11 @@ export class Files implements Record<FileCall, (...given: never[]) => Operation<
       for (const { found: folder, within } of folders) {
         for (const name of folder.names().sort()) {
           const entry = withFileTypes || recursive ? folder.get(name) : undefined
-          if (withFileTypes) names.push(direntOf(named(name, encoding), entry, within === '' ? textOfPath(path) : `${textOfPath(path)}${sep}${within.slice(0, -1)}`))
+          if (withFileTypes) names.push(direntOf(named(name, encoding), entry, within === '' ? textOfPath(path) : join(textOfPath(path), within.slice(0, -1))))
           else names.push(named(`${within}${name}`, encoding))
-          if (recursive && entry instanceof DiskDirectory) folders.push({ found: entry, within: `${within}${name}${sep}` })
+          if (!recursive) continue
+          const below = entry instanceof DiskLink ? this.#layer.lookUp(join(pathTo(place), within, name), true).entry : entry
+          if (below instanceof DiskDirectory) folders.push({ found: below, within: `${within}${name}${sep}` })
         }
       }
       return names

@@ -6,8 +6,8 @@ import { DiskDirectory, type DiskEntry, DiskFile, DiskLink } from '../../machine
 import { runHandler } from '../../service/owner.ts'
 import { statsOf, type StatOptions, systemPathOf } from './values.ts'
 
-/** The time of every real file: a day before simulations start. The real times depend on the checkout. */
-const DEPLOYED_MS = WALL_CLOCK_AT_START_MS - 86_400_000
+/** The time of every real file: in the past even for a clock that is days behind. The real times depend on the checkout. */
+const DEPLOYED_MS = WALL_CLOCK_AT_START_MS - 30 * 86_400_000
 /** Above those of the files that processes create. */
 const FIRST_INODE = 1_000_000_000
 const TIMES = ['atime', 'mtime', 'ctime', 'birthtime'].map((date) => ({ date, ms: `${date}Ms`, ns: `${date}Ns` }))
@@ -26,6 +26,8 @@ export class Image {
   readonly #realStats = new WeakMap<DiskEntry, Stats>()
   /** By real device and inode. Bound: the real files whose status the host reads. */
   readonly #identities = new Map<string, Identity>()
+  /** The paths at which it has read a status. A symbolic link shares its path with its target. Bound: as above. */
+  readonly #seen = { links: new Set<string>(), others: new Set<string>() }
 
   /** `path` has no symbolic links. */
   entryAt(path: string): DiskEntry | undefined {
@@ -36,12 +38,14 @@ export class Image {
     return this.#entries.get(path)
   }
 
-  /** Replaces what differs between two checkouts. A file that the test rewrites during the run gets the time `nowMs`. */
-  normalize(stats: Stats, nowMs: number): void {
-    const identity = this.#identityOf(stats)
+  /** Replaces what differs between two checkouts. A file that the test rewrites or replaces during the run gets the time `nowMs`. */
+  normalize(stats: Stats, path: string | undefined, nowMs: number): void {
+    const seen = stats.isSymbolicLink() ? this.#seen.links : this.#seen.others
+    const identity = this.#identityOf(stats, path !== undefined && seen.has(path) ? nowMs : DEPLOYED_MS)
+    if (path !== undefined) seen.add(path)
     const realMs = Math.floor(Number(stats.mtimeMs))
     // On Windows, several files can have the same inode once it is rounded to a number.
-    const isOneFile = stats.isFile() && Number.isSafeInteger(Number(stats.ino))
+    const isOneFile = (stats.isFile() || stats.isDirectory()) && Number.isSafeInteger(Number(stats.ino))
     // The two forms of `Stats` round differently.
     if (Math.abs(realMs - identity.realMs) > 1 && isOneFile) Object.assign(identity, { realMs, shownMs: nowMs })
     const fields = stats as unknown as Record<string, unknown>
@@ -53,6 +57,9 @@ export class Image {
       if (ns in stats) fields[ns] = BigInt(identity.shownMs) * 1_000_000n
       if (Object.hasOwn(stats, date)) (fields[date] as Date).setTime(identity.shownMs)
     }
+    // Node 26 keeps the fractions of a second apart, for `mtimeInstant` and its relatives.
+    for (const key of Object.getOwnPropertySymbols(stats))
+      if (key.description?.endsWith('timeNs') === true) Reflect.set(stats, key, (identity.shownMs % 1000) * 1e6)
   }
 
   /** A real file keeps its inode number when a program changes it. */
@@ -61,12 +68,13 @@ export class Image {
     return statsOf(entry, real === undefined ? entry.number : this.#identityOf(real).number, options)
   }
 
-  #identityOf({ dev, ino, mtimeMs }: Stats): Identity {
+  /** `shownMs` is for a file that is new to the host. */
+  #identityOf({ dev, ino, mtimeMs }: Stats, shownMs: number = DEPLOYED_MS): Identity {
     const key = `${dev} ${ino}`
     const identity = this.#identities.get(key) ?? {
       number: FIRST_INODE + this.#identities.size,
       realMs: Math.floor(Number(mtimeMs)),
-      shownMs: DEPLOYED_MS,
+      shownMs,
     }
     this.#identities.set(key, identity)
     return identity

@@ -132,7 +132,8 @@ export class OutsideFiles {
         if (typeof subject === 'number') this.#track(name, subject, others, result)
         if (result !== undefined && (name === 'stat' || name === 'lstat' || name === 'fstat')) {
           const { disk, machine } = this.#node.host.process
-          layerOf(disk).image.normalize(result as fs.Stats, machine.clock.wall())
+          const at = typeof subject === 'number' ? this.#opened.get(subject)?.path : resolve(path)
+          layerOf(disk).image.normalize(result as fs.Stats, at, machine.clock.wall())
         }
         return result
       } catch (error) {

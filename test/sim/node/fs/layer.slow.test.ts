@@ -178,6 +178,38 @@ describe('Real files', () => {
     fs.writeFileSync(path, 'b')
     expect(await age()).toBe(0)
   })
+
+  it.each([
+    ['a file', (root: string) => fs.statSync(join(root, 'config'))],
+    ['a reopened file', (root: string) => fs.fstatSync(fs.openSync(join(root, 'config'), 'r'))],
+    ['a directory', (root: string) => fs.statSync(root)],
+  ])('show a replacement by the test to a host that polls %s', async (_, stat) => {
+    const root = project({ config: 'a', next: 'b' })
+    fs.utimesSync(root, 1e9, 1e9)
+    await using sim = await deployed(root)
+    const age = () => sim.call('m0', () => Date.now() - stat(root).mtimeMs)
+    expect(await age()).toBeGreaterThan(3_600_000)
+    fs.renameSync(join(root, 'next'), join(root, 'config'))
+    expect(await age()).toBe(0)
+  })
+
+  it.runIf('Temporal' in globalThis && 'mtimeInstant' in fs.statSync('.'))('have fixed instants', async () => {
+    await using sim = await deployed(project())
+    expect(await sim.call('m0', () => String(fs.statSync('entry.cjs').mtimeInstant))).toBe('2025-12-02T00:00:00Z')
+  })
+
+  it('are listed through symbolic links after an unrelated write', async () => {
+    const root = project({ 'routes/own/a': '', 'shared/b': '' })
+    fs.symlinkSync(join(root, 'shared'), join(root, 'routes/linked'), 'junction')
+    await using sim = await deployed(root)
+    await sim.call('m0', () => {
+      fs.writeFileSync('log', '')
+      expect(list('routes')).toEqual(['linked', join('linked', 'b'), 'own', join('own', 'a')])
+      const entries = fs.readdirSync('./routes/', { recursive: true, withFileTypes: true })
+      expect(entries.find(({ name }) => name === 'a')?.parentPath).toBe(join('routes', 'own'))
+      expect(fs.lstatSync(join(root, 'routes/linked')).mtimeMs).toBe(fs.statSync(join(root, 'routes/linked')).mtimeMs)
+    })
+  })
 })
 
 describe('process.chdir', () => {
