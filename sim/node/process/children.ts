@@ -15,6 +15,17 @@ interface SpawnOptions {
 const ENOENT = [...getSystemErrorMap()].find(([, [code]]) => code === 'ENOENT')?.[0]
 const NOT_STARTED = { status: null, signal: null, output: null, pid: 0, stdout: null, stderr: null }
 
+/** A real child's pipes are sockets, which a package with a helper process unrefs. */
+class Pipe extends PassThrough {
+  ref(): this {
+    return this
+  }
+
+  unref(): this {
+    return this
+  }
+}
+
 /** Must be called after the guards have started, whose errors it catches. */
 export function patchChildren(): void {
   answer<ChildProcess, [SpawnOptions]>(
@@ -63,7 +74,7 @@ function failLater(node: SimulatedNode, child: ChildProcess, options: SpawnOptio
     typeof options.stdio === 'string' ? [options.stdio, options.stdio, options.stdio] : (options.stdio ?? [])
   const stdio = Array.from({ length: Math.max(3, modes.length) }, (_, descriptor) => {
     const mode = modes[descriptor] ?? (descriptor < 3 ? 'pipe' : 'ignore')
-    return mode === 'pipe' || mode === 'overlapped' ? new PassThrough() : null
+    return mode === 'pipe' || mode === 'overlapped' ? new Pipe() : null
   })
   const [stdin, ...outputs] = stdio
   Object.assign(child, { pid: undefined, stdio, stdin, stdout: stdio[1], stderr: stdio[2] })

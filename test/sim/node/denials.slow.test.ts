@@ -157,3 +157,10 @@ describe('process.report', () => {
     expect(warnings).toEqual([expect.stringMatching(/measures the real process.*@scope\/tool/)])
   })
 })
+
+it('A package can unref the pipes of a child that did not start', async () => {
+  const { path, call } = inPackage(`const child = cp.spawn(missing)
+    for (const pipe of child.stdio) pipe.ref().unref()
+    return new Promise((resolve) => child.on('error', ({ code }) => resolve(code)))`)
+  expect([(await evaluate(`return ${call}`)).result, await require(path)()]).toEqual(['ENOENT', 'ENOENT'])
+})
