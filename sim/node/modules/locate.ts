@@ -17,21 +17,24 @@ const CONDITIONS: ReadonlySet<unknown> = new Set(['default', 'node', 'module-syn
 
 /** The file that `require` finds, if any. */
 export function locateRequired(specifier: string, parent: string): string | undefined {
-  const at = (path: string): string | undefined => {
-    const extensions = /(?:^|\/)\.{0,2}$/.test(specifier) ? [] : ['', '.js', '.json', '.node']
-    const file = extensions.map((extension) => path + extension).find(isFile)
-    return file ?? [fileURLToPath(locateMain(packageAt(path) ?? { directory: path }))].find(isFile)
-  }
+  const at = (path: string): string | undefined => completePath(path, specifier)
   if (isPathSpecifier(specifier)) return at(resolve(dirname(parent), specifier))
   if (URL.canParse(specifier)) return undefined
   try {
-    return at(fileURLToPath(locate('require', specifier, pathToFileURL(parent).href)))
+    return [fileURLToPath(locate('require', specifier, pathToFileURL(parent).href))].find(isFile)
   } catch (error) {
     const { code } = error as NodeJS.ErrnoException
     if (code !== 'ERR_MODULE_NOT_FOUND' && code !== 'ERR_PACKAGE_IMPORT_NOT_DEFINED') throw error
     // Unlike `import`, it also finds a single file in `node_modules`.
     return [...ancestors(parent)].map((ancestor) => at(join(ancestor, 'node_modules', specifier))).find(Boolean)
   }
+}
+
+/** `require` tries extensions and a directory's main file, except on a target of `exports` or `imports`. */
+function completePath(path: string, specifier: string): string | undefined {
+  const extensions = /(?:^|\/)\.{0,2}$/.test(specifier) ? [] : ['', '.js', '.json', '.node']
+  const file = extensions.map((extension) => path + extension).find(isFile)
+  return file ?? [fileURLToPath(locateMain(packageAt(path) ?? { directory: path }))].find(isFile)
 }
 
 function within({ directory }: Package, subpath: string): URL {
@@ -64,7 +67,9 @@ function locatePackage(kind: Kind, specifier: string, parent: string): URL {
     if (!exists(directory)) continue
     const found = packageAt(directory) ?? { directory }
     if (found.exports !== undefined) return locateExport(kind, found, subpath, parent)
-    return subpath === '.' ? locateMain(found) : within(found, subpath)
+    if (subpath === '.') return locateMain(found)
+    const completed = kind === 'require' ? completePath(join(directory, subpath), specifier) : undefined
+    return completed === undefined ? within(found, subpath) : pathToFileURL(completed)
   }
   throw loaderError('ERR_MODULE_NOT_FOUND', `Cannot find package '${name}' imported from ${parent}`)
 }

@@ -4,6 +4,7 @@ import fs from 'node:fs'
 import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it, vi } from 'vitest'
+import { watchSharp } from '../../../../sim/node/addons/sharp.ts'
 import { watchAddon } from '../../../../sim/node/modules/native-databases.ts'
 import { answersNode } from '../hosts.ts'
 import { deployed, outcomeOf, project } from '../projects.ts'
@@ -186,4 +187,30 @@ it.each<[string, boolean, (addon) => unknown]>([
   for (const host of ['m0', 'm1']) expect(await sim.call(host, () => use(module.exports))).toBe('opened')
   const expected = `${join(process.cwd(), 'dev.db')} with the native addon ${name}.`
   expect(warnings).toEqual(warns ? [expect.stringContaining(expected)] : [])
+})
+
+it.each([
+  [{ input: {}, fileOut: '' }, false],
+  [{ input: { file: process.execPath } }, false],
+  [{ input: { file: '/data/upload' } }, true],
+  [{ input: { file: 'entry.cjs' } }, true],
+  [{ composite: [{ input: { file: '/data/upload' } }] }, true],
+  [{ fileOut: 'thumbnail' }, true],
+])("sharp warns only if it bypasses the host's disk: %j", async (options, warns) => {
+  const addon = { pipeline: (given: object) => given }
+  watchSharp(addon, '/app/node_modules/@img/sharp-linux-x64/lib/sharp-linux-x64.node')
+  await using sim = await deployed(project())
+  expect(await sim.call('m0', () => addon.pipeline(options))).toBe(options)
+  expect(warnings).toEqual(warns ? [expect.stringContaining('toBuffer()')] : [])
+})
+
+it('require adds an extension to a path in a package, but not to a target of its exports', async () => {
+  await using sim = await deployed(
+    project({ 'node_modules/strict/package.json': '{ "exports": { "./*": "./*" } }', 'node_modules/strict/a.js': '' }),
+  )
+  await sim.call('m0', async ({ require }) => {
+    write({ 'node_modules/loose/a.js': 'module.exports = 1' })
+    expect(require('loose/a')).toBe(1)
+    expect(await outcomeOf(() => require('strict/a'))).toBe('MODULE_NOT_FOUND')
+  })
 })
