@@ -30,6 +30,7 @@ export class ServerHandle extends Handle {
 
   listen(backlog: number): number {
     const { process } = this.node.host
+    if (process.ended) return errno('EBADF')
     const { host, port } = this.#address
     const options = {
       backlog,

@@ -51,7 +51,7 @@ export function forgetConnections(node: SimulatedNode): void {
     agent.requests,
   ])) {
     // The agent for HTTPS appends its TLS options to the name.
-    for (const name of Object.keys(held))
+    for (const name of Object.keys(held ?? {}))
       if (`${name}:`.includes(`${suffixOf(node)}:`)) Reflect.deleteProperty(held, name)
   }
 }
