@@ -283,6 +283,13 @@ describe('A client that pauses a download', () => {
     expect(scene.failures()).toBe(0)
   })
 
+  it('does not time out, wherever in a chunk the pause falls', async () => {
+    await using scene = await start()
+    for (let client = 0; client < 20; client++) await pause(scene, '/film')
+    await scene.sim.run(3170)
+    expect(scene.failures()).toBe(0)
+  })
+
   it('does not hide a backend that is silent afterwards', async () => {
     await using scene = await start()
     const { reply } = await pause(scene, '/half-film')
