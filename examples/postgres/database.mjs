@@ -89,7 +89,7 @@ const LIMITS = new Map([
     "idle_in_transaction_session_timeout or a similar timeout, which never expires. Set PATIENCE_MS in the backend's env.",
   ],
   [
-    /(^|;)\s*SET\s+(SESSION\s+)?"?(search_path|schema|role|authorization|\w+\.\w+)\b|\bset_config\s*\([^)]*\bfalse\s*\)/i,
+    /(^|;)\s*SET\s+(SESSION\s+)?"?(search_path|schema|role|authorization|characteristics|default_transaction_\w+|\w+\.\w+)\b|\bset_config\s*\([^)]*\bfalse\s*\)/i,
     'a session setting, which is not kept for each connection. Use SET LOCAL in a transaction.',
   ],
   [

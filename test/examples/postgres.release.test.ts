@@ -77,8 +77,12 @@ it('clients see what they see of a real server, except for the stated limits, wh
   expect(simulated.simulatedOnly).toEqual({ tls: [[{ one: 1 }], [{ one: 1 }]] })
 })
 
-it.each(['pg', 'drizzle', 'typeorm'])('a correct service on %s passes 30 harsh runs', { timeout: COMMAND_LIMIT_MS }, async (stack) => {
-  const { failure, runs, calls } = await json('search.mjs', 'shop-property.mjs', '{ "runs": 30 }', `STACK=${stack}`)
-  expect({ failure, runs }).toEqual({ runs: 30 })
-  expect(calls.succeeded).toBeGreaterThan(calls.made / 3)
-})
+it.each(['pg', 'drizzle', 'typeorm'])(
+  'a correct service on %s passes 30 harsh runs',
+  { timeout: COMMAND_LIMIT_MS },
+  async (stack) => {
+    const { failure, runs, calls } = await json('search.mjs', 'shop-property.mjs', '{ "runs": 30 }', `STACK=${stack}`)
+    expect({ failure, runs }).toEqual({ runs: 30 })
+    expect(calls.succeeded).toBeGreaterThan(calls.made / 3)
+  },
+)

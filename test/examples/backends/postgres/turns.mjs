@@ -39,7 +39,7 @@ const scenes = {
   async connectionOptions() {
     const warnings = []
     process.on('warning', ({ message }) => warnings.push(message))
-    const options = { idle_in_transaction_session_timeout: 1000, options: '-c search_path=shop' }
+    const options = { idle_in_transaction_session_timeout: 1000, options: '-c default_transaction_read_only=on' }
     await sim.call('m1', ({ connect }) => connect(options))
     return warnings
   },

@@ -4,7 +4,7 @@ import { Cluster } from 'rollcall'
 
 const { MAIN, ROLLCALL_SEEDS, UNSYNCED_JSON } = process.env
 
-// Some services never sync their state, and cannot start once a power loss has damaged it. An operator would remove the file.
+// Some services overwrite their state unsafely, and fail once a crash has damaged it. An operator would remove the file.
 if (UNSYNCED_JSON !== undefined) {
   try {
     JSON.parse(readFileSync(UNSYNCED_JSON, 'utf8'))

@@ -3,6 +3,7 @@ import { local, PORT, request, withMember } from './helpers.mjs'
 
 const argv = ['--config', local('config.yaml'), '--listen', `0.0.0.0:${PORT}`]
 export const program = withMember('node_modules/verdaccio/bin/verdaccio', ...argv)
+program.env.UNSYNCED_JSON = local('storage/.verdaccio-db.json')
 
 // Publishes a package, and downloads it.
 export async function use(origin) {
