@@ -1,4 +1,5 @@
 /** What the example gateway does with each request, in front of backends that the test controls. */
+import { subscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
 import { createServer, get, type Server, type ServerResponse } from 'node:http'
 import { connect } from 'node:net'
@@ -283,9 +284,14 @@ describe('A client that pauses a download', () => {
     expect(scene.failures()).toBe(0)
   })
 
-  it('does not time out, wherever in a chunk the pause falls', async () => {
+  it("is not cut by a 'resume' that fires after the next pause", async () => {
     await using scene = await start()
-    for (let client = 0; client < 20; client++) await pause(scene, '/film')
+    const answers = []
+    const collect = ({ response }) => answers.push(response)
+    await scene.sim.call('gateway', () => subscribe('http.client.response.finish', collect))
+    await pause(scene, '/film')
+    await scene.sim.run(313)
+    await scene.sim.call('gateway', () => void answers[0].resume().pause())
     await scene.sim.run(3170)
     expect(scene.failures()).toBe(0)
   })
