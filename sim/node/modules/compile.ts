@@ -34,7 +34,7 @@ export interface ModuleCode extends Declarations {
 
 /** In the scope of every module. `$$Function` is the `Function` constructor with the module's `import()` in scope. */
 const PRELUDE = [
-  'var global = globalThis, Reflect = globalThis.Reflect;',
+  'var global = globalThis, Reflect = globalThis.Reflect, JSON = globalThis.JSON;',
   'function $$Function(...parts) { return Function("$$load", "return " + Function(...parts))($$load) }',
 ].join(' ')
 

@@ -1,8 +1,9 @@
 /**
- * Copy-on-write views of `globalThis`, `Reflect` and the built-in modules. Packages keep registries there and patch functions, and
- * neither may reach another host, the next run or the test.
+ * Copy-on-write views of `globalThis`, `Reflect`, `JSON`, the timer functions and the built-in modules. Packages keep registries there
+ * and patch functions, and neither may reach another host, the next run or the test.
  */
 import { presentNode, type SimulatedNode } from '../answers.ts'
+import { presentProgram } from '../patching.ts'
 
 /** Registries that Node or the test runner may have created already. A new process starts without them. */
 const FOREIGN_REGISTRY = /^(?:undici\.|opentelemetry\.|signal-exit|graceful-fs\.|@reflect-metadata)/
@@ -63,11 +64,28 @@ export function overlay(shared: object, own: object = {}, onDefine?: (key: strin
   return view
 }
 
+/** One function for all processes, on which each program has its own properties. */
+export function withOwnProperties<Shared extends object>(shared: Shared): Shared {
+  const views = new WeakMap<SimulatedNode, object>()
+  const view = (): object => {
+    const node = presentProgram()
+    if (node === undefined) return shared
+    if (!views.has(node)) views.set(node, overlay(shared))
+    return views.get(node) as object
+  }
+  return new Proxy(shared, {
+    get: (_, key) => Reflect.get(view(), key),
+    has: (_, key) => key in shared || key in view(),
+    set: (_, key, value) => Reflect.set(key in shared ? shared : view(), key, value),
+    deleteProperty: (_, key) => Reflect.deleteProperty(key in shared ? shared : view(), key),
+  })
+}
+
 /** The `globalThis` of a process. */
 export function createGlobal(node: SimulatedNode): object {
   const own = {}
   const view = overlay(globalThis, own, forwardGlobal)
-  Object.assign(own, { globalThis: view, global: view, Reflect: overlay(Reflect) })
+  Object.assign(own, { globalThis: view, global: view, Reflect: overlay(Reflect), JSON: overlay(JSON) })
   ownGlobals.set(node, own)
   return view
 }

@@ -1,6 +1,7 @@
 /** The timers of Node, on the clock of the host: global, from `node:timers` and `node:timers/promises`, and `AbortSignal.timeout`. */
 import timers from 'node:timers'
-import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
+import { answer, installPatch, presentNode, replace, type SimulatedNode } from '../answers.ts'
+import { withOwnProperties } from '../modules/overlays.ts'
 import { Immediate } from './immediate.ts'
 import { patchTimerPromises } from './promises.ts'
 import { delayOf, Timeout, timeoutWithId } from './timeout.ts'
@@ -63,6 +64,7 @@ function patchSetter(
   answer<unknown, unknown[]>(holder, name, (node, [then, ...rest], _, original) => {
     return typeof then === 'function' ? start(node, then as Callback, rest) : original(then)
   })
+  installPatch(holder, name, withOwnProperties(Reflect.get(holder, name) as object))
 }
 
 /** Binds the arguments and passes on `this`, which is the timer. */

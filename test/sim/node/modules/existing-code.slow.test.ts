@@ -214,3 +214,14 @@ it('require adds an extension to a path in a package, but not to a target of its
     expect(await outcomeOf(() => require('strict/a'))).toBe('MODULE_NOT_FOUND')
   })
 })
+
+it.each(['setTimeout', 'setInterval', 'setImmediate', 'JSON'])(
+  'A queue that a package keeps on %s belongs to its process',
+  async (holder) => {
+    const source = `${holder}.queue ??= []; exports.add = (job) => (globalThis.${holder}.queue.push(job), ${holder}.queue)`
+    await using sim = await deployed(project({ 'queue.js': source }))
+    for (const host of ['m0', 'm1'])
+      expect(await sim.call(host, (program) => program.require('./queue').add(host))).toEqual([host])
+    expect(globalThis[holder]).not.toHaveProperty('queue')
+  },
+)
