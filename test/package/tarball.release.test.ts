@@ -11,8 +11,8 @@ const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8')
 const CHUNKS = ['dist/src/library.js', 'dist/sim/simulator.js', 'dist/sim/node/apis.js']
 const THREAD = 'dist/src/net/thread/entry.js'
 
-/** The size that `npm pack` reports. */
-const LAST_TARBALL = { release: '0.12', bytes: 3_077_835 }
+/** The size that `npm pack` reports, and what this release adds on purpose: the CommonJS copy. */
+const LAST_TARBALL = { release: '0.12', bytes: 3_077_835, acceptedBytes: 450_000 }
 
 describe('The tarball', () => {
   const project = new Project()
@@ -25,9 +25,9 @@ describe('The tarball', () => {
 
   afterAll(() => project[Symbol.dispose]())
 
-  it('is at most 10 % larger than that of the last release', () => {
+  it('is at most 10 % larger than that of the last release, apart from an accepted addition', () => {
     expect(LAST_TARBALL.release).toBe(RELEASES.at(-1))
-    expect(size).toBeLessThanOrEqual(1.1 * LAST_TARBALL.bytes)
+    expect(size - LAST_TARBALL.acceptedBytes).toBeLessThanOrEqual(1.1 * LAST_TARBALL.bytes)
   })
 
   it('holds the licence, the manual, the manifest, the built library and simulator, their pages, and the examples', () => {
