@@ -28,12 +28,13 @@ assert.equal(await partition(), await partition())
 await checkProperty({
   program,
   faults: 'harsh',
-  runs: 10, // omit this for a whole search
+  runs: 10, // only checks the set-up; omit it for a whole search, which takes minutes
   calls: ['get'],
   call: get,
   finally: {
     'all count alike': async (sim) => {
-      for (const host of sim.running) assert.equal(await sim.call(host, get), `${sim.running.length} members`)
+      const members = sim.running.filter((host) => /^m\d/.test(host)) // without backends
+      for (const host of members) assert.equal(await sim.call(host, get), `${members.length} members`)
     },
   },
 })

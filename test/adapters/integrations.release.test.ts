@@ -212,6 +212,16 @@ describe.each([
   })
 })
 
+it('the NestJS recipe does not drain a member that a test never started', { timeout: 60_000 }, async () => {
+  const source = `process.env.DRAIN_MS = '3600000'
+    const { ClusterService } = await import('./cluster.service.js')
+    const cluster = new ClusterService()
+    await cluster.onModuleDestroy()
+    await cluster.onApplicationShutdown()
+    console.log(JSON.stringify(cluster.state))`
+  expect(await project.program('unstarted.mjs', source)).toBe('closed')
+})
+
 it('the Fastify recipe leaves when the application calls close()', { timeout: 30_000 }, async () => {
   const { peer, child, ended } = await launch('fastify.mjs')
   child.send('continue')

@@ -11,6 +11,7 @@ const NOT_DEPLOYED = [
   'guide/hello.mjs',
   'guide/server.mjs',
   'postgres/service.mjs',
+  'redis/service.mjs',
   'store/server.ts',
 ]
 
