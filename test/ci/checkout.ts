@@ -6,7 +6,23 @@ import { delimiter, dirname, join } from 'node:path'
 import { onTestFinished } from 'vitest'
 import { ROOT } from '../repository.ts'
 
-const PROGRAMS = ['npm', 'npx', 'node', 'apt-get', 'promtool', 'chromium', 'ip', 'nft', 'dnsmasq', 'haproxy', 'nginx']
+const PROGRAMS = [
+  'npm',
+  'npx',
+  'node',
+  'apt-get',
+  'promtool',
+  'chromium',
+  'ip',
+  'nft',
+  'dnsmasq',
+  'haproxy',
+  'nginx',
+  'initdb',
+  'redis-server',
+  'openssl',
+  'cc',
+]
 const STUBS = [...PROGRAMS.map((name) => `stubs/${name}`), '.ci/newcomer', '.ci/wine']
 
 export class Checkout {

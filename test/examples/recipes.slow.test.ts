@@ -14,19 +14,19 @@ const save = entryFiles()
 
 const SHUTDOWN = { path: 'examples/guide/shutdown.mjs', keys: ORDINARY_KEY }
 const DEPLOY = { path: 'dist/examples/deploy/service.js', keys: ORDINARY_KEY, defaultName: 'hello' }
-const BACKEND = { path: 'dist/examples/gateway/service.js' }
+const BACKEND = { path: 'dist/examples/gateway/service.js', keys: ORDINARY_KEY }
 const RECIPES = [
   SHUTDOWN,
   DEPLOY,
   BACKEND,
   { path: 'dist/examples/guide/production.js', keys: ORDINARY_KEY, defaultName: 'shop-production' },
-  { path: 'dist/examples/gateway/gateway.js' },
+  { path: 'dist/examples/gateway/gateway.js', keys: ORDINARY_KEY },
   { path: 'dist/examples/guide/singleton.js' },
   { path: 'dist/examples/member.js' },
-  { path: 'dist/examples/service.js' },
-  { path: 'dist/examples/tutorial/main.js' },
-  { path: 'examples/guide/counter.mjs' },
-  { path: 'examples/integrations/pool-service.mjs' },
+  { path: 'dist/examples/service.js', keys: ORDINARY_KEY },
+  { path: 'dist/examples/tutorial/main.js', keys: ORDINARY_KEY },
+  { path: 'examples/guide/counter.mjs', keys: ORDINARY_KEY },
+  { path: 'examples/integrations/pool-service.mjs', keys: ORDINARY_KEY },
 ]
 const ENV = { NAME: 'a', HOST: '127.0.0.1', ROLLCALL_KEY: ORDINARY_KEY }
 

@@ -79,7 +79,7 @@ async function expectNoBlameFor404(server) {
 it("The README's call blames no peer for a 404", async () => {
   const entry = save(`import { createServer } from 'node:http'
     import { Cluster } from 'rollcall'
-    const cluster = new Cluster({ seeds: process.env.ROLLCALL_SEEDS })
+    const cluster = new Cluster({ seeds: process.env.ROLLCALL_SEEDS, keys: process.env.ROLLCALL_KEY })
     await cluster.start()
     createServer(async (_, response) => {
       ${README_POOL}

@@ -1,8 +1,8 @@
 /** The services. Each is a published server, or what a framework's generator writes. `programs` has what a user would add. */
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import type { Installation } from '../../../package/installation.ts'
-import { read, ROOT } from '../../../repository.ts'
+import type { Installation } from '../installation.ts'
+import { read, ROOT } from '../../repository.ts'
 import { insert, offline } from './project.ts'
 
 export interface Service {

@@ -2,7 +2,7 @@
  * Installs whole public services beside the packed rollcall. Each must serve through a partition, replay it in the same
  * process and in another, and pass ten harsh runs. Needs root, for network namespaces.
  *
- *     [ROLLCALL_INSTALLS=DIR] node dist/test/sim/node/services/main.js [--runs N] [SERVICE]...
+ *     [ROLLCALL_INSTALLS=DIR] node dist/test/package/services/main.js [--runs N] [SERVICE]...
  *
  * ROLLCALL_INSTALLS keeps the installed, generated and built services for the next run.
  */
@@ -10,9 +10,9 @@ import assert from 'node:assert/strict'
 import { cpSync, mkdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
-import { Installation } from '../../../package/installation.ts'
-import { pack, Project } from '../../../package/packed.ts'
-import { ROOT } from '../../../repository.ts'
+import { Installation } from '../installation.ts'
+import { pack, Project } from '../packed.ts'
+import { ROOT } from '../../repository.ts'
 import { type Service, SERVICES } from './catalog.ts'
 import { offline } from './project.ts'
 
@@ -53,7 +53,7 @@ async function check(name: string, tarball: string): Promise<string> {
   await project.install()
   await addRollcall(project, tarball)
   for (const folder of ['common', name])
-    cpSync(join(ROOT, 'test/sim/node/services/programs', folder), project.folder, { recursive: true })
+    cpSync(join(ROOT, 'test/package/services/programs', folder), project.folder, { recursive: true })
   await project.once('prepared', async () => {
     rmSync(join(project.folder, 'project'), { recursive: true, force: true })
     await service.prepare?.(project)

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict'
 import { readFileSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
-import type { Installation } from '../../../package/installation.ts'
+import type { Installation } from '../installation.ts'
 
 /** Runs a shell command on this Node, in a network namespace that has only loopback. */
 export async function offline(project: Installation, command: string): Promise<void> {
