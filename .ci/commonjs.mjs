@@ -16,6 +16,7 @@ for (const entry of [LIBRARY, resolve('dist/src/adapters/socket.io')]) {
   await writeCopy(entry)
   // With the ES module's base name, a resolver that ignores extensions could make it require itself.
   writeFileSync(`${entry}.entry.cjs`, entryModule(basename(entry)))
+  writeFileSync(`${entry}.entry.d.cts`, declarations(basename(entry)))
 }
 
 /** @param {string} entry */
@@ -47,5 +48,15 @@ function entryModule(name) {
 } catch {
   module.exports = require('node:module').createRequire(__filename)('./${name}.copy.cjs')
 }
+`
+}
+
+/**
+ * The ES module's types, so that a class has one identity in a project with both kinds of file.
+ * @param {string} name
+ */
+function declarations(name) {
+  return `// @ts-ignore Under "module": "node16", the compiler assumes that require() cannot load this.
+export * from './${name}.js'
 `
 }

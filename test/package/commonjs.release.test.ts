@@ -39,6 +39,13 @@ const FILES = {
     }, 60000)`,
   'both.cjs': `Promise.all([import('rollcall'), import('rollcall/socket.io')]).then(([{ Cluster }, { createAdapter }]) =>
     console.log(Cluster === require('rollcall').Cluster && createAdapter === require('rollcall/socket.io').createAdapter))`,
+  'member.cts': `import { Cluster } from 'rollcall'
+    export const cluster = new Cluster({ metadata: { zone: 'a' } })`,
+  'inferred.cts': `import { cluster } from './member.cjs'
+    export const [same, members, stats] = [cluster, cluster.members(), cluster.stats()]`,
+  'mixed.mts': `import type { Cluster } from 'rollcall'
+    import { same } from './inferred.cjs'
+    export const cluster: Cluster<{ zone: string }> = same`,
   'server.cjs': `console.log(require('rollcall').Cluster.name, require('rollcall/socket.io').createAdapter.name)`,
 }
 
@@ -69,6 +76,12 @@ describe.each(['jest@29.7.0', 'jest@30.5.2'])('%s', (jest) => {
   it('may import the ES module too', async () => {
     expect(await npx('--node-options=--experimental-vm-modules', jest, 'copies')).toMatchObject(passed(1))
   })
+})
+
+it.each(['node16', 'nodenext'])('TypeScript has one set of types under %s, and can name them', async (module) => {
+  project.link('@types/node')
+  const flags = ['--strict', '--declaration', '--types', 'node', '--module', module, '--outDir', 'out']
+  expect(await npx('--package=typescript@5.9.3', 'tsc', ...flags, 'mixed.mts')).toMatchObject({ code: 0, out: '' })
 })
 
 it('Node and Bun load one copy', async () => {

@@ -40,7 +40,7 @@ describe('The tarball', () => {
   })
 
   it('holds nothing else: no tests, no settings of tools', () => {
-    const belongs = /^(?:LICENSE|(?:README|CHANGELOG)\.md|package\.json|dist\/(?:src|sim)\/.*\.(?:c?js|js\.map|d\.ts)|(?:src|sim)\/.*\.(?:ts|md|svg)|examples\/.*)$/
+    const belongs = /^(?:LICENSE|(?:README|CHANGELOG)\.md|package\.json|dist\/(?:src|sim)\/.*\.(?:c?js|js\.map|d\.c?ts)|(?:src|sim)\/.*\.(?:ts|md|svg)|examples\/.*)$/
     expect(paths.filter((path) => !belongs.test(path) || /\.test\.|tsbuildinfo|\.tgz$/.test(path))).toEqual([])
   })
 
@@ -54,9 +54,10 @@ describe('The tarball', () => {
   })
 
   it('holds every file that the manifest points to', () => {
-    type Target = string | Readonly<Record<string, string>>
+    type Target = string | { readonly [condition: string]: Target }
     const { exports } = JSON.parse(read('package.json')) as { readonly exports: Readonly<Record<string, Target>> }
-    const targets = Object.values(exports).flatMap((target) => (typeof target === 'string' ? [target] : Object.values(target)))
+    const filesOf = (target: Target): string[] => (typeof target === 'string' ? [target] : Object.values(target).flatMap(filesOf))
+    const targets = filesOf(exports)
     expect(targets.length).toBeGreaterThanOrEqual(5)
     expect(targets.map((target) => target.replace('./', '')).filter((target) => !paths.includes(target))).toEqual([])
   })
@@ -75,7 +76,7 @@ describe('The tarball', () => {
 
   it('holds nothing in its build that has no source: no leftover of an earlier one', () => {
     const built = paths.filter((path) => path.startsWith('dist/') && !CHUNKS.some((chunk) => path.startsWith(chunk)))
-    expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map|\.(?:copy|entry)\.cjs)$/, '.ts'))))).toEqual([])
+    expect(built.filter((path) => !existsSync(join(ROOT, path.replace('dist/', '').replace(/(?:\.d\.ts|\.js|\.js\.map|\.(?:copy|entry)\.(?:cjs|d\.cts))$/, '.ts'))))).toEqual([])
   })
 
   it('holds every module that another one needs, and exactly the declarations that its entries lead to', () => {
