@@ -39,8 +39,15 @@ const SHORT = '--seeds 1..4 --length 10s --members 3 --replays 0 --workers 1 --o
 const MEMBER = written('await new Cluster({ name, seeds, keys }).start()')
 
 describe.concurrent('--program', () => {
+  it('passes a program that exits at once, with a warning', async () => {
+    expect(await sim(`swarm --program ${written('console.log(name)')} ${SHORT}`)).toMatchObject({
+      code: 0,
+      output: expect.stringContaining('Warning: The programs did nothing'),
+    })
+  })
+
   it.each([
-    ['creates no member', 'console.log(name)'],
+    ['creates no member', "process.getBuiltinModule('dgram').createSocket('udp4').send(name, 9000, 'm0', () => {})"],
     [
       'starts late with its own options',
       "await sleep(Math.random() * 40_000); await new Cluster({ profile: 'wan', port: 9000, seeds: 'm1:9000' }).start()",
