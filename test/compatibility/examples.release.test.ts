@@ -134,6 +134,7 @@ const SINCE_0_12 = {
   'guide/configurations.js': /^$/,
   'guide/pool-peers.js': /^price-1: 20 calls, 0 failures, healthy\nprice-2: .* set aside for Error: status 500\n$/,
   'roles/faults-test.js': /pass 2\n/,
+  'tutorial/pool-test.js': /pass 1\n/,
 }
 
 /** The examples that end by themselves, and what they must print. */
@@ -207,6 +208,11 @@ function shortenSearches(release: Release, project: string) {
       rewrite(join(guide, file), /faults:/, 'runs: 2, faults:')
     // The guide has the reader make this fix, without which the test fails.
     rewrite(join(guide, 'hello.mjs'), /run\(fetchName\)/, 'run(fetchName, { retry: true })')
+  }
+  if (isSince('0.12')) {
+    rewrite(join(examples, 'roles/faults-test.js'), /url\), \{ signal/, '$&, runs: 2')
+    // Node 20 needs the built files.
+    for (const file of ['faults-test.js', 'shop.sim.js']) rewrite(join(examples, 'roles', file), /\.ts'/g, ".js'")
   }
 }
 
@@ -327,6 +333,8 @@ it.each(distinct(since('0.5'), 'guide/singleton.js'))(
 it.each(distinct(since('0.6'), 'tutorial/'))('The tutorial of %s runs against this build', LIMIT, async (release) => {
   const env = { ...(await seeded()), NAME: 'api', HTTP_PORT: await freeTcpPort() }
   await startExample(projectOf(release), 'tutorial/main.js', env).prints('api is running')
+  // Since then its test uses node:test, and is among the programs.
+  if (since('0.12').includes(release)) return
   const tests = join(projectOf(release), 'tutorial')
   cpSync(join(projectOf(release), 'examples/tutorial'), tests, { recursive: true })
   copyFileSync(join(tests, 'pool-test.ts'), join(tests, 'pool.test.ts'))
