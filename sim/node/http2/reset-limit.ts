@@ -2,6 +2,7 @@
 import { warnOutside } from '../../service/guard/warn.ts'
 
 const DEFAULT_BURST = 1000
+const DEFAULT_RATE = 33
 const MAX_BURST = 0xff_ff_ff_ff
 const IS_CONFIGURABLE = !process.versions.node.startsWith('20.')
 
@@ -11,7 +12,8 @@ export function withoutResetLimit(options: unknown = {}): unknown {
   if (Reflect.get(options, 'streamResetBurst') !== undefined) {
     warnOutside('the option streamResetBurst', 'is ignored, since it depends on a real clock. Test it on real sockets')
   }
-  return { ...options, streamResetBurst: MAX_BURST }
+  // Node ignores a burst without a rate.
+  return { ...options, streamResetBurst: MAX_BURST, streamResetRate: DEFAULT_RATE }
 }
 
 /** `resets` are those of one client's session so far. */
