@@ -5,6 +5,7 @@
  * a median by weight, so a comparison never takes the calls away from more than half of the pool.
  */
 import { type Half, weightedMedian } from './median.ts'
+import { NEAR_TIMEOUT_SHARE, QueueDetector } from './queue-detector.ts'
 import type { Durations, TimedTry, TrackRecord } from './track-record.ts'
 
 /** Stands for `times * base + plus`. The second term keeps noise from counting where the base is near 0. */
@@ -33,7 +34,7 @@ const LEAST_QUEUEING_MS = 1000
  * Shares of the timeout. Beyond them, a queue would reach the timeout before {@link OVERLOAD_MS} shows it. All recent calls but
  * one must exceed `most`, which tells a queue from a long tail.
  */
-const NEAR_TIMEOUT = { longest: 0.5, most: 0.3 }
+const NEAR_TIMEOUT = { longest: NEAR_TIMEOUT_SHARE, most: 0.3 }
 
 /** Each test of whether the others can do without an outlier overloads them again, so such tests are rare. */
 export const NEEDED_FOR_MS = 60_000
@@ -86,11 +87,18 @@ interface Norm {
 }
 
 export class Comparison {
+  readonly #queues = new QueueDetector()
   #norm = normOf([], 0)
+  /** At the latest update. */
+  #hasOutlier = false
   /** The latest norm without an outlier. Later ones show what its absence does to the others. */
   #baseline = this.#norm
   /** Until then, the pool needs the capacity of its outliers. */
   #allNeededUntil = -Infinity
+  /** Until then, calls count as near their timeout, with or without a queue. */
+  #nearTimeoutUntil = -Infinity
+  /** Until then, an outlier's absence is known to queue them that far. */
+  #queuesToTimeoutUntil = -Infinity
   /** Since when calls have queued at the others, in every update. */
   #queueingSince: number | undefined
   /** When a try last succeeded at any peer. */
@@ -109,8 +117,11 @@ export class Comparison {
     return this.#norm.peers >= FEWEST_FOR_OUTLIERS
   }
 
-  onSuccess(now: number): void {
+  onSuccess(record: TrackRecord, done: TimedTry): void {
+    const now = done.endedAt
     this.#answeredAt = now
+    if (!this.#hasOutlier) this.#queues.learn(done)
+    else if (!this.isOutlier(record, now) && this.#queues.detect(done)) this.#queuesToTimeoutUntil = now + NEEDED_FOR_MS
   }
 
   /** Counts a try, and returns whether an update is due in a pool of this size. */
@@ -121,22 +132,26 @@ export class Comparison {
   }
 
   update(peers: readonly Compared[], now: number): void {
-    const hasOutlier = peers.some(({ record }) => this.isOutlier(record, now))
+    this.#hasOutlier = peers.some(({ record }) => this.isOutlier(record, now))
     this.#updatedAt = now
     this.#triesSinceUpdate = 0
     this.#hasFailure = false
     this.#norm = normOf(peers, now)
-    if (!hasOutlier) this.#baseline = this.#norm
+    if (!this.#hasOutlier) this.#baseline = this.#norm
     const isQueueing = this.#norm.shortestMs > limitOf(OVERLOAD_MS, this.#baseline.shortestMs)
     const isShedding = this.#norm.failureShare > limitOf(OVERLOAD_FAILURES, this.#baseline.failureShare)
     this.#queueingSince = isQueueing ? (this.#queueingSince ?? now) : undefined
-    if (isShedding || this.#norm.isNearTimeout || now - (this.#queueingSince ?? now) >= LEAST_QUEUEING_MS)
+    if (isShedding || now - (this.#queueingSince ?? now) >= LEAST_QUEUEING_MS)
       this.#allNeededUntil = now + NEEDED_FOR_MS
+    if (this.#norm.isNearTimeout) this.#nearTimeoutUntil = now + NEEDED_FOR_MS
   }
 
   /** Whether it fails far more often than the others, and they can do without it. */
-  isOutlier({ failureShare }: TrackRecord, now: number): boolean {
+  isOutlier({ failureShare, retried }: TrackRecord, now: number): boolean {
     if (!this.#hasEnoughForOutliers || now < this.#allNeededUntil) return false
+    // Retries of timeouts would sustain an overload. The mere risk of one is not worth a lost call.
+    if (retried !== 'none' && now < this.#queuesToTimeoutUntil) return false
+    if (retried === 'all' && now < this.#nearTimeoutUntil) return false
     return failureShare > limitOf(OUTLIER, Math.min(this.#baseline.failureShare, this.#norm.failureShare))
   }
 

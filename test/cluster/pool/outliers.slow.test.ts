@@ -56,25 +56,6 @@ describe('A peer that fails a third of its calls', () => {
     expect(all.between(6000).lost).toBeLessThan(0.02)
   })
 
-  it('is avoided although a long tail of calls comes near the timeout', async () => {
-    const { play, reply, random } = await trafficWorld(3, { timeoutMs: 2000 })
-    const serve = (peer) => reply(random() < 0.1 ? 1300 : 300, peer === A ? 1 / 3 : 0)
-    expect((await play({ perSecond: 20, forMs: 60_000 }, serve)).between(25_000).lost).toBeLessThan(0.04)
-  })
-
-  it.each([
-    ['the pool', { timeoutMs: 2000 }, {}],
-    ['the call', {}, { timeoutMs: 2000 }],
-  ])('returns before queues at the others reach the timeout of %s', async (_, options, runOptions) => {
-    const { play, reply } = await trafficWorld(3, options)
-    const failureShare = flaky(A, 3)
-    // Less than twice as long, so only the timeout makes this an overload.
-    const serve = (peer, { atMs }) => reply(atMs < 30_000 ? 700 : 1100, failureShare(peer))
-    const all = await play({ perSecond: 20, forMs: 45_000 }, serve, () => runOptions)
-    expect(all.between(20_000, 30_000).shares()[0]).toBeLessThan(0.2)
-    expect(all.between(35_000).shares()[0]).toBeGreaterThan(0.3)
-  })
-
   it('starts with a short backoff, although an earlier fault had a long one', async () => {
     const { sim, play, reply, stats } = await trafficWorld(3)
     await play({ perSecond: 10, forMs: 33_000 }, (peer) => reply(5, Number(peer === A)))

@@ -107,6 +107,11 @@ export const SITUATIONS: Readonly<Record<string, Situation>> = {
     ...FLAKY,
     reply: ({ backend, chance }) => (backend === 0 && chance(1 / 3) ? 'error' : { waitMs: chance(0.05) ? 1300 : 300 }),
   },
+  'one fails a third, calls of 20 to 60% of the timeout': {
+    ...FLAKY,
+    perSecond: 20,
+    reply: ({ backend, chance }) => ({ workMs: 800, fails: backend === 0 && chance(1 / 3) }),
+  },
   'one hangs, callers abort at 1 s, keys': { ...HUNG, timeoutMs: 10_000, abortAfterMs: 1000, hasKeys: true },
   'one hangs, a call every 10 s': { ...HUNG, perSecond: 0.1, seconds: 1200 },
   'one is 50 times as slow, 20 callers': {
