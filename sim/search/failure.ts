@@ -102,7 +102,8 @@ async function propertyError<S, M>(
   const { reportFile, scenarioFile, originalFile: originalScenarioFile } = files
   const counterexample = { scenario, failure, traceHash, reportFile, scenarioFile, originalScenarioFile }
   const code = investigation.difference === undefined ? 'PROPERTY_FAILED' : 'PROPERTY_FLAKY'
-  const run = { exercised, cause, runsPrograms: property.program !== undefined }
+  const wasAborted = property.signal?.aborted === true
+  const run = { exercised, cause, runsPrograms: property.program !== undefined, wasAborted }
   const message = failureMessage(investigation, run, files, coverage)
   // Node and test runners print the cause too, and the message has the last events already.
   for (const error of causesOf(cause))

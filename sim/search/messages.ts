@@ -27,7 +27,12 @@ export const ONLY_IN_WORKER: string =
 
 export function failureMessage<S, M>(
   investigation: Investigation,
-  run: { readonly exercised: Exercised; readonly cause: unknown; readonly runsPrograms: boolean },
+  run: {
+    readonly exercised: Exercised
+    readonly cause: unknown
+    readonly runsPrograms: boolean
+    readonly wasAborted: boolean
+  },
   files: SavedFiles,
   { runs, exercised }: Coverage<S, M>,
 ): string {
@@ -41,7 +46,7 @@ export function failureMessage<S, M>(
     missingServerLines(scenario, run.exercised, exercised),
     changedPayloadLines(run.exercised.changedPayload ?? exercised.changedPayload),
     flakyLines(investigation.difference),
-    [scenarioHeading(investigation), ...steps],
+    [scenarioHeading(investigation, run.wasAborted), ...steps],
     readinessLines(outcome),
     fileLines(files),
     ['To replay it, add this option to the same checkProperty call:', `  replay: ${replayValue(scenario, files)},`],
@@ -119,7 +124,12 @@ function flakyLines(difference: string | undefined): readonly string[] {
   ]
 }
 
-function scenarioHeading({ shrinkRuns, hitLimit, wasInterrupted, original }: Investigation): string {
+function scenarioHeading(
+  { shrinkRuns, hitLimit, wasInterrupted, original }: Investigation,
+  wasAborted: boolean,
+): string {
+  if (wasInterrupted === true && wasAborted)
+    return 'The scenario, not fully shrunk because the signal was aborted (if the test timed out, raise its timeout):'
   if (wasInterrupted === true && original === undefined)
     return 'The scenario, not shrunk within the time limit (raise timeLimitMs):'
   if (shrinkRuns === 0) return 'The scenario:'

@@ -515,7 +515,7 @@ describe('A cluster and loopback addresses', () => {
 
   it('warns, once a minute, where its seeds are elsewhere', async () => {
     const problem = 'this member advertises the loopback address 127.0.0.1:7390, which other machines cannot reach'
-    expect(await warned('127.0.0.1', '10.0.0.2')).toEqual([`${problem}; set advertise.host`])
+    expect(await warned('127.0.0.1', '10.0.0.2')).toEqual([`${problem}; set advertise.host, and do not give a loopback address as host`])
   })
 
   it.each([['127.0.0.1', '127.0.0.1:1'], ['10.0.0.1', '10.0.0.2'], ['10.0.0.1', '127.0.0.1']])(

@@ -366,6 +366,6 @@ export function apartWarning(result: SeedResult, bound: Bound): RollcallError {
 }
 
 export function loopbackWarning(own: Address): RollcallError {
-  const message = `this member advertises the loopback address ${addressText(own)}, which other machines cannot reach; set advertise.host`
+  const message = `this member advertises the loopback address ${addressText(own)}, which other machines cannot reach; set advertise.host, and do not give a loopback address as host`
   return new RollcallError('ROLLCALL_ADDRESS', message)
 }

@@ -124,6 +124,16 @@ describe('timeLimitMs', () => {
     expect((await failure({ ...options, replay: scenario })).counterexample.traceHash).toBe(traceHash)
   })
 
+  it.each([2, 9])('is not blamed if a signal ends the shrinking in run %i', async (number) => {
+    const controller = new AbortController()
+    let runs = 0
+    const onSimulation = () => void (++runs === number && controller.abort())
+    const faults = ['partition', 'clock-jump', 'pause']
+    const { message } = await failure({ ...broken, faults, timeLimitMs, signal: controller.signal, onSimulation })
+    expect(message).toContain('because the signal was aborted')
+    expect(message).not.toContain('timeLimitMs')
+  })
+
   it('changes nothing if it is not reached', async () => {
     const [free, limited] = [await failure(broken), await failure({ ...broken, timeLimitMs })]
     expect(limited.counterexample.traceHash).toBe(free.counterexample.traceHash)
