@@ -5,7 +5,6 @@
  * a median by weight, so a comparison never takes the calls away from more than half of the pool.
  */
 import { type Half, weightedMedian } from './median.ts'
-import { NEAR_TIMEOUT_SHARE, QueueDetector } from './queue-detector.ts'
 import type { Durations, TimedTry, TrackRecord } from './track-record.ts'
 
 /** Stands for `times * base + plus`. The second term keeps noise from counting where the base is near 0. */
@@ -34,7 +33,7 @@ const LEAST_QUEUEING_MS = 1000
  * Shares of the timeout. Beyond them, a queue would reach the timeout before {@link OVERLOAD_MS} shows it. All recent calls but
  * one must exceed `most`, which tells a queue from a long tail.
  */
-const NEAR_TIMEOUT = { longest: NEAR_TIMEOUT_SHARE, most: 0.3 }
+const NEAR_TIMEOUT = { longest: 0.5, most: 0.3 }
 
 /** Each test of whether the others can do without an outlier overloads them again, so such tests are rare. */
 export const NEEDED_FOR_MS = 60_000
@@ -87,18 +86,13 @@ interface Norm {
 }
 
 export class Comparison {
-  readonly #queues = new QueueDetector()
   #norm = normOf([], 0)
-  /** At the latest update. */
-  #hasOutlier = false
   /** The latest norm without an outlier. Later ones show what its absence does to the others. */
   #baseline = this.#norm
   /** Until then, the pool needs the capacity of its outliers. */
   #allNeededUntil = -Infinity
-  /** Until then, calls count as near their timeout, with or without a queue. */
+  /** Until then, it may need that capacity. Long calls without a queue look the same, so this is not worth a lost call. */
   #nearTimeoutUntil = -Infinity
-  /** Until then, an outlier's absence is known to queue them that far. */
-  #queuesToTimeoutUntil = -Infinity
   /** Since when calls have queued at the others, in every update. */
   #queueingSince: number | undefined
   /** When a try last succeeded at any peer. */
@@ -117,11 +111,8 @@ export class Comparison {
     return this.#norm.peers >= FEWEST_FOR_OUTLIERS
   }
 
-  onSuccess(record: TrackRecord, done: TimedTry): void {
-    const now = done.endedAt
+  onSuccess(now: number): void {
     this.#answeredAt = now
-    if (!this.#hasOutlier) this.#queues.learn(done)
-    else if (!this.isOutlier(record, now) && this.#queues.detect(done)) this.#queuesToTimeoutUntil = now + NEEDED_FOR_MS
   }
 
   /** Counts a try, and returns whether an update is due in a pool of this size. */
@@ -132,12 +123,12 @@ export class Comparison {
   }
 
   update(peers: readonly Compared[], now: number): void {
-    this.#hasOutlier = peers.some(({ record }) => this.isOutlier(record, now))
+    const hasOutlier = peers.some(({ record }) => this.isOutlier(record, now))
     this.#updatedAt = now
     this.#triesSinceUpdate = 0
     this.#hasFailure = false
     this.#norm = normOf(peers, now)
-    if (!this.#hasOutlier) this.#baseline = this.#norm
+    if (!hasOutlier) this.#baseline = this.#norm
     const isQueueing = this.#norm.shortestMs > limitOf(OVERLOAD_MS, this.#baseline.shortestMs)
     const isShedding = this.#norm.failureShare > limitOf(OVERLOAD_FAILURES, this.#baseline.failureShare)
     this.#queueingSince = isQueueing ? (this.#queueingSince ?? now) : undefined
@@ -147,11 +138,9 @@ export class Comparison {
   }
 
   /** Whether it fails far more often than the others, and they can do without it. */
-  isOutlier({ failureShare, retried }: TrackRecord, now: number): boolean {
+  isOutlier({ failureShare, areFailuresMasked }: TrackRecord, now: number): boolean {
     if (!this.#hasEnoughForOutliers || now < this.#allNeededUntil) return false
-    // Retries of timeouts would sustain an overload. The mere risk of one is not worth a lost call.
-    if (retried !== 'none' && now < this.#queuesToTimeoutUntil) return false
-    if (retried === 'all' && now < this.#nearTimeoutUntil) return false
+    if (areFailuresMasked && now < this.#nearTimeoutUntil) return false
     return failureShare > limitOf(OUTLIER, Math.min(this.#baseline.failureShare, this.#norm.failureShare))
   }
 

@@ -1,52 +1,58 @@
-/** Avoiding a flaky peer must not queue the others up to the timeout, and long calls alone must not bring it back. */
+/** Avoiding a flaky peer must not queue the others up to the timeout, and that precaution must not lose calls. */
 import { describe, expect, it } from 'vitest'
 import { PEERS, trafficWorld, withRetry } from './world.ts'
 
-const noRetry = () => ({})
-const mixed = (index) => ({ retry: index % 7 < 4 })
-
 /** The first of three peers fails every third call. `msOf` gets the call, and how many its peer has had. */
-async function playFlaky(msOf, optionsOf, poolOptions = { timeoutMs: 2000 }) {
-  const { play, reply } = await trafficWorld(3, poolOptions)
+async function playFlaky(msOf, optionsOf, { poolOptions = { timeoutMs: 2000 }, isBad = (_call) => false } = {}) {
+  const { play, reply, abortAfter } = await trafficWorld(3, poolOptions)
   const counts = {}
   const serve = (peer, call) => {
     const count = (counts[peer] = (counts[peer] ?? 0) + 1)
-    return reply(msOf(call, count), Number(peer === PEERS[0] && count % 3 === 0))
+    return reply(msOf(call, count), Number(isBad(call) || (peer === PEERS[0] && count % 3 === 0)))
   }
-  const all = await play({ perSecond: 20, forMs: 60_000 }, serve, optionsOf)
-  return { early: all.between(20_000, 30_000).shares()[0], late: all.between(35_000).shares()[0], lost: all.lost }
+  const all = await play({ perSecond: 15, forMs: 120_000 }, serve, (index) => optionsOf(index, abortAfter))
+  const shareAt = (fromMs, toMs) => all.between(fromMs, toMs).shares()[0]
+  return { shareAt, late: shareAt(90_000, 120_000), lost: all.lost }
 }
 
 // Less than twice as long, so only the timeout makes this an overload.
 const rising = ({ atMs }) => (atMs < 30_013 ? 700 : 1100)
 const spread = (_, count) => [650, 1150, 700, 900][count % 4]
 
-describe('A flaky peer', () => {
+describe('A flaky peer whose failures are masked by retries', () => {
   it.each([
-    ['all calls are retried', withRetry, undefined],
-    ['some calls are retried', mixed, undefined],
-    ['each call has its own timeout', (index) => ({ ...mixed(index), timeoutMs: 2000 }), {}],
-  ])('returns before queues at the others reach the timeout, if %s', async (_, optionsOf, poolOptions) => {
-    const { early, late } = await playFlaky(rising, optionsOf, poolOptions)
-    expect(early).toBeLessThan(0.2)
-    expect(late).toBeGreaterThan(0.3)
-  })
-
-  it('keeps its calls if they are near the timeout, and retries mask its failures', async () => {
-    const { late, lost } = await playFlaky(spread, withRetry)
-    expect(late).toBeGreaterThan(0.3)
+    ['the pool', withRetry, undefined],
+    ['the call', () => ({ retry: true, timeoutMs: 2000 }), {}],
+  ])('returns before queues at the others reach the timeout of %s', async (_, optionsOf, poolOptions) => {
+    const { shareAt, lost } = await playFlaky(rising, optionsOf, { poolOptions })
+    expect(shareAt(20_000, 30_000)).toBeLessThan(0.2)
+    expect(shareAt(35_000, 45_000)).toBeGreaterThan(0.3)
     expect(lost).toBe(0)
   })
 
+  it('keeps its long calls although some requests fail at every peer', async () => {
+    const { late } = await playFlaky(spread, withRetry, { isBad: ({ index }) => index % 97 === 96 })
+    expect(late).toBeGreaterThan(0.3)
+  })
+
+  it('keeps its long calls although callers cancel some', async () => {
+    const optionsOf = (index, abortAfter) => ({ retry: true, signal: index % 41 === 40 ? abortAfter(13) : undefined })
+    expect((await playFlaky(spread, optionsOf)).late).toBeGreaterThan(0.3)
+  })
+
+  it('is avoided if only a long tail is near the timeout', async () => {
+    expect((await playFlaky((_, count) => (count % 5 === 0 ? 1300 : 300), withRetry)).late).toBeLessThan(0.2)
+  })
+})
+
+describe('A flaky peer that loses long calls', () => {
   it.each([
-    ['no retry could sustain an overload', rising, noRetry],
-    ['queues stay far from the timeout', rising, (index) => ({ ...mixed(index), timeoutMs: 5000 })],
-    ['long calls are not retried', spread, noRetry],
-    ['only some long calls are retried', spread, mixed],
-    ['long calls are no longer retried', spread, (index) => ({ retry: index < 300 })],
-    ['only a long tail is near the timeout', (_, count) => (count % 5 === 0 ? 1300 : 300), withRetry],
-    ['all peers stall once', ({ atMs }) => (atMs < 30_013 ? 100 : Math.max(100, 31_400 - atMs)), mixed],
-  ])('is still avoided if %s', async (_, msOf, optionsOf) => {
-    expect((await playFlaky(msOf, optionsOf)).late).toBeLessThan(0.2)
+    ['they are not retried', () => ({})],
+    ['only some are retried', (index) => ({ retry: index % 7 < 4 })],
+    ['they are no longer retried', (index) => ({ retry: index < 300 })],
+    ['its last loss was over a minute ago', (index) => ({ retry: index > 100 })],
+    ['their retries miss a deadline', (_, abortAfter) => ({ retry: true, signal: abortAfter(1250) })],
+  ])('is avoided if %s', async (_, optionsOf) => {
+    expect((await playFlaky(spread, optionsOf)).late).toBeLessThan(0.2)
   })
 })
