@@ -105,7 +105,7 @@ export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
       ),
     replays: ['"restart"'],
   },
-  'slow-service': { since: '0.12', write: propertyWith('slow-service'), replays: ['"slow-service"'] },
+  'slow-service': { since: '0.12', write: propertyWith('slow-service'), replays: ['"byMs"', '"share"'] },
   'reused-address': { since: '0.12', write: harshTheme('reused-address'), replays: ['"restart"'] },
 }
 
