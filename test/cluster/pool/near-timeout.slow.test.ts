@@ -55,4 +55,13 @@ describe('A flaky peer that loses long calls', () => {
   ])('is avoided if %s', async (_, optionsOf) => {
     expect((await playFlaky(spread, optionsOf)).late).toBeLessThan(0.2)
   })
+
+  it('is avoided if their retries reach other flaky peers', async () => {
+    const { play, reply, random } = await trafficWorld(9, { timeoutMs: 2000 })
+    const isFlaky = (peer) => PEERS.indexOf(peer) < 4
+    const serve = (peer, { index }) => reply(700 + 600 * random(), Number(isFlaky(peer) && index % 5 === 0))
+    const retryOnce = (_, retries = 0) => ({ retry: () => retries++ === 0 })
+    const late = (await play({ perSecond: 30, forMs: 180_000 }, serve, retryOnce)).between(120_000)
+    expect(late.where(({ peer }) => isFlaky(peer)).calls.length / late.calls.length).toBeLessThan(0.3)
+  })
 })
