@@ -127,7 +127,9 @@ describe('timeLimitMs', () => {
   it.each([2, 9])('is not blamed if a signal ends the shrinking in run %i', async (number) => {
     const controller = new AbortController()
     let runs = 0
-    const onSimulation = () => void (++runs === number && controller.abort())
+    const onSimulation = () => {
+      if (++runs === number) controller.abort()
+    }
     const faults = ['partition', 'clock-jump', 'pause']
     const { message } = await failure({ ...broken, faults, timeLimitMs, signal: controller.signal, onSimulation })
     expect(message).toContain('because the signal was aborted')
