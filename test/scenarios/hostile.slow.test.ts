@@ -110,7 +110,10 @@ describe('A3 A request to probe in another’s stead', () => {
 
   async function quietPair(town: Town): Promise<readonly [Cluster, Cluster]> {
     const members = await town.members(2, quiet)
-    await town.run(20_000)
+    // Probes have a random phase, so this waits for a minute without any to come round again.
+    await town.run(2 * quiet.probeIntervalMs)
+    for (let minute = 0; minute < 10; minute++) if ((await town.packetsIn(60_000, members)) === 0) break
+    await town.run(quiet.probeIntervalMs - 60_000)
     expect(await town.packetsIn(20_000, members)).toBe(0)
     return members as unknown as readonly [Cluster, Cluster]
   }

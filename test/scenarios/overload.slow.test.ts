@@ -241,6 +241,8 @@ it('O2 The gossip settings remain a ceiling under overload', async () => {
 it('O3 An overloaded member waits longer for an ack before it suspects a peer', async () => {
   const suspects = async (run) => {
     await using sim = await started(2)
+    // An idle member has too few timers to measure its overload at all times.
+    keepGossiping(sim, 'm0')
     await run(sim, 10_171)
     const accusers = []
     sim.on('suspect', (observer) => accusers.push(observer))

@@ -225,7 +225,7 @@ it('A reply crosses a slow relay for long after its sender has left', async () =
   await sim.run(50)
   breakLink(sim)
   await sim.settle(sim.cluster('m0').ask('m1', 'finds the relay'))
-  sim.link('m2', 'm1', { latencyMs: 150 })
+  sim.link('m2', 'm1', { latencyMs: 300 })
   // The leave is announced once a peer has been silent for a moment.
   sim.pause('m1', 1300)
   replies[0](new Uint8Array(900_000))
