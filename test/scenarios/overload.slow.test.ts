@@ -43,12 +43,12 @@ function keepGossiping(sim, host) {
 }
 
 /** Throttles m0, as a CPU limit does. */
-async function stutter(sim, forMs) {
+async function stutter(sim, forMs, { pauseMs = 293, everyMs = 317 } = {}) {
   sim.busy('m0', HOUR_MS, { lateMs: 0.001, datagramMs: 0 })
-  for (const until = sim.now + forMs; sim.now < until; await sim.run(317)) {
+  for (const until = sim.now + forMs; sim.now < until; await sim.run(everyMs)) {
     // Sets a timer for the pause to delay.
     sim.cluster('m0').send('m2', 1)
-    sim.pause('m0', 293)
+    sim.pause('m0', pauseMs)
   }
 }
 
@@ -250,7 +250,9 @@ it('O3 An overloaded member waits longer for an ack before it suspects a peer', 
     await run(sim, 5000)
     return accusers.includes('m0')
   }
-  expect([await suspects((sim, forMs) => sim.run(forMs)), await suspects(stutter)]).toEqual([true, false])
+  // Longer pauses would be stalls, which extend a probe by themselves (W2).
+  const throttle = (sim, forMs) => stutter(sim, forMs, { pauseMs: 89, everyMs: 97 })
+  expect([await suspects((sim, forMs) => sim.run(forMs)), await suspects(throttle)]).toEqual([true, false])
 })
 
 it('A member that holds back for long warns once with the remedy, and has metrics', async () => {
