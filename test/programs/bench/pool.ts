@@ -41,7 +41,7 @@ function poolOf(root: string, size: number, { hasWeights }: Kind): Pool<string, 
   const { Pools } = loadFrom(root, './dist/src/cluster/pool/pools.js')
   const { realSurroundings } = loadFrom(root, './dist/src/net/surroundings.js')
   const peers = new Map(
-    podNames(size).map((name) => [name, { name, state: 'alive', metadata: ordinaryMetadata(name) }]),
+    podNames(size).map((name) => [name, { name, host: '127.0.0.1', state: 'alive', metadata: ordinaryMetadata(name) }]),
   )
   const view = { self: { instance: 'caller' }, currentPeers: () => peers }
   const pools = new Pools({
