@@ -1,7 +1,7 @@
 import { createRequire } from 'node:module'
 import { describe, expect, it } from 'vitest'
 import { answersNode, hosts } from './hosts.ts'
-import { temporaryProject } from './temporary-project.ts'
+import { temporaryProject } from './projects.ts'
 import { collectWarnings } from './warnings.ts'
 
 answersNode()

@@ -7,7 +7,7 @@ import { beforeAll, describe, expect, it, vi } from 'vitest'
 import { takeWarnings } from '../../../../sim/service/guard/warn.ts'
 import { presentOwner } from '../../../../sim/service/owner.ts'
 import { answersNode, hosts } from '../hosts.ts'
-import { temporaryProject } from '../temporary-project.ts'
+import { temporaryProject } from '../projects.ts'
 import { collectWarnings } from '../warnings.ts'
 
 const warnings = collectWarnings()

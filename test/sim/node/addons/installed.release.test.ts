@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process'
 import { beforeAll, expect, it } from 'vitest'
 import { answersNode } from '../hosts.ts'
-import { temporaryProject } from '../temporary-project.ts'
+import { temporaryProject } from '../projects.ts'
 import { collectWarnings } from '../warnings.ts'
 
 const PACKAGES = [

@@ -2,7 +2,7 @@ import { AsyncLocalStorage } from 'node:async_hooks'
 import { channel } from 'node:diagnostics_channel'
 import { expect, it } from 'vitest'
 import { answersNode, hosts } from '../hosts.ts'
-import { temporaryProject } from '../temporary-project.ts'
+import { temporaryProject } from '../projects.ts'
 
 answersNode()
 const { simulate, evaluate } = temporaryProject()

@@ -1,7 +1,7 @@
 import http from 'node:http'
 import { afterEach, expect, it } from 'vitest'
 import { answersNode } from '../hosts.ts'
-import { temporaryProject } from '../temporary-project.ts'
+import { temporaryProject } from '../projects.ts'
 import { collectWarnings } from '../warnings.ts'
 
 answersNode()
