@@ -32,8 +32,10 @@ interface Ban {
   readonly except?: readonly string[]
 }
 
+/** They prepare their data on the real machine, and their servers are programs, whose calls sim/node answers. */
+const BACKENDS = 'sim/backends/'
 /** Stands for the real world, or for the people who look on. */
-const REAL = ['src/net/', 'src/cli/', 'sim/cli/', 'sim/parallel/', 'sim/play/progress.ts']
+const REAL = ['src/net/', 'src/cli/', 'sim/cli/', 'sim/parallel/', 'sim/play/progress.ts', BACKENDS]
 const SHIPPED = ['src/', 'sim/']
 /** Answers these very functions of Node on simulated hosts, so it must name them. */
 const ANSWERS = 'sim/node/'
@@ -146,6 +148,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'src/adapters/': ['src/index.ts', 'node:crypto'],
   'src/cli/': ['src/', 'node:'],
   'src/index.ts': ['src/'],
+  'sim/backends/': ['sim/', 'src/', 'node:'],
   'sim/cli/': ['sim/', 'src/', 'node:'],
   'sim/parallel/': ['sim/', 'src/', 'node:'],
   'sim/arbitraries.ts': ['sim/', 'src/', 'fast-check'],
@@ -167,7 +170,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
 
 /** The simulator from top to bottom. Each part may import only the parts after it. */
 const SIM_ORDER = [
-  'arbitraries.ts', 'index.ts', 'cli', 'parallel', 'node', 'search', 'play', 'simulation', 'report', 'record', 'scenario', 'service',
+  'backends', 'arbitraries.ts', 'index.ts', 'cli', 'parallel', 'node', 'search', 'play', 'simulation', 'report', 'record', 'scenario', 'service',
   'process', 'checks', 'network', 'machine', 'kernel',
 ]
 

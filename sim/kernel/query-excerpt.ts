@@ -1,0 +1,48 @@
+/** Chooses and writes the lines that show the backends' commands and queries. */
+import { escaped } from '../../src/characters.ts'
+import { timeText } from './excerpt.ts'
+import { type FaultQueries, inOrder, type Query, type QueryLog } from './query-log.ts'
+
+/** A message shows this many faults, queries on each side of one, and queries at the end. */
+const FAULTS = 2
+const NEAR_FAULT = 3
+const LAST = 3
+const LAST_WITHOUT_FAULTS = 10
+
+/** For the message of a failure, with a heading. Empty if there were no queries. */
+export function queryExcerpt(log: QueryLog): readonly string[] {
+  if (log.count === 0) return []
+  const faults = log.faults.slice(-FAULTS)
+  if (faults.length === 0)
+    return ['The last commands and queries:', ...queryLines(log.kept.slice(-LAST_WITHOUT_FAULTS), [])]
+  const shown = inOrder([...faults.flatMap(around), ...log.kept.slice(-LAST)])
+  return ['The commands and queries around the last faults, and at the end:', ...queryLines(shown, faults)]
+}
+
+/** A line for each query, with those of the faults between them. */
+export function queryLines(queries: readonly Query[], faults: readonly FaultQueries[]): readonly string[] {
+  const ofFaults = faults.map(({ atMs, nextNumber, command }) => ({ atMs, number: nextNumber, words: `-- ${command}` }))
+  const ofQueries = queries.map(({ atMs, number, client, backend, text, outcome = 'no reply' }, index) => {
+    const omitted = number - (queries[index - 1]?.number ?? -1) - 1
+    const gap = omitted === 0 ? '' : `  [${omitted} omitted before]`
+    return { atMs, number, words: `${client} to ${backend}: ${text} -> ${outcome}${gap}` }
+  })
+  return [...ofFaults, ...ofQueries]
+    .sort((one, other) => one.number - other.number)
+    .map(({ atMs, words }) => escaped(`${timeText(atMs).padStart(14)}  ${words}`))
+}
+
+/** Prefers the hosts that the fault names, and what they send again after it. */
+function around(fault: FaultQueries): readonly Query[] {
+  const named = new Set(fault.command.split(/[\s,|]+/))
+  const concerned = (queries: readonly Query[]): readonly Query[] => {
+    const own = queries.filter(({ client, backend }) => named.has(client) || named.has(backend))
+    return inOrder(own.length > 0 ? own : queries)
+  }
+  const before = concerned(fault.before).slice(-NEAR_FAULT)
+  const after = concerned([...fault.after.values()].flat())
+  const repeats = before.flatMap(
+    ({ client, text }) => after.find((later) => later.client === client && later.text === text) ?? [],
+  )
+  return [...before, ...after.slice(0, NEAR_FAULT), ...repeats]
+}
