@@ -6,7 +6,7 @@ import { traitsOf } from '../scenario/actions.ts'
 import { endMs as lastStepMs, hostsOf, isTimed, type Scenario, type Step } from '../scenario/scenario.ts'
 import type { Run } from './run.ts'
 
-/** The longest time for which a link was blocked, or a host was stalled, disconnected, or down before a restart. */
+/** The longest time for which a link was blocked, or a host was stalled, disconnected, failing over, or down before a restart. */
 export function longestOutageMs<S, M>({ sim: { record, hosts }, report }: Run<S, M>): number {
   return longestMsOf(record.entries, hosts, record.quietMs ?? report.endedAtMs)
 }
@@ -21,7 +21,7 @@ export function longestPlannedOutageMs(scenario: Scenario): number {
 function longestMsOf(entries: readonly Entry[], hosts: readonly string[], endMs: number): number {
   const { steps, downtimes } = periodsOf(entries, hosts)
   const outages = [
-    ...steps.filter(({ step }) => ['silence', 'stall'].includes(traitsOf(step).effect)),
+    ...steps.filter(({ step }) => ['silence', 'refusal', 'stall'].includes(traitsOf(step).effect)),
     ...downtimes.filter(({ toMs }) => toMs <= endMs),
   ]
   const longestMs = outages.reduce((most, { fromMs, toMs }) => Math.max(most, Math.min(toMs, endMs) - fromMs), 0)

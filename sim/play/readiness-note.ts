@@ -19,8 +19,12 @@ export function readinessLines(failure: PlayFailure): readonly string[] {
 /** Adds the note before the log of the failure, or removes it. */
 export function withReadinessNote(failure: PlayFailure, applies: boolean): PlayFailure {
   if (applies === hasReadinessNote(failure)) return failure
+  return applies ? withNote(failure, NOTE) : { ...failure, message: failure.message.replace(NOTE, '') }
+}
+
+/** Adds any text before the log of the failure. */
+export function withNote(failure: PlayFailure, note: string): PlayFailure {
   const { message } = failure
-  if (!applies) return { ...failure, message: message.replace(NOTE, '') }
   const end = LOG_START.exec(message)?.index ?? message.length
-  return { ...failure, message: message.slice(0, end) + NOTE + message.slice(end) }
+  return { ...failure, message: message.slice(0, end) + note + message.slice(end) }
 }

@@ -2,8 +2,9 @@
 import { isError } from '../../src/input/realm.ts'
 import { causesOf, isAboutAbsentHost, type SimulationError, userStack } from '../kernel/errors.ts'
 import { LOG_START, withoutLog } from '../kernel/journal.ts'
+import { traitsOf } from '../scenario/actions.ts'
 import { parseScenario } from '../scenario/parse.ts'
-import { endsProcess, type Scenario } from '../scenario/scenario.ts'
+import { endsProcess, namedIn, type Scenario } from '../scenario/scenario.ts'
 import { counted, scenarioLines } from '../scenario/sentences.ts'
 import { type Exercised, refusalLines } from '../play/exercised.ts'
 import { changedPayloadLines } from '../play/payload-changes.ts'
@@ -99,7 +100,8 @@ export function missingServerLines(
   run: Exercised,
   search: Exercised,
 ): readonly string[] {
-  const downHosts = [...Object.keys(startMs), ...steps.filter(endsProcess).map(({ host }) => host)]
+  const closing = steps.filter((step) => endsProcess(step) || traitsOf(step).effect === 'refusal')
+  const downHosts = [...Object.keys(startMs), ...closing.flatMap(namedIn).map(({ host }) => host)]
   const isExplained = (address: string): boolean =>
     search.addresses[address] === true || downHosts.some((host) => address.startsWith(`${host}:`))
   const addresses = Object.fromEntries(Object.entries(run.addresses).filter(([address]) => !isExplained(address)))

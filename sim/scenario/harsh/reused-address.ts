@@ -1,6 +1,6 @@
 /** One member moves, and another restarts at the address that it has given up. Only one is down at a time. */
 import { firstAddress } from '../../machine/machine.ts'
-import { HARSH_FAULTS, includesSet, type SearchFault } from '../constraints.ts'
+import { HARSH_SHAPE_FAULTS, includesSet, PARTIAL_KINDS, type SearchFault } from '../constraints.ts'
 import { Dice } from '../dice.ts'
 import type { TargetedPlan } from '../outages.ts'
 import { serviceScale } from '../plan.ts'
@@ -20,10 +20,13 @@ const GAP_MS = { least: 3000, most: 30_000 } as const
 const ROUNDS = 6
 const ROUNDS_MS = 3000
 
-/** Only the whole of `harsh` has these scenarios, so that a list of some of its kinds keeps its own. */
+/** A stored swarm lists these, and a kind that `harsh` gains must not change its scenarios. */
+const WITH_REUSE: readonly SearchFault[] = [...HARSH_SHAPE_FAULTS, 'deploy', ...PARTIAL_KINDS, 'slow-service']
+
+/** They need all those kinds, so that a list of only some keeps its scenarios. */
 export function reusesAddress(seed: number, faults: readonly SearchFault[], membersAtMost: number = Infinity): boolean {
   const isDue = (seed - REUSE_SEEDS.first) % REUSE_SEEDS.every === 0
-  return isDue && membersAtMost >= MIN_REUSE_MEMBERS && includesSet(faults, HARSH_FAULTS)
+  return isDue && membersAtMost >= MIN_REUSE_MEMBERS && includesSet(faults, WITH_REUSE)
 }
 
 export function drawReusedAddress(

@@ -2,14 +2,17 @@ import { describe, expect, it } from 'vitest'
 import { hasFault } from '../../../sim/cli/worlds.ts'
 import { checkProperty } from '../../../sim/index.ts'
 import { FAULT_TABLE } from '../../../sim/play/fault-table.ts'
-import { SEARCH_FAULTS } from '../../../sim/scenario/constraints.ts'
+import { isFailoverKind, SEARCH_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { examine } from '../../../sim/search/examine.ts'
 import { scenarioFor } from '../../../sim/search/generator.ts'
 import { resolveProperty } from '../../../sim/search/options.ts'
 import { propertyPlan } from '../../../sim/search/plan.ts'
 import { program, said } from '../cli/support.ts'
 
-const planWith = (fault) => propertyPlan(resolveProperty({ faults: [fault], members: 3, calls: [1], call() {} }))
+const backendsFor = (fault) =>
+  isFailoverKind(fault) ? { db: { entry: new URL('../play/backend.mjs', import.meta.url) } } : undefined
+const planWith = (fault) =>
+  propertyPlan(resolveProperty({ faults: [fault], backends: backendsFor(fault), members: 3, calls: [1], call() {} }))
 const JOBS = [1, 2, 3, 4].map((seed) => ({ seed }))
 const UNCOUNTED = ['partition', 'leave', 'add', 'long-outage', 'deploy', 'blackout', 'partial-partition', 'firewall']
 
