@@ -121,7 +121,7 @@ export function userFrames({ stack = '' }: Error): readonly string[] {
   return escapedLines(stack).split('\n').filter(isUserFrame)
 }
 
-function isUserFrame(line: string): boolean {
+export function isUserFrame(line: string): boolean {
   return /^ +at (?!.*\bnode:).*:\d+:\d+\)?$/.test(line) && !isInRollcall(line)
 }
 

@@ -27,6 +27,11 @@ export class KeepAlive {
     this.#timer = new HostCall(host, () => this.#expire())
   }
 
+  /** Undefined while it is off. */
+  get idleMs(): number | undefined {
+    return this.#options?.idleMs
+  }
+
   /** Undefined turns it off. */
   configure(options: KeepAliveOptions | undefined): void {
     this.#options = options

@@ -11,6 +11,20 @@ export interface Ends {
   readonly listeningPort: number | undefined
 }
 
+/** An end that its process still has open, while the other end no longer exists. */
+export interface HalfOpen {
+  readonly host: string
+  readonly peer: string
+  /** That of the server. */
+  readonly port: number
+  readonly isClient: boolean
+  /** When the other end went. */
+  readonly sinceMs: number
+  /** Whether all that it has sent was acknowledged. */
+  readonly isIdle: boolean
+  readonly keepAliveMs: number | undefined
+}
+
 export interface Stall {
   /** `connect` and `send` wait for the network, `write` and `read` for a process that is blocked or paused. */
   readonly of: 'connect' | 'send' | 'write' | 'read'

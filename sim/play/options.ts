@@ -26,6 +26,8 @@ export interface PlayOptions<S = undefined, M = unknown, D = unknown, P = unknow
   readonly options?: SimulationOptions<M, S, D, P, V>['options']
   /** As {@link SimulationOptions.checks}. Default: true. */
   readonly checks?: boolean | undefined
+  /** Prints the lines of programs, as {@link SimulationOptions.output} does, and says when a run is played again. Default: false. */
+  readonly output?: boolean | undefined
   /** Each must hold after every event: it returns a boolean or uses assertions. Key: its name. */
   readonly invariants?: Readonly<Record<string, (sim: Simulation<S, M, D, P, V>) => boolean>> | undefined
   /**
@@ -69,6 +71,7 @@ export const PLAY_FIELDS: Readonly<Record<keyof RunOptions, Field>> = {
   service: optional(callable),
   options: optional(callable),
   checks: optional(flag),
+  output: optional(flag),
   invariants: optional(invariants),
   call: optional(callable),
   callTimeoutMs: optional(number({ whole: false, atLeast: 1, atMost: LONGEST_MS })),

@@ -14,6 +14,16 @@ const { setInterval, clearInterval } = timers
 /** The real monotonic clock, in milliseconds. */
 export const realClock: { now(): number } = { now: () => 1000 * uptime() }
 
+/** Whether a debugger may be attached. */
+export function isDebugged(): boolean {
+  try {
+    return process.getBuiltinModule('node:inspector').url() !== undefined
+  } catch {
+    // Other runtimes, and builds of Node without an inspector.
+    return false
+  }
+}
+
 /** Calls back several times a second of real time, until it is disposed. */
 export function everyMoment(then: () => void, keepsAlive: boolean): Disposable {
   const timer = setInterval(then, REDRAWN_EVERY_MS / 2)

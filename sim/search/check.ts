@@ -11,7 +11,9 @@ import { mistakeLines, notCovered, warningLines } from '../play/exercised.ts'
 import { changedPayloadLines } from '../play/payload-changes.ts'
 import { replayScenario } from '../play/play.ts'
 import { realClock } from '../play/progress.ts'
+import { announceRerun } from '../play/reruns.ts'
 import { hasFailed, type Run } from '../play/run.ts'
+import { printLine } from '../simulation/live-output.ts'
 import { examine } from './examine.ts'
 import { Coverage, type PropertyCoverage } from './coverage.ts'
 import { PropertyError } from './error.ts'
@@ -61,6 +63,8 @@ async function search<S, M>(check: PropertyCheck<S, M>, examiners: readonly Exam
   let misuse: RunSummary['misuse']
   while (trials.remaining > 0) {
     time.enter(`${phase}, run ${grouped(coverage.runs + 1)} of ${grouped(property.runs)}`)
+    if (property.output === true)
+      printLine(`rollcall: run ${grouped(coverage.runs + 1)}, seed ${trials.peek().turn.seed}`, 'stderr')
     const summary = await (workers === undefined ? runHere(check, trials) : runOnWorker(check, trials, workers))
     if (summary === undefined) {
       recordOutOfTime(check)
@@ -93,6 +97,7 @@ async function runHere<S, M>(
   const { options, time, coverage } = check
   const trial = trials.peek()
   const scenario = trials.scenarioOf(trial)
+  if (earlier !== undefined) announceRerun(scenario, options, 'worker')
   const startMs = realClock.now()
   const run = await time.completed(examine(scenario, options, trial.lingerMs))
   if (run !== undefined && hasFailed(run)) {

@@ -2,6 +2,7 @@
 import { causesOf, isMisuse, type SimulationError } from '../kernel/errors.ts'
 import type { RunOptions } from '../play/options.ts'
 import { runScenario } from '../play/play.ts'
+import { announceRerun } from '../play/reruns.ts'
 import { hasFailed, type Run } from '../play/run.ts'
 import type { Step } from '../scenario/scenario.ts'
 
@@ -21,6 +22,7 @@ export async function mistakeIn<S, M>(run: Run<S, M>, options: RunOptions<S, M>)
   const { network, clocks, ...scenario } = run.scenario
   const { steps, signals } = run.sim.record
   if ((network ?? clocks) === undefined && steps.every(isHarmless) && signals.length === 0) return refusal
+  announceRerun(scenario, options, 'mistake')
   const withoutFaults = await runScenario({ ...scenario, steps: scenario.steps.filter(isHarmless) }, options)
   return refusalIn(withoutFaults)?.code === refusal.code ? refusal : undefined
 }

@@ -4,6 +4,7 @@ import { drawLines } from '../kernel/random.ts'
 import { type RunOptions, shownTo } from '../play/options.ts'
 import { runScenario } from '../play/play.ts'
 import type { Outcome } from '../play/report.ts'
+import { announceRerun } from '../play/reruns.ts'
 import { causeOf, hasFailed, loadFailureOf, type Run } from '../play/run.ts'
 import type { Scenario } from '../scenario/scenario.ts'
 import type { Simulation } from '../simulation/simulation.ts'
@@ -78,17 +79,20 @@ async function replayOnce<S, M>(
     }
     sim.on('join', look).on('update', look).on('recover', look).on('leave', look)
   }
+  announceRerun(scenario, options, 'investigation')
   const run = await runScenario(scenario, shownTo(watch, options), { patienceMs })
   return { ...replayOf(run), formedAtMs }
 }
 
 async function compareRuns<S, M>(scenario: Scenario, options: RunOptions<S, M>): Promise<string> {
   const traces = new TwoTraces()
-  const traced = (listen: (line: string) => void): Promise<Run<S, M>> =>
-    runScenario(
+  const traced = (listen: (line: string) => void): Promise<Run<S, M>> => {
+    announceRerun(scenario, options, 'comparison')
+    return runScenario(
       scenario,
       shownTo((sim) => sim.on('trace', listen), options),
     )
+  }
   const first = await traced((line) => traces.first(line))
   const second = await traced((line) => traces.second(line))
   const [one, other] = [first.report.traceHash, second.report.traceHash]

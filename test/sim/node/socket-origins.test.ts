@@ -112,7 +112,9 @@ describe('An uncaught error', () => {
 
   it('that a promise passes on blames no missing listener', async () => {
     const { message } = await failureOf(() => void once(net.connect(8, 'a'), 'connect'))
-    expect(message).toMatch(/^uncaught in b: connect ECONNREFUSED \S+\nThe socket was opened at /)
+    expect(message).toMatch(
+      /^uncaught in b: connect ECONNREFUSED \S+\nIt is an unhandled rejection.*\nThe socket was opened at /,
+    )
   })
 
   it("keeps a stack that has the user's frames", async () => {

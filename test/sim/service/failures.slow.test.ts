@@ -29,10 +29,11 @@ describe('a run fails, with seed, time, host and cause, on what a service throws
     ['in a microtask', 10, () => setTimeout(() => queueMicrotask(boom), 10)],
     ['in a microtask behind an await', 15, () => setTimeout(() => sleep(5).then(() => queueMicrotask(boom)), 10)],
     ['in a tick of the loop', 10, () => setTimeout(() => process.nextTick(boom), 10)],
-  ])('%s', async (_, atMs, service) => {
+  ])('%s', async (where, atMs, service) => {
+    const note = /await in a timer|promise|many awaits/.test(where) ? 'It is an unhandled rejection: .*\n' : ''
     await expect(simulation(service).run(1_000)).rejects.toMatchObject({
       code: 'SIMULATION_UNCAUGHT',
-      message: expect.stringMatching(new RegExp(`^uncaught in a: boom\nSeed 42, at ${atMs.toFixed(3)} ms`)),
+      message: expect.stringMatching(new RegExp(`^uncaught in a: boom\n${note}Seed 42, at ${atMs.toFixed(3)} ms`)),
       cause: new Error('boom'),
     })
   })
