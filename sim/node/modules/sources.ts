@@ -4,6 +4,7 @@ import { extname, relative, sep } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import * as socketIoAdapter from '../../../src/adapters/socket.io.ts'
 import * as library from '../../../src/index.ts'
+import * as backendChannel from '../../service/backend-channel.ts'
 import { warnOutside } from '../../service/guard/warn.ts'
 import { runHandler } from '../../service/owner.ts'
 import { NodeModule } from '../realms.ts'
@@ -27,6 +28,7 @@ const RUNNING_ROLLCALL = new Map<string, object>([
   ['src/index', library],
   ['src/adapters/socket.io', socketIoAdapter],
   ['sim/node/index', {}],
+  ['sim/service/backend-channel', backendChannel],
 ])
 
 /** The errors by which V8 rejects module syntax in a CommonJS file. */
@@ -100,7 +102,9 @@ function read(path: string): Code {
   const scope = packageScope(path)
   if (scope?.name === 'rollcall') {
     const name = /^(?:dist\/)?((?:src|sim)\/.*)\.[jt]s$/.exec(relative(scope.directory, path).replaceAll(sep, '/'))?.[1]
-    if (name !== undefined) return { format: 'shared', exports: RUNNING_ROLLCALL.get(name) ?? requireShared(path) }
+    // The server of a backend is a program, with its own state in each process.
+    if (name !== undefined && !name.startsWith('sim/backends/'))
+      return { format: 'shared', exports: RUNNING_ROLLCALL.get(name) ?? requireShared(path) }
   }
   if (scope?.name === 'thread-stream' && relative(scope.directory, path) === 'index.js')
     return { format: 'shared', exports: ThreadStream }
