@@ -11,6 +11,13 @@ const FOREIGN_REGISTRY = /^(?:undici\.|opentelemetry\.|signal-exit|graceful-fs\.
 /** The simulator redefines these for each run, so they must remain data properties. */
 const REDEFINED: ReadonlySet<string> = new Set(['Date', 'queueMicrotask'])
 
+/** Each process has its own view of these, which its modules hold in variables of the same names. */
+export const COPIED_GLOBALS: readonly string[] = ['Reflect', 'JSON']
+
+const SHARED_JSON = JSON
+
+/** By the `globalThis` of a process. Bound: one for each module that it has run. */
+const replacementListeners = new WeakMap<object, (() => void)[]>()
 /** By process: the globals that it has written. */
 const ownGlobals = new WeakMap<SimulatedNode, object>()
 /** By name: the getter installed on the real global object. Bound: the names of the globals that programs write. */
@@ -52,9 +59,10 @@ export function overlay(shared: object, own: object = {}, onDefine?: (key: strin
     },
     defineProperty: (_, key, descriptor) => {
       const previous = describe(key)
-      onDefine?.(key)
       if (previous !== undefined) Reflect.defineProperty(own, key, previous)
-      return Reflect.defineProperty(own, key, descriptor)
+      const isDefined = Reflect.defineProperty(own, key, descriptor)
+      onDefine?.(key)
+      return isDefined
     },
     deleteProperty: (_, key) => {
       deleted.add(key)
@@ -84,10 +92,26 @@ export function withOwnProperties<Shared extends object>(shared: Shared): Shared
 /** The `globalThis` of a process. */
 export function createGlobal(node: SimulatedNode): object {
   const own = {}
-  const view = overlay(globalThis, own, forwardGlobal)
+  const listeners: (() => void)[] = []
+  const view = overlay(globalThis, own, (key) => {
+    forwardGlobal(key)
+    if (COPIED_GLOBALS.some((name) => name === key)) for (const listener of listeners) listener()
+  })
+  replacementListeners.set(view, listeners)
   Object.assign(own, { globalThis: view, global: view, Reflect: overlay(Reflect), JSON: overlay(JSON) })
   ownGlobals.set(node, own)
   return view
+}
+
+/** Calls back whenever the process with this `globalThis` replaces one of the {@link COPIED_GLOBALS}. */
+export function onGlobalReplaced(global: object, listener: () => void): void {
+  replacementListeners.get(global)?.push(listener)
+}
+
+/** The `JSON` of a program that has replaced this function of it. */
+export function changedJson(node: SimulatedNode, name: 'parse' | 'stringify'): JSON | undefined {
+  const json = (ownGlobals.get(node) as { readonly JSON?: JSON } | undefined)?.JSON
+  return json?.[name] === SHARED_JSON[name] ? undefined : json
 }
 
 /** A bare identifier is looked up on the real global object, which must therefore find the value of the process that is running. */
