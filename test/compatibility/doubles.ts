@@ -123,4 +123,5 @@ export const DOUBLES = {
   '0.10': SINCE_0_7,
   '0.11': SINCE_0_11,
   '0.12': SINCE_0_12,
+  '0.13': SINCE_0_12,
 } as const

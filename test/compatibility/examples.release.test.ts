@@ -1,7 +1,7 @@
 /**
  * Some programs are only type-checked: gateway/lost.ts is a benchmark of several minutes, key-file.ts, next.ts and
  * deploy/service.ts listen on every interface (since 0.3 the last runs simulated), and workers.ts and discover.ts need fixed
- * ports. Those in integrations/ and postgres/ need other packages, and do not run here.
+ * ports. Those in integrations/, postgres/ and redis/ need other packages, and do not run here.
  */
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
@@ -157,6 +157,7 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
   '0.10': SINCE_0_10,
   '0.11': SINCE_0_11,
   '0.12': SINCE_0_12,
+  '0.13': { ...SINCE_0_12, 'guide/server-test.mjs': /^$/, 'guide/deadline.mjs': /^$/ },
 }
 
 /** The programs of a release, without those that a later release runs unchanged and with the same expectation. */
@@ -214,6 +215,7 @@ function shortenSearches(release: Release, project: string) {
     // Node 20 needs the built files.
     for (const file of ['faults-test.js', 'shop.sim.js']) rewrite(join(examples, 'roles', file), /\.ts'/g, ".js'")
   }
+  if (isSince('0.13')) rewrite(join(guide, 'deadline.mjs'), /faults:/, `runs: ${RUNS}, faults:`)
 }
 
 function rewrite(file: string, pattern: RegExp, replacement: string) {

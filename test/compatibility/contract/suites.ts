@@ -66,6 +66,7 @@ const EXCEPTIONS: Record<Release, readonly Exception[]> = {
   '0.10': [],
   '0.11': [],
   '0.12': [],
+  '0.13': [],
 }
 
 /** The suites import nothing else of the package. */

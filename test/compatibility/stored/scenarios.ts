@@ -37,11 +37,11 @@ function committedIn(release: Release, path: string): string[] {
 }
 
 /** The scenario that a swarm of a release plays for a job. Since 0.10, its flags are first resolved into a plan. */
-function swarmText(release: Release, worlds, job: object): string {
+function swarmText(release: Release, worlds, job: object, code = {}): string {
   const { planOf, worldOf } = load(release, './dist/sim/cli/worlds.js')
   if (!since('0.10').includes(release)) return textOf(release, worldOf(worlds, job))
   const { scenarioFor } = load(release, './dist/sim/search/generator.js')
-  const plan = planOf(worlds, worlds.isProperty && { property: { faults: worlds.kinds } })
+  const plan = planOf(worlds, worlds.isProperty && { property: { ...code, faults: worlds.kinds } })
   return textOf(release, scenarioFor(plan, job))
 }
 
@@ -107,6 +107,12 @@ export const SCENARIO_KINDS: Readonly<Record<string, Kind>> = {
   },
   'slow-service': { since: '0.12', write: propertyWith('slow-service'), replays: ['"byMs"', '"share"'] },
   'reused-address': { since: '0.12', write: harshTheme('reused-address'), replays: ['"restart"'] },
+  'unplanned-stops': {
+    since: '0.13',
+    write: (release) =>
+      seeds(200).map((seed) => swarmText(release, { ...harsh(release), isProperty: true }, { seed }, { service() {} })),
+    replays: ['"unplannedStops"'],
+  },
 }
 
 export function scenarioKindsOf(release: Release): [folder: string, kind: Kind][] {
