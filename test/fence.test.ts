@@ -160,6 +160,7 @@ const MAY_IMPORT: Readonly<Record<string, readonly string[]>> = {
   'sim/simulation/programs.ts': ['sim/', 'src/', 'node:fs', 'node:url'],
   // It stands for Node, and passes on what comes from no simulated host.
   'sim/node/': ['sim/', 'src/', 'node:'],
+  'sim/report/stacks.ts': ['sim/', 'src/', 'node:path', 'node:url'],
   // A test writes the report of its run.
   'sim/report/': ['sim/', 'src/', 'node:fs', 'node:zlib'],
   'sim/': ['sim/', 'src/', 'node:zlib', 'node:crypto', 'node:net', 'node:util'],

@@ -2,6 +2,8 @@
 import { once } from 'node:events'
 import { createConnection } from 'node:net'
 import { setTimeout as sleep } from 'node:timers/promises'
+import BeeQueue from 'bee-queue'
+import Bull from 'bull'
 import { FlowProducer, Queue, QueueEvents, Worker } from 'bullmq'
 import { Redis } from 'ioredis'
 import { RateLimiterRedis } from 'rate-limiter-flexible'
@@ -34,6 +36,42 @@ async function itemsLeftByClosedReader(key, beforeClose) {
   await redis.rpush(key, 'item')
   await sleep(100)
   return redis.llen(key)
+}
+
+/** Which of three blocked clients gets each of six items. */
+async function takers(take, add) {
+  const order = []
+  for (const id of [0, 1, 2]) {
+    const client = await connect()
+    const loop = async () => {
+      while (await take(client, id)) order.push(id)
+    }
+    loop().catch(ignore)
+    await sleep(100)
+  }
+  for (let item = 1; item <= 6; item++) {
+    await add(item)
+    await until(() => order.length === item)
+    await sleep(100)
+  }
+  return order
+}
+
+/** Scans 700 elements, half of which match, and deletes each page. */
+async function scanAndDelete({ scan, add, remove, stride = 1 }) {
+  const client = await connect()
+  await client.select(3)
+  await client.flushdb()
+  await Promise.all(Array.from({ length: 700 }, (_, id) => client.call(...add(`${id % 2 ? 'odd' : 'even'}:${id}`))))
+  let [cursor, pages, deleted] = ['0', 0, 0]
+  do {
+    const [next, items] = await client.call(...scan, cursor, 'MATCH', 'odd:*', 'COUNT', 23)
+    const names = items.filter((_, index) => index % stride === 0)
+    if (names.length > 0) deleted += await client.call(...remove, ...names)
+    cursor = next
+    pages++
+  } while (cursor !== '0')
+  return { deleted, hasManyPages: pages > 10 }
 }
 
 export const same = {
@@ -79,6 +117,68 @@ export const same = {
     await once(socket.resume(), 'close')
     return redis.get('last')
   },
+  async 'a half-closed connection gets its replies, also of the first script'() {
+    const socket = createConnection(connection).end('EVAL "return 7" 0\r\nPING\r\n')
+    return (await socket.toArray()).join('')
+  },
+  'a killed reader takes nothing': async () => {
+    const reader = new Redis(url, { retryStrategy: null })
+    const id = await reader.client('ID')
+    reader.blpop('killed', 0).catch(ignore)
+    await sleep(100)
+    return redis.pipeline().client('KILL', 'ID', id).rpush('killed', 'item').llen('killed').exec()
+  },
+  async 'blocked clients take turns'() {
+    await redis.xgroup('CREATE', 'turns:x', 'all', '$', 'MKSTREAM')
+    const push = (key) => (item) => redis.rpush(key, item)
+    return Promise.all([
+      takers((client) => client.blpop('turns:pop', 0), push('turns:pop')),
+      takers((client) => client.blmpop(0, 1, 'turns:mpop', 'LEFT'), push('turns:mpop')),
+      takers((client) => client.brpoplpush('turns:move', 'turns:done', 0), push('turns:move')),
+      takers(
+        (client) => client.bzpopmin('turns:z', 0),
+        (item) => redis.multi().zadd('turns:z', 1, item).exec(),
+      ),
+      takers(
+        (client) => client.brpop('turns:lua', 0),
+        () => redis.eval("redis.call('lpush', 'turns:lua', 1)", 0),
+      ),
+      takers(
+        (client, id) => client.xreadgroup('GROUP', 'all', id, 'BLOCK', 0, 'STREAMS', 'turns:x', '>'),
+        (item) => redis.xadd('turns:x', '*', 'item', item),
+      ),
+      // An item that is gone by the end of its transaction costs the first client nothing.
+      takers(
+        (client, id) => client.blpop(`turns:own${id}`, 'turns:two', 0),
+        (item) =>
+          redis.pipeline().multi().rpush('turns:own0', 1).del('turns:own0').exec().rpush('turns:two', item).exec(),
+      ),
+    ])
+  },
+  async 'a blocked client comes before the next command'() {
+    const item = (await connect()).blpop('raced', 0)
+    await sleep(100)
+    return [await redis.pipeline().rpush('raced', 'item').lpop('raced').exec(), await item]
+  },
+  async brpoplpush() {
+    const pipeline = redis.pipeline().rpush('from', 'a', 'b').rpush('to', 'c').brpoplpush('from', 'to', 1)
+    pipeline.lrange('to', 0, -1).brpoplpush('none', 'to', 0.1).brpoplpush('from', 'to')
+    return (await pipeline.exec()).map(([error, value]) => error?.message ?? value)
+  },
+  scan: () => scanAndDelete({ scan: ['scan'], add: (name) => ['set', name, 1], remove: ['del'] }),
+  sscan: () => scanAndDelete({ scan: ['sscan', 'k'], add: (name) => ['sadd', 'k', name], remove: ['srem', 'k'] }),
+  hscan: () =>
+    scanAndDelete({ scan: ['hscan', 'k'], add: (name) => ['hset', 'k', name, 1], remove: ['hdel', 'k'], stride: 2 }),
+  zscan: () =>
+    scanAndDelete({ scan: ['zscan', 'k'], add: (name) => ['zadd', 'k', 1, name], remove: ['zrem', 'k'], stride: 2 }),
+  async 'a small collection is one page'() {
+    await redis.hset(
+      'small',
+      Array.from({ length: 400 }, (_, id) => id),
+    )
+    const [cursor, items] = await redis.hscan('small', 0)
+    return [cursor, items.length, await redis.sscan('none', 77), await redis.sscan('small', 0).catch(String)]
+  },
   async streams() {
     const client = await connect()
     await redis.xgroup('CREATE', 'stream', 'group', '$', 'MKSTREAM')
@@ -114,6 +214,32 @@ export const same = {
   async 'rate-limiter-flexible'() {
     const limiter = new RateLimiterRedis({ storeClient: redis, points: 2, duration: 60 })
     return (await Promise.allSettled([1, 2, 3].map(() => limiter.consume('user')))).map(({ status }) => status)
+  },
+  async Bull() {
+    const queue = new Bull('bull', url)
+    void queue.process(async ({ data, attemptsMade }) => {
+      if (data.fails && attemptsMade === 0) throw new Error('first attempt')
+      return attemptsMade
+    })
+    await sleep(200)
+    const jobs = [await queue.add({}), await queue.add({ fails: true }, { delay: 300, attempts: 2, backoff: 200 })]
+    const results = [await Promise.all(jobs.map((job) => job.finished())), await queue.getJobCounts()]
+    await queue.close()
+    return results
+  },
+  async 'Bee-Queue'() {
+    const queue = new BeeQueue('bee', { redis: connection, activateDelayedJobs: true })
+    const results = []
+    queue.on('job succeeded', (_, result) => results.push(result)).process(async ({ data }) => data.name)
+    await queue.createJob({ name: 'at once' }).save()
+    await queue
+      .createJob({ name: 'delayed' })
+      .delayUntil(Date.now() + 300)
+      .save()
+    await until(() => results.length === 2)
+    const health = await queue.checkHealth()
+    await queue.close()
+    return [results, health]
   },
   async 'BullMQ: priorities and duplicates'() {
     const queue = new Queue('priorities', { connection })
@@ -163,6 +289,24 @@ export const same = {
 }
 
 export const limits = {
+  async floatSum() {
+    await redis.set('float', 0.1)
+    return redis.incrbyfloat('float', 0.2)
+  },
+  async eventsOfSetWithExpiry() {
+    await redis.config('SET', 'notify-keyspace-events', 'KA')
+    const events = []
+    const client = (await connect()).on('message', (_, event) => events.push(event))
+    await client.subscribe('__keyspace@0__:announced')
+    await redis.set('announced', 1, 'PX', 60_000)
+    await client.ping()
+    return events
+  },
+  async missingCommands() {
+    const pipeline = redis.pipeline().swapdb(8, 9).swapdb(8, 9).eval("return redis.call('dump', 'float')", 0)
+    pipeline.client('UNPAUSE').config('SET', 'maxmemory', '1gb')
+    return (await pipeline.exec()).map(([error]) => error === null)
+  },
   async longNumberInLua() {
     await redis.eval("redis.call('zadd', 'long', 1234567890123456, 'a')", 0)
     return Number(await redis.zscore('long', 'a'))

@@ -1,0 +1,55 @@
+/** Commands and replies as short text for people, without passwords. */
+import type { Value } from './core.ts'
+
+const WORD_BYTES = 60
+const WORDS = 24
+const ITEMS = 6
+const DEPTH = 3
+
+/** By command: the argument after which a password may follow. */
+const BEFORE_PASSWORD: ReadonlyMap<string, RegExp> = new Map([
+  ['HELLO', /^auth$/i],
+  ['MIGRATE', /^auth2?$/i],
+  ['ACL', /^setuser$/i],
+  ['CONFIG', /(?:pass|auth)$/i],
+  ['SENTINEL', /pass$/i],
+])
+
+/** `name` is in upper case. */
+export function commandText(name: string, args: readonly Buffer[]): string {
+  const visible = visibleCount(name, args)
+  const words = [name, ...args.slice(0, Math.min(visible, WORDS)).map(wordText)]
+  if (visible < args.length) words.push('(hidden)')
+  else if (args.length > WORDS) words.push(`(${args.length - WORDS} more)`)
+  return words.join(' ')
+}
+
+export function replyText(name: string, args: readonly Buffer[], reply: Value | undefined): string {
+  if (reply === undefined) return 'OK'
+  // An error may quote the arguments.
+  if (reply.kind === 'error' && visibleCount(name, args) < args.length) return reply.code ?? 'ERR'
+  return valueText(reply, DEPTH)
+}
+
+function visibleCount(name: string, args: readonly Buffer[]): number {
+  if (name === 'AUTH') return 0
+  const pattern = BEFORE_PASSWORD.get(name)
+  const index = pattern === undefined ? -1 : args.findIndex((arg) => pattern.test(String(arg)))
+  return index === -1 ? args.length : index + 1
+}
+
+function valueText({ kind, value, items, entries, code, message }: Value, depth: number): string {
+  if (kind === 'error') return [code ?? [], message].flat().join(' ')
+  const parts = items ?? entries?.slice(0, ITEMS).flat()
+  if (parts === undefined) return Buffer.isBuffer(value) ? wordText(value) : String(value ?? 'nil')
+  const shown = parts.slice(0, depth === 0 ? 0 : ITEMS).map((part) => valueText(part, depth - 1))
+  return `[${(shown.length < parts.length ? [...shown, '…'] : shown).join(', ')}]`
+}
+
+function wordText(bytes: Buffer): string {
+  const start = bytes.toString('utf8', 0, WORD_BYTES)
+  // The cut may split a character.
+  const text = bytes.length > WORD_BYTES ? `${start.replace(/\ufffd$/, '')}…` : start
+  if (/\ufffd|[^\P{Cc}\s]/u.test(text)) return `(${bytes.length} bytes)`
+  return /^\S+$/.test(text) ? text : JSON.stringify(text)
+}
