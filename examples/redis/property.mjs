@@ -1,16 +1,17 @@
 // The options of `checkProperty`, and a module for `rollcall-sim swarm --service`.
 import 'rollcall/sim/node'
 import assert from 'node:assert/strict'
+import { redis } from 'rollcall/sim/backends'
 
 const env = { ROLLCALL_SEEDS: 'm0,m1,m2', REDIS_URL: 'redis://redis', ONCE: process.env.ONCE }
 
 export default {
   members: 3,
-  faults: 'harsh',
+  faults: ['harsh', 'silent-failover'],
   runs: 10,
   shrinkRuns: 10,
   program: (NAME) => ({ entry: new URL('./service.mjs', import.meta.url), env: { ...env, NAME } }),
-  backends: { redis: { entry: new URL('./redis.mjs', import.meta.url) } },
+  backends: { redis: await redis() },
   calls: ['pay'],
   call: ({ pay }) => pay(),
   finally: {

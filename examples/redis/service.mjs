@@ -7,7 +7,9 @@ import { Cluster } from 'rollcall'
 
 const { NAME, ROLLCALL_SEEDS, REDIS_URL, ONCE } = process.env
 const warn = (error) => console.warn(error.message)
-const connection = new Redis(REDIS_URL, { maxRetriesPerRequest: null, keepAlive: 10_000 }).on('error', warn)
+// After a silent failover, only these close the old connections. The timeout must exceed BullMQ's blocking reads of 10 s.
+const liveness = { socketTimeout: 15_000, keepAlive: 10_000 }
+const connection = new Redis(REDIS_URL, { maxRetriesPerRequest: null, ...liveness }).on('error', warn)
 const queue = new Queue('payments', { connection }).on('error', warn)
 
 // One script, so that no crash can separate the check from the write.
