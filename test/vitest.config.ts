@@ -1,5 +1,6 @@
 /** The test suites of package.json. `--mode NAME` selects one, and `npm test` gets the first. */
 import { defaultExclude, defineConfig, type TestUserConfig } from 'vitest/config'
+import { builtModules, USES_BUILD } from './built.ts'
 import { SEED_SHIFT_PLUGINS } from './seed-shift.ts'
 
 /** The tests that compare a recorded file with what the code produces now. */
@@ -69,10 +70,16 @@ export const LONG: readonly string[] = [
   'sim/split-brain/split-brain.slow.test.ts',
 ]
 
+/** The protocol and its layers rarely change, so the slow files of these folders run before a release. */
+const PROTOCOL = '{protocol,layers,scenarios}/**/*.slow.test.ts'
+
+const IN_OTHER_SUITES = [...defaultExclude, ...ESSENTIAL, ...RECORDED, ...LONG]
+
 export const SUITES: Readonly<Record<string, TestUserConfig>> = {
   test: { include: [QUICK, ...ESSENTIAL] },
   quick: { include: [QUICK] },
-  slow: { include: ['**/*.slow.test.ts'], exclude: [...defaultExclude, ...ESSENTIAL, ...RECORDED, ...LONG] },
+  slow: { include: ['**/*.slow.test.ts'], exclude: [...IN_OTHER_SUITES, PROTOCOL] },
+  protocol: { include: [PROTOCOL], exclude: IN_OTHER_SUITES },
   all: { include: ['**/!(*.release).test.ts'] },
   // Release tests need a process each.
   only: { include: ['**/*.test.ts'], isolate: true, reporters: ['default'] },
@@ -90,7 +97,7 @@ export default defineConfig(({ mode }) => {
   const suite = SUITES[mode]
   if (suite === undefined) throw new Error(`There is no suite "${mode}". Use one of ${Object.keys(SUITES).join(', ')}.`)
   return {
-    plugins: SEED_SHIFT_PLUGINS,
+    plugins: [...SEED_SHIFT_PLUGINS, USES_BUILD && builtModules],
     test: {
       dir: 'test',
       // These only catch a hang.
@@ -100,7 +107,7 @@ export default defineConfig(({ mode }) => {
       isolate: false,
       maxWorkers: '100%',
       reporters: ['minimal'],
-      experimental: { fsModuleCache: true },
+      experimental: { fsModuleCache: !USES_BUILD },
       // Simulations make many short-lived objects, and a larger young generation saves them a fifth of their time.
       execArgv: ['--max-semi-space-size=64', ...PROVOKED_WARNINGS.map((name) => `--disable-warning=${name}`)],
       ...suite,

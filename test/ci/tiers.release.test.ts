@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
-import { ci, stepsOf, sumOfBudgets } from './checkout.ts'
+import { Checkout, ci, stepsOf, sumOfBudgets } from './checkout.ts'
 import { RELEASES } from '../compatibility/builds.ts'
 import { read, repositoryFiles, ROOT } from '../repository.ts'
 import { LONG, RECORDED, SUITES } from '../vitest.config.ts'
@@ -53,14 +53,38 @@ it('runs every test file whole in a tier: release tests by name, and the others 
   expect([...named, ...filesOf('test:all')].toSorted()).toEqual(tests)
 })
 
-it('runs each quick and slow file exactly once in the default tier, except the long ones', () => {
+it('runs each quick and slow file exactly once in the default tier or test:protocol, except the long ones', () => {
+  expect(wholeRun('release').calls).toContain('npm run test:protocol')
   const { calls } = wholeRun()
   const scripts = calls.match(/(?<=^npm (?:run )?)test\S*/gm) ?? []
   const named = calls.match(/\S+\.test\.ts/g) ?? []
-  const files = [...scripts.flatMap(filesOf), ...named]
+  const files = [...[...scripts, 'test:protocol'].flatMap(filesOf), ...named]
   expect(files.filter((path, index) => files.indexOf(path) !== index)).toEqual([])
   const missing = filesOf('test:all').filter((path) => !files.includes(path))
   expect(missing.toSorted()).toEqual(LONG.map((path) => `test/${path}`))
+})
+
+it('runs the campaigns before a release only after a change that they cover', () => {
+  const checkout = new Checkout({
+    'test/compatibility/builds.ts': `  '${RELEASES.at(-1)}': 'HEAD',\n`,
+    'src/layers/lease.ts': '',
+  })
+  for (const folder of ['cluster', 'layers', 'properties', 'scenarios', 'sim/mutants', 'thread'])
+    checkout.write(`test/${folder}/contract.release.test.ts`, '')
+  checkout.git('add', '.')
+  checkout.git('commit', '--quiet', '--message', 'release')
+  expect(checkout.run(['release', 'campaigns'])).toMatchObject({
+    status: 0,
+    calls: expect.not.stringContaining('vitest'),
+  })
+  checkout.write('src/layers/lease.ts', 'changed')
+  expect(checkout.run(['release', 'campaigns']).calls).toContain('test/layers/contract.release.test.ts')
+})
+
+it('checks the installed package by default, and the build before a release', () => {
+  for (const file of ['report', 'commonjs']) expect(wholeRun().calls).toContain(`test/package/${file}.release.test.ts`)
+  const { stdout } = ci(['release', 'the build:'], 'echo "built=$ROLLCALL_BUILT $*"')
+  expect(stdout).toMatch(/built=1 run test:quick[^]*built=1 .*report\/browser/)
 })
 
 it('can run any test file through test:only, as its steps do', () => {
@@ -72,7 +96,7 @@ it('can run any test file through test:only, as its steps do', () => {
 it('checks types, lint, format and the last release by default', () => {
   const { calls } = wholeRun()
   expect(calls).toContain('npm ci\nnpm run typecheck\nnpm run lint\nnpm run format -- --check\n')
-  const pattern = new RegExp(/--testNamePattern (.+?) test\//.exec(calls)[1])
+  const pattern = new RegExp(/--testNamePattern (.+?) test\/compatibility/.exec(calls)[1])
   expect(RELEASES.filter((release) => pattern.test(`The contract of ${release}:`))).toEqual(RELEASES.slice(-1))
 })
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check'
 import { describe, expect, it } from 'vitest'
-import { LIMIT, load, RELEASES, since, type Version } from './releases.ts'
+import { LIMIT, load, since, upgradesSince, type Version } from './releases.ts'
 
 /** The exports of an entry point, and the methods and accessors of its classes. */
 function namesIn(version: Version, entry: string) {
@@ -27,7 +27,7 @@ function expectAllKept(before: string[], now: string[]) {
   expect(before.filter((name) => !now.includes(name))).toEqual([])
 }
 
-describe.each(RELEASES)('This build keeps from %s', LIMIT, (release) => {
+describe.each(upgradesSince('0.1'))('This build keeps from %s', LIMIT, (release) => {
   // rollcall/sim/node exports nothing.
   const entries = [
     'rollcall',
@@ -54,7 +54,7 @@ describe('ownersOf', LIMIT, () => {
 
   it.each([
     ['0.2', 'string keys', strings, {}],
-    ...since('0.3').map((release) => [release, 'all keys, and with zones', allKeys, { zone }] as const),
+    ...upgradesSince('0.3').map((release) => [release, 'all keys, and with zones', allKeys, { zone }] as const),
   ] as const)('gives the same owners as %s for %s', (release, _, keys, more) => {
     const [before, now] = [load(release).ownersOf, load('current').ownersOf]
     const member = fc.record({ name: fc.string({ unit: 'grapheme', minLength: 1 }), cores: fc.nat(64) })

@@ -9,12 +9,12 @@ import { copyFileSync, cpSync, existsSync, readFileSync, writeFileSync } from 'n
 import { type AddressInfo, createServer } from 'node:net'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { IS_FULL } from '../full.ts'
+import { IS_FULL, sample } from '../full.ts'
 import { output } from '../package/packed.ts'
 import { distinct } from './example-sources.ts'
 import { Fleet } from './fleet.ts'
 import { createUpgradedProject, startExample } from './project.ts'
-import { LIMIT, type Release, RELEASES, since, temporaryFolder, TSC } from './releases.ts'
+import { LIMIT, type Release, since, temporaryFolder, TSC, upgradesSince } from './releases.ts'
 
 /** Of each search that passes. */
 const RUNS = IS_FULL ? 10 : 3
@@ -163,7 +163,7 @@ const PROGRAMS: Record<Release, Record<string, RegExp>> = {
 /** The programs of a release, without those that a later release runs unchanged and with the same expectation. */
 function programsOf(release: Release) {
   return Object.entries(PROGRAMS[release]).filter(([line, expected]) => {
-    const alike = since(release).filter((other) => String(PROGRAMS[other][line]) === String(expected))
+    const alike = upgradesSince(release).filter((other) => String(PROGRAMS[other][line]) === String(expected))
     return distinct(alike, line.split(' ')[0]).includes(release)
   })
 }
@@ -240,19 +240,23 @@ async function seeded(fleet = new Fleet()) {
   return { HOST: '127.0.0.1', PORT: '0', UDP_PORT: '0', SEEDS: seed.address, ROLLCALL_SEEDS: seed.address }
 }
 
-describe.each(RELEASES)('The examples of %s run against this build:', LIMIT, (release) => {
+describe.each(upgradesSince('0.1'))('The examples of %s run against this build:', LIMIT, (release) => {
   it.each(programsOf(release))('%s', async (line, expected) => {
     const folder = line.endsWith('.mjs') ? 'examples' : 'dist/examples'
     expect(await node(release, ...`${folder}/${line}`.split(' '))).toMatch(expected)
   })
 })
 
-it.each(distinct(RELEASES, 'service.js'))('The service of %s runs against this build', LIMIT, async (release) => {
-  const service = startExample(projectOf(release), 'service.js', { ...(await seeded()), NAME: 'api' })
-  await service.prints('join seed')
-  await service.prints(' api 127.0.0.1:')
-  expect(await service.stop()).toBe(0)
-})
+it.each(distinct(upgradesSince('0.1'), 'service.js'))(
+  'The service of %s runs against this build',
+  LIMIT,
+  async (release) => {
+    const service = startExample(projectOf(release), 'service.js', { ...(await seeded()), NAME: 'api' })
+    await service.prints('join seed')
+    await service.prints(' api 127.0.0.1:')
+    expect(await service.stop()).toBe(0)
+  },
+)
 
 /**
  * Runs the demo's self-checking scenes without the two parts that fail on a busy machine: the overall deadline in demo.js,
@@ -268,10 +272,14 @@ const DEMO = `
   const show = new Show(new Screen(process.stdout, process.env), { limitsMs })
   console.log('all scenes passed:', await show.play().finally(() => show.end()))`
 
-it.concurrent.each(distinct(RELEASES, 'demo/'))('The demo of %s runs against this build', LIMIT, async (release) => {
-  writeFileSync(join(projectOf(release), 'demo.js'), DEMO)
-  expect(await node(release, 'demo.js')).toContain('all scenes passed: true')
-})
+it.concurrent.each(distinct(upgradesSince('0.1'), 'demo/'))(
+  'The demo of %s runs against this build',
+  LIMIT,
+  async (release) => {
+    writeFileSync(join(projectOf(release), 'demo.js'), DEMO)
+    expect(await node(release, 'demo.js')).toContain('all scenes passed: true')
+  },
+)
 
 it('The production host of 0.1 runs against this build', LIMIT, async () => {
   const program = `
@@ -286,7 +294,7 @@ it('The production host of 0.1 runs against this build', LIMIT, async () => {
   expect(await node('0.1', '--input-type=module', '--eval', program)).toBe('a hello\n')
 })
 
-it.each(distinct(since('0.4'), 'store/property.js'))(
+it.each(distinct(upgradesSince('0.4'), 'store/property.js'))(
   'The store of %s passes its property against this build',
   LIMIT,
   async (release) => {
@@ -298,7 +306,7 @@ it.each(distinct(since('0.4'), 'store/property.js'))(
   },
 )
 
-it.each(distinct(since('0.3'), 'metadata.js'))(
+it.each(distinct(upgradesSince('0.3'), 'metadata.js'))(
   'The metadata example of %s runs against this build',
   LIMIT,
   async (release) => {
@@ -309,7 +317,7 @@ it.each(distinct(since('0.3'), 'metadata.js'))(
   },
 )
 
-it.each(distinct(since('0.5'), 'guide/production.js'))(
+it.each(distinct(upgradesSince('0.5'), 'guide/production.js'))(
   'The production example of %s runs against this build',
   LIMIT,
   async (release) => {
@@ -320,7 +328,7 @@ it.each(distinct(since('0.5'), 'guide/production.js'))(
   },
 )
 
-it.each(distinct(since('0.5'), 'guide/singleton.js'))(
+it.each(distinct(upgradesSince('0.5'), 'guide/singleton.js'))(
   'The singleton job of %s runs against this build',
   LIMIT,
   async (release) => {
@@ -332,29 +340,33 @@ it.each(distinct(since('0.5'), 'guide/singleton.js'))(
   },
 )
 
-it.each(distinct(since('0.6'), 'tutorial/'))('The tutorial of %s runs against this build', LIMIT, async (release) => {
-  const env = { ...(await seeded()), NAME: 'api', HTTP_PORT: await freeTcpPort() }
-  await startExample(projectOf(release), 'tutorial/main.js', env).prints('api is running')
-  // Since then its test uses node:test, and is among the programs.
-  if (since('0.12').includes(release)) return
-  const tests = join(projectOf(release), 'tutorial')
-  cpSync(join(projectOf(release), 'examples/tutorial'), tests, { recursive: true })
-  copyFileSync(join(tests, 'pool-test.ts'), join(tests, 'pool.test.ts'))
-  expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('1 passed')
-})
+it.each(distinct(upgradesSince('0.6'), 'tutorial/'))(
+  'The tutorial of %s runs against this build',
+  LIMIT,
+  async (release) => {
+    const env = { ...(await seeded()), NAME: 'api', HTTP_PORT: await freeTcpPort() }
+    await startExample(projectOf(release), 'tutorial/main.js', env).prints('api is running')
+    // Since then its test uses node:test, and is among the programs.
+    if (since('0.12').includes(release)) return
+    const tests = join(projectOf(release), 'tutorial')
+    cpSync(join(projectOf(release), 'examples/tutorial'), tests, { recursive: true })
+    copyFileSync(join(tests, 'pool-test.ts'), join(tests, 'pool.test.ts'))
+    expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('1 passed')
+  },
+)
 
-it.each(since('0.2'))('The examples of %s type-check against this build', LIMIT, async (release) => {
+it.each(upgradesSince('0.2'))('The examples of %s type-check against this build', LIMIT, async (release) => {
   expect(await node(release, TSC, '--noEmit')).toBe('')
 })
 
 // No later release changed them.
-it.each(['0.2', '0.3'] as const)('The examples of %s pass their own tests', LIMIT, async (release) => {
+it.each(sample(['0.2', '0.3'] as const))('The examples of %s pass their own tests', LIMIT, async (release) => {
   const project = projectOf(release)
   copyFileSync(join(project, 'examples/testing.ts'), join(project, 'cache.test.ts'))
   expect(await node(release, 'node_modules/vitest/vitest.mjs', 'run', '--testTimeout', '60000')).toContain('2 passed')
 })
 
-describe.each(['0.2', '0.3', '0.11'] as const)('The examples of %s', LIMIT, (release) => {
+describe.each(sample(['0.2', '0.3', '0.11'] as const))('The examples of %s', LIMIT, (release) => {
   it('leave gracefully on SIGINT', async () => {
     const project = projectOf(release)
     const { SEEDS } = await seeded()

@@ -11,12 +11,9 @@ export * from './builds.ts'
 /** Ends a test that hangs. It is far above any expected duration, so that a busy machine fails nothing. */
 export const LIMIT = { timeout: 180_000 }
 
-/** The oldest release that joins the cluster, the first with the thread and relays, and the last. */
-const UPGRADED: readonly Release[] = ['0.2', '0.4', LAST_RELEASE]
-
-/** The releases that costly tests of an upgrade start from. A full run has all of them. */
+/** The releases that tests of an upgrade start from: the oldest that applies, and the last. A full run has all of them. */
 export function upgradesSince(first: Release): Release[] {
-  return since(first).filter((release) => IS_FULL || UPGRADED.includes(release))
+  return since(first).filter((release) => IS_FULL || release === first || release === LAST_RELEASE)
 }
 
 /** A folder that is removed after the enclosing suite. */

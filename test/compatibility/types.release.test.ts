@@ -5,7 +5,7 @@ import { expect, it } from 'vitest'
 import { ROOT } from '../repository.ts'
 import { errorsIn, structuralCopy } from './compiler.ts'
 import { DOUBLES } from './doubles.ts'
-import { LIMIT, load, newestOfEach, rootOf, since, type Version } from './releases.ts'
+import { LIMIT, load, newestOfEach, rootOf, upgradesSince, type Version } from './releases.ts'
 import { RESTORED, simulationOf, SUPERSEDED } from './simulations.ts'
 
 /** Users only receive these, or they contain a class. They may gain members. */
@@ -54,7 +54,7 @@ function typesOf(version: Version, entry: string) {
   return { path: path.replace('.d.ts', '.js'), names: [...listed, ...declared] }
 }
 
-const ENTRIES = since('0.3').flatMap((release) => ['.', './sim'].map((entry) => [release, entry] as const))
+const ENTRIES = upgradesSince('0.3').flatMap((release) => ['.', './sim'].map((entry) => [release, entry] as const))
 
 it.each(ENTRIES)('The types of %s in %s gain no required field and lose none', LIMIT, async (release, entry) => {
   const { path, names } = typesOf(release, entry)
@@ -72,18 +72,22 @@ it.each(ENTRIES)('The types of %s in %s gain no required field and lose none', L
   expect(await errorsIn([imports, ...lines].join('\n'))).toBe('')
 })
 
-it.each(since('0.3'))('Methods without parameters in %s still serve as any callback', LIMIT, async (release) => {
-  const lines = Object.entries({ Cluster: 'src', Simulation: 'sim', Stranger: 'sim', Tape: 'sim' }).map(
-    ([name, folder]) => `const as${name} = (value: import('NOW/dist/${folder}/index.js').${name}):
+it.each(upgradesSince('0.3'))(
+  'Methods without parameters in %s still serve as any callback',
+  LIMIT,
+  async (release) => {
+    const lines = Object.entries({ Cluster: 'src', Simulation: 'sim', Stranger: 'sim', Tape: 'sim' }).map(
+      ([name, folder]) => `const as${name} = (value: import('NOW/dist/${folder}/index.js').${name}):
       Callbacks<import('BEFORE/dist/${folder}/index.js').${name}> => value`,
-  )
-  const program = `
+    )
+    const program = `
     type Bare<Method> = Method extends (...given: infer Given) => unknown ? (Given extends [] ? true : false) : false
     type Callbacks<T> = { [Key in keyof T as Bare<T[Key]> extends true ? Key : never]: (given: unknown) => unknown }
     ${lines.join('\n')}`
-  const [before, now] = [await structuralCopy(release), await structuralCopy('current')]
-  expect(await errorsIn(program.replaceAll('BEFORE', before).replaceAll('NOW', now))).toBe('')
-})
+    const [before, now] = [await structuralCopy(release), await structuralCopy('current')]
+    expect(await errorsIn(program.replaceAll('BEFORE', before).replaceAll('NOW', now))).toBe('')
+  },
+)
 
 /** Makes the compiler write out the parts of each export. Every part is in turn exported, or written out in full. */
 function partsOf(version: Version, entry: string): string {
@@ -114,8 +118,8 @@ it.each(['.', './sim', './sim/arbitraries', './socket.io'])(
   },
 )
 
-const WITH_DOUBLES = newestOfEach(since('0.3'), (release) => DOUBLES[release])
-const WITH_SIMULATIONS = newestOfEach(since('0.5'), simulationOf)
+const WITH_DOUBLES = newestOfEach(upgradesSince('0.3'), (release) => DOUBLES[release])
+const WITH_SIMULATIONS = newestOfEach(upgradesSince('0.5'), simulationOf)
 
 it.each(WITH_DOUBLES)('Test doubles for %s compile against it and against this build', LIMIT, async (release) => {
   expect(await errorsIn(DOUBLES[release], release)).toBe('')
