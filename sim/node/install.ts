@@ -10,6 +10,8 @@ import { patchEnvironment } from './builtins/environment.ts'
 import { patchSettings, restoreSettingsAfter } from './builtins/settings.ts'
 import { watchSharedClasses } from './builtins/shared-classes.ts'
 import { patchWebAssembly } from './builtins/webassembly.ts'
+import { confinePrograms } from './confinement/index.ts'
+import { watchRealTime } from './confinement/real-time.ts'
 import { answerClocks } from './time/clocks.ts'
 import { patchCompression } from './builtins/compression.ts'
 import { patchCryptography } from './crypto/index.ts'
@@ -71,6 +73,7 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   refuseFakeTimers()
   const parts = privateParts()
   watchLoops(patienceMs)
+  watchRealTime()
   answerClocks()
   answerTimers()
   answerRandomness()
@@ -99,11 +102,13 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchWebAssembly()
   patchAsyncHooks()
   patchAddons()
-  watchSharedClasses()
   patchLocks()
   patchSessionStorage()
   for (const start of warningGuards('node')) start()
+  const fetchIsReady = answerFetch()
+  confinePrograms()
+  watchSharedClasses()
   // Modules beside this one do not wait for what follows.
   syncNamedImports()
-  await answerFetch()
+  await fetchIsReady
 }

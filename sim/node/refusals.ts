@@ -2,6 +2,7 @@
 import workerThreads from 'node:worker_threads'
 import { findGuards, type Guard } from '../service/guard/guards.ts'
 import { answer, presentNode } from './answers.ts'
+import { refuseDirectCall } from './confinement/direct.ts'
 import { UMASK } from './fs/files.ts'
 import { patchConstructor } from './patching.ts'
 import { patchChildren } from './process/children.ts'
@@ -10,8 +11,12 @@ import { GLOBALS } from './realms.ts'
 
 /** Found before anything is patched, since the modules that this loads keep their own references to Node's timers. */
 const GUARDS: readonly Guard[] = [
-  ...findGuards('node', 'refuse', ({ text, remedy }, api) => presentNode()?.host.refuse(text ?? api, remedy)),
-  ...findGuards('node', 'deny', ({ facility }) => {
+  ...findGuards('node', 'refuse', ({ text, remedy }, api) => {
+    refuseDirectCall(text ?? api)
+    presentNode()?.host.refuse(text ?? api, remedy)
+  }),
+  ...findGuards('node', 'deny', ({ facility }, api) => {
+    refuseDirectCall(api)
     const node = presentNode()
     if (node !== undefined) throw node.host.deny(facility)
   }),

@@ -1,6 +1,8 @@
 /** Attributes the test's direct calls of a service to that service, and guards them. */
+import { types } from 'node:util'
+import { testActivity } from './activity.ts'
 import { watchOutside } from './guard/watch.ts'
-import { type CodeOwner, runAs } from './owner.ts'
+import { type CodeOwner, runAs, runWithin } from './owner.ts'
 
 type Callable = (...given: readonly unknown[]) => unknown
 
@@ -30,6 +32,7 @@ export function attributed<S>(service: S, owner: CodeOwner): S {
     {},
     {
       get: (_, key) => {
+        testActivity.emit('read', owner.name)
         const value: unknown = runAs(owner, () => Reflect.get(service, key, service) as unknown)
         if (typeof value !== 'function' || key === 'constructor') return value
         const method =
@@ -37,7 +40,7 @@ export function attributed<S>(service: S, owner: CodeOwner): S {
         methods.set(value, method)
         return method
       },
-      set: (_, key, value) => Reflect.set(service, key, value, service),
+      set: (_, key, value) => runWithin(owner, () => Reflect.set(service, key, value, service)),
       has: (_, key) => Reflect.has(service, key),
       deleteProperty: (_, key) => Reflect.deleteProperty(service, key),
       ownKeys: () => Reflect.ownKeys(service),
@@ -54,6 +57,10 @@ export function attributed<S>(service: S, owner: CodeOwner): S {
 /** `selfOf` gives the `this` with which it is called. */
 function attributedFunction(original: Callable, owner: CodeOwner, selfOf: (self: unknown) => unknown): Callable {
   return new Proxy(original, {
-    apply: (_, self, given) => runWatchedAs(owner, () => Reflect.apply(original, selfOf(self), given)),
+    apply: (_, self, given) => {
+      const result: unknown = runWatchedAs(owner, () => Reflect.apply(original, selfOf(self), given))
+      if (types.isPromise(result)) testActivity.emit('promise', owner.name, result)
+      return result
+    },
   })
 }

@@ -1,6 +1,6 @@
 /** What `opendir` gives on a simulated host: the entries that the directory had when it was opened, as POSIX allows. */
 import fs from 'node:fs'
-import type { SimulatedNode } from '../answers.ts'
+import { presentNode, type SimulatedNode } from '../answers.ts'
 import type { Operation } from './files.ts'
 import { type Done, fileError, invalidType, optionsOf, type Path, textOfPath } from './values.ts'
 
@@ -89,11 +89,12 @@ class Dir {
     if (callback === undefined) return new Promise((resolve) => resolve(act()))
     if (typeof callback !== 'function') throw invalidType('callback', 'function', callback)
     this.#node.refuseOthers('an open directory')
+    const soon = (then: () => void): unknown => (presentNode() === undefined ? process.nextTick(then) : this.#node.soon(then))
     try {
       const result = act()
-      this.#node.soon(() => callback(null, result))
+      soon(() => callback(null, result))
     } catch (error) {
-      this.#node.soon(() => callback(error))
+      soon(() => callback(error))
     }
     return undefined
   }

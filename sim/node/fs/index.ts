@@ -6,7 +6,7 @@
  */
 import { EventEmitter } from 'node:events'
 import fs from 'node:fs'
-import { runHandler } from '../../service/owner.ts'
+import { isVisit, runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { hasInvalidTarget, validateOptions } from './arguments.ts'
 import { openDirectory } from './directory.ts'
@@ -168,7 +168,16 @@ function atOnce(node: SimulatedNode, operation: Operation<unknown>): unknown {
   return next.value
 }
 
+function inNextTick(node: SimulatedNode, operation: Operation<unknown>, done: Done): void {
+  try {
+    process.nextTick(done, null, atOnce(node, operation))
+  } catch (error) {
+    process.nextTick(done, error)
+  }
+}
+
 function inTime(node: SimulatedNode, operation: Operation<unknown>, done: Done): void {
+  if (isVisit()) return inNextTick(node, operation, done)
   let isNow = true
   const settle = (...results: Parameters<Done>): void => {
     if (isNow) node.soon(() => done(...results))
@@ -197,7 +206,7 @@ function made({ host: { process } }: SimulatedNode, operation: Operation<unknown
   try {
     if (takes === 'nothing') return resumed(make())
     // Its code may still finish a turn, but the system does nothing for it any more.
-    if (process.ended) throw new Error(`the process of ${process.machine.name} has ended`)
+    if (process.ended) throw new Error(`the process of ${process.machine.name} has ended. Use sim.call() to reach a running process`)
     const { disk } = process
     const before = disk.lastChange
     const result = make()

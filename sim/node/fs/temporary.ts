@@ -2,6 +2,7 @@
 import fs from 'node:fs'
 import { resolve } from 'node:path'
 import { answer, type SimulatedNode } from '../answers.ts'
+import { boundTo, visitDisk } from '../confinement/direct.ts'
 import { temporaryPath } from './files.ts'
 import { type Done, invalidType, isPath, named, optionsOf } from './values.ts'
 
@@ -11,14 +12,14 @@ const EVERYTHING = { recursive: true, force: true }
 const NEW_FILE = ['wx+', 0o600] as const
 
 export function patchTemporaryFiles(): void {
-  answer<unknown, Given>(fs, 'mkdtempDisposableSync', (_, given) => {
+  answer<unknown, Given>(fs, 'mkdtempDisposableSync', (node, given) => {
     const path = fs.mkdtempSync(...given)
-    const remove = fs.rmSync.bind(fs, resolve(String(path)), EVERYTHING)
+    const remove = boundTo(node, fs.rmSync.bind(fs, resolve(String(path)), EVERYTHING), visitDisk)
     return { path, remove, [Symbol.dispose]: remove }
   })
-  answer<unknown, Given>(fs.promises, 'mkdtempDisposable', async (_, given) => {
+  answer<unknown, Given>(fs.promises, 'mkdtempDisposable', async (node, given) => {
     const path = await fs.promises.mkdtemp(...given)
-    const remove = fs.promises.rm.bind(fs.promises, resolve(String(path)), EVERYTHING)
+    const remove = boundTo(node, fs.promises.rm.bind(fs.promises, resolve(String(path)), EVERYTHING), visitDisk)
     return { path, remove, [Symbol.asyncDispose]: remove }
   })
   answer(fs, 'mkstempSync', (node, given) => {

@@ -11,6 +11,7 @@ import { isUncatchable } from '../../process/signals.ts'
 import { forwardWarning } from '../../service/guard/warn.ts'
 import { provideProcesses } from '../../service/node.ts'
 import { answer, presentNode, replace, type SimulatedNode } from '../answers.ts'
+import { refuseDirectCall } from '../confinement/direct.ts'
 import { mainGlobal } from '../realms.ts'
 import { createConsole } from './console.ts'
 import { perProcessGlobal } from './globals.ts'
@@ -46,7 +47,10 @@ export function patchProcess(): void {
   provideProcesses((node) => lifecycleOf(node as SimulatedNode))
   perProcessGlobal('process', (node) => lifecycleOf(node).object)
   perProcessGlobal('console', (node) => (isProgram(node) ? createConsole(lifecycleOf(node).object) : undefined))
-  Reflect.set(globalThis, PLACE_CLUSTER, (options: unknown) => presentNode()?.host.control.place(options))
+  Reflect.set(globalThis, PLACE_CLUSTER, (options: unknown) => {
+    refuseDirectCall('new Cluster()')
+    return presentNode()?.host.control.place(options)
+  })
   for (const each of new Set([realProcess, mainGlobal.process])) patchEvents(each)
   answer(realProcess, 'kill', (node, [pid, signal]) => lifecycleOf(node).kill(pid, signal))
   answer(realProcess, 'hasUncaughtExceptionCaptureCallback', (node) => lifecycleOf(node).capture !== undefined)

@@ -2,6 +2,7 @@
 import dgram from 'node:dgram'
 import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
+import { recordMaker } from '../confinement/objects.ts'
 import { patchConstructor } from '../patching.ts'
 import { privateState } from '../private-state.ts'
 import { recordOrigin } from '../socket-origins.ts'
@@ -56,6 +57,7 @@ function createSocket(
   for (const key of ['lookup', ...Object.getOwnPropertySymbols(real)]) Reflect.set(handle, key, Reflect.get(real, key))
   state.handle = handle
   real.close()
+  recordMaker(socket)
   recordOrigin(socket, 'The socket was opened')
   return isAborted ? socket.close() : socket
 }

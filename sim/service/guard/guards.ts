@@ -41,7 +41,7 @@ function guardOf<Row extends GuardedApis>(path: string, row: Row, onUse: OnUse<R
   // A lazy getter may replace itself, or warn, at its first read.
   if (!isGetter) quietly(() => Reflect.get(holder, name) as unknown)
   const property = Object.getOwnPropertyDescriptor(holder, name)
-  const api = path.replace(/^node:|\.prototype|\?$|(?<=^Temporal\.Now).*/g, '')
+  const api = path.replace(/^node:|\.prototype|\.__proto__|\?$|(?<=^Temporal\.Now).*/g, '')
   if (property === undefined) return undefined
   if (!property.configurable && !property.writable) {
     return () => {
@@ -96,7 +96,7 @@ function checkCalls(check: Check, action: Action): Wrap {
   return (value) => {
     if (typeof value !== 'function') return value
     // The mocks of node:test, Vitest and Jest have this property.
-    if (action === 'warn' && Reflect.get(value, 'mock') !== undefined) return value
+    if ((action === 'warn' || action === 'clock') && Reflect.get(value, 'mock') !== undefined) return value
     if (!proxies.has(value)) proxies.set(value, checked(value, check))
     return proxies.get(value)
   }

@@ -22,6 +22,11 @@ export function warnOnce(api: string, message: string): void {
   runHandler(() => mainProcess.emitWarning(message, { code: 'SIMULATION_OUTSIDE' }))
 }
 
+/** For warnings whose keys come from the user's code: whether this one is new and within the bound. */
+export function mayWarn(key: string): boolean {
+  return warned.size < MAX_FORWARDED && !warned.has(key)
+}
+
 export function warnUnpatched(api: string): void {
   warnOnce(
     `unpatched ${api}`,
@@ -33,7 +38,7 @@ export function warnUnpatched(api: string): void {
 /** Passes on a warning in which a program, such as a backend, reports its own limits with the simulator's code. */
 export function forwardWarning(warning: unknown): void {
   const { code, message } = Object(warning) as NodeJS.ErrnoException
-  if (code === 'SIMULATION_OUTSIDE' && warned.size < MAX_FORWARDED) warnOnce(message, message)
+  if (code === 'SIMULATION_OUTSIDE' && mayWarn(message)) warnOnce(message, message)
 }
 
 /** By warning so far: its API, which may now warn again. A worker leaves it to the test's thread to warn only once. */

@@ -10,6 +10,7 @@ import { presentOwner, tellCallsEnded } from '../owner.ts'
 import { ownedMicrotask } from '../uncaught.ts'
 import { CLOCK, FACILITIES } from './apis.ts'
 import { errorHere } from './caller.ts'
+import { warnInCondition } from './conditions.ts'
 import { findGuards, type Guard, warningGuards } from './guards.ts'
 import { patch, type Undo } from './patch.ts'
 import { onResource, reportUse } from './resources.ts'
@@ -61,7 +62,7 @@ export function watchOutside(): () => void {
 function patchAll(): Undo {
   const undos = [...GUARDS.map((start) => start()), ...patchDate(), patchMicrotasks()]
   // `rollcall/sim/node` starts its own, once.
-  if (!simulatesNode()) undos.push(...(warnings ??= warningGuards('plain')).map((start) => start()))
+  if (!simulatesNode()) undos.push(...(warnings ??= plainWarnings()).map((start) => start()))
   // Hosts are main threads even in a swarm's worker. A named import has one value for all code, so this cannot depend on the caller.
   undos.push(
     patch(workerThreads, 'isMainThread', () => true),
@@ -73,6 +74,15 @@ function patchAll(): Undo {
     for (const undo of undos.toReversed()) undo()
     syncBuiltinESMExports()
   }
+}
+
+function plainWarnings(): readonly Guard[] {
+  return [...findGuards('plain', 'clock', (_, api) => warnInCondition(api)), ...warningGuards('plain')]
+}
+
+function readDate(): void {
+  fail(CLOCK)
+  if (!simulatesNode()) warnInCondition('new Date')
 }
 
 function fail(what: string): void {
@@ -92,11 +102,11 @@ function patchDate(): readonly Undo[] {
   const present = globalThis.Date
   const replacement: typeof globalThis.Date = new Proxy(present, {
     apply: (target) => {
-      fail(CLOCK)
+      readDate()
       return Reflect.apply(target, undefined, [])
     },
     construct: (target, given, maker) => {
-      if (given.length === 0) fail(CLOCK)
+      if (given.length === 0) readDate()
       return Reflect.construct(target, given, maker === replacement ? target : maker) as object
     },
   })
