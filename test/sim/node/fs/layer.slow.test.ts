@@ -6,6 +6,7 @@ import { describe, expect, it, vi } from 'vitest'
 import { answersNode, hosts } from '../hosts.ts'
 import { deployed, outcomeOf, project } from '../projects.ts'
 import { collectWarnings } from '../warnings.ts'
+import { collectWarnings } from '../warnings.ts'
 
 answersNode()
 const warnings = collectWarnings()
@@ -151,6 +152,8 @@ describe('The writable layer', () => {
 })
 
 describe('Real files', () => {
+  const warnings = collectWarnings()
+
   it('give the same run wherever and whenever they were checked out', async () => {
     const run = async (checkedOut: number) => {
       const root = project({ state: 'shipped' })
@@ -165,7 +168,22 @@ describe('Real files', () => {
       })
       return [seen, sim.traceHash]
     }
-    expect(await run(1e9)).toEqual(await run(2e9))
+    expect(await run(1.77e9)).toEqual(await run(4e9))
+    expect(warnings).toEqual([expect.stringMatching(/fixture's date.*state before 2026-01-01/)])
+  })
+
+  it('keep the date that the test gave them, also after a rename or a new date', async () => {
+    const root = project({ a: '', b: '' })
+    const [older, newer] = [new Date('2025-06-01T01:02:03.123Z'), new Date('2025-12-31T23:59:59.999Z')]
+    fs.utimesSync(join(root, 'a'), older, older)
+    fs.utimesSync(join(root, 'b'), newer, newer)
+    await using sim = await deployed(root)
+    const dates = (...names: string[]) => sim.call('m0', () => names.map((name) => fs.statSync(name).mtime))
+    expect(await dates('a', 'b', 'entry.cjs')).toEqual([older, newer, new Date('2025-12-02')])
+    fs.utimesSync(join(root, 'b'), older, older)
+    await sim.call('m0', () => fs.renameSync('a', 'c'))
+    expect(await dates('b', 'c')).toEqual([older, older])
+    expect(warnings).toEqual([])
   })
 
   it('get the present time when the test rewrites them', async () => {

@@ -1,0 +1,199 @@
+import { once } from 'node:events'
+import fs from 'node:fs'
+import http from 'node:http'
+import { join } from 'node:path'
+import { setTimeout as sleep } from 'node:timers/promises'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
+import { Cluster } from '../../../../src/index.ts'
+import { answersNode, hosts } from '../hosts.ts'
+import { deployed, project } from '../projects.ts'
+import { collectWarnings } from '../warnings.ts'
+
+/** What a package holds if it is imported before the simulator. */
+const early = { ...fs, promises: { ...fs.promises } }
+
+answersNode()
+const warnings = collectWarnings()
+
+/** Real timers fire in order, so the simulator's shorter one has fired by then. */
+const idle = () => sleep(120)
+
+/** A program that exports an object with these members. */
+async function exporting(members: string) {
+  const root = project({
+    shipped: 'shipped',
+    'entry.cjs': `const fs = require('fs'), net = require('net'), { once } = require('events')
+      process.chdir(__dirname)
+      require('http').createServer((_, response) => response.end(require('os').hostname())).listen(80)
+      exports.nested = { ${members} }
+      exports.wait = async (ms) => ms && new Promise((resolve) => setTimeout(resolve, ms))`,
+  })
+  const sim = await deployed(root, { env: { ROLE: 'host' } })
+  onTestFinished(() => sim[Symbol.asyncDispose]())
+  return { sim, root, nested: sim.service('m0').nested }
+}
+
+describe('A direct call', () => {
+  it("uses its host's files between two runs, without waiting", async () => {
+    const { sim, root, nested } = await exporting(`
+      save: (text) => fs.promises.writeFile(require('path').resolve('saved'), text),
+      read: (name) => fs.promises.readFile(name, 'utf8'),
+      stream: (name) => fs.createReadStream(name, 'utf8'),
+      first: () => new Promise((resolve) => fs.opendirSync('.').read((_, entry) => resolve(entry.isFile())))`)
+    await nested.save('a')
+    expect([await nested.read('saved'), await nested.stream('shipped').toArray()]).toEqual(['a', ['shipped']])
+    expect(await nested.first()).toBe(true)
+    expect(fs.existsSync(join(root, 'saved'))).toBe(false)
+    await idle()
+    await sim[Symbol.asyncDispose]()
+    expect(await nested.read('shipped')).toBe('shipped')
+    expect(warnings).toEqual([])
+  })
+
+  it("leaves the test's callbacks, listeners and continuations on the real machine", async () => {
+    const { root, nested } = await exporting(`
+      now: (then) => then(),
+      callback: (then) => fs.readFile('shipped', then),
+      promise: (then) => fs.promises.readFile('shipped').then(then),
+      listener: (then) => fs.createReadStream('shipped').on('open', then),
+      finish: (then) => fs.createWriteStream('other').end('a', then)`)
+    for (const name of Object.keys(nested)) {
+      await new Promise((resolve) => nested[name](() => resolve(fs.writeFileSync(join(root, name), ''))))
+      expect(fs.readdirSync(root)).toContain(name)
+    }
+  })
+
+  it("can answer on the test's own server", async () => {
+    const { nested } = await exporting('handle: (_, response) => fs.createReadStream("shipped").pipe(response)')
+    const server = http.createServer(nested.handle).listen(0, '127.0.0.1')
+    onTestFinished(() => void server.close())
+    await once(server, 'listening')
+    expect(await (await fetch(`http://127.0.0.1:${Object(server.address()).port}`)).text()).toBe('shipped')
+  })
+
+  it("has its host's process", async () => {
+    const { sim, nested } = await exporting(`
+      role: () => process.env.ROLE, move: process.chdir, stop: () => process.exit(3)`)
+    const before = process.cwd()
+    nested.move('..')
+    expect([nested.role(), process.cwd()]).toEqual(['host', before])
+    expect(nested.stop).toThrow('has ended')
+    expect(sim.process('m0').exitCode).toBe(3)
+  })
+
+  it('reaches other hosts while time passes', async () => {
+    const { sim, nested } = await exporting(`
+      get: async () => (await fetch('http://m1')).text(), find: () => require('dns').promises.lookup('localhost', 4)`)
+    expect(await sim.settle(nested.get())).toBe('m1')
+    expect(await sim.settle(nested.find())).toMatchObject({ address: '127.0.0.1' })
+    await idle()
+    expect(warnings).toEqual([])
+  })
+
+  it('lets a client reconnect on its host after the test destroys its socket', async () => {
+    const { sim, nested } = await exporting(`socket: net.connect(80, '127.0.0.1').on('close', function () {
+      this.next = once(new net.Socket().connect(80, '127.0.0.1'), 'connect') })`)
+    await sim.settle(once(nested.socket.destroy(), 'close'))
+    expect(await sim.settle(nested.socket.next)).toEqual([])
+  })
+
+  it('cannot create a real member', async () => {
+    const { nested } = await exporting('make: (Cluster) => new Cluster({})')
+    expect(() => nested.make(Cluster)).toThrow('sim.call()')
+  })
+
+  it.runIf('mkdtempDisposableSync' in fs)("removes its host's temporary folder", async () => {
+    const { sim, nested } = await exporting('folder: fs.mkdtempDisposableSync("a")')
+    nested.folder.remove()
+    expect(await sim.call('m0', () => fs.existsSync(nested.folder.path))).toBe(false)
+  })
+
+  it.each([
+    ['fetch', 'use: () => fetch("http://m1")'],
+    ['a TCP socket', 'socket: net.connect(80, "127.0.0.1"), use() { this.socket.write("a") }'],
+    ['a server', 'server: net.createServer().listen(81), use() { this.server.close() }'],
+  ])('warns if %s waits while no time passes', async (what, members) => {
+    const { nested } = await exporting(members)
+    void nested.use()
+    await idle()
+    expect(warnings).toEqual([expect.stringMatching(`m0 directly, and ${what} now waits.*sim.call`)])
+  })
+
+  it('warns of a top-level method only while its promise is pending', async () => {
+    const { sim } = await exporting('')
+    await sim.service('m0').wait(0)
+    await idle()
+    expect(warnings).toEqual([])
+    void sim.service('m0').wait(7)
+    await idle()
+    expect(warnings).toEqual([expect.stringContaining('a method now waits')])
+  })
+
+  it.each(['Date.now()', 'new Date()', 'new Promise((resolve) => setTimeout(resolve, 1))'])(
+    'warns that %s is real',
+    async (use) => {
+      const { sim } = await exporting(`use: () => ${use}`)
+      await sleep(Date.now() % 2)
+      expect(warnings).toEqual([])
+      await sim.service('m0').nested.use()
+      expect(warnings).toEqual([expect.stringMatching(/used the real clock.*sim\.call/)])
+    },
+  )
+})
+
+describe("A program's references to Node", () => {
+  it('keep their identity and their properties', async () => {
+    const { nested } = await exporting(`check: async () => [
+      fs.rm === (await import('fs')).rm, fs.promises === require('fs/promises'), fetch === globalThis.fetch,
+      new net.Socket().constructor === net.Socket, fs.rm.name === 'rm', fs.realpathSync.native('.') === __dirname,
+      await require('util').promisify(fs.exists)('shipped')]`)
+    expect(await nested.check()).toEqual(Array(7).fill(true))
+  })
+
+  it("follow the test's stub of fetch, and the program's own wrapper", async () => {
+    const { sim, nested } = await exporting(`get: () => fetch('http://m1'),
+      wrap() { const inner = fetch; globalThis.fetch = (url) => 'wrapped ' + inner(url) }`)
+    vi.stubGlobal('fetch', () => 'stub')
+    onTestFinished(() => void vi.unstubAllGlobals())
+    expect(await sim.call('m0', nested.get)).toBe('stub')
+    await sim.call('m0', nested.wrap)
+    expect([await sim.call('m0', nested.get), sim.service('m1').nested.get()]).toEqual(['wrapped stub', 'stub'])
+  })
+})
+
+describe('A reference from before the simulator was imported', () => {
+  it.each<[string, (path: string) => unknown]>([
+    ['rmSync', (path) => early.rmSync(join(path, '..'), { recursive: true })],
+    ['unlinkSync', (path) => early.unlinkSync(path)],
+    ['renameSync', (path) => early.renameSync(path, `${path}2`)],
+    ['mkdirSync', (path) => early.mkdirSync(`${path}2`)],
+    ['writeFileSync', (path) => early.writeFileSync(path, '')],
+    ['openSync', (path) => early.openSync(path, 'w')],
+    ['writeFile', (path) => early.writeFile(path, '', () => {})],
+    ['promises.unlink', (path) => early.promises.unlink(path)],
+    ['promises.writeFile', (path) => early.promises.writeFile(path, '')],
+  ])('changes no real file with %s', async (_, use) => {
+    const folder = join(project({ 'scratch/kept': 'kept' }), 'scratch')
+    await using sim = hosts({ a: () => use(join(folder, 'kept')) })
+    await expect(sim.run(100)).rejects.toMatchObject({ code: 'SIMULATION_OUTSIDE' })
+    expect([await fs.promises.readdir(folder), fs.readFileSync(join(folder, 'kept'), 'utf8')]).toEqual([['kept'], 'kept'])
+  })
+
+  it('still reads, and finds that a folder exists', async () => {
+    const root = project({ kept: 'kept' })
+    await using sim = hosts({
+      a: () => early.mkdirSync(root, { recursive: true }) ?? early.readFileSync(join(root, 'kept'), 'utf8'),
+    })
+    await sim.run(100)
+    expect(sim.service('a')).toBe('kept')
+  })
+})
+
+it("A service's setter runs on its host, and its fields keep their identity", async () => {
+  const times: number[] = []
+  await using sim = hosts({ a: () => Object.defineProperty({ times }, 'value', { set: () => times.push(Date.now()) }) })
+  await sim.run(137)
+  const service = Object.assign(sim.service('a') as { times: number[] }, { value: 1 })
+  expect(service.times).toBe(times)
+  expect(times).toEqual([await sim.call('a', () => Date.now())])
+})
