@@ -6,7 +6,6 @@ import { describe, expect, it, vi } from 'vitest'
 import { answersNode, hosts } from '../hosts.ts'
 import { deployed, outcomeOf, project } from '../projects.ts'
 import { collectWarnings } from '../warnings.ts'
-import { collectWarnings } from '../warnings.ts'
 
 answersNode()
 const warnings = collectWarnings()
@@ -152,8 +151,6 @@ describe('The writable layer', () => {
 })
 
 describe('Real files', () => {
-  const warnings = collectWarnings()
-
   it('give the same run wherever and whenever they were checked out', async () => {
     const run = async (checkedOut: number) => {
       const root = project({ state: 'shipped' })
