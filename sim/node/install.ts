@@ -23,7 +23,6 @@ import { patchHttp2 } from './http2/index.ts'
 import { patchTls } from './tls/index.ts'
 import { answerNames } from './dns/index.ts'
 import { translateCoverageAtExit } from './modules/coverage.ts'
-import { patchNativeDatabases } from './modules/native-databases.ts'
 import { isolateStackFormatter, patchStacks } from './modules/stacks.ts'
 import { privateParts } from './private-parts.ts'
 import { patchProcess } from './process/index.ts'
@@ -32,6 +31,8 @@ import { answerRandomness } from './crypto/randomness.ts'
 import { prepareRealm, syncNamedImports } from './realms.ts'
 import { patchRefusals } from './refusals.ts'
 import { patchResolvers } from './dns/resolvers.ts'
+import { keepSignalsInSimulations } from './roots/abort-signals.ts'
+import { closeParsersAtExit } from './roots/http-parsers.ts'
 import { patchSocketOrigins } from './socket-origins.ts'
 import { patchSqlite } from './sqlite/index.ts'
 import { patchLocks } from './web/locks.ts'
@@ -41,6 +42,7 @@ import { patchSystem } from './builtins/system.ts'
 import { refuseFakeTimers } from './time/fake-timers.ts'
 import { answerTimers } from './time/timers.ts'
 import { patchUdp } from './udp/index.ts'
+import { warnOfUntestedNode } from './versions.ts'
 import { watchLoops } from './watch.ts'
 
 let installed: Promise<void> | undefined
@@ -53,6 +55,7 @@ export async function install({ patienceMs }: { readonly patienceMs?: number } =
   await (installed ??= replaceAll(patienceMs))
   answerNode((host) => {
     const node = new SimulatedNode(host)
+    warnOfUntestedNode()
     answerExit()
     patchWorkingDirectory()
     isolateStackFormatter()
@@ -83,6 +86,8 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   answerSockets(parts)
   patchTls(parts)
   answerHttp()
+  closeParsersAtExit()
+  keepSignalsInSimulations()
   patchHttp2(parts)
   patchSocketOrigins()
   patchCompression()
@@ -92,7 +97,6 @@ async function replaceAll(patienceMs: number | undefined): Promise<void> {
   patchRefusals()
   answerFiles()
   patchWorkingDirectory()
-  patchNativeDatabases()
   patchProcess()
   patchEnvironment()
   patchStacks()

@@ -8,6 +8,7 @@ import { runHandler } from '../../service/owner.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import type { PrivateParts } from '../private-parts.ts'
 import { recordOrigin, watchErrors } from '../socket-origins.ts'
+import { TESTED_VERSIONS } from '../versions.ts'
 import { patchClocks, patchDateHeader } from './clocks.ts'
 import { type Http2Parts, http2Parts } from './private-parts.ts'
 import { watchRequest } from './requests.ts'
@@ -52,7 +53,7 @@ function partsOrRefusal({ host }: SimulatedNode): Http2Parts {
   } catch (error) {
     return host.refuse(
       'HTTP/2',
-      `the internals of Node ${process.version} differ (${causeText(error)}), so use Node 20, 22, 24 or 26, or HTTP/1.1`,
+      `the internals of Node ${process.version} differ (${causeText(error)}), so use ${TESTED_VERSIONS}, or HTTP/1.1`,
     )
   }
 }

@@ -3,6 +3,7 @@ import crypto from 'node:crypto'
 import { answer, presentNode } from '../answers.ts'
 import { patchConstructor } from '../patching.ts'
 import { GLOBALS } from '../realms.ts'
+import { patchJsonBodies } from './json.ts'
 
 const CHUNK_BYTES = 65_536
 const BOUNDARY_DIGITS = 12
@@ -24,6 +25,7 @@ export function patchBodies(): void {
       withNewFiles((await original()) as FormData),
     )
   }
+  patchJsonBodies()
   patchConstructor(GLOBALS, 'Request', (_, args, original) => original(...withEncodedForm(args)))
   patchConstructor(GLOBALS, 'Response', (_, [body, init], original) =>
     original(body instanceof FormData ? encodeForm(body) : body, init),

@@ -36,14 +36,8 @@ function suffixOf({ name, life }: SimulatedNode): string {
   return `:${name}:${life}`
 }
 
-/** What reads a socket's messages. Node keeps it, and all that it leads to, until it is closed. */
-interface Parsed {
-  readonly parser?: { close?(): void } | null
-}
-
-/** Forgets the connections that an ended process has left open: in Node's own agent, and with those who read them. */
+/** Forgets the connections that an ended process has left open in Node's own agents. */
 export function forgetConnections(node: SimulatedNode): void {
-  for (const socket of node.sockets) (socket as Parsed).parser?.close?.()
   node.sockets.clear()
   for (const held of [http, https].flatMap(({ globalAgent: agent }) => [
     agent.sockets,

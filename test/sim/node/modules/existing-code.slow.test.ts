@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { describe, expect, it, vi } from 'vitest'
 import { watchSharp } from '../../../../sim/node/addons/sharp.ts'
-import { watchAddon } from '../../../../sim/node/modules/native-databases.ts'
+import { watchDatabases } from '../../../../sim/node/addons/databases.ts'
 import { answersNode } from '../hosts.ts'
 import { deployed, outcomeOf, project } from '../projects.ts'
 import { collectWarnings } from '../warnings.ts'
@@ -181,7 +181,7 @@ it.each<[string, boolean, (addon) => unknown]>([
     open = open
   }
   const module = { exports: Object.freeze({ Database, Env: Database, databaseOpen: open, db_open: open }) }
-  watchAddon(module, `/app/node_modules/${name}/addon.node`)
+  watchDatabases(module, `/app/node_modules/${name}/addon.node`)
   expect([use(module.exports), warnings]).toEqual(['opened', []])
   await using sim = await deployed(project())
   for (const host of ['m0', 'm1']) expect(await sim.call(host, () => use(module.exports))).toBe('opened')

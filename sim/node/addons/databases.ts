@@ -2,10 +2,8 @@
 import { resolve } from 'node:path'
 import { packageOf } from '../../service/guard/caller.ts'
 import { warnOnce } from '../../service/guard/warn.ts'
-import { mainProcess } from '../../service/main-process.ts'
 import { runHandler } from '../../service/owner.ts'
-import { presentNode, replace } from '../answers.ts'
-import { NodeModule } from '../realms.ts'
+import { presentNode } from '../answers.ts'
 
 type Given = readonly unknown[]
 type Callable = (...given: Given) => unknown
@@ -44,16 +42,7 @@ const OPENERS: Readonly<Record<string, Opener>> = {
   },
 }
 
-export function patchNativeDatabases(): void {
-  for (const [file, module] of Object.entries(NodeModule.createRequire(process.execPath).cache))
-    if (file.endsWith('.node') && module !== undefined) watchAddon(module, file)
-  replace(mainProcess, 'dlopen', (original, self, given) => {
-    Reflect.apply(original, self, given)
-    watchAddon(given[0] as NodeJS.Module, String(given[1]))
-  })
-}
-
-export function watchAddon(module: { exports: unknown }, file: string): void {
+export function watchDatabases(module: { exports: unknown }, file: string): void {
   const addon = packageOf(file) ?? file
   for (const [name, opener] of Object.entries(OPENERS)) {
     const exports = Object(module.exports) as object
