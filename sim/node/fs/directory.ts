@@ -89,7 +89,8 @@ class Dir {
     if (callback === undefined) return new Promise((resolve) => resolve(act()))
     if (typeof callback !== 'function') throw invalidType('callback', 'function', callback)
     this.#node.refuseOthers('an open directory')
-    const soon = (then: () => void): unknown => (presentNode() === undefined ? process.nextTick(then) : this.#node.soon(then))
+    const soon = (then: () => void): unknown =>
+      presentNode() === undefined ? process.nextTick(then) : this.#node.soon(then)
     try {
       const result = act()
       soon(() => callback(null, result))

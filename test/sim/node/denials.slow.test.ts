@@ -35,7 +35,11 @@ describe.each([
     'ENOENT',
   ],
   ['a pipe', "await require('events').once(require('net').connect(__dirname + '/none').end('a'), 'close')", 'ENOENT'],
-  ['a pipe', "await require('events').once(require('http').get({ socketPath: __dirname + '/none' }), 'close')", 'ENOENT'],
+  [
+    'a pipe',
+    "await require('events').once(require('http').get({ socketPath: __dirname + '/none' }), 'close')",
+    'ENOENT',
+  ],
   ['the inspector', "new (require('inspector').Session)().connect()", 'ERR_INSPECTOR_NOT_AVAILABLE'],
   ['module customization hooks', "require('module').register('a')", 'ERR_ACCESS_DENIED'],
   ['a MessageChannel', 'new MessageChannel()', 'ERR_ACCESS_DENIED'],

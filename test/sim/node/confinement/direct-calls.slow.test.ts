@@ -176,7 +176,10 @@ describe('A reference from before the simulator was imported', () => {
     const folder = join(project({ 'scratch/kept': 'kept' }), 'scratch')
     await using sim = hosts({ a: () => use(join(folder, 'kept')) })
     await expect(sim.run(100)).rejects.toMatchObject({ code: 'SIMULATION_OUTSIDE' })
-    expect([await fs.promises.readdir(folder), fs.readFileSync(join(folder, 'kept'), 'utf8')]).toEqual([['kept'], 'kept'])
+    expect([await fs.promises.readdir(folder), fs.readFileSync(join(folder, 'kept'), 'utf8')]).toEqual([
+      ['kept'],
+      'kept',
+    ])
   })
 
   it('still reads, and finds that a folder exists', async () => {

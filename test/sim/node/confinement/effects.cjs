@@ -68,7 +68,8 @@ exports.processes = {
 /** Nothing tells the host. */
 exports.classes = {
   'net.Socket': () => once(new net.Socket().connect(target), 'connect'),
-  'a socket that connects later': () => Promise.resolve(target).then(net.Socket.prototype.connect.bind(new net.Socket())),
+  'a socket that connects later': () =>
+    Promise.resolve(target).then(net.Socket.prototype.connect.bind(new net.Socket())),
   'net.Server': () => listen(new net.Server()),
   'dgram.Socket': () => send(new dgram.Socket('udp4')),
   ClientRequest: () => once(new http.ClientRequest(url).end(), 'response'),

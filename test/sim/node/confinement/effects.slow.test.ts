@@ -47,8 +47,20 @@ const inHandler: Way = (effect, _, sim) =>
   new Promise((resolve) => sim.at(sim.now + 7, () => resolve((async () => effect())())))
 
 const REFUSED = /sim\.call\(\)/
-const ON_HOST = { files: /^done$/, connections: /ECONNREFUSED/, sockets: /^done$/, processes: /ENOENT/, classes: REFUSED }
-const AFTER_END = { files: REFUSED, connections: REFUSED, sockets: REFUSED, processes: /sim\.call\(\)|spawnSync .* ENOENT/, classes: REFUSED }
+const ON_HOST = {
+  files: /^done$/,
+  connections: /ECONNREFUSED/,
+  sockets: /^done$/,
+  processes: /ENOENT/,
+  classes: REFUSED,
+}
+const AFTER_END = {
+  files: REFUSED,
+  connections: REFUSED,
+  sockets: REFUSED,
+  processes: /sim\.call\(\)|spawnSync .* ENOENT/,
+  classes: REFUSED,
+}
 
 /** `count` first makes one real contact of each kind, so that any earlier one has arrived. */
 async function realListeners() {
