@@ -2,10 +2,11 @@
 import { fork, type ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { once } from 'node:events'
+import { extname } from 'node:path'
 import type { Order, Report } from './messages.ts'
 
 /** The compiled file, next to this one when both are compiled. */
-const SERVICE = new URL('./service.js', import.meta.url)
+const SERVICE = new URL(`./service${extname(import.meta.filename)}`, import.meta.url)
 
 export interface Started {
   readonly address: string

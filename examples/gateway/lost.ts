@@ -8,6 +8,7 @@ import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { createServer, get, type IncomingMessage, request, type Server } from 'node:http'
 import { type AddressInfo, createServer as createTcpServer } from 'node:net'
+import { extname } from 'node:path'
 import { setTimeout as wait } from 'node:timers/promises'
 import { fileURLToPath } from 'node:url'
 
@@ -39,7 +40,8 @@ async function freePorts(): Promise<Ports> {
 
 function start(program: string, env: Readonly<Record<string, string | number>>): ChildProcess {
   const texts = Object.fromEntries(Object.entries(env).map(([name, value]) => [name, `${value}`]))
-  return spawn(process.execPath, [fileURLToPath(new URL(`${program}.js`, import.meta.url))], { env: { ...process.env, ...texts }, stdio: 'ignore' })
+  const file = fileURLToPath(new URL(program + extname(import.meta.filename), import.meta.url))
+  return spawn(process.execPath, [...process.execArgv, file], { env: { ...process.env, ...texts }, stdio: 'ignore' })
 }
 
 /** The status of the answer; undefined if there is none within ten seconds. */

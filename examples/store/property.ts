@@ -4,7 +4,11 @@
  */
 import 'rollcall/sim/node'
 import assert from 'node:assert/strict'
+import { extname } from 'node:path'
 import type { PropertyOptions } from 'rollcall/sim'
+
+// .ts in a copy of the sources, and .js once they are compiled.
+const extension = extname(import.meta.filename)
 
 async function request(path: unknown): Promise<unknown> {
   const response = await fetch(`http://localhost:8080/${String(path)}`)
@@ -15,8 +19,8 @@ async function request(path: unknown): Promise<unknown> {
 export function storeProperty(BUGS = ''): PropertyOptions<{ readonly invoices: readonly number[] }> {
   const env = { ROLLCALL_SEEDS: 'm0,m1,m2', DATABASE: 'http://db:5000', BUGS }
   return {
-    program: (NAME) => ({ entry: new URL('./server.js', import.meta.url), env: { ...env, NAME } }),
-    backends: { db: { entry: new URL('./database.js', import.meta.url) } },
+    program: (NAME) => ({ entry: new URL(`./server${extension}`, import.meta.url), env: { ...env, NAME } }),
+    backends: { db: { entry: new URL(`./database${extension}`, import.meta.url) } },
     calls: ['login/ada', 'price', 'raise'],
     call: (_exports, path) => request(path),
     invariants: {

@@ -8,8 +8,8 @@ import type { Severity } from './log-line.ts'
 import { applicationLanes } from './lanes.ts'
 import type { Band, Picture, Samples, Seen } from './picture.ts'
 import { momentText } from '../scenario/sentences.ts'
-import { axisBreak, cutTo, fitted, headingWidth, short, text, textWidth } from './svg.ts'
-import { hostsText } from './words.ts'
+import { axisBreak, cutTo, headingWidth, rowLabel, short, text, textWidth } from './svg.ts'
+import { durationText, hostsText } from './words.ts'
 
 /** A row of the drawing, for whoever points at it. */
 export interface Row {
@@ -88,7 +88,7 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
     const guides = band.kind === 'failure' ? [x1 - 1] : [...new Set([x0, ...(band.toMs < endMs ? [x1] : [])])]
     out.push(`<path class="guide ${band.kind}" d="${guides.map((at) => `M${short(at)} ${y + LANE - 4}V${foot}`).join('')}"/>`)
     if (hidden) continue
-    out.push(text(textX, y + 12, band.label, band.kind === 'failure' ? 'label alarm' : 'label'))
+    out.push(text(textX, y + 12, band.label, band.kind === 'failure' ? 'label alarm' : 'label', undefined, band.tooltip))
     out.push(band.toMs > band.fromMs ? `<path class="band ${band.kind}" d="M${short(x0)} ${y + LANE - 4}H${short(x1)}"/>`
       : `<circle class="${band.kind}" cx="${short(Math.min(x0, width - 3))}" cy="${y + LANE - 4}" r="3"/>`)
   }
@@ -103,7 +103,7 @@ export function drawn(picture: Picture, samples: Samples, traffic: readonly numb
       out.push(`<path class="truth ${kind}" d="M${short(x(fromMs))} ${short(y + (height - 1) / 2)}H${short(x(toMs))}"/>`)
     }
   }
-  out.push(...texts.map(({ y, words, kind }) => (kind === 'head' ? text(left, y, words, 'head') : text(left - 7, y, words, kind, 'end'))))
+  out.push(...texts.map(({ y, words, kind }) => (kind === 'head' ? text(left, y, words, 'head') : rowLabel(left - 7, y, words, kind))))
   out.push(...delays(picture, samples, rows, x))
   for (const { from, to } of scale.stretches.filter(({ isCut }) => isCut)) {
     // Not a fill, which would look like a state of the members.
@@ -197,7 +197,7 @@ function rowsOf({ hosts, bands, events, indirect, panels, headings, memberless, 
   let y = top
   const add = (panel: number, members: readonly number[], height: number, words?: string): void => {
     rows.push({ y, height, panel, members })
-    if (words !== undefined) texts.push({ y: y + height / 2 + 3.5, words: fitted(words), kind: members.length > 1 ? 'soft' : 'name' })
+    if (words !== undefined) texts.push({ y: y + height / 2 + 3.5, words, kind: members.length > 1 ? 'soft' : 'name' })
     y += height
   }
   const nameOf = (host: number | undefined): string => hosts[host ?? 0]?.name ?? ''
@@ -316,6 +316,8 @@ const MOST_SPEAKERS = 8
 const MOST_LINES = 10
 const SPOKEN_LINES = 24
 const LINE = 14
+/** The room in which the beginning of a log line still says something. */
+const SHORT_LABEL_WIDTH = 140
 
 /**
  * A row for each service that said something, lost something or asked another: a mark for each time, with its words where there is room. Of
@@ -336,11 +338,11 @@ function saidBy({ said, losses, requests, hosts }: Picture, x: (ms: number) => n
   let y = top + 30
   for (const speaker of speakers) {
     const lines = spoken(speaker, x, width, Math.min(MOST_LINES, Math.floor(SPOKEN_LINES / speakers.length)))
-    out.push(text(x(0) - 7, y + 11.5, fitted(hosts[speaker.host]?.name ?? ''), 'name', 'end'))
+    out.push(rowLabel(x(0) - 7, y + 11.5, hosts[speaker.host]?.name ?? ''))
     // The most important marks are drawn last, on top.
-    for (const { line, at, isLoss, severity, words, from } of lines.toReversed()) {
+    for (const { line, at, isLoss, severity, words, whole, isBefore } of lines.toReversed()) {
       const emphasis = severity === 'normal' ? '' : ` ${severity}`
-      out.push(`<path class="said${isLoss ? ' lost' : emphasis}" d="M${Math.round(at)} ${y + LINE * line + 2}v10"/>`, words === '' ? '' : text(from, y + LINE * line + 11, words, isLoss ? 'label loss' : `soft${emphasis}`))
+      out.push(`<path class="said${isLoss ? ' lost' : emphasis}" d="M${Math.round(at)} ${y + LINE * line + 2}v10"/>`, words === '' ? '' : text(isBefore ? at - 5 : at + 5, y + LINE * line + 11, words, isLoss ? 'label loss' : `soft${emphasis}`, isBefore ? 'end' : undefined, whole))
     }
     // Requests alone are on the line of the name.
     y += LINE * Math.max(0.5, ...lines.map(({ line }) => line + 1))
@@ -367,8 +369,9 @@ interface Spoken {
   readonly severity: Severity
   /** Empty if there is no room for them. */
   readonly words: string
-  /** Where the words begin. */
-  readonly from: number
+  readonly whole: string
+  /** Whether the words end at the mark. */
+  readonly isBefore: boolean
 }
 
 function rankOf({ severity = 'normal' }: Said): number {
@@ -395,15 +398,21 @@ function spoken({ said, losses }: { readonly said: readonly Said[]; readonly los
   }).reverse()
   return [...losses, ...visible.sort((one, other) => rankOf(other) - rankOf(one))].map((one, index): Spoken => {
     const { severity = 'normal' } = one
-    const [at, isLoss, whole] = [x(one.atMs), index < losses.length, textWidth(one.words)]
-    const before = severity === 'normal' ? '' : cutTo(one.words, at - x(0) - 8)
-    // Behind the mark, or before it, or as much as there is room for at the end.
-    for (const [words, from] of [[one.words, at + 5], [one.words, at - 5 - whole], [cutTo(one.words, width - at - 8), at + 5], [before, at - 5 - textWidth(before)]] as const) {
-      const line = words === '' ? undefined : place(Math.min(at - 2, from), Math.max(at + 2, from + textWidth(words) + 4))
-      if (line !== undefined) return { line, at, isLoss, severity, words, from }
+    const [at, isLoss, whole] = [x(one.atMs), index < losses.length, one.words]
+    const after = [cutTo(whole, width - at - 8), false] as const
+    // A long label before its mark seems to belong to an earlier time. So it states its own, and only the gravest may be very long.
+    const dated = textWidth(whole) <= SHORT_LABEL_WIDTH ? whole : `at ${durationText(one.atMs)}: ${whole}`
+    const isGrave = isLoss || severity === 'error'
+    const before = [cutTo(dated, Math.min(at - x(0) - 8, isGrave ? Infinity : 3 * SHORT_LABEL_WIDTH)), true] as const
+    const prefersAfter = after[0] === whole || (before[0] !== dated && width - at >= (isGrave ? at - x(0) : SHORT_LABEL_WIDTH))
+    for (const [words, isBefore] of prefersAfter ? [after, before] : [before, after]) {
+      if (isBefore && words !== dated && textWidth(words) < SHORT_LABEL_WIDTH) continue
+      const from = isBefore ? at - 5 - textWidth(words) : at + 5
+      const line = words === '' ? undefined : place(Math.min(at - 2, from), isBefore ? Math.min(width, at + 2) : from + textWidth(words) + 4)
+      if (line !== undefined) return { line, at, isLoss, severity, words, whole, isBefore }
     }
     // In a flood, the marks without room get a line of their own and do not strike through words.
-    return { line: place(at - 2, Math.min(width, at + 2)) ?? most, at, isLoss, severity, words: '', from: at }
+    return { line: place(at - 2, Math.min(width, at + 2)) ?? most, at, isLoss, severity, words: '', whole, isBefore: false }
   })
 }
 

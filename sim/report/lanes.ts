@@ -1,7 +1,7 @@
 /** Draws the application: a lane per lease with a row per holder, and a row of marks per host and kind. */
 import type { Mark, MarkKind, Term } from './application.ts'
 import type { Picture } from './picture.ts'
-import { cutTo, fitted, headingWidth, short, text, textWidth } from './svg.ts'
+import { cutTo, headingWidth, rowLabel, short, text, textWidth } from './svg.ts'
 
 const ROW = 17
 const CAPTION = 15
@@ -53,7 +53,7 @@ export function applicationLanes(picture: Picture, x: Scale, width: number, top:
   let y = top
   const heading = (title: string, key: string): void => {
     const keyX = x(0) + headingWidth(title)
-    out.push(text(x(0), y + 21, cutTo(title, width - x(0)), 'head'))
+    out.push(text(x(0), y + 21, cutTo(title, width - x(0)), 'head', undefined, title))
     if (keyX + 0.85 * textWidth(key) <= width) out.push(text(keyX, y + 21, key, 'soft'))
     y += 28
   }
@@ -66,7 +66,7 @@ export function applicationLanes(picture: Picture, x: Scale, width: number, top:
     const all = latestFirst(items.map(({ host }) => host))
     heading(all.length > MOST_ROWS ? `${title}; ${all.length - MOST_ROWS} more hosts` : title, key)
     for (const host of all.slice(0, MOST_ROWS).sort((one, other) => one - other)) {
-      out.push(text(x(0) - 7, y + 11.5, fitted(hosts[host]?.name ?? ''), 'name', 'end'))
+      out.push(rowLabel(x(0) - 7, y + 11.5, hosts[host]?.name ?? ''))
       const row = draw(items.filter((item) => item.host === host))
       y += row.height
       out.push(row.svg, `<path class="under" d="M${short(x(0))} ${y - 1}H${width}"/>`)
@@ -156,7 +156,7 @@ class Labels {
       this.#items.every((other) => !overlap(other, [start, start + wide]) || overlap(other, item))
     const place = (start: number, taken: Span[], y: number): void => {
       taken.push([start - SPACING, start + wide + SPACING])
-      this.svg += start < from ? text(start + wide, y, words, 'label', 'end') : text(start, y, words, 'label')
+      this.svg += start < from ? text(start + wide, y, words, 'label', 'end', whole) : text(start, y, words, 'label', undefined, whole)
     }
     const inside = wide + 4 <= to - from ? [from + 4] : []
     const beside = [...inside, to + 4, from - 6 - wide].find((start) => isFree(start, this.#beside) && isClear(start))

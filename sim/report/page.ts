@@ -59,6 +59,10 @@ interface Pointed {
   readonly clientX: number
   readonly clientY: number
   readonly key: string
+  readonly altKey: boolean
+  readonly ctrlKey: boolean
+  readonly metaKey: boolean
+  readonly target: Part
   preventDefault(): void
 }
 interface Part {
@@ -71,7 +75,9 @@ interface Part {
   readonly style: Record<string, string>
   readonly classList: { toggle(name: string, on: boolean): void }
   onclick: (() => void) | null
+  readonly dataset: { readonly ms?: string }
   focus(): void
+  closest(selector: string): Part | null
   querySelector(selector: string): Part
   getBoundingClientRect(): Box
   getContext(kind: '2d'): Canvas
@@ -83,9 +89,11 @@ interface Part {
 interface Browser {
   readonly document: { readonly documentElement: Part; querySelector(selector: string): Part; createElement(name: string): Part }
   readonly devicePixelRatio: number
+  readonly innerHeight: number
   getComputedStyle(part: Part): { getPropertyValue(name: string): string }
+  scrollBy(x: number, y: number): void
   matchMedia(query: string): Part
-  addEventListener(name: string, then: () => void): void
+  addEventListener(name: string, then: (event: Pointed) => void): void
 }
 
 export function page(browser: Browser, data: PageData, View: typeof Views, Scale: typeof TimeScale): void {
@@ -120,7 +128,7 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
 
   // Why something happened: who heard it from whom, back to the one that found out by itself.
 
-  const why = (index: number): readonly string[] => {
+  const why = (index: number): { readonly lines: readonly string[]; readonly beganMs: number } => {
     const lines: string[] = []
     const seen = new Set<number>()
     for (let at = index; !seen.has(at) && lines.length < 12;) {
@@ -147,11 +155,11 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       else if (by === -2) lines.push(`${time}: ${who} sent to ${whom}, whose machine replied with ICMP port unreachable.`)
       else lines.push(`${time}: ${who} did so ${by === -1 ? 'by a timer' : 'at a command, or as it started'}.`)
     }
-    return lines
+    return { lines, beganMs: events[Math.min(...seen)]?.atMs ?? 0 }
   }
 
-  /** What somebody who knows all would say of a member then. */
-  const truth = (observer: number, subject: number, ms: number): string => {
+  /** What somebody who knows all would say of the subject of a change, whose first cause was at `beganMs`. */
+  const truth = ({ observer, subject, kind, atMs: ms }: Event, beganMs: number): string => {
     const name = nameOf(subject)
     const own = bands.find((band) => (band.kind === 'down' || band.kind === 'still') && band.hosts.includes(subject) && band.fromMs <= ms && ms <= band.toMs)
     const fact = facts.findLast(({ fromMs }) => fromMs <= ms)
@@ -159,8 +167,14 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     if (own !== undefined) return `In fact, ${name} ran, but was ${own.what} since ${seconds(own.fromMs)}.`
     const state = events.findLast((one) => one.observer === subject && one.kind >= START && one.atMs <= ms)
     if (state?.kind === MEMBERLESS) return `In fact, the program of ${name} ran without a member.`
+    const listedMs = events.findLast((one) => one.kind === JOIN && one.observer === observer && one.subject === subject && one.atMs < ms)?.atMs ?? ms
+    if (kind !== JOIN && state?.kind === START && state.atMs > listedMs) return `In fact, ${name} had restarted at ${seconds(state.atMs)}.`
+    if (kind === LEFT) return `In fact, ${name} had announced its leave.`
     if (fact !== undefined && fact.sides[observer] !== fact.sides[subject]) return `In fact, ${name} ran, but the network was split between the two.`
-    return `In fact, ${name} ran and could be reached.`
+    // The record has no packets, so it cannot say that a member was reachable.
+    const faults = bands.filter((band) => ['split', 'link', 'still'].includes(band.kind) && band.fromMs <= ms && band.toMs >= beganMs).map(({ label }) => label)
+    const more = faults.length > 3 ? ` and ${faults.length - 3} more` : ''
+    return `The process of ${name} was running.${faults.length === 0 ? '' : ` Faults meanwhile: ${faults.slice(0, 3).join('; ')}${more}.`}`
   }
 
   // The moment.
@@ -169,6 +183,9 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
   let nowMs = data.shownMs
   let pinned = false
   let chosen: number | undefined
+  /** Where in the window it was clicked. */
+  let chosenY = 0
+  let logLine: Part | undefined
 
   const colour = (name: string): string => browser.getComputedStyle(document.documentElement).getPropertyValue(`--${name}`)
 
@@ -244,13 +261,22 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     if (chosen === undefined || event === undefined) return box.replaceChildren()
     const [title, list, end] = [document.createElement('h3'), document.createElement('ol'), document.createElement('p')]
     title.textContent = `Why was ${nameOf(event.subject)} ${VERBS[event.kind]} by ${nameOf(event.observer)}?`
-    for (const line of why(chosen)) {
+    const { lines, beganMs } = why(chosen)
+    for (const line of lines) {
       const item = document.createElement('li')
       item.textContent = line
       list.append(item)
     }
-    end.textContent = truth(event.observer, event.subject, event.atMs)
-    box.replaceChildren(title, list, end)
+    end.textContent = truth(event, beganMs)
+    const close = document.createElement('button')
+    close.setAttribute('aria-label', 'Close')
+    close.onclick = () => moveTo(nowMs, false)
+    box.replaceChildren(close, title, list, end)
+    // If its place is out of view, it floats in the half of the window that was not clicked.
+    box.classList.toggle('floating', false)
+    const { top, height } = box.getBoundingClientRect()
+    box.classList.toggle('floating', top < 0 || top + height > browser.innerHeight)
+    box.classList.toggle('high', chosenY > browser.innerHeight / 2)
   }
 
   /** The latest changes, with all that say the same of one member as one; a click tells why the last of its observers said so. */
@@ -270,9 +296,8 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
       button.setAttribute('aria-pressed', String(chosen === index))
       button.setAttribute('data-index', String(index))
       button.onclick = () => {
-        chosen = chosen === index ? undefined : index
-        pinned = true
-        draw()
+        chosenY = button.getBoundingClientRect().top
+        moveTo(nowMs, true, chosen === index ? undefined : index)
         // The buttons are new ones.
         find(`#changes [data-index="${index}"]`).focus()
       }
@@ -356,6 +381,12 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
 
   // Pointer and keys.
 
+  const moveTo = (ms: number, isPinned: boolean, change?: number): void => {
+    ;[nowMs, pinned, chosen] = [ms, isPinned, change]
+    logLine?.setAttribute('aria-current', 'false')
+    draw()
+  }
+
   for (const [name, { left, width, height, rows }] of Object.entries(data.drawings)) {
     const plot = find(`.plot.${name}`)
     const tip = plot.querySelector('.tip')
@@ -384,42 +415,48 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     plot.addEventListener('pointerleave', () => void (tip.hidden = true))
     plot.addEventListener('click', (event) => {
       const { ms, row } = pointed(event)
-      pinned = true
-      nowMs = ms
-      chosen = undefined
+      chosenY = event.clientY
+      let nearest: number | undefined
       // The change of this row that is nearest, within a few pixels; otherwise the one that made it what it is there.
       const nearMs = scale.ms(scale.at(ms) + 8 / (width - left)) - ms
       let leastMs = Infinity
       if (row !== undefined) events.forEach((one, index) => {
-        const awayMs = one.atMs > ms + nearMs ? Infinity : Math.abs(one.atMs - ms)
-        if (one.kind >= (START as number) || awayMs > leastMs || !row.members.includes(one.subject) || panels[row.panel]?.includes(one.observer) !== true) return
+        const awayMs = Math.abs(one.atMs - ms)
+        if (one.kind >= (START as number) || one.atMs > ms + nearMs || awayMs > leastMs || !row.members.includes(one.subject) || panels[row.panel]?.includes(one.observer) !== true) return
         leastMs = awayMs
-        chosen = index
+        nearest = index
       })
-      if (chosen !== undefined && leastMs <= nearMs) nowMs = events[chosen]?.atMs ?? ms
-      draw()
+      if (nearest === undefined) moveTo(ms, !pinned)
+      else moveTo(leastMs <= nearMs ? (events[nearest]?.atMs ?? ms) : ms, true, nearest)
     })
-    plot.addEventListener('dblclick', () => {
-      pinned = false
-      chosen = undefined
-      draw()
-    })
-    plot.addEventListener('keydown', (event) => {
-      // Changes that follow one another closely are one press of the key.
-      const [earlier, later] = [scale.at(nowMs) - 1 / 400, scale.at(nowMs) + 1 / 400]
-      const moments = [0, ...events.map(({ atMs }) => atMs), ...facts.map(({ fromMs }) => fromMs), ...[...data.said, ...data.marks].map(({ atMs }) => atMs), ...data.terms.map(({ fromMs }) => fromMs), ...[...data.busy, ...data.indirect].flatMap(({ fromMs, toMs }) => [fromMs, Math.min(toMs, endMs)]), endMs].sort((one, other) => one - other)
-      const moves: Readonly<Record<string, () => number | undefined>> = {
-        ArrowRight: () => moments.find((ms) => scale.at(ms) >= later), ArrowLeft: () => moments.findLast((ms) => scale.at(ms) <= earlier), Home: () => 0, End: () => endMs,
-      }
-      const move = moves[event.key]
-      if (move === undefined && event.key !== 'Escape') return
-      event.preventDefault()
-      pinned = move !== undefined
-      nowMs = move?.() ?? nowMs
-      chosen = undefined
-      draw()
-    })
+    plot.addEventListener('dblclick', () => moveTo(nowMs, false))
   }
+  document.documentElement.addEventListener('keydown', (event) => {
+    const { key, target } = event
+    if (event.altKey || event.ctrlKey || event.metaKey || target.closest('#log-lines, .filters') !== null) return
+    // Elsewhere these two scroll the page.
+    if ((key === 'Home' || key === 'End') && target.closest('.plot') === null) return
+    // Changes that follow one another closely are one press of the key.
+    const [earlier, later] = [scale.at(nowMs) - 1 / 400, scale.at(nowMs) + 1 / 400]
+    const moments = [0, ...events.map(({ atMs }) => atMs), ...facts.map(({ fromMs }) => fromMs), ...[...data.said, ...data.marks].map(({ atMs }) => atMs), ...data.terms.map(({ fromMs }) => fromMs), ...[...data.busy, ...data.indirect].flatMap(({ fromMs, toMs }) => [fromMs, Math.min(toMs, endMs)]), endMs].sort((one, other) => one - other)
+    const moves: Readonly<Record<string, () => number | undefined>> = {
+      ArrowRight: () => moments.find((ms) => scale.at(ms) >= later), ArrowLeft: () => moments.findLast((ms) => scale.at(ms) <= earlier), Home: () => 0, End: () => endMs,
+    }
+    const move = moves[key]
+    if (move === undefined && key !== 'Escape') return
+    event.preventDefault()
+    moveTo(move?.() ?? nowMs, move !== undefined)
+  })
+  document.documentElement.addEventListener('click', ({ target }) => {
+    const line = target.closest('#log-lines > *')
+    if (line === null) return
+    const { top } = line.getBoundingClientRect()
+    moveTo(Number(line.dataset.ms), true)
+    // The side panel has another height now, which must not move the line away from the pointer.
+    browser.scrollBy(0, line.getBoundingClientRect().top - top)
+    line.setAttribute('aria-current', 'time')
+    logLine = line
+  })
   browser.matchMedia('(prefers-color-scheme: dark)').addEventListener('change', draw)
   browser.addEventListener('resize', draw)
   draw()

@@ -12,8 +12,15 @@ export function cutTo(words: string, room: number): string {
           .join('')}…`
 }
 
-export function text(x: number, y: number, words: string, name: string, anchor?: 'end' | 'middle'): string {
-  return `<text x="${short(x)}" y="${short(y)}" class="${name}"${anchor === undefined ? '' : ` text-anchor="${anchor}"`}>${escaped(words)}</text>`
+/** `whole` becomes a tooltip if it differs from `words`. */
+export function text(x: number, y: number, words: string, name: string, anchor?: 'end' | 'middle', whole: string = words): string {
+  const label = `<text x="${short(x)}" y="${short(y)}" class="${name}"${anchor === undefined ? '' : ` text-anchor="${anchor}"`}>${escaped(words)}</text>`
+  return whole === words ? label : `<g><title>${escaped(whole)}</title>${label}</g>`
+}
+
+/** The name of a row, which ends at `x`. */
+export function rowLabel(x: number, y: number, words: string, name: string = 'name'): string {
+  return text(x, y, fitted(words), name, 'end', words)
 }
 
 /** Two zigzag lines, the usual sign for a break in an axis. */

@@ -1,11 +1,11 @@
 /** The report of a run as people see it: in Debian's Chromium, which `.ci/run release` installs. */
-import { mkdtempSync, rmSync, statSync } from 'node:fs'
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import { afterAll, beforeAll, describe, expect, it } from 'vitest'
 import { Simulation } from '../../../sim/index.ts'
-import { Chromium, type Look } from './chromium.ts'
+import { Chromium, LAPTOP, type Look } from './chromium.ts'
 import { failureOf, pausedHolder } from './planted.ts'
 
 const LOOKS: readonly Look[] = ([1280, 760, 400] as const).flatMap((width) => (['light', 'dark'] as const).map((scheme) => ({ width, scheme })))
@@ -27,6 +27,15 @@ afterAll(async () => {
   await chromium[Symbol.asyncDispose]()
   rmSync(folder, { recursive: true })
 })
+
+async function show(sim: Pick<Simulation, 'report'>, look: Look = LAPTOP): Promise<void> {
+  const shown = join(folder, 'shown.html')
+  await sim.report(shown)
+  await chromium.open(shown, look)
+}
+
+const shownMs = (): Promise<number> => chromium.evaluate(`Number(document.querySelector('.plot').ariaValueNow)`)
+const isPinned = (): Promise<boolean> => chromium.evaluate(`document.querySelector('.pinned') !== null`)
 
 describe('In a browser, a report', { timeout: 60_000 }, () => {
   it('names the broken links of a partial partition, and fills their cells in the matrix', async () => {
@@ -50,7 +59,6 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     expect(await look()).toEqual({ isFilled: true, now: expect.stringContaining('No direct link from m0 to m1; from m1 to m0.') })
     await browser.press('Home', 36)
     expect(await look()).toEqual({ isFilled: false, now: expect.not.stringContaining('No direct link') })
-    expect(browser.exceptions).toEqual([])
   })
 
   it.each([1280, 400])('labels every row and column of the matrix with the end of its name, %i px wide', async (width) => {
@@ -69,7 +77,6 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     })()`)
     const shown = [...members.slice(0, 4), 'storefro…-x2k4p', 'storefro…-q8z7w']
     expect(labels).toEqual(shown.flatMap((label) => [label, label]))
-    expect(browser.exceptions).toEqual([])
   })
 
   it.each(LOOKS)('is drawn $width px wide in $scheme, all of it fits, and nothing else is asked for', async (look) => {
@@ -81,7 +88,6 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     })`)
     expect(seen).toEqual({ plots: 1, overflow: expect.any(Number), now: expect.stringContaining('m3') })
     expect((seen as { overflow: number }).overflow).toBeLessThanOrEqual(0)
-    expect(chromium.exceptions).toEqual([])
     expect([...new Set(chromium.requests)]).toEqual([pathToFileURL(file).href])
   })
 
@@ -108,9 +114,8 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await sim.report(failed)
     await chromium.open(failed, { width: 1280, scheme: 'light' })
     const aside = await chromium.evaluate<string>(`document.querySelector('aside').innerText`)
-    expect(aside).toMatch(new RegExp(`^Failed: not always: the holder stays.*${second} holds lease "billing"`, 's'))
+    expect(aside).toMatch(new RegExp(`^Failed: the invariant "the holder stays" did not hold.*${second} holds lease "billing"`, 's'))
     expect(aside).not.toMatch(/correct|up to date/)
-    expect(chromium.exceptions).toEqual([])
   })
 
   it('shows the moment under the pointer, stays at one that was clicked, and lets go at Esc', async () => {
@@ -231,7 +236,6 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
 
     expect(await chromium.evaluate('[document.images.length, document.scripts.length]')).toEqual([0, 1])
     expect(await chromium.evaluate('document.documentElement.scrollWidth - innerWidth')).toBeLessThanOrEqual(0)
-    expect(chromium.exceptions).toEqual([])
   })
 
   it('starts at the end of a long log, and shows the rest on demand', async () => {
@@ -252,6 +256,98 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     expect(await first()).toMatch(/line 1$/)
   })
 
+  it.each([
+    '<script>console.error("planted")</script>', '<script>Promise.reject("planted")</script>', '<script>class { planted</script>', '<script src="planted.js"></script>',
+  ])('fails its test with %s', async (markup) => {
+    const broken = join(folder, 'broken.html')
+    writeFileSync(broken, readFileSync(file, 'utf8').replace('<header>', `${markup}<header>`))
+    await expect(chromium.open(broken, LAPTOP)).rejects.toThrow('console has errors')
+  })
+
+  it.each([1366, 1000, 400])('explains a click without scrolling or covering it, below a long failure, %i px wide', async (width) => {
+    const members = ['x2k4p', 'q8z7w', 'b5n6m'].map((suffix) => `storefront-7d9f8b6c5-${suffix}`)
+    await using sim = new Simulation({ seed: 1, members, service: ({ log }) => void log('a long line '.repeat(30)) })
+    await sim.run(3170)
+    sim.vanish(members[2])
+    await sim.run(21_300)
+    sim.always('never', () => {
+      throw new Error('a reason\n'.repeat(7))
+    })
+    await failureOf(sim)
+    await show(sim, { ...LAPTOP, width })
+    await chromium.clickOn('#changes button')
+    expect(await chromium.visibleText('#why')).toMatch(/^Why was \S+b5n6m declared failed.*vanished/)
+    expect(await chromium.visibleText('#changes [aria-pressed=true]')).toContain('declared failed')
+    await chromium.clickOn('#why button')
+    expect(await chromium.visibleText('#why')).toBeNull()
+    await chromium.evaluate('scrollTo(0, 0)')
+    await chromium.clickOn(`.plot.${width === 400 ? 'narrow' : 'wide'} .truth`)
+    expect(await chromium.visibleText('#why')).toMatch(/^Why was \S+b5n6m /)
+  })
+
+  it('takes the arrows in a fresh page, and Esc after a click on a listed change', async () => {
+    await chromium.open(file, LAPTOP)
+    const first = await shownMs()
+    await chromium.press('ArrowLeft', 37)
+    const earlier = await shownMs()
+    expect(earlier).toBeLessThan(first)
+    await chromium.clickOn('#changes button')
+    await chromium.press('Escape', 27)
+    expect([await chromium.visibleText('#why'), await isPinned()]).toEqual([null, false])
+    await chromium.press('Home', 36)
+    await chromium.evaluate(`document.body.dispatchEvent(new KeyboardEvent('keydown', { key: 'ArrowLeft', altKey: true, bubbles: true }))`)
+    expect(await shownMs()).toBe(earlier)
+    await chromium.press('ArrowRight', 39)
+    expect(await shownMs()).toBeGreaterThan(earlier)
+  })
+
+  it('releases the time at a second click on empty space', async () => {
+    await chromium.open(file, LAPTOP)
+    for (const expected of [true, false]) {
+      await chromium.clickOn('.plot.wide .traffic')
+      expect(await isPinned()).toBe(expected)
+    }
+  })
+
+  it('goes to the time of a clicked log line, and leaves the keys to the log and its filters', async () => {
+    await using sim = new Simulation({ seed: 1, members: 2, service: ({ log }) => ({ log }) })
+    for (const line of ['plain', '{"level":50,"msg":"structured"}']) {
+      await sim.run(1370.1234)
+      await sim.call('m1', ({ log }) => log(line))
+    }
+    await sim.run(2100)
+    await show(sim)
+    for (const [selector, ms, text] of [['summary', 2740, 'ERROR structured'], ['p', 1370, 'plain']]) {
+      await chromium.clickOn(`#log-lines ${selector}`)
+      expect(await shownMs()).toBe(ms)
+      expect(await chromium.evaluate(`document.querySelector('#said p').textContent`)).toContain(text)
+      expect(await chromium.evaluate(`[...document.querySelectorAll('[aria-current=time]')].map((line) => line.textContent)`)).toEqual([expect.stringContaining(text)])
+    }
+    for (const id of ['log-lines', 'log-text', 'log-host']) {
+      await chromium.evaluate(`document.getElementById('${id}').focus()`)
+      await chromium.press('ArrowLeft', 37)
+      await chromium.press('Escape', 27)
+      expect([await shownMs(), await isPinned()]).toEqual([1370, true])
+    }
+  })
+
+  it.each([
+    ['total loss', (sim) => sim.network({ loss: 1 }), 'declared failed', /m1 was running\. Faults meanwhile: every link loses 100/],
+    ['a leave', (sim) => void sim.leave('m1'), 'marked as left', /In fact, m1 had (?:announced its leave|left at 3\.2 s)\.$/],
+    ['a restart', (sim) => sim.restart('m1'), '(?:marked as replaced|declared failed)', /In fact, m1 had restarted at 3\.2 s\.$/],
+    ['a partition', (sim) => sim.partition(['m1']), 'declared failed', /the network was split between the two\.$/],
+  ])('says what really happened to a member after %s', async (_, fault, change, truth) => {
+    await using sim = new Simulation({ seed: 1, members: 2, warm: true })
+    await sim.run(3170)
+    fault(sim)
+    await sim.run(61_300)
+    await show(sim)
+    await chromium.evaluate(`document.querySelector('.plot.wide').focus()`)
+    await chromium.press('End', 35)
+    await chromium.evaluate(`[...document.querySelectorAll('#changes button')].find((button) => /m1 ${change}/.test(button.textContent)).click()`)
+    expect(await chromium.visibleText('#why')).toMatch(truth)
+  })
+
   it('of 50 members and ten minutes takes less than 1 MB', async () => {
     await using sim = new Simulation({ seed: 1, members: 50, network: { loss: 0.02 }, checks: false })
     await sim.run(60_000)
@@ -263,7 +359,6 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await sim.report(long)
     expect(statSync(long).size).toBeLessThan(1_000_000)
     await chromium.open(long, { width: 1280, scheme: 'light' })
-    expect(chromium.exceptions).toEqual([])
   })
 
   it('of 200 members that were parted takes less than 1 MB, and is drawn too', { timeout: 300_000 }, async () => {
@@ -275,6 +370,5 @@ describe('In a browser, a report', { timeout: 60_000 }, () => {
     await sim.report(large)
     expect(statSync(large).size).toBeLessThan(1_000_000)
     await chromium.open(large, { width: 1280, scheme: 'light' })
-    expect(chromium.exceptions).toEqual([])
   })
 })

@@ -1,0 +1,62 @@
+/** Reduces each logged error to its first line, so that its stack does not crowd the timeline. */
+import type { LogLine } from './log.ts'
+
+const FRAME = /^\s+at .*(?:[^\d\s]\d*:\d+:\d+\)?|<anonymous>\)?|\((?:native|index \d+)\)|\]:0x[\da-f]+\)?)(?:,| \{)?$/
+const OMITTED_FRAMES = /^\s+\.\.\. \d+ lines matching cause stack trace/
+/** As in `failed: TypeError: x` and `AssertionError [ERR_ASSERTION]: x`. */
+const HEADING = /(?:error|exception|warning|trace)\w*(?: \[\w+\])?(?::|$)/i
+/** How Node prints an error that has fields but no frames. */
+const STACKLESS = /\[\w*Error\b.*\] \{$/
+
+/** What a host has written to one stream at one time. */
+interface Burst {
+  readonly atMs: number
+  /** The lines since the heading of an error. They are the rest of its message if a frame follows. */
+  message?: LogLine[] | undefined
+  /** While the fields of an error are printed: their indentation, or 0 before the first. */
+  fieldsIndent?: number | undefined
+}
+
+export function withoutErrorDetails(lines: readonly LogLine[]): LogLine[] {
+  /** By host and stream. */
+  const bursts = new Map<string, Burst>()
+  const details = new Set(
+    lines.flatMap((line) => {
+      if (line.warningCode !== undefined) return []
+      const key = `${line.host} ${line.isStderr}`
+      const last = bursts.get(key)
+      const burst = last?.atMs === line.atMs ? last : { atMs: line.atMs }
+      bursts.set(key, burst)
+      return advance(burst, line)
+    }),
+  )
+  return lines.filter((line) => !details.has(line))
+}
+
+/** For a message that holds a whole stack, as that of a JSON logger may. */
+export function withoutStack(message: string): string {
+  const [first = '', ...rest] = message.trimStart().split('\n')
+  return rest.some((line) => FRAME.test(line)) ? first : message
+}
+
+/** Returns the lines that this one shows to be details of an error. */
+function advance(burst: Burst, line: LogLine): readonly LogLine[] {
+  const { text } = line
+  if (burst.fieldsIndent !== undefined) {
+    const indent = text.length - text.trimStart().length
+    burst.fieldsIndent ||= Math.max(1, indent)
+    if (indent >= burst.fieldsIndent) return [line]
+    burst.fieldsIndent = undefined
+    if (/^\s*\},?$/.test(text)) return [line]
+  }
+  if (FRAME.test(text) || OMITTED_FRAMES.test(text)) {
+    const { message = [] } = burst
+    burst.message = undefined
+    if (text.endsWith('{')) burst.fieldsIndent = 0
+    return [...message, line]
+  }
+  if (STACKLESS.test(text)) burst.fieldsIndent = 0
+  if (HEADING.test(text)) burst.message = []
+  else burst.message?.push(line)
+  return []
+}
