@@ -10,6 +10,8 @@ import { DISCOVERY } from '../play/checks/program-convergence.ts'
 import type { History } from '../report/history.ts'
 import { shortened } from '../report/words.ts'
 import type { PlayFailure, PlayReport } from '../play/report.ts'
+import { actionOf } from '../scenario/actions.ts'
+import { isFailoverKind } from '../scenario/constraints.ts'
 import { needsFinalHeal } from '../scenario/final-heal.ts'
 import { hostsOf, type Scenario } from '../scenario/scenario.ts'
 import { enumerated, linkFaultNouns, onlyBeginsQuiet, scenarioLines } from '../scenario/sentences.ts'
@@ -98,6 +100,7 @@ export function runLines(run: Run, chart: readonly string[], width: number): rea
   const [opening = ''] = sentencesOf(scenario, run.output !== undefined)
   const counts = Object.entries(faults).map(([kind, times]) => `${kind} (${counted(times, unitOf(kind as FaultKind))})`)
   if (hasSlowService(scenario)) counts.push('slow-service')
+  counts.push(...new Set(scenario.steps.map(actionOf).filter(isFailoverKind)))
   const convergence = convergedAfterMs === undefined ? `not within the bound of ${duration(boundMs)}`
     : `${duration(convergedAfterMs)} after the last fault, ${Number((100 * ratio).toPrecision(2))}% of the bound of ${duration(boundMs)}`
   const paragraphs = [

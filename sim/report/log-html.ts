@@ -41,7 +41,7 @@ function rowHtml(line: LogLine, nameHtml: string): string {
   const shown = abridged(message || otherFields(parsed, text), ROW_CHARACTERS)
   const time = `${(atMs / 1000).toFixed(3).padStart(8)} s`
   const row = `${time}  ${nameHtml}: ${label === '' ? '' : `<b>${escaped(label)}</b> `}${escapedContent(shown)}`
-  const attributes = `${severity === 'normal' ? '' : ` class="${severity}"`} data-host="${host}" data-ms="${atMs}"`
+  const attributes = ` data-ms="${atMs}"${severity === 'normal' ? '' : ` class="${severity}"`} data-host="${host}"`
   if (fields === undefined && shown === message) return `<p${attributes}>${row}</p>`
   const whole = fields === undefined ? message : [text, stackIn(fields) ?? []].flat().join('\n\n')
   return `<details${attributes}><summary>${row}</summary><pre>${escapedContent(whole)}</pre></details>`

@@ -35,7 +35,7 @@ describe('The report', () => {
       expect.stringContaining('starting'),
       ...warnings.map(
         ({ atMs, code, message }) =>
-          `<p class="warning" data-host="2">${(atMs / 1000).toFixed(3).padStart(8)} s  ${strict}: <b>${code}</b> ${escapedContent(message)}</p>`,
+          `<p data-ms="${atMs}" class="warning" data-host="2">${(atMs / 1000).toFixed(3).padStart(8)} s  ${strict}: <b>${code}</b> ${escapedContent(message)}</p>`,
       ),
       expect.stringContaining('lists nobody'),
     ])
