@@ -18,11 +18,11 @@ import { importDefault, type Refusal } from './user-module.ts'
 /** The second argument of `checkProperty`, after a module. All but `workers` override what the module exports. */
 export interface PropertyModuleOptions extends Pick<
   PropertyOptions,
-  'runs' | 'seed' | 'timeLimitMs' | 'signal' | 'reportDirectory' | 'replay'
+  'runs' | 'seed' | 'timeLimitMs' | 'signal' | 'reportDirectory' | 'replay' | 'output'
 > {
   /**
    * How many threads share the runs. With 1, the test's own thread makes them all, as a debugger needs. Default: one for each core,
-   * but at most 8, or 4 with a `program`.
+   * but at most 8, 4 with a `program`, and 1 with `output`.
    */
   readonly workers?: number | undefined
 }
@@ -35,6 +35,7 @@ export const MODULE_FIELDS: Fields = {
   signal: PROPERTY_FIELDS.signal,
   reportDirectory: PROPERTY_FIELDS.reportDirectory,
   replay: PROPERTY_FIELDS.replay,
+  output: PROPERTY_FIELDS.output,
 } satisfies Record<keyof PropertyModuleOptions, unknown>
 
 /** A string is a path, or a file URL as `import.meta.resolve` returns it. */

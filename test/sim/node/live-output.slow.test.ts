@@ -57,6 +57,16 @@ it('prints a replay that passes once', async () => {
   expect(written.stderr).not.toContain('again')
 })
 
+it("prints the search of a module in the test's own thread", async () => {
+  const file = project.save(
+    'property.mjs',
+    `export default { members: 2, program: () => ({ entry: ${JSON.stringify(entry)} }) }`,
+  )
+  await checkProperty(file, { runs: 2, output: true })
+  expect(written.stdout).toContain('m1: hello')
+  expect(written.stderr).toContain('rollcall: run 2, ')
+})
+
 it.each([
   ['programs', failing],
   ['a service', { service() {}, finally: failing.finally }],
