@@ -52,6 +52,11 @@ sim.slowService('m1', 40_000, 3000) // for 40 s, requests reach m1 3 s late
 sim.slowService('m2', 40_000, 3000, { share: 0.2 }) // only a fifth of them
 // #endregion
 
+// #region failover
+sim.failover('m1', 20_000) // resets its clients' connections, and refuses new ones for 20 s
+sim.failover('m2', 0, { silent: true }) // old connections never get a reply again, and new ones work
+// #endregion
+
 // #region network
 sim.partition(['m0'], ['m1']) // the other hosts are a third side; replaces any earlier partition
 sim.cut(['m2'], ['m3']) // one direction only

@@ -168,7 +168,7 @@ export class GracefulRestarts<S, M> {
   #stop(host: string, graceMs: number): Stopping | undefined {
     const sim = this.#sim
     const atMs = sim.now
-    if (!sim.hasEnded(host)) this.#carryOut({ atMs, do: 'leave', host, graceMs })
+    if (!sim.hasEnded(host) || sim.restarts.isPending(host)) this.#carryOut({ atMs, do: 'leave', host, graceMs })
     if (sim.hasEnded(host)) return undefined
     const stopping: Stopping = { restart: undefined }
     this.#stopping.set(host, stopping)

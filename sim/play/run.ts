@@ -19,6 +19,8 @@ export interface Run<S, M> {
   readonly calls: Calls<S, M>
   readonly timetable: Timetable
   readonly verdict: RolloutVerdict<S, M>
+  /** Whether a program that outlives its `SIGTERM` is left running. */
+  readonly sparesLingering: boolean
   /** Describes a payload that is no longer as it was written. */
   readonly changedPayload: string | undefined
   /** What ended a failed run. */
