@@ -12,6 +12,7 @@ const sim = new Simulation({
   receiveBufferBytes: 2_097_152,
   silentPorts: false, // with true, closed ports send no ICMP error
   checks: true, // runs the checkers of rollcall's own rules
+  output: false, // true prints the lines of programs, with their time and host
 })
 // #endregion
 

@@ -1,5 +1,4 @@
 /** The entry file that server-test.mjs simulates. */
-// #region server
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
@@ -7,4 +6,3 @@ const { NAME, ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
 const cluster = new Cluster({ name: NAME, seeds: ROLLCALL_SEEDS, keys: ROLLCALL_KEY, leaveOn: ['SIGTERM'] })
 await cluster.start()
 createServer((request, response) => response.end(`${cluster.size} members`)).listen(8080)
-// #endregion

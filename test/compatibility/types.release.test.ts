@@ -138,7 +138,7 @@ it.each(RESTORED)('What 0.6 broke compiles again: $title', LIMIT, async ({ progr
 })
 
 it.each(SUPERSEDED)('The upgrade page replaces a line that 0.6 rejects: $before', LIMIT, async (line) => {
-  const page = readFileSync(join(ROOT, 'src/docs/upgrading.md'), 'utf8')
+  const page = readFileSync(join(ROOT, 'src/docs/internals/older-upgrades.md'), 'utf8')
   for (const text of [`- ${line.before}`, `+ ${line.now}`]) expect(page).toContain(text)
   expect(await errorsIn(line.program(line.before), '0.5')).toBe('')
   expect(await errorsIn(line.program(line.before), '0.6')).not.toBe('')

@@ -1,8 +1,11 @@
 /** The examples that the manual links to without quoting them, or quotes without their output. */
+import { spawnSync } from 'node:child_process'
+import { mkdirSync, symlinkSync } from 'node:fs'
 import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { IS_FULL } from '../full.ts'
-import { ROOT } from '../repository.ts'
+import { Project } from '../package/packed.ts'
+import { read, ROOT } from '../repository.ts'
 import { steady, Terminal } from './programs.ts'
 
 const OUTPUTS = {
@@ -101,8 +104,18 @@ it.each(Object.entries({ ...OUTPUTS, ...(IS_FULL && SEARCHES) }))(
   },
 )
 
+it('The short test of a program fails one that only answers 500', () => {
+  using project = new Project()
+  mkdirSync(join(project.folder, 'node_modules'))
+  symlinkSync(ROOT, join(project.folder, 'node_modules/rollcall'), 'junction')
+  project.write('test.mjs', read('examples/guide/server-test.mjs'))
+  project.write('server.mjs', read('examples/guide/server.mjs').replace('response.end', 'response.writeHead(500).end'))
+  const result = spawnSync(process.execPath, ['test.mjs'], { cwd: project.folder, encoding: 'utf8' })
+  expect(result).toMatchObject({ status: 1, stderr: expect.stringContaining('Error: status 500') })
+})
+
 if (IS_FULL) {
-  it('The test of programs.md passes its partition, its replay and its search', async () => {
+  it('The short test of a program passes its partition, its replay and its search', async () => {
     await using program = new Terminal(join(ROOT, 'examples/guide/server-test.mjs'), [])
     expect(await program.ended).toBe(0)
   })
