@@ -4,10 +4,11 @@ import { callingPackages, isCalledThrough } from '../../service/guard/caller.ts'
 import { warnOutside } from '../../service/guard/warn.ts'
 import { answer, type SimulatedNode } from '../answers.ts'
 import { findSymbol } from '../private-state.ts'
+import { CONNECT_OPTIONS, requireTlsParts } from './private-parts.ts'
 
 /** Those of a socket. A server has them as properties. */
 export type HandshakeOptions = Partial<
-  Record<'requestCert' | 'cert' | 'pfx' | 'pskCallback' | 'ALPNCallback', unknown>
+  Record<'requestCert' | 'cert' | 'pfx' | 'pskCallback' | 'ALPNCallback' | 'SNICallback' | 'server', unknown>
 > & { readonly secureContext?: tls.SecureContext }
 
 const CLIENT_CERTIFICATE = 'a TLS client certificate'
@@ -16,10 +17,12 @@ const NO_CERTIFICATES = 'simulated TLS has no certificates. Test that check on r
 export function patchCertificates(): void {
   // Before Node parses the certificate, which in a test may be a placeholder.
   answer<unknown, unknown[]>(tls, 'connect', (node, given, _, original) => {
+    requireTlsParts(node)
     for (const each of given) checkClientOptions(node, Object(each) as HandshakeOptions)
     return original(...given)
   })
   answer<HandshakeOptions, unknown[]>(tls.Server.prototype, 'listen', (node, given, server, original) => {
+    requireTlsParts(node)
     checkServerOptions(node, server)
     return original(...given)
   })
@@ -50,6 +53,16 @@ export function checkServerOptions(node: SimulatedNode, options: HandshakeOption
   if (options.requestCert) node.host.refuse(CLIENT_CERTIFICATE, 'turn off requestCert in simulations')
   if (options.ALPNCallback) node.host.refuse('the TLS option ALPNCallback', 'list the protocols in ALPNProtocols')
   refusePresharedKey(node, options)
+  if (sniCallbackOf(options))
+    warnOutside('the option SNICallback', `is never called, so every name is accepted: ${NO_CERTIFICATES}`)
+}
+
+/** A server without such a callback gives Node's own to its sockets. */
+function sniCallbackOf(options: HandshakeOptions): unknown {
+  const server = options.server ?? options
+  return server instanceof tls.Server
+    ? Reflect.get(server, findSymbol(server, 'snicallback') ?? 'SNICallback')
+    : options.SNICallback
 }
 
 function refusePresharedKey({ host }: SimulatedNode, { pskCallback }: HandshakeOptions): void {
@@ -58,7 +71,7 @@ function refusePresharedKey({ host }: SimulatedNode, { pskCallback }: HandshakeO
 
 /** Makes a client accept its server under any name. */
 export function skipIdentityCheck(socket: object): void {
-  const key = findSymbol(socket, 'connect-options')
+  const key = findSymbol(socket, CONNECT_OPTIONS)
   if (key === undefined) return
   const options = Reflect.get(socket, key) as tls.ConnectionOptions
   if (options.checkServerIdentity !== tls.checkServerIdentity && options.rejectUnauthorized !== false) {

@@ -17,6 +17,7 @@ import {
   skipIdentityCheck,
 } from './certificates.ts'
 import { decodeProtocols } from './negotiation.ts'
+import { refuseTls, requireTlsParts } from './private-parts.ts'
 import { TlsSession } from './session.ts'
 
 interface SecureSocket extends PrivateSocket {
@@ -63,12 +64,19 @@ export function patchTls(parts: PrivateParts): void {
         'pass a socket of net.connect(), or turn off TLS',
       )
     }
+    requireTlsParts(node)
     if (options.isServer) checkServerOptions(node, options)
     else checkClientOptions(node, options)
     return secure(handle, socket, transport)
   })
-  answer<SecureSocket, [PrivateSocket | undefined]>(prototype, '_init', (_, given, socket, original) => {
-    original(...given)
+  answer<SecureSocket, [PrivateSocket | undefined]>(prototype, '_init', (node, given, socket, original) => {
+    try {
+      original(...given)
+    } catch (error) {
+      // Node's errors for wrong options have a code. This one has called a method that the simulated handle lacks.
+      if (error instanceof TypeError && !('code' in error)) refuseTls(node, error)
+      throw error
+    }
     const [transport] = given
     const handle = socket._handle
     if (!(handle instanceof SocketHandle)) return
