@@ -3,6 +3,7 @@
  * and patch functions, and neither may reach another host, the next run or the test.
  */
 import { presentNode, type SimulatedNode } from '../answers.ts'
+import { hostGlobals } from '../confinement/bindings.ts'
 import { presentProgram } from '../patching.ts'
 
 /** Registries that Node or the test runner may have created already. A new process starts without them. */
@@ -12,7 +13,7 @@ const FOREIGN_REGISTRY = /^(?:undici\.|opentelemetry\.|signal-exit|graceful-fs\.
 const REDEFINED: ReadonlySet<string> = new Set(['Date', 'queueMicrotask'])
 
 /** Each process has its own view of these, which its modules hold in variables of the same names. */
-export const COPIED_GLOBALS: readonly string[] = ['Reflect', 'JSON']
+export const COPIED_GLOBALS: readonly string[] = ['Reflect', 'JSON', 'process', 'fetch']
 
 const SHARED_JSON = JSON
 
@@ -98,7 +99,11 @@ export function createGlobal(node: SimulatedNode): object {
     if (COPIED_GLOBALS.some((name) => name === key)) for (const listener of listeners) listener()
   })
   replacementListeners.set(view, listeners)
-  Object.assign(own, { globalThis: view, global: view, Reflect: overlay(Reflect), JSON: overlay(JSON) })
+  Object.assign(
+    own,
+    { globalThis: view, global: view, Reflect: overlay(Reflect), JSON: overlay(JSON) },
+    hostGlobals(node),
+  )
   ownGlobals.set(node, own)
   return view
 }

@@ -50,6 +50,13 @@ export function endsOperand({ kind, text }: Token): boolean {
   return kind !== 'punctuator' || [')', ']', '}', '++', '--'].includes(text)
 }
 
+/** Whether the word at `index` is called, as opposed to being the name in a function or method definition. */
+export function isCall(tokens: readonly Token[], index: number): boolean {
+  const { text, partner } = tokens[index + 1] ?? END
+  if (tokens[index]?.kind !== 'word' || text !== '(' || partner === undefined) return false
+  return tokens[partner + 1]?.text !== '{' || ['await', '='].includes(tokens[index - 1]?.text ?? '')
+}
+
 /** Whether a slash after these tokens begins a regular expression rather than a division. */
 function expectsOperand(tokens: readonly Token[]): boolean {
   const last = tokens.at(-1)

@@ -1,0 +1,58 @@
+/** The variables that modules export, and the namespace objects that show them. */
+
+export type Getter = () => unknown
+
+/** Each variable has one, however many modules export it again. */
+export interface Binding {
+  read: Getter
+  /** Whether the value can no longer change, so that an importer may copy it. */
+  isFinal(): boolean
+  /** Whether the first read runs a getter of CommonJS, which may load further modules or warn. */
+  readonly isLazy?: boolean
+  /** Calls back if `read` is replaced by a faster function. */
+  follow?: (onReplaced: () => void) => void
+  /** Set for a namespace. Once that is final and has been read, returns its {@link copyOfNamespace}. */
+  readonly members?: Getter
+}
+
+/** A property of what CommonJS, JSON or a built-in module exports. */
+export function propertyBinding(values: object, name: string, isSnapshot: boolean): Binding {
+  const { get, writable } = Object.getOwnPropertyDescriptor(values, name) ?? {}
+  if (get === undefined || !isSnapshot)
+    return { read: () => Reflect.get(values, name), isFinal: () => isSnapshot || writable === false }
+  let first: { readonly value: unknown } | undefined
+  const read = (): unknown => (first ??= { value: Reflect.get(values, name) }).value
+  const isFinal = (): boolean => {
+    try {
+      read()
+    } catch {
+      // The error belongs to a use of the import, and there may be none.
+    }
+    return first !== undefined
+  }
+  return { read, isFinal, isLazy: true }
+}
+
+/** `Object.create(null)` would make a hash table, whose properties V8 cannot inline. */
+export function emptyNamespace(): Record<string, unknown> {
+  return Object.defineProperty(Object.setPrototypeOf({}, null) as Record<string, unknown>, Symbol.toStringTag, {
+    value: 'Module',
+  })
+}
+
+/**
+ * A copy for expressions such as `bits.rotate`, with plain values in place of getters. The namespace itself cannot have those: a proxy
+ * must pass on a frozen value unchanged, and programs wrap namespaces in proxies.
+ */
+export function copyOfNamespace(bindings: ReadonlyMap<string, Binding>): object {
+  const copy = emptyNamespace()
+  for (const [name, binding] of bindings) {
+    const isPlain = binding.isLazy !== true && binding.members === undefined && binding.isFinal()
+    Object.defineProperty(
+      copy,
+      name,
+      isPlain ? { enumerable: true, value: binding.read() } : { enumerable: true, get: binding.read },
+    )
+  }
+  return Object.preventExtensions(copy)
+}
