@@ -4,6 +4,7 @@ import { checkProperty } from 'rollcall/sim'
 
 // #region test
 test('hello survives harsh faults', { timeout: 900_000 }, async ({ signal }) => {
-  await checkProperty(new URL('./hello.sim.mjs', import.meta.url), { signal })
+  const result = await checkProperty(new URL('./hello.sim.mjs', import.meta.url), { signal })
+  console.log(String(result))
 })
 // #endregion

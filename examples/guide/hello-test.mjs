@@ -7,7 +7,7 @@ import { checkProperty } from 'rollcall/sim'
 const entry = new URL('./hello.mjs', import.meta.url)
 
 test('requests get around a firewall', { timeout: 300_000 }, async ({ signal }) => {
-  await checkProperty({
+  const result = await checkProperty({
     signal, // ends the search if the test times out
     members: 3,
     faults: ['firewall'],
@@ -21,5 +21,6 @@ test('requests get around a firewall', { timeout: 300_000 }, async ({ signal }) 
     },
     finally: { 'no request fails': (_sim, calls) => calls.every(({ error, skipped }) => skipped || !error) },
   })
+  console.log(String(result)) // what a pass has covered
 })
 // #endregion

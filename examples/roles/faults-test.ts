@@ -17,6 +17,7 @@ test('requests get around a partition', async () => {
 })
 
 test('it survives harsh faults', { timeout: 1_800_000 }, async ({ signal }) => {
-  await checkProperty(new URL('shop.sim.ts', import.meta.url), { signal })
+  const result = await checkProperty(new URL('shop.sim.ts', import.meta.url), { signal })
+  console.log(String(result))
 })
 // #endregion
