@@ -194,7 +194,8 @@ describe('A reference from before the simulator was imported', () => {
 
 it("A service's setter runs on its host, and its fields keep their identity", async () => {
   const times: number[] = []
-  await using sim = hosts({ a: () => Object.defineProperty({ times }, 'value', { set: () => times.push(Date.now()) }) })
+  const set = () => times.push(Date.now())
+  await using sim = hosts({ a: () => Object.defineProperty({ times }, 'value', { set }) })
   await sim.run(137)
   const service = Object.assign(sim.service('a') as { times: number[] }, { value: 1 })
   expect(service.times).toBe(times)

@@ -68,7 +68,8 @@ async function realListeners() {
   const tcp = net.createServer((socket) => socket.end(String(++contacts)).resume()).listen(0, '127.0.0.1')
   const udp = dgram.createSocket('udp4', () => contacts++).bind(0, '127.0.0.1')
   await Promise.all([once(tcp, 'listening'), once(udp, 'listening')])
-  onTestFinished(() => void [tcp.close(), udp.close()])
+  onTestFinished(() => void tcp.close())
+  onTestFinished(() => void udp.close())
   const { port } = tcp.address() as net.AddressInfo
   const count = async () => {
     udp.send('own', udp.address().port, '127.0.0.1')
