@@ -9,9 +9,6 @@ import { answersNode, hosts } from '../hosts.ts'
 import { deployed, project } from '../projects.ts'
 import { collectWarnings } from '../warnings.ts'
 
-/** What a package holds if it is imported before the simulator. */
-const early = { ...fs, promises: { ...fs.promises } }
-
 answersNode()
 const warnings = collectWarnings()
 
@@ -158,37 +155,6 @@ describe("A program's references to Node", () => {
     expect(await sim.call('m0', nested.get)).toBe('stub')
     await sim.call('m0', nested.wrap)
     expect([await sim.call('m0', nested.get), sim.service('m1').nested.get()]).toEqual(['wrapped stub', 'stub'])
-  })
-})
-
-describe('A reference from before the simulator was imported', () => {
-  it.each<[string, (path: string) => unknown]>([
-    ['rmSync', (path) => early.rmSync(join(path, '..'), { recursive: true })],
-    ['unlinkSync', (path) => early.unlinkSync(path)],
-    ['renameSync', (path) => early.renameSync(path, `${path}2`)],
-    ['mkdirSync', (path) => early.mkdirSync(`${path}2`)],
-    ['writeFileSync', (path) => early.writeFileSync(path, '')],
-    ['openSync', (path) => early.openSync(path, 'w')],
-    ['writeFile', (path) => early.writeFile(path, '', () => {})],
-    ['promises.unlink', (path) => early.promises.unlink(path)],
-    ['promises.writeFile', (path) => early.promises.writeFile(path, '')],
-  ])('changes no real file with %s', async (_, use) => {
-    const folder = join(project({ 'scratch/kept': 'kept' }), 'scratch')
-    await using sim = hosts({ a: () => use(join(folder, 'kept')) })
-    await expect(sim.run(100)).rejects.toMatchObject({ code: 'SIMULATION_OUTSIDE' })
-    expect([await fs.promises.readdir(folder), fs.readFileSync(join(folder, 'kept'), 'utf8')]).toEqual([
-      ['kept'],
-      'kept',
-    ])
-  })
-
-  it('still reads, and finds that a folder exists', async () => {
-    const root = project({ kept: 'kept' })
-    await using sim = hosts({
-      a: () => early.mkdirSync(root, { recursive: true }) ?? early.readFileSync(join(root, 'kept'), 'utf8'),
-    })
-    await sim.run(100)
-    expect(sim.service('a')).toBe('kept')
   })
 })
 

@@ -11,7 +11,10 @@ function runTest(body: string, ...flags: readonly string[]) {
       exports.nested = { open: require('./open.cjs'), next: () => new Promise((resolve) => waiting.push(resolve)) }
       setInterval(() => waiting.shift()?.(), 1000)`,
     'open.cjs': "module.exports = () => new (require('fs').WriteStream)('café').end().path",
-    'test.mjs': `import ${built('sim/node/index.js')}
+    'scratch/kept': 'kept',
+    'early.mjs': "import fs from 'node:fs'; export default { ...fs, promises: { ...fs.promises } }",
+    'test.mjs': `import early from './early.mjs'
+      import ${built('sim/node/index.js')}
       import { Simulation } from ${built('sim/index.js')}
       const sim = new Simulation({ seed: 1, members: 1, program: () => ({ entry: 'entry.cjs' }) })
       await sim.run(137)
@@ -32,4 +35,35 @@ it("Under a debugger, the test's copy of a module is real, and the program's is 
   const body = `console.log((await import('./open.cjs')).default())
     try { nested.open() } catch ({ code }) { console.log(code) }`
   expect(runTest(body, '--inspect=127.0.0.1:0').stdout).toBe('café\nSIMULATION_OUTSIDE\n')
+})
+
+it('A second copy of the simulator runs the same program, as in the next test file under Jest', () => {
+  const body = `early.symlinkSync(early.realpathSync(new URL(${built('..')})), 'copy', 'junction')
+    await import('./copy/dist/sim/node/index.js')
+    const copy = await import('./copy/dist/sim/index.js')
+    const next = new copy.Simulation({ seed: 1, members: 1, program: () => ({ entry: 'entry.cjs' }) })
+    await next.run(137)
+    console.log(copy.Simulation === Simulation, await next.call('m0', ({ nested }) => nested.open()))`
+  expect(runTest(body, '--preserve-symlinks')).toMatchObject({ stdout: 'false café\n', stderr: '' })
+})
+
+it("A reference from before the simulator's import reads real files, but changes none", () => {
+  const refused = [
+    "rmSync('scratch', { recursive: true })",
+    'unlinkSync(kept)',
+    'renameSync(kept, fresh)',
+    'cpSync(kept, fresh)',
+    'mkdirSync(fresh)',
+    "writeFileSync(kept, '')",
+    "openSync(kept, 'w')",
+    "writeFile(kept, '', () => {})",
+    'promises.unlink(kept)',
+    "promises.writeFile(kept, '')",
+  ]
+  const allowed = ["mkdirSync('scratch', { recursive: true })", "readFileSync(kept, 'utf8')", "writeFileSync(1, '')"]
+  const { stdout } = runTest(`const kept = 'scratch/kept', fresh = 'scratch/fresh'
+    for (const service of [${[...refused, ...allowed].map((use) => `() => early.${use}`).join()}])
+      console.log(await new Simulation({ seed: 1, members: 1, service }).run(13).then(() => 'ran', ({ code }) => code))
+    console.log(String(await early.promises.readdir('scratch')), early.readFileSync(kept, 'utf8'))`)
+  expect(stdout).toBe(`${'SIMULATION_OUTSIDE\n'.repeat(refused.length)}${'ran\n'.repeat(allowed.length)}kept kept\n`)
 })
