@@ -8,15 +8,21 @@ const FAULTS = 2
 const NEAR_FAULT = 3
 const LAST = 3
 const LAST_WITHOUT_FAULTS = 10
+/** And this many that have an ID which the failure names. */
+const WITH_ID = 4
+const WORD = /[\w-]{3,}/g
 
 /** For the message of a failure, with a heading. Empty if there were no queries. */
-export function queryExcerpt(log: QueryLog): readonly string[] {
-  if (log.count === 0) return []
+export function queryExcerpt(log: QueryLog, headline: string): readonly string[] {
+  const { kept } = log
+  if (kept.length === 0) return []
   const faults = log.faults.slice(-FAULTS)
-  if (faults.length === 0)
-    return ['The last commands and queries:', ...queryLines(log.kept.slice(-LAST_WITHOUT_FAULTS), [])]
-  const shown = inOrder([...faults.flatMap(around), ...log.kept.slice(-LAST)])
-  return ['The commands and queries around the last faults, and at the end:', ...queryLines(shown, faults)]
+  const [heading, lastCount] =
+    faults.length === 0
+      ? ['The last commands and queries:', LAST_WITHOUT_FAULTS]
+      : ['The commands and queries around the last faults, and at the end:', LAST]
+  const shown = inOrder([...faults.flatMap(around), ...withIdOf(headline, kept), ...kept.slice(-lastCount)])
+  return [heading, ...queryLines(shown, faults)]
 }
 
 /** A line for each query, with those of the faults between them. */
@@ -45,4 +51,11 @@ function around(fault: FaultQueries): readonly Query[] {
     ({ client, text }) => after.find((later) => later.client === client && later.text === text) ?? [],
   )
   return [...before, ...after.slice(0, NEAR_FAULT), ...repeats]
+}
+
+/** An ID is a word with a digit, as in `order o46 was sold twice`. */
+function withIdOf(headline: string, queries: readonly Query[]): readonly Query[] {
+  const [firstLine = ''] = headline.split('\n', 1)
+  const ids = new Set(firstLine.match(WORD)?.filter((word) => /\d/.test(word)))
+  return queries.filter(({ text }) => text.match(WORD)?.some((word) => ids.has(word))).slice(-WITH_ID)
 }

@@ -4,7 +4,7 @@ import { abridged } from './long-lines.ts'
 import type { Scheduler } from './scheduler.ts'
 
 /** For each client host, so that a busy one cannot displace the others: how many at the end, and on each side of a fault. */
-const LAST = 100
+const LAST = 300
 const NEAR_FAULT = 20
 const FAULTS = 6
 const TEXT_CHARACTERS = 240

@@ -3,6 +3,8 @@ import type { Value } from './core.ts'
 
 const WORD_BYTES = 60
 const WORDS = 24
+const SCRIPT_KEYS = 2
+const SHA_DIGITS = 8
 const ITEMS = 6
 const DEPTH = 3
 
@@ -19,6 +21,7 @@ const BEFORE_PASSWORD: ReadonlyMap<string, RegExp> = new Map([
 export function commandText(name: string, args: readonly Buffer[]): string {
   const visible = visibleCount(name, args)
   const words = [name, ...args.slice(0, Math.min(visible, WORDS)).map(wordText)]
+  if (name.startsWith('EVAL')) shortenScriptCall(words)
   if (visible < args.length) words.push('(hidden)')
   else if (args.length > WORDS) words.push(`(${args.length - WORDS} more)`)
   return words.join(' ')
@@ -29,6 +32,14 @@ export function replyText(name: string, args: readonly Buffer[], reply: Value | 
   // An error may quote the arguments.
   if (reply.kind === 'error' && visibleCount(name, args) < args.length) return reply.code ?? 'ERR'
   return valueText(reply, DEPTH)
+}
+
+/** Queues pass the same dozen keys to each call, which would leave no room for its arguments. */
+function shortenScriptCall(words: string[]): void {
+  const [name, script, keyCount] = words
+  if (name?.startsWith('EVALSHA') && script !== undefined) words[1] = `${script.slice(0, SHA_DIGITS)}…`
+  const omitted = Number(keyCount) - SCRIPT_KEYS
+  if (omitted > 1) words.splice(3 + SCRIPT_KEYS, omitted, `(${omitted} more keys)`)
 }
 
 function visibleCount(name: string, args: readonly Buffer[]): number {
