@@ -4,11 +4,11 @@ import { join } from 'node:path'
 import { pathToFileURL } from 'node:url'
 import type { ServerConfig } from '../config.ts'
 import { SqlError } from './errors.ts'
-import { packImage, unpackImage } from './image.ts'
+import { packImage, SEGMENT_MIB, unpackImage } from './image.ts'
 import { Native } from './native.ts'
 import type { EmscriptenOptions, PGlite, PGlitePackage } from './pglite.ts'
 import { CLIENT, decodeReplies, encode, errorIn, int32, type Message, messageOf, queryMessage, REQUEST, SERVER, UNTYPED, valuesAt } from './wire.ts'
-import { SEGMENT_MIB, type WriteAheadLog } from './write-ahead-log.ts'
+import type { WriteAheadLog } from './write-ahead-log.ts'
 
 /** A short log keeps the image small. A recycled segment would be overwritten before it is saved. */
 const SETTINGS = ['shared_buffers=2MB', 'min_wal_size=2MB', 'max_wal_size=2MB', 'wal_recycle=off']

@@ -1,6 +1,9 @@
 /** A data directory as one buffer: an index in JSON, a zero byte, and the contents of the files. It loads without copying them. */
 import type { MemoryFiles } from './pglite.ts'
 
+/** The size of each file of the write-ahead log. */
+export const SEGMENT_MIB = 1
+
 /** A directory has no size. */
 type Entry = readonly [path: string, size?: number]
 

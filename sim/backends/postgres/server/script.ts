@@ -1,4 +1,5 @@
 /** Runs the option `sql`. */
+import { setTimeout as sleep } from 'node:timers/promises'
 import type { Engine } from './engine.ts'
 import { withoutPasswords } from './passwords.ts'
 import { splitScript } from './split-script.ts'
@@ -8,7 +9,7 @@ const IGNORED_COMMAND = /^\\(?:restrict|unrestrict|connect|c|echo|set ON_ERROR_S
 const SHOWN_CHARACTERS = 200
 
 /** Stops at the first problem, and returns it. */
-export function runScript(engine: Engine, script: string): string | undefined {
+export async function runScript(engine: Engine, script: string): Promise<string | undefined> {
   const isDump = script.includes('-- PostgreSQL database dump')
 
   function run(statement: string): string | undefined {
@@ -23,6 +24,8 @@ export function runScript(engine: Engine, script: string): string | undefined {
   }
 
   for (const { text, offset } of splitScript(script)) {
+    // Rows get ascending times, and a long script does not look like an endless loop.
+    await sleep(1)
     const problem = run(text)
     if (problem === undefined) continue
     const line = script.slice(0, offset).split('\n').length

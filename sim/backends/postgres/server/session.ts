@@ -44,6 +44,8 @@ export class Session {
   }
 
   onTransaction(event: TransactionEvent): void {
+    // Even the attempt that must wait commits, if a function catches its error.
+    if (event === 'commit' && this.step !== undefined) this.step.hasEndedTransaction = true
     this.once(event, () => {
       this.lastEvent = event
       if (event === 'savepoint') this.#savepoints.push(this.#deferred.length)

@@ -2,9 +2,9 @@
 import fs from 'node:fs'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { noteDeviation } from '../../../service/backend-channel.ts'
+import { SEGMENT_MIB } from './image.ts'
 import type { MemoryFile, MemoryFiles } from './pglite.ts'
 
-export const SEGMENT_MIB = 1
 const SEGMENT_NAME = /^[0-9A-F]{24}$/
 const DIRECTORY = '/data'
 const CONTROL = 'pg_control'
