@@ -25,7 +25,9 @@ export class ImageCache {
   /** The path of an intact file with the image. `key` is all that the result of `create` depends on. */
   async get(key: readonly string[], create: () => Promise<Uint8Array>): Promise<string> {
     const name = digestOf(JSON.stringify(key)).toString('hex')
-    const found = this.#directories().map((directory) => join(directory, name)).find(isIntact)
+    const found = this.#directories()
+      .map((directory) => join(directory, name))
+      .find(isIntact)
     if (found === undefined) return this.#store(name, await create())
     ifPossible(() => fs.utimesSync(found, new Date(), new Date()))
     return found

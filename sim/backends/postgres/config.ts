@@ -14,6 +14,7 @@ export function environmentOf(config: ServerConfig): Record<string, string> {
 }
 
 export function configOf({ CONFIG }: NodeJS.ProcessEnv): ServerConfig {
-  if (CONFIG === undefined) throw new Error('The Postgres backend needs the env that postgres() gave it. Do not replace that.')
+  if (CONFIG === undefined)
+    throw new Error('The Postgres backend needs the env that postgres() gave it. Do not replace that.')
   return JSON.parse(CONFIG) as ServerConfig
 }

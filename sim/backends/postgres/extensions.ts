@@ -25,5 +25,10 @@ export function findExtensions(names: readonly string[], directory: string): Ser
     )
   }
 
-  return Object.fromEntries(names.filter((name) => name !== BUILT_IN).toSorted().map(find))
+  return Object.fromEntries(
+    names
+      .filter((name) => name !== BUILT_IN)
+      .toSorted()
+      .map(find),
+  )
 }

@@ -7,7 +7,11 @@ import type { Session } from './session.ts'
 import { DATABASE_OID } from './settings.ts'
 
 export function answer(session: Session, question: Question): Answer {
-  const { pid, step, database: { clients, locks } } = session
+  const {
+    pid,
+    step,
+    database: { clients, locks },
+  } = session
   const once = (act: () => Answer | void): Answer => session.once(question.join(), act)
   switch (question[0]) {
     case 'lock':

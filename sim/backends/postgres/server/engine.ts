@@ -7,7 +7,20 @@ import { SqlError } from './errors.ts'
 import { packImage, SEGMENT_MIB, unpackImage } from './image.ts'
 import { Native } from './native.ts'
 import type { EmscriptenOptions, PGlite, PGlitePackage } from './pglite.ts'
-import { CLIENT, decodeReplies, encode, errorIn, int32, type Message, messageOf, queryMessage, REQUEST, SERVER, UNTYPED, valuesAt } from './wire.ts'
+import {
+  CLIENT,
+  decodeReplies,
+  encode,
+  errorIn,
+  int32,
+  type Message,
+  messageOf,
+  queryMessage,
+  REQUEST,
+  SERVER,
+  UNTYPED,
+  valuesAt,
+} from './wire.ts'
 import type { WriteAheadLog } from './write-ahead-log.ts'
 
 /** A short log keeps the image small. A recycled segment would be overwritten before it is saved. */
@@ -46,11 +59,15 @@ export class Engine {
     }
 
     const extensions: Record<string, unknown> = {}
-    for (const [name, path] of Object.entries(config.extensions)) extensions[name] = (await load<typeof extensions>(path))[name]
+    for (const [name, path] of Object.entries(config.extensions))
+      extensions[name] = (await load<typeof extensions>(path))[name]
     const pglite = new PGlite({
       fs: new Storage(),
       extensions,
-      initDbStartParams: [`--wal-segsize=${SEGMENT_MIB}`, ...[...SETTINGS, 'timezone=UTC', 'log_timezone=UTC'].flatMap((setting) => ['--set', setting])],
+      initDbStartParams: [
+        `--wal-segsize=${SEGMENT_MIB}`,
+        ...[...SETTINGS, 'timezone=UTC', 'log_timezone=UTC'].flatMap((setting) => ['--set', setting]),
+      ],
       startParams: [...withoutSearchPath(PGlite.defaultStartParams), ...SETTINGS.flatMap((setting) => ['-c', setting])],
     })
     await pglite.waitReady
@@ -72,7 +89,10 @@ export class Engine {
   execute(message: Message, atMs?: number): Message[] {
     const chunks: Buffer[] = []
     this.#clock.fixedMs = atMs
-    void this.pglite.execProtocolRawStream(encode([message]), { syncToFs: false, onRawData: (bytes) => chunks.push(Buffer.from(bytes)) })
+    void this.pglite.execProtocolRawStream(encode([message]), {
+      syncToFs: false,
+      onRawData: (bytes) => chunks.push(Buffer.from(bytes)),
+    })
     this.#clock.fixedMs = undefined
     this.native.throwIfCrashed()
     const replies = decodeReplies(Buffer.concat(chunks))

@@ -71,7 +71,12 @@ const REPLACEMENTS: readonly Replacement[] = [
   replace('pg_cancel_backend', 'int', 'bool STRICT', `${ask('cancel', '$1')}::bool`),
   replace('pg_terminate_backend', 'pid int, timeout bigint = 0', 'bool STRICT', `${ask('terminate', '$1')}::bool`),
   replace('pg_notify', 'text, text', 'void', `${ask('notify')}; SELECT builtin_pg_notify($1, $2)`),
-  replace('set_config', 'text, text, bool', 'text', `* FROM builtin_set_config($1, $2, $3) WHERE ${ask('set', '$1')}::bool`),
+  replace(
+    'set_config',
+    'text, text, bool',
+    'text',
+    `* FROM builtin_set_config($1, $2, $3) WHERE ${ask('set', '$1')}::bool`,
+  ),
   replace('current_setting', 'text', 'text STABLE', currentSetting('false')),
   replace('current_setting', 'text, bool', 'text STABLE', currentSetting('$2')),
   replace('lastval', '', 'bigint', sequenceValue('lastval()')),

@@ -42,7 +42,8 @@ export class AdvisoryLocks {
   checkDeadlock(pid: number): boolean {
     if (this.#waitsForItself(pid, (lock) => this.#holdersAgainst(lock))) return true
     for (const [waiter, wait] of this.#waits) {
-      if (this.#holdersAgainst(wait.lock).length > 0 || !this.#waitsForItself(waiter, (lock) => this.#blockersOf(lock))) continue
+      if (this.#holdersAgainst(wait.lock).length > 0 || !this.#waitsForItself(waiter, (lock) => this.#blockersOf(lock)))
+        continue
       this.#admit(wait)
     }
     return false
@@ -65,7 +66,10 @@ export class AdvisoryLocks {
     const rowOf = ({ pid, key, isShared }: Lock, granted: boolean): readonly [string, object] => {
       const [classid, objid, objsubid] = key.split(' ')
       const mode = isShared ? 'ShareLock' : 'ExclusiveLock'
-      return [`${pid} ${key} ${mode}`, { locktype: 'advisory', database, classid, objid, objsubid, pid, mode, granted, fastpath: false }]
+      return [
+        `${pid} ${key} ${mode}`,
+        { locktype: 'advisory', database, classid, objid, objsubid, pid, mode, granted, fastpath: false },
+      ]
     }
     const awaited = [...this.#waits.values()].map(({ lock }) => rowOf(lock, false))
     return [...new Map([...this.#allHeld().map((lock) => rowOf(lock, true)), ...awaited]).values()]

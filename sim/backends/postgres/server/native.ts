@@ -47,7 +47,9 @@ export class Native {
 
   /** Like `SET`. Only within `onUtility`. */
   set(name: string, value: string): void {
-    this.#withStrings((pointerTo) => this.#module._SetConfigOption(pointerTo(name), pointerTo(value), PGC_SUSET, PGC_S_SESSION))
+    this.#withStrings((pointerTo) =>
+      this.#module._SetConfigOption(pointerTo(name), pointerTo(value), PGC_SUSET, PGC_S_SESSION),
+    )
   }
 
   /** Fails the statement. Only within `onUtility`. */
@@ -113,7 +115,9 @@ export class Native {
       } catch (cause) {
         const { status, message } = Object(cause) as { status?: number; message?: string }
         if (status !== MAIN_LONGJMP)
-          this.#crash ??= new Error(`PGlite crashed in a statement: ${message}. Try that statement on a real server.`, { cause })
+          this.#crash ??= new Error(`PGlite crashed in a statement: ${message}. Try that statement on a real server.`, {
+            cause,
+          })
         throw cause
       }
     }

@@ -1,12 +1,17 @@
 /** The parts of PGlite 0.6 that the server uses. The package belongs to the user's project, so its own types are not at hand. */
 
-export type Queries = Readonly<Record<'query' | 'sql' | 'exec' | 'transaction', (...args: unknown[]) => Promise<unknown>>>
+export type Queries = Readonly<
+  Record<'query' | 'sql' | 'exec' | 'transaction', (...args: unknown[]) => Promise<unknown>>
+>
 
 export interface PGlite extends Queries {
   readonly Module: WasmModule
   readonly waitReady: Promise<void>
   /** It runs the message before it returns. */
-  execProtocolRawStream(message: Uint8Array, options: { syncToFs: boolean; onRawData(bytes: Uint8Array): void }): Promise<void>
+  execProtocolRawStream(
+    message: Uint8Array,
+    options: { syncToFs: boolean; onRawData(bytes: Uint8Array): void },
+  ): Promise<void>
   isInTransaction(): boolean
   onNotification(listener: (channel: string, payload: string) => void): void
   close(): Promise<void>
@@ -47,7 +52,14 @@ export interface MemoryFiles {
   readdir(path: string): string[]
   readFile(path: string): Uint8Array
   stat(path: string): { readonly mode: number }
-  write(stream: { readonly node: MemoryFile }, bytes: Uint8Array, offset: number, length: number, position?: number, canOwn?: boolean): number
+  write(
+    stream: { readonly node: MemoryFile },
+    bytes: Uint8Array,
+    offset: number,
+    length: number,
+    position?: number,
+    canOwn?: boolean,
+  ): number
   writeFile(path: string, data: string | Uint8Array, options?: { canOwn: boolean }): void
 }
 

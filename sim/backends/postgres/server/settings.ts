@@ -48,12 +48,15 @@ export class Settings {
   /** In the client's first turn. Throws an `SqlError` for an invalid setting. */
   logIn({ user, settings }: Login): void {
     const { engine } = this.#shared
-    const [role = 'postgres'] = user === 'postgres' ? [] : engine.query(`SELECT rolname FROM pg_roles WHERE rolname = ${literal(user)}`)
+    const [role = 'postgres'] =
+      user === 'postgres' ? [] : engine.query(`SELECT rolname FROM pg_roles WHERE rolname = ${literal(user)}`)
     if (role !== user && engine.query('SELECT 1 FROM pg_policy LIMIT 1').length > 0) warnOf('unknownRole')
     // Of ALTER DATABASE and ALTER ROLE, which a single session does not apply. The last one counts.
     const stored = engine.query(`SELECT unnest(setconfig) FROM pg_db_role_setting
       WHERE setrole IN (0, quote_ident(${literal(role)})::regrole) ORDER BY setrole, setdatabase`)
-    const pairs = stored.map((pair) => pair.split(/=(.*)/s)).map(([name = '', value = '']) => [name.toLowerCase(), value] as const)
+    const pairs = stored
+      .map((pair) => pair.split(/=(.*)/s))
+      .map(([name = '', value = '']) => [name.toLowerCase(), value] as const)
     this.#defaults = { ...Object.fromEntries(pairs), ...settings, session_authorization: role }
     for (const name of Object.keys(this.#defaults)) this.#remember(name)
     this.#sql = sqlFor(this.#defaults)
@@ -95,7 +98,8 @@ export class Settings {
 
   /** After `RESET`, which has restored the server's default in place of this client's. Without a name, it was `RESET ALL`. */
   reset(given?: string): void {
-    const names = given === undefined ? [...this.#names].filter((name) => !IDENTITY.includes(name)) : [given.toLowerCase()]
+    const names =
+      given === undefined ? [...this.#names].filter((name) => !IDENTITY.includes(name)) : [given.toLowerCase()]
     for (const name of names) {
       const value = this.#defaults[name]
       if (value !== undefined) this.#shared.engine.native.set(name, value)

@@ -15,7 +15,9 @@ const TOKEN = new RegExp(
     /(\$(?:[\p{L}_][\p{L}\w]*)?\$)[^]*?\1/u,
     /BEGIN\s+ATOMIC\b/,
     /[\p{L}\w][\p{L}\w$]*|\S/u,
-  ].map(({ source }) => source).join('|'),
+  ]
+    .map(({ source }) => source)
+    .join('|'),
   'giu',
 )
 

@@ -25,7 +25,8 @@ export class SharedStatements {
 
   /** Needs the turn, between two exchanges. */
   closeUnused(): void {
-    for (const unique of this.#unused.splice(0)) this.#engine.execute(messageOf(CLIENT.close, `${STATEMENT}${unique}\0`))
+    for (const unique of this.#unused.splice(0))
+      this.#engine.execute(messageOf(CLIENT.close, `${STATEMENT}${unique}\0`))
   }
 }
 
@@ -53,11 +54,15 @@ export class Statements {
     if (type === CLIENT.close || (type === CLIENT.parse && name === '')) this.close(name)
     const unique = this.#unique.get(name) ?? (type === CLIENT.parse ? this.#shared.newName(name) : undefined)
     if (unique === undefined) return message
-    return { ...messageOf(type, body.subarray(0, offset), `${unique}\0`, body.subarray(afterString(body, offset))), statement: { name, unique } }
+    return {
+      ...messageOf(type, body.subarray(0, offset), `${unique}\0`, body.subarray(afterString(body, offset))),
+      statement: { name, unique },
+    }
   }
 
   answered({ statement }: Request, replies: readonly Message[]): void {
-    if (statement !== undefined && replies.some(({ type }) => type === SERVER.parsed)) this.#unique.set(statement.name, statement.unique)
+    if (statement !== undefined && replies.some(({ type }) => type === SERVER.parsed))
+      this.#unique.set(statement.name, statement.unique)
   }
 
   /** Returns whether the client had it. */

@@ -12,13 +12,21 @@ export class TestClient {
   constructor(database: Database) {
     this.#session = new Session(database)
     const { pglite } = database.engine
-    const method = (name: keyof Queries): Queries[typeof name] => (...args) =>
-      this.inTurn(async () => {
-        const result = await pglite[name](...args)
-        if (pglite.isInTransaction()) throw new Error(`db.${name}() left a transaction open, which was rolled back. Use db.transaction().`)
-        return result
-      })
-    this.queries = { query: method('query'), sql: method('sql'), exec: method('exec'), transaction: method('transaction') }
+    const method =
+      (name: keyof Queries): Queries[typeof name] =>
+      (...args) =>
+        this.inTurn(async () => {
+          const result = await pglite[name](...args)
+          if (pglite.isInTransaction())
+            throw new Error(`db.${name}() left a transaction open, which was rolled back. Use db.transaction().`)
+          return result
+        })
+    this.queries = {
+      query: method('query'),
+      sql: method('sql'),
+      exec: method('exec'),
+      transaction: method('transaction'),
+    }
   }
 
   async inTurn<Result>(work: () => Promise<Result>): Promise<Result> {

@@ -45,7 +45,10 @@ export class Transaction {
   }
 
   get canMakeWay(): boolean {
-    return (this.#phase === 'reading' || this.#phase === 'failed') && this.#steps.every(({ request }) => PREPARING.has(request.type))
+    return (
+      (this.#phase === 'reading' || this.#phase === 'failed') &&
+      this.#steps.every(({ request }) => PREPARING.has(request.type))
+    )
   }
 
   canRepeat(step: Step): boolean {
@@ -74,7 +77,8 @@ export class Transaction {
     const status = statusIn(replies)
     if (status === STATUS.failed && this.#session.lastEvent === 'abort') return this.#forget('failed')
     const hasRestarted = this.#phase === 'failed' && tagsOf([step]).length > 0
-    if (hasRestarted || !this.canRepeat(step) || this.#bytes.reads + this.#bytes.steps > MAX_BYTES) return this.#forget('unrepeatable')
+    if (hasRestarted || !this.canRepeat(step) || this.#bytes.reads + this.#bytes.steps > MAX_BYTES)
+      return this.#forget('unrepeatable')
     if (this.#phase === 'writing') this.#needStatements([step])
     else if (status !== undefined) this.#endExchange(status)
   }
@@ -85,7 +89,9 @@ export class Transaction {
     if (this.#phase === 'failed') this.#engine.execute(queryMessage('BEGIN; SELECT 1 / 0'))
     const isAsBefore = this.#repeats(this.#reads, (now, before) => errorIn(now)?.code === errorIn(before)?.code)
     if (!isAsBefore || !this.#hasOnlyRead(this.#reads)) return 'reread'
-    return this.#repeats(this.#steps, (now, before) => encode(essential(now)).equals(encode(essential(before)))) ? undefined : 'wait'
+    return this.#repeats(this.#steps, (now, before) => encode(essential(now)).equals(encode(essential(before))))
+      ? undefined
+      : 'wait'
   }
 
   #repeats(steps: readonly Step[], isSame: (now: readonly Message[], before: readonly Message[]) => boolean): boolean {
@@ -137,7 +143,9 @@ export class Transaction {
 
 /** Such as `INSERT 0 1`. */
 function tagsOf(steps: readonly Step[]): string[] {
-  return steps.flatMap(({ replies = [] }) => replies.filter(({ type }) => type === SERVER.complete).map(({ body }) => stringAt(body)))
+  return steps.flatMap(({ replies = [] }) =>
+    replies.filter(({ type }) => type === SERVER.complete).map(({ body }) => stringAt(body)),
+  )
 }
 
 /** The description of a row has the id of its table, which changes if the transaction has created that. */

@@ -45,7 +45,10 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   },
   DEALLOCATE(session, statement, run) {
     const [{ statements }, name] = [session, statement.field('name')]
-    if (session.once('deallocate', () => (name === undefined ? statements.closeAll() : statements.close(name))) === false) run()
+    if (
+      session.once('deallocate', () => (name === undefined ? statements.closeAll() : statements.close(name))) === false
+    )
+      run()
   },
   PREPARE(_session, _statement, run) {
     warnOf('sharedName')
@@ -57,7 +60,8 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
   },
   // PGlite would wait for ever, since no data reaches it during a statement.
   COPY({ database }, statement, run) {
-    if (statement.field('is_from') === 'true' && statement.field('filename') === undefined) database.engine.native.raise(refusalOf('copy'))
+    if (statement.field('is_from') === 'true' && statement.field('filename') === undefined)
+      database.engine.native.raise(refusalOf('copy'))
     run()
   },
   CREATEEXTENSION({ database: { engine } }, statement, run) {

@@ -7,11 +7,31 @@ export interface Message {
 }
 
 export const CLIENT = {
-  bind: 'B', close: 'C', copyData: 'd', copyDone: 'c', copyFail: 'f', describe: 'D', execute: 'E', flush: 'H', parse: 'P', query: 'Q', sync: 'S', terminate: 'X',
+  bind: 'B',
+  close: 'C',
+  copyData: 'd',
+  copyDone: 'c',
+  copyFail: 'f',
+  describe: 'D',
+  execute: 'E',
+  flush: 'H',
+  parse: 'P',
+  query: 'Q',
+  sync: 'S',
+  terminate: 'X',
 } as const
 
 export const SERVER = {
-  complete: 'C', empty: 'I', error: 'E', key: 'K', notification: 'A', parsed: '1', ready: 'Z', row: 'D', setting: 'S', suspended: 's',
+  complete: 'C',
+  empty: 'I',
+  error: 'E',
+  key: 'K',
+  notification: 'A',
+  parsed: '1',
+  ready: 'Z',
+  row: 'D',
+  setting: 'S',
+  suspended: 's',
 } as const
 
 export const STATUS = { idle: 'I', inTransaction: 'T', failed: 'E' } as const
@@ -45,14 +65,19 @@ export function fatalMessage({ code, message }: SqlProblem): Message {
 }
 
 export function encode(messages: readonly Message[]): Buffer {
-  return Buffer.concat(messages.flatMap(({ type, body }) => [Buffer.from(type), int32(LENGTH_BYTES + body.length), body]))
+  return Buffer.concat(
+    messages.flatMap(({ type, body }) => [Buffer.from(type), int32(LENGTH_BYTES + body.length), body]),
+  )
 }
 
 export function decodeReplies(bytes: Buffer): Message[] {
   const messages: Message[] = []
-  for (let start = 0; start < bytes.length; ) {
+  for (let start = 0; start < bytes.length;) {
     const end = start + 1 + bytes.readInt32BE(start + 1)
-    messages.push({ type: bytes.toString('latin1', start, start + 1), body: bytes.subarray(start + 1 + LENGTH_BYTES, end) })
+    messages.push({
+      type: bytes.toString('latin1', start, start + 1),
+      body: bytes.subarray(start + 1 + LENGTH_BYTES, end),
+    })
     start = end
   }
   return messages
@@ -104,7 +129,7 @@ export function afterString(body: Buffer, offset: number = 0): number {
 /** The columns of a row, or the parameters of a Bind. It stops where a damaged message ends. */
 export function valuesAt(body: Buffer, offset: number = 0): (Buffer | null)[] {
   const values: (Buffer | null)[] = []
-  for (let at = offset + 2; at + LENGTH_BYTES <= body.length && values.length < body.readUInt16BE(offset); ) {
+  for (let at = offset + 2; at + LENGTH_BYTES <= body.length && values.length < body.readUInt16BE(offset);) {
     const [start, length] = [at + LENGTH_BYTES, body.readInt32BE(at)]
     at = start + Math.max(0, length)
     values.push(length < 0 ? null : body.subarray(start, at))
@@ -118,7 +143,12 @@ export function parametersOf(bind: Buffer): (Buffer | null)[] {
 }
 
 export function problemOf({ body }: Message): SqlProblem {
-  const fields = new Map(body.toString().split('\0').map((field) => [field[0], field.slice(1)]))
+  const fields = new Map(
+    body
+      .toString()
+      .split('\0')
+      .map((field) => [field[0], field.slice(1)]),
+  )
   return { code: fields.get('C') ?? '', message: fields.get('M') ?? '' }
 }
 

@@ -36,7 +36,8 @@ export class WriteAheadLog {
 
     const write = files.write.bind(files)
     files.write = (stream, bytes, offset, length, position, canOwn) => {
-      if (position !== undefined && SEGMENT_NAME.test(stream.node.name)) this.#changed(stream.node, position, position + length)
+      if (position !== undefined && SEGMENT_NAME.test(stream.node.name))
+        this.#changed(stream.node, position, position + length)
       return write(stream, bytes, offset, length, position, canOwn)
     }
   }
@@ -65,7 +66,7 @@ export class WriteAheadLog {
     try {
       if (this.#saved.has(name)) {
         synced(path, 'r+', (descriptor) => {
-          for (let at = start; at < end; ) at += fs.writeSync(descriptor, contents, at, end - at, at)
+          for (let at = start; at < end;) at += fs.writeSync(descriptor, contents, at, end - at, at)
         })
       } else {
         // It may replace a file of the image, so it must be whole or absent.
