@@ -4,12 +4,11 @@
  */
 import '../../../sim/node/index.ts'
 import assert from 'node:assert/strict'
-import { spawn } from 'node:child_process'
 import { on } from 'node:events'
 import net from 'node:net'
 import timers from 'node:timers/promises'
 import { Simulation } from '../../../sim/index.ts'
-import { kill } from '../../processes/launch.ts'
+import { kill, launch } from '../../processes/launch.ts'
 import { observe, SERVER } from './failover-client.ts'
 import { runCases } from './namespaces.ts'
 
@@ -31,7 +30,7 @@ async function simulated(silent: boolean) {
 
 async function startRedis(spaces) {
   const command = ['redis-server', '--bind', SERVER.host, '--protected-mode', 'no', '--save', '']
-  const redis = spawn('ip', ['netns', 'exec', spaces.nameOf('a'), ...command], { stdio: ['ignore', 'pipe', 'inherit'] })
+  const redis = launch('ip', ['netns', 'exec', spaces.nameOf('a'), ...command], { stdio: ['ignore', 'pipe', 'inherit'] })
   for await (const [chunk] of on(redis.stdout, 'data', { close: ['end'] }))
     if (chunk.includes('Ready to accept')) return redis
   throw new Error('redis-server did not start')

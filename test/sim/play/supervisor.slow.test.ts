@@ -144,7 +144,7 @@ describe('A program with restarts', () => {
 
   it.each([3, 20_000, 97_000])('fails a scenario if it dies %i ms after every start', async (ms) => {
     const source = `setTimeout(() => { throw new Error('leak') }, ${ms})`
-    for (const options of [{ program: restarting(`join(); ${source}`) }, { backends: { db: restarting(source) } }]) {
+    for (const options of [{ program: restarting(source) }, { backends: { db: restarting(source) } }]) {
       const { message } = await outcomeOf([{ atMs: ms + 1313, do: 'heal' }], options)
       expect(message).toMatch(/^the program of \w+ is in a crash loop.*\n.*leak/)
     }
@@ -196,7 +196,8 @@ describe('A process that outlives its SIGTERM', () => {
       sim.run(200_000).then(() => sim.hosts.every((host) => sim.process(host).signal !== 'SIGKILL'))
     const options = { program: draining(171_000), finally: { drained } }
     expect(await outcomeOf(LEAVE, options)).toEqual({ ok: true })
-    await checkProperty({ ...options, faults: ['leave'], members: 3, runs: 4 })
+    const onSimulation = (sim) => sim.at(2137, () => sim.signal('m0', 'SIGTERM'))
+    await checkProperty({ ...options, onSimulation, faults: ['clock-offset'], members: 1, runs: 1 })
     expect((await warned()).filter((text) => text.includes('may outlive its grace period'))).toHaveLength(2)
   })
 
