@@ -156,7 +156,10 @@ class Labels {
       this.#items.every((other) => !overlap(other, [start, start + wide]) || overlap(other, item))
     const place = (start: number, taken: Span[], y: number): void => {
       taken.push([start - SPACING, start + wide + SPACING])
-      this.svg += start < from ? text(start + wide, y, words, 'label', 'end', whole) : text(start, y, words, 'label', undefined, whole)
+      this.svg +=
+        start < from
+          ? text(start + wide, y, words, 'label', 'end', whole)
+          : text(start, y, words, 'label', undefined, whole)
     }
     const inside = wide + 4 <= to - from ? [from + 4] : []
     const beside = [...inside, to + 4, from - 6 - wide].find((start) => isFree(start, this.#beside) && isClear(start))

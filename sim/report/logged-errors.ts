@@ -2,7 +2,8 @@
 import type { LogLine } from './log.ts'
 
 /** It ends in a line and a column that are no time of day, or in what V8 prints in their place. */
-const FRAME = /^\s+at .*(?:(?<![\sT(]\d+):\d+:\d+\)?|<anonymous>\)?|\((?:native|index \d+)\)|\]:0x[\da-f]+\)?)(?:,| \{)?$/
+const FRAME =
+  /^\s+at .*(?:(?<![\sT(]\d+):\d+:\d+\)?|<anonymous>\)?|\((?:native|index \d+)\)|\]:0x[\da-f]+\)?)(?:,| \{)?$/
 const OMITTED_FRAMES = /^\s+\.\.\. \d+ lines matching cause stack trace/
 /** As in `failed: TypeError: x` and `AssertionError [ERR_ASSERTION]: x`. */
 const HEADING = /(?:error|exception|warning|trace)\w*(?: \[\w+\])?(?::|$)/i

@@ -272,11 +272,12 @@ export function page(browser: Browser, data: PageData, View: typeof Views, Scale
     close.setAttribute('aria-label', 'Close')
     close.onclick = () => moveTo(nowMs, false)
     box.replaceChildren(close, title, list, end)
-    // If its place is out of view, it floats in the half of the window that was not clicked.
+    // If its place is out of view, it floats above or below the click, wherever there is more room.
     box.classList.toggle('floating', false)
     const { top, height } = box.getBoundingClientRect()
     box.classList.toggle('floating', top < 0 || top + height > browser.innerHeight)
-    box.classList.toggle('high', chosenY > browser.innerHeight / 2)
+    const y = Math.min(chosenY, browser.innerHeight)
+    box.style['top'] = `${y > browser.innerHeight / 2 ? y - 30 - box.getBoundingClientRect().height : y + 30}px`
   }
 
   /** The latest changes, with all that say the same of one member as one; a click tells why the last of its observers said so. */

@@ -1,19 +1,30 @@
 /** Text and numbers in a drawing. */
 import { escaped as spelledOut } from '../../src/characters.ts'
 
+const ELLIPSIS_WIDTH = 12
+
 /** As much of it as fits; nothing if that says nothing. */
 export function cutTo(words: string, room: number): string {
-  return textWidth(words) <= room
-    ? words
-    : room < 40
-      ? ''
-      : `${Array.from(words)
-          .slice(0, Math.floor(room / 8))
-          .join('')}…`
+  if (textWidth(words) <= room) return words
+  if (room < 40) return ''
+  let [kept, width] = ['', ELLIPSIS_WIDTH]
+  for (const character of words) {
+    width += textWidth(character)
+    if (width > room) break
+    kept += character
+  }
+  return `${kept}…`
 }
 
 /** `whole` becomes a tooltip if it differs from `words`. */
-export function text(x: number, y: number, words: string, name: string, anchor?: 'end' | 'middle', whole: string = words): string {
+export function text(
+  x: number,
+  y: number,
+  words: string,
+  name: string,
+  anchor?: 'end' | 'middle',
+  whole: string = words,
+): string {
   const label = `<text x="${short(x)}" y="${short(y)}" class="${name}"${anchor === undefined ? '' : ` text-anchor="${anchor}"`}>${escaped(words)}</text>`
   return whole === words ? label : `<g><title>${escaped(whole)}</title>${label}</g>`
 }

@@ -54,11 +54,14 @@ describe('rollcall-sim accepts', () => {
     }
   })
 
-  it.each([run.example, ROLLCALL.commands.sim.example.replace('run ', ''), ...flagExamples(run)])('run %s', async (line) => {
-    // The trace is opened after all checks, so a folder in its place saves playing the scenario.
-    const [rest, errors] = line.startsWith('--trace ') ? ['--members 2', /^$/] : ['--trace .', /^--trace \.: E/]
-    expect((await execute(simulator, `run ${line} ${rest}`)).errors).toMatch(errors)
-  })
+  it.each([run.example, ROLLCALL.commands.sim.example.replace('run ', ''), ...flagExamples(run)])(
+    'run %s',
+    async (line) => {
+      // The trace is opened after all checks, so a folder in its place saves playing the scenario.
+      const [rest, errors] = line.startsWith('--trace ') ? ['--members 2', /^$/] : ['--trace .', /^--trace \.: E/]
+      expect((await execute(simulator, `run ${line} ${rest}`)).errors).toMatch(errors)
+    },
+  )
 
   it.each([swarm.example, ...flagExamples(swarm)])('swarm %s', async (line) => {
     const { status, errors } = await execute(simulator, `swarm ${line}`, { isInterrupted: true })
@@ -90,14 +93,17 @@ describe('rollcall accepts', () => {
     await Promise.all(members.map((member) => member.close()))
   })
 
-  it.each(Object.entries(ROLLCALL.commands).filter(([name]) => name !== 'sim'))('the examples of %s', async (name, command) => {
-    // Discovery would reach members that are not this test's.
-    const { discover, ...table } = command.table
-    expect(resolveOptions({ discover: discover?.example }).discover).toBe(discover?.example)
-    const call = `${name} ${command.example}`.replace(/ >.*/, '')
-    const flags = flagExamples({ ...command, table }).filter((flag) => !call.includes(flag))
-    const line = [call, ...flags].join(' ').replaceAll(/(?:\d+\.){3}\d+(?::\d+)?/g, members[0].self.address)
-    const { status, output, errors } = await execute(ROLLCALL, line, { isInterrupted: name === 'watch' })
-    expect(status, output + errors).toBe('passed')
-  })
+  it.each(Object.entries(ROLLCALL.commands).filter(([name]) => name !== 'sim'))(
+    'the examples of %s',
+    async (name, command) => {
+      // Discovery would reach members that are not this test's.
+      const { discover, ...table } = command.table
+      expect(resolveOptions({ discover: discover?.example }).discover).toBe(discover?.example)
+      const call = `${name} ${command.example}`.replace(/ >.*/, '')
+      const flags = flagExamples({ ...command, table }).filter((flag) => !call.includes(flag))
+      const line = [call, ...flags].join(' ').replaceAll(/(?:\d+\.){3}\d+(?::\d+)?/g, members[0].self.address)
+      const { status, output, errors } = await execute(ROLLCALL, line, { isInterrupted: name === 'watch' })
+      expect(status, output + errors).toBe('passed')
+    },
+  )
 })

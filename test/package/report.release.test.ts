@@ -29,7 +29,11 @@ it("The README's report explains a change at a click, and shows its log", { time
 })
 
 it('A minified bundle writes the same report', async () => {
-  await build({ input: path('partition.mjs'), platform: 'node', output: { dir: path('out'), entryFileNames: '[name].mjs', chunkFileNames: '[hash].mjs', minify: true } })
+  await build({
+    input: path('partition.mjs'),
+    platform: 'node',
+    output: { dir: path('out'), entryFileNames: '[name].mjs', chunkFileNames: '[hash].mjs', minify: true },
+  })
   await output(project.folder, process.execPath, 'out/partition.mjs', 'bundled.html')
   expect(readFileSync(path('bundled.html'), 'utf8')).toBe(readFileSync(path('report.html'), 'utf8'))
 })

@@ -25,15 +25,21 @@ it('tsx writes the same report as Node', async () => {
   expect(readFileSync(path('tsx.html'), 'utf8')).toBe(readFileSync(path('node.html'), 'utf8'))
 })
 
-it.each([`program: () => ({ entry: 'server.js' })`, 'service: () => void setTimeout(() => {}, 137)'])('The advice for %s can be followed', async (option) => {
-  const source = `import { Simulation } from 'rollcall/sim'
+it.each([`program: () => ({ entry: 'server.js' })`, 'service: () => void setTimeout(() => {}, 137)'])(
+  'The advice for %s can be followed',
+  async (option) => {
+    const source = `import { Simulation } from 'rollcall/sim'
     new Simulation({ seed: 1, members: 1, ${option} }).run(1370)`
-  project.write('server.js', 'setTimeout(() => {}, 137)')
-  project.write('test.ts', source)
-  expect(await tsx('--import', 'rollcall/sim/node', 'test.ts')).toMatchObject({ code: 1, errors: expect.stringMatching(/^SimulationError.*rollcall\/sim\/node.*\.mts/m) })
-  project.write('test.mts', `import 'rollcall/sim/node'\n${source}`)
-  expect(await tsx('test.mts')).toMatchObject({ code: 0 })
-})
+    project.write('server.js', 'setTimeout(() => {}, 137)')
+    project.write('test.ts', source)
+    expect(await tsx('--import', 'rollcall/sim/node', 'test.ts')).toMatchObject({
+      code: 1,
+      errors: expect.stringMatching(/^SimulationError.*rollcall\/sim\/node.*\.mts/m),
+    })
+    project.write('test.mts', `import 'rollcall/sim/node'\n${source}`)
+    expect(await tsx('test.mts')).toMatchObject({ code: 0 })
+  },
+)
 
 it('Copies of the examples find their programs', async () => {
   cpSync(path('node_modules/rollcall/examples'), path('examples'), { recursive: true })
