@@ -1,6 +1,7 @@
 /** The variables that modules export, and the namespace objects that show them. */
 
-export type Getter = () => unknown
+/** `isForMember` if only a property of the value is wanted. A namespace may then give its {@link copyOfNamespace}. */
+export type Getter = (isForMember?: 1) => unknown
 
 /** Each variable has one, however many modules export it again. */
 export interface Binding {
@@ -11,15 +12,15 @@ export interface Binding {
   readonly isLazy?: boolean
   /** Calls back if `read` is replaced by a faster function. */
   follow?: (onReplaced: () => void) => void
-  /** Set for a namespace. Once that is final and has been read, returns its {@link copyOfNamespace}. */
-  readonly members?: Getter
+  readonly isNamespace?: boolean
 }
 
 /** A property of what CommonJS, JSON or a built-in module exports. */
 export function propertyBinding(values: object, name: string, isSnapshot: boolean): Binding {
   const { get, writable } = Object.getOwnPropertyDescriptor(values, name) ?? {}
-  if (get === undefined || !isSnapshot)
+  if (get === undefined)
     return { read: () => Reflect.get(values, name), isFinal: () => isSnapshot || writable === false }
+  if (!isSnapshot) return { read: get.bind(values), isFinal: () => false }
   let first: { readonly value: unknown } | undefined
   const read = (): unknown => (first ??= { value: Reflect.get(values, name) }).value
   const isFinal = (): boolean => {
@@ -47,7 +48,7 @@ export function emptyNamespace(): Record<string, unknown> {
 export function copyOfNamespace(bindings: ReadonlyMap<string, Binding>): object {
   const copy = emptyNamespace()
   for (const [name, binding] of bindings) {
-    const isPlain = binding.isLazy !== true && binding.members === undefined && binding.isFinal()
+    const isPlain = binding.isLazy !== true && binding.isNamespace !== true && binding.isFinal()
     Object.defineProperty(
       copy,
       name,

@@ -66,7 +66,7 @@ function roleAt(tokens: readonly Token[], index: number, opener: number): Use['r
 }
 
 export function getterCall(name: string, use: Use): Edit {
-  const call = `${aliasOf(name)}()`
+  const call = `${aliasOf(name)}(${use.role === 'object' ? 1 : ''})`
   if (use.role === 'constructor') return { ...use, text: `(${call})` }
   return { ...use, text: use.role === 'shorthand' ? `${name}: ${call}` : call }
 }

@@ -19,6 +19,8 @@ const SHARED_JSON = JSON
 
 /** By the `globalThis` of a process. Bound: one for each module that it has run. */
 const replacementListeners = new WeakMap<object, (() => void)[]>()
+/** By view: the keys that were written or deleted. */
+const changedKeys = new WeakMap<object, ReadonlySet<string | symbol>>()
 /** By process: the globals that it has written. */
 const ownGlobals = new WeakMap<SimulatedNode, object>()
 /** By name: the getter installed on the real global object. Bound: the names of the globals that programs write. */
@@ -33,6 +35,7 @@ function isForeign(shared: object, key: string | symbol): boolean {
 /** Reads fall through to `shared`, and writes go to `own`. */
 export function overlay(shared: object, own: object = {}, onDefine?: (key: string | symbol) => void): object {
   const deleted = new Set<string | symbol>()
+  const changed = new Set(Reflect.ownKeys(own))
   const isHidden = (key: string | symbol): boolean => deleted.has(key) || isForeign(shared, key)
   const holderOf = (key: string | symbol): object => (Object.hasOwn(own, key) || isHidden(key) ? own : shared)
   const describe = (key: string | symbol): PropertyDescriptor | undefined => {
@@ -62,15 +65,32 @@ export function overlay(shared: object, own: object = {}, onDefine?: (key: strin
       const previous = describe(key)
       if (previous !== undefined) Reflect.defineProperty(own, key, previous)
       const isDefined = Reflect.defineProperty(own, key, descriptor)
+      changed.add(key)
       onDefine?.(key)
       return isDefined
     },
     deleteProperty: (_, key) => {
       deleted.add(key)
+      changed.add(key)
       return Reflect.deleteProperty(own, key)
     },
   })
+  changedKeys.set(view, changed)
   return view
+}
+
+/** Reads a property of a process's view of `shared`. It skips the view's proxies for as long as neither of the two has changed it. */
+export function propertyReader(view: object, shared: object, name: string): () => unknown {
+  const changed = changedKeys.get(view)
+  const [own, common] = [view, shared] as [Record<string, unknown>, Record<string, unknown>]
+  if (changed === undefined) return () => own[name]
+  let last: { readonly original: unknown; readonly value: unknown } | undefined
+  return () => {
+    if (changed.size > 0 && changed.has(name)) return own[name]
+    const original = common[name]
+    if (last === undefined || last.original !== original) last = { original, value: own[name] }
+    return last.value
+  }
 }
 
 /** One function for all processes, on which each program has its own properties. */

@@ -2,8 +2,9 @@
 import { AsyncResource } from 'node:async_hooks'
 import os from 'node:os'
 import { expect, it } from 'vitest'
+import { Job, jobOfPromise } from '../../../../sim/node/addons/jobs.ts'
 import { orderResults } from '../../../../sim/node/addons/ordering.ts'
-import { runHandler } from '../../../../sim/service/owner.ts'
+import { presentOwner, runHandler } from '../../../../sim/service/owner.ts'
 import { answersNode, hosts } from '../hosts.ts'
 import { collectWarnings } from '../warnings.ts'
 
@@ -36,4 +37,27 @@ it("An exported function's jobs finish in the order of the calls, and in no virt
 it('Other jobs that overlap take no virtual time either, but cause a warning', async () => {
   expect((await race(work)).toSorted()).toEqual(['1 on a at 100', '20 on a at 100'])
   expect(warnings).toEqual([expect.stringContaining('several jobs at once')])
+})
+
+it('A first job is awaited while a thread works, and given up after two idle seconds', async () => {
+  await using sim = hosts({ a: () => {} })
+  await sim.run(100)
+  const pending = await sim.call('a', () => {
+    const job = jobOfPromise(presentOwner(), 'long work', new Promise(() => {}))
+    // Each poll stands for 250 ms.
+    return (
+      [
+        [20, false],
+        [7, true],
+        [1, false],
+        [7, true],
+        [1, true],
+      ] as const
+    ).map(([polls, wasIdle]) => {
+      for (let poll = 0; poll < polls; poll++) Job.poll(wasIdle)
+      return job.isPending
+    })
+  })
+  expect(pending).toEqual([true, true, true, true, false])
+  expect(warnings).toEqual([expect.stringContaining('calls back in real time')])
 })

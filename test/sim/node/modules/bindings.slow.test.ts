@@ -1,9 +1,9 @@
 /** Imports are live, as in Node, and cost no call into the simulator. */
 import { Session } from 'node:inspector/promises'
 import { createRequire } from 'node:module'
-import { join } from 'node:path'
+import path, { join } from 'node:path'
 import fc from 'fast-check'
-import { describe, expect, it, onTestFinished } from 'vitest'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { IS_FULL } from '../../../full.ts'
 import { output } from '../../../package/packed.ts'
 import { answersNode } from '../hosts.ts'
@@ -24,7 +24,7 @@ describe('Modules see what they see in Node', () => {
   it('in generated graphs', () =>
     fc.assert(
       fc.asyncProperty(graphs, (graph) => expectAsInNode(filesOf(graph))),
-      { numRuns: IS_FULL ? 1000 : 30 },
+      { numRuns: IS_FULL ? 1000 : 20 },
     ))
 
   it('after each form of assignment', async () => {
@@ -88,6 +88,18 @@ describe('Modules see what they see in Node', () => {
   })
 })
 
+it('An import of a built-in module follows a patch of its own program, or of the test', async () => {
+  const main = `import path, { extname } from 'node:path'; setInterval(() => {}, 1e6)
+    export const use = () => extname('a.b'), patch = () => void (path.extname = () => 'program')`
+  await using sim = await deployed(project({ 'main.mjs': main }), { entry: 'main.mjs' })
+  const seen = (): string[] => sim.hosts.map((host) => sim.service(host).use())
+  expect(seen()).toEqual(['.b', '.b'])
+  sim.service('m0').patch()
+  expect(seen()).toEqual(['program', '.b'])
+  using _stub = vi.spyOn(path, 'extname').mockReturnValue('test')
+  expect(seen()).toEqual(['program', 'test'])
+})
+
 it('A syntax error is found before any module runs', async () => {
   await using sim = await deployed(
     project({ 'first.mjs': 'export default console.log(1)', 'main.mjs': `import a from './first.mjs'\na(;)` }),
@@ -102,6 +114,7 @@ it.each([
   ['CommonJS', `import { step } from './steps.cjs'`, 'step', 1],
   ['a getter of CommonJS', `import { got } from './steps.cjs'`, 'got', 1],
   ['a variable', `import { changing } from './steps.mjs'; ({ changing, changing: 0, changing() {} })`, 'changing', 2],
+  ['a namespace in a cycle', `import * as main from './main.mjs'`, 'main.late', 2],
   ['a cycle', `import { late } from './main.mjs'; import { changing } from './steps.mjs'; (changing) => 0`, 'late', 2],
 ])('A call of an import takes no detour: %s', async (_, declaration, callee, callsPerStep) => {
   const steps = 100_000

@@ -132,6 +132,24 @@ describe('what needs a certificate or a handshake', () => {
     ])
   })
 
+  it.each<[string, (options: tls.TlsOptions) => net.Server]>([
+    ['a TLS server', (options) => tls.createServer(options)],
+    ['an HTTPS server', (options) => https.createServer(options)],
+    [
+      'a server that does not listen',
+      (options) => net.createServer((socket) => tls.createServer(options).emit('connection', socket)),
+    ],
+    ['a socket', (options) => net.createServer((socket) => new tls.TLSSocket(socket, { ...options, isServer: true }))],
+  ])('gives a warning for the SNICallback of %s', async (_, create) => {
+    for (const options of [{}, { SNICallback: ignore }]) {
+      expect(warnings).toEqual([])
+      await using sim = await serving(() => create(options).listen(443))
+      await sim.call('client', () => once(connect({}), 'secureConnect'))
+      await sim.run(13)
+    }
+    expect(warnings).toEqual([expect.stringContaining('SNICallback, which is never called')])
+  })
+
   it('does not include the socket that got makes when it loads', async () => {
     await using sim = await serving(ignore)
     expect(await sim.call('client', () => new tls.TLSSocket(new PassThrough()).encrypted)).toBe(true)
