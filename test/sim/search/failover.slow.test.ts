@@ -1,5 +1,5 @@
 import { describe, expect, it, onTestFinished, vi } from 'vitest'
-import { checkProperty, describeScenario, parseScenario, play, scenarioText } from '../../../sim/index.ts'
+import { checkProperty, describeScenario, parseScenario, play, scenarioText, shrink } from '../../../sim/index.ts'
 import { actionOf } from '../../../sim/scenario/actions.ts'
 import { HARSH_FAULTS } from '../../../sim/scenario/constraints.ts'
 import { needsFinalHeal } from '../../../sim/scenario/final-heal.ts'
@@ -169,6 +169,25 @@ describe('Generated scenarios', () => {
       expect(failoversOf(generateScenario(property, seed, { without: 'pause' }))).toEqual(
         failoversOf(generateScenario(property, seed)),
       )
+  })
+})
+
+describe('Shrinking', () => {
+  const steps = [
+    { atMs: 731, do: 'vanish', host: 'db' },
+    { atMs: 1913, do: 'restart', host: 'db' },
+    { atMs: 7321, do: 'disconnect', host: 'db', forMs: 913, failover: true },
+  ]
+  const scenario = { seed: 1, members: 1, backends: ['db'], steps }
+
+  it('never leaves a backend down, which would fail any service', async () => {
+    const shrunk = await shrink(scenario, (candidate) => candidate.steps.some((step) => step.do === 'vanish'))
+    expect(shrunk.scenario.steps.map(actionOf)).toEqual(['vanish', 'restart'])
+  })
+
+  it('tries the failover alone first', async () => {
+    const shrunk = await shrink(scenario, (candidate) => failoversOf(candidate).length > 0, { playsAtMost: 1 })
+    expect(shrunk.scenario.steps).toEqual([steps[2]])
   })
 })
 
