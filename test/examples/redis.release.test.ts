@@ -1,12 +1,12 @@
-/** The Redis recipe of sim/docs/backends.md, unchanged, with the built rollcall, and beside a real server. */
+/** `redis()` and its example, with the built rollcall, and beside a real server. */
 import { expect, it } from 'vitest'
 import { COMMAND_LIMIT_MS } from '../package/installation.ts'
 import { read } from '../repository.ts'
 import { useRecipe } from './backends/recipe.ts'
 import { withServer } from './backends/servers.ts'
 
-const PACKAGES = ['js-redis-server@0.3.0', 'lua-redis-wasm@1.5.0', 'ioredis@5.11.1', 'bullmq@6.9.0']
-const CLIENTS = ['redis@6.4.0', 'redlock@4.2.0', 'rate-limiter-flexible@11.7.1']
+const PACKAGES = ['js-redis-server@0.3.0', 'ioredis@5.11.1', 'bullmq@6.9.0']
+const CLIENTS = ['redis@6.4.0', 'redlock@4.2.0', 'rate-limiter-flexible@11.7.1', 'bull@4.16.5', 'bee-queue@2.0.0']
 
 const project = useRecipe('redis', [...PACKAGES, ...CLIENTS])
 const json = async (...args: string[]) => JSON.parse(await project.node(...args))
@@ -15,14 +15,34 @@ it('the page installs the tested versions', () => {
   expect(read('sim/docs/backends.md')).toContain(PACKAGES.join(' '))
 })
 
-it('clients see what they see of a real server, except for the stated limit', async () => {
+it('clients see what they see of a real server, except for the stated limits', async () => {
   const real = JSON.parse(await withServer('redis', (address) => project.node('real.mjs', address)))
-  const simulated = await json('simulated.mjs', 'redis.mjs', '6379')
+  const simulated = await json('simulated.mjs', 'redis', '6379')
   expect(simulated.same).toEqual(real.same)
-  expect(real.limits).toEqual({ longNumberInLua: 1_234_567_890_123_456 })
-  expect(simulated.limits).toEqual({ longNumberInLua: 1_234_567_890_123_500 })
+  expect(real.limits).toEqual({
+    longNumberInLua: 1_234_567_890_123_456,
+    floatSum: '0.3',
+    eventsOfSetWithExpiry: ['set', 'expire'],
+    missingCommands: [true, true, true, true, true],
+  })
+  expect(simulated.limits).toEqual({
+    longNumberInLua: 1_234_567_890_123_500,
+    floatSum: '0.30000000000000004',
+    eventsOfSetWithExpiry: ['set'],
+    missingCommands: [false, false, false, false, true],
+  })
+  expect(simulated.warnings.limits.map((warning) => /used (.*?),/.exec(warning)[1])).toEqual([
+    'SWAPDB',
+    'DUMP',
+    'CLIENT UNPAUSE',
+    'CONFIG SET maxmemory',
+  ])
   expect(simulated.warnings.same).toEqual([])
   expect(simulated.simulatedOnly).toEqual({ tls: 'PONG', expiresInVirtualTime: ['open', null] })
+})
+
+it('data survives faults, and a failure shows the commands', async () => {
+  expect((await project.node('faults.mjs')).match(/^ok: /gm)).toHaveLength(6)
 })
 
 it('the search finds the planted bug', async () => {

@@ -199,6 +199,15 @@ export const same = {
     await client.subscribe('__keyevent@0__:expired')
     return Promise.all([once(client, 'message'), redis.set('expiring', 1, 'PX', 100)])
   },
+  async 'keyspace events of some types'() {
+    await redis.config('SET', 'notify-keyspace-events', 'K$ht')
+    const events = []
+    const client = (await connect()).on('pmessage', (_, __, event) => events.push(event))
+    await client.psubscribe('__keyspace@0__:typed:*')
+    await redis.multi().set('typed:1', 1).rpush('typed:2', 1).hset('typed:3', 1, 1).xadd('typed:4', '*', 1, 1).exec()
+    await client.ping()
+    return events
+  },
   async 'node-redis'() {
     const client = await createClient({ url }).connect()
     const replies = await client.multi().hGetAll('hash').zRangeWithScores('scores', 0, -1).exec()
