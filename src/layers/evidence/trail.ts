@@ -28,8 +28,10 @@ interface Accusation {
   readonly keysDiffer: boolean
 }
 
+type Removals = Pick<IncidentLog<IncidentRecord>, 'lastRemovalOf' | 'lastRemovalAt'>
+
 export class Trail {
-  readonly #log: Pick<IncidentLog<IncidentRecord>, 'removals'>
+  readonly #log: Removals
   /** The name that last joined at each address, while it is listed. */
   readonly #occupants = new BoundedMap<string, string>(HISTORY_LIMITS.failures)
   /** Key: the instance, and the time of its removal. */
@@ -45,7 +47,7 @@ export class Trail {
   /** Handshakes under a taken name. Key: instance. */
   readonly #conflicts = new BoundedMap<Instance, Evidence>(MOST_HANDSHAKES)
 
-  constructor(log: Pick<IncidentLog<IncidentRecord>, 'removals'>) {
+  constructor(log: Removals) {
     this.#log = log
   }
 
@@ -66,9 +68,10 @@ export class Trail {
   onRemoval(claim: Claim, keysDiffer: boolean, now: Instant): void {
     const { name, instance } = claim
     const address = addressText(claim.address)
+    const removal = this.#log.lastRemovalOf(name)
     // After a quick restart under a new name, the successor has joined already.
     if ((this.#occupants.get(address) ?? name) === name) this.#occupants.delete(address)
-    else this.#returns.set(this.#log.removals.at(-1) as IncidentRecord, { afterMs: 0, isSameProcess: false })
+    else if (removal !== undefined) this.#returns.set(removal, { afterMs: 0, isSameProcess: false })
     // Keys that changed after the peer fell silent are not the cause.
     if (keysDiffer && this.#accusations.get(name)?.keysDiffer !== false) {
       const key = `${instance} ${now}`
@@ -109,9 +112,8 @@ export class Trail {
     this.#handshakes.delete(claim.name)
     this.#conflicts.delete(claim.instance)
     this.#occupants.set(address, claim.name)
-    const { removals } = this.#log
-    const ofName = removals.findLast(({ incident }) => incident.name === claim.name)
-    const atAddress = removals.findLast(({ peer }) => peer?.address === address)
+    const ofName = this.#log.lastRemovalOf(claim.name)
+    const atAddress = this.#log.lastRemovalAt(address)
     for (const removal of [ofName, atAddress]) if (removal !== undefined) this.#onReturn(removal, claim, now)
   }
 

@@ -1,4 +1,5 @@
 import { type Incident, type IncidentCause, OWN_CAUSES, REFUSAL_CAUSES } from './incident.ts'
+import { RemovalIndex } from './removal-index.ts'
 
 /** Each kind has a bound of its own, so that a flood of one kind never evicts another. Within a kind, see {@link classOf}. */
 export const HISTORY_LIMITS = { failures: 400, leaves: 400, stalls: 40, cutOffs: 20, refusals: 40 } as const
@@ -12,6 +13,8 @@ export interface LogEntry {
   /** Gives the order. An incident that is still going on is written again under the same ID. */
   readonly id: number
   readonly incident: Incident
+  /** Of a removal, on the engine's side. */
+  readonly peer?: { readonly address: string }
 }
 
 /** The latest incidents. The engine's side writes one log, and the service's side keeps a copy. */
@@ -24,12 +27,14 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
     cutOffs: new Map(),
     refusals: new Map(),
   }
+  readonly #byName = new RemovalIndex<Entry>()
+  readonly #byAddress = new RemovalIndex<Entry>()
   /** {@link IncidentLog.entries}, until the log changes. */
   #incidents: readonly Incident[] | undefined
   #lastEvictedFailure: Entry | undefined
 
   /** The removals, oldest first. */
-  get removals(): readonly Entry[] {
+  get #removals(): readonly Entry[] {
     const { failures, leaves } = this.#byKind
     return [...failures.values(), ...leaves.values()].sort((a, b) => a.id - b.id)
   }
@@ -39,6 +44,14 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
     return this.#lastEvictedFailure
   }
 
+  lastRemovalOf(name: string): Entry | undefined {
+    return this.#byName.get(name).at(-1)
+  }
+
+  lastRemovalAt(address: string): Entry | undefined {
+    return this.#byAddress.get(address).at(-1)
+  }
+
   /** Freezes the incident. It replaces the entry with the same ID, or the same refusal of the same address. */
   put(entry: Entry): void {
     const { cause, name, accusers } = Object.freeze(entry.incident)
@@ -46,26 +59,36 @@ export class IncidentLog<Entry extends LogEntry = LogEntry> {
     const kind = kindOf(cause)
     const key = kind === 'refusals' ? refusalKey(name, cause) : entry.id
     const entries = this.#byKind[kind]
-    entries.delete(key)
+    this.#delete(kind, key)
     entries.set(key, entry)
+    if (isRemoval(kind)) this.#byName.add(name, entry)
+    if (entry.peer !== undefined) this.#byAddress.add(entry.peer.address, entry)
     if (entries.size > HISTORY_LIMITS[kind]) this.#evict(kind)
     this.#incidents = undefined
+  }
+
+  #delete(kind: Kind, key: number | string): void {
+    const entry = this.#byKind[kind].get(key)
+    if (entry === undefined) return
+    this.#byKind[kind].delete(key)
+    if (isRemoval(kind)) this.#byName.delete(entry.incident.name, entry)
+    if (entry.peer !== undefined) this.#byAddress.delete(entry.peer.address, entry)
   }
 
   #evict(kind: Kind): void {
     const entries = this.#byKind[kind]
     const candidates = largestClass(entries)
-    const spared = isRemoval(kind) ? lastOfSeveral(kind === 'leaves' ? this.removals : entries.values()) : undefined
+    const spared = isRemoval(kind) ? lastOfSeveral(kind === 'leaves' ? this.#removals : entries.values()) : undefined
     const [key, entry] = candidates.find(([, each]) => spared?.has(each) !== true) ?? candidates[0]
-    entries.delete(key)
+    this.#delete(kind, key)
     if (kind === 'failures') this.#onFailureEvicted(entry)
   }
 
   /** If it was its member's last removal, the earlier leaves go too, or one would pass for the member's present state. */
   #onFailureEvicted(failure: Entry): void {
     if (failure.id > (this.#lastEvictedFailure?.id ?? -1)) this.#lastEvictedFailure = failure
-    const others = this.removals.filter(({ incident }) => incident.name === failure.incident.name)
-    if (others.every(({ id }) => id < failure.id)) for (const { id } of others) this.#byKind.leaves.delete(id)
+    const others = this.#byName.get(failure.incident.name)
+    if (others.every(({ id }) => id < failure.id)) for (const { id } of others) this.#delete('leaves', id)
   }
 
   /** How many attempts of that address are on record with that cause. */
