@@ -163,13 +163,8 @@ export class SavedPeers implements AddressSource {
       await this.#file?.replace(formatPeers(cluster, peers))
       this.#saved = peers
     } catch (cause) {
-      const target = this.#file?.linkTarget
-      const directory = target === undefined ? 'its directory' : `the directory of its link target ${target}`
-      this.#warn(
-        `cannot be written (${reasonOf(cause)})`,
-        `create ${directory} and let this process write there`,
-        cause,
-      )
+      const reason = reasonOf(cause)
+      this.#warn(`cannot be written (${reason})`, writeRemedy(reason, this.#file?.linkTarget), cause)
     }
   }
 
@@ -253,4 +248,19 @@ export class SavedPeers implements AddressSource {
 /** A time far in the future comes from a wrong clock, and would otherwise never expire. */
 function isExpired({ seenAtMs }: SavedPeer, now: number): boolean {
   return Math.abs(now - seenAtMs) >= EXPIRY_MS
+}
+
+function writeRemedy(reason: string, linkTarget: string | undefined): string {
+  const directory = linkTarget === undefined ? 'its directory' : `the directory of its link target ${linkTarget}`
+  switch (reason) {
+    case 'ENOSPC':
+    case 'EDQUOT':
+      return `free some space on the disk that holds ${directory}`
+    case 'EIO':
+      return `check the disk that holds ${directory}`
+    case 'EROFS':
+      return 'choose a path on a writable volume'
+    default:
+      return `create ${directory} and let this process write there`
+  }
 }
