@@ -1,8 +1,15 @@
 /** Reshards once although three members join: `node dist/examples/reshard.js`. All four share this process. */
 import { Cluster, ownersOf } from 'rollcall'
 
+/** A peer without a zone stays hidden, and so owns no shard. */
+function readMetadata(raw: unknown): { zone: string } {
+  const { zone } = Object(raw)
+  if (typeof zone !== 'string') throw new TypeError('metadata without a zone')
+  return { zone }
+}
+
 function memberIn(zone: string, name: string, seeds: string[] = []): Cluster<{ zone: string }> {
-  return new Cluster({ name, seeds, host: '127.0.0.1', port: 0, metadata: { zone } })
+  return new Cluster({ name, seeds, host: '127.0.0.1', port: 0, metadata: { zone }, readMetadata })
 }
 
 const cluster = memberIn('east', 'east-1')

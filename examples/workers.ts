@@ -7,12 +7,14 @@ import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster } from 'rollcall'
 
 const WORKERS = 3
-const { UDP_PORT = 7390, ROLLCALL_CLUSTER, SLOT, NODE_APP_INSTANCE } = process.env
+const { UDP_PORT = 7390, ROLLCALL_CLUSTER, ROLLCALL_KEY, SLOT, NODE_ENV, NODE_APP_INSTANCE } = process.env
 
 function fail(error = new Error()) {
   console.error(error)
   process.exit(1) // PM2 would only log a rejection, and show the worker as online
 }
+
+if (NODE_ENV === 'production' && !ROLLCALL_KEY) fail(new Error('set ROLLCALL_KEY: "npx rollcall key" generates one'))
 
 if (processes.isPrimary) {
   let isEnding = false
@@ -31,11 +33,13 @@ if (processes.isPrimary) {
     host: '127.0.0.1',
     port: Number(UDP_PORT) + slot,
     seeds: slots.map((other) => `127.0.0.1:${Number(UDP_PORT) + other}`),
+    keys: ROLLCALL_KEY,
     leaveOn: ['SIGTERM', 'SIGINT'], // PM2 sends SIGINT
   })
   const log = (text = '') => console.log(new Date().toISOString(), cluster.self.name, text)
   cluster.on('leave', ({ name }, reason) => log(`sees ${name} leave: ${reason}`))
   cluster.on('warning', (warning) => console.warn(warning.message))
+  process.once('disconnect', () => cluster.leave()) // or the member outlives worker.disconnect()
 
   const lease = cluster.lease('job', { voters: slots.map((other) => `worker-${other}`) })
   lease.on('gain', async ({ token, signal }) => {

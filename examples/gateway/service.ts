@@ -2,9 +2,10 @@
 import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 
-const { NAME, HOST = '127.0.0.1', UDP_PORT, HTTP_PORT, ROLLCALL_CLUSTER, ROLLCALL_KEY, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
+const { NAME, HOST = '127.0.0.1', UDP_PORT, HTTP_PORT, NODE_ENV, ROLLCALL_CLUSTER, ROLLCALL_KEY, ROLLCALL_SEEDS = '127.0.0.1:7401,127.0.0.1:7402' } = process.env
+const keys = ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined) // an empty key is refused
 const metadata = { role: 'api', http: Number(HTTP_PORT), weight: 1, draining: false }
-const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: HOST, port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','), keys: ROLLCALL_KEY, metadata })
+const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: HOST, port: Number(UDP_PORT), seeds: ROLLCALL_SEEDS.split(','), keys, metadata })
 cluster.on('warning', (warning) => console.warn(warning.message))
 
 const server = createServer((request, response) => {

@@ -4,14 +4,16 @@ import { createServer } from 'node:http'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { Cluster, ownersOf } from 'rollcall'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY, HTTP_PORT = 8080 } = process.env
+const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, NODE_ENV } = process.env
+const { ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
 const cluster = new Cluster({
   cluster: ROLLCALL_CLUSTER,
   name: NAME,
   host: HOST,
   port: UDP_PORT,
   seeds: ROLLCALL_SEEDS,
-  keys: ROLLCALL_KEY,
+  keys: ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined), // an empty key is refused
+  metadata: { role: 'counter' },
   leaveOn: ['SIGINT', 'SIGTERM'],
 })
 cluster.on('warning', (warning) => console.warn(warning.message))
@@ -28,7 +30,8 @@ cluster.on('message', ({ data: key, reply }) => {
   reply(`${NAME} counted ${counts.get(key)}`)
 })
 export async function count(key) {
-  const [owner = cluster.self] = ownersOf(cluster.members(), key)
+  const counters = cluster.members().filter(({ metadata }) => metadata?.role === 'counter')
+  const [owner = cluster.self] = ownersOf(counters, key)
   return cluster.ask(owner.name, key, { local: true })
 }
 

@@ -7,7 +7,9 @@ import { Server } from 'socket.io'
 import { ClusterAdapterWithHeartbeat } from 'socket.io-adapter'
 
 const [httpPort, port, ...seeds] = process.argv.slice(2)
-const cluster = new Cluster({ cluster: process.env.ROLLCALL_CLUSTER, host: '127.0.0.1', port: Number(port), seeds })
+const { ROLLCALL_CLUSTER, ROLLCALL_KEY, NODE_ENV } = process.env
+const keys = ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined) // an empty key is refused
+const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, host: '127.0.0.1', port: Number(port), seeds, keys })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const http = createServer((request, response) => response.writeHead(404).end())
 const io = new Server(http, { adapter: createAdapter(cluster, ClusterAdapterWithHeartbeat) })

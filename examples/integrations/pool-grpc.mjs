@@ -27,7 +27,7 @@ const CHANNEL = {
 export function createPool(cluster) {
   return cluster.pool({
     endpoint: ({ host, metadata }) =>
-      metadata?.grpcPort && !metadata.draining
+      Number.isInteger(metadata?.grpcPort) && !metadata.draining
         ? `${isIPv6(host) ? `[${host}]` : host}:${metadata.grpcPort}`
         : undefined,
     open: (address) => new Prices(address, credentials.createInsecure(), CHANNEL),

@@ -16,7 +16,7 @@ async function open(url) {
 export function createPool(cluster) {
   return cluster.pool({
     endpoint: ({ host, metadata }) =>
-      metadata?.redisPort && !metadata.draining ? `redis://${host}:${metadata.redisPort}` : undefined,
+      Number.isInteger(metadata?.redisPort) && !metadata.draining ? `redis://${host}:${metadata.redisPort}` : undefined,
     open,
     close: (client) => client.disconnect(),
     timeoutMs: 2000,

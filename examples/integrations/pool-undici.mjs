@@ -4,7 +4,7 @@ import { Pool } from 'undici'
 export function createPool(cluster) {
   return cluster.pool({
     endpoint: ({ host, metadata }) =>
-      metadata?.httpPort && !metadata.draining ? `http://${host}:${metadata.httpPort}` : undefined,
+      Number.isInteger(metadata?.httpPort) && !metadata.draining ? `http://${host}:${metadata.httpPort}` : undefined,
     open: (url) => new Pool(url),
     close: (client) => client.destroy(),
     check: async (client, { signal }) => {

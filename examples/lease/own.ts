@@ -5,8 +5,9 @@
 import { Cluster } from 'rollcall'
 import { ownershipByLease } from './service.ts'
 
-const { NAME, PORT = '0', SEEDS, ROLLCALL_CLUSTER } = process.env
-const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS })
+const { NAME, PORT = '0', SEEDS, ROLLCALL_CLUSTER, ROLLCALL_KEY, NODE_ENV } = process.env
+const keys = ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined) // an empty key is refused
+const cluster = new Cluster({ cluster: ROLLCALL_CLUSTER, name: NAME, host: '127.0.0.1', port: PORT, seeds: SEEDS, keys })
 cluster.on('warning', (warning) => console.warn(warning.message))
 const ledger = ownershipByLease(cluster, ['m0', 'm1', 'm2'])
 process.on('SIGTERM', () => {}) // a repeated SIGTERM must not cut the shutdown short

@@ -4,7 +4,8 @@ import { createServer } from 'node:http'
 import { Cluster } from 'rollcall'
 import { createPool, readMetadata } from './pool.ts'
 
-const { NAME, HOST, UDP_PORT, ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY, HTTP_PORT = 8080 } = process.env
+const { NAME, HOST, UDP_PORT, HTTP_PORT = 8080, NODE_ENV } = process.env
+const { ROLLCALL_CLUSTER, ROLLCALL_SEEDS, ROLLCALL_KEY } = process.env
 const httpPort = Number(HTTP_PORT)
 const cluster = new Cluster({
   cluster: ROLLCALL_CLUSTER,
@@ -12,7 +13,7 @@ const cluster = new Cluster({
   host: HOST,
   port: UDP_PORT,
   seeds: ROLLCALL_SEEDS,
-  keys: ROLLCALL_KEY,
+  keys: ROLLCALL_KEY ?? (NODE_ENV === 'production' ? '' : undefined), // an empty key is refused
   metadata: { httpPort },
   readMetadata,
   leaveOn: ['SIGINT', 'SIGTERM'],

@@ -16,6 +16,13 @@ export const APPLICATIONS = {
       app.get('/slow', () => pause('handling').then(() => app.cluster.state))
       process.once('SIGUSR2', () => app.close())
     }`,
+  'app.cjs': `${PAUSE}
+    const app = (module.exports = require('express')())
+    app.get('/', (_, response) => response.send(app.locals.cluster.state))
+    app.get('/slow', (_, response) => pause('handling').then(() => response.send(app.locals.cluster.state)))
+    app.use((_, response) => response.status(404).send('404'))`,
+  'start-express.cjs': `${PAUSE}
+    pause('initialising').then(() => require('./express.cjs'))`,
   'app.module.ts': `
     import { Controller, Get, Module } from '@nestjs/common'
     import { ClusterService } from './cluster.service.js'

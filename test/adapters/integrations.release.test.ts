@@ -9,13 +9,14 @@ import { text } from 'node:stream/consumers'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
 import { runRolloutTest } from '../examples/http-rollout.ts'
-import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
+import { LIMIT_MS, output, pack, Project, run } from '../package/packed.ts'
 import { blocksIn, freePort } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
 import { APPLICATIONS } from './applications.ts'
 
 const PACKAGES = [
   'prom-client@15.1.3',
+  'express@5.1.0',
   'fastify@5.12.10',
   '@opentelemetry/api@1.9.1',
   '@opentelemetry/sdk-metrics@2.12.2',
@@ -28,7 +29,7 @@ const PACKAGES = [
 ]
 /** The page's NestJS blocks, in order. The last, for gateways, is tested in nest-gateways.release.test.ts. */
 const RECIPES = ['cluster.service.ts', 'main.ts']
-const EXAMPLES = ['prom-client.mjs', 'opentelemetry.mjs', 'fastify.mjs']
+const EXAMPLES = ['prom-client.mjs', 'opentelemetry.mjs', 'fastify.mjs', 'express.cjs']
 const HOST = '127.0.0.1'
 
 const project = new Project()
@@ -135,6 +136,7 @@ async function launch(program, env = {}) {
 
 describe.each([
   { framework: 'Fastify', program: 'fastify.mjs', status: 0 },
+  { framework: 'Express', program: 'start-express.cjs', status: 0 },
   { framework: 'NestJS', program: 'main.js', status: 'SIGTERM' },
 ])('the $framework recipe', { timeout: 30_000 }, ({ program, status }) => {
   it('joins once it serves, and on SIGTERM announces, drains, leaves and exits', async () => {
@@ -210,6 +212,11 @@ describe.each([
     expect(await ended).toEqual({ status: 1, errors: expect.stringContaining(code) })
     expect(peer.stats().received.packets).toBe(0)
   })
+})
+
+it.each(['fastify.mjs', 'express.cjs', 'main.js'])('%s does not run without a key in production', async (program) => {
+  const { code, out, errors } = await run(project.folder, 'env', 'NODE_ENV=production', process.execPath, program)
+  expect([code, out + errors]).toEqual([1, expect.stringContaining('npx rollcall key')])
 })
 
 it('the NestJS recipe does not drain a member that a test never started', { timeout: 60_000 }, async () => {

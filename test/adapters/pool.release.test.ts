@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { createServer, get } from 'node:http'
+import { createServer as createHttpsServer } from 'node:https'
 import { createRequire } from 'node:module'
 import { createServer as createTcpServer, type Socket } from 'node:net'
 import { join } from 'node:path'
@@ -9,12 +10,20 @@ import { text } from 'node:stream/consumers'
 import { setTimeout as sleep } from 'node:timers/promises'
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest'
 import { Cluster } from '../../src/index.ts'
+import { STRAY_METADATA } from '../examples/strays.ts'
 import { LIMIT_MS, output, pack, Project } from '../package/packed.ts'
 import { read } from '../repository.ts'
 
 const PACKAGES = ['undici@7.30.5', '@grpc/grpc-js@1.14.7', '@grpc/proto-loader@0.8.1', 'axios@1.23.0', 'ioredis@6.2.0']
 const FLAGS = ['--prefer-offline', '--ignore-scripts', '--no-audit', '--no-fund']
-const FILES = ['pool-fetch.mjs', 'pool-undici.mjs', 'pool-grpc.mjs', 'pool-ioredis.mjs', 'prices.proto']
+const FILES = [
+  'pool-fetch.mjs',
+  'pool-undici.mjs',
+  'pool-grpc.mjs',
+  'pool-ioredis.mjs',
+  'pool-https.mjs',
+  'prices.proto',
+]
 const HOST = '127.0.0.1'
 const OVERLOADED = new Error('overloaded')
 const PATIENCE = { timeout: 40_000 }
@@ -324,4 +333,34 @@ describe('A body that stalls', () => {
     expect(await body).toBe('first, last')
     expect(caller.stats().pools.failures).toBe(0)
   })
+})
+
+it.each(['fetch', 'undici', 'grpc', 'ioredis', 'https'])(
+  'The pool with %s leaves stray members out',
+  async (client) => {
+    const cluster = await startMember()
+    const pool = installed(`./pool-${client}.mjs`).createPool(cluster)
+    const seeds = cluster.self.address
+    await Promise.all(STRAY_METADATA.map((metadata) => startMember({ seeds, metadata })))
+    await startMember({ name: 'ours', seeds, metadata: { httpPort: 1, httpsPort: 1, grpcPort: 1, redisPort: 1 } })
+    await cluster.waitFor(STRAY_METADATA.length + 2)
+    expect(pool.peers().map(({ member }) => member.name)).toEqual(['ours'])
+  },
+)
+
+it.each([
+  ['prices.internal', '5'],
+  ['stock.internal', 'ERR_TLS_CERT_ALTNAME_INVALID'],
+])('The pool over HTTPS checks a certificate for %s', async (name, expected) => {
+  const flags = `req -x509 -newkey ed25519 -nodes -keyout - -subj /CN=${name} -addext subjectAltName=DNS:${name}`
+  const pem = await output(project.folder, 'openssl', ...flags.split(' '))
+  const server = createHttpsServer({ key: pem, cert: pem }, (_, response) => response.end('5')).listen(0, HOST)
+  onTestFinished(() => server.close().closeAllConnections())
+  await once(server, 'listening')
+  const cluster = await startMember()
+  await startMember({ seeds: cluster.self.address, metadata: { httpsPort: server.address().port } })
+  await cluster.waitFor(2)
+  const pool = installed('./pool-https.mjs').createPool(cluster, pem)
+  const { getPrice } = installed('./pool-undici.mjs')
+  expect(await getPrice(pool, 'tea').catch(({ code }) => code)).toBe(expected)
 })

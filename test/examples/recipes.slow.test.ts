@@ -5,6 +5,7 @@ import { pathToFileURL } from 'node:url'
 import { describe, expect, it } from 'vitest'
 import { Simulation } from '../../sim/index.ts'
 import { ORDINARY_KEY } from '../ordinary.ts'
+import { freePort } from '../readme/programs.ts'
 import { read, ROOT } from '../repository.ts'
 import { answersNode } from '../sim/node/hosts.ts'
 import { entryFiles } from '../sim/node/process/programs.ts'
@@ -63,6 +64,14 @@ describe.each(RECIPES)('$path', (recipe) => {
     expect(await sim.call('m0', (program) => program.join())).toMatchObject({ joined: true, size: 2 })
   })
 
+  if (recipe.keys !== undefined) {
+    it('does not run without a key in production', async () => {
+      await expect(simulate(recipe, { NODE_ENV: 'production', ROLLCALL_KEY: undefined })).rejects.toThrow(
+        'rollcall key',
+      )
+    })
+  }
+
   // It listens on all interfaces.
   if (recipe === DEPLOY) return
 
@@ -102,4 +111,19 @@ it.each([SHUTDOWN, DEPLOY])('$path exits with 1 if it loses its name after it ha
   sim.heal()
   await sim.run(30_000)
   expect(new Set(sim.hosts.map((host) => sim.process(host).exitCode))).toEqual(new Set([1, undefined]))
+})
+
+it('A worker of workers.ts leaves and exits when it is disconnected', async () => {
+  const entry = save(`import processes from 'node:cluster'
+    import { Cluster } from 'rollcall'
+    const peer = new Cluster({ host: '127.0.0.1', port: Number(process.env.UDP_PORT) + 1 })
+    await peer.start()
+    processes.setupPrimary({ exec: ${JSON.stringify(join(ROOT, 'dist/examples/workers.js'))} })
+    const worker = processes.fork({ SLOT: 0 })
+    peer.on('join', () => worker.disconnect()).on('leave', (_, reason) => (console.log('peer sees', reason), peer.close()))`)
+  const options = { env: { UDP_PORT: `${await freePort(3)}` }, encoding: 'utf8', timeout: 60_000 }
+  expect(spawnSync(process.execPath, [entry], options)).toMatchObject({
+    status: 0,
+    stdout: expect.stringContaining('peer sees left'),
+  })
 })

@@ -34,11 +34,11 @@ export function blocksIn(markdown: string): readonly Block[] {
   })
 }
 
-const examples = repositoryFiles().filter((path) => /^examples\/.*\.(?:ts|mjs)$/.test(path)).map((path) => {
+const examples = repositoryFiles().filter((path) => /^examples\/.*\.(?:ts|[cm]js)$/.test(path)).map((path) => {
   const text = read(path)
   const regions = [...text.matchAll(/^\/\/ #region .*\n([^]*?)\n\/\/ #endregion$/gm)].map((match) => match[1] as string)
   // Examples in JavaScript are not built. Those that need other packages are run by test/adapters.
-  return { built: path.endsWith('.mjs') ? path : `dist/${path.replace(/ts$/, 'js')}`, quotable: [text.trimEnd(), ...regions] }
+  return { built: path.endsWith('js') ? path : `dist/${path.replace(/ts$/, 'js')}`, quotable: [text.trimEnd(), ...regions] }
 })
 
 /** The built program that a block shows or starts, with its arguments; undefined if it is none of this repository. */

@@ -22,7 +22,9 @@ function isService(code) {
 }
 
 const examples = repositoryFiles()
-  .filter((path) => /^examples\/.*\.(?:ts|mjs)$/.test(path) && !NOT_DEPLOYED.includes(path.slice('examples/'.length)))
+  .filter(
+    (path) => /^examples\/.*\.(?:ts|[cm]js)$/.test(path) && !NOT_DEPLOYED.includes(path.slice('examples/'.length)),
+  )
   .map((path) => ({ path, code: read(path) }))
 // Blocks in `js` and `ts` are quoted from the examples.
 const blocks = PAGES.flatMap((path) =>
@@ -66,7 +68,16 @@ describe.each(recipes)('The recipe in $path', ({ code }) => {
 it.each(recipes.filter(({ code }) => code.includes('ROLLCALL_SEEDS')))(
   'The recipe in $path reads its key as well as its seeds',
   ({ path, code }) => {
-    expect(code).toMatch(path === 'examples/key-file.ts' ? /keys: .*readFile/ : /keys: .*ROLLCALL_KEY/)
+    expect(code).toMatch(path === 'examples/key-file.ts' ? /keys: .*readFile/ : /keys(?::| =) .*ROLLCALL_KEY/)
+  },
+)
+
+it.each(recipes.filter(({ code }) => code.includes('ROLLCALL_KEY')))(
+  'The recipe in $path demands its key in production',
+  ({ code }) => {
+    expect(code).toMatch(
+      /ROLLCALL_KEY = ''|ROLLCALL_KEY \?\? \(NODE_ENV === 'production' \? ''|'production' && !ROLLCALL_KEY\) fail/,
+    )
   },
 )
 

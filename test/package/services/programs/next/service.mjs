@@ -3,7 +3,7 @@ import { local, request } from './helpers.mjs'
 
 export const program = {
   entry: local('project/.next/standalone/project/server.js'),
-  env: { NEXT_TELEMETRY_DISABLED: '1' },
+  env: { NEXT_TELEMETRY_DISABLED: '1', ROLLCALL_KEY: 'ab'.repeat(32) },
 }
 
 export async function use(origin) {

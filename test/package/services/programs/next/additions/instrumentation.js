@@ -1,3 +1,3 @@
 export async function register() {
-  if (process.env.NEXT_RUNTIME === 'nodejs') await (await import('./cluster.js')).getCluster()
+  if (process.env.NEXT_RUNTIME === 'nodejs') await (await import('./cluster.js')).startCluster()
 }
