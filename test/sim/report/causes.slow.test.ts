@@ -19,6 +19,8 @@ async function historyOf(source: string) {
   return sim.history
 }
 
+const inTimer = (body: string, ms = 137) => 'setTimeout(function chargeCard() {' + body + `}, ${ms})`
+
 const placeIn = (history) => /Where it was thrown<\/summary><pre>([^<]*)/.exec(reportHtml(history))?.[1]
 
 describe('A report says where an error was thrown', () => {
@@ -27,7 +29,7 @@ describe('A report says where an error was thrown', () => {
     ['setTimeout(() => null.total, 137)', /cjs:2:/],
     ['setTimeout(async () => null.total, 137)', /cjs:2:/],
     [
-      `const cause = new Error('inner')\nsetTimeout(() => { throw new Error('outer', { cause }) })`,
+      "const cause = new Error('inner')\nsetTimeout(() => { throw new Error('outer', { cause }) })",
       /cjs:3:[^]*Caused by: .*inner\n.*cjs:2:/,
     ],
   ])('by %j', async (source, place) => {
@@ -35,7 +37,7 @@ describe('A report says where an error was thrown', () => {
   })
 
   it.each([`'text'`, `Object.assign(new Error(), { stack: null })`])('but not for %s', async (value) => {
-    const history = await historyOf(`setTimeout(() => { throw ${value} })`)
+    const history = await historyOf(inTimer(`throw ${value}`))
     expect([history.failure.code, placeIn(history)]).toEqual(['SIMULATION_UNCAUGHT', undefined])
   })
 
@@ -75,7 +77,7 @@ describe('The timeline', () => {
     ],
     [`console.log(JSON.stringify({ level: 50, msg: new Error('declined').stack }))`, ['ERROR Error: declined']],
   ])('has the first line of %s, and the log its stack', async (statement, lines) => {
-    const history = await historyOf(`setTimeout(function chargeCard() { ${statement}; console.error('  next') }, 137)`)
+    const history = await historyOf(inTimer(`${statement}; console.error('  next')`))
     expect(pictureOf(history).said.map(({ words }) => words)).toEqual([...lines, '  next'])
     expect(reportSvg(history)).not.toContain('chargeCard')
     expect(reportHtml(history)).toContain('chargeCard')
@@ -106,7 +108,7 @@ describe('The timeline', () => {
     [1369, /text-anchor="end">at 1\.4 s: WARN SLOW[^<]*…</],
   ])('keeps a long label at %i ms with its time, and has all of it in a tooltip', async (atMs, label) => {
     const line = `WARN${' SLOW'.repeat(20)}`
-    const svg = reportSvg(await historyOf(`setTimeout(() => console.log('${line}'), ${atMs})`))
+    const svg = reportSvg(await historyOf(inTimer(`console.log('${line}')`, atMs)))
     expect(svg).toMatch(label)
     expect(svg).toContain(`<title>${line}</title>`)
   })

@@ -36,7 +36,7 @@ it('does not show a reset as a disconnect', async () => {
   sim.reset(third)
   await sim.run(730)
   expect(sim.chart()).toContain('connections reset')
-  expect(reportHtml(sim.history)).toContain('<h1>3 members</h1>')
+  expect(reportHtml(sim.history)).toContain('<h1>3 members, a connection reset</h1>')
   expect(pictureOf(sim.history).facts).toHaveLength(1)
 })
 
