@@ -1,8 +1,7 @@
 import type { Database } from './core.ts'
 
-/** The fields of every type of value. */
+/** The fields of every type of collection. */
 const EMPTY = {
-  value: '',
   values: [],
   fields: [],
   members: [],
@@ -15,5 +14,8 @@ const EMPTY = {
 /** The package copies a changed value for each listener, so an append would cost as much as its list. They read only the type. */
 export function omitValuesFromEvents({ mutations }: Database): void {
   const emit = mutations.emit.bind(mutations)
-  mutations.emit = (event) => emit(event.value ? { ...event, value: { ...EMPTY, type: event.value.type } } : event)
+  mutations.emit = (event) => {
+    const type = event.value?.type
+    emit(type === undefined || type === 'string' ? event : { ...event, value: { type, ...EMPTY } })
+  }
 }
