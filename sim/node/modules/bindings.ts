@@ -34,19 +34,15 @@ export function propertyBinding(values: object, name: string, isSnapshot: boolea
   return { read, isFinal, isLazy: true }
 }
 
-/** `Object.create(null)` would make a hash table, whose properties V8 cannot inline. */
-export function emptyNamespace(): Record<string, unknown> {
-  return Object.defineProperty(Object.setPrototypeOf({}, null) as Record<string, unknown>, Symbol.toStringTag, {
-    value: 'Module',
-  })
-}
+export const NAMESPACE_TAG: PropertyDescriptorMap = { [Symbol.toStringTag]: { value: 'Module' } }
 
 /**
  * A copy for expressions such as `bits.rotate`, with plain values in place of getters. The namespace itself cannot have those: a proxy
  * must pass on a frozen value unchanged, and programs wrap namespaces in proxies.
  */
 export function copyOfNamespace(bindings: ReadonlyMap<string, Binding>): object {
-  const copy = emptyNamespace()
+  // `Object.create(null)` would make a hash table, whose properties V8 cannot inline.
+  const copy = Object.defineProperties(Object.setPrototypeOf({}, null) as object, NAMESPACE_TAG)
   for (const [name, binding] of bindings) {
     const isPlain = binding.isLazy !== true && binding.isNamespace !== true && binding.isFinal()
     Object.defineProperty(

@@ -3,10 +3,12 @@ import { COPIED_GLOBALS, onGlobalReplaced } from './overlays.ts'
 
 /** `$$Function` is the `Function` constructor with the module's `import()` in scope. */
 const COMMON = [
-  `var global = globalThis, ${COPIED_GLOBALS.join()};`,
-  `$$follow(global, () => { ({ ${COPIED_GLOBALS.join()} } = globalThis) });`,
+  'var global = globalThis;',
   'function $$Function(...parts) { return Function("$$load", "return " + Function(...parts))($$load) }',
 ].join(' ')
+
+/** How a module can use a name that its text lacks. */
+const HIDDEN_NAME = /\beval\b|\\u/
 
 /** A lookup through `with` is slow, so the globals that loops use most are bound inside it. */
 const FREQUENT_GLOBALS =
@@ -20,14 +22,17 @@ export function followGlobals(global: object, copy: () => void): void {
 
 /** One line, which leaves a block open. There, each of `imports` is read from its function in `$$getters` at every use. */
 export function preludeOf(source: string, imports: readonly string[] = []): string {
-  const assigned = COPIED_GLOBALS.filter((name) => !imports.includes(name) && assigns(source, name))
+  const copied = COPIED_GLOBALS.filter((name) => source.includes(name) || HIDDEN_NAME.test(source))
+  const copying = `var ${copied.join()}; $$follow(global, () => { ({ ${copied.join()} } = globalThis) });`
+  const start = copied.length === 0 ? COMMON : `${COMMON} ${copying}`
+  const assigned = copied.filter((name) => !imports.includes(name) && assigns(source, name))
   const accessors = [
     ...imports.map((name) => `get ${name}() { return $$getters.${name}() }`),
     ...assigned.map((name) => `get ${name}() { return ${name} }, set ${name}(value) { globalThis.${name} = value }`),
   ]
-  if (accessors.length === 0) return `${COMMON} {`
+  if (accessors.length === 0) return `${start} {`
   const frequent = FREQUENT_GLOBALS.filter((name) => !imports.includes(name) && !assigns(source, name))
-  return `${COMMON} var $$getters = {}; with ({ __proto__: null, ${accessors.join()} }) { let { ${frequent.join()} } = arguments[0];`
+  return `${start} var $$getters = {}; with ({ __proto__: null, ${accessors.join()} }) { let { ${frequent.join()} } = arguments[0];`
 }
 
 /** Whether a statement may replace a global by its bare name, as in `JSON = require('json-bigint')`. */

@@ -22,15 +22,12 @@ const paths = readdirSync('node_modules', { recursive: true }).map((path) => joi
 const files = paths.filter((path) => /\.[cm]?js$/.test(path) && statSync(path).isFile())
 for (const path of files) {
   const source = readFileSync(path, 'utf8')
-  if (attempt(() => compileFunction(source))) compileCommonJs(source, path)
+  const file = { text: source, filename: path, origin: 'file' }
+  if (attempt(() => compileFunction(source))) compileCommonJs(file)
   else {
     const expected = attempt(() => new SourceTextModule(source).dependencySpecifiers)
     if (expected)
-      assert.deepEqual(
-        new Set(compileModule(source, path).requests.map(({ specifier }) => specifier)),
-        new Set(expected),
-        path,
-      )
+      assert.deepEqual(new Set(compileModule(file).requests.map(({ specifier }) => specifier)), new Set(expected), path)
   }
 }
 
