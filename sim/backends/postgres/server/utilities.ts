@@ -73,6 +73,11 @@ const HANDLERS: Readonly<Record<string, Handler>> = {
     if (statement.field('dbname') === 'postgres') run()
     else warnOf('secondDatabase')
   },
+  ALTERSYSTEM({ database }, _statement, run) {
+    const isPreparing = database.engine.log === undefined
+    if (!isPreparing) warnOf('alterSystem')
+    run()
+  },
   ALTERTABLE: changeSchema,
   CREATE: changeSchema,
   CREATETABLEAS: changeSchema,

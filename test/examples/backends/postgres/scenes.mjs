@@ -3,6 +3,7 @@ import { once } from 'node:events'
 import { setTimeout as sleep } from 'node:timers/promises'
 import pg from 'pg'
 import postgres from 'postgres'
+import * as sessions from './sessions.mjs'
 
 const url = `postgres://postgres@${process.env.ADDRESS}/postgres`
 const ignore = () => {}
@@ -30,7 +31,7 @@ async function connectRaw() {
 export const same = {
   async 'queries that wait behind a transaction get their own rows'() {
     const client = await connect()
-    await client.query('BEGIN')
+    await client.query('BEGIN; SELECT pg_current_xact_id()')
     const answers = Promise.all([1, 2, 3, 4, 5].map((id) => rowsOrCode(pool, 'SELECT $1::int AS id', [id])))
     await sleep(100)
     await client.query('COMMIT')
@@ -110,7 +111,7 @@ export const same = {
   },
   async 'a transaction may idle while nobody waits'() {
     const client = await connect()
-    await client.query('BEGIN')
+    await client.query('BEGIN; DELETE FROM drafts')
     await sleep(6000)
     await client.query('SELECT 1')
     const other = rowsOrCode(pool, 'SELECT 2')
@@ -138,44 +139,18 @@ export const same = {
     )
     return rowsOrCode(client, "SELECT '; LISTEN pg_sleep(1)' AS listen -- pg_advisory_lock(1)")
   },
+  ...sessions.same,
 }
 
 export const limits = {
-  async notified() {
-    const listener = await connect()
-    await listener.query('LISTEN news')
-    let isNotified = false
-    listener.on('notification', () => (isNotified = true))
-    await pool.query('NOTIFY news')
-    await listener.query('SELECT 1')
-    return isNotified
-  },
-  async secondAdvisoryLock() {
-    await (await connect()).query('SELECT pg_advisory_lock($1)', [1])
-    return (await pool.query('SELECT pg_try_advisory_lock($1) AS held', [1])).rows[0].held
-  },
-  async idleTimeoutExpires() {
-    const client = await connect()
-    await client.query('SET idle_in_transaction_session_timeout = 100')
-    await client.query('BEGIN')
-    await sleep(2000)
-    return client.query('COMMIT').then(
-      () => false,
-      () => true,
-    )
-  },
-  async settingOfAnother() {
-    await (await connect()).query("SET app.owner = 'first'")
-    return (await pool.query("SELECT current_setting('app.owner', true) AS owner")).rows[0].owner
-  },
   async temporaryTableOfAnother() {
     await (await connect()).query('CREATE TEMP TABLE notes ()')
     return rowsOrCode(pool, 'TABLE notes')
   },
-  async transactionAwaitsAnother() {
+  async writerAwaitsAnother() {
     const client = await connect()
     const closed = once(client, 'error')
-    await client.query('BEGIN')
+    await client.query('BEGIN; INSERT INTO drafts VALUES (4)')
     await pool.query('SELECT 1')
     return client.query('COMMIT').then(
       () => 'committed',
@@ -185,6 +160,7 @@ export const limits = {
   // pg cancels the copy, since it has no data.
   copyIn: async () => rowsOrCode(await connect(), 'COPY drafts FROM STDIN'),
   sleep: async () => rowsOrCode(await connect(), 'SELECT 1 AS slept FROM pg_sleep(2)'),
+  ...sessions.limits,
 }
 
 export const simulatedOnly = {

@@ -1,5 +1,6 @@
 // What must hold for shop.mjs on the stack that STACK names.
 import assert from 'node:assert/strict'
+import { postgres } from 'rollcall/sim/backends'
 
 // Each connection of a pool may have broken unnoticed, and fails one request.
 const POOL_SIZE = 10
@@ -20,7 +21,7 @@ export default {
   members: 3,
   faults: 'harsh',
   program: (NAME) => ({ entry: 'shop.mjs', env: { NAME, STACK: process.env.STACK } }),
-  backends: { db: { entry: 'database.mjs' } },
+  backends: { db: await postgres() },
   calls: ['order', 'page'],
   call: ({ request }, kind) => request(kind),
   finally: {
