@@ -7,9 +7,9 @@ const warnings = collectWarnings()
 
 it.each([
   [20, 0],
-  [25, 1],
+  [21, 1],
   [26, 0],
-  [28, 1],
+  [98, 1],
 ])('Node %i gives %i warnings', async (major, count) => {
   const { versions } = process
   const { node } = versions

@@ -2,8 +2,8 @@ import { join } from 'node:path'
 import { expect, it } from 'vitest'
 import { programActivity } from '../../../sim/play/program-activity.ts'
 import { examine } from '../../../sim/search/examine.ts'
-import { answersNode } from '../node/hosts.ts'
-import { project } from '../node/projects.ts'
+import { answersNode } from './hosts.ts'
+import { project } from './projects.ts'
 
 answersNode()
 
